@@ -31,6 +31,17 @@ export interface Inspectable<Entry> extends Application {
   read(context: Context): Promise<Entry>
 }
 
+/** The identity of an application that owns `root` and everything below it. */
+export function wholeSubtree(kind: string, type: string, root: TreeNode): Omit<Application, 'running'> {
+  return { kind, path: root.path, type, subtrees: [root] }
+}
+
+/** The tests run concurrently, so that their reads share a batch. */
+export async function filterAsync<T>(items: readonly T[], test: (item: T) => Promise<boolean>): Promise<T[]> {
+  const passed = await Promise.all(items.map(test))
+  return items.filter((_, index) => passed[index])
+}
+
 export interface Module<Entry> {
   find(survey: Survey, report: Report): Promise<readonly Inspectable<Entry>[]> | readonly Inspectable<Entry>[]
   /** One line for the overview. */

@@ -38,9 +38,16 @@ export function uncoveredIn(coverage: Coverage): (directory: TreeNode) => string
   }
 }
 
-/** If an application shares its root with others, only its own subtrees are considered. */
-export function uncoveredParts(coverage: Coverage, root: TreeNode, parts: readonly string[]): string[] {
-  return uncoveredIn(coverage)(root).filter((path) => parts.includes(path.split('/', 1)[0]!))
+/** The identity of an application that shares its root with others. Only its own `parts` can be uncovered. */
+export function partsOfRoot(
+  kind: string,
+  type: string,
+  root: TreeNode,
+  parts: readonly string[],
+  coverage: Coverage,
+): Omit<Application, 'running'> {
+  const uncovered = (): string[] => uncoveredIn(coverage)(root).filter((path) => parts.includes(path.split('/', 1)[0]!))
+  return { kind, path: root.path, type, subtrees: root.childrenNamed(parts), uncovered }
 }
 
 /** Adds one note for each type of application, and returns the applications that have unchecked content. */

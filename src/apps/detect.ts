@@ -1,7 +1,7 @@
 /* Finds the applications in a subtree, and decides which one a znode belongs to if several could claim it. */
 import { isWithin } from '../support/znode-path.ts'
 import type { Skip } from '../znodes/source.ts'
-import type { Application, Inspectable, Module } from './application.ts'
+import { type Application, type Inspectable, type Module, wholeSubtree } from './application.ts'
 import { createOwnerLookup, reportNotListed } from './claims.ts'
 import { type ClickHouseEntry, clickhouse } from './clickhouse/module.ts'
 import { type Election, electionAtRoot, elections, unknownWaitQueue } from './elections.ts'
@@ -13,7 +13,7 @@ import { compareText } from './node.ts'
 import { type PatroniCluster, patroni } from './patroni/cluster.ts'
 import { type PulsarEntry, pulsar } from './pulsar/cluster.ts'
 import { type Queue, queues } from './queues.ts'
-import { createReport, type Report } from './report.ts'
+import { Report } from './report.ts'
 import { type Service, services } from './services.ts'
 import { type SolrCluster, solr } from './solr/cluster.ts'
 import type { Marker, Survey } from './survey.ts'
@@ -62,7 +62,7 @@ export async function findKind<K extends Kind>(
   const found = await MODULES[kind].find(survey, report)
   if (!isRecipe(kind)) return filterToRoot(survey, found)
   const kinds = KINDS.filter((other) => MODULES[other].ownsRecipes || (other === 'yarn' && kind === 'elections'))
-  const owners = await Promise.all(kinds.map(async (other) => MODULES[other].find(survey, createReport())))
+  const owners = await Promise.all(kinds.map(async (other) => MODULES[other].find(survey, new Report())))
   const ownerOf = createOwnerLookup([...findProducts(survey), ...owners.flat()])
   const sequenceGroups = kind === 'elections' ? findGroups(survey).filter((group) => group.kind === 'sequence') : []
   reportNotListed(report, kind, filterToRoot(survey, [...found, ...sequenceGroups]), ownerOf)
@@ -131,7 +131,7 @@ function findProducts(survey: Survey): readonly Application[] {
   const store = (kind: string, type: string, marker: Marker, child: string): readonly Application[] =>
     [...survey.named(marker), ...(survey.root.name === marker ? [survey.root] : [])]
       .filter((root) => root.unreadable || root.has(child))
-      .map((root) => ({ kind, path: root.path, type, running: false, subtrees: [root] }))
+      .map((root) => ({ ...wholeSubtree(kind, type, root), running: false }))
   return [
     ...store('yarn-state-store', 'YARN state store', 'ZKRMStateRoot', 'RMAppRoot'),
     ...store('hadoop-tokens', 'Hadoop delegation tokens', 'ZKDTSMRoot', 'ZKDTSMMasterKeyRoot'),
@@ -144,6 +144,6 @@ function findGroups({ withSessions }: Survey): readonly Application[] {
     const isParty = directory.someChild(({ name }) => /^[0-9a-f]{32}__party__$/.test(name))
     if (!isParty && unknownWaitQueue(directory).length === 0) return []
     const [kind, type] = isParty ? ['party', 'kazoo Party'] : ['sequence', 'probable election, lock or group']
-    return [{ kind, path: directory.path, type, running: true, subtrees: [directory] }]
+    return [{ ...wholeSubtree(kind, type, directory), running: true }]
   })
 }

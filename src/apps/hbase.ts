@@ -10,8 +10,8 @@ import { groupBy } from '../support/group.ts'
 import { hostPort } from '../support/host-port.ts'
 import type { Count, Int } from '../support/json-types.ts'
 import { plural } from '../support/plural.ts'
-import { ageOf, type Context, type Module, readParsed } from './application.ts'
-import { type Coverage, covered, uncoveredParts } from './coverage.ts'
+import { ageOf, type Context, filterAsync, type Module, readParsed } from './application.ts'
+import { type Coverage, covered, partsOfRoot } from './coverage.ts'
 import type { TreeNode } from './node.ts'
 import type { Survey } from './survey.ts'
 import { bytesOf } from './values.ts'
@@ -63,19 +63,12 @@ const PEER_STATE = { name: "HBase's ReplicationState message", parse: decodePeer
 
 export const hbase: Module<HbaseCluster> = {
   async find(survey) {
-    const candidates = survey.parentsOf('rs')
-    const genuine = await Promise.all(candidates.map((root) => isHbase(root, survey)))
-    return candidates
-      .filter((_, i) => genuine[i])
-      .map((root) => ({
-        kind: 'hbase',
-        path: root.path,
-        type: 'HBase',
-        running: root.has('master') || (root.child('rs')!.znode?.children ?? 0) > 0,
-        subtrees: root.childrenNamed(PARTS),
-        uncovered: () => uncoveredParts(COVERAGE, root, PARTS),
-        read: (context) => readCluster(root, context),
-      }))
+    const roots = await filterAsync(survey.parentsOf('rs'), (root) => isHbase(root, survey))
+    return roots.map((root) => ({
+      ...partsOfRoot('hbase', 'HBase', root, PARTS, COVERAGE),
+      running: root.has('master') || (root.child('rs')!.znode?.children ?? 0) > 0,
+      read: (context) => readCluster(root, context),
+    }))
   },
   summarize: ({ master, regionServers }) =>
     `${master === null ? 'no master' : `master ${hostPort(master)}`}, ${plural(regionServers.length, 'region server')}`,

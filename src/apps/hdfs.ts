@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { decodeActiveNodeInfo } from '../formats/payload/hadoop.ts'
 import type { Count, Int } from '../support/json-types.ts'
-import { ageOf, type Context, dateOf, type Module, readParsed } from './application.ts'
+import { ageOf, type Context, dateOf, type Module, readParsed, wholeSubtree } from './application.ts'
 import { covered, uncoveredIn } from './coverage.ts'
 import { BREADCRUMB, findElectors, LOCK } from './elector.ts'
 import type { TreeNode } from './node.ts'
@@ -42,11 +42,8 @@ export const uncoveredInElector = uncoveredIn(covered(`${LOCK} ${BREADCRUMB}`))
 export const hdfs: Module<Nameservice> = {
   find: async (survey, report) =>
     (await findElectors(survey, 'hdfs', report)).map((directory) => ({
-      kind: 'hdfs',
-      path: directory.path,
-      type: 'HDFS nameservice',
+      ...wholeSubtree('hdfs', 'HDFS nameservice', directory),
       running: directory.has(LOCK),
-      subtrees: [directory],
       uncovered: () => uncoveredInElector(directory),
       read: (context) => readNameservice(directory, context),
     })),

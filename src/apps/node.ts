@@ -104,6 +104,15 @@ export class TreeNode {
     return [...this.children()].sort((a, b) => compareText(a.name, b.name))
   }
 
+  /** Sorted. */
+  childNames(): string[] {
+    return this.sortedChildren().map(({ name }) => name)
+  }
+
+  hasEphemeralChild(): boolean {
+    return this.someChild(({ session }) => session !== null)
+  }
+
   someChild(test: (child: TreeNode) => boolean): boolean {
     for (const child of this.children()) if (test(child)) return true
     return false

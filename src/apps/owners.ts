@@ -5,7 +5,7 @@ import type { Application } from './application.ts'
 import { findAll } from './detect.ts'
 import { compareText } from './node.ts'
 import { KAZOO_LOCK_SUFFIX } from './recipes/names.ts'
-import { createReport } from './report.ts'
+import { Report } from './report.ts'
 import { surveyTree } from './survey.ts'
 
 export type Owner = Pick<Application, 'kind' | 'path' | 'type' | 'running'>
@@ -45,7 +45,7 @@ async function ownersOf(source: TreeSource, path: string, skip: (path: string) =
     survey = await surveyTree(source, path, skip)
   }
   if (survey === 'missing') return []
-  const { inspectable, others } = await findAll(survey, createReport())
+  const { inspectable, others } = await findAll(survey, new Report())
   const isAffected = (application: Application): boolean =>
     isWithin(application.path, path) ||
     application.subtrees.some((node) => isWithin(path, node.path) || isWithin(node.path, path))

@@ -4,7 +4,16 @@ import type { DataValue } from '../support/data-value.ts'
 import type { Count } from '../support/json-types.ts'
 import { plural } from '../support/plural.ts'
 import { baseName, parentPath } from '../support/znode-path.ts'
-import { type Age, ageOf, type Context, dateOf, type Inspectable, type Module, redactedData } from './application.ts'
+import {
+  type Age,
+  ageOf,
+  type Context,
+  dateOf,
+  filterAsync,
+  type Inspectable,
+  type Module,
+  redactedData,
+} from './application.ts'
 import { compareText, type TreeNode } from './node.ts'
 import { type ItemKind, type ItemName, parseItem } from './recipes/names.ts'
 import { isAssigned, type Sequence, sequenceOf } from './recipes/sequence.ts'
@@ -59,8 +68,7 @@ const FRAME_START = Buffer.of(0, 1, 0, 1)
 export const queues: Module<Queue> = {
   async find(survey) {
     const candidates = survey.withItems.flatMap((directory) => layoutOf(directory) ?? [])
-    const genuine = await Promise.all(candidates.map((layout) => isQueue(layout, survey)))
-    const layouts = candidates.filter((_, i) => genuine[i])
+    const layouts = await filterAsync(candidates, (layout) => isQueue(layout, survey))
     for (const directory of survey.withItems) assignLocks(directory, layouts)
     return Promise.all(layouts.map((layout) => queueAt(layout, survey)))
   },

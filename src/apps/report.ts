@@ -1,5 +1,5 @@
 import { CLIENT_FINDINGS } from '../ensemble/clients/findings.ts'
-import { bySeverity, type Finding, findingFactory } from '../support/finding.ts'
+import { type Finding, findingFactory } from '../support/finding.ts'
 import { groupBy } from '../support/group.ts'
 import { plural } from '../support/plural.ts'
 import { ZNODE_FINDINGS } from '../znodes/live/findings.ts'
@@ -20,40 +20,61 @@ const finding = findingFactory({
   ...ZNODE_FINDINGS,
 })
 
-/** Collects the findings of an inspection. */
-export interface Report {
-  add(...args: Parameters<typeof finding>): void
-  unreadable(path: string): void
-  /** The bytes are not quoted, because they may be a secret. */
-  unparsable(path: string, expected: string, bytes: number): void
-  /** False if a znode was unreadable or unparsable. */
-  readonly complete: boolean
-  findings(): readonly Finding[]
-}
-
 /** Further znodes with the same problem are only counted. */
 const MAX_LISTED = 50
 
-export function createReport(): Report {
-  const findings: Finding[] = []
-  const gaps = new Map<string, Finding>()
-  return {
-    add: (...args) => void findings.push(finding(...args)),
-    unreadable(path) {
-      const message = `no permission to read ${path}: its data and descendants are not inspected`
-      gaps.set(path, finding('znode.not-readable', 'warning', message, { path }))
-    },
-    unparsable(path, expected, bytes) {
-      const message = `cannot parse ${path} (${plural(bytes, 'byte')}): expected ${expected}`
-      gaps.set(path, finding('inspect.unparsable', 'warning', message, { path, evidence: { expected, bytes } }))
-    },
-    get complete() {
-      return gaps.size === 0
-    },
-    findings: () => [
-      ...findings.toSorted(byPath),
-      ...[...groupBy([...gaps.values()].sort(byPath), ({ code }) => code).values()].flatMap(capped),
-    ],
+/** Collects the findings of an inspection. The report of one application also passes them to its `parent`. */
+export class Report {
+  readonly #parent: Report | undefined
+  readonly #findings: Finding[] = []
+  readonly #gaps = new Map<string, Finding>()
+
+  constructor(parent?: Report) {
+    this.#parent = parent
+  }
+
+  add(...args: Parameters<typeof finding>): void {
+    this.#record(finding(...args))
+  }
+
+  notChecked(path: string, message: string, remedy: string): void {
+    this.add('inspect.not-checked', 'info', message, { path, remedy })
+  }
+
+  unreadable(path: string): void {
+    const message = `no permission to read ${path}: its data and descendants are not inspected`
+    this.#record(finding('znode.not-readable', 'warning', message, { path }), path)
+  }
+
+  /** The bytes are not quoted, because they may be a secret. */
+  unparsable(path: string, expected: string, bytes: number): void {
+    const message = `cannot parse ${path} (${plural(bytes, 'byte')}): expected ${expected}`
+    this.#record(finding('inspect.unparsable', 'warning', message, { path, evidence: { expected, bytes } }), path)
+  }
+
+  /** False if a znode was unreadable or unparsable. */
+  get complete(): boolean {
+    return this.#gaps.size === 0
+  }
+
+  get isFullyChecked(): boolean {
+    return this.complete && !this.#findings.some(({ code }) => code === 'inspect.not-checked')
+  }
+
+  /** The number of warnings and errors, apart from unreadable and unparsable znodes. */
+  get problems(): number {
+    return this.#findings.filter(({ severity }) => severity !== 'info').length
+  }
+
+  findings(): readonly Finding[] {
+    const gaps = groupBy([...this.#gaps.values()].sort(byPath), ({ code }) => code)
+    return [...this.#findings.toSorted(byPath), ...[...gaps.values()].flatMap(capped)]
+  }
+
+  #record(found: Finding, gapPath?: string): void {
+    if (gapPath === undefined) this.#findings.push(found)
+    else this.#gaps.set(gapPath, found)
+    if (this.#parent !== undefined) this.#parent.#record(found, gapPath)
   }
 }
 
@@ -68,11 +89,7 @@ function capped(findings: readonly Finding[]): readonly Finding[] {
   return [...findings.slice(0, MAX_LISTED), { ...next, message, evidence: { omitted } }]
 }
 
-export function worstFirst(findings: readonly Finding[]): readonly Finding[] {
-  return findings.toSorted(bySeverity)
-}
-
 /** Formats the first few names of a list for a message. */
-export function abbreviateList(names: readonly string[]): string {
-  return names.slice(0, 5).join(', ') + (names.length > 5 ? ` and ${names.length - 5} more` : '')
+export function abbreviateList(names: readonly string[], max = 5): string {
+  return names.slice(0, max).join(', ') + (names.length > max ? ` and ${names.length - max} more` : '')
 }

@@ -5,8 +5,16 @@ import { groupBy } from '../support/group.ts'
 import { hostText } from '../support/host-port.ts'
 import type { Count } from '../support/json-types.ts'
 import { plural } from '../support/plural.ts'
-import { type Age, ageOf, type Context, type Inspectable, type Module, parseValue } from './application.ts'
-import { covered, uncoveredParts } from './coverage.ts'
+import {
+  type Age,
+  ageOf,
+  type Context,
+  type Inspectable,
+  type Module,
+  parseValue,
+  wholeSubtree,
+} from './application.ts'
+import { covered, partsOfRoot } from './coverage.ts'
 import { CURATOR_INSTANCE, decodeName, isDubboUrl, parseProvider, type Registration } from './instances.ts'
 import { distinctNodes, type TreeNode } from './node.ts'
 import { MIN_INSTANCE_BYTES, type Survey } from './survey.ts'
@@ -30,6 +38,7 @@ export interface Service {
 const PROBE_BUDGET = 4000
 const MAX_PROBES = 32
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(\d{10})?$/
+const DUBBO_PARTS = ['providers', 'consumers', 'configurators', 'routers']
 
 export const services: Module<Service> = {
   find: async (survey) => [...(await curatorServices(survey)), ...dubboServices(survey)],
@@ -62,11 +71,8 @@ async function curatorServices({ withDocuments, values }: Survey): Promise<reado
     }
   }
   return [...found.values()].map(({ directory, recipe }) => ({
-    kind: 'services',
-    path: directory.path,
-    type: recipe,
-    running: directory.someChild(({ session }) => session !== null),
-    subtrees: [directory],
+    ...wholeSubtree('services', recipe, directory),
+    running: directory.hasEphemeralChild(),
     read: (context) => readCuratorService(directory, recipe, context),
   }))
 }
@@ -105,18 +111,11 @@ function dubboServices(survey: Survey): readonly Inspectable<Service>[] {
   const directories = [...survey.named('providers'), ...survey.named('consumers')]
     .filter((category) => category.someChild(({ name }) => isDubboUrl(name)))
     .map((category) => category.parent!)
-  return distinctNodes(directories).map((directory) => {
-    const categories = directory.childrenNamed(['providers', 'consumers', 'configurators', 'routers'])
-    return {
-      kind: 'services',
-      path: directory.path,
-      type: 'Dubbo',
-      running: categories.some((category) => category.someChild(({ session }) => session !== null)),
-      subtrees: categories,
-      uncovered: () => uncoveredParts(covered('providers consumers'), directory, ['configurators', 'routers']),
-      read: async (context) => readDubboService(directory, context),
-    }
-  })
+  return distinctNodes(directories).map((directory) => ({
+    ...partsOfRoot('services', 'Dubbo', directory, DUBBO_PARTS, covered('providers consumers')),
+    running: directory.childrenNamed(DUBBO_PARTS).some((category) => category.hasEphemeralChild()),
+    read: async (context) => readDubboService(directory, context),
+  }))
 }
 
 function readDubboService(directory: TreeNode, context: Context): Service {

@@ -1,7 +1,7 @@
 /* The election of the active YARN ResourceManager, with Hadoop's elector or with Curator's LeaderLatch. */
 import { decodeActiveRmInfo } from '../formats/payload/hadoop.ts'
 import { printableText } from '../formats/payload/text.ts'
-import { type Context, type Module, readParsed } from './application.ts'
+import { type Context, type Module, readParsed, wholeSubtree } from './application.ts'
 import { BREADCRUMB, findElectors, LOCK } from './elector.ts'
 import { type ElectorState, electorState, uncoveredInElector } from './hdfs.ts'
 import type { TreeNode } from './node.ts'
@@ -24,11 +24,8 @@ export const yarn: Module<YarnCluster> = {
     (await findElectors(survey, 'yarn', report)).map((directory) => {
       const leader = directory.has(LOCK) ? undefined : inOrder(contendersIn(directory, 'election'))[0]?.node
       return {
-        kind: 'yarn',
-        path: directory.path,
-        type: 'YARN cluster',
+        ...wholeSubtree('yarn', 'YARN cluster', directory),
         running: directory.has(LOCK) || leader !== undefined,
-        subtrees: [directory],
         uncovered: () => (leader ? [] : uncoveredInElector(directory)),
         read: (context) => (leader ? readLatch(directory, leader, context) : readElector(directory, context)),
       }

@@ -2,7 +2,7 @@ import { inspectionText, type View } from '../render/inspect/common.ts'
 import type { Progress } from '../support/progress.ts'
 import { ZkopsCommand } from './base-command.ts'
 import { exitCodeOfFindings } from './exit-codes.ts'
-import { INSPECT_INPUT_ARG, type InspectFlags, inspectInput } from './flags/inspect.ts'
+import { HISTORY, INSPECT, INSPECT_INPUT_ARG, type InspectFlags, inspectInput } from './flags/inspect.ts'
 
 interface Options {
   readonly input: ReturnType<typeof inspectInput>
@@ -16,6 +16,7 @@ export abstract class InspectCommand extends ZkopsCommand {
   static override completion = { dir: 'snapshot', '--root': 'znode' } as const
   static override archiveInputs = ['dir', '--config', '--log-dir']
   static override args = { dir: INSPECT_INPUT_ARG }
+  static override flags: typeof INSPECT = { ...HISTORY, ...INSPECT }
 
   protected async parseOptions(): Promise<Options> {
     const { args, flags } = await this.parse<InspectFlags, object, { dir?: string }>()

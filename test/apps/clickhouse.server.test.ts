@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { NO_SESSIONS } from '../../src/apps/application.ts'
 import { findKind, skipRuleFor } from '../../src/apps/detect.ts'
-import { createReport } from '../../src/apps/report.ts'
+import { Report } from '../../src/apps/report.ts'
 import { surveyTree } from '../../src/apps/survey.ts'
 import { type Session, withSession } from '../../src/net/client/session.ts'
 import { noProgress } from '../../src/support/progress.ts'
@@ -73,7 +73,7 @@ test('the walk skips the bulk of a table, and a concurrent insert is not reporte
 
     // The survey now has a counter that is older than the parts.
     await allocate(session, '/busy', 3)
-    const report = createReport()
+    const report = new Report()
     const [found] = await findKind(survey, 'clickhouse', report)
     const { serverPath, stat, timeMs: nowMs } = source
     await found.read({ values: survey.values, report, sessions: NO_SESSIONS, nowMs, serverPath, stat })

@@ -11,19 +11,15 @@ import { entriesText } from './text.ts'
 type Table = TableFacts['table']
 type AddFinding = Report['add']
 
-/** Returns the number of warnings and errors. */
-export function checkTable(facts: TableFacts, report: Report): number {
+export function checkTable(facts: TableFacts, report: Report): void {
   const { table, replicas, drop, isCleanupOverdue } = facts
   const { path, missing } = table
-  let problems = 0
-  const add: AddFinding = (code, severity, message, details) => {
-    if (severity !== 'info') problems++
+  const add: AddFinding = (code, severity, message, details) =>
     report.add(code, severity, message, { path, ...details })
-  }
-  if (drop === 'running') return 0
+  if (drop === 'running') return
   if (drop === 'abandoned' || table.totalReplicas === 0) {
     add('clickhouse.no-replicas', 'warning', `table ${path} has no replicas: its znodes are left from a drop`)
-    return problems
+    return
   }
   if (missing.length > 0) {
     const evidence = { missing: missing.join(', ') }
@@ -42,7 +38,6 @@ export function checkTable(facts: TableFacts, report: Report): number {
   }
   checkCounters(table, add)
   checkMutations(facts, add)
-  return problems
 }
 
 function dropStatement({ path }: Table, { name }: Replica): string {

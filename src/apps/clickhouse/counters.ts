@@ -73,8 +73,11 @@ export async function confirmCounters(
   }
   if (undecided.length > 0) {
     const message = `the counter ${undecided[0]} of table ${root.path} was not checked: ClickHouse Keeper does not report it exactly`
-    const remedy = 'Insert a row into the partition, and check that ClickHouse has kept it.'
-    context.report.add('inspect.not-checked', 'info', message, { path: root.path, remedy })
+    context.report.notChecked(
+      root.path,
+      message,
+      'Insert a row into the partition, and check that ClickHouse has kept it.',
+    )
   }
   return behind
 }

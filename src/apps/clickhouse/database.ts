@@ -5,6 +5,7 @@ import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
 import { ageAt, type Context, readParsed } from '../application.ts'
 import type { TreeNode } from '../node.ts'
+import { Report } from '../report.ts'
 import { bytesOf } from '../values.ts'
 import { POINTER, sequenceName, sequenceNumbers } from './formats.ts'
 import { isHeld } from './layout.ts'
@@ -54,14 +55,14 @@ export async function readDatabase(root: TreeNode, context: Context): Promise<Da
     }
   }
   const replicas = await Promise.all(directory.sortedChildren().map(read))
-  let problems = replicas.filter((replica) => reportReplica(path, replica, context)).length
+  const report = new Report(context.report)
+  for (const replica of replicas) checkReplica(path, replica, report)
   if (replicas.length === 0 && !directory.unreadable) {
     const message = `database ${path} has no replicas: its znodes are left from a drop or a failed CREATE DATABASE`
     const remedy = 'Check in system.databases whether a server still has a database with this path.'
-    context.report.add('clickhouse.no-replicas', 'warning', message, { path, remedy })
-    problems++
+    report.add('clickhouse.no-replicas', 'warning', message, { path, remedy })
   }
-  return { kind: 'database', path, problems, maxLogPointer, replicas }
+  return { kind: 'database', path, problems: report.problems, maxLogPointer, replicas }
 }
 
 /** If no child was ever deleted, the replica has never had an `active` znode, and its release may not create one. */
@@ -70,8 +71,7 @@ function isActive(replica: TreeNode): boolean | null {
   return (replica.creates ?? 0) > replica.childCount ? false : null
 }
 
-/** Returns whether the replica has a problem. */
-function reportReplica(path: string, replica: DatabaseReplica, { report }: Context): boolean {
+function checkReplica(path: string, replica: DatabaseReplica, report: Report): void {
   const { name, active, halfDropped, lag, lagMs } = replica
   const subject = `replica ${name} of database ${path}`
   const details = { path, evidence: { replica: name, lag, lagMs } }
@@ -87,6 +87,5 @@ function reportReplica(path: string, replica: DatabaseReplica, { report }: Conte
     const message = `${subject} is ${behind}; the oldest has waited for ${spanText(lagMs)}`
     const remedy = 'Check the log of its server for the statement that fails.'
     report.add('clickhouse.replica-lag', 'warning', message, { ...details, remedy })
-  } else return false
-  return true
+  }
 }

@@ -1,7 +1,6 @@
 /* ClickHouse: replicated tables, Replicated databases and the queue of ON CLUSTER statements. */
 import { plural } from '../../support/plural.ts'
-import type { Inspectable, Module } from '../application.ts'
-import type { TreeNode } from '../node.ts'
+import { type Context, type Module, wholeSubtree } from '../application.ts'
 import { type Database, readDatabase } from './database.ts'
 import { type DdlQueue, readDdlQueue } from './ddl.ts'
 import {
@@ -10,7 +9,6 @@ import {
   hasActiveReplica,
   isHeld,
   skipModeFor,
-  type TableLayout,
   uncoveredInDatabase,
   uncoveredInTable,
 } from './layout.ts'
@@ -18,7 +16,6 @@ import { type Table, tableReader } from './table.ts'
 import { entriesText } from './text.ts'
 
 export type ClickHouseEntry = Table | Database | DdlQueue
-type Found = Inspectable<ClickHouseEntry>
 
 export const clickhouse: Module<ClickHouseEntry> = {
   ownsRecipes: true,
@@ -27,9 +24,23 @@ export const clickhouse: Module<ClickHouseEntry> = {
     const tables = survey.clickhouseTables
     const read = tableReader(tables)
     return [
-      ...tables.map((table, index) => tableAt(table, (context) => read(index, context))),
-      ...findDatabases(survey).map(databaseAt),
-      ...findDdlQueues(survey).map((queue) => ddlQueueAt(queue, tables)),
+      ...tables.map((table, index) => ({
+        ...wholeSubtree('clickhouse', 'ClickHouse table', table.root),
+        running: hasActiveReplica(table),
+        uncovered: () => uncoveredInTable(table.root),
+        read: (context: Context) => read(index, context),
+      })),
+      ...findDatabases(survey).map((root) => ({
+        ...wholeSubtree('clickhouse-database', 'ClickHouse database', root),
+        running: root.child('replicas')!.someChild((replica) => isHeld(replica.child('active'))),
+        uncovered: () => uncoveredInDatabase(root),
+        read: (context: Context) => readDatabase(root, context),
+      })),
+      ...findDdlQueues(survey).map((queue) => ({
+        ...wholeSubtree('clickhouse-ddl', 'ClickHouse DDL queue', queue),
+        running: queue.someChild((task) => (task.child('active')?.childCount ?? 0) > 0),
+        read: (context: Context) => readDdlQueue(queue, tables, context),
+      })),
     ]
   },
   summarize(entry) {
@@ -42,40 +53,4 @@ export const clickhouse: Module<ClickHouseEntry> = {
     const log = entry.logEntries === null ? '' : `, ${entriesText(entry.logEntries)} in the log`
     return (entry.totalReplicas === null ? 'replicas unknown' : state) + log
   },
-}
-
-function tableAt(table: TableLayout, read: Found['read']): Found {
-  const { root } = table
-  return {
-    kind: 'clickhouse',
-    path: root.path,
-    type: 'ClickHouse table',
-    running: hasActiveReplica(table),
-    subtrees: [root],
-    uncovered: () => uncoveredInTable(root),
-    read,
-  }
-}
-
-function databaseAt(root: TreeNode): Found {
-  return {
-    kind: 'clickhouse-database',
-    path: root.path,
-    type: 'ClickHouse database',
-    running: root.child('replicas')!.someChild((replica) => isHeld(replica.child('active'))),
-    subtrees: [root],
-    uncovered: () => uncoveredInDatabase(root),
-    read: (context) => readDatabase(root, context),
-  }
-}
-
-function ddlQueueAt(queue: TreeNode, tables: readonly TableLayout[]): Found {
-  return {
-    kind: 'clickhouse-ddl',
-    path: queue.path,
-    type: 'ClickHouse DDL queue',
-    running: queue.someChild((task) => (task.child('active')?.childCount ?? 0) > 0),
-    subtrees: [queue],
-    read: (context) => readDdlQueue(queue, tables, context),
-  }
 }

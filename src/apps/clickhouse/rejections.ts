@@ -1,7 +1,7 @@
 /* Checks the insert quorum and metadata version, which can make a table with healthy replicas reject statements. */
 import { spanText } from '../../support/duration.ts'
 import { plural } from '../../support/plural.ts'
-import { ageOf, type Context, parseValue, readParsed } from '../application.ts'
+import { ageOf, type Context, filterAsync, parseValue, readParsed } from '../application.ts'
 import { childPicker, type TreeNode } from '../node.ts'
 import { shell } from '../quote.ts'
 import { abbreviateList } from '../report.ts'
@@ -12,12 +12,12 @@ import { hasBacklog, type ReplicaFacts } from './replica.ts'
 
 const pickStatus = childPicker(['status'])
 
-/** Undefined if there is nothing to read, as for nearly every table. Otherwise resolves to the number of warnings. */
+/** Undefined if there is nothing to read, as for nearly every table. */
 export function checkRejections(
   table: TableLayout,
   replicas: readonly ReplicaFacts[],
   context: Context,
-): Promise<number> | undefined {
+): Promise<unknown> | undefined {
   const { quorum, metadata, lost_part_count: lostParts } = table.nodes
   const status = quorum && pickStatus(quorum).status
   const version = metadata?.znode?.stat.version
@@ -25,11 +25,11 @@ export function checkRejections(
     ({ replica, metadataVersion }) =>
       version !== undefined && metadataVersion !== null && metadataVersion !== version && replica.lost === false,
   )
-  const checks: Promise<boolean>[] = []
+  const checks: Promise<void>[] = []
   if (status !== undefined) checks.push(checkQuorum(table.root, status, replicas, context))
   if (differing.length > 0) checks.push(checkVersions(table.root, metadata!, differing, context))
   if (lostParts !== undefined && lostParts.dataBytes > 0) checks.push(noteLostParts(table.root, lostParts, context))
-  return checks.length === 0 ? undefined : Promise.all(checks).then((all) => all.filter(Boolean).length)
+  return checks.length === 0 ? undefined : Promise.all(checks)
 }
 
 async function checkQuorum(
@@ -37,11 +37,11 @@ async function checkQuorum(
   status: TreeNode,
   replicas: readonly ReplicaFacts[],
   context: Context,
-): Promise<boolean> {
+): Promise<void> {
   const part = await readParsed(context, status.path, QUORUM_PART)
   // On a live server, the value may belong to a later insert, whose part was not listed.
   const currentZnode = await context.stat(status.path)
-  if (!part || typeof currentZnode === 'string' || currentZnode.stat.czxid !== status.znode?.stat.czxid) return false
+  if (!part || typeof currentZnode === 'string' || currentZnode.stat.czxid !== status.znode?.stat.czxid) return
   const { ageMs } = ageOf(status, context)
   const isKnown = replicas.every(({ replica }) => replica.parts !== null)
   const holders = replicas.filter(({ parts }) => parts?.has(part)).map(({ replica }) => replica.name)
@@ -50,13 +50,12 @@ async function checkQuorum(
     const message = `table ${path} rejects quorum inserts: it waits for a quorum for part ${part}, which no replica has`
     const remedy = `Check that the part was dropped on purpose, and that system.parts has it on no server. Only then run "${shell`zkops znode rm ${status.path}`}".`
     context.report.add('clickhouse.quorum-pending', 'warning', message, { ...details, remedy })
-    return true
+    return
   }
   const isOverdue = (ageMs ?? 0) > QUORUM_TIMEOUT_MS
   const age = ageMs === null ? '' : ` after ${spanText(ageMs)}`
   const message = `table ${path} rejects further quorum inserts until part ${part} has its quorum, which it lacks${age}`
   context.report.add('clickhouse.quorum-pending', isOverdue ? 'warning' : 'info', message, details)
-  return isOverdue
 }
 
 /** A replica that is behind may still have the ALTER in its queue, or unread in the log. */
@@ -65,7 +64,7 @@ async function checkVersions(
   metadata: TreeNode,
   differing: readonly ReplicaFacts[],
   context: Context,
-): Promise<boolean> {
+): Promise<void> {
   const { version } = metadata.znode!.stat
   const isStuck = async (facts: ReplicaFacts): Promise<boolean> => {
     if (facts.metadataVersion! > version) return true
@@ -75,24 +74,21 @@ async function checkVersions(
     const replicaVersion = await readParsed(context, facts.queue.parent!.below('metadata_version'), VERSION)
     return typeof queue !== 'string' && queue.children === 0 && replicaVersion === facts.metadataVersion
   }
-  const verdicts = await Promise.all(differing.map(isStuck))
+  const stuck = await filterAsync(differing, isStuck)
   const currentZnode = await context.stat(metadata.path)
-  if (typeof currentZnode === 'string' || currentZnode.stat.version !== version) return false
-  const stuck = differing.filter((_, index) => verdicts[index])
+  if (typeof currentZnode === 'string' || currentZnode.stat.version !== version) return
   const reported = stuck.length > 0 ? stuck : differing
   const list = abbreviateList(reported.map(({ replica, metadataVersion }) => `${replica.name} has ${metadataVersion}`))
   const effect = stuck.length > 0 ? 'rejects ALTER' : 'may still be applying an ALTER'
   const message = `table ${path} ${effect}: its metadata has version ${version}, but replica ${list}`
   const details = { path, evidence: { version, replica: reported[0]!.replica.name } }
   context.report.add('clickhouse.metadata-version', stuck.length > 0 ? 'warning' : 'info', message, details)
-  return stuck.length > 0
 }
 
-async function noteLostParts({ path }: TreeNode, counter: TreeNode, { values, report }: Context): Promise<false> {
+async function noteLostParts({ path }: TreeNode, counter: TreeNode, { values, report }: Context): Promise<void> {
   const parts = parseValue(report, counter.path, await values.one(counter.path), POINTER)
   if (parts) {
     const message = `table ${path} has lost ${plural(parts, 'part')} for good since it was created`
     report.add('clickhouse.parts-lost', 'info', message, { path, evidence: { parts } })
   }
-  return false
 }

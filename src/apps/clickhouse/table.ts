@@ -4,6 +4,7 @@ import { limitHeapGrowth } from '../../support/heap-growth.ts'
 import type { Count } from '../../support/json-types.ts'
 import { ageAt, type Context } from '../application.ts'
 import type { TreeNode } from '../node.ts'
+import { Report } from '../report.ts'
 import { bytesOf, type Value } from '../values.ts'
 import { checkTable } from './checks.ts'
 import { type CounterBehind, confirmCounters, suspectCounters } from './counters.ts'
@@ -134,9 +135,11 @@ async function readTable({ root, nodes }: TableLayout, read: readonly Value[], c
   const drop = nodes.dropped === undefined ? null : nodes.dropped.childCount > 0 ? 'running' : 'abandoned'
   const isCleanupOverdue = (log?.length ?? 0) > MAX_CONSUMED_ENTRIES && (await hasOldEntries(logs, replicas, context))
   const logTail = (table.mutationAgeMs ?? 0) > MUTATION_STALL_MS ? await readLogTail(logs, context) : []
-  table.problems = checkTable({ table, replicas: facts, drop, isCleanupOverdue, logTail }, context.report)
-  const rejections = drop === null ? checkRejections({ root, nodes }, facts, context) : undefined
-  if (rejections !== undefined) table.problems += await rejections
+  const report = new Report(context.report)
+  checkTable({ table, replicas: facts, drop, isCleanupOverdue, logTail }, report)
+  const rejections = drop === null ? checkRejections({ root, nodes }, facts, { ...context, report }) : undefined
+  if (rejections !== undefined) await rejections
+  table.problems = report.problems
   return table
 }
 

@@ -2,19 +2,14 @@
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { baseName, parentPath } from '../../support/znode-path.ts'
 import { compareText } from '../node.ts'
-import { singleZnodeTracker } from './single.ts'
-import type { Tracker } from './tracker.ts'
+import { markedBy, singleZnodeTracker, type Tracker } from './tracker.ts'
 
 const ACTIVE = /\/replicas\/([^/]+\/is_active|[^/|]+\|[^/]+\/active)$/
 const CANDIDATE = /\/leader_election\/leader_election-\d{10}$/
 const MULTIPLE_LEADERS = ' (multiple leaders Ok)'
 
 export function clickhouseTrackers(): readonly Tracker[] {
-  const roots = new Set<string>()
-  const observe = (path: string): void => {
-    if (path.endsWith('/block_numbers') || path.endsWith('/max_log_ptr')) roots.add(parentPath(path))
-  }
-  const confirms = (path: string): boolean => roots.has(path)
+  const { observe, confirms } = markedBy('/block_numbers', '/max_log_ptr')
   const replicas = singleZnodeTracker({
     kind: 'clickhouse',
     role: 'replica',

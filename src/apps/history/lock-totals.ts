@@ -1,3 +1,4 @@
+import { getOrInsert } from '../../support/group.ts'
 import type { Count } from '../../support/json-types.ts'
 import { compareText } from '../node.ts'
 import type { AppEvent } from './events.ts'
@@ -26,32 +27,29 @@ export interface LockTotals {
 type Sum = { count: number; total: number; max: number }
 type Tally = { acquired: number; broken: number; expired: number; gaveUp: number; hold: Sum; wait: Sum }
 
-export interface LockCounter {
-  add(event: AppEvent): void
-  /** Sorted by path. */
-  totals(): readonly LockTotals[]
-}
+export class LockCounter {
+  readonly #tallies = new Map<string, Tally>()
 
-export function lockCounter(): LockCounter {
-  const tallies = new Map<string, Tally>()
-  const empty = (): Sum => ({ count: 0, total: 0, max: 0 })
-  return {
-    add({ path, event, cause, holdMs, waitMs }) {
-      const tally = tallies.get(path) ?? { acquired: 0, broken: 0, expired: 0, gaveUp: 0, hold: empty(), wait: empty() }
-      tallies.set(path, tally)
-      if (event === 'gave-up') return void tally.gaveUp++
-      if (event === 'acquired') tally.acquired++
-      if (event === 'broken') tally.broken++
-      if (cause === 'session-expired') tally.expired++
-      record(tally.hold, holdMs)
-      record(tally.wait, waitMs)
-    },
-    totals: () =>
-      [...tallies]
-        .map(([path, tally]) => ({ path, ...tally, hold: durations(tally.hold), wait: durations(tally.wait) }))
-        .sort((a, b) => compareText(a.path, b.path)),
+  add({ path, event, cause, holdMs, waitMs }: AppEvent): void {
+    const tally = getOrInsert(this.#tallies, path, emptyTally)
+    if (event === 'gave-up') return void tally.gaveUp++
+    if (event === 'acquired') tally.acquired++
+    if (event === 'broken') tally.broken++
+    if (cause === 'session-expired') tally.expired++
+    record(tally.hold, holdMs)
+    record(tally.wait, waitMs)
+  }
+
+  /** Sorted by path. */
+  totals(): readonly LockTotals[] {
+    return [...this.#tallies]
+      .map(([path, tally]) => ({ path, ...tally, hold: durations(tally.hold), wait: durations(tally.wait) }))
+      .sort((a, b) => compareText(a.path, b.path))
   }
 }
+
+const emptySum = (): Sum => ({ count: 0, total: 0, max: 0 })
+const emptyTally = (): Tally => ({ acquired: 0, broken: 0, expired: 0, gaveUp: 0, hold: emptySum(), wait: emptySum() })
 
 function record(sum: Sum, ms: number | null): void {
   if (ms === null) return

@@ -8,13 +8,9 @@ import { parseServerName, serverText } from '../hbase.ts'
 import { CURATOR_INSTANCE, isDubboUrl, parseProvider } from '../instances.ts'
 import { BROKER, CONTROLLER } from '../kafka/formats.ts'
 import { MIN_INSTANCE_BYTES } from '../survey.ts'
-import { singleZnodeTracker } from './single.ts'
-import type { Occupant, TrackedNode, Tracker } from './tracker.ts'
-
-const EMPTY = new Uint8Array()
+import { EMPTY, markedBy, type Occupant, singleZnodeTracker, type TrackedNode, type Tracker } from './tracker.ts'
 
 export function kafkaTrackers(): readonly Tracker[] {
-  const roots = new Set<string>()
   const controller = singleZnodeTracker({
     kind: 'kafka',
     role: 'controller',
@@ -22,9 +18,6 @@ export function kafkaTrackers(): readonly Tracker[] {
     matches: (path) => path.endsWith('/controller'),
     holderName: (data) => CONTROLLER.parse(data)?.id.toString() ?? null,
   })
-  const observe = (path: string): void => {
-    if (path.endsWith('/controller_epoch')) roots.add(parentPath(path))
-  }
   const brokers = singleZnodeTracker({
     kind: 'kafka',
     role: 'broker',
@@ -32,7 +25,7 @@ export function kafkaTrackers(): readonly Tracker[] {
     matches: (path, isEphemeral) => isEphemeral && /\/brokers\/ids\/\d+$/.test(path),
     holderName: (data, path) => BROKER.parse(data) && baseName(path),
   })
-  return [{ ...controller, observe, confirms: (path) => roots.has(path) }, brokers]
+  return [{ ...controller, ...markedBy('/controller_epoch') }, brokers]
 }
 
 export function hbaseTrackers(): readonly Tracker[] {

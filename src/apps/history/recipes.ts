@@ -1,10 +1,11 @@
 /* Trackers for locks and elections. */
 import { printableText } from '../../formats/payload/text.ts'
+import { getOrInsert } from '../../support/group.ts'
 import { baseName, childPath, parentPath } from '../../support/znode-path.ts'
 import { redactedData } from '../application.ts'
 import { KAZOO_LOCK_SUFFIX, parseContender } from '../recipes/names.ts'
 import { lockWaitQueue, semaphoreWaitQueue, type WaitQueue, type WaitQueueEntry } from '../recipes/wait-queue.ts'
-import type { Occupant, Role, TrackedNode, Tracker } from './tracker.ts'
+import { markedBy, type Occupant, type Role, type TrackedNode, type Tracker } from './tracker.ts'
 
 interface TrackedEntry extends WaitQueueEntry {
   readonly node: TrackedNode
@@ -14,18 +15,10 @@ interface TrackedEntry extends WaitQueueEntry {
 const cachedContenders = new WeakMap<TrackedNode, TrackedEntry>()
 
 function contenderOf(node: TrackedNode): TrackedEntry {
-  let contender = cachedContenders.get(node)
-  if (contender === undefined) {
-    contender = {
-      ...parseContender(baseName(node.path))!,
-      node,
-      session: node.session,
-      czxid: node.czxid,
-      who: idIn(node),
-    }
-    cachedContenders.set(node, contender)
-  }
-  return contender
+  return getOrInsert(cachedContenders, node, () => {
+    const { path, session, czxid } = node
+    return { ...parseContender(baseName(path))!, node, session, czxid, who: idIn(node) }
+  })
 }
 
 /** The participant's data, if it is short text. */
@@ -34,20 +27,16 @@ function idIn({ path, data }: TrackedNode): string | null {
   return printableText(data)
 }
 
-function occupantsOf(
-  kind: string,
-  path: string,
-  role: Role,
-  { holders, waiters }: WaitQueue<TrackedEntry>,
-): Occupant[] {
-  return [...holders, ...waiters].map(({ node, who }, i) => ({
+function occupantsOf(kind: string, path: string, role: Role, queue: WaitQueue<TrackedEntry>): Occupant[] {
+  const occupant = ({ node, who }: TrackedEntry, waiting: boolean): Occupant => ({
     kind,
     path,
     role,
     node,
     who,
-    waiting: i >= holders.length,
-  }))
+    waiting,
+  })
+  return [...queue.holders.map((one) => occupant(one, false)), ...queue.waiters.map((one) => occupant(one, true))]
 }
 
 /**
@@ -115,11 +104,9 @@ export function yarnLatchTracker(): Tracker {
 }
 
 export function masterWorkerTracker(): Tracker {
-  const [withWorkers, withMaster] = [new Set<string>(), new Set<string>()]
+  const [withWorkers, withMaster] = [markedBy('/workers'), new Set<string>()]
   return {
-    observe(path) {
-      if (path.endsWith('/workers')) withWorkers.add(parentPath(path))
-    },
+    observe: withWorkers.observe,
     groupOf(path, isEphemeral) {
       if (!isEphemeral) return undefined
       if (path.endsWith('/master')) withMaster.add(parentPath(path))
@@ -133,6 +120,6 @@ export function masterWorkerTracker(): Tracker {
           ? { ...common, path: parentPath(directory), role: 'worker', who: baseName(group) }
           : { ...common, path: directory, role: 'master', who: idIn(node) }
       }),
-    confirms: (path) => withWorkers.has(path) && withMaster.has(path),
+    confirms: (path) => withWorkers.confirms(path) && withMaster.has(path),
   }
 }

@@ -4,6 +4,7 @@ import { nodeKind } from '../../formats/snapshot/owner.ts'
 import { appliedOps } from '../../formats/txnlog/applied.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import type { Txn, TxnBody } from '../../formats/txnlog/types.ts'
+import { getOrInsert } from '../../support/group.ts'
 import type { TreeSource } from '../../znodes/source.ts'
 import { type AppEvent, type Change, initialTenures, type Tenures, transition, type Vacancies } from './events.ts'
 import type { TrackedNode, Tracker } from './tracker.ts'
@@ -37,9 +38,8 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
       tracker.observe?.(path)
       const key = tracker.groupOf(path, session !== null, data?.length ?? 0)
       if (key === undefined || tracker.accepts?.(node) === false) continue
-      const group = byKey.get(key) ?? { tracker, key, nodes: new Map(), tenures: new Map() }
+      const group = getOrInsert(byKey, key, () => ({ tracker, key, nodes: new Map(), tenures: new Map() }))
       copy ??= { ...node, data: data && new Uint8Array(data) }
-      byKey.set(key, group)
       group.nodes.set(path, copy)
       touched.add(group)
       joined.push(group)

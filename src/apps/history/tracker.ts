@@ -1,4 +1,5 @@
 /* The interface through which an application selects the znodes to track and derives roles from them. */
+import { parentPath } from '../../support/znode-path.ts'
 
 /** The state of a znode at the current point of the replay. */
 export interface TrackedNode {
@@ -69,4 +70,42 @@ export interface Tracker {
   dependents?(group: string): ((other: string) => boolean) | undefined
   /** Called at the end, because the znodes that identify a layout can appear after its first events. */
   confirms?(path: string): boolean
+}
+
+export const EMPTY = new Uint8Array()
+
+/** Confirms an application once its root has had a child that ends in one of `suffixes`. */
+export function markedBy(...suffixes: readonly string[]): Required<Pick<Tracker, 'observe' | 'confirms'>> {
+  const roots = new Set<string>()
+  return {
+    observe(path) {
+      for (const suffix of suffixes) if (path.endsWith(suffix)) roots.add(parentPath(path))
+    },
+    confirms: (path) => roots.has(path),
+  }
+}
+
+interface SingleZnodeOptions {
+  readonly kind: string
+  readonly role: Role
+  /** The number of levels between the application's path and the znode. */
+  readonly levels: number
+  matches(path: string, isEphemeral: boolean, dataBytes: number): boolean
+  /** Returns null if the znode does not identify a holder. */
+  holderName(data: Uint8Array, path: string): string | null
+  part?(path: string): string
+}
+
+/** Tracks a role that is determined by a single znode. */
+export function singleZnodeTracker({ kind, role, levels, matches, holderName, part }: SingleZnodeOptions): Tracker {
+  return {
+    groupOf: (path, isEphemeral, dataBytes) => (matches(path, isEphemeral, dataBytes) ? path : undefined),
+    occupants: (group, nodes) =>
+      nodes.flatMap((node) => {
+        const name = holderName(node.data ?? EMPTY, node.path)
+        let path = group
+        for (let level = 0; level < levels; level++) path = parentPath(path)
+        return name === null ? [] : [{ kind, path, part: part?.(group), role, node, who: name, waiting: false }]
+      }),
+  }
 }

@@ -2,7 +2,7 @@
 import type { Count, Int } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
 import { type Age, ageOf, type Context, dateOf, type Module, readParsed } from '../application.ts'
-import { type Coverage, covered, uncoveredParts } from '../coverage.ts'
+import { type Coverage, covered, partsOfRoot } from '../coverage.ts'
 import type { TreeNode } from '../node.ts'
 import { abbreviateList } from '../report.ts'
 import { BROKER, CLUSTER_ID, CONTROLLER, type Controller, EPOCH, MIGRATION, type MigrationInfo } from './formats.ts'
@@ -66,12 +66,8 @@ export const kafka: Module<KafkaCluster> = {
       .parentsOf('brokers')
       .filter(isKafka)
       .map((root) => ({
-        kind: 'kafka',
-        path: root.path,
-        type: 'Kafka',
+        ...partsOfRoot('kafka', 'Kafka', root, PARTS, COVERAGE),
         running: (root.child('brokers')!.child('ids')?.znode?.children ?? 0) > 0,
-        subtrees: root.childrenNamed(PARTS),
-        uncovered: () => uncoveredParts(COVERAGE, root, PARTS),
         read: (context) => readCluster(root, context),
       })),
   summarize({ brokers, controller, topics }) {
@@ -90,9 +86,9 @@ function isKafka(root: TreeNode): boolean {
 
 async function readCluster(root: TreeNode, context: Context): Promise<KafkaCluster> {
   const [ids, topics] = ['ids', 'topics'].map((name) => root.child('brokers')!.child(name))
-  const deleting = namesIn(root.child('admin')?.child('delete_topics'))
+  const deleting = root.child('admin')?.child('delete_topics')?.childNames() ?? []
   const deleted = new Set(deleting)
-  const names = namesIn(topics).filter((name) => !deleted.has(name))
+  const names = (topics?.childNames() ?? []).filter((name) => !deleted.has(name))
   const [clusterId, controller, epoch, migration, brokers, stored] = await Promise.all([
     readParsed(context, root.below('cluster/id'), CLUSTER_ID),
     readParsed(context, root.below('controller'), CONTROLLER),
@@ -126,10 +122,6 @@ async function readCluster(root: TreeNode, context: Context): Promise<KafkaClust
   checkPartitions(cluster, context, isAlive)
   checkController(root, cluster, { controller, isAlive, stored }, context)
   return cluster
-}
-
-function namesIn(directory: TreeNode | undefined): string[] {
-  return directory?.sortedChildren().map(({ name }) => name) ?? []
 }
 
 async function readBrokers(ids: TreeNode | undefined, context: Context): Promise<readonly Broker[]> {

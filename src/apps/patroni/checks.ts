@@ -52,10 +52,7 @@ export function checkCluster(evidence: Evidence, context: Context): void {
   for (const one of observed) checkMember(one, evidence, context.nowMs, add)
   if (leader !== null && cluster.leaderLsn === null && members.length > 1) {
     const message = `the replication lag of ${subject} was not checked: the leader has not published its position`
-    context.report.add('inspect.not-checked', 'info', message, {
-      path,
-      remedy: 'Read pg_stat_replication on the leader.',
-    })
+    context.report.notChecked(path, message, 'Read pg_stat_replication on the leader.')
   }
   if (leader !== null && cluster.absentMembers.length > 0) {
     add(

@@ -2,7 +2,17 @@
 import type { Count, Int } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
 import { baseName, parentPath } from '../../support/znode-path.ts'
-import { type Age, ageOf, type Context, type Format, jsonObject, type Module, readParsed } from '../application.ts'
+import {
+  type Age,
+  ageOf,
+  type Context,
+  type Format,
+  filterAsync,
+  jsonObject,
+  type Module,
+  readParsed,
+  wholeSubtree,
+} from '../application.ts'
 import { covered, uncoveredIn } from '../coverage.ts'
 import { distinctNodes, type TreeNode } from '../node.ts'
 import { bytesOf, type ValueReader } from '../values.ts'
@@ -78,19 +88,13 @@ export const patroni: Module<PatroniCluster> = {
   ownsRecipes: true,
   async find(survey) {
     const parents = [...survey.parentsOf('initialize'), ...survey.parentsOf('members')]
-    const roots = distinctNodes(parents)
-    const confirmed = await Promise.all(roots.map((root) => isScope(root, survey.values)))
-    return roots
-      .filter((_, index) => confirmed[index])
-      .map((root) => ({
-        kind: 'patroni',
-        path: root.path,
-        type: 'Patroni',
-        running: root.child('members')?.someChild(({ session }) => session !== null) ?? false,
-        subtrees: [root],
-        uncovered: () => uncovered(root),
-        read: (context) => readCluster(root, context),
-      }))
+    const roots = await filterAsync(distinctNodes(parents), (root) => isScope(root, survey.values))
+    return roots.map((root) => ({
+      ...wholeSubtree('patroni', 'Patroni', root),
+      running: root.child('members')?.hasEphemeralChild() ?? false,
+      uncovered: () => uncovered(root),
+      read: (context) => readCluster(root, context),
+    }))
   },
   summarize: ({ leader, leaderKnown, members, paused, standbyCluster }) =>
     [

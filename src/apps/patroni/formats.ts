@@ -4,22 +4,27 @@ import { textOf } from '../../formats/txnlog/filter.ts'
 import { attempt } from '../../support/attempt.ts'
 import { isRecord } from '../../support/is-record.ts'
 import type { Count } from '../../support/json-types.ts'
-import { dateOf, type Format, integerOrNull, jsonFormat, jsonObject, stringOrNull } from '../application.ts'
+import {
+  dateOf,
+  type Format,
+  integerOrNull,
+  type JsonObject,
+  jsonFormat,
+  jsonObject,
+  stringOrNull,
+  textFormat,
+} from '../application.ts'
+import type { PatroniMember } from './cluster.ts'
 
-export interface MemberRecord {
-  readonly host: string | null
-  readonly port: number | null
-  readonly role: string | null
+export interface MemberRecord extends Pick<PatroniMember, 'host' | 'port' | 'role' | 'timeline' | 'version'> {
   readonly state: string | null
   readonly replicationState: string | null
   /** Whether this release of Patroni publishes the replication state. */
   readonly reportsReplication: boolean
-  readonly timeline: number | null
   readonly lsn: number | null
   readonly replayLsn: number | null
   readonly noFailover: boolean
   readonly pendingRestart: boolean
-  readonly version: string | null
 }
 
 /** Only the address is taken from conn_url, which had a password in Patroni 0. */
@@ -68,16 +73,10 @@ export interface Settings {
   readonly loopMs: number
 }
 
-export const DEFAULT_SETTINGS: Settings = {
-  paused: false,
-  standbyCluster: false,
-  synchronousMode: 'off',
-  strict: false,
-  maxLagBytes: 1_048_576,
-  loopMs: 10_000,
-}
+export const DEFAULT_SETTINGS: Settings = settingsOf({})
+export const CONFIG = jsonFormat("Patroni's dynamic configuration as JSON", settingsOf)
 
-export const CONFIG = jsonFormat<Settings>("Patroni's dynamic configuration as JSON", (json) => {
+function settingsOf(json: JsonObject): Settings {
   const { standby_cluster: source, synchronous_mode: mode } = json
   const standbyCluster = isRecord(source) && Boolean(source.host || source.port || source.restore_command)
   const synchronousMode = stringOrNull(mode)?.toLowerCase() === 'quorum' ? 'quorum' : isOn(mode) ? 'on' : 'off'
@@ -86,10 +85,10 @@ export const CONFIG = jsonFormat<Settings>("Patroni's dynamic configuration as J
     standbyCluster,
     synchronousMode: standbyCluster ? 'off' : synchronousMode,
     strict: isOn(json.synchronous_mode_strict),
-    maxLagBytes: numberOf(json.maximum_lag_on_failover) ?? DEFAULT_SETTINGS.maxLagBytes,
-    loopMs: (numberOf(json.loop_wait) ?? DEFAULT_SETTINGS.loopMs / 1000) * 1000,
+    maxLagBytes: numberOf(json.maximum_lag_on_failover) ?? 1_048_576,
+    loopMs: (numberOf(json.loop_wait) ?? 10) * 1000,
   }
-})
+}
 
 export interface Status {
   readonly lsn: number | null
@@ -163,19 +162,16 @@ export interface TimelineEnd {
   readonly newLeader: string | null
 }
 
-export const HISTORY: Format<readonly TimelineEnd[]> = {
-  name: 'a JSON list of timelines',
-  parse(bytes) {
-    const lines: unknown = attempt(() => JSON.parse(textOf(bytes)))
-    if (!Array.isArray(lines) || !lines.every((line) => Array.isArray(line) && positive(line[0]) !== null)) return null
-    return lines.map(([timeline, lsn, , time, leader]) => ({
-      timeline: positive(timeline)!,
-      lsn: positive(lsn),
-      time: timeOf(time),
-      newLeader: stringOrNull(leader),
-    }))
-  },
-}
+export const HISTORY = textFormat<readonly TimelineEnd[]>('a JSON list of timelines', (text) => {
+  const lines: unknown = attempt(() => JSON.parse(text))
+  if (!Array.isArray(lines) || !lines.every((line) => Array.isArray(line) && positive(line[0]) !== null)) return null
+  return lines.map(([timeline, lsn, , time, leader]) => ({
+    timeline: positive(timeline)!,
+    lsn: positive(lsn),
+    time: timeOf(time),
+    newLeader: stringOrNull(leader),
+  }))
+})
 
 /** Patroni also accepts numbers and booleans as strings. */
 function numberOf(value: unknown): number | null {

@@ -1,10 +1,7 @@
 /* Trackers for the primary and the members of a Patroni scope. */
 import { baseName, parentPath } from '../../support/znode-path.ts'
-import { singleZnodeTracker } from '../history/single.ts'
-import type { Occupant, Tracker } from '../history/tracker.ts'
+import { EMPTY, type Occupant, singleZnodeTracker, type Tracker } from '../history/tracker.ts'
 import { FAILOVER, LEADER, MEMBER } from './formats.ts'
-
-const EMPTY = new Uint8Array()
 
 export function patroniTrackers(): readonly Tracker[] {
   const members = singleZnodeTracker({

@@ -44,7 +44,7 @@ export function listBookies(
   scan: LedgerScan,
   context: Context,
 ): Bookie[] {
-  const cookies = [...(root.child('cookies')?.children() ?? [])].map(({ name }) => name)
+  const cookies = root.child('cookies')?.childNames() ?? []
   return [...new Set([...cookies, ...registrations.nodes.keys(), ...scan.byBookie.keys()])]
     .sort(compareText)
     .map((id) => {

@@ -65,7 +65,7 @@ export async function readBookKeeper(storage: Storage, context: Context): Promis
   if (generator) checkIdGenerator(path, generator, index, scan.hasTopics, context)
   if (layout === 'other') {
     const message = `the ledgers of BookKeeper at ${path} were not checked: its layout does not keep them in ZooKeeper`
-    report.add('inspect.not-checked', 'info', message, { path, remedy: 'Run "bookkeeper shell listledgers".' })
+    report.notChecked(path, message, 'Run "bookkeeper shell listledgers".')
   }
   const ledgers = index.complete && layout !== 'other' ? scan.totals : null
   const nextLedgerId = generator?.next ?? null

@@ -94,8 +94,7 @@ export async function readCoordination(root: TreeNode, context: Context): Promis
   const areOwnersInTopic = isExtensible && all.length === 0
   if (areOwnersInTopic) {
     const message = `the bundle owners of Pulsar at ${path} were not checked: the extensible load manager keeps them in a topic`
-    const remedy = 'Run "pulsar-admin brokers namespaces" for each broker.'
-    context.report.add('inspect.not-checked', 'info', message, { path, remedy })
+    context.report.notChecked(path, message, 'Run "pulsar-admin brokers namespaces" for each broker.')
   }
   const bundles = areOwnersInTopic || hasUnreadable(root.child('namespace')) ? null : all
   const brokers = registered.map(({ node, json }) => ({
@@ -115,10 +114,7 @@ export async function readCoordination(root: TreeNode, context: Context): Promis
   }
 }
 
-const URL_FIELDS =
-  'webServiceUrl webServiceUrlTls httpUrl httpUrlTls pulsarServiceUrl pulsarServiceUrlTls nativeUrl nativeUrlTls'.split(
-    ' ',
-  )
+const URL_FIELDS = ['webServiceUrl', 'httpUrl', 'pulsarServiceUrl', 'nativeUrl'].flatMap((name) => [name, `${name}Tls`])
 
 async function readRegistered(
   nodes: readonly TreeNode[],

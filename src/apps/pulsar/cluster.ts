@@ -2,7 +2,7 @@
 import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
 import type { Context, Inspectable, Module } from '../application.ts'
-import { type Coverage, covered, uncoveredIn, uncoveredParts } from '../coverage.ts'
+import { type Coverage, covered, partsOfRoot, uncoveredIn } from '../coverage.ts'
 import { distinctNodes, type TreeNode } from '../node.ts'
 import type { Survey } from '../survey.ts'
 import { type BookKeeperCluster, readBookKeeper, type Storage, summarizeBookKeeper } from './bookkeeper.ts'
@@ -83,18 +83,10 @@ function pulsarRoots(survey: Survey): readonly TreeNode[] {
   return distinctNodes(candidates).filter((root) => isMetadataStore(root) || isConfigurationStore(root))
 }
 
-function hasSessions(directory: TreeNode | undefined): boolean {
-  return directory?.someChild(({ session }) => session !== null) ?? false
-}
-
 function pulsarAt(root: TreeNode, storages: readonly Storage[]): Inspectable<PulsarEntry> {
   return {
-    kind: 'pulsar',
-    path: root.path,
-    type: isMetadataStore(root) ? 'Pulsar' : 'Pulsar configuration store',
-    running: hasSessions(root.child('loadbalance')?.child('brokers')),
-    subtrees: root.childrenNamed(PARTS),
-    uncovered: () => uncoveredParts(COVERAGE, root, PARTS),
+    ...partsOfRoot('pulsar', isMetadataStore(root) ? 'Pulsar' : 'Pulsar configuration store', root, PARTS, COVERAGE),
+    running: root.child('loadbalance')?.child('brokers')?.hasEphemeralChild() ?? false,
     read: (context) => readPulsar(root, storages, context),
   }
 }
@@ -106,7 +98,7 @@ function bookKeeperAt(storage: Storage): Inspectable<PulsarEntry> {
     kind: 'bookkeeper',
     path: root.path,
     type: 'BookKeeper',
-    running: hasSessions(available) || hasSessions(available?.child('readonly')),
+    running: [available, available?.child('readonly')].some((directory) => directory?.hasEphemeralChild()),
     subtrees: root.path === '/' ? [...root.children()].filter(({ name }) => BOOKKEEPER_PART.test(name)) : [root],
     uncovered: () => (root.path === '/' ? [] : uncoveredIn({})(root).filter((name) => !BOOKKEEPER_PART.test(name))),
     read: (context) => readBookKeeper(storage, context),
@@ -118,10 +110,7 @@ async function readPulsar(root: TreeNode, storages: readonly Storage[], context:
   const head = { kind: 'pulsar', path, ...configurationIn(root) } as const
   if (head.store === 'configuration') {
     const message = `the brokers and topics of the Pulsar configuration store at ${path} were not checked here: each cluster has its own metadata store`
-    context.report.add('inspect.not-checked', 'info', message, {
-      path,
-      remedy: "Inspect the ensemble in the brokers' metadataStoreUrl.",
-    })
+    context.report.notChecked(path, message, "Inspect the ensemble in the brokers' metadataStoreUrl.")
     const coordination = { loadManager: null, brokers: null, leader: null, leaderSince: null, bundles: null }
     return { ...head, ...coordination, topics: null, bookkeeper: null, missingLedgers: null }
   }
@@ -135,7 +124,7 @@ async function readPulsar(root: TreeNode, storages: readonly Storage[], context:
   if (storage === undefined) {
     const message = `the bookies and ledgers of Pulsar at ${path} were not checked: its BookKeeper was not identified in this tree`
     const remedy = "Inspect the ensemble and path in the brokers' bookkeeperMetadataServiceUri."
-    context.report.add('inspect.not-checked', 'info', message, { path, remedy })
+    context.report.notChecked(path, message, remedy)
   } else await checkCursorLedgers(stored, storage, context)
   return {
     ...head,
@@ -151,8 +140,7 @@ function configurationIn(root: TreeNode): Pick<PulsarCluster, 'store' | 'configu
   const tenants = policies === undefined || policies.unreadable ? null : [...policies.children()]
   return {
     store: !isMetadataStore(root) ? 'configuration' : isConfigurationStore(root) ? 'both' : 'metadata',
-    configuredClusters:
-      clusters === undefined || clusters.unreadable ? null : clusters.sortedChildren().map(({ name }) => name),
+    configuredClusters: clusters === undefined || clusters.unreadable ? null : clusters.childNames(),
     namespaces: tenants?.every(({ unreadable }) => !unreadable)
       ? tenants.reduce((sum, { childCount }) => sum + childCount, 0)
       : null,

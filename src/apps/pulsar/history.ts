@@ -1,8 +1,7 @@
 /* Trackers for Pulsar's leader and brokers, and for BookKeeper's bookies and auditor. */
 import { baseName, parentPath } from '../../support/znode-path.ts'
 import { jsonObject } from '../application.ts'
-import { singleZnodeTracker } from '../history/single.ts'
-import type { Role, Tracker } from '../history/tracker.ts'
+import { markedBy, type Role, singleZnodeTracker, type Tracker } from '../history/tracker.ts'
 import { compareText } from '../node.ts'
 import { LEADER } from './brokers.ts'
 import { AUDITOR, VOTE } from './recovery.ts'
@@ -39,11 +38,7 @@ const AUDITOR_ELECTION: Tracker = {
 }
 
 export function pulsarTrackers(): readonly Tracker[] {
-  const roots = new Set<string>()
-  const observe = (path: string): void => {
-    if (path.endsWith('/LAYOUT') || path.endsWith('/INSTANCEID')) roots.add(parentPath(path))
-  }
-  const confirms = (path: string): boolean => roots.has(path)
+  const { observe, confirms } = markedBy('/LAYOUT', '/INSTANCEID')
   return [
     ephemeralTracker('leader', 'loadbalance/leader', LEADER.parse),
     ephemeralTracker('leader', 'loadbalance/extension/leader', LEADER.parse),

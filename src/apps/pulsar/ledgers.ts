@@ -3,6 +3,7 @@ import { decodeLedger, type LedgerMetadata, topicOfLedger } from '../../formats/
 import type { ExactInteger } from '../../formats/payload/types.ts'
 import type { Count } from '../../support/json-types.ts'
 import { type Context, type Format, parseValue } from '../application.ts'
+import { abbreviateList } from '../report.ts'
 import { compareIds, type LedgerIndex } from './ledger-index.ts'
 
 const LEDGER: Format<LedgerMetadata> = { name: 'the metadata of a ledger', parse: decodeLedger }
@@ -110,8 +111,6 @@ const MAX_NAMED = 3
 
 /** Formats a list such as `ledger 7 of persistent://a/b/c, ledger 9 and 20 more`. */
 export function ledgerNames(ledgers: readonly AffectedLedger[]): string {
-  const names = ledgers
-    .slice(0, MAX_NAMED)
-    .map(({ id, topic }) => `ledger ${id}${topic === null ? '' : ` of ${topic}`}`)
-  return names.join(', ') + (ledgers.length > MAX_NAMED ? ` and ${ledgers.length - MAX_NAMED} more` : '')
+  const names = ledgers.map(({ id, topic }) => `ledger ${id}${topic === null ? '' : ` of ${topic}`}`)
+  return abbreviateList(names, MAX_NAMED)
 }

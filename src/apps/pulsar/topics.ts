@@ -97,7 +97,7 @@ export async function readTopics(
   ])
   if (compressed > 0) {
     const message = `the ledgers of ${plural(compressed, 'topic')} of Pulsar at ${root.path} were not checked: their metadata is compressed with zstd`
-    report.add('inspect.not-checked', 'info', message, { path: root.path, remedy: 'Run zkops on Node 22.15 or later.' })
+    report.notChecked(root.path, message, 'Run zkops on Node 22.15 or later.')
   }
   return nodes.flatMap((node, i) => {
     if (found[i] === undefined) return []

@@ -2,7 +2,7 @@
 import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import type { Context, Module } from '../application.ts'
-import { type Coverage, covered, uncoveredParts } from '../coverage.ts'
+import { type Coverage, covered, partsOfRoot } from '../coverage.ts'
 import { compareText, distinctNodes, type TreeNode } from '../node.ts'
 import type { Report } from '../report.ts'
 import { readCollections, type SolrCollection } from './collections.ts'
@@ -45,12 +45,8 @@ export const solr: Module<SolrCluster> = {
     return distinctNodes(parents)
       .filter((root) => root.childrenNamed(MAIN_PARTS).length > 1 && root.childrenNamed(DISTINCTIVE_PARTS).length > 0)
       .map((root) => ({
-        kind: 'solr',
-        path: root.path,
-        type: 'SolrCloud',
-        running: root.child('live_nodes')?.someChild(({ session }) => session !== null) ?? false,
-        subtrees: root.childrenNamed(PARTS),
-        uncovered: () => uncoveredParts(COVERAGE, root, PARTS),
+        ...partsOfRoot('solr', 'SolrCloud', root, PARTS, COVERAGE),
+        running: root.child('live_nodes')?.hasEphemeralChild() ?? false,
         read: (context) => readCluster(root, context),
       }))
   },
@@ -76,7 +72,7 @@ function noteCollectionAt(root: TreeNode, report: Report): void {
   if (!isCollection(root) && !(root.name === 'collections' && root.someChild(isCollection))) return
   const message = `${root.path} is part of a Solr cluster, which was not checked because it is above the root`
   const remedy = 'Run "zkops inspect solr" with the same --root, and without this path in a chroot.'
-  report.add('inspect.not-checked', 'info', message, { path: root.path, remedy })
+  report.notChecked(root.path, message, remedy)
 }
 
 async function readCluster(root: TreeNode, context: Context): Promise<SolrCluster> {

@@ -59,7 +59,7 @@ export async function readCollections(
   }
   const file = descendant(root, 'clusterstate.json')
   const legacy = file && (file.dataBytes === 0 ? undefined : await readParsed(context, file.path, STATE))
-  const names = new Set([...(parent?.sortedChildren() ?? []).map(({ name }) => name), ...(legacy?.keys() ?? [])])
+  const names = new Set([...(parent?.childNames() ?? []), ...(legacy?.keys() ?? [])])
   const known = new Set([...names, ...requests.flatMap(({ collection }) => collection ?? [])])
   const aliases = legacy === null || parent === undefined ? null : await checkAliases(root, known, context)
   const cluster = { ...baseCluster, names: aliases && new Set([...known, ...aliases]) }

@@ -4,12 +4,9 @@ import { attempt } from '../../support/attempt.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { type Format, integerOrNull, type JsonObject, jsonFormat, jsonObject, stringOrNull } from '../application.ts'
 import { compareText } from '../node.ts'
+import type { SolrReplica } from './shard.ts'
 
-export interface StoredReplica {
-  readonly name: string
-  readonly core: string | null
-  readonly node: string
-  readonly type: string
+export interface StoredReplica extends Pick<SolrReplica, 'name' | 'core' | 'node' | 'type'> {
   readonly state: string
   readonly leader: boolean
 }

@@ -1,7 +1,6 @@
 /* Trackers for Solr's shard leaders, overseer, nodes and replicas. */
 import { baseName, childPath, parentPath } from '../../support/znode-path.ts'
-import { singleZnodeTracker } from '../history/single.ts'
-import type { Occupant, TrackedNode, Tracker } from '../history/tracker.ts'
+import { markedBy, type Occupant, singleZnodeTracker, type TrackedNode, type Tracker } from '../history/tracker.ts'
 import { currentShards, LEADER, OVERSEER, STATE } from './formats.ts'
 
 const SHARD_LEADER = /\/collections\/[^/]+\/leaders\/[^/]+\/leader$/
@@ -35,11 +34,7 @@ export function solrTrackers(): readonly Tracker[] {
     matches: isLiveNode,
     holderName: (_, path) => baseName(path),
   })
-  const roots = new Set<string>()
-  const observe = (path: string): void => {
-    if (path.endsWith('/overseer_elect') || path.endsWith('/aliases.json')) roots.add(parentPath(path))
-  }
-  return [{ ...nodes, observe, confirms: (path) => roots.has(path) }, overseer, leaders, replicaTracker()]
+  return [{ ...nodes, ...markedBy('/overseer_elect', '/aliases.json') }, overseer, leaders, replicaTracker()]
 }
 
 function isLiveNode(path: string, isEphemeral: boolean): boolean {

@@ -2,7 +2,6 @@ import type { Database } from '../../apps/clickhouse/database.ts'
 import type { DdlQueue } from '../../apps/clickhouse/ddl.ts'
 import type { Table } from '../../apps/clickhouse/table.ts'
 import { example } from '../../cli/example.ts'
-import { HISTORY, INSPECT } from '../../cli/flags/inspect.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
 import { CLICKHOUSE_VIEW } from '../../render/inspect/clickhouse.ts'
@@ -24,7 +23,6 @@ export default class InspectClickHouse extends InspectCommand {
     example('Show when replicas left and returned.', 'version-2 --history'),
   ]
   static override related = ['inspect', 'log history']
-  static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<ClickHouseResult> {
     const result = await inspectKind('clickhouse', await this.parseOptions())

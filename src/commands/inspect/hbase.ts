@@ -1,6 +1,5 @@
 import type { HbaseCluster } from '../../apps/hbase.ts'
 import { example } from '../../cli/example.ts'
-import { HISTORY, INSPECT } from '../../cli/flags/inspect.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
 import { HBASE_VIEW } from '../../render/inspect/products.ts'
@@ -18,7 +17,6 @@ export default class InspectHbase extends InspectCommand {
     example('Show every change of master.', 'version-2 --history'),
   ]
   static override related = ['inspect', 'inspect hdfs', 'log history']
-  static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<HbaseResult> {
     const result = await inspectKind('hbase', await this.parseOptions())

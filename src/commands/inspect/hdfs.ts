@@ -1,6 +1,5 @@
 import type { Nameservice } from '../../apps/hdfs.ts'
 import { example } from '../../cli/example.ts'
-import { HISTORY, INSPECT } from '../../cli/flags/inspect.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
 import { HDFS_VIEW } from '../../render/inspect/products.ts'
@@ -18,7 +17,6 @@ export default class InspectHdfs extends InspectCommand {
     example('Show every failover.', 'version-2 --history'),
   ]
   static override related = ['inspect', 'inspect yarn', 'inspect hbase']
-  static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<HdfsResult> {
     const result = await inspectKind('hdfs', await this.parseOptions())

@@ -1,6 +1,5 @@
 import type { KafkaCluster } from '../../apps/kafka/cluster.ts'
 import { example } from '../../cli/example.ts'
-import { HISTORY, INSPECT } from '../../cli/flags/inspect.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
 import { KAFKA_VIEW } from '../../render/inspect/products.ts'
@@ -18,7 +17,6 @@ export default class InspectKafka extends InspectCommand {
     example('Find the controller as of a zxid, and its predecessors.', 'version-2 --at 0x188 --history'),
   ]
   static override related = ['inspect', 'log history']
-  static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<KafkaResult> {
     const result = await inspectKind('kafka', await this.parseOptions())

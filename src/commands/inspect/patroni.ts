@@ -1,6 +1,5 @@
 import type { PatroniCluster } from '../../apps/patroni/cluster.ts'
 import { example } from '../../cli/example.ts'
-import { HISTORY, INSPECT } from '../../cli/flags/inspect.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
 import { PATRONI_VIEW } from '../../render/inspect/patroni.ts'
@@ -18,7 +17,6 @@ export default class InspectPatroni extends InspectCommand {
     example('Show every failover.', 'version-2 --history'),
   ]
   static override related = ['inspect', 'log history']
-  static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<PatroniResult> {
     const result = await inspectKind('patroni', await this.parseOptions())

@@ -1,6 +1,5 @@
 import type { PulsarEntry } from '../../apps/pulsar/cluster.ts'
 import { example } from '../../cli/example.ts'
-import { HISTORY, INSPECT } from '../../cli/flags/inspect.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
 import { PULSAR_VIEW } from '../../render/inspect/pulsar.ts'
@@ -19,7 +18,6 @@ export default class InspectPulsar extends InspectCommand {
     example('Show when brokers and bookies left.', 'version-2 --history'),
   ]
   static override related = ['inspect', 'znode get']
-  static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<PulsarResult> {
     const result = await inspectKind('pulsar', await this.parseOptions())

@@ -1,6 +1,5 @@
 import type { Service } from '../../apps/services.ts'
 import { example } from '../../cli/example.ts'
-import { HISTORY, INSPECT } from '../../cli/flags/inspect.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
 import { SERVICES_VIEW } from '../../render/inspect/recipes.ts'
@@ -18,7 +17,6 @@ export default class InspectServices extends InspectCommand {
     example('Show which instances joined and left.', 'version-2 --history'),
   ]
   static override related = ['inspect', 'ensemble sessions']
-  static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<ServicesResult> {
     const result = await inspectKind('services', await this.parseOptions())

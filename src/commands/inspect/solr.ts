@@ -1,6 +1,5 @@
 import type { SolrCluster } from '../../apps/solr/cluster.ts'
 import { example } from '../../cli/example.ts'
-import { HISTORY, INSPECT } from '../../cli/flags/inspect.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, withList } from '../../operations/inspect/inspect.ts'
 import { inspectSolr } from '../../operations/inspect/solr.ts'
@@ -19,7 +18,6 @@ export default class InspectSolr extends InspectCommand {
     example('Show the leader changes of one collection.', 'version-2 --history --root /solr/collections/books'),
   ]
   static override related = ['inspect', 'log history']
-  static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<SolrResult> {
     const result = await inspectSolr(await this.parseOptions())

@@ -1,6 +1,5 @@
 import type { YarnCluster } from '../../apps/yarn.ts'
 import { example } from '../../cli/example.ts'
-import { HISTORY, INSPECT } from '../../cli/flags/inspect.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
 import { YARN_VIEW } from '../../render/inspect/products.ts'
@@ -18,7 +17,6 @@ export default class InspectYarn extends InspectCommand {
     example('Show every failover.', 'version-2 --history'),
   ]
   static override related = ['inspect', 'inspect hdfs']
-  static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<YarnResult> {
     const result = await inspectKind('yarn', await this.parseOptions())

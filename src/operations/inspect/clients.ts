@@ -40,18 +40,14 @@ export async function liveSessions(
   const connections = new Map(
     flattenConnections(replies).map(({ connection }) => [unsigned(connection.session ?? 0n), connection]),
   )
-  const incomplete = replies.filter(({ unreported }) => unreported.length > 0)
-  if (incomplete.length > 0) {
-    const { message, remedy } = unavailable('client addresses', incomplete, 'cons')
-    report.add('clients.not-told', 'info', message, { remedy })
-  }
+  const hasConnections = checkListed('cons', replies, report)
   return {
     client(session) {
       const connection = connections.get(unsigned(session))
       return connection === undefined ? null : hostText(connection.address, connection.port)
     },
     timeoutMs: (session) => connections.get(unsigned(session))?.timeoutMs ?? null,
-    isDisconnected: (session) => ensemble.isComplete && incomplete.length === 0 && !connections.has(unsigned(session)),
+    isDisconnected: (session) => ensemble.isComplete && hasConnections && !connections.has(unsigned(session)),
     watchers: (path) => (hasWatches ? (watchers.get(prefixChroot(chroot, path)) ?? new Set()) : null),
   }
 }
@@ -92,25 +88,26 @@ async function collectWatches(
       watchers.get(path)?.add(BigInt.asIntN(64, session)),
     )),
   }))
-  const incomplete = replies.filter(({ unreported }) => unreported.length > 0)
-  if (incomplete.length === 0) return true
-  const { message, remedy } = unavailable('watches', incomplete, 'wchp')
-  report.add('inspect.no-watches', 'info', message, { remedy })
-  return false
+  return checkListed('wchp', replies, report)
 }
 
-function unavailable(
-  subject: string,
-  incomplete: readonly UnreportedMember[],
-  command: string,
-): { message: string; remedy: string } {
+const LISTS = {
+  cons: { subject: 'client addresses', code: 'clients.not-told' },
+  wchp: { subject: 'watches', code: 'inspect.no-watches' },
+} as const
+
+/** Returns whether every member answered `command`, and reports those that did not. */
+function checkListed(command: keyof typeof LISTS, replies: readonly UnreportedMember[], report: Report): boolean {
+  const { subject, code } = LISTS[command]
+  const incomplete = replies.filter(({ unreported }) => unreported.length > 0)
+  if (incomplete.length === 0) return true
   const { why, setting } = incomplete[0]!.unreported[0]!
   const members = incomplete.map(({ member }) => memberKey(member)).join(', ')
-  return {
-    message: `cannot list the ${subject} on ${incomplete.length === 1 ? 'server' : 'servers'} ${members}: ${why}`,
-    remedy:
-      setting === null
-        ? 'Check the members with "zkops ensemble status".'
-        : `Enable the AdminServer (admin.enableServer=true), or add ${command} to 4lw.commands.whitelist.`,
-  }
+  const message = `cannot list the ${subject} on ${incomplete.length === 1 ? 'server' : 'servers'} ${members}: ${why}`
+  const remedy =
+    setting === null
+      ? 'Check the members with "zkops ensemble status".'
+      : `Enable the AdminServer (admin.enableServer=true), or add ${command} to 4lw.commands.whitelist.`
+  report.add(code, 'info', message, { remedy })
+  return false
 }

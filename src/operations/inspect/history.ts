@@ -5,11 +5,11 @@
 
 import type { Kind } from '../../apps/detect.ts'
 import type { AppEvent } from '../../apps/history/events.ts'
-import { type LockTotals, lockCounter } from '../../apps/history/lock-totals.ts'
+import { LockCounter, type LockTotals } from '../../apps/history/lock-totals.ts'
 import { type Replay, startReplay } from '../../apps/history/replay.ts'
 import type { Tracker } from '../../apps/history/tracker.ts'
 import { trackersFor } from '../../apps/history/trackers.ts'
-import { createReport, type Report } from '../../apps/report.ts'
+import { Report } from '../../apps/report.ts'
 import { readLogHistory } from '../../datadir/history/read-history.ts'
 import { highestReflectedZxid } from '../../datadir/read/restore.ts'
 import type { DataInput } from '../../datadir/resolve/input.ts'
@@ -65,7 +65,7 @@ export async function readHistory(tree: DataInput, scope: HistoryScope): Promise
       hint: 'Pass the data directory, and the log directory with --log-dir if it is separate.',
     })
   }
-  const report = createReport()
+  const report = new Report()
   const trackers = trackersFor(scope.kind, scope.root)
   const events = eventCollector(scope)
   const findings: Finding[] = []
@@ -155,7 +155,7 @@ interface EventCollector {
 
 /** Retains the newest events. They are filtered last, because a tracker can confirm an application only at the end. */
 function eventCollector({ kind, root = '/', sinceMs, limit, includes }: HistoryScope): EventCollector {
-  const counter = lockCounter()
+  const counter = new LockCounter()
   const counts = new Map<Tracker, Map<string, number>>()
   let kept: { readonly event: AppEvent; readonly tracker: Tracker }[] = []
   let lockTracker: Tracker | undefined

@@ -4,11 +4,11 @@ import { type Application, type Context, dateOf, NO_SESSIONS, type Sessions } fr
 import { reportUncovered } from '../../apps/coverage.ts'
 import { type Entries, findElections, findKind, type Kind, skipRuleFor } from '../../apps/detect.ts'
 import { shell } from '../../apps/quote.ts'
-import { createReport, type Report, worstFirst } from '../../apps/report.ts'
+import { Report } from '../../apps/report.ts'
 import { type Survey, surveyTree } from '../../apps/survey.ts'
 import type { LiveContext, LiveOptions } from '../../ensemble/session.ts'
 import type { TreeOptions } from '../../input/open.ts'
-import type { Finding } from '../../support/finding.ts'
+import { bySeverity, type Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'
 import type { Skip, TreeSource } from '../../znodes/source.ts'
 import type { History, HistoryOptions } from './history.ts'
@@ -103,7 +103,7 @@ export async function inspect<Entry>(
     ...result,
     complete: result.complete && complete,
     history,
-    findings: worstFirst([...result.findings, ...findings.filter(isNew)]),
+    findings: [...result.findings, ...findings.filter(isNew)].sort(bySeverity),
   }
 }
 
@@ -113,7 +113,7 @@ async function inspectSource<Entry>(
   inspector: Inspector<Entry>,
   lookUp: SessionLookup,
 ): Promise<InspectionResult<Entry>> {
-  const report = createReport()
+  const report = new Report()
   const survey = await surveyTree(source, root, inspector.skip)
   const nowMs = source.timeMs
   let entries: readonly Entry[] = []
@@ -130,14 +130,15 @@ async function inspectSource<Entry>(
   }
   // The report lists each unreadable znode, so the source's count of them is redundant.
   const sourceFindings = source.findings.filter(({ code }) => code !== 'znode.not-readable')
-  if (survey !== 'missing' && root !== '/' && entries.length === 0) await reportOwners(source, root, inspector, report)
+  if (survey !== 'missing' && root !== '/' && entries.length === 0)
+    await reportOwners(source, root, inspector.kind, report)
   return {
     zxid: survey === 'missing' ? (source.zxid ?? 0n) : survey.zxid,
     time: dateOf(nowMs),
     root,
     complete: report.complete && !sourceFindings.some(({ code, severity }) => severity === 'error' || GAPS.has(code)),
     entries,
-    findings: worstFirst([...report.findings(), ...sourceFindings]),
+    findings: [...report.findings(), ...sourceFindings].sort(bySeverity),
   }
 }
 
@@ -149,17 +150,12 @@ function reportNoRoot(source: TreeSource, root: string, report: Report): void {
 }
 
 /** An empty result inside an application does not mean that the application is healthy. */
-async function reportOwners(
-  source: TreeSource,
-  root: string,
-  { kind }: Pick<Inspector<unknown>, 'kind'>,
-  report: Report,
-): Promise<void> {
+async function reportOwners(source: TreeSource, root: string, kind: Kind | undefined, report: Report): Promise<void> {
   const { applicationsAbove } = await import('../../apps/owners.ts')
   for (const { kind: own, path, type } of await applicationsAbove(source, root)) {
     if (kind !== undefined && kind !== (own === 'bookkeeper' ? 'pulsar' : own.split('-')[0])) continue
     const message = `${root} is part of ${type} at ${path}, which was not checked`
-    report.add('inspect.not-checked', 'info', message, { path, remedy: shell`Pass --root ${path}.` })
+    report.notChecked(path, message, shell`Pass --root ${path}.`)
   }
 }
 

@@ -4,7 +4,7 @@ import { createOwnerLookup } from '../../apps/claims.ts'
 import { reportUncovered } from '../../apps/coverage.ts'
 import { type DetectedApplication, findAll, MODULES } from '../../apps/detect.ts'
 import { compareText } from '../../apps/node.ts'
-import type { Report } from '../../apps/report.ts'
+import { Report } from '../../apps/report.ts'
 import { groupBy } from '../../support/group.ts'
 import type { Count } from '../../support/json-types.ts'
 import { type InspectionResult, type InspectOptions, inspect } from './inspect.ts'
@@ -71,40 +71,9 @@ async function examine(
     context.report.add('inspect.not-checked', 'info', message, { path, evidence: { nodes }, remedy })
     return entry
   }
-  const report = new CountingReport(context.report)
+  const report = new Report(context.report)
   const summary = module.summarize(await application.read({ ...context, report }))
-  return { ...entry, summary, checked: report.complete && !isRestricted, problems: report.problems }
-}
-
-/** Forwards and counts the findings of one application. */
-class CountingReport implements Report {
-  complete = true
-  problems = 0
-  private readonly all: Report
-
-  constructor(all: Report) {
-    this.all = all
-  }
-
-  add(...args: Parameters<Report['add']>): void {
-    if (args[1] !== 'info') this.problems++
-    if (args[0] === 'inspect.not-checked') this.complete = false
-    this.all.add(...args)
-  }
-
-  unreadable(path: string): void {
-    this.complete = false
-    this.all.unreadable(path)
-  }
-
-  unparsable(path: string, expected: string, bytes: number): void {
-    this.complete = false
-    this.all.unparsable(path, expected, bytes)
-  }
-
-  findings(): ReturnType<Report['findings']> {
-    return this.all.findings()
-  }
+  return { ...entry, summary, checked: report.isFullyChecked && !isRestricted, problems: report.problems }
 }
 
 function reportUnchecked(others: readonly Application[], report: Report): void {

@@ -1,22 +1,15 @@
-import { createReport } from '../../apps/report.ts'
+import { Report } from '../../apps/report.ts'
 import type { SolrCluster } from '../../apps/solr/cluster.ts'
 import type { Finding } from '../../support/finding.ts'
 import { childPath, isWithin } from '../../support/znode-path.ts'
 import { type InspectionResult, type InspectOptions, inspectKind } from './inspect.ts'
 
 /** Checking a collection requires its cluster, so a root inside `collections` filters the enclosing cluster. */
-export function inspectSolr(options: InspectOptions): Promise<InspectionResult<SolrCluster>> {
-  const [, clusterPath] = /^(.*)\/collections(?:\/[^/]+)?$/.exec(options.root ?? '') ?? []
-  return clusterPath === undefined
-    ? inspectKind('solr', options)
-    : inspectPart(options, clusterPath || '/', options.root!)
-}
-
-async function inspectPart(
-  options: InspectOptions,
-  cluster: string,
-  root: string,
-): Promise<InspectionResult<SolrCluster>> {
+export async function inspectSolr(options: InspectOptions): Promise<InspectionResult<SolrCluster>> {
+  const { root = '' } = options
+  const [, clusterPath] = /^(.*)\/collections(?:\/[^/]+)?$/.exec(root) ?? []
+  if (clusterPath === undefined) return inspectKind('solr', options)
+  const cluster = clusterPath || '/'
   const includes = (path: string): boolean => path === cluster || isWithin(path, root)
   const { input: originalInput } = options
   const input =
@@ -34,7 +27,7 @@ async function inspectPart(
     includes(path) ||
     isWithin(root, path) ||
     !(code.startsWith('solr.') || isWithin(path, childPath(cluster, 'collections')))
-  const report = createReport()
+  const report = new Report()
   if (entries.length === 0 && result.entries.some(({ path }) => path === cluster)) {
     report.add('inspect.no-root', 'info', `the Solr cluster at ${cluster} has no collection at ${root}`, { path: root })
   }

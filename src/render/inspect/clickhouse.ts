@@ -10,7 +10,7 @@ import { countText } from '../common/amounts.ts'
 import { spanText } from '../common/duration.ts'
 import { printable } from '../common/style.ts'
 import { columns } from '../common/table.ts'
-import { ageText, blockView, firstRows, listRow, MAX_ROWS, type Rows, type View } from './common.ts'
+import { ageText, type Block, blockView, firstRows, listRow, MAX_ROWS, type Rows, type View } from './common.ts'
 
 /** If all entries are healthy, up to this many are shown in full. */
 const MAX_HEALTHY = 10
@@ -83,26 +83,26 @@ function replicaText(replica: Replica, leader: string | null): string {
   ].join(', ')
 }
 
-function tableBlock(table: Table): { title: string; rows: Rows } {
+function tableBlock(table: Table): Block {
   const { leader, logEntries, logHeldBy, unfinishedMutations, countersBehind } = table
   const holder = logHeldBy === null ? '' : `, held back by ${logHeldBy}`
-  const counters = countersBehind.map(({ znode, next, highest }) => `${znode} (next ${next}, in use ${highest})`)
   return {
     title: 'ClickHouse table',
     rows: [
       ...listRow('missing', table.missing),
-      ...listRow('counters behind', counters),
+      ...listRow(
+        'counters behind',
+        countersBehind,
+        ({ znode, next, highest }) => `${znode} (next ${next}, in use ${highest})`,
+      ),
       ...firstRows(table.replicas, (replica) => [`replica ${replica.name}`, replicaText(replica, leader)]),
       ['log', logEntries === null ? 'unknown' : entriesText(logEntries) + holder],
-      ...listRow(
-        'unfinished mutations',
-        unfinishedMutations.map(({ id }) => id),
-      ),
+      ...listRow('unfinished mutations', unfinishedMutations, ({ id }) => id),
     ],
   }
 }
 
-function databaseBlock({ replicas }: Database): { title: string; rows: Rows } {
+function databaseBlock({ replicas }: Database): Block {
   return {
     title: `ClickHouse database, ${plural(replicas.length, 'replica')}`,
     rows: firstRows(replicas, ({ name, active, halfDropped, lag, lagMs }) => [
@@ -112,7 +112,7 @@ function databaseBlock({ replicas }: Database): { title: string; rows: Rows } {
   }
 }
 
-function queueBlock({ tasks, unfinished }: DdlQueue): { title: string; rows: Rows } {
+function queueBlock({ tasks, unfinished }: DdlQueue): Block {
   return {
     title: `ClickHouse DDL queue, ${plural(tasks, 'task')}, ${unfinished.length} unfinished`,
     rows: firstRows(unfinished, ({ name, statement, waitingFor, ageMs }) => [

@@ -13,6 +13,7 @@ import { isNote } from '../common/verbose.ts'
 import { historyLines } from './history.ts'
 
 export type Rows = readonly (readonly string[])[]
+export type Block = { readonly title: string; readonly rows: Rows }
 
 export interface View<Entry> {
   /** The plural noun for the entries, as in "no locks found". */
@@ -61,7 +62,7 @@ function findingLines(findings: readonly Finding[], style: Style): readonly stri
 /** A view with a heading and indented rows for each entry. */
 export function blockView<Entry extends { readonly path: string }>(
   noun: string,
-  block: (entry: Entry) => { readonly title: string; readonly rows: Rows },
+  block: (entry: Entry) => Block,
 ): View<Entry> {
   return {
     noun,
@@ -87,9 +88,9 @@ export function firstRows<T>(items: readonly T[], row: (item: T, index: number) 
 const MAX_NAMES = 10
 
 /** A row with the first names of a list; none if the list is empty. */
-export function listRow(label: string, names: readonly string[]): Rows {
-  const more = names.length > MAX_NAMES ? ` and ${countText(names.length - MAX_NAMES)} more (see --json)` : ''
-  return names.length === 0 ? [] : [[label, names.slice(0, MAX_NAMES).join(', ') + more]]
+export function listRow<T>(label: string, items: readonly T[], nameOf: (item: T) => string = String): Rows {
+  const more = items.length > MAX_NAMES ? ` and ${countText(items.length - MAX_NAMES)} more (see --json)` : ''
+  return items.length === 0 ? [] : [[label, items.slice(0, MAX_NAMES).map(nameOf).join(', ') + more]]
 }
 
 export function timeText(time: Date | null): string {

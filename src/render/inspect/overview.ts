@@ -23,7 +23,7 @@ function row({ kind, path, type, nodes, dataBytes, summary, checked }: Applicati
 /** If there are many applications of one type, only those with problems are listed. */
 function summaryRows(group: readonly ApplicationSummary[]): Rows {
   const unhealthy = group.filter(({ problems }) => problems > 0)
-  const others = group.filter(({ problems }) => problems === 0)
+  const healthy = groupBy(group, ({ problems, checked }) => (problems === 0 ? checked : undefined))
   const total = (rest: readonly ApplicationSummary[], state: string): Rows => {
     if (rest.length === 0) return []
     const sum = (field: 'nodes' | 'dataBytes'): number => rest.reduce((all, one) => all + one[field], 0)
@@ -34,13 +34,7 @@ function summaryRows(group: readonly ApplicationSummary[]): Rows {
   return [
     ...unhealthy.slice(0, MAX_ROWS).map(row),
     ...total(unhealthy.slice(MAX_ROWS), 'with problems'),
-    ...total(
-      others.filter(({ checked }) => !checked),
-      'not checked, or only in part',
-    ),
-    ...total(
-      others.filter(({ checked }) => checked),
-      'no problems found',
-    ),
+    ...total(healthy.get(false) ?? [], 'not checked, or only in part'),
+    ...total(healthy.get(true) ?? [], 'no problems found'),
   ]
 }

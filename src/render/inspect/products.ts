@@ -1,7 +1,6 @@
 import { type HbaseCluster, serverText } from '../../apps/hbase.ts'
 import type { ElectorState, Nameservice } from '../../apps/hdfs.ts'
 import { type KafkaCluster, type Migration, partitionName } from '../../apps/kafka/cluster.ts'
-import type { TopicPartition } from '../../apps/kafka/topics.ts'
 import type { YarnCluster } from '../../apps/yarn.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { plural } from '../../support/plural.ts'
@@ -10,6 +9,7 @@ import {
   ageText,
   blockView,
   firstRows,
+  joined,
   listRow,
   type Rows,
   sessionText,
@@ -17,10 +17,6 @@ import {
   timeText,
   type View,
 } from './common.ts'
-
-function partitionRow(label: string, partitions: readonly TopicPartition[]): Rows {
-  return listRow(label, partitions.map(partitionName))
-}
 
 function migrationText({ state, metadataOffset, updated }: Migration): string {
   if (state === 'pre-migration') return 'not started'
@@ -34,16 +30,16 @@ export const KAFKA_VIEW: View<KafkaCluster> = blockView('Kafka clusters', (clust
   return {
     title: `Kafka cluster ${clusterId ?? 'without a known id'}`,
     rows: [
-      ...partitionRow('offline', cluster.offline),
-      ...partitionRow('under min ISR', cluster.underMinIsr),
-      ...partitionRow('under-replicated', cluster.underReplicated),
-      ...partitionRow('reassigning', cluster.reassigning),
+      ...listRow('offline', cluster.offline, partitionName),
+      ...listRow('under min ISR', cluster.underMinIsr, partitionName),
+      ...listRow('under-replicated', cluster.underReplicated, partitionName),
+      ...listRow('reassigning', cluster.reassigning, partitionName),
       ...listRow('deleting', cluster.deleting),
       ['controller', `${holder}${sinceText(controllerSince)}, epoch ${controllerEpoch ?? 'unknown'}`],
       ...(brokers.length === 0 ? [['brokers', 'none']] : []),
       ...firstRows(brokers, ({ id, endpoints, rack, ageMs }) => [
         `broker ${id}`,
-        [...endpoints, rack === null ? '' : `rack ${rack}`, ageText(ageMs)].filter((text) => text !== '').join(', '),
+        joined(...endpoints, rack !== null && `rack ${rack}`, ageText(ageMs)),
       ]),
       ['topics', `${countText(topics.length)} with ${plural(partitions, 'partition')}`],
       ['KRaft migration', migrationText(cluster.migration)],

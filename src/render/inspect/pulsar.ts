@@ -6,12 +6,17 @@ import type { Topic } from '../../apps/pulsar/topics.ts'
 import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import { countText, sizeText } from '../common/amounts.ts'
-import { ageText, blockView, firstRows, joined, listRow, type Rows, sinceText, type View } from './common.ts'
-
-interface Block {
-  readonly title: string
-  readonly rows: Rows
-}
+import {
+  ageText,
+  type Block,
+  blockView,
+  firstRows,
+  joined,
+  listRow,
+  type Rows,
+  sinceText,
+  type View,
+} from './common.ts'
 
 export const PULSAR_VIEW: View<PulsarEntry> = blockView('Pulsar or BookKeeper clusters', (entry) =>
   entry.kind === 'pulsar' ? pulsarBlock(entry) : bookKeeperBlock(entry),
@@ -32,10 +37,7 @@ function pulsarBlock(cluster: PulsarCluster): Block {
       loadManager && `${loadManager} load manager`,
     ),
     rows: [
-      ...listRow(
-        'missing ledgers',
-        missing.map(({ topic, ledgers }) => `${topic} (${countText(ledgers.length)})`),
-      ),
+      ...listRow('missing ledgers', missing, ({ topic, ledgers }) => `${topic} (${countText(ledgers.length)})`),
       ['leader', (leader ?? (leaderSince === null && brokers !== null ? 'none' : 'unknown')) + sinceText(leaderSince)],
       ...firstRows(brokers ?? [], ({ id, serviceUrl, version, bundles: owned, ageMs }) => [
         'broker',
@@ -83,22 +85,16 @@ function topicRows(topics: readonly Topic[]): Rows {
 /** Groups the ledgers by topic, because one topic can have thousands. */
 function ledgerRow(label: string, ledgers: readonly AffectedLedger[]): Rows {
   const byTopic = [...groupBy(ledgers, ({ id, topic }) => topic ?? `ledger ${id}`)]
-  return listRow(
-    label,
-    byTopic.map(([name, group]) => (group[0]!.topic === null ? name : `${name} (${plural(group.length, 'ledger')})`)),
+  return listRow(label, byTopic, ([name, group]) =>
+    group[0]!.topic === null ? name : `${name} (${plural(group.length, 'ledger')})`,
   )
 }
 
-const RECOVERY_STATES: Readonly<Record<BookKeeperCluster['autoRecovery'], string>> = {
-  running: 'running',
-  disabled: 'disabled',
-  stopped: 'no auditor',
-  unused: 'has never run',
-  unknown: 'unknown',
-}
+const RECOVERY_LABELS: Readonly<Record<string, string>> = { stopped: 'no auditor', unused: 'has never run' }
 
 function bookKeeperBlock(cluster: BookKeeperCluster): Block {
   const { bookies, ledgers, auditor, nextLedgerId, layout } = cluster
+  const byState = groupBy(bookies, ({ state }) => state)
   const marked = cluster.underReplicated ?? []
   const ids = new Set(marked.map(({ id }) => id))
   const oldestMs = marked.reduce((oldest, { ageMs }) => Math.max(oldest, ageMs ?? 0), 0)
@@ -110,16 +106,13 @@ function bookKeeperBlock(cluster: BookKeeperCluster): Block {
     rows: [
       ...ledgerRow('unavailable', cluster.unavailable),
       ...ledgerRow('under-replicated', [...marked, ...cluster.degraded.filter(({ id }) => !ids.has(id))]),
-      ...(['down', 'read-only', 'unknown', 'writable'] as const).flatMap((wanted) =>
-        listRow(
-          wanted,
-          bookies.filter(({ state }) => state === wanted).map(({ id }) => id),
-        ),
+      ...(['down', 'read-only', 'unknown', 'writable'] as const).flatMap((state) =>
+        listRow(state, byState.get(state) ?? [], ({ id }) => id),
       ),
       [
         'auto-recovery',
         joined(
-          RECOVERY_STATES[cluster.autoRecovery],
+          RECOVERY_LABELS[cluster.autoRecovery] ?? cluster.autoRecovery,
           auditor && `auditor ${auditor}`,
           marked.length > 0 && `${countText(marked.length)} marked (oldest: ${ageText(oldestMs)})`,
           marked.length > 0 && `${countText(marked.filter(({ locked }) => locked).length)} locked by a worker`,
