@@ -9,7 +9,8 @@ import { textOf } from '../formats/txnlog/filter.ts'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
 import { checkAmbiguousId } from '../support/id64.ts'
 import { pathGlob } from '../support/path-glob.ts'
-import { requireFound, type Scan, type TreeSource, type Znode } from './source.ts'
+import { pipelined } from '../support/pipelined.ts'
+import { isAbsent, requireFound, type Scan, type TreeSource, type Znode } from './source.ts'
 
 export type { NodeKind }
 export const KINDS = NODE_KINDS
@@ -170,4 +171,12 @@ export function compileMatcher(source: string): Matcher {
         hint: 'Rewrite the expression without nested quantifiers such as (a+)+.',
       })
     })
+}
+
+/**
+ * Like `findZnodes`, but rereads each match with its ACL. Matches that are deleted or unreadable by then are omitted.
+ */
+export async function* findWithAcls(source: TreeSource, criteria: FindCriteria): AsyncGenerator<Znode> {
+  const reread = ({ path }: Znode) => source.stat(path, { acl: true })
+  for await (const [, znode] of pipelined(findZnodes(source, criteria), reread)) if (!isAbsent(znode)) yield znode
 }

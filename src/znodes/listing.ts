@@ -1,7 +1,6 @@
 import { textOf } from '../formats/txnlog/filter.ts'
-import { packedZnodes } from './packed-znodes.ts'
 import { childrenOf, type SubtreeSizes } from './sizes.ts'
-import { type AclOption, isAbsent, requireFound, type TreeSource, type Znode } from './source.ts'
+import { requireFound, type TreeSource, type Znode } from './source.ts'
 
 export interface Listing<Children extends Iterable<Znode> = readonly Znode[]> {
   readonly path: string
@@ -15,33 +14,10 @@ export async function znodeAt(source: TreeSource, path: string): Promise<Znode> 
 }
 
 /** The readable children of a znode. Throws the errors of `required`. */
-export async function listChildren(source: TreeSource, path: string, options?: AclOption): Promise<Listing> {
+export async function listChildren(source: TreeSource, path: string): Promise<Listing> {
   const children: Znode[] = []
-  await eachChild(source, path, options, (child) => children.push(child))
+  for await (const child of source.list(path)) children.push(child)
   return { path, children }
-}
-
-/** Like `listChildren`, but uses less memory, for a parent that may have millions of children. */
-export async function packedListing(
-  source: TreeSource,
-  path: string,
-  options: AclOption,
-): Promise<Listing<Iterable<Znode>>> {
-  const children = packedZnodes(path)
-  await eachChild(source, path, options, children.push)
-  return { path, children }
-}
-
-async function eachChild(
-  source: TreeSource,
-  path: string,
-  options: AclOption | undefined,
-  visit: (child: Znode) => void,
-): Promise<void> {
-  for await (const { depth, znode } of source.walk(path, { ...options, depth: 1 })) {
-    if (depth === 0) requireFound(source, path, znode)
-    else if (!isAbsent(znode)) visit(znode)
-  }
 }
 
 export interface TreeBranch {

@@ -1,7 +1,6 @@
 /* The TreeSource of a snapshot, or of a data directory at a point in time. tree/tree-index.ts numbers the znodes. */
 
-import type { OpenTree, OpenTreeOptions } from '../datadir/read/open-tree.ts'
-import { openAnySize } from '../datadir/read/open-tree.ts'
+import { type OpenTree, type OpenTreeOptions, openAnySize } from '../datadir/read/open-tree.ts'
 import { juteReader } from '../formats/jute/reader.ts'
 import { aclTable } from '../formats/snapshot/acls.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
@@ -92,18 +91,10 @@ export async function openOfflineTree(options: OpenTreeOptions): Promise<Offline
         znode: znodeAt,
         creates: (number) => kernel.stat(rows[number]!).cversion & 0x7fffffff,
       })),
-    async *walk(path, { depth: maxDepth = Number.POSITIVE_INFINITY } = {}) {
-      let level = at(path, (number) => [number])
-      if (level === 'missing') return yield { path, depth: 0, znode: level }
-      for (let depth = 0; level.length > 0; depth++) {
-        const next: number[] = []
-        for (const number of level) {
-          const znode = znodeAt(number)
-          yield { path: znode.path, depth, znode }
-          if (depth < maxDepth) for (const child of childrenOf(all, number)) next.push(child)
-        }
-        level = next
-      }
+    async *list(path) {
+      const children = at(path, (number) => childrenOf(all, number))
+      if (children === 'missing') throw noZnode(opened, path)
+      for (const child of children) yield znodeAt(child)
     },
     sizes: (path) => at(path, (root) => ({ ...all, root })),
     serverPath: (path) => path,

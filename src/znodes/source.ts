@@ -24,8 +24,8 @@ export interface TreeSource {
   data(path: string): Promise<Uint8Array | null | Absent>
   /** The values of many paths with their index, in any order. */
   values(paths: readonly string[]): AsyncIterable<PathValue>
-  /** Visits a subtree lazily, level by level, with siblings sorted by name. */
-  walk(path: string, options?: WalkOptions): AsyncIterable<Visit>
+  /** The readable children, sorted by name and read lazily. Throws the errors of `requireFound`. */
+  list(path: string, options?: AclOption): AsyncIterable<Znode>
   /** The bulk read for `du` and `tree`. An unreadable znode counts as an empty leaf. */
   sizes(path: string): SubtreeSizes | 'missing' | Promise<SubtreeSizes | 'missing'>
   /** The names and stats of a subtree. `skip` saves requests on a live tree; offline, the skipped znodes are kept. */
@@ -64,19 +64,6 @@ export interface TreeShape extends Omit<SubtreeSizes, 'totals'> {
 export interface AclOption {
   /** On a live tree, `aclRef` resolves to null unless this is set, because ACLs need a separate request. */
   readonly acl?: boolean
-}
-
-export interface WalkOptions extends AclOption {
-  /** The number of levels below the start (default: all). */
-  readonly depth?: number
-}
-
-export interface Visit {
-  readonly path: string
-  /** The start has depth 0. */
-  readonly depth: number
-  /** A descendant is missing if it was deleted during a live walk. */
-  readonly znode: Znode | Absent
 }
 
 /** Reads single fields through opaque handles, so that filtering an offline tree builds no object per znode. */

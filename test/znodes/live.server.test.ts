@@ -33,11 +33,9 @@ test('distinguishes an unreadable znode from a missing one, and walks past it', 
       expect(await read('/p/closed')).toBe('unreadable')
     }
     await expect(znodeAt(source, '/p/closed')).rejects.toMatchObject({ code: 'input.not-readable' })
-    expect(await collect(source.walk('/p'))).toMatchObject([
-      { path: '/p' },
-      { path: '/p/closed', znode: 'unreadable' },
-      { path: '/p/open', znode: { dataBytes: 1 } },
-    ])
+    expect(await collect(source.list('/p'))).toMatchObject([{ path: '/p/open', dataBytes: 1 }])
+    expect(source.findings).toMatchObject([{ code: 'znode.not-readable', path: '/p/closed' }])
+    await expect(collect(source.list('/p/closed'))).rejects.toMatchObject({ code: 'input.not-readable' })
     expect(await diskUsage(source, { path: '/p', depth: 0 })).toMatchObject({ nodes: 3, dataBytes: 2 })
     expect(source.findings).toMatchObject([
       { code: 'znode.not-readable', message: 'no permission to read 1 znode (first: /p/closed)' },
@@ -45,24 +43,20 @@ test('distinguishes an unreadable znode from a missing one, and walks past it', 
     expect(source.zxid).toBeNull()
   }))
 
-test('reports a znode that is deleted during a walk as missing', () =>
+test('omits a child that is deleted during a listing', () =>
   connected(async (session) => {
-    for (const path of ['/gone', '/gone/child']) await session.create(path, null)
-    const visits = []
-    for await (const visit of treeOf(session).walk('/gone')) {
-      if (visit.depth === 0) await session.delete('/gone/child')
-      visits.push(visit)
-    }
-    expect(visits).toMatchObject([{ path: '/gone' }, { path: '/gone/child', znode: 'missing' }])
+    for (const path of ['/gone', '/gone/child', '/gone/kept']) await session.create(path, null)
+    const children: Session['children'] = (path) => session.children(path).finally(() => session.delete('/gone/child'))
+    expect(await collect(treeOf({ ...session, children }).list('/gone'))).toMatchObject([{ path: '/gone/kept' }])
   }))
 
-test('pipelines a walk and reads no further ahead than its window', () =>
+test('pipelines a listing and reads no further ahead than its window', () =>
   connected(async (session) => {
     let requests = 0
-    const children: Session['children'] = (path) => {
+    const exists: Session['exists'] = (path) => {
       requests++
-      return session.children(path)
+      return session.exists(path)
     }
-    for await (const { depth } of treeOf({ ...session, children }).walk('/s/wide')) if (depth === 1) break
-    expect(requests).toBe(1 + 100)
+    for await (const _ of treeOf({ ...session, exists }).list('/s/wide')) break
+    expect(requests).toBe(100)
   }))

@@ -14,7 +14,7 @@ import { childPath } from '../../support/znode-path.ts'
 import { OPEN } from './acl.ts'
 import type { Connection } from './connection.ts'
 import type { Advance, CounterPlan } from './counter-plan.ts'
-import { type Conflict, record, type Tally, tally, tallyText } from './model.ts'
+import { type Conflict, pathsOf, record, type Tally, tally, tallyCheck, tallyText } from './model.ts'
 import { batchesOf, readStats } from './read.ts'
 import { counterOf } from './sequence.ts'
 import { MAX_CONNECTION_FAILURES, PACKET_SHARE } from './write-batches.ts'
@@ -88,10 +88,7 @@ export class CounterAdvancer {
 
   /** The number of pairs that each parent still needs. */
   private async remaining(group: readonly Advance[]): Promise<{ path: string; pairs: number }[]> {
-    const znodes = await readStats(
-      this.options.connection,
-      group.map(({ path }) => path),
-    )
+    const znodes = await readStats(this.options.connection, pathsOf(group))
     return group.flatMap((one, index) => {
       const { state, stat } = znodes[index]!
       if (stat !== undefined) return { path: one.path, pairs: one.wanted - counterOf(stat) }
@@ -153,10 +150,7 @@ export class CounterAdvancer {
     const [restored, low, expired] = [tally<string>(), tally<string>(), tally<string>()]
     await connection.recover()
     for await (const group of batchesOf(plan.read(), () => 0)) {
-      const znodes = await readStats(
-        connection,
-        group.map(({ path }) => path),
-      )
+      const znodes = await readStats(connection, pathsOf(group))
       for (const [index, { path, wanted, expires }] of group.entries()) {
         const { state, stat } = znodes[index]!
         if (this.skipped.has(path)) continue
@@ -164,12 +158,11 @@ export class CounterAdvancer {
         else record(stat !== undefined && counterOf(stat) >= wanted ? restored : low, path)
       }
     }
-    const check = (paths: Tally<string>, ok: boolean | null, detail: () => string): Check[] =>
-      paths.count === 0 ? [] : [{ check: 'sequence counters', ok, detail: detail() }]
+    const check = tallyCheck('sequence counters')
     return [
-      ...check(restored, true, () => `${plural(restored.count, 'znode')} read back with at least the planned counter`),
-      ...check(expired, null, () => `the server has removed ${tallyText(expired)} as an empty container or TTL znode`),
-      ...check(low, false, () => `the counter of ${tallyText(low)} is too low; another client may have written since`),
+      ...check(restored, true, `${plural(restored.count, 'znode')} read back with at least the planned counter`),
+      ...check(expired, null, `the server has removed ${tallyText(expired)} as an empty container or TTL znode`),
+      ...check(low, false, `the counter of ${tallyText(low)} is too low; another client may have written since`),
     ]
   }
 }

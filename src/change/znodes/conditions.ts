@@ -5,15 +5,14 @@ import { isStoredAs } from './acl.ts'
 import type { Connection } from './connection.ts'
 import { dataFromBase64, type Edit, writeCountOf } from './edits.ts'
 import { encodeAcl, encodeData } from './json.ts'
-import { type FoundZnode, isEphemeral, type LiveZnode, sameData } from './model.ts'
+import { type FoundZnode, isEphemeral, type LiveZnode, pathsOf, sameData } from './model.ts'
 import { readStats, readValues } from './read.ts'
 import { counterOf } from './sequence.ts'
 import { dataHash, type UndoEntry } from './undo-file.ts'
 
 /** All edits must have the same operation. */
 export function readStates(connection: Connection, edits: readonly Edit[]): Promise<LiveZnode[]> {
-  const paths = edits.map(({ path }) => path)
-  return edits[0]?.op === 'setacl' ? readStats(connection, paths) : readValues(connection, paths)
+  return (edits[0]?.op === 'setacl' ? readStats : readValues)(connection, pathsOf(edits))
 }
 
 /**

@@ -1,20 +1,23 @@
 /* The session of all znode commands. It survives elections and session expiry, and repeats reads that they interrupt. */
 import { type HeldSession, holdSession } from '../../ensemble/held-session.ts'
-import type { FoundTarget, Target } from '../../ensemble/inventory/target.ts'
-import { type LiveContext, type LiveOptions, prefixChroot, withLiveSession } from '../../ensemble/session.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
+import {
+  type LiveContext,
+  type LiveOptions,
+  type LiveSession,
+  prefixChroot,
+  withLiveSession,
+} from '../../ensemble/session.ts'
 import { isTransient } from '../../net/client/errors.ts'
 import type { ConnectionEvent, Session, SessionOptions } from '../../net/client/types.ts'
 import { KEEPER_ROOT } from '../../net/observe/keeper.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode } from '../../support/errors.ts'
-import type { Finding } from '../../support/finding.ts'
 import { announce } from '../../support/warn.ts'
 import { detectKeeper } from './keeper.ts'
 import { SYSTEM_PATH } from './model.ts'
 
-export interface Connection {
-  readonly target: Target
-  readonly findings: readonly Finding[]
+export interface Connection extends Omit<LiveSession, 'session'> {
   readonly login: SessionOptions
   /** The subtree that belongs to the servers: /zookeeper, or /keeper on ClickHouse Keeper. */
   readonly systemPath: string
@@ -22,8 +25,6 @@ export interface Connection {
   readonly chroot: string | null
   /** An internal error of the server on one znode is returned as the `fault` of that znode, and not thrown. */
   readonly keepsFaults?: boolean
-  /** Prefixes the chroot, which gives the path on the servers. */
-  real(path: string): string
   /** The current session, which `recover` may replace. */
   session(): Session
   /** Whether a server in read-only mode has served this connection. Only a `readOnly` context accepts one. */
@@ -59,86 +60,71 @@ export function withConnection<T>(
   const onConnection = (event: ConnectionEvent): void => {
     stale ||= event.type === 'restored' && event.readOnly
   }
-  return withLiveSession(
-    options,
-    { ...context, onConnection },
-    async ({ session: first, target, findings, real }, login) => {
-      /** Whether a server has answered. Until then, a timeout is final, as it is for connecting. */
-      let answered = false
-      let replacement: HeldSession | undefined
-      let recovering: Promise<void> | undefined
-      const lost = new WeakSet<Session>()
-      const session = (): Session => replacement?.session ?? first
-      const watch = (one: Session): void => {
-        stale ||= one.readOnly
-        void one.lost.then(() => lost.add(one))
-      }
+  return withLiveSession(options, { ...context, onConnection }, async (live, login) => {
+    const { session: first, target } = live
+    /** Whether a server has answered. Until then, a timeout is final, as it is for connecting. */
+    let answered = false
+    let replacement: HeldSession | undefined
+    let recovering: Promise<void> | undefined
+    const lost = new WeakSet<Session>()
+    const session = (): Session => replacement?.session ?? first
+    const watch = (one: Session): void => {
+      stale ||= one.readOnly
+      void one.lost.then(() => lost.add(one))
+    }
 
-      async function reconnect(): Promise<void> {
-        const deadline = clock.now() + RECOVERY_TIMEOUTS * target.timeoutMs
-        for (;;) {
-          try {
-            if (lost.has(session())) {
-              await replacement?.close()
-              replacement = await holdSession(login)
-              watch(replacement.session)
-              announce(`opened a new session with ${login.connect}`)
-            }
-            await session()
-              .sync('/')
-              .catch((error) => (readOnly && isCode(error, 'server.not-read-only') ? undefined : Promise.reject(error)))
-            answered = true
-            return
-          } catch (error) {
-            if (!isTransient(error) || clock.now() >= deadline) throw error
+    async function reconnect(): Promise<void> {
+      const deadline = clock.now() + RECOVERY_TIMEOUTS * target.timeoutMs
+      for (;;) {
+        try {
+          if (lost.has(session())) {
+            await replacement?.close()
+            replacement = await holdSession(login)
+            watch(replacement.session)
+            announce(`opened a new session with ${login.connect}`)
+          }
+          await session()
+            .sync('/')
+            .catch((error) => (readOnly && isCode(error, 'server.not-read-only') ? undefined : Promise.reject(error)))
+          answered = true
+          return
+        } catch (error) {
+          if (!isTransient(error) || clock.now() >= deadline) throw error
+          await clock.sleep(RETRY_MS, signal)
+        }
+      }
+    }
+
+    const recover = () => (recovering ??= reconnect().finally(() => (recovering = undefined)))
+
+    async function read<R>(request: (session: Session) => Promise<R>): Promise<R> {
+      let failedAt: number | undefined
+      for (let attempt = 1; ; attempt++) {
+        try {
+          const result = await request(session())
+          answered = true
+          return result
+        } catch (error) {
+          if (!isTransient(error) || (!answered && error.code === 'server.timeout')) throw error
+          failedAt ??= clock.now()
+          if (attempt >= READ_ATTEMPTS) {
+            if (clock.now() - failedAt > target.timeoutMs) throw error
             await clock.sleep(RETRY_MS, signal)
           }
+          // Prefer the first error, because its message includes the znode's path.
+          await recover().catch((failure) => Promise.reject(isCode(failure, error.code) ? error : failure))
         }
       }
+    }
 
-      const recover = () => (recovering ??= reconnect().finally(() => (recovering = undefined)))
-
-      async function read<R>(request: (session: Session) => Promise<R>): Promise<R> {
-        let failedAt: number | undefined
-        for (let attempt = 1; ; attempt++) {
-          try {
-            const result = await request(session())
-            answered = true
-            return result
-          } catch (error) {
-            if (!isTransient(error) || (!answered && error.code === 'server.timeout')) throw error
-            failedAt ??= clock.now()
-            if (attempt >= READ_ATTEMPTS) {
-              if (clock.now() - failedAt > target.timeoutMs) throw error
-              await clock.sleep(RETRY_MS, signal)
-            }
-            // Prefer the first error, because its message includes the znode's path.
-            await recover().catch((failure) => Promise.reject(isCode(failure, error.code) ? error : failure))
-          }
-        }
-      }
-
-      watch(first)
-      try {
-        if (sync) await recover()
-        const { chroot } = target
-        const systemPath = sync && (await detectKeeper(read, login)) ? KEEPER_ROOT : SYSTEM_PATH
-        return await work({
-          target,
-          findings,
-          login,
-          systemPath,
-          signal,
-          chroot,
-          real,
-          session,
-          isStale: () => stale,
-          recover,
-          read,
-        })
-      } finally {
-        await replacement?.close()
-      }
-    },
-  )
+    watch(first)
+    try {
+      if (sync) await recover()
+      const { chroot } = target
+      const systemPath = sync && (await detectKeeper(read, login)) ? KEEPER_ROOT : SYSTEM_PATH
+      return await work({ ...live, login, systemPath, signal, chroot, session, isStale: () => stale, recover, read })
+    } finally {
+      await replacement?.close()
+    }
+  })
 }

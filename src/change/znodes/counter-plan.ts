@@ -1,7 +1,7 @@
 /* Decides which sequence counters a change has to advance, and records those that it cannot restore. */
 import { record, type Tally, tally } from './model.ts'
 import type { SavedCounter } from './sequence.ts'
-import { createSpool } from './spool.ts'
+import { createSpool, jsonItems } from './spool.ts'
 
 /** The maximum number of create-and-delete pairs that one change sends. */
 export const MAX_PAIRS = 2_000_000
@@ -83,10 +83,8 @@ export class CounterPlan {
     this.spool.append(`${JSON.stringify(advance)},`)
   }
 
-  *read(): Generator<Advance> {
-    for (const block of this.spool.blocks()) {
-      yield* JSON.parse(`[${block.toString('utf8', 0, block.length - 1)}]`) as Advance[]
-    }
+  read(): Generator<Advance> {
+    return jsonItems(this.spool)
   }
 
   close(): void {

@@ -2,15 +2,19 @@ import { isWithin } from '../../support/znode-path.ts'
 import type { Access } from './access.ts'
 import { isStoredAs, PERM } from './acl.ts'
 import { decodeAcl } from './json.ts'
-import { type Acl, comparePaths } from './model.ts'
+import { type Acl, comparePaths, type FoundZnode } from './model.ts'
 import { loggedBatches, type ZnodeJournal } from './records.ts'
-import type { EarlierWrites } from './revert.ts'
 import { dataHash } from './undo-file.ts'
 
-export interface EarlierRuns extends EarlierWrites {
+/** The incomplete writes of the interrupted runs of a change. */
+export interface EarlierRuns {
   readonly deletes: number
   /** The missing ancestors of the subtree that were created, in top-down order. */
   readonly ancestors: readonly string[]
+  /** Znodes that still lack their final value or ACL. */
+  isProvisional(live: FoundZnode): boolean
+  /** Znodes that were written with an ACL that may deny the caller access. */
+  hasRestrictiveAcl(path: string): boolean
 }
 
 /** Collects the writes from earlier runs of an unfinished change that a new plan cannot detect on the server. */

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { hex64 } from '../../support/hex.ts'
 import { CounterPlan } from './counter-plan.ts'
 import { type Acl, type Content, type FoundZnode, record, type Tally, tally } from './model.ts'
-import { createSpool, type Spool } from './spool.ts'
+import { createSpool, jsonItems, type Spool } from './spool.ts'
 
 /** The state of a znode in the plan. The write is conditional on it. */
 export interface ExpectedState {
@@ -134,12 +134,10 @@ export function createEditList(keepsCounters = true): EditList {
     },
     *read(phase) {
       let full: Edit | undefined
-      for (const block of spools[phase].blocks()) {
-        for (const item of JSON.parse(`[${block.toString('utf8', 0, block.length - 1)}]`) as (Edit | ShortCreate)[]) {
-          const edit: Edit = 'op' in item ? (full = item) : { ...(full as Create), path: item[0], data: item[1] }
-          const acl = amended.size === 0 ? undefined : amended.get(edit.path)
-          yield acl !== undefined && edit.op === 'create' ? { ...edit, acl, provisional: true } : edit
-        }
+      for (const item of jsonItems<Edit | ShortCreate>(spools[phase])) {
+        const edit: Edit = 'op' in item ? (full = item) : { ...(full as Create), path: item[0], data: item[1] }
+        const acl = amended.size === 0 ? undefined : amended.get(edit.path)
+        yield acl !== undefined && edit.op === 'create' ? { ...edit, acl, provisional: true } : edit
       }
     },
     fingerprint: () => hash.copy().digest('hex'),

@@ -1,4 +1,5 @@
-import { type FindingCatalogue, findingFactory } from '../../support/finding.ts'
+import { type Finding, type FindingCatalogue, findingFactory } from '../../support/finding.ts'
+import type { Tally } from './model.ts'
 
 export const ZNODE_CHANGE_FINDINGS = {
   'znode.in-use': {
@@ -105,3 +106,8 @@ export const ZNODE_CHANGE_FINDINGS = {
 } satisfies FindingCatalogue
 
 export const znodeFinding = findingFactory(ZNODE_CHANGE_FINDINGS)
+
+/** A warning at the first of the paths; none if there are no paths. */
+export function tallyWarning(code: keyof typeof ZNODE_CHANGE_FINDINGS, paths: Tally<string>, text: string): Finding[] {
+  return paths.count === 0 ? [] : [znodeFinding(code, 'warning', text, { path: paths.first[0] })]
+}

@@ -1,6 +1,7 @@
 /* The znode types that changes read and write. Paths are relative to the chroot, and streams are in tree order. */
 import type { NodeKind } from '../../formats/snapshot/owner.ts'
 import type { Acl, ZnodeStat } from '../../net/client/types.ts'
+import type { Check } from '../../support/change.ts'
 import type { SavedCounter } from './sequence.ts'
 
 export type { Acl, ZnodeStat }
@@ -44,6 +45,8 @@ export const isFound = (znode: LiveZnode): znode is FoundZnode => znode.state ==
 export function isEphemeral({ stat }: FoundZnode): boolean {
   return stat.ephemeralOwner !== 0n && stat.ephemeralOwner !== -(2n ** 63n)
 }
+
+export const pathsOf = (items: readonly { readonly path: string }[]): string[] => items.map(({ path }) => path)
 
 const SLASH = 0x2f
 
@@ -94,4 +97,9 @@ export interface Conflict {
 /** `the znode /a` for one znode, and `3 znodes (first: /a)` for more. */
 export function tallyText({ count, first }: Tally<string>, noun = 'znode'): string {
   return count === 1 ? `the ${noun} ${first[0]}` : `${count} ${noun}s (first: ${first[0]})`
+}
+
+/** Builds the checks of one name. A check without paths is omitted. */
+export function tallyCheck(check: string): (paths: Tally<unknown>, ok: boolean | null, detail: string) => Check[] {
+  return (paths, ok, detail) => (paths.count === 0 ? [] : [{ check, ok, detail }])
 }

@@ -1,46 +1,29 @@
 import { type Conflict, type Tally, tally } from './model.ts'
 
 /** The results of planning other than the edits. Plain strings are paths. */
-export interface Observations {
-  readonly conflicts: Tally<Conflict>
+export class Observations {
+  readonly conflicts: Tally<Conflict> = tally()
   /** Writes for which the caller lacks permission. */
-  readonly denied: Tally<Conflict>
+  readonly denied: Tally<Conflict> = tally()
   /** Znodes whose content is needed but unreadable. */
-  readonly unreadable: Tally<string>
+  readonly unreadable: Tally<string> = tally()
   /** Znodes that are not deleted because they still have a child. */
-  readonly notEmpty: Tally<string>
+  readonly notEmpty: Tally<string> = tally()
   /** Ephemerals that are deleted. */
-  readonly ephemerals: Tally<string>
+  readonly ephemerals: Tally<string> = tally()
   /** Ephemerals that are not recreated. */
-  readonly skippedEphemerals: Tally<string>
+  readonly skippedEphemerals: Tally<string> = tally()
   /** ACLs that are saved or written without their digest hashes. */
-  readonly masked: Tally<string>
+  readonly masked: Tally<string> = tally()
   /** Container and TTL znodes whose type the server does not support. */
-  readonly unsupported: Tally<string>
-  readonly tooLarge: Tally<string>
+  readonly unsupported: Tally<string> = tally()
+  readonly tooLarge: Tally<string> = tally()
   /** Znodes that are created with an additional ACL entry for the caller. */
-  readonly provisional: Tally<string>
+  readonly provisional: Tally<string> = tally()
   /** Missing parents that are created. */
-  readonly parents: Tally<string>
+  readonly parents: Tally<string> = tally()
   /** The create-and-delete pairs with which an undo would restore the counters of the deleted znodes. */
-  pairsToUndo: number
+  pairsToUndo = 0
   /** The parent of the chroot, if the chroot is to be created and that parent does not exist. */
   missingAboveChroot?: string
-}
-
-export function createObservations(): Observations {
-  return {
-    conflicts: tally(),
-    denied: tally(),
-    unreadable: tally(),
-    notEmpty: tally(),
-    ephemerals: tally(),
-    skippedEphemerals: tally(),
-    masked: tally(),
-    unsupported: tally(),
-    tooLarge: tally(),
-    provisional: tally(),
-    parents: tally(),
-    pairsToUndo: 0,
-  }
 }

@@ -7,7 +7,7 @@ import { type BranchOptions, createBranch, type DesiredState, type Frame, noteSe
 import { type Connection, withChroot } from './connection.ts'
 import { type EditList, expectedStateOf, expectedStateOfNew } from './edits.ts'
 import { type Content, type FoundZnode, isFound, type LiveZnode, record, sameData } from './model.ts'
-import { createObservations, type Observations } from './observations.ts'
+import { Observations } from './observations.ts'
 import { readStats } from './read.ts'
 import { sequenceOf } from './sequence.ts'
 import { VersionPlan, type VersionRequirement, versionRequirement } from './versions.ts'
@@ -42,7 +42,7 @@ export function createPlanner(
   options: PlannerOptions,
 ): Planner {
   const { parents } = options
-  const observed = createObservations()
+  const observed = new Observations()
   const branch = createBranch(connection, access, edits, observed, options)
   const versions = new VersionPlan()
   const { push, leave, emitCreate, emitSet } = branch

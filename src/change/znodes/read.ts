@@ -5,7 +5,7 @@ import { limitHeapGrowth } from '../../support/heap-growth.ts'
 import type { RateLimiter } from '../../support/rate-limit.ts'
 import { isWithin } from '../../support/znode-path.ts'
 import type { Connection } from './connection.ts'
-import { isFound, type LiveZnode } from './model.ts'
+import { isFound, type LiveZnode, pathsOf } from './model.ts'
 
 /** The number of requests in flight. */
 export const WINDOW = 500
@@ -73,8 +73,7 @@ export function readValues(connection: Connection, paths: readonly string[]): Pr
 
 /** Adds the values to znodes that have their ACL and stat. */
 async function addValues(connection: Connection, znodes: readonly LiveZnode[]): Promise<LiveZnode[]> {
-  const paths = znodes.filter(isFound).map(({ path }) => path)
-  const values = await readValues(connection, paths)
+  const values = await readValues(connection, pathsOf(znodes.filter(isFound)))
   let next = 0
   return znodes.map((znode) => {
     if (!isFound(znode)) return znode
@@ -135,8 +134,7 @@ export async function* lookUp<T extends { readonly path: string }>(
     for (; index < batch.length && isMissing(batch[index]!.path); index++) {
       yield [batch[index]!, { path: batch[index]!.path, state: 'missing' }]
     }
-    const paths = batch.slice(index).map(({ path }) => path)
-    for await (const znode of withValues(connection, await readStats(connection, paths), true)) {
+    for await (const znode of withValues(connection, await readStats(connection, pathsOf(batch.slice(index))), true)) {
       if (znode.state === 'missing' && !isMissing(znode.path)) missing = znode.path
       yield [batch[index++]!, znode]
     }

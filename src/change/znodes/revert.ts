@@ -5,6 +5,7 @@
 
 import { hex64 } from '../../support/hex.ts'
 import { isStoredAs, sameAcl, withoutMasked } from './acl.ts'
+import type { EarlierRuns } from './earlier.ts'
 import { decodeAcl, decodeData } from './json.ts'
 import { type Acl, type FoundZnode, isEphemeral, isFound, type LiveZnode, record, sameData } from './model.ts'
 import type { Planner } from './planner.ts'
@@ -13,18 +14,10 @@ import type { LoggedWrite, PathHistory } from './undo-index.ts'
 
 type Write<Op extends LoggedWrite['op']> = Extract<LoggedWrite, { op: Op }>
 
-/** The incomplete writes of an interrupted run of the same change. */
-export interface EarlierWrites {
-  /** Znodes that still lack their final value or ACL. */
-  isProvisional(live: FoundZnode): boolean
-  /** Znodes that were written with an ACL that may deny the caller access. */
-  hasRestrictiveAcl(path: string): boolean
-}
-
 const writesOfType = <Op extends LoggedWrite['op']>(writes: readonly LoggedWrite[], op: Op) =>
   writes.filter((write): write is Write<Op> => write.op === op)
 
-export async function revert(planner: Planner, history: PathHistory, live: LiveZnode, earlier: EarlierWrites) {
+export async function revert(planner: Planner, history: PathHistory, live: LiveZnode, earlier: EarlierRuns) {
   const { path, writes } = history
   const conflict = (reason: string): Promise<void> => {
     record(planner.observed.conflicts, { path, reason })

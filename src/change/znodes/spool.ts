@@ -74,3 +74,8 @@ export function createSpool(): Spool {
     },
   }
 }
+
+/** Reads items that were appended as JSON, each followed by a comma. */
+export function* jsonItems<T>(spool: Spool): Generator<T> {
+  for (const block of spool.blocks()) yield* JSON.parse(`[${block.toString('utf8', 0, block.length - 1)}]`) as T[]
+}

@@ -159,14 +159,7 @@ function isEntry(fields: unknown): fields is UndoEntry {
   if (op === 'create') return hasAcl(after)
   if (op === 'set') return hasData && isRecord(after)
   if (op === 'setacl') return hasAcl(before) && hasAcl(after)
-  const counter = isRecord(before) ? (before.counter ?? 0) : 0
-  const version = isRecord(before) ? (before.version ?? 0) : 0
-  return (
-    op === 'delete' &&
-    Number.isInteger(version) &&
-    hasData &&
-    hasAcl(before) &&
-    typeof counter === 'number' &&
-    counter === counter >>> 0
-  )
+  if (op !== 'delete' || !hasData || !hasAcl(before)) return false
+  const counter = before.counter ?? 0
+  return Number.isInteger(before.version ?? 0) && typeof counter === 'number' && counter === counter >>> 0
 }

@@ -6,7 +6,7 @@ import type { Progress } from '../../support/progress.ts'
 import { isStoredAs } from './acl.ts'
 import type { Connection } from './connection.ts'
 import { dataBytes, dataFromBase64, type Edit, type EditList, PHASES } from './edits.ts'
-import { type LiveZnode, record, sameData, tally, tallyText } from './model.ts'
+import { type LiveZnode, pathsOf, record, sameData, type Tally, tally, tallyCheck, tallyText } from './model.ts'
 import { REPLY_BYTES, readStats, readValues, WINDOW } from './read.ts'
 
 /** The server answers one batch while the previous one is compared. */
@@ -32,9 +32,8 @@ export async function verifyEdits(
   const checks: Check[] = []
   let done = 0
   const read = async (batch: readonly Edit[]): Promise<Record<'values' | 'stats', readonly LiveZnode[]>> => {
-    const paths = batch.map(({ path }) => path)
     const { op } = batch[0]!
-    const values = op === 'setacl' ? [] : await readValues(connection, paths)
+    const values = op === 'setacl' ? [] : await readValues(connection, pathsOf(batch))
     return { values, stats: op === 'setacl' || op === 'create' ? await readAcls(connection, batch, values) : [] }
   }
   for (const { check, phases, state } of GROUPS) {
@@ -51,22 +50,15 @@ export async function verifyEdits(
       }
     }
     const { ok, differs, denied, expired } = verdicts
-    if (ok.count > 0) checks.push({ check, ok: true, detail: `${plural(ok.count, 'znode')} ${state}` })
-    if (denied.count > 0) {
-      const detail = `no permission to read back ${plural(denied.count, 'znode')} (first: ${denied.first[0]})`
-      checks.push({ check, ok: null, detail })
-    }
-    if (expired.count > 0) {
-      checks.push({
-        check,
-        ok: null,
-        detail: `${tallyText(expired, 'empty container or TTL znode')} expired after the write`,
-      })
-    }
-    if (differs.count > 0) {
-      const detail = `${plural(differs.count, 'znode')} not as planned (first: ${differs.first[0]}); another client may have written since`
-      checks.push({ check, ok: false, detail })
-    }
+    const result = tallyCheck(check)
+    const example = ({ first }: Tally<string>): string => `(first: ${first[0]})`
+    const mismatch = `${plural(differs.count, 'znode')} not as planned ${example(differs)}`
+    checks.push(
+      ...result(ok, true, `${plural(ok.count, 'znode')} ${state}`),
+      ...result(denied, null, `no permission to read back ${plural(denied.count, 'znode')} ${example(denied)}`),
+      ...result(expired, null, `${tallyText(expired, 'empty container or TTL znode')} expired after the write`),
+      ...result(differs, false, `${mismatch}; another client may have written since`),
+    )
   }
   progress.finish()
   return checks
@@ -92,18 +84,12 @@ async function readAcls(
     return last.group
   })
   const samples = new Map(groups.map((group, i) => [group, i]))
-  const read = await readStats(
-    connection,
-    [...samples.values()].map((i) => batch[i]!.path),
-  )
+  const sampled = [...samples.values()]
+  const read = await readStats(connection, pathsOf(sampled.map((i) => batch[i]!)))
   const isChanged = (znode: LiveZnode, i: number): boolean =>
     groups[i] !== batch[i]!.path && (znode.stat?.aversion !== 0 || znode.stat.czxid !== values[i]!.stat!.czxid)
   // A sample that changed between the two reads is not representative of its group.
-  if ([...samples.values()].some((i, n) => isChanged(read[n]!, i)))
-    return readStats(
-      connection,
-      batch.map(({ path }) => path),
-    )
+  if (sampled.some((i, n) => isChanged(read[n]!, i))) return readStats(connection, pathsOf(batch))
   const byGroup = new Map([...samples.keys()].map((group, n) => [group, read[n]!]))
   return groups.map((group) => byGroup.get(group)!)
 }

@@ -5,8 +5,8 @@
 import type { Check } from '../../support/change.ts'
 import { plural } from '../../support/plural.ts'
 import type { Connection } from './connection.ts'
-import { dataToBase64, type Edit, type ExpectedState } from './edits.ts'
-import { type Content, record, sameData, type Tally, tally, tallyText } from './model.ts'
+import { dataToBase64, type ExpectedState } from './edits.ts'
+import { type Content, pathsOf, record, sameData, type Tally, tally, tallyCheck, tallyText } from './model.ts'
 import { batchesOf, readStats } from './read.ts'
 
 /** The maximum number of repeated writes that one change sends. */
@@ -117,15 +117,13 @@ export async function verifyVersions(
   const [correct, denied, wrong] = [tally<string>(), tally<string>(), tally<string>()]
   const toVerify = restored.filter(({ path }) => !skipped.has(path))
   for await (const group of batchesOf(toVerify, () => 0)) {
-    const paths = group.map(({ path }) => path)
-    for (const [index, { path, state, stat }] of (await readStats(connection, paths)).entries()) {
+    for (const [index, { path, state, stat }] of (await readStats(connection, pathsOf(group))).entries()) {
       const { wanted, use } = group[index]!
       const isCorrect = stat !== undefined && (use.isExact ? stat.version === wanted : stat.version >= wanted)
       record(isCorrect ? correct : state === 'denied' ? denied : wrong, path)
     }
   }
-  const check = (paths: Tally<string>, ok: boolean | null, detail: string): Check[] =>
-    paths.count === 0 ? [] : [{ check: 'data versions', ok, detail }]
+  const check = tallyCheck('data versions')
   return [
     ...check(correct, true, `${plural(correct.count, 'znode')} read back with the saved data version`),
     ...check(denied, null, `no permission to read back ${tallyText(denied)}`),

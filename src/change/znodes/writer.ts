@@ -82,15 +82,12 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
     if (edits.length === 0) return
     await undo.begin(entries)
     written += edits.length
-    await send(
-      edits.map((edit, index) => ({ edit, index })),
-      whileWaiting,
-    )
+    await send(edits, whileWaiting)
   }
 
-  async function send(all: readonly Pending[], whileWaiting: () => void): Promise<void> {
+  async function send(batch: readonly Edit[], whileWaiting: () => void): Promise<void> {
+    const all = batch.map((edit, index): Pending => ({ edit, index }))
     const unapplied: number[] = []
-    let pendingEdits = all
     let failures = 0
     let useMulti = all.length > 1 && all[0]!.edit.op !== 'setacl'
     let zxid: string | null = null
@@ -126,7 +123,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
     }
 
     // No request can be made conditional on the creation zxid, so it is compared again after the slow disk write.
-    pendingEdits = await recheck(pendingEdits)
+    let pendingEdits = await recheck(all)
     while (pendingEdits.length > 0) {
       const edits = pendingEdits.map(({ edit }) => edit)
       const replies = Promise.allSettled(

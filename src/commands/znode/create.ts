@@ -55,9 +55,7 @@ export default class ZnodeCreate extends ZnodeChangeCommand {
       container: flags.container,
       acl: flags.acl === undefined ? undefined : parseAcl(flags.acl),
       ttlMs: flags.ttl === undefined ? undefined : parseDurationMs(flags.ttl),
-      data:
-        (await readValue({ argument: args.data, text: flags.data, file: flags.file, null: flags.null }, this.signal)) ??
-        null,
+      data: (await readValue({ ...flags, argument: args.data }, this.signal)) ?? null,
     }
     return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await planCreate(connection, options), flags),

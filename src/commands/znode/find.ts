@@ -2,10 +2,9 @@ import { StreamCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { criteriaOf, FIND } from '../../cli/flags/find.ts'
 import { liveContext, liveOptions, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
-import { findWithAcls } from '../../operations/znode/find.ts'
 import type { ZnodeJson } from '../../render/znode/json-types.ts'
 import { foundLine } from '../../render/znode/text.ts'
-import { findInBatches, KINDS, type NodeKind } from '../../znodes/find.ts'
+import { findInBatches, findWithAcls, KINDS, type NodeKind } from '../../znodes/find.ts'
 import { withLiveTree } from '../../znodes/live/source.ts'
 
 export type JsonLine = ZnodeJson

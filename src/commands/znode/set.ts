@@ -31,10 +31,7 @@ export default class ZnodeSet extends ZnodeChangeCommand {
 
   async run(): Promise<ZnodeChangeResult> {
     const { args, flags } = await this.parse(ZnodeSet)
-    const data = await readValue(
-      { argument: args.data, text: flags.data, file: flags.file, null: flags.null, edit: flags.edit },
-      this.signal,
-    )
+    const data = await readValue({ ...flags, argument: args.data }, this.signal)
     if (data === undefined && !flags.edit) {
       throw new ZkopsError('usage', `missing value for ${args.znode}`, {
         hint: 'Pass it as an argument, "-" for standard input, --file, --null or --edit.',

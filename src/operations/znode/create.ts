@@ -51,10 +51,9 @@ export async function planCreate(connection: Connection, options: CreateOptions)
       : undefined,
     notes: [
       `${path} is ${type === 'ttl' ? `a znode with a TTL of ${ttlMs} ms` : `a ${type} znode`}, with ${data === null ? 'null data and ' : ''}the ACL ${aclSummary(acl)}.`,
-      ...(planner.observed.parents.count > 0 ? ['Missing parents get empty data and the ACL world:anyone:cdrwa.'] : []),
-      ...(access.grants(acl, PERM.read)
-        ? []
-        : ['That ACL is not known to grant the caller READ permission, which an undo needs.']),
+      planner.observed.parents.count > 0 && 'Missing parents get empty data and the ACL world:anyone:cdrwa.',
+      !access.grants(acl, PERM.read) &&
+        'That ACL is not known to grant the caller READ permission, which an undo needs.',
     ],
   })
 }

@@ -1,6 +1,6 @@
 import { isMasked } from '../../change/znodes/acl.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
-import { znodeFinding } from '../../change/znodes/findings.ts'
+import { tallyWarning } from '../../change/znodes/findings.ts'
 import { record, tally, tallyText } from '../../change/znodes/model.ts'
 import type { DataInput } from '../../datadir/resolve/input.ts'
 import { targetName } from '../../ensemble/observe-target.ts'
@@ -113,14 +113,12 @@ async function exportFrom(
   } finally {
     progress.finish()
   }
-  const findings = [...from.findings()]
-  if (redacted.count > 0) {
-    const message = `the secret value of ${tallyText(redacted)} is redacted and cannot be imported`
-    findings.push(znodeFinding('znode.redacted', 'warning', message, { path: redacted.first[0] }))
-  }
-  if (masked.count > 0) {
-    const message = `the server masked the digest hashes in the ACL of ${tallyText(masked)}, so those entries cannot be imported`
-    findings.push(znodeFinding('znode.masked-acl', 'warning', message, { path: masked.first[0] }))
-  }
+  const secrets = `the secret value of ${tallyText(redacted)} is redacted and cannot be imported`
+  const hashes = `the server masked the digest hashes in the ACL of ${tallyText(masked)}, so those entries cannot be imported`
+  const findings = [
+    ...from.findings(),
+    ...tallyWarning('znode.redacted', redacted, secrets),
+    ...tallyWarning('znode.masked-acl', masked, hashes),
+  ]
   return { path, file: output, zxid, ...totals, redacted: redacted.count, findings }
 }

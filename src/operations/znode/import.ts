@@ -1,6 +1,6 @@
 import { sameAcl, withoutMasked } from '../../change/znodes/acl.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
-import { znodeFinding } from '../../change/znodes/findings.ts'
+import { tallyWarning, znodeFinding } from '../../change/znodes/findings.ts'
 import {
   type Content,
   isEphemeral,
@@ -16,7 +16,7 @@ import {
 import { emptyParent } from '../../change/znodes/planner.ts'
 import { lookUp } from '../../change/znodes/read.ts'
 import { UNKNOWN_COUNTER } from '../../change/znodes/sequence.ts'
-import { type Refusal, refusal } from '../../support/change.ts'
+import { refusal } from '../../support/change.ts'
 import { isWithin } from '../../support/znode-path.ts'
 import type { ExportFile } from '../../znodes/stream/export-read.ts'
 import type { ZnodeRecord } from '../../znodes/stream/record.ts'
@@ -46,8 +46,7 @@ export async function planImport(connection: Connection, options: ImportOptions)
     { kind: 'znode import', path, key: header, parents: emptyParent },
     options,
   )
-  const { planner, earlier } = planning
-  const { observed } = planner
+  const { planner, observed, earlier } = planning
   let refused = systemRefusal(connection, path)
   if (refused !== undefined) return prepare(planning, { refused })
   const redacted = tally<string>()
@@ -95,37 +94,29 @@ export async function planImport(connection: Connection, options: ImportOptions)
     const why = `the export lacks the secret value of ${tallyText(redacted)}. Export again with --show-secrets, or pass --accept redacted to import everything else`
     refused ??= refusal('redacted', why)
   }
-  if (onConflict === 'refuse' && observed.conflicts.count > 0)
-    refused ??= conflictRefusal(conflictText(observed.conflicts))
-  const omission = () =>
-    `${tallyText(redacted)} will not be imported: a redacted value is never written, nor are znodes below a missing one`
+  if (onConflict === 'refuse' && observed.conflicts.count > 0) {
+    const why = `${conflictText(observed.conflicts)}. Pass --on-conflict skip to keep existing znodes, or --on-conflict overwrite`
+    refused ??= refusal('conflict', why)
+  }
+  const omission = `${tallyText(redacted)} will not be imported: a redacted value is never written, nor are znodes below a missing one`
   const chrootDiffers = options.to === undefined && header.chroot !== connection.chroot
   return prepare(planning, {
     refused,
     base: { export: header, onConflict },
     findings: [
-      ...(redacted.count === 0
-        ? []
-        : [znodeFinding('znode.redacted', 'warning', omission(), { path: redacted.first[0] })]),
+      ...tallyWarning('znode.redacted', redacted, omission),
       ...(file.hasLowCounters() ? [znodeFinding('znode.sequence-unknown', 'warning', LOW_COUNTERS, { path })] : []),
     ],
     notes: [
       `The file holds ${header.path} of ${header.source}, exported at ${header.exportedAt}.`,
-      ...(chrootDiffers
-        ? [`It was exported with the chroot ${header.chroot ?? '/'}, and is imported to ${connection.real(path)}.`]
-        : []),
-      ...(header.zxid === null
-        ? ['It was read from running servers, which report containers and TTL znodes as persistent.']
-        : []),
-      ...(onConflict === 'overwrite' ? [`Znodes that the file lacks are kept. ${EXACT_COPY}`] : []),
-      ...(skipped.count > 0 ? [`--on-conflict skip keeps ${tallyText(skipped)} with other content.`] : []),
-      ...(observed.parents.count > 0 ? ['Missing parents get empty data and the ACL world:anyone:cdrwa.'] : []),
+      chrootDiffers &&
+        `It was exported with the chroot ${header.chroot ?? '/'}, and is imported to ${connection.real(path)}.`,
+      header.zxid === null && 'It was read from running servers, which report containers and TTL znodes as persistent.',
+      onConflict === 'overwrite' && `Znodes that the file lacks are kept. ${EXACT_COPY}`,
+      skipped.count > 0 && `--on-conflict skip keeps ${tallyText(skipped)} with other content.`,
+      observed.parents.count > 0 && 'Missing parents get empty data and the ACL world:anyone:cdrwa.',
     ],
   })
-}
-
-function conflictRefusal(example: string): Refusal {
-  return refusal('conflict', `${example}. Pass --on-conflict skip to keep existing znodes, or --on-conflict overwrite`)
 }
 
 /** A znode that already has the content is not a conflict, so that an import can be repeated. */

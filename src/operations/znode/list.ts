@@ -1,10 +1,10 @@
 import type { Finding } from '../../support/finding.ts'
 import { limitOldSpaceGrowth } from '../../support/heap-growth.ts'
-import { findInBatches } from '../../znodes/find.ts'
-import { type Listing, packedListing } from '../../znodes/listing.ts'
+import { findInBatches, findWithAcls } from '../../znodes/find.ts'
+import type { Listing } from '../../znodes/listing.ts'
 import { wideFinding } from '../../znodes/live/znode.ts'
+import { packedZnodes } from '../../znodes/packed-znodes.ts'
 import { type AclOption, requireFound, type TreeSource, type Znode } from '../../znodes/source.ts'
-import { findWithAcls } from './find.ts'
 
 export interface ListOptions {
   readonly path: string
@@ -33,9 +33,10 @@ export async function listZnode(
   options: ListOptions & AclOption,
 ): Promise<Listing<Iterable<Znode>>> {
   await warnIfWide(source, options)
-  const listing = await packedListing(source, options.path, { acl: options.acl ?? false })
+  const children = packedZnodes(options.path)
+  for await (const child of source.list(options.path, options)) children.push(child)
   options.onFindings(source.findings.filter(({ code }) => code === 'znode.not-readable'))
-  return listing
+  return { path: options.path, children }
 }
 
 /** The znodes below a live znode, in batches, sorted by path. Throws the errors of `required`. */

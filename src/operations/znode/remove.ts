@@ -46,8 +46,8 @@ export async function planRemove(connection: Connection, options: RemoveOptions)
   return prepare(planning, {
     findings: deletes === 0 ? [] : await ownerFindings(planning),
     notes: [
-      ...(keepRoot ? [`${path} is kept, with its value, ACL and sequence counter.`] : []),
-      ...(limit === undefined ? [] : [`--limit allows ${plural(limit, 'delete')} in all runs of this change.`]),
+      keepRoot && `${path} is kept, with its value, ACL and sequence counter.`,
+      limit !== undefined && `--limit allows ${plural(limit, 'delete')} in all runs of this change.`,
     ],
   })
 }

@@ -1,5 +1,5 @@
 import type { Connection } from '../../change/znodes/connection.ts'
-import { znodeFinding } from '../../change/znodes/findings.ts'
+import { tallyWarning } from '../../change/znodes/findings.ts'
 import {
   type Content,
   type FoundZnode,
@@ -47,14 +47,13 @@ export async function rethrowSourceError(error: unknown, from: string | undefine
 }
 
 export async function planRestore(connection: Connection, options: RestoreOptions): Promise<PreparedZnodes> {
-  const { path, tree, prune } = options
+  const { path, tree, prune, showSecrets = false } = options
   const real = connection.real(path)
   requireFound(tree, real, await tree.stat(real))
   const zxid = tree.zxid === null ? null : hex64(tree.zxid)
   const parents = (parent: string) => storedParent(tree, connection.real(parent))
   const planning = await openPlanContext(connection, { kind: 'znode restore', path, key: zxid, parents }, options)
-  const { planner, earlier } = planning
-  const { observed } = planner
+  const { planner, observed, earlier } = planning
   // The first run was checked, and its own writes have changed the live stats since.
   const outdated = planning.resumed === undefined ? await outdatedReason(connection, options) : undefined
   const refused = systemRefusal(connection, path) ?? tree.refusal ?? unverifiedRefusal(options, outdated)
@@ -112,29 +111,20 @@ export async function planRestore(connection: Connection, options: RestoreOption
   await planner.finish()
   const writes = Object.values(planning.edits.phases).reduce((sum, { count }) => sum + count, 0)
   const single = writes === 1 && planning.edits.phases.set.count === 1 ? changedValue : undefined
-  const kept = () => `--prune keeps ${tallyText(sessions, 'ephemeral znode')} of running sessions`
+  const kept = `--prune keeps ${tallyText(sessions, 'ephemeral znode')} of running sessions`
   const time = tree.timeMs === null ? '' : ` (${isoTime(tree.timeMs)})`
   return prepare(planning, {
     base: { zxid, prune },
-    ...(single && {
-      diff: valueDiff(
-        connection.real(single.live.path),
-        single.live.data ?? null,
-        single.data,
-        options.showSecrets ?? false,
-      ),
-    }),
+    diff: single && valueDiff(connection.real(single.live.path), single.live.data ?? null, single.data, showSecrets),
     findings: [
       ...tree.findings,
-      ...(sessions.count === 0 ? [] : [znodeFinding('znode.kept', 'warning', kept(), { path: sessions.first[0] })]),
+      ...tallyWarning('znode.kept', sessions, kept),
       ...(planning.edits.phases.delete.count === 0 ? [] : await ownerFindings(planning)),
     ],
     notes: [
       `${real} is restored to its state ${zxid === null ? 'in the snapshot' : `after ${zxid}`}${time}.`,
-      ...(newer.count === 0
-        ? []
-        : [`This keeps ${tallyText(newer)}, created since. Pass --prune to delete such znodes.`]),
-      ...(real === '/' ? [`${connection.systemPath} is left out.`] : []),
+      newer.count > 0 && `This keeps ${tallyText(newer)}, created since. Pass --prune to delete such znodes.`,
+      real === '/' && `${connection.systemPath} is left out.`,
     ],
   })
 }

@@ -48,16 +48,11 @@ export async function planSetAcl(connection: Connection, options: SetAclOptions)
   return prepare(planning, {
     detail: `: ${summary}`,
     notes: [
-      ...(recursive || root!.acl === undefined ? [] : [`The current ACL is ${aclSummary(root!.acl)}.`]),
-      ...(dropping.count === 0
-        ? []
-        : [
-            `Whole ACLs are replaced, so ${tallyText(dropping)} will lose entries such as ${[...dropped].join(', ')}. To change only the znodes with one ACL, list them with "zkops znode find --acl", and set each.`,
-          ]),
-      ...(recursive && connection.real(path) === '/' ? [`${connection.systemPath} is left out.`] : []),
-      ...(locksOut
-        ? ['The caller may be locked out. An undo then needs a user with ADMIN permission, or the superuser.']
-        : []),
+      !recursive && root!.acl !== undefined && `The current ACL is ${aclSummary(root!.acl)}.`,
+      dropping.count > 0 &&
+        `Whole ACLs are replaced, so ${tallyText(dropping)} will lose entries such as ${[...dropped].join(', ')}. To change only the znodes with one ACL, list them with "zkops znode find --acl", and set each.`,
+      recursive && connection.real(path) === '/' && `${connection.systemPath} is left out.`,
+      locksOut && 'The caller may be locked out. An undo then needs a user with ADMIN permission, or the superuser.',
     ],
   })
 }

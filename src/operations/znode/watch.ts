@@ -59,28 +59,27 @@ export async function watchZnode(options: LiveOptions, context: LiveContext, wat
   checkPath(watch.path)
   const { signal } = context
   const reported: Reported = { last: undefined, left: watch.count ?? Number.POSITIVE_INFINITY }
-  const prompt = once(context.prompt)
+  // The password is requested only once, for the first session.
+  let password: ReturnType<LiveContext['prompt']> | undefined
+  const prompt: LiveContext['prompt'] = (...question) => (password ??= context.prompt(...question))
   let outage: Outage | undefined
   const onConnection = (event: ConnectionEvent): void => outage?.note(event)
+  const sessionContext = { ...context, prompt, readOnly: true, onConnection }
   let limits = { sessionMs: 0, recoveryMs: 0 }
   for (let failedAt: number | undefined, announcedAt = 0; !signal.aborted; ) {
     try {
-      return await withLiveSession(
-        options,
-        { ...context, prompt, readOnly: true, onConnection },
-        async (live, { connect }) => {
-          limits = { sessionMs: live.session.timeoutMs, recoveryMs: RECOVERY_TIMEOUTS * live.target.timeoutMs }
-          if (failedAt !== undefined) announce(`opened a new session with ${connect}; changes may have been missed`)
-          if (live.session.readOnly) announce(readOnlyFinding().message)
-          const current = (outage = new Outage(live.session.timeoutMs))
-          const report = (): void => {
-            failedAt = undefined
-          }
-          await Promise.race([follow(live, watch, reported, current, signal, report), current.tooLong]).finally(() =>
-            current.end(),
-          )
-        },
-      )
+      return await withLiveSession(options, sessionContext, async (live, { connect }) => {
+        limits = { sessionMs: live.session.timeoutMs, recoveryMs: RECOVERY_TIMEOUTS * live.target.timeoutMs }
+        if (failedAt !== undefined) announce(`opened a new session with ${connect}; changes may have been missed`)
+        if (live.session.readOnly) announce(readOnlyFinding().message)
+        const current = (outage = new Outage(live.session.timeoutMs))
+        const report = (): void => {
+          failedAt = undefined
+        }
+        await Promise.race([follow(live, watch, reported, current, signal, report), current.tooLong]).finally(() =>
+          current.end(),
+        )
+      })
     } catch (error) {
       if (reported.last === undefined || !isTransient(error) || signal.aborted) throw error
       const now = performance.now()
@@ -94,12 +93,6 @@ export async function watchZnode(options: LiveOptions, context: LiveContext, wat
       if (!first) await sleep(RETRY_MS, undefined, { signal }).catch(() => {})
     }
   }
-}
-
-/** Prompts for the password only once, for the first session. */
-function once(prompt: LiveContext['prompt']): LiveContext['prompt'] {
-  let response: ReturnType<LiveContext['prompt']> | undefined
-  return (...question) => (response ??= prompt(...question))
 }
 
 /** Reports changes during one session. `onResponse` is called whenever the server has responded. */

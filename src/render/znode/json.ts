@@ -1,4 +1,3 @@
-import type { UsageOfTree } from '../../operations/snapshot/du.ts'
 import type { ShownSnapshot, ShownTree } from '../../operations/snapshot/show.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { LazyDiskUsage, LazyUsage } from '../../znodes/disk-usage.ts'
@@ -17,12 +16,10 @@ import type {
   ZnodeJson,
 } from './json-types.ts'
 
+export type TreeState = Pick<TreeSource, 'zxid' | 'timeMs' | 'findings'>
+
 /** Returns the fields that identify the state of the tree in a result. */
-export function treeStateJson({
-  zxid,
-  timeMs,
-  findings,
-}: Pick<TreeSource, 'zxid' | 'timeMs' | 'findings'>): TreeStateJson {
+export function treeStateJson({ zxid, timeMs, findings }: TreeState): TreeStateJson {
   return { zxid, time: timeMs === null ? null : timeText(BigInt(timeMs)), findings }
 }
 
@@ -54,7 +51,7 @@ export function znodeJson(
 }
 
 /** The state of a tree, and the ACLs of its znodes. */
-export type TreeContext = Pick<TreeSource, 'zxid' | 'timeMs' | 'findings' | 'acls'>
+export type TreeContext = TreeState & Pick<TreeSource, 'acls'>
 
 export function listingJson({ path, children }: Listing<Iterable<Znode>>, context: TreeContext): ListingJson {
   return { path, ...treeStateJson(context), children: jsonArray(children, (child) => znodeJson(child, context)) }
@@ -70,10 +67,7 @@ function prefixJson({ path, nodes, dataBytes, children, omitted }: LazyUsage): B
   return { path, nodes, dataBytes, children: jsonArray(children, prefixJson), omittedChildren: omitted.children }
 }
 
-export function usageJson({
-  usage,
-  ...treeState
-}: Omit<UsageOfTree, 'usage'> & { readonly usage: LazyDiskUsage }): UsageJson {
+export function usageJson({ usage, ...treeState }: TreeState & { readonly usage: LazyDiskUsage }): UsageJson {
   const { levels, largest, widest } = usage
   return { ...prefixJson(usage), levels, largest, widest, ...treeStateJson(treeState) }
 }

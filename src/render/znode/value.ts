@@ -1,11 +1,10 @@
 import { isUtf8 } from 'node:buffer'
-import type { TreeSource } from '../../znodes/source.ts'
 import type { ValueAt } from '../../znodes/value.ts'
 import { decodedText } from '../common/decoded-text.ts'
 import { escapeJsonControls } from '../common/json.ts'
 import { printable } from '../common/style.ts'
 import { dataValue } from '../log/txn-json.ts'
-import { treeStateJson } from './json.ts'
+import { type TreeState, treeStateJson } from './json.ts'
 import type { ValueJson } from './json-types.ts'
 
 const HEX_LINE = 32
@@ -29,10 +28,7 @@ export function terminalValueText({ bytes, decoded }: ValueAt): string {
   return lines.join('')
 }
 
-export function valueJson(
-  { path, bytes, decoded, redacted }: ValueAt,
-  source: Pick<TreeSource, 'zxid' | 'timeMs' | 'findings'>,
-): ValueJson {
+export function valueJson({ path, bytes, decoded, redacted }: ValueAt, source: TreeState): ValueJson {
   const data = redacted ? { data: null, redacted } : { data: dataValue(bytes) }
   return { path, ...treeStateJson(source), ...data, ...(decoded === undefined ? {} : { decoded }) }
 }

@@ -8,7 +8,7 @@ import { pipelined } from '../../support/pipelined.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
 import { type RateLimiter, rateLimiter } from '../../support/rate-limit.ts'
 import { checkPath, checkStoredPath, childPath } from '../../support/znode-path.ts'
-import { type Absent, isAbsent, type TreeSource, type Znode, znodeOf } from '../source.ts'
+import { type Absent, isAbsent, requireFound, type TreeSource, type Znode, znodeOf } from '../source.ts'
 import { absentFor, batchReader } from './batches.ts'
 import { type TreeReads, treeReads } from './reads.ts'
 import { liveScan } from './scan.ts'
@@ -28,6 +28,7 @@ import {
 
 /** At or above this number of znodes, a walk trades some speed for memory. */
 const LARGE_WALK = 50_000
+const JOINED_NAMES = 2000
 
 export interface LiveTreeOptions {
   /** The subtree of interest, which is validated before connecting. */
@@ -83,13 +84,17 @@ export function liveTree(
     const read = await request(path, session.acl)
     return isAbsent(read) ? unknownAcl : acls.ref(read.acl)
   }
-  /** One request returns both the stat and the children. */
-  const expand = async (path: string, acl: boolean): Promise<readonly [Znode | Absent, readonly string[]]> => {
-    const listed = await request(path, session.children)
-    if (isAbsent(listed)) return [listed, []]
+  /** The paths of the children, in parts whose names are joined because one string takes far less memory than many. */
+  const childPaths = async (path: string): Promise<Iterable<string>> => {
+    await limiter.take()
+    const listed = requireFound(source, path, await request(path, session.children))
     const finding = wideFinding(path, listed.stat.numChildren)
     if (finding !== undefined) wide.set(path, finding)
-    return [znodeAt(path, listed.stat, acl ? await aclRef(path) : unknownAcl), sortedByBytes(listed.names)]
+    const names = sortedByBytes(listed.names)
+    const parts: string[] = []
+    for (let from = 0; from < names.length; from += JOINED_NAMES)
+      parts.push(names.slice(from, from + JOINED_NAMES).join('/'))
+    return pathsIn(path, parts)
   }
   const reader = batchReader(session)
   const recordFindings = ({ path, stat }: Pick<VisitedZnode, 'path' | 'stat'>): void => {
@@ -139,27 +144,14 @@ export function liveTree(
       }
       return liveShape({ reader, real, limiter, unknownAcl, onZnode }, start, skip).finally(() => progress.finish())
     },
-    async *walk(start, { depth: maxDepth = Number.POSITIVE_INFINITY, acl = false } = {}) {
-      progress.start(`znodes below ${start}`)
-      try {
-        for (let depth = 0, count = 0, level: Iterable<string> = [start]; ; depth++) {
-          const next: Siblings[] = []
-          // The last level is not listed: its child lists are not needed and may be large.
-          const read = async (path: string) => {
-            await limiter.take()
-            return depth < maxDepth ? expand(path, acl) : ([await stat(path, { acl }), []] as const)
-          }
-          for await (const [path, [znode, names]] of pipelined(level, read)) {
-            if (znode === 'unreadable') unreadable.add(path)
-            progress.update(++count)
-            yield { path, depth, znode }
-            addSiblings(next, path, names)
-          }
-          if (next.length === 0) return
-          level = pathsOf(next)
-        }
-      } finally {
-        progress.finish()
+    async *list(parent, options) {
+      const read = async (path: string): Promise<Znode | Absent> => {
+        await limiter.take()
+        return stat(path, options)
+      }
+      for await (const [path, znode] of pipelined(await childPaths(parent), read)) {
+        if (znode === 'unreadable') unreadable.add(path)
+        else if (znode !== 'missing') yield znode
       }
     },
     sizes: (path) => liveSizes(walkSorted(path), path),
@@ -171,24 +163,7 @@ export function liveTree(
   return source
 }
 
-/** Children that are still to be read. Their names are joined by slashes, because one string takes far less memory than many. */
-interface Siblings {
-  readonly parent: string
-  readonly names: string
-}
-
-const JOINED_NAMES = 2000
-
-function addSiblings(level: Siblings[], parent: string, names: readonly string[]): void {
-  for (let from = 0; from < names.length; from += JOINED_NAMES) {
-    level.push({ parent, names: names.slice(from, from + JOINED_NAMES).join('/') })
-  }
-}
-
-/** Empties `level` as it goes. */
-function* pathsOf(level: Siblings[]): Generator<string> {
-  level.reverse()
-  for (let next = level.pop(); next !== undefined; next = level.pop()) {
-    for (const name of next.names.split('/')) yield childPath(next.parent, name)
-  }
+/** Empties `parts` as it goes. */
+function* pathsIn(parent: string, parts: string[]): Generator<string> {
+  while (parts.length > 0) for (const name of parts.shift()!.split('/')) yield childPath(parent, name)
 }

@@ -5,6 +5,7 @@ import type { AclList } from '../../formats/txnlog/types.ts'
 import type { Acl } from '../../net/client/session.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import { getOrInsert } from '../../support/group.ts'
 import { ZNODE_FINDINGS } from './findings.ts'
 
 /** The ACLs that were read, indexed by the reference that znodes carry. */
@@ -22,16 +23,12 @@ export function liveAcls(): LiveAcls {
     },
     list: (ref) => lists.get(ref),
     refs: () => lists.keys(),
-    ref(acl) {
-      const key = JSON.stringify(acl)
-      let ref = refs.get(key)
-      if (ref === undefined) {
-        ref = BigInt(refs.size + 1)
-        refs.set(key, ref)
+    ref: (acl) =>
+      getOrInsert(refs, JSON.stringify(acl), () => {
+        const ref = BigInt(refs.size + 1)
         lists.set(ref, acl === null ? null : acl.map(entryOf))
-      }
-      return ref
-    },
+        return ref
+      }),
   }
 }
 

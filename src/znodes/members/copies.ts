@@ -7,10 +7,10 @@
  * member was overwritten by the same transactions, and is not a difference.
  */
 
-import { createHash } from 'node:crypto'
-import { aclSummary, isMasked, sameAcl } from '../../change/znodes/acl.ts'
+import { aclSummary, isMasked, PERM, sameAcl } from '../../change/znodes/acl.ts'
 import { type FoundZnode, isFound, type LiveZnode, SYSTEM_PATH, sameData } from '../../change/znodes/model.ts'
 import { nodeKind } from '../../formats/snapshot/owner.ts'
+import { sha256 } from '../../support/sha256.ts'
 import type { ZnodeCopy, ZnodeVersion } from '../../tree/verdict/znodes.ts'
 
 /** `existence` covers the creation: czxid, ctime and the ephemeral owner. */
@@ -24,10 +24,6 @@ export interface ConfirmedDifference {
   /** The copies of the second round, reduced to the parts that differ. */
   readonly copies: readonly ZnodeCopy[]
 }
-
-const READ = 1
-
-export const checksumOf = (data: Uint8Array): string => createHash('sha256').update(data).digest('hex')
 
 /** A quick check for the first round. A znode that fails it must be read again before it counts as different. */
 export function looksEqual(round: Round): boolean {
@@ -61,7 +57,7 @@ export const isHidden = (znode: LiveZnode | undefined): boolean =>
 
 /** Every session may read such a znode, so a member that denies access has a different ACL. */
 const isPublic = ({ acl }: FoundZnode): boolean =>
-  acl.some(({ perms, scheme, id }) => scheme === 'world' && id === 'anyone' && (perms & READ) !== 0)
+  acl.some(({ perms, scheme, id }) => scheme === 'world' && id === 'anyone' && (perms & PERM.read) !== 0)
 
 /** A placeholder for an unreadable copy. It differs from every readable copy, and may contain any write. */
 const unreadableCopy = (content: string): ZnodeVersion => ({
@@ -142,7 +138,7 @@ function partStates(
   return {
     existence: ({ stat }) => `${stat.czxid} ${stat.ctime} ${stat.ephemeralOwner}`,
     data: ({ stat, data }) =>
-      `${stat.mzxid} ${stat.mtime} ${stat.version} ${stat.dataLength} ${hasValues && data && checksumOf(data)}`,
+      `${stat.mzxid} ${stat.mtime} ${stat.version} ${stat.dataLength} ${hasValues && data && sha256(data)}`,
     acl: (znode) => `${znode.stat.aversion} ${[...new Set(entries(znode))].sort()}`,
     // The children of the system znode depend on the release.
     children: ({ stat }) =>

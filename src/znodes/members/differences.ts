@@ -4,9 +4,11 @@ import { aclSummary } from '../../change/znodes/acl.ts'
 import { isFound, type LiveZnode, record, type Tally, tally, type ZnodeStat } from '../../change/znodes/model.ts'
 import { secretIn } from '../../formats/payload/secrets.ts'
 import { dataValue } from '../../support/data-value.ts'
+import { getOrInsert } from '../../support/group.ts'
+import { sha256 } from '../../support/sha256.ts'
 import { isWithin, parentPath } from '../../support/znode-path.ts'
 import { hasExclusiveWrite, type TreeTally, treeTally } from '../../tree/verdict/znodes.ts'
-import { type ConfirmedDifference, checksumOf, isUnreadableCopy, type Round, type ZnodePart } from './copies.ts'
+import { type ConfirmedDifference, isUnreadableCopy, type Round, type ZnodePart } from './copies.ts'
 
 export interface MemberCopy {
   readonly member: string
@@ -49,37 +51,32 @@ export interface ExclusiveWrites {
   root: string
 }
 
-export interface Differences {
-  readonly tally: TreeTally
-  readonly znodes: Tally<DifferingZnode>
-  readonly exclusive: ReadonlyMap<string, ExclusiveWrites>
-  add(path: string, round: Round, confirmed: ConfirmedDifference, ancestorPzxids: readonly (bigint | undefined)[]): void
-}
-
 const MAX_REPORTED_VALUE_BYTES = 1024
 
-export function differences(members: readonly string[]): Differences {
-  const evidence = treeTally(members)
-  const znodes = tally<DifferingZnode>()
-  const exclusive = new Map<string, ExclusiveWrites>()
-  return {
-    tally: evidence,
-    znodes,
-    exclusive,
-    add(path, round, { parts, copies }, ancestorPzxids) {
-      evidence.add(copies, ancestorPzxids)
-      const secret = round.some((znode) => secretIn(Buffer.from(path), znode?.data) !== undefined)
-      record(znodes, { path, parts, copies: members.map((member, i) => copyOf(member, round[i], secret)) })
-      for (const [i, own] of copies.entries()) {
-        if (own == null || isUnreadableCopy(own)) continue
-        if (!copies.some((other) => other !== undefined && !isUnreadableCopy(other) && hasExclusiveWrite(own, other)))
-          continue
-        const entry = exclusive.get(members[i]!) ?? { znodes: tally<string>(), root: path }
-        exclusive.set(members[i]!, entry)
-        record(entry.znodes, path)
-        while (!isWithin(path, entry.root)) entry.root = parentPath(entry.root)
-      }
-    },
+export class Differences {
+  readonly tally: TreeTally
+  readonly znodes: Tally<DifferingZnode> = tally()
+  readonly exclusive = new Map<string, ExclusiveWrites>()
+  readonly #members: readonly string[]
+
+  constructor(members: readonly string[]) {
+    this.#members = members
+    this.tally = treeTally(members)
+  }
+
+  add(path: string, round: Round, found: ConfirmedDifference, ancestorPzxids: readonly (bigint | undefined)[]): void {
+    const { parts, copies } = found
+    this.tally.add(copies, ancestorPzxids)
+    const secret = round.some((znode) => secretIn(Buffer.from(path), znode?.data) !== undefined)
+    record(this.znodes, { path, parts, copies: this.#members.map((member, i) => copyOf(member, round[i], secret)) })
+    for (const [i, own] of copies.entries()) {
+      if (own == null || isUnreadableCopy(own)) continue
+      if (!copies.some((other) => other !== undefined && !isUnreadableCopy(other) && hasExclusiveWrite(own, other)))
+        continue
+      const entry = getOrInsert(this.exclusive, this.#members[i]!, () => ({ znodes: tally<string>(), root: path }))
+      record(entry.znodes, path)
+      while (!isWithin(path, entry.root)) entry.root = parentPath(entry.root)
+    }
   }
 }
 
@@ -105,6 +102,6 @@ function reportedValue(data: LiveZnode['data'], secret: boolean): Pick<MemberCop
   if (data === undefined) return {}
   if (data === null) return { data }
   if (secret) return { redacted: true }
-  if (data.length > MAX_REPORTED_VALUE_BYTES) return { sha256: checksumOf(data) }
+  if (data.length > MAX_REPORTED_VALUE_BYTES) return { sha256: sha256(data) }
   return { data: dataValue(data) }
 }

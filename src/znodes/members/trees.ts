@@ -5,13 +5,14 @@ import { batchesOf, FAULTS, readStats, walk, withValues } from '../../change/zno
 import { memberKey } from '../../ensemble/overview.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { isCode } from '../../support/errors.ts'
+import { getOrInsert } from '../../support/group.ts'
 import { limitOldSpaceGrowth } from '../../support/heap-growth.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
 import { type RateLimiter, rateLimiter } from '../../support/rate-limit.ts'
 import { childPath, isWithin } from '../../support/znode-path.ts'
 import type { TreeEvidence } from '../../tree/verdict/znodes.ts'
 import { confirmDifference, faultyMembers, isHidden, looksEqual, type Round } from './copies.ts'
-import { type Differences, differences } from './differences.ts'
+import { Differences } from './differences.ts'
 import { attempt, catchUp, type MemberReader, type ReaderOptions, type ReadFailures, withReaders } from './readers.ts'
 
 export interface TreeScope {
@@ -68,7 +69,7 @@ export function compareTrees(
     const sources = readers
       .filter(({ member }) => !failures.has(member))
       .map((reader): Source => ({ ...reader, rate: rateLimiter(scope.rate, options.signal) }))
-    const found = differences(sources.map(({ member }) => memberKey(member)))
+    const found = new Differences(sources.map(({ member }) => memberKey(member)))
     const { isPartial, ...read } = await compare(sources.length < 2 ? [] : sources, scope, found, failures)
     options.signal.throwIfAborted()
     const complete = !scope.shallow && !isPartial && !sources.some(({ member }) => failures.has(member))
@@ -131,7 +132,7 @@ async function compare(
         const rounds = [round, second[i]!, third[i]!] as const
         const confirmed = confirmDifference(path, rounds, comparePzxid)
         const faulty = faultyMembers(rounds).map((member) => memberKey(sources[member]!.member))
-        for (const key of faulty) record(unservable.get(key) ?? unservable.set(key, tally()).get(key)!, path)
+        for (const key of faulty) record(getOrInsert(unservable, key, tally<string>), path)
         // A single member with a persistent fault differs from all others, so its hidden data is irrelevant.
         const failingCount = round.filter((_, member) => rounds.some((one) => one[member]?.fault !== undefined)).length
         isPartial ||= failingCount > (confirmed === null ? 0 : Math.min(faulty.length, 1))

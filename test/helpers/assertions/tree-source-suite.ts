@@ -5,7 +5,7 @@ import type { AclList } from '../../../src/formats/txnlog/types.ts'
 import { diskUsage } from '../../../src/znodes/disk-usage.ts'
 import { type FindCriteria, findZnodes } from '../../../src/znodes/find.ts'
 import { listChildren, treeBelow, znodeAt } from '../../../src/znodes/listing.ts'
-import { childCreateCount, requireFound, type TreeSource, type WalkOptions } from '../../../src/znodes/source.ts'
+import { childCreateCount, requireFound, type TreeSource } from '../../../src/znodes/source.ts'
 
 /** More children than a live walk requests at once. */
 const WIDE = Array.from({ length: 250 }, (_, i) => `/s/wide/n${String(i).padStart(3, '0')}`)
@@ -61,7 +61,6 @@ export function treeSourceSuite(withSource: (work: (source: TreeSource) => Promi
     }
     expect(await source.stat(path, { acl: true })).toBe('missing')
     expect(await source.scan(path).select(() => true)).toBe('missing')
-    expect(await collect(source.walk(path))).toEqual([{ path, depth: 0, znode: 'missing' }])
     await expect(listChildren(source, path)).rejects.toMatchObject({ code: 'input.no-znode' })
   })
 
@@ -89,22 +88,17 @@ export function treeSourceSuite(withSource: (work: (source: TreeSource) => Promi
     expect(await source.shape('/s/none', () => false)).toBe('missing')
   })
 
-  check('walks level by level, to a depth', async (source) => {
-    const paths = async (options?: WalkOptions) => (await collect(source.walk('/s', options))).map(({ path }) => path)
-    expect(await paths()).toEqual(['/s', ...LEVEL_1, '/s/a/deep', ...WIDE, '/s/a/deep/leaf'])
-    expect(await paths({ depth: 0 })).toEqual(['/s'])
-    expect(await paths({ depth: 1 })).toEqual(['/s', ...LEVEL_1])
-    expect(await collect(source.walk('/s/a', { depth: 1 }))).toEqual([
-      { path: '/s/a', depth: 0, znode: await source.stat('/s/a') },
-      { path: '/s/a/deep', depth: 1, znode: await source.stat('/s/a/deep') },
-    ])
+  check('lists the children with their stats', async (source) => {
+    const paths = async (parent: string) => (await collect(source.list(parent))).map(({ path }) => path)
+    expect(await paths('/s')).toEqual(LEVEL_1)
+    expect(await paths('/s/wide')).toEqual(WIDE)
+    expect(await paths('/s/a/deep/leaf')).toEqual([])
+    expect(await collect(source.list('/s/a'))).toEqual([await source.stat('/s/a/deep')])
   })
 
-  check('walks with ACLs', async (source) => {
-    for (const depth of [0, 1]) {
-      const [visit] = await collect(source.walk(READ_ONLY, { depth, acl: true }))
-      expect(aclText(source.acls.list(requireFound(source, READ_ONLY, visit!.znode).aclRef))).toBe('world:anyone:1')
-    }
+  check('lists the children with their ACLs', async (source) => {
+    const child = (await collect(source.list('/s', { acl: true }))).find(({ path }) => path === READ_ONLY)
+    expect(aclText(source.acls.list(child!.aclRef))).toBe('world:anyone:1')
   })
 
   check('sums up a subtree for du and tree', async (source) => {

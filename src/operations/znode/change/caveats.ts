@@ -1,6 +1,6 @@
 /* The refusals, findings and notes that follow from what a planner has observed. */
 
-import { znodeFinding } from '../../../change/znodes/findings.ts'
+import { tallyWarning } from '../../../change/znodes/findings.ts'
 import { type Conflict, type Tally, tallyText } from '../../../change/znodes/model.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import { LOSES_NOTHING, type Loss, type Refusal, refusal } from '../../../support/change.ts'
@@ -8,6 +8,9 @@ import type { Finding } from '../../../support/finding.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import type { PlanContext } from './plan-context.ts'
+
+/** False stands for a note that does not apply. */
+export type Notes = readonly (string | false)[]
 
 const LOGIN = 'Pass --auth-user with a user who has that permission'
 
@@ -27,12 +30,7 @@ function chrootRefusal({ chroot, connect, flags }: Target, parent: string): Refu
   return refusal('conflict', `the parent ${parent} of the chroot ${chroot} does not exist. ${advice}`)
 }
 
-export function observedRefusal({
-  planner: { observed },
-  accept,
-  packetBytes,
-  connection,
-}: PlanContext): Refusal | undefined {
+export function observedRefusal({ observed, accept, packetBytes, connection }: PlanContext): Refusal | undefined {
   const { unreadable, denied, tooLarge, masked, unsupported, missingAboveChroot: above } = observed
   if (above !== undefined) return chrootRefusal(connection.target, above)
   if (unreadable.count > 0) {
@@ -55,7 +53,7 @@ export function observedRefusal({
 }
 
 /** What an undo cannot bring back. It has every overwritten value, because unreadable znodes are refused. */
-export function observedLoss({ planner: { observed } }: PlanContext): Loss {
+export function observedLoss({ observed }: PlanContext): Loss {
   const { ephemerals, masked } = observed
   const loss = { ...LOSES_NOTHING, znodes: ephemerals.first }
   return masked.count === 0
@@ -63,43 +61,26 @@ export function observedLoss({ planner: { observed } }: PlanContext): Loss {
     : { ...loss, uncounted: `the masked digest entries in the ACL of ${tallyText(masked)}` }
 }
 
-export function observedFindings({ planner: { observed } }: PlanContext): Finding[] {
+export function observedFindings({ observed }: PlanContext): Finding[] {
   const { ephemerals, skippedEphemerals, masked, notEmpty } = observed
-  const findings: Finding[] = []
-  const warn = (
-    code: Parameters<typeof znodeFinding>[0],
-    paths: Tally<string>,
-    message: (text: string) => string,
-  ): void => {
-    if (paths.count === 0) return
-    const text = code === 'znode.ephemeral' ? tallyText(paths, 'ephemeral znode') : tallyText(paths)
-    findings.push(znodeFinding(code, 'warning', message(text), { path: paths.first[0] }))
-  }
-  const keepAdvice = 'With znode rm, --kind persistent keeps them'
-  warn('znode.ephemeral', ephemerals, (text) => `this deletes ${text}, which an undo will not recreate. ${keepAdvice}`)
-  warn('znode.ephemeral', skippedEphemerals, (text) => `${text} will not be recreated`)
-  warn('znode.masked-acl', masked, (text) => `the masked digest entries in the ACL of ${text} cannot be restored`)
-  warn(
-    'znode.kept',
-    notEmpty,
-    (text) => `${text} will not be deleted, because children remain. Children that match are still deleted`,
-  )
-  return findings
+  const deleted = `this deletes ${tallyText(ephemerals, 'ephemeral znode')}, which an undo will not recreate. With znode rm, --kind persistent keeps them`
+  const skipped = `${tallyText(skippedEphemerals, 'ephemeral znode')} will not be recreated`
+  const lost = `the masked digest entries in the ACL of ${tallyText(masked)} cannot be restored`
+  const kept = `${tallyText(notEmpty)} will not be deleted, because children remain. Children that match are still deleted`
+  return [
+    ...tallyWarning('znode.ephemeral', ephemerals, deleted),
+    ...tallyWarning('znode.ephemeral', skippedEphemerals, skipped),
+    ...tallyWarning('znode.masked-acl', masked, lost),
+    ...tallyWarning('znode.kept', notEmpty, kept),
+  ]
 }
 
-export function observedNotes({
-  planner: { observed },
-  edits: { phases },
-  access,
-  resumed,
-  kind,
-  rate,
-}: PlanContext): string[] {
+export function observedNotes({ observed, edits: { phases }, access, resumed, kind, rate }: PlanContext): Notes {
   const { provisional, parents, unsupported } = observed
   const entry = access.ownEntry.scheme === 'world' ? 'world:anyone:cdrwa' : 'the caller'
   const lost = 'zxids, times or versions'
   const types = 'Servers do not report which znodes are containers or have a TTL'
-  const notes = [
+  return [
     resumed !== undefined && `This continues the unfinished change ${resumed.id}. One undo covers all its runs.`,
     parents.count > 0 && `This also creates ${tallyText(parents, 'missing parent')}.`,
     provisional.count > 0 &&
@@ -116,5 +97,4 @@ export function observedNotes({
       'An undo writes the old content again. It cannot restore versions, zxids or times.',
     rate !== undefined && `Writes are limited to ${rate} per second.`,
   ]
-  return notes.filter((note) => note !== false)
 }

@@ -2,11 +2,12 @@
 import { PAIR_BYTES } from '../../../change/znodes/advance.ts'
 import { type CounterGap, MAX_PAIRS } from '../../../change/znodes/counter-plan.ts'
 import { znodeFinding } from '../../../change/znodes/findings.ts'
-import { type Tally, tallyText } from '../../../change/znodes/model.ts'
+import { type Tally, tallyCheck, tallyText } from '../../../change/znodes/model.ts'
 import { type Check, type PlanStep, type Refusal, refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { plural } from '../../../support/plural.ts'
+import type { Notes } from './caveats.ts'
 import type { PlanContext } from './plan-context.ts'
 
 const SHOWN = 10
@@ -59,7 +60,7 @@ function firstFindings<T>({ count, first }: Tally<T>, finding: (item: T, more: s
   return first.slice(0, SHOWN).map((item, index) => finding(item, index === SHOWN - 1 ? more : ''))
 }
 
-export function counterFindings({ edits: { counters }, planner: { observed }, kind, data }: PlanContext): Finding[] {
+export function counterFindings({ edits: { counters }, observed, kind, data }: PlanContext): Finding[] {
   const { accepted, collisions, unknown } = counters
   const findings = [
     ...firstFindings(accepted, ({ path, counter, wanted }, more) => {
@@ -86,26 +87,23 @@ export function counterFindings({ edits: { counters }, planner: { observed }, ki
   return findings
 }
 
-export function counterNotes({ edits: { counters } }: PlanContext): string[] {
+export function counterNotes({ edits: { counters } }: PlanContext): Notes {
   const { advances, largest, isPermanent } = counters
   if (largest === undefined) return []
   return [
     `Without the advance step, ${gapText(largest)}. Readers never see its temporary children, but watches on the parents fire.`,
-    ...(isPermanent ? ['An undo does not lower the counters of znodes that exist now.'] : []),
-    ...(advances.first.some(({ expires }) => expires)
-      ? ['As before, the servers remove a container or TTL znode, with its counter, once it has no children.']
-      : []),
+    isPermanent && 'An undo does not lower the counters of znodes that exist now.',
+    advances.first.some(({ expires }) => expires) &&
+      'As before, the servers remove a container or TTL znode, with its counter, once it has no children.',
   ]
 }
 
 /** The counters that the verification does not cover. */
 export function uncheckedCounters({ edits: { counters } }: PlanContext): Check[] {
   const { accepted, unknown } = counters
-  const details = [
-    accepted.count > 0 && `${plural(accepted.count, 'counter')} left too low (first: ${accepted.first[0]!.path})`,
-    unknown.count > 0 && `the earlier counter of ${tallyText(unknown)} is unknown`,
+  const check = tallyCheck('sequence counters')
+  return [
+    ...check(accepted, null, `${plural(accepted.count, 'counter')} left too low (first: ${accepted.first[0]?.path})`),
+    ...check(unknown, null, `the earlier counter of ${tallyText(unknown)} is unknown`),
   ]
-  return details
-    .filter((detail) => detail !== false)
-    .map((detail) => ({ check: 'sequence counters', ok: null, detail }))
 }

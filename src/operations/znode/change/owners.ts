@@ -34,24 +34,15 @@ export async function ownerFindings(planning: PlanContext): Promise<Finding[]> {
   const shown = [...owners.filter(({ running }) => running), ...idle.slice(0, SHOWN_OWNERS)]
   const findings = shown.map((owner) => {
     const { kind, type, path: root, running } = owner
-    const details = {
-      path: root,
-      evidence: { application: kind },
-      ...(kind === 'clickhouse' && { remedy: CLICKHOUSE_TABLE }),
-    }
-    if (running) {
-      return znodeFinding(
-        'znode.in-use',
-        'warning',
-        `the running application ${kind} at ${root} owns znodes in ${path}`,
-        details,
-      )
-    }
+    const remedy = kind === 'clickhouse' ? CLICKHOUSE_TABLE : undefined
+    const details = { path: root, evidence: { application: kind }, remedy }
+    const claim = `at ${root} owns znodes in ${path}`
+    if (running) return znodeFinding('znode.in-use', 'warning', `the running application ${kind} ${claim}`, details)
     const more =
       owner === shown.at(-1) && idle.length > SHOWN_OWNERS
         ? `; at least ${idle.length - SHOWN_OWNERS} more are affected`
         : ''
-    const message = `${type} at ${root} owns znodes in ${path}: no session of it was found, but it may still need them${more}`
+    const message = `${type} ${claim}: no session of it was found, but it may still need them${more}`
     return znodeFinding('znode.owned', 'warning', message, details)
   })
   return [...findings, ...queues]
@@ -62,24 +53,12 @@ async function ddlQueueFindings({ connection, data: { path } }: PlanContext): Pr
   const enclosing = /^.*\/task_queue(?=\/ddl(\/|$)|$)/.exec(path)?.[0]
   const roots =
     enclosing === undefined ? ['task_queue', 'clickhouse/task_queue'].map((name) => childPath(path, name)) : [enclosing]
-  const queues = await readStats(
-    connection,
-    roots.map((root) => `${root}/ddl`),
-  )
-  return queues
-    .filter(({ state }) => state !== 'missing')
-    .map(({ path: queue }) =>
-      znodeFinding(
-        'znode.owned',
-        'warning',
-        `the ClickHouse DDL queue at ${queue} owns znodes in ${path}: servers may be using it`,
-        {
-          path: queue,
-          evidence: { application: 'clickhouse' },
-          remedy: CLICKHOUSE_DDL,
-        },
-      ),
-    )
+  const queues = roots.map((root) => `${root}/ddl`)
+  return (await readStats(connection, queues)).flatMap(({ path: queue, state }) => {
+    const message = `the ClickHouse DDL queue at ${queue} owns znodes in ${path}: servers may be using it`
+    const details = { path: queue, evidence: { application: 'clickhouse' }, remedy: CLICKHOUSE_DDL }
+    return state === 'missing' ? [] : znodeFinding('znode.owned', 'warning', message, details)
+  })
 }
 
 async function sampledOwners({ connection, data: { path }, planner, edits }: PlanContext): Promise<readonly Owner[]> {

@@ -5,6 +5,7 @@ import type { Connection } from '../../../change/znodes/connection.ts'
 import { type EarlierRuns, earlierRuns } from '../../../change/znodes/earlier.ts'
 import { createEditList, type EditList } from '../../../change/znodes/edits.ts'
 import { compareEnsemble, identityOf } from '../../../change/znodes/identity.ts'
+import type { Observations } from '../../../change/znodes/observations.ts'
 import { createPlanner, type Planner, type PlannerOptions } from '../../../change/znodes/planner.ts'
 import { isUnfinished, readRecords, type ZnodeChangeData, type ZnodeJournal } from '../../../change/znodes/records.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
@@ -44,6 +45,7 @@ export interface PlanContext extends ChangeOptions {
   readonly earlier: EarlierRuns
   readonly edits: EditList
   readonly planner: Planner
+  readonly observed: Observations
   /** Counts one znode as examined. */
   tick(): void
 }
@@ -85,7 +87,19 @@ export async function openPlanContext(
     connection.signal.throwIfAborted()
     options.progress.update(examined)
   }
-  return { ...options, kind, connection, access, data, resumed, earlier, edits, planner, tick }
+  return {
+    ...options,
+    kind,
+    connection,
+    access,
+    data,
+    resumed,
+    earlier,
+    edits,
+    planner,
+    observed: planner.observed,
+    tick,
+  }
 }
 
 export function checkNotRunning(journal: ZnodeJournal): void {

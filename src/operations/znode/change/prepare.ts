@@ -18,7 +18,7 @@ import type { Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { plural } from '../../../support/plural.ts'
 import { rateLimiter } from '../../../support/rate-limit.ts'
-import { conflictText, observedFindings, observedLoss, observedNotes, observedRefusal } from './caveats.ts'
+import { conflictText, type Notes, observedFindings, observedLoss, observedNotes, observedRefusal } from './caveats.ts'
 import {
   advanceStep,
   type CounterDetails,
@@ -62,11 +62,11 @@ export interface PreparedZnodes {
 export interface Extras {
   readonly refused?: Refusal | undefined
   readonly base?: PlanBase
-  readonly notes?: readonly string[]
+  readonly notes?: Notes
   readonly findings?: readonly Finding[]
   /** Appended to the detail of every step. */
   readonly detail?: string
-  readonly diff?: ValueDiff
+  readonly diff?: ValueDiff | undefined
   readonly begin?: () => Promise<void>
 }
 
@@ -99,18 +99,19 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
   const { target } = connection
   const steps = planSteps(planning, extras.detail)
   const base = { ensemble: targetName(target), path: data.path, chroot: data.chroot, versions: edits.fingerprint() }
+  const undo =
+    kind === 'znode undo'
+      ? 'The command that reverts this undo is printed afterwards.'
+      : `zkops znode undo${target.flags}`
+  const notes = [
+    ...(extras.notes ?? []),
+    ...observedNotes(planning),
+    ...versionNotes(planning),
+    ...counterNotes(planning),
+  ]
   const plan = withNotes(
-    makePlan({
-      kind,
-      base: { ...base, ...extras.base },
-      steps,
-      loses: observedLoss(planning),
-      undo:
-        kind === 'znode undo'
-          ? 'The command that reverts this undo is printed afterwards.'
-          : `zkops znode undo${target.flags}`,
-    }),
-    [...(extras.notes ?? []), ...observedNotes(planning), ...versionNotes(planning), ...counterNotes(planning)],
+    makePlan({ kind, base: { ...base, ...extras.base }, steps, loses: observedLoss(planning), undo }),
+    notes.filter((note) => note !== false),
   )
   const findings = [
     ...connection.findings,
@@ -132,27 +133,21 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
     const applied = await applyEdits(work).finally(edits.close)
     id = changeId(applied.journal!)
     const verified = [...applied.verified, ...uncheckedCounters(planning), ...uncheckedVersions(planning)]
-    if (planned === 0) return { ...applied, verified }
-    const incomplete = {
-      check: 'complete',
-      ok: false,
-      detail: `${plural(planned, 'znode')} left unchanged because of conflicts`,
-    }
-    return { ...applied, verified: [...verified, incomplete] }
+    const detail = `${plural(planned, 'znode')} left unchanged because of conflicts`
+    if (planned > 0) verified.push({ check: 'complete', ok: false, detail })
+    return { ...applied, verified }
   }
 
-  const count = (op: Operation) =>
-    PHASES.reduce(
-      (sum, phase) => sum + (OPERATIONS[phase] === op && refused === undefined ? edits.phases[phase].count : 0),
-      0,
-    )
-  const changes = PHASES.flatMap((phase) => edits.phases[phase].first.map((one) => ({ op: OPERATIONS[phase], ...one })))
+  const phases = refused === undefined ? PHASES : []
+  const counts = { create: 0, set: 0, setacl: 0, delete: 0 }
+  for (const phase of phases) counts[OPERATIONS[phase]] += edits.phases[phase].count
+  const changes = phases.flatMap((phase) => edits.phases[phase].first.map((one) => ({ op: OPERATIONS[phase], ...one })))
   return {
     change: refused === undefined ? { plan, refused: null, findings, apply } : refusedChange(plan, refused, findings),
     details: () => ({
       id,
-      counts: { create: count('create'), set: count('set'), setacl: count('setacl'), delete: count('delete') },
-      changes: refused === undefined ? changes : [],
+      counts,
+      changes,
       conflictCount: conflicts.count,
       conflicts: conflicts.first,
       ...(edits.counters.pairs === 0 ? {} : { counters: counterDetails(planning) }),

@@ -10,11 +10,12 @@ import { LIMITS } from '../../../support/limits.ts'
 import { readBounded, readBoundedInput } from '../../../support/read-file.ts'
 import { baseName } from '../../../support/znode-path.ts'
 
+/** The flags that supply a value. */
 export interface ValueSource {
   /** `-` is standard input. */
   readonly argument: string | undefined
   /** The value of --data, which is always literal. */
-  readonly text?: string | undefined
+  readonly data?: string | undefined
   readonly file: string | undefined
   readonly null: boolean
   readonly edit?: boolean
@@ -23,10 +24,10 @@ export interface ValueSource {
 /** Undefined if no value is given, or if it is to be edited. Throws `usage` and `input.*`. */
 export async function readValue(source: ValueSource, signal: AbortSignal): Promise<Uint8Array | null | undefined> {
   const { argument, file } = source
-  const text = argument ?? source.text
+  const text = argument ?? source.data
   const specified = {
     DATA: argument !== undefined,
-    '--data': source.text !== undefined,
+    '--data': source.data !== undefined,
     '--file': file !== undefined,
     '--null': source.null,
     '--edit': source.edit,

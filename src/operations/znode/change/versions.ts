@@ -1,5 +1,5 @@
 /* Plan output for the data versions that applications depend on. */
-import { znodeFinding } from '../../../change/znodes/findings.ts'
+import { tallyWarning, znodeFinding } from '../../../change/znodes/findings.ts'
 import { type Tally, tallyText } from '../../../change/znodes/model.ts'
 import { MAX_VERSION_WRITES, type VersionGap } from '../../../change/znodes/versions.ts'
 import { type Check, type Refusal, refusal } from '../../../support/change.ts'
@@ -30,15 +30,13 @@ export function versionRefusal({ planner: { versions }, accept }: PlanContext): 
 
 export function versionFindings({ planner: { versions }, accept }: PlanContext): Finding[] {
   const { wrong, unknown } = versions
-  const findings: Finding[] = []
-  if (wrong.count > 0 && accept.includes('data-version')) {
-    findings.push(znodeFinding('znode.data-version', 'warning', mismatchText(wrong), { path: wrong.first[0]!.path }))
-  }
-  if (unknown.count > 0) {
-    const message = `the file does not record the data version of ${tallyText(unknown)}, which its application may depend on`
-    findings.push(znodeFinding('znode.data-version', 'warning', message, { path: unknown.first[0] }))
-  }
-  return findings
+  const message = `the file does not record the data version of ${tallyText(unknown)}, which its application may depend on`
+  const findings = tallyWarning('znode.data-version', unknown, message)
+  if (wrong.count === 0 || !accept.includes('data-version')) return findings
+  return [
+    znodeFinding('znode.data-version', 'warning', mismatchText(wrong), { path: wrong.first[0]!.path }),
+    ...findings,
+  ]
 }
 
 export function versionNotes({ planner: { versions } }: PlanContext): string[] {

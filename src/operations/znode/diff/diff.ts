@@ -1,6 +1,6 @@
 /* Compares the content of two subtrees: values, ACLs and types. Versions, zxids and times are ignored. */
 import { isMasked, sameAcl } from '../../../change/znodes/acl.ts'
-import { znodeFinding } from '../../../change/znodes/findings.ts'
+import { tallyWarning } from '../../../change/znodes/findings.ts'
 import { rebase, record, sameData, tally, tallyText } from '../../../change/znodes/model.ts'
 import type { OpenTreeOptions } from '../../../datadir/read/open-tree.ts'
 import { prefixChroot } from '../../../ensemble/session.ts'
@@ -147,7 +147,7 @@ async function compare(a: Side, b: Side, options: DiffOptions): Promise<ZnodeDif
       hint: 'Check the path.',
     })
   }
-  const message = () => `${tallyText(unknown)} could not be compared completely: redacted, masked or unreadable`
+  const message = `${tallyText(unknown)} could not be compared completely: redacted, masked or unreadable`
   return {
     ...counts,
     notCompared: unknown.count,
@@ -159,13 +159,7 @@ async function compare(a: Side, b: Side, options: DiffOptions): Promise<ZnodeDif
       zxid,
       znodes: znodes[index]!,
     })),
-    findings: [
-      ...a.findings,
-      ...b.findings,
-      ...(unknown.count === 0
-        ? []
-        : [znodeFinding('znode.not-compared', 'warning', message(), { path: unknown.first[0] })]),
-    ],
+    findings: [...a.findings, ...b.findings, ...tallyWarning('znode.not-compared', unknown, message)],
   }
 }
 
