@@ -2,6 +2,7 @@
 import { epochOf } from '../formats/zxid.ts'
 import { maxOf } from '../support/bigint.ts'
 import { isCode, type ZkopsError } from '../support/errors.ts'
+import { getOrInsert } from '../support/group.ts'
 import { limitHeapGrowth } from '../support/heap-growth.ts'
 import { mapConcurrent } from '../support/pool.ts'
 import { distinct } from './entry-order.ts'
@@ -15,6 +16,7 @@ import {
   lastZxidOf,
   type Manifest,
   type Rollback,
+  readDocument,
   type SnapshotEntry,
   type TimelineDocument,
   type TimelineState,
@@ -24,7 +26,7 @@ import { type Branch, branchesOf } from './legacy/branches.ts'
 import { linkKey, type TimelineContent } from './links.ts'
 import { ManifestKeys } from './manifest-keys.ts'
 import { LogPacker } from './packed-logs.ts'
-import { type Repository, readDocument, timestampedName } from './repository.ts'
+import { type Repository, timestampedName } from './repository.ts'
 import { keysOf } from './store/object-store.ts'
 
 const PARALLEL_READS = 16
@@ -131,8 +133,7 @@ export class Catalog {
   /** The objects and facts of a timeline that are neither expired nor retired. `except` is the key of a manifest. */
   content(timeline: number, except?: string): TimelineContent {
     if (except !== undefined) return this.#collect(timeline, this.manifests.get(except))
-    if (!this.#contents.has(timeline)) this.#contents.set(timeline, this.#collect(timeline))
-    return this.#contents.get(timeline)!
+    return getOrInsert(this.#contents, timeline, () => this.#collect(timeline))
   }
 
   /** All live data objects. */
@@ -231,7 +232,7 @@ export class Catalog {
 
   async #read<T>(key: string): Promise<T | undefined> {
     try {
-      return await readDocument<T>(this.repository, key)
+      return await readDocument<T>(this.repository.store, key)
     } catch (error) {
       if (!isCode(error, 'input.damaged-object')) throw error
       this.damaged.set(key, error)

@@ -1,4 +1,6 @@
 /* Sorts and deduplicates timeline entries without per-entry allocations, because there can be a million. */
+
+import { getOrInsert } from '../support/group.ts'
 import { type LogEntry, lastZxidOf, type SnapshotEntry } from './format.ts'
 
 /** Returns the indexes below `count`, sorted by zxid. The sort is stable. */
@@ -28,13 +30,7 @@ const orders = new WeakMap<readonly LogEntry[], Uint32Array>()
 
 /** The indexes of the logs in the order of their first zxids. */
 export function logOrder(logs: readonly LogEntry[]): Uint32Array {
-  if (!orders.has(logs)) {
-    orders.set(
-      logs,
-      orderByZxid(logs.length, (index) => logs[index]!.first.zxid),
-    )
-  }
-  return orders.get(logs)!
+  return getOrInsert(orders, logs, () => orderByZxid(logs.length, (index) => logs[index]!.first.zxid))
 }
 
 /** The entries that pass `test`. Among entries with the same key and end zxid, the last replaces the first in place. */

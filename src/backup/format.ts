@@ -2,13 +2,16 @@
  * The documents of a repository, as docs/formats.md describes them. Each is one line of JSON with a format version and
  * the SHA-256 of its other fields. Fields whose names end in `zxid` hold hexadecimal strings.
  */
+
+import { attempt } from '../support/attempt.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { bigintAsHex } from '../support/hex.ts'
 import { isRecord } from '../support/is-record.ts'
 import { sha256 } from '../support/sha256.ts'
+import { getBytes, type ObjectStore } from './store/object-store.ts'
 
 const FORMAT_VERSION = 1
-export const MAX_DOCUMENT_BYTES = 64 << 20
+const MAX_DOCUMENT_BYTES = 64 << 20
 
 export interface RepositoryDocument {
   readonly id: string
@@ -188,7 +191,7 @@ export function encodeDocument(document: object): Buffer {
 /** Throws `input.repository-version` and `input.damaged-object`. */
 export function decodeDocument<T>(bytes: Buffer, file: string): T {
   const text = bytes.toString()
-  const value = parse(text)
+  const value = attempt(() => parse(text))
   if (!isRecord(value)) throw damagedObject(file, 'invalid JSON')
   if (typeof value.version === 'number' && value.version > FORMAT_VERSION) {
     const message = `${file} has format version ${value.version}, but this release reads only version ${FORMAT_VERSION}`
@@ -201,14 +204,16 @@ export function decodeDocument<T>(bytes: Buffer, file: string): T {
   return value as T
 }
 
+/** Returns undefined if the key does not exist. Throws as `decodeDocument` does. */
+export async function readDocument<T>(store: ObjectStore, key: string): Promise<T | undefined> {
+  const bytes = await getBytes(store, key, MAX_DOCUMENT_BYTES)
+  return bytes && decodeDocument<T>(bytes, `${store.location}/${key}`)
+}
+
 function parse(text: string): unknown {
-  try {
-    const value: unknown = JSON.parse(text)
-    if (typeof value === 'object') reviveZxids(value as Record<string, unknown>)
-    return value
-  } catch {
-    return undefined
-  }
+  const value: unknown = JSON.parse(text)
+  if (typeof value === 'object') reviveZxids(value as Record<string, unknown>)
+  return value
 }
 
 /** A reviver would make JSON.parse several times slower. */

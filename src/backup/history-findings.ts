@@ -54,15 +54,8 @@ export function historyFindings(history: History, discarded: readonly Span[] = h
     }),
     ...discarded.map((span) => {
       const message = `the ensemble discarded the archived proposals ${spanText(span)}`
-      return backupFinding(
-        'backup.discarded',
-        countTransactions([span]) > MAX_IN_FLIGHT ? 'warning' : 'info',
-        message,
-        {
-          zxid: span.fromZxid,
-          evidence: { ...span },
-        },
-      )
+      const severity = countTransactions([span]) > MAX_IN_FLIGHT ? 'warning' : 'info'
+      return backupFinding('backup.discarded', severity, message, { zxid: span.fromZxid, evidence: { ...span } })
     }),
     ...unrestorableFinding(history, 'error'),
   ]

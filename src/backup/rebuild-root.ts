@@ -1,9 +1,8 @@
 /* Derives the content of a lost repository.json from the other objects. */
 
-import { isCode } from '../support/errors.ts'
-import type { Manifest, RepositoryDocument } from './format.ts'
-import { decodeDocument, MAX_DOCUMENT_BYTES } from './format.ts'
-import { getBytes, listAll, type ObjectStore } from './store/object-store.ts'
+import { ignoreCodes } from '../support/attempt.ts'
+import { type Manifest, type RepositoryDocument, readDocument } from './format.ts'
+import { listAll, type ObjectStore } from './store/object-store.ts'
 
 export interface RecoveredRoot extends Partial<RepositoryDocument> {
   readonly createdMs: number
@@ -20,7 +19,7 @@ export async function recoverRootDocument(store: ObjectStore): Promise<Recovered
   let recovered: RecoveredRoot | undefined
   const keys = (await listAll(store, 'manifests/')).map(({ key }) => key).filter((key) => key.endsWith('.json'))
   for (const key of keys.reverse()) {
-    const manifest = await readManifest(store, key)
+    const manifest = await readDocument<StoredManifest>(store, key).catch(ignoreCodes('input.damaged-object'))
     if (manifest?.logs === undefined) continue
     const { repository, createdMs, logs, snapshots } = manifest
     if (repository !== undefined) return { ...repository, isEncrypted: repository.recipients.length > 0 }
@@ -29,14 +28,4 @@ export async function recoverRootDocument(store: ObjectStore): Promise<Recovered
     if (object !== undefined) break
   }
   return recovered
-}
-
-async function readManifest(store: ObjectStore, key: string): Promise<StoredManifest | undefined> {
-  const bytes = await getBytes(store, key, MAX_DOCUMENT_BYTES)
-  try {
-    return bytes && decodeDocument<StoredManifest>(bytes, `${store.location}/${key}`)
-  } catch (error) {
-    if (isCode(error, 'input.damaged-object')) return undefined
-    throw error
-  }
 }

@@ -12,9 +12,9 @@ import {
   type Transform,
   UNKNOWN_RECIPIENT,
 } from './encryption.ts'
-import { decodeDocument, encodeDocument, MAX_DOCUMENT_BYTES, type RepositoryDocument } from './format.ts'
+import { encodeDocument, type RepositoryDocument, readDocument } from './format.ts'
 import { recoverRootDocument } from './rebuild-root.ts'
-import { getBytes, listAll, type ObjectStore } from './store/object-store.ts'
+import { listAll, type ObjectStore } from './store/object-store.ts'
 import { openStore } from './store/open.ts'
 
 const ROOT_KEY = 'repository.json'
@@ -68,7 +68,7 @@ async function openRepository(
   create: boolean,
 ): Promise<Repository> {
   const name = (key: string): string => `${store.location}/${key}`
-  const read = () => readDocument<RepositoryDocument>({ store, name }, ROOT_KEY)
+  const read = () => readDocument<RepositoryDocument>(store, ROOT_KEY)
   const requestedRecipients = [...new Set(settings.recipients?.map((recipient) => recipient.trim()))].sort()
   if (write && requestedRecipients.length > 0) await encryptor(requestedRecipients)
   const stored = await read()
@@ -156,7 +156,7 @@ async function reconstructRoot(
  */
 export async function requirePresent(repository: Repository): Promise<void> {
   const { id, createdMs, recipients, store } = repository
-  const document = await readDocument<RepositoryDocument>(repository, ROOT_KEY)
+  const document = await readDocument<RepositoryDocument>(store, ROOT_KEY)
   if (document?.id === id) return
   const recovered = document === undefined ? await recoverRootDocument(store) : undefined
   if (recovered !== undefined && (recovered.id ?? id) === id && !(await isStray(store))) {
@@ -178,13 +178,4 @@ async function isStray(store: ObjectStore): Promise<boolean> {
 async function isOccupied(store: ObjectStore): Promise<boolean> {
   for await (const _ of store.list('')) return true
   return false
-}
-
-/** Returns undefined if the key does not exist. Throws `input.damaged-object` and `input.repository-version`. */
-export async function readDocument<T>(
-  { store, name }: Pick<Repository, 'store' | 'name'>,
-  key: string,
-): Promise<T | undefined> {
-  const bytes = await getBytes(store, key, MAX_DOCUMENT_BYTES)
-  return bytes === undefined ? undefined : decodeDocument<T>(bytes, name(key))
 }

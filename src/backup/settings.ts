@@ -34,10 +34,8 @@ export async function backupSettings(options: RepositoryOptions): Promise<Invent
 }
 
 async function inventorySettings(ensemble?: string, inventory?: string): Promise<InventoryBackup | undefined> {
-  try {
-    return (await findTarget({ ensemble, inventory })).target.backup
-  } catch (error) {
-    if (isNoTarget(error)) return undefined
-    throw error
-  }
+  const found = await findTarget({ ensemble, inventory }).catch((error) =>
+    isNoTarget(error) ? undefined : Promise.reject(error),
+  )
+  return found?.target.backup
 }

@@ -7,15 +7,16 @@ import { readdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { SelectionFlags } from '../datadir/read/log-selection.ts'
 import type { DataInput } from '../datadir/resolve/input.ts'
+import { ZkopsError } from '../support/errors.ts'
 import { registerTemporaryName } from '../support/extracted-archives.ts'
 import type { Finding } from '../support/finding.ts'
 import type { PointInTime } from '../support/point-in-time.ts'
+import { quoted } from '../support/shell-words.ts'
 import { Catalog } from './catalog.ts'
 import { type FetchedPointInTime, type FetchedRange, fetchPointInTime, fetchRange } from './fetch.ts'
 import { backupFinding } from './findings.ts'
 import { lossAfter } from './loss.ts'
 import type { FetchContext } from './materialize.ts'
-import { errorForPath, findingForPath } from './path-hints.ts'
 import { behindReason } from './point-findings.ts'
 import { withRepository } from './repository.ts'
 import { interpretPointInTime } from './select-point.ts'
@@ -143,4 +144,22 @@ async function withCatalog(
   if (path === undefined) return fetched
   const result = await fetched.catch((error) => Promise.reject(errorForPath(error, path)))
   return { ...result, findings: result.findings.map((finding) => findingForPath(finding, path)) }
+}
+
+/** Rewrites a hint for commands that take a repository as a path, and may lack the flags of the backup commands. */
+function hintForPath(hint: string, repo: string): string {
+  return hint
+    .replace(/--timeline(?: (\d+))?/g, (_, id = 'N') => quoted(`${repo}@timeline-${id}`))
+    .replace(/^Pass (the identity file of .*) to --identity.*/, 'Set ZKOPS_BACKUP_IDENTITY to $1.')
+    .replace(/^Check --repo/, 'Check the path')
+}
+
+function findingForPath(finding: Finding, repo: string): Finding {
+  return finding.remedy === undefined ? finding : { ...finding, remedy: hintForPath(finding.remedy, repo) }
+}
+
+function errorForPath(error: unknown, repo: string): unknown {
+  if (!(error instanceof ZkopsError) || error.hint === undefined) return error
+  const { code, message, hint, file, offset, cause } = error
+  return new ZkopsError(code, message, { hint: hintForPath(hint, repo), file, offset, cause })
 }

@@ -1,9 +1,9 @@
 /* Tracks when a repository was last current. Each writer records this in a small document, so monitoring is cheap. */
 import type { InventoryBackup } from '../config/inventory/inventory.ts'
-import { isCode } from '../support/errors.ts'
+import { ignoreCodes } from '../support/attempt.ts'
 import { mapConcurrent } from '../support/pool.ts'
-import { encodeDocument } from './format.ts'
-import { type Repository, readDocument, withRepository } from './repository.ts'
+import { encodeDocument, readDocument } from './format.ts'
+import { type Repository, withRepository } from './repository.ts'
 import { listAll } from './store/object-store.ts'
 
 export interface BackupStatus {
@@ -40,13 +40,8 @@ export async function readStatuses(
 ): Promise<(BackupStatus & { readonly key: string })[]> {
   const listed = (await listAll(repository.store, 'status/')).sort((a, b) => b.modifiedMs - a.modifiedMs)
   const read = await mapConcurrent(listed.slice(0, limit), MAX_STATUSES, async ({ key }) => {
-    try {
-      const status = await readDocument<BackupStatus>(repository, key)
-      return status === undefined ? [] : [{ ...status, key }]
-    } catch (error) {
-      if (isCode(error, 'input.damaged-object')) return []
-      throw error
-    }
+    const status = await readDocument<BackupStatus>(repository.store, key).catch(ignoreCodes('input.damaged-object'))
+    return status === undefined ? [] : [{ ...status, key }]
   })
   return read.flat().sort((a, b) => b.confirmedMs - a.confirmedMs)
 }

@@ -2,8 +2,9 @@
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { PassThrough } from 'node:stream'
+import { promisify } from 'node:util'
+import { gzip } from 'node:zlib'
 import { createBufferReleaser } from '../io/decompress.ts'
-import { BLOCK_BYTES, type Compressor } from './compressor.ts'
 import { encryptor } from './encryption.ts'
 import type { StoredObject } from './format.ts'
 import { type Repository, randomId } from './repository.ts'
@@ -104,5 +105,33 @@ export class Upload {
       // The store is done with the chunk. Freeing it now limits the archiver's memory use.
       if (recipients.length === 0) release(new Uint8Array(chunk.buffer))
     }
+  }
+}
+
+export const BLOCK_BYTES = 512 << 10
+/** A member fits one output buffer even if its block cannot be compressed. */
+const ZLIB = { level: 1, chunkSize: BLOCK_BYTES + 4096 }
+
+/** Compresses the blocks of data objects into gzip members. */
+export class Compressor {
+  /** How many blocks a writer should keep in progress. */
+  readonly depth: number
+  /** Reused, because the garbage collector lets many large buffers accumulate before it frees them. */
+  readonly #idleBlocks: Uint8Array[] = []
+
+  /** A parallel compressor uses all cores for large inputs. */
+  constructor({ parallel = false } = {}) {
+    this.depth = parallel ? 8 : 2
+  }
+
+  newBlock(): Uint8Array {
+    return this.#idleBlocks.pop() ?? new Uint8Array(BLOCK_BYTES)
+  }
+
+  /** Compresses the start of a block from `newBlock`, which the caller must not use again. */
+  async compress(block: Uint8Array, length: number): Promise<Uint8Array> {
+    const member = await promisify(gzip)(block.subarray(0, length), ZLIB)
+    this.#idleBlocks.push(block)
+    return member
   }
 }

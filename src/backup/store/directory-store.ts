@@ -2,7 +2,19 @@
 
 import { randomBytes } from 'node:crypto'
 import { type Dir, type Dirent, existsSync } from 'node:fs'
-import { type FileHandle, link, mkdir, open, opendir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
+import {
+  type FileHandle,
+  lchown,
+  link,
+  mkdir,
+  open,
+  opendir,
+  readdir,
+  rename,
+  rm,
+  stat,
+  writeFile,
+} from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { isDiskFull } from '../../datadir/disk-full.ts'
 import { VOLUME_ENTRIES } from '../../datadir/names.ts'
@@ -10,7 +22,6 @@ import { syncDirectory } from '../../io/replace-file.ts'
 import { ignoreMissing } from '../../support/attempt.ts'
 import { fileError, systemErrorCode, writeFailure, ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { ownerSetterFor, type SetOwner } from './directory-owner.ts'
 import type { ObjectBody, ObjectEntry, ObjectStore } from './object-store.ts'
 
 const INCOMPLETE = 'tmp'
@@ -203,4 +214,14 @@ function writeError(error: unknown, root: string, file: string, verb: 'write' | 
         code === 'EACCES' ? ownerHint(root) : `No stored backup is affected. ${remedy}, then run the command again.`,
     },
   )
+}
+
+type SetOwner = (path: string) => Promise<void>
+
+/** When root writes to a repository, new files are assigned to its owner, whose backups must keep working. */
+async function ownerSetterFor(root: string): Promise<SetOwner> {
+  const owner = process.geteuid?.() === 0 ? await stat(root).catch(() => undefined) : undefined
+  if (owner === undefined || owner.uid === 0) return async () => {}
+  // Some mounts have fixed owners, and reject the change.
+  return (path) => lchown(path, owner.uid, owner.gid).catch(() => {})
 }

@@ -1,9 +1,10 @@
 /* Configures the AWS SDK. Credentials come from its standard chain: environment, profile, then instance role. */
 
+import { createHash } from 'node:crypto'
 import { S3Client } from '@aws-sdk/client-s3'
 import { systemContext } from '../../net/tls-options.ts'
+import { attempt } from '../../support/attempt.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { addContentMd5 } from './s3-checksum.ts'
 import { checkEndpoint } from './s3-location.ts'
 
 export interface S3Settings {
@@ -51,4 +52,25 @@ async function profileRegion(): Promise<string> {
   } finally {
     client.destroy()
   }
+}
+
+const UPLOADS = new Set(['PutObjectCommand', 'UploadPartCommand'])
+
+/** Adds Content-MD5 to uploads. Buckets with Object Lock require a checksum, and every S3 service accepts this one. */
+function addContentMd5(client: S3Client): void {
+  client.middlewareStack.add(
+    (next, { commandName = '' }) =>
+      (args) => {
+        const { Body } = args.input as { readonly Body?: unknown }
+        if (!UPLOADS.has(commandName) || !(Body instanceof Uint8Array)) return next(args)
+        const checksum = md5(Body)
+        return next({ ...args, input: { ...args.input, ...(checksum === undefined ? {} : { ContentMD5: checksum }) } })
+      },
+    { step: 'initialize', name: 'contentMd5' },
+  )
+}
+
+/** Undefined in FIPS mode, which has no MD5. AWS_REQUEST_CHECKSUM_CALCULATION selects another checksum there. */
+function md5(bytes: Uint8Array): string | undefined {
+  return attempt(() => createHash('md5').update(bytes).digest('base64'))
 }

@@ -5,7 +5,7 @@
 import type { Check } from '../../support/change.ts'
 import { plural } from '../../support/plural.ts'
 import type { Connection } from './connection.ts'
-import { dataToBase64, type ExpectedState } from './edits.ts'
+import { dataToBase64, type Edit, type ExpectedState } from './edits.ts'
 import { type Content, pathsOf, record, sameData, type Tally, tally, tallyCheck, tallyText } from './model.ts'
 import { batchesOf, readStats } from './read.ts'
 

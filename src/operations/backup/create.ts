@@ -3,7 +3,6 @@
  * publishes them in a manifest. The new objects are read back, and the newest state is replayed against its digests.
  */
 import { Catalog, timelineKey } from '../../backup/catalog.ts'
-import { Compressor } from '../../backup/compressor.ts'
 import { checkObject } from '../../backup/download.ts'
 import { backupFinding } from '../../backup/findings.ts'
 import { encodeDocument, type LogEntry, type SnapshotEntry, type TimelineDocument } from '../../backup/format.ts'
@@ -16,6 +15,7 @@ import { replayState, replaysOf } from '../../backup/replay-marks.ts'
 import { type Repository, timestampedName, withRepository } from '../../backup/repository.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
 import { listAll } from '../../backup/store/object-store.ts'
+import { Compressor } from '../../backup/upload.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
 import { createKernel } from '../../formats/kernel/create.ts'
 import type { Check } from '../../support/change.ts'
@@ -77,20 +77,17 @@ export async function createBackup(options: CreateOptions): Promise<CreateResult
         hint: "Pass a server's data directory or zoo.cfg.",
       })
     }
-    return await withRepository(
-      settings,
-      { signal: options.signal, write: true, create: !options.noCreate },
-      async (repository) => {
-        if (repository.isNew) options.onCreated?.(repository)
-        const catalog = new Catalog(repository)
-        for (let files = listing; ; files = await source.list()) {
-          const replay = new SourceReplay(source, options)
-          const attempt = { ...options, startedMs, replay }
-          const result = await backUp(await catalog.refresh(), source, files, attempt).finally(() => replay.close())
-          if (result !== undefined) return result
-        }
-      },
-    )
+    const access = { signal: options.signal, write: true, create: !options.noCreate }
+    return await withRepository(settings, access, async (repository) => {
+      if (repository.isNew) options.onCreated?.(repository)
+      const catalog = new Catalog(repository)
+      for (let files = listing; ; files = await source.list()) {
+        const replay = new SourceReplay(source, options)
+        const attempt = { ...options, startedMs, replay }
+        const result = await backUp(await catalog.refresh(), source, files, attempt).finally(() => replay.close())
+        if (result !== undefined) return result
+      }
+    })
   } finally {
     await source.close()
   }
@@ -231,16 +228,9 @@ async function retire(
       : rest.snapshots.some(({ zxid }) => zxid === object.zxid))
   const retired = lost.filter(isReplaced).map(({ key }) => key)
   if (retired.length > 0) await catalog.commit('create', { retired })
-  return lost
-    .filter((object) => !isReplaced(object))
-    .map(({ key }) =>
-      backupFinding(
-        'backup.damaged-object',
-        'error',
-        `${catalog.repository.name(key)} is missing or truncated, and this member cannot replace it`,
-        {
-          remedy: 'Back up another member, and run "zkops backup verify" to see which points are restorable.',
-        },
-      ),
-    )
+  const remedy = 'Back up another member, and run "zkops backup verify" to see which points are restorable.'
+  return lost.flatMap((object) => {
+    const message = `${catalog.repository.name(object.key)} is missing or truncated, and this member cannot replace it`
+    return isReplaced(object) ? [] : backupFinding('backup.damaged-object', 'error', message, { remedy })
+  })
 }

@@ -235,11 +235,8 @@ async function checkKept(catalog: Catalog): Promise<Check> {
   const present = new Set((await listAll(catalog.repository.store, 'timelines/')).map(({ key }) => key))
   const objects = (await new Catalog(catalog.repository).refresh()).objects().filter(({ key }) => planned.has(key))
   const missing = objects.find(({ key }) => !present.has(key))
-  if (missing !== undefined)
-    return { check: 'the window', ok: false, detail: `${missing.key} is missing; run "zkops backup verify"` }
-  return {
-    check: 'the window',
-    ok: true,
-    detail: `the ${plural(objects.length, 'remaining object')} exist; their content was not checked`,
-  }
+  const detail = missing
+    ? `${missing.key} is missing; run "zkops backup verify"`
+    : `the ${plural(objects.length, 'remaining object')} exist; their content was not checked`
+  return { check: 'the window', ok: missing === undefined, detail }
 }

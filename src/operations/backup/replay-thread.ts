@@ -6,14 +6,13 @@ import { noProgress } from '../../support/progress.ts'
 import { type EarlyReplay, startEarlyReplay } from './early-replay.ts'
 import { type ReplayDirectories, type ReplayRequest, type ReplayResult, replay } from './replay.ts'
 
+/** Without its own stdout and stderr, a worker would switch the process's streams to non-blocking mode. */
+const startWorker = (workerData: object): Worker =>
+  new Worker(new URL(import.meta.url), { workerData, stdout: true, stderr: true })
+
 /** Throws if the system cannot create another thread. */
 export function startReplayThread(directories: ReplayDirectories): EarlyReplay {
-  // Without its own stdout and stderr, a worker would switch the process's streams to non-blocking mode.
-  const worker = new Worker(new URL(import.meta.url), {
-    workerData: { replay: directories },
-    stdout: true,
-    stderr: true,
-  })
+  const worker = startWorker({ replay: directories })
   const result = new Promise<ReplayResult | undefined>((resolve) => {
     worker.on('message', resolve)
     for (const event of ['error', 'exit']) worker.on(event, () => resolve(undefined))
@@ -23,7 +22,7 @@ export function startReplayThread(directories: ReplayDirectories): EarlyReplay {
 
 /** Throws `input.unreadable` if the replay ends without a result. */
 export async function replayInThread({ signal, progress: _, ...request }: ReplayRequest): Promise<ReplayResult> {
-  const worker = new Worker(new URL(import.meta.url), { workerData: { request }, stdout: true, stderr: true })
+  const worker = startWorker({ request })
   try {
     return (await once(worker, 'message', { signal }))[0]
   } catch (error) {

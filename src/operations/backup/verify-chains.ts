@@ -4,6 +4,7 @@ import { type Base, type History, historyOf } from '../../backup/history.ts'
 import { liveTimelines } from '../../backup/live-timelines.ts'
 import { type FetchContext, materialize } from '../../backup/materialize.ts'
 import { replayState, replaysOf } from '../../backup/replay-marks.ts'
+import { ignoreCodes } from '../../support/attempt.ts'
 import { minOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
@@ -59,12 +60,9 @@ export async function checkChains(
   without: ReadonlySet<string>,
   context: FetchContext,
 ): Promise<{ check: Check; findings: Finding[] }> {
-  const check = 'digest chain'
+  const check = (ok: boolean | null, detail: string): Check => ({ check: 'digest chain', ok, detail })
   if (!catalog.repository.readable) {
-    return {
-      check: { check, ok: null, detail: 'the repository is encrypted; pass --identity to replay it' },
-      findings: [],
-    }
+    return { check: check(null, 'the repository is encrypted; pass --identity to replay it'), findings: [] }
   }
   const results: ReplayResult[] = []
   const replayRanges = replayRangesOf(catalog, without)
@@ -73,9 +71,8 @@ export async function checkChains(
     const result = await replayFrom(catalog, replayRange.history, replayRange.base, replayRange.toZxid, context.signal)
     const quiet = { ...context, progress: noProgress }
     // The objects may expire in the meantime.
-    const timeMs = await (result && findMixture(catalog.repository, replayRange, result.proof, quiet))?.catch(
-      (error) => (isCode(error, 'input.damaged-object') ? undefined : Promise.reject(error)),
-    )
+    const mixture = result && findMixture(catalog.repository, replayRange, result.proof, quiet)
+    const timeMs = await mixture?.catch(ignoreCodes('input.damaged-object'))
     if (timeMs !== undefined && catalog.addRollback({ timeline: replayRange.timeline, timeMs })) {
       return checkChains(catalog, without, context)
     }
@@ -84,25 +81,18 @@ export async function checkChains(
   }
   context.progress.finish()
   const findings = results.flatMap((result) => result.findings)
-  const sum = (field: 'txns' | 'checked'): number => results.reduce((total, { proof }) => total + proof[field], 0)
+  const sum = (field: 'txns' | 'checked', of = results): number => of.reduce((all, { proof }) => all + proof[field], 0)
   const replayed = `${plural(sum('txns'), 'transaction')} replayed`
-  if (hasError(findings))
-    return { check: { check, ok: false, detail: `${replayed}; the digests do not match` }, findings }
+  if (hasError(findings)) return { check: check(false, `${replayed}; the digests do not match`), findings }
   if (findings.length > 0) {
     const detail = `${replayed}; the digests match, except in ${plural(findings.length, 'range')} with a recorded mismatch`
-    return { check: { check, ok: true, detail }, findings }
+    return { check: check(true, detail), findings }
   }
   const unproved = results.filter(({ proof }) => proof.verdict !== 'proved' && proof.txns > 0 && proof.checked === 0)
   const hasDigests = results.some(({ proof }) => proof.verdict === 'proved' || proof.checked > 0)
-  if (!hasDigests) return { check: { check, ok: null, detail: `${replayed}, but the data has no digests` }, findings }
-  const rest =
-    unproved.length === 0
-      ? ''
-      : `; ${unproved.reduce((total, { proof }) => total + proof.txns, 0)} could not be compared`
-  return {
-    check: { check, ok: true, detail: `${replayed}, all ${sum('checked')} compared digests match${rest}` },
-    findings,
-  }
+  if (!hasDigests) return { check: check(null, `${replayed}, but the data has no digests`), findings }
+  const rest = unproved.length === 0 ? '' : `; ${sum('txns', unproved)} could not be compared`
+  return { check: check(true, `${replayed}, all ${sum('checked')} compared digests match${rest}`), findings }
 }
 
 /** Returns undefined if the objects expire during the replay. */

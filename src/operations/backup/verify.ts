@@ -2,12 +2,12 @@
 import { Catalog } from '../../backup/catalog.ts'
 import { checkObject } from '../../backup/download.ts'
 import { backupFinding } from '../../backup/findings.ts'
-import { DATA_KEY } from '../../backup/format.ts'
+import { DATA_KEY, readDocument } from '../../backup/format.ts'
 import type { History } from '../../backup/history.ts'
 import { damagedFindings, timelineFindings } from '../../backup/history-findings.ts'
 import { liveTimelines, multipleTimelineFindings } from '../../backup/live-timelines.ts'
 import type { FetchContext } from '../../backup/materialize.ts'
-import { readDocument, withRepository } from '../../backup/repository.ts'
+import { withRepository } from '../../backup/repository.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
 import { listAll } from '../../backup/store/object-store.ts'
 import type { Check } from '../../support/change.ts'
@@ -76,7 +76,7 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
   options.progress.finish()
   const listed = await listAll(repository.store, '')
   const others = listed.filter(({ key }) => catalog.isReplaced(key) || /^status\/[\w-]+\.json$/.test(key))
-  await mapConcurrent(others, PARALLEL_CHECKS, ({ key }) => record(key, readDocument(repository, key)))
+  await mapConcurrent(others, PARALLEL_CHECKS, ({ key }) => record(key, readDocument(repository.store, key)))
 
   // In the meantime, objects may have expired and an archiver may have published new ones.
   const refreshedCatalog = await new Catalog(repository).refresh()

@@ -5,12 +5,10 @@
  */
 
 import { open } from 'node:fs/promises'
-import { join } from 'node:path'
 import { withSession } from '../../net/client/session.ts'
 import type { SandboxServer, SandboxStatus } from '../../sandbox/observe.ts'
 import { showFiles } from './samples.ts'
-import type { Guide } from './steps.ts'
-import { run, zkopsOutput } from './steps.ts'
+import { type Guide, runZkops, zkopsOutput } from './steps.ts'
 
 const TIMEOUT_MS = 15_000
 const CONFIG = '/demo/config'
@@ -28,8 +26,7 @@ export async function showEnsemble(guide: Guide): Promise<void> {
     await runScenario(guide, name)
   } catch (error) {
     // This must also run after an interruption or a timeout, so it gets no signal.
-    const quiet = ['ignore', 'ignore', 'ignore'] as ['ignore', 'ignore', 'ignore']
-    await run(process.execPath, [join(root, 'bin/run.js'), 'sandbox', 'down', name], undefined, quiet)
+    await runZkops(root, ['sandbox', 'down', name], 'ignore')
     throw error
   }
   await zkops('Remove the sandbox', 'sandbox', 'down', name)
@@ -68,11 +65,8 @@ async function statusOf({ root, signal }: Guide, name: string): Promise<SandboxS
 /** Corrupts a few bytes of the record that set the value, so that its checksum no longer matches. */
 async function damage({ root, signal, step }: Guide, logDir: string): Promise<void> {
   const records = ['log', 'dump', '--type', 'setData', '--path', CONFIG, '--format', 'jsonl', logDir]
-  const { file, offset, bytes } = JSON.parse((await zkopsOutput(root, records, signal)).split('\n', 1)[0]!) as {
-    file: string
-    offset: number
-    bytes: number
-  }
+  const [line] = (await zkopsOutput(root, records, signal)).split('\n', 1)
+  const { file, offset, bytes }: { file: string; offset: number; bytes: number } = JSON.parse(line!)
   const at = offset + bytes - 30
   const title = 'Corrupt a few bytes of its log, as a failing disk would'
   await step(title, `printf OOPS | dd of=${file} bs=1 seek=${at} conv=notrunc`, async () => {

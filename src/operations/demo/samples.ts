@@ -38,16 +38,8 @@ export async function showIncidents({ root, zkops, exiting }: Guide): Promise<vo
   await zkops('Explain a pasted error message', 'explain', message)
   await zkops('Find out why a znode was deleted', 'log', 'history', '/app/members/expiring', samples)
   await zkops('Read the value of a deleted znode', 'snapshot', 'cat', samples, DELETED, '--at', ZXID)
-  const pointsInTime = ['--at-a', ZXID, '--at-b', 'latest']
-  await exiting(
-    [1],
-    'Show what changed since that point in time',
-    'snapshot',
-    'diff',
-    samples,
-    samples,
-    ...pointsInTime,
-  )
+  const diff = ['snapshot', 'diff', samples, samples, '--at-a', ZXID, '--at-b', 'latest']
+  await exiting([1], 'Show what changed since that point in time', ...diff)
   await withTemporaryDirectory(async (directory) => {
     const build = ['snapshot', 'build', samples, '--at', `before delete ${DELETED}`]
     await zkops('Restore the state before the deletion', ...build, '--output', join(directory, 'restored'), '--execute')

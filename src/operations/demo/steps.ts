@@ -1,6 +1,6 @@
 /* Runs the demo's steps as child processes, just as a user would run them. */
 
-import { spawn } from 'node:child_process'
+import { type StdioOptions, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { ZkopsError } from '../../support/errors.ts'
@@ -60,7 +60,7 @@ export function guideOf(options: DemoOptions, signal: AbortSignal): Guide {
   }
   const exiting: Guide['exiting'] = (expected, title, ...args) =>
     runStep(expected, title, ['zkops', ...args].map(quoted).join(' '), () =>
-      run(process.execPath, [join(root, 'bin/run.js'), ...args], signal, ['ignore', options.outputTo, 2]),
+      runZkops(root, args, ['ignore', options.outputTo, 2], signal),
     )
   return {
     root,
@@ -73,17 +73,10 @@ export function guideOf(options: DemoOptions, signal: AbortSignal): Guide {
   }
 }
 
-type Output = number | 'ignore'
-
 /** Returns the child's exit code. On an interruption, the child is given time to clean up. */
-export function run(
-  program: string,
-  args: readonly string[],
-  signal: AbortSignal | undefined,
-  stdio: ['ignore', Output, Output],
-): Promise<number> {
+export function runZkops(root: string, args: string[], stdio: StdioOptions, signal?: AbortSignal): Promise<number> {
   return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { stdio })
+    const child = spawn(process.execPath, [join(root, 'bin/run.js'), ...args], { stdio })
     const stop = () => child.kill('SIGTERM')
     signal?.addEventListener('abort', stop)
     child.on('error', reject)

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LogEntry } from '../../../backup/format.ts'
 import type { Span } from '../../../backup/history.ts'
+import type { FetchContext } from '../../../backup/materialize.ts'
 import type { UploadTarget } from '../../../backup/upload.ts'
 import type { Kernel } from '../../../formats/kernel/kernel.ts'
 import { FIELD } from '../../../formats/txnlog/fields.ts'
@@ -10,7 +11,6 @@ import type { RecordBatch } from '../../../formats/txnlog/scan.ts'
 import { beginsEpoch } from '../../../formats/zxid.ts'
 import { ascending, maxOf, minOf } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
-import type { Progress } from '../../../support/progress.ts'
 import type { LiveLog } from '../../log/tail/live-log.ts'
 import { isStandalone, type Listing, type Source } from '../source/source.ts'
 import type { Records } from './chains.ts'
@@ -24,10 +24,8 @@ const WRITE_MS = 200
 /** Called with the last transaction that has been passed to an upload. It is not yet durable. */
 export type StoreListener = (zxid: bigint, listing: Listing) => Promise<void>
 
-export interface ReadContext {
+export interface ReadContext extends FetchContext {
   readonly kernel: Kernel
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 interface LogStore extends UploadTarget {

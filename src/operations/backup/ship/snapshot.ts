@@ -13,8 +13,8 @@ import { type NodeRows, pathAt, STAT } from '../../../formats/snapshot/node.ts'
 import { ANY_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { counterOf } from '../../../formats/zxid.ts'
 import { openSource } from '../../../io/byte-source.ts'
+import { ignoreCodes, ignoreMissing } from '../../../support/attempt.ts'
 import { ascending, maxOf } from '../../../support/bigint.ts'
-import { fileError, isCode, systemErrorCode } from '../../../support/errors.ts'
 import { sha256 } from '../../../support/sha256.ts'
 import type { Source, SourceFile } from '../source/source.ts'
 import { AclVersions } from './acl-changes.ts'
@@ -33,24 +33,17 @@ export type Examined = { readonly facts: SnapshotFacts } | { readonly problem: s
 /** Identifies the content of a snapshot without reading all of it. Returns undefined if it has been purged. */
 export async function contentHashOf(source: Source, snapshot: SourceFile): Promise<string | undefined> {
   const file = await source.open(snapshot)
-  if (file === undefined) return undefined
+  return file && trailerHash(file).catch(ignoreMissing(file))
+}
+
+async function trailerHash(file: string): Promise<string> {
+  const handle = await open(file)
   try {
-    const handle = await open(file)
-    try {
-      const { size } = await handle.stat()
-      const { buffer } = await handle.read(
-        Buffer.alloc(TRAILER_BYTES),
-        0,
-        TRAILER_BYTES,
-        Math.max(0, size - TRAILER_BYTES),
-      )
-      return sha256(`${size} ${buffer.toString('hex')}`).slice(0, 16)
-    } finally {
-      await handle.close()
-    }
-  } catch (error) {
-    if (systemErrorCode(error) === 'ENOENT') return undefined
-    throw fileError(error, file)
+    const { size } = await handle.stat()
+    const { buffer } = await handle.read(Buffer.alloc(TRAILER_BYTES), { position: Math.max(0, size - TRAILER_BYTES) })
+    return sha256(`${size} ${buffer.toString('hex')}`).slice(0, 16)
+  } finally {
+    await handle.close()
   }
 }
 
@@ -67,9 +60,7 @@ export async function examine(
   // This check reads five bytes, and avoids a full read of a snapshot that is still being written.
   if (named.namedForm === 'none' && snapshotSkipReason(named)?.how === 'skips')
     return { problem: 'the file is incomplete' }
-  const input = await openSource(file, context.signal).catch((error) =>
-    isCode(error, 'input.missing') ? undefined : Promise.reject(error),
-  )
+  const input = await openSource(file, context.signal).catch(ignoreCodes('input.missing'))
   if (input === undefined) return 'purged'
   const read = async (into: Uint8Array): Promise<number> => {
     const count = await input.read(into)

@@ -1,10 +1,14 @@
 /* A data directory on this machine. */
 
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { join, resolve } from 'node:path'
+import { backupFinding } from '../../../backup/findings.ts'
 import { MARKER_NAME, parseMarker } from '../../../backup/restore-marker.ts'
+import { readEnsemble, votersOf } from '../../../config/ensemble.ts'
+import { parseProperties } from '../../../config/java/properties.ts'
+import { type Setting, settingsOf } from '../../../config/member.ts'
 import { rootOf } from '../../../datadir/log-files.ts'
 import { readMemberFiles } from '../../../datadir/member-files.ts'
 import { unknownFinding } from '../../../datadir/resolve/findings.ts'
@@ -13,11 +17,10 @@ import { layoutFindings } from '../../../datadir/resolve/layout-findings.ts'
 import { runningServer } from '../../../datadir/running-server.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { openInput } from '../../../input/open.ts'
-import { throwFileError } from '../../../support/attempt.ts'
+import { attempt, throwFileError } from '../../../support/attempt.ts'
 import { statOf } from '../../../support/file-status.ts'
 import { textOrEmpty } from '../../../support/text-or-empty.ts'
 import { Scratch } from './scratch.ts'
-import { memberSettings } from './settings.ts'
 import { type Listing, type Source, type SourceFile, sourceFiles } from './source.ts'
 
 type Directories = Pick<Layout, 'snapshots' | 'logs'>
@@ -76,4 +79,31 @@ export async function listDirectories(
     logs: sourceFiles(await names(input.logs), 'log'),
     ...memberSettings(layout?.config.value ?? null, id, layout?.root),
   }
+}
+
+/** Reads the settings of a member that affect its backups. `root` is set for the image of another host. */
+function memberSettings(
+  config: string | null,
+  id: number | undefined,
+  root?: string,
+): Pick<Listing, 'voters' | 'findings'> {
+  const settingsIn = (file: string | null | undefined): readonly Setting[] => {
+    const bytes = file ? attempt(() => readFileSync(file)) : undefined
+    return bytes === undefined ? [] : settingsOf(file!, parseProperties(bytes))
+  }
+  const own = settingsIn(config)
+  const settingOf = (name: string): string | undefined => own.findLast(({ key }) => key === name)?.value
+  const dynamic = settingOf('dynamicConfigFile')
+  const ensemble = readEnsemble([...own, ...settingsIn(root && dynamic ? root + resolve('/', dynamic) : dynamic)])
+  const isStandalone = own.length > 0 && ensemble.servers.size <= 1 && dynamic === undefined
+  // With hierarchical groups, a majority of the members need not be a quorum, so all members are required.
+  // A single voter with observers counts as two, because its members do not have the same logs.
+  const count = ensemble.servers.size > 1 ? Math.max(2, votersOf(ensemble).length) : 0
+  const voters = isStandalone ? 1 : ensemble.groups.size > 0 ? 2 * count - 1 : count || undefined
+  const role =
+    (id === undefined ? undefined : ensemble.servers.get(BigInt(id))?.role) ?? settingOf('peerType')?.toLowerCase()
+  const sync = settingOf('observer.syncEnabled') ?? settingOf('syncEnabled') ?? 'true'
+  if (role !== 'observer' || sync.toLowerCase() === 'true') return { voters, findings: [] }
+  const message = `the member is an observer with syncEnabled=${sync} in ${config}, so it does not log its transactions`
+  return { voters, findings: [backupFinding('backup.not-logging', 'error', message)] }
 }

@@ -8,7 +8,6 @@
  */
 
 import type { ValueKind, ValueKinds } from '../../../support/value-kinds.ts'
-import type { CommandEntry, FlagEntry, Manifest, ValueEntry } from './manifest.ts'
 
 type ExpectedValue = { readonly kind: 'options'; readonly options: readonly string[] } | { readonly kind: ValueKind }
 
@@ -144,4 +143,34 @@ function flagNames(flags: readonly FlagEntry[], used: ReadonlySet<string>): read
   const free = flags.filter(({ name, multiple }) => multiple === true || !used.has(name))
   const names = free.map((flag) => ({ value: `--${flag.name}`, summary: flag.summary ?? flag.description ?? '' }))
   return [...names, { value: '--help', summary: 'Show help for this command.' }]
+}
+
+/** The part of oclif.manifest.json that completion reads. The build generates that file from the commands. */
+export interface Manifest {
+  readonly commands: Readonly<Record<string, CommandEntry>>
+}
+
+interface CommandEntry {
+  readonly completion: ValueKinds
+  readonly summary?: string
+  /** If false, the last argument may be repeated. */
+  readonly strict?: boolean
+  readonly args: Readonly<Record<string, ValueEntry>>
+  readonly flags: Readonly<Record<string, FlagEntry>>
+}
+
+interface ValueEntry {
+  readonly name: string
+  readonly options?: readonly string[]
+}
+
+interface FlagEntry extends ValueEntry {
+  readonly type: 'boolean' | 'option'
+  readonly summary?: string
+  readonly description?: string
+  readonly char?: string
+  readonly helpValue?: string
+  readonly multiple?: boolean
+  /** Each occurrence of the flag takes exactly one value. */
+  readonly multipleNonGreedy?: boolean
 }
