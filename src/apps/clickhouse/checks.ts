@@ -3,10 +3,10 @@ import { spanText } from '../../support/duration.ts'
 import { plural } from '../../support/plural.ts'
 import { shell, sql } from '../quote.ts'
 import { abbreviateList, type Report } from '../report.ts'
+import { entriesText } from './formats.ts'
 import { MAX_DELAY_MS, MAX_LAG, MAX_MERGE_MS, MAX_QUEUE_SIZE, MUTATION_STALL_MS } from './limits.ts'
 import type { Replica, ReplicaFacts } from './replica.ts'
 import type { TableFacts } from './table.ts'
-import { entriesText } from './text.ts'
 
 type Table = TableFacts['table']
 type AddFinding = Report['add']

@@ -92,3 +92,7 @@ export function sequenceNumbers(directory: TreeNode | undefined, prefix: string)
 export function sequenceName(prefix: string, number: number): string {
   return prefix + String(number).padStart(SEQUENCE_DIGITS, '0')
 }
+
+export function entriesText(count: number): string {
+  return `${count} ${count === 1 ? 'entry' : 'entries'}`
+}

@@ -3,6 +3,7 @@ import { plural } from '../../support/plural.ts'
 import { type Context, type Module, wholeSubtree } from '../application.ts'
 import { type Database, readDatabase } from './database.ts'
 import { type DdlQueue, readDdlQueue } from './ddl.ts'
+import { entriesText } from './formats.ts'
 import {
   findDatabases,
   findDdlQueues,
@@ -13,7 +14,6 @@ import {
   uncoveredInTable,
 } from './layout.ts'
 import { type Table, tableReader } from './table.ts'
-import { entriesText } from './text.ts'
 
 export type ClickHouseEntry = Table | Database | DdlQueue
 

@@ -1,12 +1,14 @@
-/* Trackers for Kafka, HBase, Hadoop's elector and service discovery. Each recognizes its znodes by name and data. */
+/* Trackers for Kafka, HBase, Hadoop's elector, services and ClickHouse. Each recognizes its znodes by name and data. */
 import { decodeActiveNodeInfo, decodeActiveRmInfo } from '../../formats/payload/hadoop.ts'
 import { decodeMaster } from '../../formats/payload/hbase.ts'
+import { textOf } from '../../formats/txnlog/filter.ts'
 import { hostText } from '../../support/host-port.ts'
 import { baseName, parentPath } from '../../support/znode-path.ts'
 import { BREADCRUMB, LOCK } from '../elector.ts'
 import { parseServerName, serverText } from '../hbase.ts'
 import { CURATOR_INSTANCE, isDubboUrl, parseProvider } from '../instances.ts'
 import { BROKER, CONTROLLER } from '../kafka/formats.ts'
+import { compareText } from '../node.ts'
 import { MIN_INSTANCE_BYTES } from '../survey.ts'
 import { EMPTY, markedBy, type Occupant, singleZnodeTracker, type TrackedNode, type Tracker } from './tracker.ts'
 
@@ -91,4 +93,31 @@ export function serviceTrackers(): readonly Tracker[] {
     holderName: (_, path) => parseProvider(baseName(path))?.id ?? null,
   })
   return [{ ...curator, accepts: ({ data, path }) => instanceName(data ?? EMPTY, path) !== null }, dubbo]
+}
+
+const ACTIVE = /\/replicas\/([^/]+\/is_active|[^/|]+\|[^/]+\/active)$/
+const CANDIDATE = /\/leader_election\/leader_election-\d{10}$/
+const MULTIPLE_LEADERS = ' (multiple leaders Ok)'
+
+/** Tracks replicas that leave and return, and the leaders of releases before 20.6. */
+export function clickhouseTrackers(): readonly Tracker[] {
+  const { observe, confirms } = markedBy('/block_numbers', '/max_log_ptr')
+  const replicas = singleZnodeTracker({
+    kind: 'clickhouse',
+    role: 'replica',
+    levels: 3,
+    matches: (path, isEphemeral) => isEphemeral && ACTIVE.test(path),
+    holderName: (_, path) => baseName(parentPath(path)),
+  })
+  const leaders: Tracker = {
+    groupOf: (path, isEphemeral) => (isEphemeral && CANDIDATE.test(path) ? parentPath(path) : undefined),
+    occupants(group, nodes) {
+      const [node] = nodes.toSorted((a, b) => compareText(a.path, b.path))
+      const holderName = node?.data && textOf(node.data)
+      if (!node || !holderName || holderName.endsWith(MULTIPLE_LEADERS)) return []
+      return [{ kind: 'clickhouse', path: parentPath(group), role: 'leader', node, who: holderName, waiting: false }]
+    },
+    confirms,
+  }
+  return [{ ...replicas, observe, confirms }, leaders]
 }

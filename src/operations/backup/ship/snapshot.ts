@@ -7,9 +7,13 @@ import type { FetchContext } from '../../../backup/materialize.ts'
 import { snapshotSkipReason } from '../../../datadir/candidate-snapshot.ts'
 import { readSnapshot, type SnapshotDone } from '../../../datadir/read/read-snapshot.ts'
 import { snapshotFile } from '../../../datadir/snapshot-files.ts'
+import { createKernel } from '../../../formats/kernel/create.ts'
 import { isIntactSnapshot, snapshotEndFindings } from '../../../formats/snapshot/end-findings.ts'
 import { NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { type NodeRows, pathAt, STAT } from '../../../formats/snapshot/node.ts'
+import { txnAt } from '../../../formats/txnlog/decode.ts'
+import { FIELD } from '../../../formats/txnlog/fields.ts'
+import { OP } from '../../../formats/txnlog/ops.ts'
 import { ANY_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { counterOf } from '../../../formats/zxid.ts'
 import { openSource } from '../../../io/byte-source.ts'
@@ -17,7 +21,7 @@ import { ignoreCodes, ignoreMissing } from '../../../support/attempt.ts'
 import { ascending, maxOf } from '../../../support/bigint.ts'
 import { sha256 } from '../../../support/sha256.ts'
 import type { Source, SourceFile } from '../source/source.ts'
-import { AclVersions } from './acl-changes.ts'
+import { openLog } from './records.ts'
 
 const OLDEST_ZNODES = 16
 const LATEST_EPOCHS = 8
@@ -163,5 +167,51 @@ class StatSummary {
     if (oldest.some(({ zxid }) => zxid === mark.zxid)) return
     oldest.splice(oldest.findLastIndex(({ zxid }) => zxid < mark.zxid) + 1, 0, mark)
     if (oldest.length > OLDEST_ZNODES) this.#oldestLimit = Number(oldest.pop()!.zxid)
+  }
+}
+
+/** Limits memory use. Once the limit is reached, every unlisted znode is treated as changed. */
+const MAX_PATHS = 50_000
+const NO_ZXID = 1n << 63n
+
+const keyOf = (path: Uint8Array): string => Buffer.from(path).toString('latin1')
+
+/**
+ * The nonzero ACL versions in a snapshot. An ACL change leaves no zxid in a stat, so without a digest, the logs are
+ * needed to detect one in a fuzzy snapshot.
+ */
+class AclVersions {
+  readonly #versions = new Map<string, number>()
+
+  add(path: Uint8Array, version: number): void {
+    if (this.#versions.size < MAX_PATHS) this.#versions.set(keyOf(path), version)
+  }
+
+  /** The zxid of the last ACL change that the snapshot at `zxid` may contain, or `zxid` if there is no later change. */
+  async lastChange(source: Source, zxid: bigint, signal: AbortSignal): Promise<bigint> {
+    if (this.#versions.size === 0) return zxid
+    const unlisted = this.#versions.size < MAX_PATHS ? 0 : Number.POSITIVE_INFINITY
+    const { logs, snapshots } = await source.list()
+    // A server writes one snapshot at a time.
+    const limit = snapshots.find((next) => next.zxid > zxid)?.zxid ?? NO_ZXID
+    const files = logs.filter((log, i) => log.zxid <= limit && (logs[i + 1]?.zxid ?? NO_ZXID) > zxid + 1n)
+    const kernel = createKernel()
+    let last = zxid
+    for (const file of files) {
+      const log = await openLog(source, file, kernel, signal)
+      try {
+        for await (const batch of log?.read() ?? []) {
+          for (let row = 0; row < batch.count; row++) {
+            if (batch.view.getInt32(batch.table[2 * row]! + FIELD.type) !== OP.setACL) continue
+            const { header, body } = txnAt(batch, row)
+            if (body.kind !== 'setACL' || body.path === null || header.zxid <= last || header.zxid > limit) continue
+            if (body.version <= (this.#versions.get(keyOf(body.path)) ?? unlisted)) last = header.zxid
+          }
+        }
+      } finally {
+        log?.close()
+      }
+    }
+    return last
   }
 }

@@ -1,3 +1,0 @@
-export function entriesText(count: number): string {
-  return `${count} ${count === 1 ? 'entry' : 'entries'}`
-}
