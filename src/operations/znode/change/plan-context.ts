@@ -87,19 +87,8 @@ export async function openPlanContext(
     connection.signal.throwIfAborted()
     options.progress.update(examined)
   }
-  return {
-    ...options,
-    kind,
-    connection,
-    access,
-    data,
-    resumed,
-    earlier,
-    edits,
-    planner,
-    observed: planner.observed,
-    tick,
-  }
+  const { observed } = planner
+  return { ...options, kind, connection, access, data, resumed, earlier, edits, planner, observed, tick }
 }
 
 export function checkNotRunning(journal: ZnodeJournal): void {
