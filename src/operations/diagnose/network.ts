@@ -82,7 +82,7 @@ function isolationOf(member: Member, wait: Wait, others: readonly Member[]): Iso
     return state?.kind === 'serving' && state.run.lastTime > start.time + (state.time > start.time ? 0 : ELECTION_MS)
   })
   const isWitnessed =
-    (hasLeader && elected - start.time >= JOINING_MS && (end === undefined || wait.hasServed)) ||
+    (hasLeader && elected - start.time >= JOINING_MS && (end === undefined || wait.hasServed !== false)) ||
     (missesAll && others.some((other) => peerErrors.some((one) => one.peer === other.id && wasRunning(other, one))))
   const isSilent =
     missesAll &&

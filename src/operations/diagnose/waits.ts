@@ -10,18 +10,19 @@ export const RESTART_MS = 10_000
 /** A period in which a member was not serving, from its first LOOKING. */
 export interface Wait {
   readonly rounds: MemberEvent[]
-  /** The member had been serving in the same run, or the log does not show its start. */
-  readonly hasServed: boolean
+  /** Whether the member had been serving in the same run. Undefined if the log begins with this election. */
+  readonly hasServed: boolean | undefined
   end: MemberEvent | undefined
 }
 
-export function waitsOf({ states }: Member): readonly Wait[] {
+export function waitsOf({ states, events }: Member): readonly Wait[] {
   const waits: Wait[] = []
+  const first = events.find(({ kind }) => kind !== 'listening')
   let open: Wait | undefined
   for (const [i, event] of states.entries()) {
     if (event.kind === 'looking') {
-      if (open === undefined)
-        waits.push((open = { rounds: [], hasServed: states[i - 1]?.kind !== 'start', end: undefined }))
+      const hasServed = event === first ? undefined : states[i - 1]?.kind !== 'start'
+      if (open === undefined) waits.push((open = { rounds: [], hasServed, end: undefined }))
       open.rounds.push(event)
     } else if (open !== undefined && (event.kind === 'serving' || /^start|exited/.test(event.kind))) {
       if (event.kind === 'serving' && !keepsRole(event, states[i + 1])) continue

@@ -16,10 +16,10 @@ export const INCIDENTS: readonly Incident[] = [
 ]
 
 /** Every incident is recorded on these releases. */
-export const RECORDED_RELEASES: readonly string[] = ['3.4.14', '3.6.4', '3.9.5']
+export const RECORDED_RELEASES: readonly string[] = ['3.4.14', '3.6.4', '3.9.5', '3.10.0']
 
 /** The other release lines get only these incidents. */
-export const SAMPLED_RELEASES: readonly string[] = ['3.5.10', '3.7.2', '3.8.6', '3.10.0']
+export const SAMPLED_RELEASES: readonly string[] = ['3.5.10', '3.7.2', '3.8.6']
 export const SAMPLED_INCIDENTS: readonly string[] = [
   'rolling-restart',
   'everyday-use',

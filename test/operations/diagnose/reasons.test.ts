@@ -131,3 +131,9 @@ test('a cut-off leader is named in logs that begin after its election', async ()
   const { findings } = await diagnose(...Object.values(recording('3.8.6', 'cut-off-leader')))
   expect(findings[0]).toMatchObject({ code: 'diagnose.isolated', member: '3' })
 })
+
+test('a leader of 3.10 names the follower that it drops, also without its earlier join', async () => {
+  const leader = Object.values(recording('3.10.0', 'frozen-follower')).find((log) => log.includes('Read timed out'))!
+  const { findings } = await diagnose(since(leader, 'Unexpected exception in LearnerHandler'))
+  expect(findings[0]!.message).toContain(`server ${/GOODBYE sid:(\d)/.exec(leader)![1]} did not answer`)
+})

@@ -4,7 +4,14 @@ import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
 import { zoneNotes } from '../../../src/render/diagnose/timeline.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
-import { clientRecording, diagnoseFiles, LAYOUTS, recording, undated } from '../../helpers/fixtures/server-logs.ts'
+import {
+  clientRecording,
+  diagnoseFiles,
+  LAYOUTS,
+  logsSince,
+  recording,
+  undated,
+} from '../../helpers/fixtures/server-logs.ts'
 import { INCIDENTS, RECORDED_RELEASES, SAMPLED_INCIDENTS, SAMPLED_RELEASES } from '../../helpers/incidents/index.ts'
 import { covering } from '../../helpers/runner/sample.ts'
 
@@ -17,6 +24,9 @@ const CASES = [...RECORDED_RELEASES, ...SAMPLED_RELEASES].flatMap((version) => {
 
 /** Every case is diagnosed. These also have their events checked, and are converted to the other layouts. */
 const DETAILED = covering(CASES, ({ name, version }) => [name, version])
+
+/** The threads and members log one event within this time. */
+const SAME_EVENT_MS = 50
 
 function faults({ findings }: DiagnoseResult): readonly string[] {
   return findings.flatMap(({ code, severity }) => (severity === 'info' ? [] : [code]))
@@ -44,6 +54,16 @@ describe.each(CASES.map((one) => ({ ...one, index: DETAILED.indexOf(one) })))(
         .slice(line! - 1)
         .join('\n')
       expect(excerpt!.split(': ').some((part) => text.split('\n', 1)[0]!.includes(part.slice(0, 30)))).toBe(true)
+    })
+
+    test('logs without their start give the same cause', async () => {
+      const { findings, events } = await diagnoseFiles(LAYOUTS.stock!(logs))
+      const elections = events.filter(({ kind }) => kind === 'looking').slice(0, FULL ? undefined : 2)
+      for (const { time } of code === undefined ? elections : findings.slice(0, 1)) {
+        const cut = await diagnoseFiles(logsSince(logs, Date.parse(time!) - SAME_EVENT_MS))
+        // Only the start shows the release, which tells some faults apart.
+        expect([cut.cause, ...(cut.findings[0]?.alternatives ?? [])]).toContain(code ?? null)
+      }
     })
 
     if (index === -1) return
