@@ -86,6 +86,7 @@ export default class Diagnose extends ZkopsCommand {
       paths,
       // A bundle contains its own health check.
       live: isLive && !flags.collect ? live : undefined,
+      inventory: flags.inventory,
       collected: bundle?.target,
       timeZone,
       withWriteRates: flags.html !== undefined,

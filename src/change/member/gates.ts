@@ -1,6 +1,7 @@
 /* Whether the ensemble allows one member to be stopped for a change to its files, and to be started afterwards. Pure. */
 
 import { type Ensemble, similarity } from '../../config/ensemble.ts'
+import { hasEmptyTree } from '../../ensemble/stop/files.ts'
 import { type StopVerdict, stopWarning } from '../../ensemble/stop/verdict.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
@@ -16,6 +17,9 @@ export interface StopRequest {
   /** The flags that select the member, each after a space. */
   readonly flags: string
 }
+
+export const SET_ASIDE = 'data.set-aside'
+export const RESYNC_OTHERS = 'data.resync-others'
 
 const CRASH_LOOP_MS = 60_000
 
@@ -34,8 +38,9 @@ function mayServe({ member: { answer, state, unreached }, survey, isPortOpen }: 
 export function stopRefusal(view: RollView, request: StopRequest): Refusal | null {
   const { member, files, accept, flags } = request
   const { id, name } = member
-  const [serves, isSpare] = [mayServe(request, view), othersServe(view, id)]
-  if (files.answer === 'no' && (!isSpare || (serves && files.isOnlyCopy))) return unsavedRefusal(name, files, flags)
+  const [serves, isSpare] = [member.isOutsider || mayServe(request, view), othersServe(view, id)]
+  if (files.answer === 'no' && (!isSpare || member.isOutsider || (serves && files.isOnlyCopy)))
+    return unsavedRefusal(name, files, flags)
   if (!serves || isSpare || member.role === 'observer') return null
   if (view.leaders.length > 1) return refusal('two-leaders', `multiple leaders: servers ${view.leaders.join(' and ')}`)
   const mismatch = syncCountMismatch(view)
@@ -84,4 +89,35 @@ export function otherEnsembleRefusal(
   if (scores.includes(1) || !scores.includes(-1)) return null
   const why = `the exec command of server ${id} reaches a server whose configuration lists none of the members`
   return refusal('wrong-member', `${why}. Correct exec or config in zkops.yaml`)
+}
+
+/** A member's history may be set aside only for one that the others serve. `flags` select the member. */
+export function setAsideRefusal(view: RollView, { id, name, answer }: RollMember, flags: string): Refusal | null {
+  if (!othersServe(view, id))
+    return refusal('no-leader', `the other members have no quorum, so ${name} may have the only copy of the data`)
+  if (hasEmptyTree(answer) || !hasEmptyTree(view.overview.leader?.answer)) return null
+  const keep = `zkops data repair${flags} --remedy ${RESYNC_OTHERS}`
+  return refusal(
+    'other-command',
+    `the other members have no znodes. To continue with the data of ${name}, run: ${keep}`,
+  )
+}
+
+interface KeeperChoice {
+  readonly keeper: number
+  /** The znodes of the member whose data is kept, and those of the others whose loss is not accepted. */
+  readonly kept: readonly string[]
+  readonly lost: readonly string[]
+  readonly accept: readonly string[]
+  /** The flags that select the ensemble. */
+  readonly flags: string
+}
+
+export function keeperRefusal({ keeper, kept, lost, accept, flags }: KeeperChoice): Refusal | null {
+  if (kept.length === 0) return refusal('no-help', `server ${keeper} has no znodes that the others could receive`)
+  if (!accept.includes(DOWNTIME)) return refusal('no-spare', `all members are stopped. ${ACCEPT_DOWNTIME}`)
+  if (lost.length === 0) return null
+  const risk = `the other members have znodes too, such as ${lost[0]}, which would remain only in their exports`
+  const command = `zkops data repair${flags} --member ${keeper} --remedy ${RESYNC_OTHERS} --accept ${DOWNTIME}`
+  return refusal('loss', `${risk}; to accept the loss, run: ${command} --accept-loss --confirm server.${keeper}`)
 }

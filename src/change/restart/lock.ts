@@ -25,7 +25,7 @@ export function lockCheck({ problem }: HeldLock): Check {
  * that has transactions but no snapshot.
  */
 export async function lockSession(env: RestartEnv): Promise<HeldSession> {
-  const { members } = env.observer.first
+  const members = env.observer.first.members.filter(({ isOutsider }) => !isOutsider)
   if (members.some(({ version }) => version?.startsWith('3.4.'))) {
     throw new ZkopsError('server.unimplemented', `${LOCK_PATH} requires container znodes, which 3.4 lacks`)
   }

@@ -48,6 +48,8 @@ export interface RollMember {
   readonly platform?: PlatformState | undefined
   /** The member's weight makes it part of every quorum. */
   readonly indispensable?: boolean
+  /** The member serves outside the quorum. Only `withoutOutsiders` sets this. */
+  readonly isOutsider?: boolean
 }
 
 export interface RollView {

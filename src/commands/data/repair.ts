@@ -58,6 +58,10 @@ export default class DataRepair extends ChangeCommand {
     if (member !== undefined) {
       const { planOnMember, repairJob } = await import('../../operations/member/jobs.ts')
       const given = { ...doctorOptions('', flags), ...choice, ...this.context }
+      if (flags.remedy === 'data.set-aside' || flags.remedy === 'data.resync-others') {
+        const { planHistoryRepair } = await import('../../operations/member/histories.ts')
+        return this.changeFiles(await planHistoryRepair(given, { ...member, ...this.context }), flags)
+      }
       // For a server with more in memory than in its files, the doctor's first remedy saves the tree.
       if (flags.plan === 1) {
         const { findings } = await diagnose({ ...given, ...(await memberToExamine(this.input(flags), undefined)) })

@@ -56,6 +56,10 @@ interface Chain {
 /** The highest znode count that a new server reports. */
 const SYSTEM_ZNODES = 5
 
+/** Whether the server reports that it has no persistent znode of an application. */
+export const hasEmptyTree = (answer: MemberResponse | null | undefined): boolean =>
+  (answer?.metrics.get('znode_count') ?? Infinity) - (answer?.metrics.get('ephemerals_count') ?? 0) <= SYSTEM_ZNODES
+
 export function judgeFiles(evidence: FileEvidence): FilesVerdict {
   const { answer, survey, release, loaded } = evidence
   if (!seesOwnFiles(evidence)) return { answer: 'unknown', why: 'its data directory was not found' }

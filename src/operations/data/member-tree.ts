@@ -68,6 +68,10 @@ const OPEN_ACL_BYTES = Buffer.from('\0\0\0\x01\0\0\0\x1f\0\0\0\x05world\0\0\0\x0
 
 export const isShared = (path: string): boolean => !path.startsWith('/zookeeper/')
 
+/** The persistent znodes that neither the server nor zkops has created. */
+export const applicationPaths = ({ znodes }: MemberTree): readonly string[] =>
+  [...znodes.paths()].filter((path) => !/^\/(zookeeper|zkops)?$/.test(path) && znodes.get(path)?.ephemeral === false)
+
 const ZERO_STAT = new Uint8Array(60)
 
 /**

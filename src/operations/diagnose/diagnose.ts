@@ -3,8 +3,11 @@
  *
  * The logs are read first, because they determine the release and role that the doctor and lint assume.
  */
+
+import { targetFlags } from '../../config/inventory/target.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
 import { nearestRelease } from '../../config/release.ts'
+import { findTarget } from '../../ensemble/inventory/target.ts'
 import type { CommandTarget } from '../../ensemble/member-command.ts'
 import { leaderlessPeriods } from '../../serverlog/leaderless.ts'
 import type { Member, MemberEvent } from '../../serverlog/members.ts'
@@ -16,10 +19,12 @@ import { findInputs, incomplete } from './inputs.ts'
 import { checkLive, collectHint, type LiveTarget } from './live.ts'
 import { logFindings } from './log-findings.ts'
 import { type LogOptions, type ReadLogs, readServerLogs } from './logs.ts'
-import { withMemberCommands, withUsefulNext } from './next.ts'
+import { withLocalCommands } from './next.ts'
 import { isCause, isSymptom } from './order.ts'
 import { presentOf, resultOf, withLoggedConditions } from './present.ts'
 import { isDataFault, namesOf, occurrences } from './problem.ts'
+import type { Evidence } from './recovery/evidence.ts'
+import { planRecovery } from './recovery/plan.ts'
 import { type DiagnoseResult, type DiagnosisFinding, isoOrNull, type TimelineEvent } from './result.ts'
 import { describeClient, describeServers } from './servers.ts'
 
@@ -29,6 +34,7 @@ export interface DiagnoseOptions extends LogOptions {
   readonly live: LiveTarget | undefined
   /** The ensemble whose bundle has just been collected. */
   readonly collected?: CommandTarget | undefined
+  readonly inventory?: string | undefined
   readonly withWriteRates: boolean
 }
 
@@ -80,8 +86,7 @@ export async function diagnoseIncident(options: DiagnoseOptions): Promise<Diagno
     const remedy = 'Run zkops health check to see what could not be queried.'
     notes.push(incomplete('warning', `the health of ${health.ensemble} is unknown`, undefined, remedy))
   }
-  const containers = bundles?.containers ?? new Map<number, string>()
-  const findings = compose({
+  const composed = compose({
     present,
     logs: fromLogs,
     hosts: [...(bundles?.hostFindings ?? []), ...(present === undefined ? [] : absences(present, hosts))],
@@ -91,9 +96,19 @@ export async function diagnoseIncident(options: DiagnoseOptions): Promise<Diagno
     health: health?.findings ?? [],
     notes: [...notes, ...unexamined, ...(bundleLint?.findings ?? [])],
   })
-    .map((finding) => withUsefulNext(finding, health !== undefined, containers, bundles?.collections.at(-1)?.ensemble))
-    .map((finding) => withMemberCommands(finding, options.collected))
-  findings.push(...logLevelNotes(findings, read.muted))
+  const servers = describeServers(members, examined)
+  const evidence: Evidence = {
+    present,
+    servers,
+    observed: health?.members ?? [],
+    hosts: (checked === undefined && bundles?.hosts) || [],
+    listed: bundleLint?.listed,
+    bundleFlags: bundles && targetFlags({ inventory: options.inventory, ensemble: bundles.health.ensemble }),
+    collected: options.collected,
+    target: options.collected ?? (live && (await findTarget(live)).target),
+  }
+  const completed = composed.map((finding) => withLocalCommands(finding, evidence))
+  const { findings, recovery } = planRecovery([...completed, ...logLevelNotes(composed, read.muted)], evidence)
   const cause = findings[0] !== undefined && isCause(findings[0]) ? findings[0].code : null
   const hint = bundles === undefined ? await collectHint(live, cause, members.length) : undefined
   const countOf = (wanted: string): number => occurrences(events.filter(({ kind }) => kind === wanted))
@@ -101,8 +116,9 @@ export async function diagnoseIncident(options: DiagnoseOptions): Promise<Diagno
   return {
     cause,
     findings,
+    recovery,
     ...(present === undefined ? {} : { present: resultOf(present) }),
-    servers: describeServers(members, examined),
+    servers,
     clients: clients.map(describeClient),
     unexplained: { errors: countOf('unknown-error'), warnings: countOf('unknown-warning') },
     routine,

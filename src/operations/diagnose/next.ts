@@ -1,9 +1,10 @@
-/* The command to run after each finding from the logs. */
+/* The reading command that examines a finding further. Only the recovery names commands that change a member. */
 import { nearestRelease } from '../../config/release.ts'
-import { type CommandTarget, memberCommand } from '../../ensemble/member-command.ts'
+import { memberCommand } from '../../ensemble/member-command.ts'
 import { REPAIR_A_POD } from '../../net/platform/model.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { isDataFault, type Problem } from './problem.ts'
+import type { Evidence } from './recovery/evidence.ts'
 import type { DiagnosisFinding } from './result.ts'
 
 /** Suggests a command that checks the server address from the client's host. */
@@ -57,41 +58,27 @@ const LIVE_COMMANDS: Readonly<Record<string, string>> = {
   'diagnose.tls': 'health certs',
 }
 
-/** Replaces a next command that has just run, or that needs zkops inside one of these members' containers. */
-export function withUsefulNext(
+const FILE_COMMAND = /zkops (data (?:repair(?: --remedy [\w.-]*\w)?|seed|init|purge)|epoch repair)(?! --)/g
+
+/** Completes the commands of a finding for this machine. */
+export function withLocalCommands(
   finding: DiagnosisFinding,
-  hasChecked: boolean,
-  containers: ReadonlyMap<number, string>,
-  ensemble: string | undefined,
+  { collected, hosts, bundleFlags, present }: Evidence,
 ): DiagnosisFinding {
-  const { nextHost, next, ...rest } = finding
-  const repairsFiles = isDataFault(finding.code) && finding.severity === 'error' && !finding.recovered
-  if (repairsFiles && containers.get(Number(finding.member)) === 'kubectl') return { ...rest, next: REPAIR_A_POD }
-  // With the inventory of a collection, the paths are tested from every member.
-  if (ensemble !== undefined && next?.startsWith('zkops health network'))
-    return { ...rest, next: `zkops health network --ensemble ${quoted(ensemble)}` }
-  const hasRun = hasChecked && next?.startsWith('zkops health check --config')
-  return hasRun || [...containers.keys()].some((id) => nextHost === `server ${id}`)
-    ? { ...rest, next: `zkops explain ${finding.code}` }
-    : finding
-}
-
-/** The faults for which `data repair` selects a remedy. */
-const REPAIRABLE = /^log\.|^data\.(epoch-|no-snapshot|no-valid-snapshot|snapshot-|acl-missing|mixed)/
-const FILE_COMMAND = /zkops (data (?:repair(?: --remedy [\w.-]*\w)?|seed|init|purge)|epoch repair)/g
-
-/** Completes the commands that change the files of the finding's member, if this machine can run them. */
-export function withMemberCommands(finding: DiagnosisFinding, target: CommandTarget | undefined): DiagnosisFinding {
-  const { source, code, severity, recovered, member, remedy } = finding
+  const { nextHost, ...local } = finding
+  const { code, source, member, next = '' } = finding
   const complete = (command: string): string | undefined =>
-    memberCommand(command === 'data purge' ? `${command} --keep 3` : command, target, Number(member))
-  const repair = complete('data repair')
-  // The health check prints complete commands, and those of the doctor refer to local files.
-  if (repair === undefined || (source !== 'log' && source !== 'host')) return finding
-  const advice = remedy
-    ?.replace(FILE_COMMAND, (_, command) => `"${complete(command)}"`)
-    .replace('whose --connect checks', 'which checks')
-  const completed = advice === undefined ? finding : { ...finding, remedy: advice }
-  const { nextHost: _, ...local } = completed
-  return REPAIRABLE.test(code) && severity === 'error' && !recovered ? { ...local, next: repair } : completed
+    memberCommand(command === 'data purge' ? `${command} --keep 3` : command, collected, Number(member ?? 0))
+  if (local.remedy && complete('') && (source === 'log' || source === 'host'))
+    local.remedy = local.remedy.replace(FILE_COMMAND, (_, command) => `"${complete(command)}"`).replaceAll('""', '"')
+  const [, command = ''] = /^zkops (data doctor|config lint|(?:health|ensemble) \w+)/.exec(next) ?? []
+  if (nextHost === undefined || next.includes(' --connect ')) return { ...finding, ...local }
+  const onMember = command === 'data doctor' ? complete(command) : undefined
+  if (onMember !== undefined) return { ...local, next: onMember }
+  const hasRun = present !== undefined && command === 'health check'
+  if (bundleFlags !== undefined && !hasRun && /^(?:config|health|ensemble)/.test(command))
+    return { ...local, next: `zkops ${command}${(command !== 'config lint' && collected?.flags) || bundleFlags}` }
+  const { container } = hosts.find(({ id }) => nextHost === `server ${id}`) ?? {}
+  if (container === 'kubectl' && command === 'data doctor') return { ...local, next: REPAIR_A_POD }
+  return hasRun || container ? { ...local, next: `zkops explain ${code}` } : { ...finding, ...local }
 }

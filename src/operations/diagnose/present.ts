@@ -29,6 +29,8 @@ export interface ObservedState {
   readonly state: MemberState | undefined
   /** The member answered through its AdminServer, but not on its client port. */
   readonly isClientPortClosed?: boolean
+  readonly outsider?: true | undefined
+  readonly emptyTree?: true | undefined
   /** Why the member did not respond: connection refused, name not resolvable from this machine, or relay failure. */
   readonly failure?: 'refused' | 'unresolved' | 'relay' | undefined
 }

@@ -159,11 +159,25 @@ export interface RoutineRecords {
   readonly line: PositiveInt
 }
 
+/** @description A step has either command or manual. */
+export interface RecoveryStep {
+  readonly why: string
+  /** @description A complete zkops command for this machine. If it changes anything, it checks and asks first. */
+  readonly command?: string
+  /** @description What zkops cannot do from this machine. */
+  readonly manual?: string
+}
+
 export interface DiagnoseResult {
   /** @description The code of the first finding if that is a likely cause; null if the evidence shows no cause. */
   readonly cause: string | null
   /** @description The likely cause comes first, and every cause precedes its consequences. */
   readonly findings: readonly DiagnosisFinding[]
+  /**
+   * @description What to do about the present faults, in order. Empty if there is none.
+   * @optional
+   */
+  readonly recovery: readonly RecoveryStep[]
   /** @description The state at the time of the health check, if there was one. */
   readonly present?: Present
   readonly servers: readonly DiagnosedServer[]

@@ -22,10 +22,12 @@ import { type FoundOptions, type ObservedTarget, observeFound } from '../../ense
 import { isCutOff, isSingleServerUnresponsive } from '../../ensemble/outage.ts'
 import { isStandalone, memberKey } from '../../ensemble/overview.ts'
 import type { QuorumView } from '../../ensemble/quorum.ts'
-import { withTargetFlags } from '../../ensemble/remedies.ts'
+import { diagnoseCommand, withTargetFlags } from '../../ensemble/remedies.ts'
 import { findSilence, type Silence } from '../../ensemble/state/silence.ts'
 import type { ReadState } from '../../ensemble/state/state.ts'
 import { ownerOf, readOwnState, stateFileFor, stateTarget } from '../../ensemble/state/state-owner.ts'
+import { hasEmptyTree } from '../../ensemble/stop/files.ts'
+import { isOutsider } from '../../ensemble/stop/outsiders.ts'
 import { writeHazard } from '../../ensemble/stop/write-guard.ts'
 import { idOf, stateOf } from '../../net/observe/model.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -81,6 +83,10 @@ export interface CheckedMember extends MemberHealth {
    * @optional
    */
   readonly clientPorts?: readonly ClientPortHealth[] | undefined
+  /** @description Present if the member serves outside the quorum, as a standalone server or beside another leader. */
+  readonly outsider?: true | undefined
+  /** @description Present if its znode count is that of a new server. */
+  readonly emptyTree?: true | undefined
 }
 
 export interface HealthResult {
@@ -116,6 +122,8 @@ export interface HealthResult {
    * @optional
    */
   readonly toCheckMore?: string | undefined
+  /** @description The command that plans the recovery. Present if there is a warning or an error. */
+  readonly next?: string
   readonly metrics: readonly HealthMetric[]
   readonly silence: Silence | null
   /** @description The state file that the next run compares with; null if there is none. */
@@ -237,6 +245,8 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
     standalone: isStandalone(overview),
     members: overview.members.map((member) => ({
       ...memberHealth(member, overview),
+      ...(isOutsider(member, overview.members) && { outsider: true }),
+      ...(hasEmptyTree(member.answer) && { emptyTree: true }),
       clientPorts: details.clientPorts?.get(memberKey(member))?.map((one) => ({
         kind: one.kind,
         port: one.port,
@@ -247,6 +257,7 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
     findings,
     checks,
     toCheckMore,
+    ...(reported.some(({ severity }) => severity !== 'info') && { next: diagnoseCommand(target) }),
     metrics: [
       ...metricsOf(overview, limits, singleMember),
       ...backupMetrics(details.backup, overview, limits(backupAge)),

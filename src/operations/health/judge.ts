@@ -29,18 +29,7 @@ export function judge(
   const findings = applicableRules(rules, view)
     .flatMap((rule) => [...rule.check(view, limitsOf(rule))].map((issue) => findingOf(rule, issue, silence)))
     .sort(bySeverity)
-  return forKeeper(withoutUnsafeRestarts(findings), rules, view)
-}
-
-/** Another rule must not advise restarting a member whose next start would fail or lose data. */
-function withoutUnsafeRestarts(findings: readonly Finding[]): readonly Finding[] {
-  const code = 'health.next-start'
-  const unsafe = new Set(findings.flatMap((one) => (one.code === code && one.severity === 'error' ? one.member : [])))
-  return findings.map((one) =>
-    one.code !== code && unsafe.has(one.member) && /\brestart\b/i.test(one.remedy ?? '')
-      ? { ...one, remedy: `Resolve ${code} before any restart. ${one.remedy}` }
-      : one,
-  )
+  return forKeeper(findings, rules, view)
 }
 
 function findingOf(rule: Rule, issue: Issue, silence: Silence | null): Finding {

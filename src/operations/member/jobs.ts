@@ -30,7 +30,7 @@ const RESYNC = 'data.resync'
 const PATCH = 'log.patch'
 
 /** An interrupted change is finished before anything else, whichever command began it. */
-function finishingFirst(kind: string, given: Given, plan: MemberJob['plan']): MemberJob {
+export function finishingFirst(kind: string, given: Given, plan: MemberJob['plan']): MemberJob {
   return {
     kind,
     choice: given.remedy ?? given.plan,
@@ -44,7 +44,7 @@ function finishingFirst(kind: string, given: Given, plan: MemberJob['plan']): Me
   }
 }
 
-async function repair(options: RepairOptions): Promise<JobChange> {
+export async function repair(options: RepairOptions): Promise<JobChange> {
   const { change, typed } = await planRepair(options)
   return { ...change, typed }
 }

@@ -8,6 +8,7 @@ import { applyToMember, type MemberWork } from '../../change/member/apply.ts'
 import { editRefusal } from '../../change/member/edits.ts'
 import { othersServe } from '../../change/member/gates.ts'
 import { leaseRefusal } from '../../change/member/lease.ts'
+import { withoutOutsiders } from '../../change/member/outsiders.ts'
 import { knownServers } from '../../change/restart/rollout.ts'
 import { surveyOf } from '../../change/restart/survey.ts'
 import { actionMember, observerOf } from '../../change/restart/view.ts'
@@ -27,7 +28,7 @@ import type { Finding } from '../../support/finding.ts'
 import { defaultWaitMs, envOf } from '../roll/env.ts'
 import { changesFiles, courseOf, courseRefusal, holdRefusal, replanRefusal, stoppedChecks } from './course.ts'
 import { memberPlan } from './plan.ts'
-import { identityRefusal, idleRefusal, type MemberEnv, memberStopRefusal } from './refusals.ts'
+import { identityRefusal, idleRefusal, joinRefusal, type MemberEnv, memberStopRefusal } from './refusals.ts'
 import {
   type JobChange,
   type MemberJob,
@@ -47,7 +48,7 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
   const { id, live, accept, signal, progress } = request
   const found = await findTargetToChange(live)
   // The member is queried before its files are read, so that they must contain the zxid that it reports.
-  const observer = await observerOf(found, signal)
+  const observer = withoutOutsiders(await observerOf(found, signal))
   const copy = await openCopy(request).catch(async (error) => {
     // A pod in a crash loop cannot be read until it is held.
     const server = found.target.servers.find((one) => one.id === id)
@@ -75,7 +76,7 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
     signal,
     progress,
   })
-  const env: MemberEnv = { ...base, member, flags: `${found.target.flags} --member ${id}` }
+  const env: MemberEnv = { ...base, member, keeper: request.keeper, flags: `${found.target.flags} --member ${id}` }
   const unusable = leaseRefusal(copy.files, dataDir) ?? (await identityRefusal(copy, env))
   if (unusable !== null) return refusedChange(emptyPlan(job.kind, { directory: dataDir, member: id }), unusable)
 
@@ -102,12 +103,14 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
     (await (changes ? memberStopRefusal(view, rehearsal, env) : idleRefusal(job.kind, rehearsal, env))) ??
     withRouteFlags(rehearsal.refused, request) ??
     (changes ? editRefusal(rehearsal.edits) : null) ??
-    courseRefusal(situation)
+    courseRefusal(situation) ??
+    (course.verifies || id === request.keeper ? await joinRefusal(copy, rehearsal, env) : null)
   if (refused !== null) return (changes ? refusedPreview : refusedChange)(plan, refused, findings)
   if (plan.steps.length === 0) return idleChange(plan, findings)
   if (course.stop !== undefined) await requireReachableAfterStop(executor, copy.survey, signal)
 
   let hasStarted = false
+  let saved: string | undefined
   const work: MemberWork<RehearsedJob> = {
     ...env,
     plan,
@@ -118,7 +121,7 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
     outage: false,
     stopRefusal: (current) => memberStopRefusal(current, rehearsal, env),
     async replan(fingerprint) {
-      const isCurrent = !now.responds && fingerprint === copy.files.fingerprint
+      const isCurrent = !job.beforePut && !now.responds && fingerprint === copy.files.fingerprint
       const discards = rehearsal.needsQuorum || rehearsal.typed != null
       if (isCurrent && !(discards && Date.now() - rehearsedMs > PROOF_LIFETIME_MS)) return rehearsal
       progress.step(`checking the files of ${member.name} again`)
@@ -127,12 +130,14 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
       const bundle = (await listBundles(copy.location.directory)).find((one) => one.id === swap?.bundle.id)
       if (swap?.kind === 'create') await undoSwap(bundle!)
       const stopped = await openCopy(request, copy.location.remote)
+      saved = await job.beforePut?.(stopped)
       const again = await rehearse(job, stopped, request, { ...now, responds: false })
       throwIfRefused(replanRefusal(rehearsal, again) ?? editRefusal(again.edits))
       return again
     },
     async verify(rehearsed, started) {
       hasStarted = started !== undefined
+      if (saved !== undefined) return [{ check: 'the tree is saved', ok: true, detail: saved }]
       if (started === undefined) return stoppedChecks({ ...situation, ...rehearsed })
       return [...rehearsed.after!.checks, ...(await verifyMember(id, rehearsed, started, env))]
     },

@@ -1,7 +1,14 @@
 /* Gathers the evidence about the ensemble and its hosts for the gates of change/member/. */
 
 import type { MemberCopy } from '../../change/member/edits.ts'
-import { otherEnsembleRefusal, stopRefusal, unsavedRefusal } from '../../change/member/gates.ts'
+import {
+  otherEnsembleRefusal,
+  RESYNC_OTHERS,
+  SET_ASIDE,
+  setAsideRefusal,
+  stopRefusal,
+  unsavedRefusal,
+} from '../../change/member/gates.ts'
 import { isPortOpen } from '../../change/restart/commands.ts'
 import type { RestartEnv } from '../../change/restart/env.ts'
 import { surveyOf } from '../../change/restart/survey.ts'
@@ -11,9 +18,12 @@ import { evidenceOf, surveyRunning } from '../../ensemble/stop/observe.ts'
 import { judgeStop, type StopVerdict } from '../../ensemble/stop/verdict.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { verifyExecutors } from '../../ensemble/verify-executors.ts'
+import { nullOnFailure } from '../../support/attempt.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { Progress } from '../../support/progress.ts'
-import type { RehearsedJob } from './rehearse.ts'
+import { znodesText } from '../data/compare/exclusive.ts'
+import { conflictsWith } from '../data/repair/live-history.ts'
+import { type OpenedMember, type RehearsedJob, readCopy } from './rehearse.ts'
 import { sameDataCheck } from './verify.ts'
 
 export interface MemberEnv extends RestartEnv {
@@ -22,6 +32,7 @@ export interface MemberEnv extends RestartEnv {
   /** The flags that select it, each after a space. */
   readonly flags: string
   readonly progress: Progress
+  readonly keeper?: number | undefined
 }
 
 /** Opening the files has ruled out another myid. Without a myid, the host has to identify the member. */
@@ -71,7 +82,13 @@ export async function memberStopRefusal(
   const fresh = (member.answer ?? listed.process) && (await surveyOf(member, env))
   const survey = fresh === undefined || fresh.failure !== undefined ? listed : fresh
   const files = await filesVerdict(view, survey, rehearsed, env)
-  return stopRefusal(view, { ...env, member, survey, files, isPortOpen: await isPortOpen(member, env) })
+  if (env.keeper === member.id && (member.ready || !rehearsed.startsAfter)) {
+    const why = member.ready ? 'serves, so resync the others one at a time' : 'would not start cleanly on its files'
+    return refusal('no-help', `${member.name} ${why}`)
+  }
+  if (env.keeper !== undefined) return unsavedRefusal(member.name, files, env.flags)
+  const aside = rehearsed.plan.base.remedy === SET_ASIDE ? setAsideRefusal(view, member, env.flags) : null
+  return aside ?? stopRefusal(view, { ...env, member, survey, files, isPortOpen: await isPortOpen(member, env) })
 }
 
 /** A repair that finds nothing in the files succeeds only if the member's memory agrees with them and with the others. */
@@ -86,4 +103,30 @@ export async function idleRefusal(kind: string, rehearsed: RehearsedJob, env: Me
   return ok
     ? null
     : refusal('no-help', `the files of ${member.name} need no repair, but its data is not verified: ${detail}`)
+}
+
+/** A sync compares only zxids, so a member with another history either keeps it or loses it without notice. */
+export async function joinRefusal(
+  copy: OpenedMember,
+  rehearsed: RehearsedJob,
+  env: MemberEnv,
+): Promise<Refusal | null> {
+  const { member, observer, found, flags, keeper } = env
+  const { members, overview } = observer.first
+  const { id, name } = member
+  const repair = `zkops data repair${flags} --remedy`
+  if (member.isOutsider && keeper === undefined)
+    return refusal('other-command', `${name} serves outside the quorum. Run: ${repair} ${SET_ASIDE}`)
+  if (member.ready || members.every((one) => one.id === id || one.answer === null)) return null
+  const next = nextStartOf(id, copy.survey)
+  if (typeof next !== 'string' && next.list !== undefined && (next.list?.servers.size ?? 0) <= 1)
+    return refusal('membership', `${name} would serve on its own: restore the server.N entries in ${next.config.file}`)
+  const { leader } = overview
+  if (leader === null || keeper !== undefined || rehearsed.isEmpty || rehearsed.typed != null) return null
+  const paths = await readCopy(copy, env)
+    .then(({ tree, work }) => conflictsWith(leader, tree, found.target, work))
+    .catch(nullOnFailure)
+  if (!paths?.length) return null
+  const choice = `To export them and continue with the quorum's data, run "${repair} ${SET_ASIDE}". To continue with the data of ${name}, run "${repair} ${RESYNC_OTHERS}"`
+  return refusal('data-differs', `${name} has writes that the quorum never had, in ${znodesText(paths)}. ${choice}`)
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { listBundles } from '../../change/files/undo-bundle.ts'
 import { type Rehearsal, wasPut } from '../../change/member/apply.ts'
 import { editsOf, type MemberCopy } from '../../change/member/edits.ts'
+import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import type { LiveOptions, Target } from '../../ensemble/inventory/target.ts'
 import type { Loaded } from '../../ensemble/stop/files.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
@@ -17,7 +18,9 @@ import { copyOptions } from '../data/doctor/member.ts'
 import type { Prediction } from '../data/doctor/prediction.ts'
 import { loadedBy } from '../data/doctor/running.ts'
 import { hasQuarantinedLogs, unfinishedBundles } from '../data/doctor/unfinished.ts'
+import { type MemberTree, readMemberTree } from '../data/member-tree.ts'
 import { startChecks } from '../data/repair/apply.ts'
+import type { RepairContext } from '../data/repair/plan.ts'
 import type { RepairOptions } from '../data/repair/repair.ts'
 
 export interface MemberRequest {
@@ -25,6 +28,8 @@ export interface MemberRequest {
   readonly live: LiveOptions
   /** False leaves the member stopped. */
   readonly starts: boolean
+  /** The member whose data all others receive. That change has its own gate in place of those for the quorum. */
+  readonly keeper?: number
   readonly waitMs: number | undefined
   readonly accept: readonly string[]
   readonly signal: AbortSignal
@@ -49,6 +54,8 @@ export interface MemberJob {
   readonly options?: Partial<RepairOptions>
   /** `options` select the copy for the doctor and for `planRepair`. */
   plan(member: OpenedMember, options: RepairOptions): Promise<JobChange>
+  /** Saves the tree of the stopped member, and describes the result. */
+  beforePut?(member: OpenedMember): Promise<string>
 }
 
 /** What a simulated start shows. The tree itself is not kept. */
@@ -89,6 +96,16 @@ export async function openCopy(
   }
   const location = (await openMembers(selection, options))[0]!
   return { ...(await completeCopy(location, signal)), location }
+}
+
+/** Reads the tree of a copy with the server's own limit on records. */
+export async function readCopy(
+  { location }: OpenedMember,
+  { signal, progress }: Pick<MemberRequest, 'signal' | 'progress'>,
+): Promise<{ readonly tree: MemberTree; readonly work: RepairContext }> {
+  await location.remote.fetchAll()
+  const work = withServerLimit({ juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, signal, progress }, location)
+  return { tree: await readMemberTree(location, work), work }
 }
 
 export async function rehearse(
@@ -148,7 +165,7 @@ export async function rehearse(
     after,
     startsBefore: starts(before),
     startsAfter: starts(after),
-    needsQuorum: planned.typed == null && (isEmpty || mayHaveDiscarded),
+    needsQuorum: request.keeper === undefined && planned.typed == null && (isEmpty || mayHaveDiscarded),
   }
 }
 

@@ -36,6 +36,7 @@ export function diagnosePage(original: DiagnoseResult, pageInfo: ReportOrigin): 
   const first = Math.max(0, found)
   const members = currentStateText(result)?.members ?? []
   const isHistory = ({ past }: DiagnosisFinding): boolean => past === true && findings[0]!.past !== true
+  const steps = result.recovery.map(({ why, command, manual }) => html`<li>${why}: ${manual ?? code(command!)}</li>`)
   const page: Page = {
     command: 'diagnose',
     title: 'Diagnosis',
@@ -59,6 +60,7 @@ export function diagnosePage(original: DiagnoseResult, pageInfo: ReportOrigin): 
           )
         : null,
       section('Findings', findingList(findings.filter((finding) => !isHistory(finding)))),
+      section('Recovery', steps.length === 0 ? null : html`<ol>${steps}</ol>`),
       section('Earlier incidents, which have recovered', findingList(findings.filter(isHistory))),
       section('Servers', serverTable(result)),
       section('Timeline', timelineTable(rows.slice(first), incident === undefined ? 'last' : 'first')),

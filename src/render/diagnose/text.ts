@@ -34,7 +34,8 @@ export function diagnoseText(result: DiagnoseResult, style: Style, all: boolean)
       pastNotes.includes(one) ||
       (cause === null && explainsWarnings(one)),
   )
-  const listed = showsAll ? shown : withoutRepeats(shown)
+  const listed = showsAll ? shown : withoutRepeats(shown).map((finding) => withoutSteps(finding, result))
+  const recovery = recoveryLines(result, style)
   const [first, others] = cause === null ? [undefined, listed] : [listed[0], listed.slice(1)]
   const heading = style.color.bold
   const isHistory = ({ past }: DiagnosisFinding): boolean => past === true && first?.past !== true
@@ -67,15 +68,32 @@ export function diagnoseText(result: DiagnoseResult, style: Style, all: boolean)
       clientLines(result, style),
       timelineLines(result, style, Infinity),
       ending,
+      recovery,
     ])
   }
   const [body, footer] = [
     [...summaryBlocks, clientLines(result, style)],
     [...directoryLines(result), ...ending, ...hiddenLine(result, shown, style)],
   ]
-  const rows = SCREEN_LINES - TIMELINE_FRAME - (joined([...body, footer]).split('\n').length - 1)
+  const rows = SCREEN_LINES - TIMELINE_FRAME - (joined([...body, footer, recovery]).split('\n').length - 1)
   const hasTimeline = first?.time !== undefined && rows >= MIN_TIMELINE_ROWS
-  return joined([...body, hasTimeline ? timelineLines(result, style, rows) : [], footer])
+  return joined([...body, hasTimeline ? timelineLines(result, style, rows) : [], footer, recovery])
+}
+
+function recoveryLines({ recovery }: DiagnoseResult, { color }: Style): Block {
+  const lines = recovery.map(
+    ({ why, command, manual }, i) =>
+      `  ${i + 1}. ${printable(why)}: ${command === undefined ? printable(manual!) : color.bold(printable(command))}`,
+  )
+  return lines.length === 0 ? [] : [color.bold('Recovery'), ...lines]
+}
+
+/** The recovery is the only list of steps, and a remedy that it contains is not printed twice. */
+function withoutSteps(finding: DiagnosisFinding, { recovery }: DiagnoseResult): DiagnosisFinding {
+  const { next: _next, nextHost: _host, remedy = '', ...rest } = finding
+  if (recovery.length === 0) return finding
+  const isListed = remedy.includes(': zkops diagnose') || recovery.some(({ manual }) => manual?.includes(remedy))
+  return isListed ? rest : { ...rest, remedy }
 }
 
 /** Without a warning, the verdict is followed by what there is to read, or else by the step that would add most. */

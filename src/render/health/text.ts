@@ -24,6 +24,7 @@ export function healthText(result: HealthResult, style: Style): string {
     ...notChecked.map((line) => `${printable(line)}\n`),
     verbose && passed.length > 0 ? `passed: ${passed.join(', ')}\n` : '',
     memberTable(result, style),
+    result.next === undefined ? '' : `next: ${printable(result.next)}\n`,
   ].join('')
 }
 

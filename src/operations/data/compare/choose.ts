@@ -4,6 +4,7 @@ import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import type { CompareDataResult, ComparedDirectory, ComparedMember } from '../compare.ts'
 import { compareFinding } from '../findings.ts'
+import { applicationPaths, type MemberTree } from '../member-tree.ts'
 import { exclusiveFinding } from './exclusive.ts'
 import { electionOrder, wrongWinner } from './judge-members.ts'
 import type { MemberTrees } from './trees.ts'
@@ -67,9 +68,12 @@ async function objectionTo(candidate: number, evidence: ChoiceEvidence): Promise
   if (restored === null) return `the tree of ${directory} cannot be restored, so it was not compared`
   if (!restored.isIntact) return `the logs of ${directory} have damage or a gap`
   if (restored.mismatchZxid !== null) return `the tree of ${directory} does not match the digests in its own files`
-  if (isDivergent(candidate, evidence)) return `the tree of ${directory} differs from the majority`
+  // Emptied members are no witnesses against a tree, even if they have formed a quorum.
+  const emptied = emptiedMembers(candidate, evidence)
+  const hasWitness = compared.verdict.majority.some((name) => !emptied.includes(Number(name)))
+  if (hasWitness && isDivergent(candidate, evidence)) return `the tree of ${directory} differs from the majority`
   for (const [i, other] of rows.entries()) {
-    if (i === candidate) continue
+    if (i === candidate || emptied.includes(i)) continue
     if (other.sound && !isDivergent(i, evidence) && differ(i, candidate, evidence)) {
       return `the trees of ${directory} and ${other.directory} differ, and no majority shows which is right`
     }
@@ -84,6 +88,14 @@ async function objectionTo(candidate: number, evidence: ChoiceEvidence): Promise
     }
   }
   return undefined
+}
+
+/** The members whose root has never had a child, if that of `candidate` has some. A deletion would change its pzxid. */
+function emptiedMembers(candidate: number, { compared: { trees } }: ChoiceEvidence): readonly number[] {
+  const isNew = ({ restored }: MemberTree): boolean =>
+    restored?.isIntact === true && !restored.get('/')?.pzxid && !restored.get('/')?.mzxid
+  if (isNew(trees[candidate]!)) return []
+  return trees.flatMap((tree, i) => (isNew(tree) && applicationPaths(tree).length === 0 ? i : []))
 }
 
 const isDivergent = (member: number, { compared }: ChoiceEvidence): boolean =>
@@ -120,7 +132,9 @@ function treeFindings({ members, compared }: ChoiceEvidence, chosen: number | un
   const remedy =
     chosen === undefined
       ? undefined
-      : `Once ${list([`${chosen}`])} is in a running quorum, resync each member that differs from it, one at a time.`
+      : divergent.includes(`${chosen}`)
+        ? `The majority was emptied. With the id of ${list([`${chosen}`])}, run: zkops data repair --member ID --remedy data.resync-others`
+        : `Once ${list([`${chosen}`])} is in a running quorum, resync each member that differs from it, one at a time.`
   return [...findings, compareFinding('compare.trees-differ', 'error', message, { zxid: zxid!, remedy })]
 }
 

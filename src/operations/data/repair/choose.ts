@@ -2,7 +2,7 @@
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import { withPrivileges } from '../doctor/prerequisites.ts'
-import { resyncProposals } from '../doctor/proposals.ts'
+import { repairProposal, resyncProposals } from '../doctor/proposals.ts'
 import { NOTHING, type Proposal, type RepairOperation } from '../doctor/remedy.ts'
 import type { RepairOptions } from './repair.ts'
 
@@ -21,6 +21,10 @@ export function choose({ proposals, serverPaths }: Examination, options: RepairO
         hint,
       })
     return found
+  }
+  if (remedy === 'data.set-aside' || remedy === 'data.resync-others') {
+    if (options.remote === undefined) throw new ZkopsError('usage', `--remedy ${remedy} requires --member`)
+    return repairProposal({ serverPaths, given: options }, remedy, { kind: 'resync' }, NOTHING, 'the tree is exported')
   }
   if (remedy !== undefined) {
     // A remedy that was already applied is no longer proposed, and leaves nothing to do.

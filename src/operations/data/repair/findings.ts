@@ -26,6 +26,20 @@ export const REPAIR_FINDINGS = {
       'Resync only while a quorum without this member is up and has its writes, which --connect checks. Never wipe a second member before the first has rejoined. Start the member with zookeeper.db.autocreate=false.',
     source: 'Learner.syncWithLeader; ZooKeeperServer.loadData, ZOOKEEPER-3512',
   },
+  'data.set-aside': {
+    summary: 'A member is stopped and emptied, after its tree was exported to this machine.',
+    cause: 'The member has served outside the quorum. If it rejoined with its files, it would keep a different tree.',
+    evidence: 'The other members serve without it.',
+    remedy: 'Run "zkops data repair --member ID --remedy data.set-aside", and then "zkops diagnose --collect".',
+    source: 'LearnerHandler.syncFollower compares only zxids',
+  },
+  'data.resync-others': {
+    summary: 'All other members are emptied and receive the data of one member.',
+    cause: 'A majority has lost its files, and may have formed a quorum with an empty tree.',
+    evidence: 'The znodes in the files of every member.',
+    remedy: 'For the member that has the data, run "zkops data repair --member ID --remedy data.resync-others".',
+    source: 'ZOOKEEPER-261',
+  },
   'data.ensemble': {
     summary: 'Whether the rest of the ensemble has the transactions that this member would lose.',
     cause: 'The repair was run with --ensemble or --connect.',

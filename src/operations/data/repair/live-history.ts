@@ -6,6 +6,7 @@ import { clientAddress } from '../../../ensemble/client-address.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import { memberName } from '../../../ensemble/overview.ts'
 import { type SessionAccess, sessionAccess } from '../../../ensemble/session.ts'
+import { hasEmptyTree } from '../../../ensemble/stop/files.ts'
 import { nodeKind } from '../../../formats/snapshot/owner.ts'
 import { withSession } from '../../../net/client/session.ts'
 import type { Session, ZnodeStat } from '../../../net/client/types.ts'
@@ -22,7 +23,14 @@ import {
 import { checkMemberData } from '../../../znodes/members/gate.ts'
 import { saveCommands, znodesText } from '../compare/exclusive.ts'
 import { deletionsOf } from '../deletions.ts'
-import { aclFingerprint, isShared, type MemberTree, type ReadOptions, valueFingerprint } from '../member-tree.ts'
+import {
+  aclFingerprint,
+  applicationPaths,
+  isShared,
+  type MemberTree,
+  type ReadOptions,
+  valueFingerprint,
+} from '../member-tree.ts'
 import type { RepairContext } from './plan.ts'
 
 type Stat = Omit<ZnodeStat, 'dataLength'>
@@ -64,9 +72,7 @@ export async function objectionsTo(
   target: Target,
   work: RepairContext,
 ): Promise<ReadonlyMap<ObservedMember, Objection>> {
-  // The command cannot prompt for a password. Znodes that need one count as unreadable.
-  const login = target.auth?.password.kind === 'prompt' ? { ...target, auth: null } : target
-  const access = await sessionAccess(login, () => Promise.resolve(''))
+  const access = await accessWithoutPrompt(target)
   const { answer, detail, differing } = await checkMemberData({
     target,
     members: servers,
@@ -95,6 +101,26 @@ export async function objectionsTo(
     }
   }
   return objections
+}
+
+/** Znodes that need a password from a prompt count as unreadable. */
+function accessWithoutPrompt(target: Target): Promise<SessionAccess> {
+  const login = target.auth?.password.kind === 'prompt' ? { ...target, auth: null } : target
+  return sessionAccess(login, () => Promise.resolve(''))
+}
+
+/** The znodes with writes that the leader lacks, unless they may be an uncommitted tail. Throws `server.*`. */
+export async function conflictsWith(
+  leader: ObservedMember,
+  tree: MemberTree,
+  target: Target,
+  work: RepairContext,
+): Promise<readonly string[]> {
+  const { lacking, differs, isLinked } = await historyOnServer(tree, leader, await accessWithoutPrompt(target), work)
+  const isAhead = tree.znodes.zxid > (leader.answer?.zxid ?? tree.znodes.zxid)
+  const isOther = differs || isAhead || (!isLinked && hasEmptyTree(leader.answer))
+  const own = new Set(isOther ? applicationPaths(tree) : [])
+  return [...new Set(lacking.map(({ path }) => path))].filter((path) => own.has(path)).sort()
 }
 
 function historyOnServer(

@@ -166,6 +166,8 @@ const FIELDS: Readonly<Record<string, Check>> = {
           host: text,
           state: matching(MEMBER_STATE),
           isClientPortClosed: optional(flag),
+          outsider: optional(flag),
+          emptyTree: optional(flag),
           failure: optional(oneOf('refused', 'unresolved', 'relay')),
         }),
       ),

@@ -131,8 +131,14 @@ function checkedMember(server: TargetServer, { members }: LiveCheck): LiveCheck[
 }
 
 function observedState(server: TargetServer, health: LiveCheck): ObservedState {
-  const { state = 'unknown', isClientPortClosed = false, failure } = checkedMember(server, health) ?? {}
-  return { id: server.id, host: server.host, state, isClientPortClosed, failure }
+  const {
+    state = 'unknown',
+    isClientPortClosed = false,
+    failure,
+    outsider,
+    emptyTree,
+  } = checkedMember(server, health) ?? {}
+  return { id: server.id, host: server.host, state, isClientPortClosed, failure, outsider, emptyTree }
 }
 
 function checkTarget(file: string): void {

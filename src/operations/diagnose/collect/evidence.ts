@@ -4,11 +4,12 @@ import type { Member } from '../../../serverlog/members.ts'
 import { timeZoneOf } from '../../../support/time-zone.ts'
 import type { LogOrigin } from '../logs.ts'
 import { type LiveState, presentOf } from '../present.ts'
+import type { HostFacts } from '../recovery/evidence.ts'
 import type { DiagnosedLog, DiagnosisFinding } from '../result.ts'
-import { type Bundle, readBundle, type SavedHealth } from './bundle.ts'
+import { type Bundle, contentOf, listingOf, readBundle, type SavedHealth } from './bundle.ts'
 import { collectionNotes, hostFindings, myidOf } from './host-findings.ts'
 import { type BundleLint, lintBundle } from './lint.ts'
-import type { Collection } from './result.ts'
+import type { CollectedMember, Collection } from './result.ts'
 
 export interface BundleEvidence {
   readonly collections: readonly Collection[]
@@ -22,8 +23,7 @@ export interface BundleEvidence {
   /** The state of the hosts in the latest collection. */
   readonly present: LiveState
   readonly hostFindings: readonly DiagnosisFinding[]
-  /** The program that has printed the log, such as kubectl, by the id of each member that runs in a container. */
-  readonly containers: ReadonlyMap<number, string>
+  readonly hosts: readonly HostFacts[]
 }
 
 /** Requires at least one directory. Throws `input.bundle`. */
@@ -48,11 +48,17 @@ export function openBundles(directories: readonly string[]): BundleEvidence {
       ),
     present,
     hostFindings: hostFindings(latest, present),
-    containers: new Map(
-      latest.members.flatMap(({ id, logs }) =>
-        logs.flatMap(({ source }) => /^[\w-]+(?= logs\b)/.exec(source) ?? []).map((tool) => [id, tool] as const),
-      ),
-    ),
+    hosts: latest.members.map((member) => hostFacts(latest, member)),
+  }
+}
+
+function hostFacts(bundle: Bundle, member: CollectedMember): HostFacts {
+  const listing = member.directories?.every(({ status }) => status === 'present') ? listingOf(bundle, member) : ''
+  return {
+    ...member,
+    container: member.logs.flatMap(({ source }) => /^[\w-]+(?= logs\b)/.exec(source) ?? [])[0],
+    epoch: Number.parseInt(contentOf(bundle, member, 'currentEpoch') ?? '', 10),
+    hasData: listing === '' ? undefined : /\b(?:log|snapshot)\.[1-9a-f]/.test(listing),
   }
 }
 

@@ -17,6 +17,8 @@ import type { CollectedMember } from './result.ts'
 
 export interface BundleLint {
   readonly configs: readonly string[]
+  /** The number of server.N entries, by the id of each member whose configuration was read. */
+  readonly listed: ReadonlyMap<number, number>
   readonly findings: readonly DiagnosisFinding[]
 }
 
@@ -41,7 +43,8 @@ export function lintBundle(bundle: Bundle, versions: readonly string[]): BundleL
       const mayBeCause = isCause(collected.process === 'absent' ? { ...finding, severity: 'error' } : finding)
       return mayBeCause || found.code === 'config.server-lists-differ' ? finding : { ...finding, severity: 'info' }
     })
-  return { configs: judged.map(({ member }) => member.file), findings }
+  const listed = new Map(judged.map(({ collected, member }) => [collected.id, member.ensemble.servers.size]))
+  return { listed, configs: judged.map(({ member }) => member.file), findings }
 }
 
 function judgeMember(

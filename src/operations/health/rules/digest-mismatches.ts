@@ -26,7 +26,11 @@ export const digestMismatches = memberRule(
       const confirmedDifference = isNamed ? differences.find(own) : differences[0]
       if (confirmedDifference === undefined || !counters.some((one) => metric(one, 'digest_mismatches_count'))) return
       const { message, zxid, evidence } = confirmedDifference
-      return yield { severity: 'error', message, evidence: { zxid, ...evidence } }
+      return yield {
+        severity: 'error',
+        message,
+        evidence: { zxid, ...evidence, divergent: isNamed ? [memberKey(member)] : [] },
+      }
     }
     // Different releases may compute different digests.
     const mixed = new Set(view.members.flatMap(({ answer }) => answer?.version ?? [])).size > 1

@@ -32,13 +32,14 @@ export const znodesDiffer = rule(
 function confirmedDivergence({ data, members }: HealthView): Omit<Issue, 'severity'> | undefined {
   const differences = data?.findings.filter(({ severity }) => severity === 'error') ?? []
   const [first] = differences
+  const divergent = differences.flatMap(({ member }) => member ?? [])
   const byCounts = differences.find(({ code }) => code === 'divergence.counts')
   if (byCounts === undefined) {
     if (first === undefined || members.some((member) => metric(member, 'digest_mismatches_count'))) return undefined
-    return { message: first.message, evidence: { zxid: first.zxid, ...first.evidence } }
+    return { message: first.message, evidence: { divergent, zxid: first.zxid, ...first.evidence } }
   }
   const values = (byCounts.evidence!.counts as readonly { readonly znodes: number }[]).map(({ znodes }) => znodes)
   const [min, max] = [Math.min(...values), Math.max(...values)]
-  const evidence = { least: min, most: max, percent: ((max - min) * 100) / max, ...byCounts.evidence }
+  const evidence = { divergent, least: min, most: max, percent: ((max - min) * 100) / max, ...byCounts.evidence }
   return { message: byCounts.message, evidence }
 }

@@ -1,0 +1,25 @@
+/* A view in which a member that serves outside the quorum neither leads nor supplies the membership. */
+import { overviewOf } from '../../ensemble/overview.ts'
+import { isOutsider } from '../../ensemble/stop/outsiders.ts'
+import { newestMembership } from '../../net/observe/identify.ts'
+import { idOf, type ObservedMember } from '../../net/observe/model.ts'
+import { type Observer, type RollView, viewOf } from '../restart/view.ts'
+
+export function withoutOutsiders(observer: Observer): Observer {
+  const all = observer.first.overview.members
+  const ids = new Set(all.filter((one) => isOutsider(one, all)).map(idOf))
+  if (ids.size === 0) return observer
+  const asLooking = (one: ObservedMember): ObservedMember =>
+    one.answer && ids.has(idOf(one)) ? { ...one, answer: { ...one.answer, state: 'looking', membership: null } } : one
+  const adjust = ({ overview }: RollView, first?: RollView): RollView => {
+    const members = overview.members.map(asLooking)
+    const view = viewOf(overviewOf({ ...overview, tookMs: 0, members, membership: newestMembership(members) }), first)
+    const marked = view.members.map((member) => {
+      const { answer } = overview.members.find((one) => idOf(one) === member.id)!
+      return answer && ids.has(member.id) ? { ...member, answer, isOutsider: true } : member
+    })
+    return { ...view, members: marked }
+  }
+  const first = adjust(observer.first)
+  return { first, poll: async (lists) => adjust(await observer.poll(lists), first) }
+}

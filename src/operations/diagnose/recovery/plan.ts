@@ -1,0 +1,186 @@
+/*
+ * Plans one recovery from all findings. Pure.
+ *
+ * The order is fixed: save the only copy, stop what serves outside the quorum, remove obstacles, repair or resync, start,
+ * verify. The planner only selects commands. Each has its own gates, which examine the files and the ensemble again.
+ */
+import { diagnoseCommand } from '../../../ensemble/remedies.ts'
+import { forbidsStop } from '../../../support/finding.ts'
+import { isCause } from '../order.ts'
+import type { DiagnoseResult, DiagnosisFinding } from '../result.ts'
+import { type Evidence, type MemberFacts, memberFacts } from './evidence.ts'
+import { ensembleStep, memberStep, readingStep, reasonOf, remedyStep, type Step } from './steps.ts'
+
+/** The faults of a host or a configuration, which only a person can remove. */
+const OBSTACLE =
+  /^config\.(?!server-lists)|^data\.(?:config|disk-full|heap|missing|not-writable|other-id|owner-|read-only|unlistable|unreadable)|^diagnose\.(?:bind-|client-port|duplicate-id|host-dark|loopback|open-files|out-of-memory|port-in-use|start-failed|thread-limit)|^health\.(?:client-port|next-start)/
+const NETWORK = /^diagnose\.(?:isolated|election-loop|peer-un|sync-timeout|tls|sasl|server-lists)/
+const BROKEN_PROCESS = /^diagnose\.fatal-error|^health\.unrecoverable-errors/
+const OTHER_HISTORY = /^health\.(?:two-leaders|standalone|znodes-differ|digest-mismatches)|leader-epoch-behind/
+
+export function planRecovery(
+  all: readonly DiagnosisFinding[],
+  evidence: Evidence,
+): Pick<DiagnoseResult, 'findings' | 'recovery'> {
+  const faults = all.filter((one) => isCause(one) && !one.past && !one.recovered)
+  const steps = faults.length === 0 ? [] : stepsFor(faults, evidence)
+  const findings = all.map((finding) => {
+    const { nextHost: _, ...local } = finding
+    const next = steps.find(({ resolves }) => resolves?.includes(finding))?.command
+    return next === undefined ? finding : { ...local, next }
+  })
+  const distinct = new Map(steps.map(({ resolves: _, ...step }) => [step.command ?? step.why + step.manual, step]))
+  return { findings, recovery: [...distinct.values()] }
+}
+
+function stepsFor(faults: readonly DiagnosisFinding[], evidence: Evidence): readonly Step[] {
+  const { target, collected, present } = evidence
+  if (collected === undefined && target?.servers.some(({ exec }) => exec))
+    return [{ why: "the recovery depends on the state of the members' hosts", command: diagnoseCommand(target) }]
+  const members = memberFacts(faults, evidence)
+  const unsaved = members.filter((member) => member.faults.some(forbidsStop))
+  const save = (member: MemberFacts): Step =>
+    memberStep('save', member, `${member.name} has data only in memory, so do not stop it`, evidence)
+  const outsiders = members.filter(hasServedOutside)
+  const setAside = outsiders.map((member) =>
+    memberStep('set aside', member, `${member.name} may have accepted writes outside the quorum`, evidence),
+  )
+  const leader = members.find(({ state, outsider }) => state === 'leading' && !outsider)
+  const obstacles = members.flatMap(obstaclesOf)
+  // A snapshot needs a serving member, and disks that can take it.
+  const canSave = ({ condition }: MemberFacts): boolean =>
+    /serving|standalone|unknown/.test(condition) && members.every(({ access }) => !access?.some(isError))
+  const choice = historyChoice(members, leader, faults, evidence)
+  const first = unsaved.filter(canSave).map(save)
+  if (choice !== undefined) return [...first, ...obstacles, ...choice]
+  const others = members.filter((member) => !outsiders.includes(member)).sort(startOrder)
+  const steps = [
+    ...first,
+    ...(leader === undefined ? [] : setAside),
+    ...obstacles,
+    ...others.flatMap((member) => (unsaved.includes(member) ? [] : (repairOf(member, evidence) ?? []))),
+    ...unsaved.filter((member) => !canSave(member)).map(save),
+    ...(leader === undefined ? setAside : []),
+    ...outsiders.map((member) => memberStep('repair', member, `${member.name} has to rejoin`, evidence)),
+  ]
+  if (steps.length === 0) return withoutRepair(faults, members, evidence)
+  return present === undefined ? steps : [...steps, ensembleStep('health check', 'verify the result', evidence)]
+}
+
+const isError = ({ severity }: Pick<DiagnosisFinding, 'severity'>): boolean => severity === 'error'
+
+function hasServedOutside(
+  { outsider, condition, hasData, listsNoPeer, logged }: MemberFacts,
+  _: number,
+  all: readonly MemberFacts[],
+): boolean {
+  const wasAlone = listsNoPeer || (logged?.role === 'standalone' && all.some(({ state }) => state === 'leading'))
+  return outsider ?? (condition === 'down' && hasData === true && wasAlone)
+}
+
+/** The preflight reports files that the server's user cannot read under the same name as damaged ones. */
+function isDamage({ code, evidence, severity }: DiagnosisFinding, { access }: MemberFacts): boolean {
+  if (evidence?.fault === 'data-rejected') return !access?.length
+  return severity === 'error' && /^(?:data|log|epoch)\./.test(code) && !OBSTACLE.test(code)
+}
+
+const damageOf = (member: MemberFacts): DiagnosisFinding | undefined =>
+  member.faults.find((one) => isDamage(one, member))
+
+/** Intact members with the latest epoch form the quorum, against which the others are then repaired. */
+function startOrder(a: MemberFacts, b: MemberFacts): number {
+  const rank = (one: MemberFacts): number =>
+    (one.hasData === false || damageOf(one) ? 1 : 0) + (one.condition === 'down' ? 0 : 2)
+  return rank(a) - rank(b) || (b.epoch || 0) - (a.epoch || 0)
+}
+
+function obstaclesOf(member: MemberFacts): readonly Step[] {
+  const { name, faults, condition, listsNoPeer, outsider, container } = member
+  if (listsNoPeer ?? outsider) {
+    const manual = 'Copy the server.N entries of the other members into its configuration, but do not restart it.'
+    return [{ why: `${name} does not have the server list of the ensemble`, manual }]
+  }
+  const needsPerson = condition === 'suspended' || (container === 'kubectl' && !damageOf(member))
+  const found = faults.filter((one) => {
+    if (one.code === 'diagnose.not-running') return needsPerson
+    return OBSTACLE.test(one.code) && !forbidsStop(one) && !isDamage(one, member)
+  })
+  // The logs, the host and the health check often report the same obstacle, and only the logs can be out of date.
+  const current = found.find(({ source, consequenceOf }) => source !== 'log' && !consequenceOf) ?? found[0]
+  return current === undefined ? [] : [remedyStep(current)]
+}
+
+function repairOf(member: MemberFacts, evidence: Evidence): Step | undefined {
+  const { id, name, faults, condition } = member
+  const damage = damageOf(member)
+  if (damage !== undefined) {
+    const why = `the files of ${name} need a repair (${damage.code})`
+    const isLocal = evidence.bundleFlags === undefined && damage.next !== undefined
+    return isLocal ? { ...readingStep(damage), why } : memberStep('repair', member, why, evidence)
+  }
+  if (condition === 'down') return memberStep('repair', member, `${name} is not running`, evidence)
+  const refusesLeader = faults.find(({ code }) => code === 'diagnose.leader-epoch-behind')
+  if (refusesLeader !== undefined) return memberStep('resync', member, reasonOf(refusesLeader), evidence)
+  const isStuck = /cut-off|no-leader|unreachable/.test(condition)
+  const broken = faults.find(
+    ({ code }) => BROKEN_PROCESS.test(code) || (isStuck && OBSTACLE.test(code) && !/^health|client-port/.test(code)),
+  )
+  if (broken === undefined || evidence.bundleFlags === undefined) return undefined
+  const scope = evidence.present?.members.length === 1 ? '--accept downtime' : `--servers ${id}`
+  return ensembleStep(`roll restart ${scope}`, `${name} needs a new process after ${broken.code}`, evidence)
+}
+
+/** The steps if the quorum may not have the ensemble's data. Starting or resyncing a member could then lose it. */
+function historyChoice(
+  members: readonly MemberFacts[],
+  leader: MemberFacts | undefined,
+  faults: readonly DiagnosisFinding[],
+  evidence: Evidence,
+): readonly Step[] | undefined {
+  const isEmptied = ({ condition, emptyTree, hasData }: MemberFacts): boolean =>
+    condition === 'serving' ? emptyTree === true : hasData === false
+  const holders = members.filter((member) => !isEmptied(member))
+  const isAhead = (one: MemberFacts): boolean =>
+    one.condition !== 'serving' &&
+    !one.outsider &&
+    !one.listsNoPeer &&
+    !damageOf(one) &&
+    one.epoch! > (leader?.epoch ?? NaN)
+  const lacksMajority = leader === undefined && holders.length > 0 && 2 * holders.length <= members.length
+  const isDoubtful = members.some(isAhead) || lacksMajority
+  if (isDoubtful && holders.length === 1)
+    return [memberStep('keep', holders[0]!, `only ${holders[0]!.name} has data, and the others were emptied`, evidence)]
+  const conflict = faults.find((one) => isError(one) && OTHER_HISTORY.test(one.code))
+  const isExplained =
+    members.some(({ outsider }) => outsider) || (conflict?.source === 'log' && evidence.hosts.length > 0)
+  if (!isDoubtful && (conflict === undefined || isExplained)) return undefined
+  const divergent = members.find(({ id }) => [conflict?.evidence?.divergent].flat().includes(String(id)))
+  if (divergent !== undefined && !isDoubtful && !leader?.emptyTree)
+    return [
+      memberStep('resync', divergent, `the data of ${divergent.name} differs from that of the majority`, evidence),
+    ]
+  const why = 'the members have different histories, and the evidence does not decide which to keep'
+  if (evidence.bundleFlags === undefined)
+    return [
+      { why, manual: 'Keep all files, and run "zkops data compare" on copies of the data directories of all members.' },
+    ]
+  const manual = `Run "zkops data repair --member ID" with "--remedy data.set-aside" to give up that member's history, or with "--remedy data.resync-others" to keep only that one. Both export what they discard.`
+  return [ensembleStep('data compare', why, evidence), { why: 'the writes of one side will be lost', manual }]
+}
+
+/** No file or process needs a change, so the cause is the network, the load or unknown. */
+function withoutRepair(
+  faults: readonly DiagnosisFinding[],
+  members: readonly MemberFacts[],
+  evidence: Evidence,
+): readonly Step[] {
+  const cutOff = members.find(({ condition }) => condition === 'cut-off' || condition === 'no-leader')
+  const cause = (cutOff && faults.find(({ code }) => NETWORK.test(code))) ?? faults[0]!
+  const remedy = cause.remedy?.includes('zkops diagnose') ? [] : [remedyStep(cause)]
+  if (cutOff !== undefined)
+    return [
+      ...remedy,
+      ensembleStep('health network', `the evidence does not decide which path ${cutOff.name} lacks`, evidence),
+    ]
+  return remedy.length > 0 && /^zkops explain|^$/.test(cause.next ?? '') ? remedy : [...remedy, readingStep(cause)]
+}

@@ -1,0 +1,71 @@
+/* Words a step as a command for this machine or, without exec, for the member's host and with its condition. Pure. */
+import { memberCommand } from '../../../ensemble/member-command.ts'
+import { quoted } from '../../../support/shell-words.ts'
+import type { DiagnosisFinding, RecoveryStep } from '../result.ts'
+import type { Evidence, MemberFacts } from './evidence.ts'
+
+export interface Step extends RecoveryStep {
+  /** The findings that the step resolves. */
+  readonly resolves?: readonly DiagnosisFinding[]
+}
+
+/** The flags of `data repair --member`, and the same work on the host, where FILES selects the member's files. */
+const ACTIONS = {
+  save: [
+    ' --remedy data.save-tree',
+    'leave the server running, and run "zkops data repair FILES --remedy data.save-tree"',
+  ],
+  'set aside': [
+    ' --remedy data.set-aside',
+    'if "zkops data doctor FILES" allows it, stop the server. Do not start it before "zkops data repair FILES --remedy data.resync PEERS" has succeeded, which shows how to save its writes',
+  ],
+  keep: [' --remedy data.resync-others --accept downtime', 'keep all files, and follow "zkops help recover"'],
+  resync: [
+    ' --remedy data.resync',
+    'if a quorum of the others serves and "zkops data doctor FILES" allows it, stop the server. Start it once "zkops data repair FILES --remedy data.resync PEERS" has succeeded',
+  ],
+  repair: [
+    '',
+    'run "zkops data doctor FILES" and the repair that it proposes. Start the server once the doctor exits with 0',
+  ],
+} as const
+
+export function memberStep(action: keyof typeof ACTIONS, member: MemberFacts, why: string, evidence: Evidence): Step {
+  const { id, name, logged, condition, faults } = member
+  const { collected, bundleFlags, target, present } = evidence
+  const [remedy, onHost] = ACTIONS[action]
+  const isOnly = action === 'repair' && present?.members.length === 1 && condition !== 'down'
+  const flags = isOnly ? ' --accept downtime' : remedy
+  const command = memberCommand('data repair', collected, id)
+  if (command !== undefined) return { why, command: command + flags, resolves: faults }
+  if (bundleFlags !== undefined && target === undefined)
+    return ensembleStep(`data repair --member ${id}${flags}`, why, evidence)
+  const files = quoted(logged?.config?.startsWith('/') ? logged.config : 'zoo.cfg')
+  const text = onHost
+    .replaceAll('FILES', () => files)
+    .replace(' PEERS', () => target?.flags ?? ' --connect LEADER:PORT')
+  return { why, manual: `On the host of ${name}, ${text}.` }
+}
+
+export function ensembleStep(command: string, why: string, { target, bundleFlags }: Evidence): Step {
+  if (target !== undefined)
+    return { why, command: `zkops ${command}${command === 'data compare' ? bundleFlags : target.flags}` }
+  if (bundleFlags === undefined) return { why, manual: `Run "zkops ${command}" with --connect or --ensemble.` }
+  return { why, manual: `Where the bundle was collected, run: zkops ${command}${bundleFlags}` }
+}
+
+/** The findings have the details, so a step repeats only the first clause of the message. */
+export function reasonOf({ member, message }: DiagnosisFinding): string {
+  const [clause] = message.split('; ')
+  return member === undefined || /\bservers? \d/.test(clause!) ? clause! : `server ${member}: ${clause}`
+}
+
+export function remedyStep(finding: DiagnosisFinding): Step {
+  return { why: reasonOf(finding), manual: finding.remedy ?? `See "zkops explain ${finding.code}".` }
+}
+
+export function readingStep(finding: DiagnosisFinding): Step {
+  const { code, next = `zkops explain ${code}`, nextHost } = finding
+  const why = `the evidence does not decide how to resolve ${code}`
+  return nextHost === undefined ? { why, command: next } : { why, manual: `On the host of ${nextHost}, run: ${next}` }
+}

@@ -1,0 +1,106 @@
+/* The repairs for members with different histories. A tree is exported to this machine before its member is emptied. */
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { keeperRefusal, RESYNC_OTHERS, SET_ASIDE } from '../../change/member/gates.ts'
+import { findTarget } from '../../ensemble/inventory/target.ts'
+import {
+  type Applied,
+  idleChange,
+  LOSES_NOTHING,
+  makePlan,
+  NOTHING_APPLIED,
+  refusedPreview,
+  reversibleStep,
+} from '../../support/change.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import { quoted } from '../../support/shell-words.ts'
+import { applicationPaths } from '../data/member-tree.ts'
+import type { RepairOptions } from '../data/repair/repair.ts'
+import { exportOffline } from '../znode/export.ts'
+import { finishingFirst, repair, repairJob } from './jobs.ts'
+import { planOnMember } from './prepare.ts'
+import { type JobChange, type MemberJob, type MemberRequest, readCopy } from './rehearse.ts'
+
+type Given = Partial<RepairOptions>
+
+export function planHistoryRepair(given: Given, request: MemberRequest): Promise<JobChange> {
+  if (given.remedy === RESYNC_OTHERS) return planResyncOthers(given, request)
+  return planOnMember(setAsideJob(given, request), { ...request, starts: false })
+}
+
+function setAsideJob(given: Given, request: MemberRequest): MemberJob {
+  const { id, progress } = request
+  let output = resolve(`saved-${id}.jsonl`)
+  for (let n = 2; existsSync(output); n++) output = resolve(`saved-${id}-${n}.jsonl`)
+  const job = finishingFirst('data repair', { ...given, remedy: SET_ASIDE }, async (_, options) => {
+    const { plan, ...planned } = await repair({ ...options, live: undefined, acceptLoss: true })
+    const steps = [{ n: 0, ...reversibleStep('export', `the tree of server ${id}`, `to ${output}`) }, ...plan.steps]
+    const loses = { ...LOSES_NOTHING, uncounted: `writes that only server ${id} has, until you import them` }
+    const apply = plan.steps.length === 0 ? async () => NOTHING_APPLIED : planned.apply
+    return { ...planned, plan: { ...plan, steps, loses }, findings: [], typed: null, apply }
+  })
+  return {
+    ...job,
+    async beforePut(member) {
+      const { tree, work } = await readCopy(member, request)
+      if (applicationPaths(tree).length === 0) return 'the tree is empty, so no file was written'
+      if (!tree.restored?.isIntact)
+        throw new ZkopsError('refused.no-help', `cannot export the tree of server ${id}: its files are damaged`)
+      const { snapshots: location, logs } = member.location
+      const input = { ...work, kind: 'directory', location, logs: [logs], replayed: true } as const
+      await exportOffline(input, `server ${id}`, { path: '/', output, write() {}, showSecrets: true, progress })
+      return `to review the znodes that the ensemble lacks, run: zkops znode import ${quoted(output)} --dry-run`
+    },
+  }
+}
+
+/**
+ * The member with the data stops first and starts first, so that no other member syncs from it with its old files, and
+ * every quorum includes it. Each part is a change of its own, and the same command repeats them after an interruption.
+ */
+async function planResyncOthers(given: Given, request: MemberRequest): Promise<JobChange> {
+  const { id: keeper, live, accept } = request
+  const { servers, flags } = (await findTarget(live)).target
+  const ids = [keeper, ...servers.flatMap(({ id }) => (id === keeper ? [] : id))]
+  const base = { remedy: RESYNC_OTHERS, member: keeper }
+  const draft = { kind: 'data repair', base, loses: LOSES_NOTHING, undo: 'The files are kept in zkops-undo.' }
+  const keep = makePlan({ ...draft, steps: [reversibleStep('keep', `server ${keeper}`, 'its files')] })
+  const znodes = new Map<number, readonly string[]>()
+  const planStop = (id: number): Promise<JobChange> => {
+    const own = { ...request, id, starts: false, keeper }
+    const job = id === keeper ? { kind: draft.kind, plan: async () => idleChange(keep) } : setAsideJob(given, own)
+    const plan: MemberJob['plan'] = async (member, options) => {
+      if (!znodes.has(id)) znodes.set(id, applicationPaths((await readCopy(member, request)).tree))
+      return job.plan(member, options)
+    }
+    return planOnMember({ ...job, plan }, own)
+  }
+  const planStart = (id: number): Promise<JobChange> =>
+    planOnMember(repairJob({ ...given, remedy: undefined, acceptLoss: false }), { ...request, id, keeper })
+  const stops: JobChange[] = []
+  for (const id of ids) stops.push(await planStop(id))
+  const lost = [...new Set(ids.slice(1).flatMap((id) => znodes.get(id) ?? []))]
+  const started = request.starts ? ids : []
+  const steps = [
+    ...stops.flatMap(({ plan }) => plan.steps.map(({ n: _, ...step }) => step)),
+    ...started.map((id) => ({ action: 'start', target: `server ${id}`, detail: 'and verify it', reversible: false })),
+  ]
+  const plan = makePlan({ ...draft, steps, loses: { ...draft.loses, znodes: lost.slice(0, 1000) } })
+  const refused =
+    stops.find((one) => one.refused !== null)?.refused ??
+    keeperRefusal({ keeper, kept: znodes.get(keeper) ?? [], lost: given.acceptLoss ? [] : lost, accept, flags })
+  if (refused !== null) return refusedPreview(plan, refused)
+  const apply = async (): Promise<Applied> => {
+    let done = NOTHING_APPLIED
+    for (const [i, id] of [...ids, ...started].entries()) {
+      const part = i === 0 ? stops[0]! : await (i < ids.length ? planStop : planStart)(id)
+      const hint = 'Start no member. Fix the cause, and run the same command again.'
+      if (part.refused !== null) return { ...done, stopped: { code: part.refused.code, why: part.refused.why, hint } }
+      const { stepsDone, verified, stopped } = await part.apply()
+      if (stopped !== undefined) return { ...done, stopped }
+      done = { ...done, verified, stepsDone: done.stepsDone + (i < ids.length ? stepsDone : 1) }
+    }
+    return { ...done, stepsDone: steps.length }
+  }
+  return { plan, refused, findings: [], typed: lost.length === 0 ? null : `server.${keeper}`, apply }
+}
