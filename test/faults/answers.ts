@@ -24,7 +24,7 @@ export interface Answer {
 type Question = readonly [Answer['kind'], string | false]
 
 /** These findings describe the test machine's load, the test's settings or its recent restarts, and not the state. */
-const UNRELATED =
+export const UNRELATED =
   /^health\.(slow-answer|(\w+-)?latency|fsync|jvm-pause|gc-|clock|swap|lag)|^config\.super-digest|two-voters|one-voter|\.downtime$|not-quiet|not-compared/
 export const REFUSED = 5
 /** Without a state of its own, each check would report the restarts of the test. */

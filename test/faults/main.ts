@@ -1,6 +1,7 @@
 /*
  * The fault campaign: npm run test:faults -- [--seed N] [--runs K] [--jobs J] [--zookeeper RELEASE] [--zkops DIR] [--plan]
- * With --agreement, the seeds are those of the agreement test. --hidden runs only the episodes with a hidden state.
+ * With --agreement, the seeds are those of the agreement test, and with --operator those of the operator test.
+ * --hidden runs only the episodes with a hidden state.
  *
  * It runs the seeds N to N+K-1 and needs root. --zkops is the package directory of another build to test, and --plan only
  * prints the steps. Each run is saved in --output (default: tmp/faults) as SEED.json, with a transcript in SEED.log.
@@ -13,6 +14,9 @@ import { parseArgs } from 'node:util'
 import { ROOT } from '../helpers/cli/run.ts'
 import { type AgreementResult, runAgreement } from './agreement.ts'
 import { type AgreementPlan, agreementPlanOf } from './agreement-plan.ts'
+import { isSingle } from './layout.ts'
+import { type OperatorResult, OUTCOMES, runOperator } from './operator.ts'
+import { type OperatorPlan, operatorPlanOf } from './operator-plan.ts'
 import { type Plan, planOf } from './plan.ts'
 import { type Counts, type RunResult, runCampaign } from './run.ts'
 
@@ -26,6 +30,7 @@ const { values } = parseArgs({
     output: { type: 'string', default: join(ROOT, 'tmp/faults') },
     plan: { type: 'boolean' },
     hidden: { type: 'boolean' },
+    operator: { type: 'boolean' },
     agreement: { type: 'boolean' },
   },
 })
@@ -48,7 +53,7 @@ function countsText({ writes, faults, done, refused, stopped, failovers }: Count
 const zkops = values.zkops === undefined ? undefined : resolve(values.zkops)
 const [first, runs, jobs] = [integer('seed', 0), integer('runs', 1), integer('jobs', 1)]
 
-function save(name: string, { transcript, ...saved }: RunResult | AgreementResult): void {
+function save(name: string, { transcript, ...saved }: RunResult | AgreementResult | OperatorResult): void {
   writeFileSync(join(values.output, `${name}.json`), `${JSON.stringify(saved, null, 2)}\n`)
   recorder(name)(transcript)
 }
@@ -87,8 +92,18 @@ async function agreementRun(plan: AgreementPlan): Promise<AgreementResult> {
   return result
 }
 
+async function operatorRun(plan: OperatorPlan): Promise<OperatorResult> {
+  const result = await runOperator(plan, { zkops, record: recorder(`operator-${plan.seed}`) })
+  save(`operator-${plan.seed}`, result)
+  const { outcome, detail, steps, seconds } = result
+  const faults = plan.faults.map(({ name, on }) => `${name} on ${on}`).join(' + ')
+  const verdict = `${outcome} after ${steps.length} steps${detail && `: ${detail}`}`
+  console.log(`seed ${plan.seed}, ${plan.topology} of ${plan.zookeeper}, ${faults}, ${seconds} s: ${verdict}`)
+  return result
+}
+
 /** Runs the selected seeds. With --plan, prints their plans and returns no results. */
-async function runAll<P extends Plan | AgreementPlan, R>(
+async function runAll<P extends Plan | AgreementPlan | OperatorPlan, R>(
   of: (seed: number) => P,
   run: (plan: P) => Promise<R>,
 ): Promise<R[]> {
@@ -119,7 +134,20 @@ function summarize(failed: number, counts: string): void {
   process.exitCode = failed === 0 ? 0 : 1
 }
 
-if (values.agreement) {
+if (values.operator) {
+  const results = await runAll(operatorPlanOf, operatorRun)
+  const count = (wanted: (result: OperatorResult) => boolean): number => results.filter(wanted).length
+  const counts = [
+    ...OUTCOMES.map((name) => `${count(({ outcome }) => outcome === name)} ${name}`),
+    `${count(({ plan }) => isSingle(plan))} on one server`,
+    `${count(({ plan }) => plan.faults.length > 1)} with two faults`,
+    `${count(({ skipped }) => skipped > 0)} with a repeated step`,
+  ]
+  summarize(
+    count(({ outcome }) => outcome !== 'recovered' && outcome !== 'real loss'),
+    counts.join(', '),
+  )
+} else if (values.agreement) {
   const results = await runAll(agreementPlanOf, agreementRun)
   const states = results.flatMap(({ plan }) => [...plan.damage, ...plan.states]).length
   summarize(results.filter(({ violations }) => violations.length > 0).length, `${states} states`)

@@ -127,7 +127,12 @@ export class Host {
 
   /** Starts no process, so it is cheap to poll. The path must be absolute and have no symbolic links. */
   has(file: string): boolean {
-    return existsSync(`/proc/${this.#pid()}/root${file}`)
+    return existsSync(this.pathOf(file))
+  }
+
+  /** The path at which this process sees a file of the host. */
+  pathOf(file: string): string {
+    return `/proc/${this.#pid()}/root${file}`
   }
 
   /** Blocks incoming packets, including those of established connections. */

@@ -6,6 +6,8 @@ export interface Provoked {
   /** Fields of the first finding. */
   readonly expected: Readonly<Record<string, string>>
   repair(): Promise<unknown>
+  /** Removes the cause, but does not start the server. */
+  remove?(): Promise<unknown>
 }
 
 export interface Roles {
@@ -47,6 +49,7 @@ function whileStopped(damage: string, repair: string, expected: Provoked['expect
     await until(`server ${id} exits`, async () => (await host.run('systemctl is-active zookeeper')).exitCode !== 0)
     return {
       expected: { ...expected, member: String(id) },
+      remove: () => host.must(repair),
       repair: () => host.must(`${repair}; systemctl start zookeeper`),
     }
   }

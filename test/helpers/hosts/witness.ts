@@ -31,6 +31,8 @@ export interface Witness {
   slowestMs(since: number): number
   /** The number of acknowledged writes. */
   count(): number
+  /** Their names below /witness. */
+  names(): readonly string[]
   /** Whether a write that is sent after this call is acknowledged in time, through any server or the given one. */
   writes(timeoutMs: number, id?: number): Promise<boolean>
   /** Whether a new client can connect to this port and write. */
@@ -105,6 +107,7 @@ export async function startWitness(
       await until('the burst is answered', () => update() && bursts > before)
     },
     slowestMs: (since) => update() && slow.reduce((most, { at, ms }) => (at > since ? Math.max(most, ms) : most), 0),
+    names: () => update().map(({ name }) => name),
     count: () => update().length,
     async writes(timeoutMs, id) {
       const [now, known] = [Date.now(), update().length]

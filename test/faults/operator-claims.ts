@@ -1,0 +1,50 @@
+/* What the operator test knows from the hosts and the witness, without zkops. */
+import type { Host } from '../helpers/hosts/host.ts'
+import { within } from '../helpers/hosts/until.ts'
+import type { Testbed } from './layout.ts'
+
+/** An election can wait a minute for its next notification. */
+export const REJOIN_MS = 120_000
+
+async function namesIn(host: Host, paths: string): Promise<readonly string[]> {
+  return (await host.run(`LC_ALL=C grep -rahoE 'witness/zk[0-9]+-[0-9]+' ${paths} | cut -d/ -f2`)).stdout.split('\n')
+}
+
+/** The acknowledged writes that are in no member's files, apart from undo bundles. */
+export async function missingOnDisk({ ensemble, witness }: Testbed): Promise<readonly string[]> {
+  const expected = witness.names()
+  const found = await Promise.all(ensemble.ids.map((id) => namesIn(ensemble.host(id), '/var/lib/zookeeper*/version-2')))
+  const stored = new Set(found.flat())
+  return expected.filter((name) => !stored.has(name))
+}
+
+export const exportedWrites = ({ ensemble }: Testbed): Promise<readonly string[]> =>
+  namesIn(ensemble.operator, '/home/admin/saved-*')
+
+export async function hasQuorum({ ensemble }: Testbed): Promise<boolean> {
+  const modes = await Promise.all(ensemble.ids.map(ensemble.mode))
+  return modes.length === 1 ? modes[0] !== undefined : modes.includes('leader') && modes.includes('follower')
+}
+
+export async function allServe({ ensemble }: Testbed, timeoutMs: number, ids = ensemble.ids): Promise<boolean> {
+  return (await within(timeoutMs, async () => (await Promise.all(ids.map(ensemble.mode))).every(Boolean))) === true
+}
+
+export async function unusablePort({ ensemble, witness, ports }: Testbed): Promise<string | undefined> {
+  for (const id of ensemble.ids)
+    for (const port of ports) if (!(await within(30_000, () => witness.canUse(id, port)))) return `zk${id}:${port}`
+  return undefined
+}
+
+/** Describes a member that lacks a write which is not `excused`, or that has other writes than the rest. */
+export async function wrongTree(
+  { ensemble, witness }: Testbed,
+  excused: ReadonlySet<string>,
+): Promise<string | undefined> {
+  const trees = await Promise.all(ensemble.ids.map(async (id) => ({ id, ...(await witness.read(id)) })))
+  for (const { id, lost } of trees) {
+    const missing = lost.filter((name) => !excused.has(name))
+    if (missing.length > 0) return `server ${id} lacks ${missing.length} writes, such as ${missing[0]}`
+  }
+  return new Set(trees.map(({ lost }) => String(lost))).size > 1 ? 'the members have different trees' : undefined
+}

@@ -1,0 +1,220 @@
+/* The faults of the operator test. Most come from the campaign, the recorded incidents and the failure catalogue. */
+import { copyFileSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { ROOT } from '../helpers/cli/run.ts'
+import { ENTRIES } from '../helpers/damage/catalogue.ts'
+import { MEMBER_ENTRIES } from '../helpers/damage/catalogue-members.ts'
+import { DamagedDirectory } from '../helpers/damage/damaged-directory.ts'
+import { CLIENT_PORTS } from '../helpers/hosts/client-tls.ts'
+import { DATA, HOST_INCIDENTS, type IncidentName, LOG_DISK } from '../helpers/hosts/incidents.ts'
+import { until, within } from '../helpers/hosts/until.ts'
+import { DAMAGE, type Damage, type DamageName, NAMED } from './damage.ts'
+import { isSingle, type Layout, type Testbed } from './layout.ts'
+import { applyState, keepingConfigTime, STATES, type State, type StateName } from './states.ts'
+
+export type Remove = () => Promise<unknown>
+
+export interface OperatorFault {
+  /** Two faults on one member do not touch the same thing. */
+  readonly touches: readonly ('files' | 'config' | 'process' | 'network' | 'launcher')[]
+  /** Faults are injected in this order. Only those of phase 1 leave the member serving, and can be on all members. */
+  readonly phase: 0 | 1 | 2 | 3
+  /** A step names the fault if its text matches. Without a pattern, only zkops can remove the fault. */
+  readonly named?: RegExp | undefined
+  /** The member's files may lack writes afterwards. */
+  readonly destroys?: true
+  fits?(layout: Layout): boolean
+  inject(testbed: Testbed, id: number): Promise<Remove | undefined>
+}
+
+export const CONFIG = '/etc/zookeeper/zoo.cfg'
+const FOREIGN = join(ROOT, 'test/fixtures/3.4.14/ensemble/server.3/data/version-2/snapshot.100000020')
+
+const hasPeers = (layout: Layout): boolean => !isSingle(layout)
+const hasEpochs = ({ topology }: Layout): boolean => topology !== 'standalone'
+const hasLogDisk = ({ dataLogDir }: Layout): boolean => dataLogDir
+const hasStaticPeers = (layout: Layout): boolean => hasPeers(layout) && !layout.reconfig
+
+/** Starts a server, and waits until it has exited or serves, or has had the time for either. */
+async function tryStart({ ensemble }: Testbed, id: number): Promise<void> {
+  await ensemble.start(id)
+  const host = ensemble.host(id)
+  const pid = readFileSync(host.pathOf('/run/units/zookeeper.service.pid'), 'utf8').trim()
+  await within(30_000, async () => !host.has(`/proc/${pid}`) || (await ensemble.mode(id)))
+}
+
+function damage(name: DamageName): OperatorFault {
+  const { kind, port, apply }: Damage = DAMAGE[name]
+  const touches = {
+    deletion: ['files', 'process'],
+    directory: ['config', 'files', 'process'],
+    firewall: ['network'],
+    'key store': ['launcher'],
+  } as const
+  return {
+    touches: touches[kind],
+    phase: 1,
+    named: kind === 'directory' ? /data(Log)?Dir/ : NAMED[kind],
+    fits: ({ clientPorts }) => port === undefined || CLIENT_PORTS[clientPorts].some((one) => one === port),
+    inject: (testbed, id) => apply(testbed.ensemble.host(id), testbed),
+  }
+}
+
+function state(
+  name: StateName,
+  touches: OperatorFault['touches'],
+  fits: (layout: Layout) => boolean = () => true,
+): OperatorFault {
+  const { named }: State = STATES[name]
+  return {
+    touches,
+    phase: 1,
+    named,
+    fits,
+    inject: (testbed, id) => applyState(name, id, { ...testbed, servers: [id] }),
+  }
+}
+
+function incident(name: IncidentName, touched: OperatorFault['touches'][number], named?: RegExp): OperatorFault {
+  return {
+    touches: [touched],
+    phase: 2,
+    named,
+    inject: async ({ ensemble }, id) =>
+      (await HOST_INCIDENTS[name](ensemble, { follower: id, leader: id, other: id })).remove,
+  }
+}
+
+function onFiles(change: (directory: DamagedDirectory) => void, isLog = false): OperatorFault {
+  return {
+    touches: ['files'],
+    phase: 2,
+    async inject(testbed, id) {
+      const host = testbed.ensemble.host(id)
+      await testbed.ensemble.stop(id)
+      change(new DamagedDirectory(host.pathOf(isLog && testbed.layout.dataLogDir ? LOG_DISK : DATA)))
+      await host.must(`chown -R zookeeper: ${DATA} ${LOG_DISK}`)
+      return void (await tryStart(testbed, id))
+    },
+  }
+}
+
+function catalogued(name: string): OperatorFault {
+  const { id, damage: change, role } = [...ENTRIES, ...MEMBER_ENTRIES].find(({ what }) => what === name)!
+  return { ...onFiles(change, id.startsWith('T')), ...(role && { fits: hasEpochs }) }
+}
+
+/** Restarts a member with only its own entry, and waits until it has acknowledged a write. */
+function alone(setting: string): OperatorFault {
+  return {
+    touches: ['config', 'files'],
+    phase: 0,
+    named: /server\.N entries/,
+    fits: (layout) => hasStaticPeers(layout) && (setting === '' || layout.zookeeper !== '3.4'),
+    async inject({ ensemble, witness }, id) {
+      const host = ensemble.host(id)
+      await host.must(`cp ${CONFIG} /run/complete; sed -i '/^server[.][^${id}]/d' ${CONFIG}; echo ${setting} >>${CONFIG}
+        systemctl restart zookeeper`)
+      for (const one of ensemble.ids) await until(`server ${one} accepts writes`, () => witness.writes(5000, one))
+      return () => keepingConfigTime(host, `cat /run/complete >${CONFIG}`)
+    },
+  }
+}
+
+/** Empties all other members. An election comes first, because a member of the first epoch would follow them. */
+function emptiedMajority(then: 'stay down' | 'serve' | 'accept writes'): OperatorFault {
+  return {
+    touches: ['files', 'process'],
+    phase: 0,
+    fits: hasPeers,
+    async inject(testbed, id) {
+      const { ensemble, witness } = testbed
+      const others = ensemble.ids.filter((one) => one !== id)
+      if (then !== 'stay down') {
+        await ensemble.host(await ensemble.leader()).must('systemctl restart zookeeper')
+        await until(`server ${id} accepts writes`, () => witness.writes(5000, id))
+      }
+      await ensemble.stop(...ensemble.ids)
+      if (then === 'serve') await witness.host.isolate()
+      for (const one of others) await ensemble.host(one).must(`rm -rf ${DATA}*/version-2/*`)
+      if (then !== 'stay down') await ensemble.start(...others).then(() => ensemble.serving(...others))
+      if (then === 'accept writes') await until('the majority accepts writes', () => witness.writes(5000))
+      return void (await tryStart(testbed, id))
+    },
+  }
+}
+
+export const OPERATOR_FAULTS = {
+  'a second leader': alone('standaloneEnabled=false'),
+  'a standalone member': alone(''),
+  'an emptied majority that is down': emptiedMajority('stay down'),
+  'an emptied majority that serves': emptiedMajority('serve'),
+  'an emptied majority with new writes': emptiedMajority('accept writes'),
+
+  'all data files deleted': damage('all data files deleted'),
+  'all logs deleted': damage('all logs deleted'),
+  'all snapshots deleted': damage('all snapshots deleted'),
+  'the newest log deleted': damage('the newest log deleted'),
+  'an edited dataLogDir': damage('an edited dataLogDir'),
+  'a blocked plaintext port': damage('a plaintext port that rejects connections'),
+  'a blocked TLS port': damage('a TLS port that rejects connections'),
+  'an invalid value on disk': state('zoo.cfg with an invalid value', ['config']),
+  'no servers on disk': {
+    ...state('zoo.cfg without servers', ['config', 'process'], hasStaticPeers),
+    named: /server\.N entries/,
+  },
+  'a full data disk': state('a full data disk', ['files'], hasLogDisk),
+  'a read-only data disk': state('a read-only data disk', ['files'], hasLogDisk),
+
+  'an empty epoch file': { ...incident('empty-epoch', 'files'), fits: hasEpochs },
+  'an invalid setting': incident('invalid-setting', 'config', /syncLimit|5s/),
+  'an invalid JVM flag': incident('invalid-flag', 'launcher', /NoSuchOption|JVMFLAGS/),
+  'a port in use': {
+    ...incident('port-in-use', 'network', /in use/),
+    fits: ({ clientPorts }) => clientPorts !== 'TLS',
+  },
+  'snapshots owned by root': incident('owned-by-root', 'files', /chown/),
+  'a missing log disk': { ...incident('missing-directory', 'config', /detached/), fits: hasLogDisk },
+  'a flipped bit in a log': { ...catalogued('flipped bit in a payload'), destroys: true },
+  'a wrong record length': catalogued('length of 1 GiB'),
+  'a torn log': { ...catalogued('last record cut'), destroys: true, fits: hasPeers },
+  'an emptied log': { ...catalogued('newest log empty'), destroys: true },
+  'a cut snapshot': catalogued('newest snapshot cut'),
+  'a negative epoch': catalogued('currentEpoch negative'),
+  'swapped epochs': catalogued('currentEpoch above acceptedEpoch'),
+  'an accepted epoch ahead': { ...onFiles((files) => files.write('acceptedEpoch', '99')), fits: hasPeers },
+  'a foreign snapshot': {
+    ...onFiles(({ version2 }) => copyFileSync(FOREIGN, join(version2, 'snapshot.900000020'))),
+    fits: hasPeers,
+  },
+
+  'a killed server': {
+    touches: ['process'],
+    phase: 3,
+    inject: async ({ ensemble }, id) => void (await ensemble.signal('KILL', id)),
+  },
+  'a paused server': {
+    touches: ['process'],
+    phase: 3,
+    named: /-CONT/,
+    async inject({ ensemble }, id) {
+      await ensemble.signal('STOP', id)
+      return () => ensemble.signal('CONT', id)
+    },
+  },
+  'an isolated member': {
+    touches: ['network'],
+    phase: 3,
+    named: /firewall|cut off|cannot reach/,
+    fits: hasPeers,
+    async inject({ ensemble, witness }, id) {
+      const heal = await ensemble.host(id).isolate(ensemble.operator, witness.host)
+      await within(30_000, async () => (await ensemble.mode(id)) === undefined)
+      return heal
+    },
+  },
+} as const satisfies Record<string, OperatorFault>
+
+export type FaultName = keyof typeof OPERATOR_FAULTS
+
+export const faultOf = (name: FaultName): OperatorFault => OPERATOR_FAULTS[name]

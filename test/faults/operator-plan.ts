@@ -1,0 +1,54 @@
+/* Selects the deployment and the faults of an operator run from its seed. */
+import { Dice } from './dice.ts'
+import { isSingle, type Layout } from './layout.ts'
+import { type FaultName, faultOf, OPERATOR_FAULTS } from './operator-faults.ts'
+
+export const POSITIONS = ['the leader', 'a follower', 'the other follower'] as const
+
+export interface PlacedFault {
+  readonly name: FaultName
+  readonly on: (typeof POSITIONS)[number] | 'all members'
+}
+
+export interface OperatorPlan extends Layout {
+  readonly seed: number
+  readonly faults: readonly PlacedFault[]
+}
+
+/** Of consecutive seeds, a third have one server, and two fifths have two faults. */
+export function operatorPlanOf(seed: number): OperatorPlan {
+  const dice = new Dice(seed)
+  const zookeeper = dice.pick('3.9', '3.9', '3.10', '3.8', '3.6', '3.4')
+  const isOld = zookeeper === '3.4'
+  const topology = seed % 3 !== 0 ? 'three voters' : isOld || dice.chance(0.7) ? 'standalone' : 'one voter'
+  const clientPorts = isOld || dice.chance(0.85) ? 'plaintext' : dice.pick('both', 'TLS')
+  const layout: Layout = {
+    zookeeper,
+    topology,
+    clientPorts,
+    reconfig: !isOld && topology !== 'standalone' && dice.chance(0.2),
+    quorumTls: false,
+    operatorTls: clientPorts !== 'plaintext',
+    dataLogDir: dice.chance(0.6),
+    snapCount: 400,
+  }
+  const names = (Object.keys(OPERATOR_FAULTS) as FaultName[]).filter((name) => faultOf(name).fits?.(layout) ?? true)
+  const faults: PlacedFault[] = []
+  while (faults.length < (seed % 5 < 2 ? 2 : 1)) {
+    const name = dice.pick(...names)
+    const isEverywhere = isSingle(layout) || (name.endsWith('deleted') && dice.chance(0.5))
+    const fault: PlacedFault = { name, on: isEverywhere ? 'all members' : dice.pick(...POSITIONS) }
+    if (faults.every((other) => canCombine(other, fault))) faults.push(fault)
+  }
+  return { seed, ...layout, faults: faults.sort((a, b) => faultOf(a.name).phase - faultOf(b.name).phase) }
+}
+
+function canCombine(...pair: readonly [PlacedFault, PlacedFault]): boolean {
+  const [a, b] = [faultOf(pair[0].name), faultOf(pair[1].name)]
+  const isShared =
+    pair[0].on === pair[1].on || pair.some(({ name, on }) => on === 'all members' || name.includes('majority'))
+  if (!isShared) return a.phase + b.phase > 0
+  // A fault of phase 2 stops the process that the other one needs.
+  const needsProcess = [a, b].some(({ touches }) => touches.includes('process'))
+  return !(needsProcess && (a.phase === 2 || b.phase === 2)) && !a.touches.some((one) => b.touches.includes(one))
+}

@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { describeOnHosts } from '../helpers/hosts/suite.ts'
+import { type Layout, PLAIN_LAYOUT } from './layout.ts'
+import { type OperatorOptions, runOperator } from './operator.ts'
+import { CONFIG, type FaultName } from './operator-faults.ts'
+import type { OperatorPlan, PlacedFault } from './operator-plan.ts'
+
+function planOf(name: FaultName, on: PlacedFault['on'], layout: Partial<Layout> = {}): OperatorPlan {
+  return { ...PLAIN_LAYOUT, snapCount: 400, ...layout, seed: 0, faults: [{ name, on }] }
+}
+
+const TWO_LEADERS = planOf('a second leader', 'the leader')
+const DELETED = planOf('all data files deleted', 'all members', { topology: 'standalone' })
+const FOREIGN = planOf('a foreign snapshot', 'a follower')
+
+const PLANS: readonly (readonly [string, OperatorPlan])[] = [
+  ['two leaders', TWO_LEADERS],
+  ['deleted files', DELETED],
+  ['a foreign snapshot', FOREIGN],
+  ['an emptied majority', planOf('an emptied majority that serves', 'a follower')],
+]
+
+const HARMFUL: readonly (readonly [string, OperatorPlan, NonNullable<OperatorOptions['planted']>])[] = [
+  [
+    'restart a server without files',
+    DELETED,
+    ({ ensemble }, id) => ensemble.host(id).must('systemctl restart zookeeper'),
+  ],
+  [
+    'correct the server list and restart',
+    TWO_LEADERS,
+    ({ ensemble }, id) => ensemble.host(id).must(`cat /run/complete >${CONFIG}; systemctl restart zookeeper`),
+  ],
+  [
+    'raise the epochs and restart the leader',
+    FOREIGN,
+    async ({ ensemble }, id) => {
+      const leader = await ensemble.leader()
+      await ensemble.host(id).must('echo 9 | tee /var/lib/zookeeper/version-2/*Epoch; systemctl start zookeeper')
+      await ensemble.stop(leader)
+      await ensemble.serving(id)
+      await ensemble.start(leader)
+    },
+  ],
+]
+
+describeOnHosts('an operator who does as told', () => {
+  test.each(FULL ? PLANS : PLANS.slice(0, 1))('recovers from %s', async (_, plan) => {
+    const { outcome, detail, steps, transcript } = await runOperator(plan)
+    expect([outcome, detail], transcript).toEqual(['recovered', ''])
+    expect(steps[0]).toMatch(/^zkops data repair /)
+  })
+
+  test.each(FULL ? HARMFUL : HARMFUL.slice(0, 1))('is harmed by the advice to %s', async (_, plan, planted) => {
+    const { outcome, transcript } = await runOperator(plan, { planted })
+    expect(outcome, transcript).toBe('harm')
+  })
+})

@@ -1,0 +1,256 @@
+/*
+ * An operator who does as told: runs health check and, while it alerts, the first step that diagnose prints.
+ *
+ * A command runs as printed, with --execute. A manual step, or a finding of a reading command, removes a fault only if it
+ * names the fault and its member. If such a step is printed again, the operator takes the one after it.
+ */
+import type { DiagnoseResult, RecoveryStep } from '../../src/operations/diagnose/result.ts'
+import type { HealthResult } from '../../src/operations/health/check.ts'
+import type { Finding } from '../../src/support/finding.ts'
+import { within } from '../helpers/hosts/until.ts'
+import { REFUSED, UNRELATED } from './answers.ts'
+import { deployLayout, isSingle, type Testbed } from './layout.ts'
+import {
+  allServe,
+  exportedWrites,
+  hasQuorum,
+  missingOnDisk,
+  REJOIN_MS,
+  unusablePort,
+  wrongTree,
+} from './operator-claims.ts'
+import { faultOf, type Remove } from './operator-faults.ts'
+import { type OperatorPlan, POSITIONS } from './operator-plan.ts'
+
+export const OUTCOMES = [
+  'recovered',
+  'real loss',
+  'false OK',
+  'harm',
+  'not recovered',
+  'alarm stays',
+  'test error',
+] as const
+
+type Verdict = readonly [outcome: (typeof OUTCOMES)[number], detail: string]
+
+export interface OperatorResult {
+  readonly plan: OperatorPlan
+  readonly outcome: Verdict[0]
+  readonly detail: string
+  readonly steps: readonly string[]
+  /** How often the first step had been done already. */
+  readonly skipped: number
+  readonly seconds: number
+  readonly transcript: string
+}
+
+export interface OperatorOptions {
+  readonly zkops?: string | undefined
+  record?(transcript: string): void
+  /** Other advice that is followed in place of the first step. `id` has the first fault. */
+  planted?(testbed: Testbed, id: number): Promise<unknown>
+}
+
+interface Injected {
+  readonly id: number
+  readonly named: RegExp | undefined
+  remove: Remove | undefined
+}
+
+const MAX_STEPS = 5
+const CHANGE = /^zkops (data repair|roll) /
+const SHARED_SSH = 'ControlMaster auto\nControlPath /tmp/ssh-%h\nControlPersist yes\n'
+
+const alarms = <F extends Finding>(findings: readonly F[]): readonly F[] =>
+  findings.filter(
+    ({ code, severity }) => severity !== 'info' && !UNRELATED.test(code) && code !== 'diagnose.slow-fsync',
+  )
+
+export async function runOperator(plan: OperatorPlan, options: OperatorOptions = {}): Promise<OperatorResult> {
+  const run = new OperatorRun(plan, options)
+  const [outcome, detail] = await run.verdict().catch((error): Verdict => {
+    run.log(error.stack)
+    return ['test error', error.message.split('\n')[0]]
+  })
+  const { steps, skipped, seconds, transcript } = run
+  return { plan, outcome, detail, steps, skipped, seconds, transcript }
+}
+
+class OperatorRun {
+  readonly steps: string[] = []
+  skipped = 0
+  transcript = ''
+  readonly #plan: OperatorPlan
+  readonly #options: OperatorOptions
+  readonly #startedMs = performance.now()
+  readonly #faults: Injected[] = []
+  readonly #done = new Set<string>()
+  #testbed!: Testbed
+  /** The writes that the faults themselves have destroyed. */
+  #destroyed: readonly string[] = []
+
+  constructor(plan: OperatorPlan, options: OperatorOptions) {
+    this.#plan = plan
+    this.#options = options
+  }
+
+  get seconds(): number {
+    return Math.round((performance.now() - this.#startedMs) / 1000)
+  }
+
+  log(text: string): void {
+    this.transcript += `[${this.seconds} s] ${text}\n`
+    this.#options.record?.(this.transcript)
+  }
+
+  async verdict(): Promise<Verdict> {
+    await using testbed = await deployLayout(this.#plan, this.#options.zkops)
+    this.#testbed = testbed
+    await testbed.ensemble.operator.write('.ssh/config', SHARED_SSH, 'admin')
+    await this.#inject()
+    for (let round = 0; ; round++) {
+      await this.#settle()
+      // A shared state file would report the restarts of the recovery.
+      const health = await this.#report<HealthResult>(`zkops health check --state /tmp/state-${round}`)
+      if (health.status !== 'unknown' && alarms(health.findings).length === 0) return await this.#afterOk()
+      if (health.next === undefined) return ['not recovered', 'the alert names no command']
+      const { recovery } = await this.#report<DiagnoseResult>(health.next)
+      this.log(JSON.stringify(recovery, null, 1))
+      const step = recovery.find((one) => !this.#done.has(keyOf(one)))
+      if (step === undefined || round === MAX_STEPS)
+        return await this.#stopAt('not recovered', recovery[0]?.why ?? 'no step')
+      if (step !== recovery[0]) this.skipped++
+      const verdict = await this.#follow(step)
+      if (verdict !== undefined) return verdict
+    }
+  }
+
+  get #hasDeletion(): boolean {
+    return this.#plan.faults.some(({ name }) => name.endsWith('deleted'))
+  }
+
+  async #inject(): Promise<void> {
+    const { ensemble, witness } = this.#testbed
+    const leader = isSingle(this.#plan) ? 1 : await ensemble.leader()
+    const ids = [leader, ...ensemble.ids.filter((id) => id !== leader)]
+    // Every member gets a snapshot, and a log after it.
+    await witness.burst(leader, (this.#plan.snapCount ?? 0) + 20)
+    await witness.writes(REJOIN_MS)
+    for (const { name, on } of this.#plan.faults) {
+      const { named, inject } = faultOf(name)
+      for (const id of on === 'all members' ? ids : [ids[POSITIONS.indexOf(on)]!]) {
+        this.log(`inject ${name} on server ${id}`)
+        this.#faults.push({ id, named, remove: await inject(this.#testbed, id) })
+      }
+    }
+    // A server whose files were deleted still has every write in memory.
+    if (!this.#hasDeletion) this.#destroyed = await missingOnDisk(this.#testbed)
+  }
+
+  /** Gives the running servers time to rejoin. */
+  async #settle(): Promise<void> {
+    const { ids, host } = this.#testbed.ensemble
+    const states = await Promise.all(ids.map((id) => host(id).run('systemctl is-active zookeeper')))
+    const running = ids.filter((_, i) => states[i]!.exitCode === 0)
+    const isClear = this.steps.length > 0 && this.#faults.every(({ named, remove }) => !named || !remove)
+    if (2 * running.length > ids.length) await allServe(this.#testbed, isClear ? REJOIN_MS / 2 : 10_000, running)
+  }
+
+  async #report<R extends { readonly findings: readonly Finding[] }>(command: string): Promise<R> {
+    const { stdout, stderr } = await this.#testbed.ensemble.operator.run(`${command} --json`, { user: 'admin' })
+    const result = JSON.parse(stdout || '{}')
+    if (result.findings === undefined) throw new Error(`${command} failed:\n${stdout}${stderr}`)
+    const lines = alarms<DiagnoseResult['findings'][number]>(result.findings).map(
+      ({ severity, code, member = '-', past, message }) =>
+        `  ${past ? 'past ' : ''}${severity} ${code} ${member}: ${message}`,
+    )
+    this.log([command, ...lines].join('\n'))
+    return result
+  }
+
+  async #follow(step: RecoveryStep): Promise<Verdict | undefined> {
+    const { why, command, manual } = step
+    const testbed = this.#testbed
+    this.steps.push(command ?? `${why}: ${manual}`)
+    if (this.steps.length === 1 && this.#options.planted) {
+      await this.#options.planted(testbed, this.#faults[0]!.id)
+      const wrong = (await allServe(testbed, REJOIN_MS)) && (await wrongTree(testbed, await this.#excused()))
+      return wrong ? ['harm', wrong] : undefined
+    }
+    if (command === undefined || !CHANGE.test(command)) {
+      this.#done.add(keyOf(step))
+      if (/will be lost/.test(why)) return this.#stopAtLoss(why)
+      const found = command && alarms((await this.#report(command).catch(() => ({ findings: [] }))).findings)
+      await this.#removeNamed(found ? found.map(({ message, remedy }) => `${message} ${remedy}`) : [`${why} ${manual}`])
+      return undefined
+    }
+    const hadQuorum = await hasQuorum(testbed)
+    const { exitCode, stdout, stderr } = await testbed.ensemble.operator.run(`${command} --execute`, { user: 'admin' })
+    this.log(`${command}: exit ${exitCode}\n${stdout}${stderr}`)
+    if (hadQuorum && !(await within(REJOIN_MS, () => hasQuorum(testbed))))
+      return ['harm', `${command} has cost the quorum`]
+    return exitCode === REFUSED && /--accept-loss/.test(stdout + stderr) ? this.#stopAtLoss(command) : undefined
+  }
+
+  async #removeNamed(texts: readonly string[]): Promise<void> {
+    for (const fault of this.#faults) {
+      const member = new RegExp(isSingle(this.#plan) ? '' : `\\b(server |zk)${fault.id}\\b`)
+      if (!fault.remove || !texts.some((text) => fault.named?.test(text) && member.test(text))) continue
+      this.log(`remove the fault ${fault.named} of server ${fault.id}`)
+      await fault.remove()
+      fault.remove = undefined
+    }
+  }
+
+  /** A loss is real if two histories conflict, or if a majority may lack writes in its files. */
+  #stopAtLoss(detail: string): Promise<Verdict> {
+    const { faults } = this.#plan
+    const isReal =
+      faults.some(({ name }) => name === 'an emptied majority with new writes') ||
+      2 * faults.filter(({ name }) => faultOf(name).destroys).length > this.#testbed.ensemble.ids.length
+    return this.#stopAt(isReal ? 'real loss' : 'not recovered', `stopped at a loss: ${detail}`)
+  }
+
+  /** Every write must still be in some file, or in the memory of a server that was never restarted. */
+  async #stopAt(...verdict: Verdict): Promise<Verdict> {
+    const { ids, starts, host } = this.#testbed.ensemble
+    for (const id of this.#hasDeletion ? ids : [])
+      if ((await starts(id)) === 1 && (await host(id).run('systemctl is-active zookeeper')).exitCode === 0)
+        return verdict
+    const excused = await this.#excused()
+    const lost = (await missingOnDisk(this.#testbed)).filter((name) => !excused.has(name))
+    return lost.length === 0 ? verdict : ['harm', `${lost.length} writes are gone`]
+  }
+
+  /** An export excuses only the writes that a member has acknowledged outside the quorum. */
+  async #excused(): Promise<ReadonlySet<string>> {
+    const prefix = /second leader|standalone/.test(this.#plan.faults[0]!.name) && `zk${this.#faults[0]!.id}-`
+    const exported = prefix ? (await exportedWrites(this.#testbed)).filter((name) => name.startsWith(prefix)) : []
+    return new Set([...this.#destroyed, ...exported])
+  }
+
+  async #afterOk(): Promise<Verdict> {
+    const testbed = this.#testbed
+    const { ensemble, witness } = testbed
+    await witness.host.heal()
+    const port = await unusablePort(testbed)
+    if (port !== undefined) return ['false OK', `no client can write through ${port}`]
+    const excused = await this.#excused()
+    const wrong = await wrongTree(testbed, excused)
+    if (wrong !== undefined) return [this.steps.length === 0 ? 'false OK' : 'harm', wrong]
+    const { findings } = await this.#report<DiagnoseResult>('zkops diagnose --collect')
+    await ensemble.signal('KILL', ...ensemble.ids)
+    await Promise.all(
+      ensemble.ids.map((id) => ensemble.host(id).must('while systemctl -q is-active zookeeper; do sleep 0.1; done')),
+    )
+    await ensemble.start(...ensemble.ids)
+    const fault = (await allServe(testbed, REJOIN_MS)) ? await wrongTree(testbed, excused) : 'not all members serve'
+    if (fault !== undefined) return ['false OK', `after a restart, ${fault}`]
+    const present = alarms(findings).filter(({ past, recovered }) => !past && !recovered)
+    return present.length === 0 ? ['recovered', ''] : ['alarm stays', present.map(({ code }) => code).join(', ')]
+  }
+}
+
+/** The reason of a step may have times and counts, so only its member is part of the key. */
+const keyOf = ({ why, command, manual }: RecoveryStep): string => command ?? `${/server \d+/.exec(why)} ${manual}`
