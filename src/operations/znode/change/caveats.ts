@@ -9,8 +9,8 @@ import { hostPort } from '../../../support/host-port.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import type { PlanContext } from './plan-context.ts'
 
-/** False stands for a note that does not apply. */
-export type Notes = readonly (string | false)[]
+/** A note that does not apply is false, or undefined if its condition is a flag that was not passed. */
+export type Notes = readonly (string | false | undefined)[]
 
 const LOGIN = 'Pass --auth-user with a user who has that permission'
 

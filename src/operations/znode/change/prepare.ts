@@ -111,7 +111,7 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
   ]
   const plan = withNotes(
     makePlan({ kind, base: { ...base, ...extras.base }, steps, loses: observedLoss(planning), undo }),
-    notes.filter((note) => note !== false),
+    notes.filter((note) => typeof note === 'string'),
   )
   const findings = [
     ...connection.findings,
