@@ -6,9 +6,8 @@ import { durationMs } from '../../support/duration.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Limits, Rule, Unit } from './rule.ts'
 import { RULES } from './rules/index.ts'
-import { noAnswer } from './rules/no-answer.ts'
-import { noQuorum } from './rules/no-quorum.ts'
-import { tlsMismatch } from './rules/tls-mismatch.ts'
+import { noAnswer, noQuorum } from './rules/quorum.ts'
+import { tlsMismatch } from './rules/reachability.ts'
 
 /** `avg-latency=80`, `avg-latency=80ms`, `open-files=60%`, `outstanding=off`. */
 export interface LimitFlags {

@@ -1,4 +1,4 @@
-/* Types and helpers for health rules. Each rule has its own file and is listed in rules/index.ts. */
+/* Types and helpers for health rules. The rules are in rules/, grouped by subject. */
 
 import { memberKey, memberName } from '../../ensemble/overview.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'

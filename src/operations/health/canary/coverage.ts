@@ -8,9 +8,8 @@ import { hasUnlistedVoters } from '../../../ensemble/reachability.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Issue } from '../rule.ts'
-import { unreachableIssues } from '../rules/member-unreachable.ts'
-import { MEMBERSHIP_REMEDY, unlistedVotersMessage } from '../rules/members-unknown.ts'
-import { tlsIssues } from '../rules/tls-mismatch.ts'
+import { MEMBERSHIP_REMEDY, unlistedVotersMessage } from '../rules/membership.ts'
+import { tlsIssues, unreachableIssues } from '../rules/reachability.ts'
 import { type CANARY_FINDINGS, canaryFinding } from './findings.ts'
 
 /** Omits the members that are unreachable over the network and a leader that serves no clients, unless none is left. */

@@ -14,7 +14,7 @@ import { restoredTree } from '../../../../src/operations/backup/restored-tree.ts
 import { localSource } from '../../../../src/operations/backup/source/local.ts'
 import type { TimelineSummary } from '../../../../src/operations/backup/summary.ts'
 import { verifyBackups } from '../../../../src/operations/backup/verify.ts'
-import { backupAge } from '../../../../src/operations/health/rules/backup-age.ts'
+import { backupAge } from '../../../../src/operations/health/rules/backups.ts'
 import { ZkopsError } from '../../../../src/support/errors.ts'
 import type { Finding } from '../../../../src/support/finding.ts'
 import type { PointInTime } from '../../../../src/support/point-in-time.ts'

@@ -1,14 +1,48 @@
+/* Clients that the members have turned away. */
+
 import { memberKey } from '../../../ensemble/overview.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
-import { memberRule, metric, rounded } from '../rule.ts'
+import { memberRule, metric, type Rule, rounded } from '../rule.ts'
 import type { HealthView } from '../view.ts'
+
+const REJECTED_FREQUENT_PER_MINUTE = 3
+
+const rejectedConnections = memberRule(
+  {
+    code: 'health.rejected-connections',
+    summary: 'A member rejected connections.',
+    cause:
+      'maxClientCnxns (per address) or maxCnxns (total) was reached, or connections were throttled. Connections dropped by clients are informational, because every port probe counts as one.',
+    evidence: 'The number of connections since the previous run.',
+    remedy: 'Find the client that opens too many connections; raise the limit only if it needs them.',
+    source: 'connection_rejected, and connection_drop_count for connections dropped by clients (3.6 and later)',
+    storedMetrics: ['connection_rejected', 'connection_drop_count'],
+    event: true,
+  },
+  function* (member, view) {
+    const dropped = view.delta(member, 'connection_drop_count') ?? 0
+    if (dropped > 0) {
+      const what = dropped === 1 ? 'one connection' : `${dropped} connections`
+      const message = `clients dropped ${what} without closing their session ${view.since(member)}`
+      const remedy =
+        'Ignore this if a load balancer or a probe checks the port. Otherwise find out why clients crash or lose their connection.'
+      yield { severity: 'info', message, evidence: { dropped }, remedy }
+    }
+    const times = view.delta(member, 'connection_rejected') ?? 0
+    if (times === 0) return
+    const perMinute = view.within(member, 'connection_rejected', 60_000) ?? 0
+    const message = `the server rejected ${times === 1 ? 'one connection' : `${times} connections`} ${view.since(member)}`
+    const severity = perMinute > REJECTED_FREQUENT_PER_MINUTE ? 'error' : 'warning'
+    yield { severity, message, evidence: { times, perMinute: rounded(perMinute) } }
+  },
+)
 
 const BY_HANDSHAKE = ['auth_failed_count', 'unsuccessful_handshake']
 const COUNTERS = [...BY_HANDSHAKE, 'ensemble_auth_fail', 'tls_handshake_exceeded']
 const PLAINTEXT_CONNECTIONS = ['non_mtls_local_conn_count', 'non_mtls_remote_conn_count']
-const FREQUENT_PER_MINUTE = 10
+const AUTH_FREQUENT_PER_MINUTE = 10
 
-export const authFailures = memberRule(
+const authFailures = memberRule(
   {
     code: 'health.auth-failures',
     summary: 'Authentication or TLS handshakes failed.',
@@ -29,7 +63,7 @@ export const authFailures = memberRule(
     const perMinute = COUNTERS.reduce((sum, name) => sum + (view.within(member, name, 60_000) ?? 0), 0)
     const message = `authentication failed ${times === 1 ? 'once' : `${times} times`} ${view.since(member)}`
     const evidence = { ...Object.fromEntries(increases), perMinute: rounded(perMinute) }
-    yield { severity: perMinute > FREQUENT_PER_MINUTE ? 'error' : 'warning', message, evidence }
+    yield { severity: perMinute > AUTH_FREQUENT_PER_MINUTE ? 'error' : 'warning', message, evidence }
   },
 )
 
@@ -40,8 +74,10 @@ function probeCount(member: ObservedMember, view: HealthView): number {
   const isMerged = lacksCertificate && metric(member, 'unsuccessful_handshake') === null
   const counter = isMerged ? 'auth_failed_count' : 'unsuccessful_handshake'
   const failed = view.delta(member, counter) ?? 0
-  if ((view.within(member, counter, 60_000) ?? 0) <= FREQUENT_PER_MINUTE) return failed
+  if ((view.within(member, counter, 60_000) ?? 0) <= AUTH_FREQUENT_PER_MINUTE) return failed
   // Other runs of zkops can be frequent too, but each also queries the plaintext port.
   const plaintext = PLAINTEXT_CONNECTIONS.reduce((sum, name) => sum + (view.delta(member, name) ?? 0), 0)
   return lacksCertificate && failed <= plaintext ? failed : 0
 }
+
+export const REJECTION_RULES: readonly Rule[] = [rejectedConnections, authFailures]

@@ -1,8 +1,31 @@
+/* The releases that the members run. */
+
 import { isNewerLine, KNOWN_RELEASES, NEWEST_RELEASE_LINE, releaseOf } from '../../../config/release.ts'
 import { groupBy } from '../../../support/group.ts'
 import { idsOf, namesOf, type Rule, rule } from '../rule.ts'
 
-export const releaseUnknown: Rule = rule(
+const versionsDiffer = rule(
+  {
+    code: 'health.versions-differ',
+    summary: 'Members run different releases.',
+    cause: 'An upgrade is in progress or was not completed.',
+    evidence: 'The release of each member.',
+    remedy: 'Finish the upgrade. Digests cannot be compared across releases.',
+    source: 'srvr, mntr',
+  },
+  function* ({ members }) {
+    const groups = groupBy(members, ({ answer }) => answer?.version ?? undefined)
+    if (groups.size < 2) return
+    const descriptions = [...groups].map(([version, group]) => `${version} on ${namesOf(group)}`)
+    yield {
+      severity: 'warning',
+      message: `releases differ: ${descriptions.join('; ')}`,
+      evidence: { versions: [...groups.keys()] },
+    }
+  },
+)
+
+const releaseUnknown: Rule = rule(
   {
     code: 'health.release-unknown',
     summary: 'A member runs a ZooKeeper release that zkops does not know.',
@@ -21,3 +44,5 @@ export const releaseUnknown: Rule = rule(
     }
   },
 )
+
+export const RELEASE_RULES: readonly Rule[] = [versionsDiffer, releaseUnknown]

@@ -1,9 +1,39 @@
+/* What the check could not see. */
+
+import { memberKey } from '../../../ensemble/overview.ts'
 import { type MissingData, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import { groupBy } from '../../../support/group.ts'
 import { settingAdvice } from '../../../support/setup-gaps.ts'
-import { idsOf, namesOf, rule } from '../rule.ts'
+import { idsOf, isSustained, memberRule, namesOf, type Rule, rule } from '../rule.ts'
 
-export const blind = rule(
+const CODE = 'health.exec-failed'
+const SLOW_REMEDY = 'Check the host for high load or a hung mount. If exec is always this slow, raise --timeout.'
+
+export const execFailed = memberRule(
+  {
+    code: CODE,
+    summary: "A member's host could not be checked, so a full disk would go unnoticed.",
+    cause: 'The exec command fails, for example because cron has no ssh agent, or the host is overloaded.',
+    evidence: 'The error of the command, and whether it timed out.',
+    remedy:
+      'Correct exec in zkops.yaml, or give this user its credentials: cron has no ssh agent. To accept that hosts are not checked, pass --no-local.',
+    source: 'exec in zkops.yaml. A timeout is a note until it has lasted three runs or five minutes.',
+  },
+  function* (member, view) {
+    const failure = view.hostFailures?.get(memberKey(member))
+    if (failure === undefined) return
+    const { why, timedOut, remedy } = failure
+    const isPassing = timedOut && !view.expected.stateless && !isSustained(view, CODE, member)
+    yield {
+      severity: isPassing ? 'info' : 'warning',
+      message: `disks, memory and files were not checked: ${why}`,
+      evidence: { error: why, timedOut },
+      remedy: timedOut ? SLOW_REMEDY : remedy,
+    }
+  },
+)
+
+const blind = rule(
   {
     code: 'health.blind',
     summary: 'Some data could not be collected.',
@@ -42,3 +72,5 @@ function missingDataOf(member: ObservedMember): readonly MissingData[] {
   if (member.unreachable !== undefined && (address.clientPort ?? address.securePort) !== null) return []
   return answer?.missingData ?? (stateOf(member) === 'unknown' ? [NO_CLIENT_PORT] : [])
 }
+
+export const VISIBILITY_RULES: readonly Rule[] = [execFailed, blind]

@@ -1,0 +1,208 @@
+/* Whether the members form one quorum with one leader. */
+
+import {
+  CUT_OFF,
+  cutOffHint,
+  isCutOff,
+  isSingleServerUnresponsive,
+  noQuorumHint,
+  platformRemedy,
+  RECOVER_HINT,
+  SINGLE_SERVER_UNRESPONSIVE,
+  unreachedVoters,
+} from '../../../ensemble/outage.ts'
+import { memberKey } from '../../../ensemble/overview.ts'
+import { neededText } from '../../../ensemble/quorum.ts'
+import { epochOf } from '../../../formats/zxid.ts'
+import { stateOf } from '../../../net/observe/model.ts'
+import { ASK_DIAGNOSE, SET_ASIDE } from '../../../support/advice.ts'
+import { groupBy } from '../../../support/group.ts'
+import { idsOf, memberRule, namesOf, type Rule, rule } from '../rule.ts'
+
+export const noAnswer = rule(
+  {
+    code: 'health.no-answer',
+    summary: 'No member responds.',
+    cause: 'All servers are down or unreachable because of DNS, a firewall, TLS settings or wrong ports.',
+    evidence: 'The error from each interface of each member.',
+    remedy: ASK_DIAGNOSE,
+    source: 'no response from the AdminServer, srvr, mntr or a client session',
+    expectedInMaintenance: false,
+    perMember: true,
+  },
+  function* ({ members, membership, expected, isEnsemble }) {
+    if (members.some(({ answer, unreachable }) => answer !== null || unreachable === 'tls')) return
+    if (expected.singleMember && members.every(({ unreachable }) => unreachable !== undefined)) return
+    const first =
+      (members.find(({ unreachable }) => unreachable === undefined) ?? members[0])?.failures.at(-1)?.message ??
+      'no query was sent'
+    const cutOff = !expected.singleMember && isCutOff({ members, membership })
+    if (!expected.singleMember && !cutOff && isSingleServerUnresponsive({ members, membership })) {
+      return yield {
+        severity: 'error',
+        message: `${SINGLE_SERVER_UNRESPONSIVE}; ${first}`,
+        evidence: { asked: 1 },
+        remedy: 'Check that server and the end of its log. List all members in --connect to check the others.',
+      }
+    }
+    const remedy = isEnsemble && !expected.singleMember ? `${RECOVER_HINT} ${ASK_DIAGNOSE}` : ASK_DIAGNOSE
+    const subject = expected.singleMember ? 'the server does not respond' : cutOff ? CUT_OFF : 'no member responds'
+    yield {
+      severity: 'error',
+      message: `${subject}; ${first}`,
+      member: expected.singleMember ? members[0] : undefined,
+      evidence: { asked: members.length },
+      remedy: cutOff ? cutOffHint({ members }) : (platformRemedy(members) ?? remedy),
+      // The other members may still be serving.
+      expectedInMaintenance: expected.singleMember,
+    }
+  },
+)
+
+const ASSUMED = " (counted from the inventory: the members' own server lists may differ)"
+
+export const noQuorum = rule(
+  {
+    code: 'health.no-quorum',
+    summary: 'The quorum is lost or in doubt. Without one, the ensemble accepts no writes.',
+    cause: 'Too many voters are down, partitioned, or unable to agree on a leader.',
+    evidence: 'The number of voters, the number serving, and the quorum size.',
+    remedy: `Do not wipe a data directory to make a server start. ${ASK_DIAGNOSE}`,
+    source: 'QuorumMaj.containsQuorum, QuorumHierarchical.containsQuorum',
+    expectedInMaintenance: false,
+  },
+  function* ({ isEnsemble, hasQuorum, quorum, unseenVoters, moreVoters, votersAssumed, members, membership }) {
+    if (!isEnsemble || hasQuorum || !members.some(({ answer }) => answer !== null)) return
+    const { serving, voters, needed } = quorum
+    const needs = neededText(quorum) + (votersAssumed ? ASSUMED : '')
+    // Voters that cannot be queried may be serving.
+    const maxServing = serving + unseenVoters
+    const unreached = unreachedVoters({ members, membership })
+    if (maxServing >= needed) {
+      const isLooking = serving === 0 && members.some((member) => stateOf(member) === 'looking')
+      if (maxServing === voters || (maxServing > needed && !isLooking)) return
+      const verdict = isLooking
+        ? 'no member is known to serve, so the quorum is probably lost'
+        : 'the quorum may be lost'
+      return yield {
+        severity: 'error',
+        message: `${verdict}: ${serving} of ${voters} voters are seen serving, the state of ${unseenVoters} is unknown, ${needs}`,
+        evidence: { ...quorum, unseenVoters },
+        remedy: noQuorumHint({ members, membership }),
+        expectedInMaintenance: !isLooking,
+      }
+    }
+    if (unreached.length > 0) {
+      return yield {
+        severity: 'error',
+        message: `quorum is lost, unless ${namesOf(unreached)} cannot be reached only from here: ${serving} of ${voters} voters are seen serving, ${needs}`,
+        evidence: { ...quorum, unreached: idsOf(unreached) },
+        remedy: noQuorumHint({ members, membership }),
+      }
+    }
+    // Without a leader, no member reports the membership.
+    const message = moreVoters
+      ? 'the one named server is not serving, and the other members are unknown: they may or may not have a quorum'
+      : `quorum is lost: ${serving} of ${voters} voters are serving, ${needs}`
+    const hint = noQuorumHint({ members, membership })
+    const remedy = moreVoters
+      ? `List all members in --connect: a leader with leaderServes=no also responds this way. ${hint}`
+      : hint
+    yield { severity: 'error', message, evidence: { ...quorum }, remedy }
+  },
+)
+
+const noLeader = rule(
+  {
+    code: 'health.no-leader',
+    summary: 'Members respond, but none is the leader.',
+    cause: 'An election is in progress or stuck, or the leader serves its followers but is unreachable from here.',
+    evidence: 'The states of the members that respond.',
+    remedy:
+      "An election normally takes seconds. If it does not finish, check that the members can reach each other's election ports.",
+    source: 'FastLeaderElection',
+    expectedInMaintenance: false,
+  },
+  function* ({ isEnsemble, leader, members, membership }) {
+    const states = members.map(stateOf).filter((state) => state !== 'down')
+    if (!isEnsemble || leader !== null || states.length === 0) return
+    if (states.some((state) => state === 'serving' || state === 'unknown')) return
+    const followed = states.includes('following')
+    // If the membership is unknown, the leader may be a member that was not queried.
+    if (followed && membership === null && states.length === members.length) return
+    const message = followed ? 'members follow a leader that does not respond to this host' : 'no member is the leader'
+    yield { severity: followed ? 'warning' : 'error', message, evidence: { states } }
+  },
+)
+
+const twoLeaders = rule(
+  {
+    code: 'health.two-leaders',
+    summary: 'More than one member claims to be the leader.',
+    cause:
+      'Members with different server lists or duplicate ids have formed two ensembles (split brain), or an old leader has not noticed yet that it was replaced.',
+    evidence: 'The leaders and their epochs.',
+    remedy: `One of them serves outside the quorum. ${SET_ASIDE} ${ASK_DIAGNOSE}`,
+    source: 'two members in the leading state in two consecutive samples',
+    expectedInMaintenance: false,
+  },
+  function* ({ members }) {
+    // Responses with the same id, epoch and membership come from one server, which health.same-id reports.
+    const servers = groupBy(members, (member) => {
+      if (stateOf(member) !== 'leading') return undefined
+      const { zxid, membership } = member.answer!
+      return `${member.answer!.id ?? memberKey(member)} ${epochOf(zxid ?? 0n)} ${membership?.text}`
+    })
+    const leaders = [...servers.values()].map(([first]) => first!)
+    if (leaders.length < 2) return
+    const epochs = leaders.map(({ answer }) => (answer?.zxid == null ? null : Number(epochOf(answer.zxid))))
+    const same = new Set(epochs).size < epochs.length
+    const message = `${namesOf(leaders)} each claim to be the leader${same ? ', in the same epoch' : ''}`
+    yield { severity: 'error', message, evidence: { leaders: idsOf(leaders), epochs } }
+  },
+)
+
+const noSpare = rule(
+  {
+    code: 'health.no-spare',
+    summary: 'One more failure would stop the ensemble.',
+    cause: 'Voters are down or not serving, and the rest form only a minimal quorum.',
+    evidence: 'The number of voters, the number serving, and the quorum size.',
+    remedy: 'Restore the missing voters before any other restart or change.',
+    source: 'the synced voters and the leader, compared with the quorum size',
+  },
+  function* ({ isEnsemble, hasQuorum, quorum, unseenVoters, members }) {
+    if (members.every(({ answer }) => answer === null)) return
+    const { voters, needed, serving } = quorum
+    // Voters that cannot be queried may be serving.
+    const maxServing = serving + unseenVoters
+    if (!isEnsemble || !hasQuorum || voters < 3 || serving === voters || maxServing > needed) return
+    const count = unseenVoters === 0 ? serving : `at most ${maxServing}`
+    const message = `${count} of ${voters} voters are serving and ${neededText(quorum)}: one more failure loses the quorum`
+    yield { severity: 'error', message, evidence: { ...quorum } }
+  },
+)
+
+const standalone = memberRule(
+  {
+    code: 'health.standalone',
+    summary: 'A member of an ensemble is running in standalone mode.',
+    cause: 'The server was started with no other members configured, so it writes to a separate data set.',
+    evidence: 'The server mode and the expected number of members.',
+    remedy: `${SET_ASIDE} ${ASK_DIAGNOSE}`,
+    source: 'ZooKeeperServerMain is started when there is at most one server.N entry',
+    expectedInMaintenance: false,
+  },
+  function* (member, { expected, members, membership, before }) {
+    const expectsEnsemble = expected.ensemble || members.length > 1 || (membership?.servers.size ?? 0) > 1
+    if (stateOf(member) !== 'standalone' || !(expectsEnsemble || (before?.voters ?? 0) > 1)) return
+    const expectedCount = Math.max(expected.servers?.length ?? 0, members.length, before?.voters ?? 0)
+    yield {
+      severity: 'error',
+      message: `the server runs standalone, but ${expectedCount} members are expected`,
+      evidence: { expected: expectedCount },
+    }
+  },
+)
+
+export const QUORUM_RULES: readonly Rule[] = [noAnswer, noQuorum, noLeader, twoLeaders, noSpare, standalone]

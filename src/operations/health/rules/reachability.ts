@@ -1,0 +1,182 @@
+/* Members and client ports that do not respond to this machine. */
+
+import type { ClientPortKind } from '../../../ensemble/client-ports/configured.ts'
+import type { PortFault } from '../../../ensemble/client-ports/judge.ts'
+import { memberKey, memberName, type Overview } from '../../../ensemble/overview.ts'
+import { isCountedByLeader } from '../../../ensemble/reachability.ts'
+import { type ObservedMember, platformOf, stateOf } from '../../../net/observe/model.ts'
+import { ASK_DIAGNOSE } from '../../../support/advice.ts'
+import { type Issue, type Rule, rule, severityOf } from '../rule.ts'
+import type { HealthView } from '../view.ts'
+
+const memberDown = rule(
+  {
+    code: 'health.member-down',
+    summary: 'A member does not respond.',
+    cause: 'The server is down or hung, its host, pod or container is down, or the network path is blocked.',
+    evidence: 'The error from each interface, or the state that kubectl, docker or podman reports.',
+    remedy: ASK_DIAGNOSE,
+    source: 'no timely response from the AdminServer, srvr, mntr or a client session',
+    perMember: true,
+  },
+  function* ({ members }) {
+    const isAnyUp = members.some(({ answer, unreachable }) => answer !== null || unreachable === 'tls')
+    for (const member of members) {
+      const platform = platformOf(member)
+      // If no member responds, health.no-answer reports that, and only a reason from the platform adds to it.
+      if (stateOf(member) !== 'down' || !(isAnyUp || platform?.state === 'down')) continue
+      const why = member.failures.at(-1)?.message ?? 'no query was sent'
+      const subject = member.address.role === 'observer' ? 'the observer' : 'the server'
+      yield {
+        severity: 'warning',
+        member,
+        message: `${subject} ${platform?.state === 'down' ? 'is down' : 'does not respond'}: ${why}`,
+        evidence: { sources: member.failures.map(({ source, message }) => ({ source, message })) },
+        remedy: platform?.remedy,
+      }
+    }
+  },
+)
+
+const memberUnreachable: Rule = rule(
+  {
+    code: 'health.member-unreachable',
+    summary: 'A member is not reachable from this host, but may be running.',
+    cause:
+      'A firewall, a name that does not resolve, a failing exec, a mapped port, an unknown client port, or a client port bound to the loopback interface.',
+    evidence: "The connection error, and whether the leader's count of synced members includes the member.",
+    remedy:
+      'Check the member on its own host, or set a reachable clientHost and ports.client in zkops.yaml. To accept a partial view, pass --skip member-unreachable to the health check.',
+    source: 'synced_followers and synced_observers of the leader; a session, which requires a quorum',
+    perMember: true,
+  },
+  unreachableIssues,
+)
+
+export function unreachableIssues(overview: Overview): readonly Issue[] {
+  return [...networkIssues(overview), ...unresolvedIssues(overview)]
+}
+
+/** If other members are reachable directly, a name that does not resolve is a fault, which `exec` must not hide. */
+function unresolvedIssues({ members }: Overview): readonly Issue[] {
+  if (!members.some(({ answer }) => answer !== null && answer.relay === undefined)) return []
+  return members
+    .filter(({ answer }) => answer?.relay?.isFallback)
+    .map((member) => ({
+      severity: 'warning',
+      member,
+      message: `${memberName(member)} is reachable only through exec: ${member.address.host} does not resolve on this host`,
+    }))
+}
+
+/** The platform reports a stopped container, but the ensemble shows that the member may be running. */
+const OTHER_CONTAINER = 'Check that exec in zkops.yaml names the pod or container of this member, in the right context.'
+
+function networkIssues(overview: Overview): readonly Issue[] {
+  return overview.members
+    .filter(({ unreachable }) => unreachable === 'network')
+    .map((member): Issue => {
+      const synced = isCountedByLeader(member, overview)
+      const platform = platformOf(member)
+      const byDesign = configuredCause(member)
+      const why = byDesign ?? member.failures.at(-1)?.message ?? 'no response'
+      const quorum = overview.hasQuorum ? ', but the ensemble has a quorum' : ''
+      const state = synced ? 'the leader counts it as synced' : `its state is unknown${quorum}`
+      return {
+        // If an advertised address fails, clients on this host cannot use the member either.
+        severity: synced && byDesign !== undefined ? 'info' : 'warning',
+        member,
+        message: `${memberName(member)} is not reachable from here (${why}); ${state}`,
+        evidence: { countedByLeader: synced },
+        remedy: platform?.state === 'down' ? OTHER_CONTAINER : platform?.remedy,
+      }
+    })
+}
+
+function configuredCause({ address, failures }: ObservedMember): string | undefined {
+  if (address.loopbackOnly && address.clientPort !== null)
+    return 'its client address is the loopback interface of its host'
+  if (address.unroutable) return 'the configured addresses are not routed from this host'
+  const wrongGuess = address.guessed && failures.at(-1)?.code === 'server.other'
+  return wrongGuess || (address.clientPort ?? address.securePort) === null ? 'its client port is unknown' : undefined
+}
+
+export const tlsMismatch: Rule = rule(
+  {
+    code: 'health.tls-mismatch',
+    summary: 'A member is up, but the TLS settings of the check do not match its client port.',
+    cause: 'Missing or superfluous TLS flags, the wrong CA or host name, or a missing or rejected client certificate.',
+    evidence: 'The response of the port to a TLS handshake and to a plaintext query.',
+    remedy: 'Correct --tls-ca, --tls-cert, --tls-key and --tls-servername, or tls in zkops.yaml.',
+    source: 'secureClientPort and ssl.clientAuth of the server',
+    expectedInMaintenance: false,
+    perMember: true,
+  },
+  tlsIssues,
+)
+
+export function tlsIssues({ members }: Overview): readonly Issue[] {
+  return members
+    .filter(({ unreachable }) => unreachable === 'tls')
+    .map((member) => {
+      const { message, hint } = member.failures.at(-1)!
+      return { severity: 'warning', member, message, remedy: hint }
+    })
+}
+
+const REMEDIES: Readonly<Record<PortFault, string>> = {
+  unreachable:
+    'Check the firewall or network policy, and the address on which the server listens. If this machine may reach only the AdminServer, pass --skip client-port to health check, or set "thresholds: {client-port: {warn: null, critical: null}}" in zkops.yaml.',
+  handshake:
+    'Search the server log for "Failed to initialize a channel", and correct the location, password or type of ssl.keyStore or ssl.trustStore.',
+  mismatch: `${tlsMismatch.explanation.remedy} If they are right, check the server's certificate and ssl.trustStore.`,
+}
+const PRIVATE_PLAIN_PORT = ' If only the plaintext port is closed on purpose, set ports.client to null there.'
+
+export const clientPort: Rule = rule(
+  {
+    code: 'health.client-port',
+    summary: 'A member is serving, but clients cannot use one of its client ports.',
+    cause:
+      'A firewall blocks the port, the server listens on another address, or it cannot load its TLS key store or trust store.',
+    evidence: 'The port, and the share of the members with that kind of port (plaintext or TLS) on which it fails.',
+    remedy: REMEDIES.unreachable,
+    source: 'srvr or a TLS handshake on each client port in zkops.yaml, zoo.cfg, the membership and conf',
+    limits: { warn: 1, critical: 100, unit: '%' },
+    perMember: true,
+  },
+  function* (view, limits) {
+    for (const member of view.members) {
+      const ports = view.clientPorts?.get(memberKey(member)) ?? []
+      for (const one of ports) {
+        if (one.answer !== 'no') continue
+        const { kind, host, port, fault, why } = one
+        const percent = failingPercent(view, kind)
+        // A failed handshake does not depend on where the monitor runs, and a mismatch may be the monitor's own fault.
+        const reached = severityOf(fault === 'handshake' ? 100 : percent, limits)
+        if (reached === null) continue
+        const isEverywhere = percent === 100 && fault !== 'mismatch' && !view.expected.singleMember
+        const clients = `${kind === 'tls' ? 'TLS' : 'plaintext'} clients`
+        yield {
+          member,
+          severity: fault === 'mismatch' ? 'warning' : reached,
+          message: isEverywhere && view.members.length > 1 ? `${why}; no member accepts ${clients} from here` : why,
+          evidence: { kind, host, port, fault, percent },
+          remedy: REMEDIES[fault] + (kind === 'plain' && ports.length > 1 ? PRIVATE_PLAIN_PORT : ''),
+          expectedInMaintenance: !isEverywhere,
+        }
+      }
+    }
+  },
+)
+
+/** Members that serve no clients do not count. One whose state is unknown may accept them. */
+function failingPercent({ members, clientPorts }: HealthView, kind: ClientPortKind): number {
+  const answers = members.flatMap((member) => {
+    const port = clientPorts?.get(memberKey(member))?.find((one) => one.kind === kind)
+    return port?.answer ?? (stateOf(member) === 'unknown' ? 'unknown' : [])
+  })
+  return Math.round((100 * answers.filter((answer) => answer === 'no').length) / answers.length)
+}
+
+export const REACHABILITY_RULES: readonly Rule[] = [memberDown, memberUnreachable, tlsMismatch, clientPort]
