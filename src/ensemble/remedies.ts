@@ -1,9 +1,10 @@
-/* A command in a remedy always comes last, so that flags can be appended here and the user can copy it. */
+/* A command in a remedy comes last or is quoted, so that flags can be appended here and the user can copy it. */
 import type { Finding } from '../support/finding.ts'
 import { quoted } from '../support/shell-words.ts'
 import type { Target } from './inventory/target.ts'
 
 const DIAGNOSE = /zkops diagnose --collect$/
+const RESTART = /(?<=")zkops roll restart(?=")/
 const LIVE_COMMAND = /: zkops (ensemble|health|reconfig|znode) [a-z]+( --[a-z-]+| \/)*$/
 
 type RemedyTarget = Pick<Target, 'flags'> & Partial<Pick<Target, 'servers'>>
@@ -20,9 +21,11 @@ export function withTargetFlags(
   state?: string,
 ): readonly Finding[] {
   return findings.map((finding) => {
-    const { remedy = '' } = finding
+    if (finding.remedy === undefined) return finding
+    const servers = /^[1-9]\d*$/.test(finding.member ?? '') ? ` --servers ${finding.member}` : ''
+    const remedy = finding.remedy.replace(RESTART, (command) => command + target.flags + servers)
     if (DIAGNOSE.test(remedy)) return { ...finding, remedy: remedy.replace(DIAGNOSE, () => diagnoseCommand(target)) }
-    if (!LIVE_COMMAND.test(remedy)) return finding
+    if (!LIVE_COMMAND.test(remedy)) return { ...finding, remedy }
     const history = state !== undefined && remedy.endsWith(' forecast') ? ` --state ${quoted(state)}` : ''
     return { ...finding, remedy: `${remedy}${target.flags}${history}` }
   })

@@ -4,10 +4,9 @@ import type { Advice } from './advice/advice.ts'
 import type { Departures } from './departures.ts'
 import { evidenceText, type Match } from './evidence.ts'
 import { extend, MAX_PAUSES, type Pause } from './pauses.ts'
-import type { RoutineCounts } from './routine-counts.ts'
 import type { ClientFault } from './rules/client.ts'
 import { type EventKind, type Rule, STATE_KINDS } from './rules/rule.ts'
-import { Groups } from './unexplained.ts'
+import { Groups, type RoutineCounts } from './unexplained.ts'
 
 /** The state of one server process, from its start until the next start. */
 export interface Run {

@@ -10,9 +10,8 @@ import { detachedCopy, type Match, recordLines } from './evidence.ts'
 import { isContinuation, type LogLine } from './layout.ts'
 import { LITERALS, RULES, RULES_OF_LITERAL } from './rules/index.ts'
 import { QUIET_SERVER } from './rules/routine.ts'
-import { LiteralSearch } from './search.ts'
+import { LiteralSearch, Triggers } from './search.ts'
 import { Tracker } from './tracker.ts'
-import { Triggers } from './triggers.ts'
 import type { Header, TextWindow } from './window.ts'
 
 interface Origin {

@@ -8,9 +8,8 @@ import { detachedCopy, type Match, recordLines } from './evidence.ts'
 import { Faults } from './faults.ts'
 import { asImageError, errorAfter, hasStartupContinued } from './launch.ts'
 import { levelOf } from './record.ts'
-import { countRoutine } from './routine-counts.ts'
 import { MAX_MEMBERS, Runs } from './runs.ts'
-import type { Groups } from './unexplained.ts'
+import { countRoutine, type Groups } from './unexplained.ts'
 import { type Verdict, verdictOf } from './verdict.ts'
 
 /** Kinds that need the whole record, because clients log them too or the same message has several causes. */

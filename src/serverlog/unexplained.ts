@@ -1,6 +1,9 @@
-/* Counts the errors and warnings that no rule explains, in a bounded number of groups. */
+/* Counts the errors and warnings that produce no event of their own, in a bounded number of groups. */
 import type { LogEvent } from './events.ts'
+import { evidenceText, type Match } from './evidence.ts'
 import { extend } from './pauses.ts'
+import type { Routine } from './rules/routine.ts'
+import type { Rule } from './rules/rule.ts'
 
 interface Group {
   readonly event: LogEvent
@@ -83,4 +86,20 @@ export class Groups {
       if (event.until > remainder.until) remainder.until = event.until
     }
   }
+}
+
+export interface RoutineCount {
+  /** The text and line number of the first occurrence. */
+  readonly text: string
+  readonly line: number
+  count: number
+}
+
+/** Keyed by the table entry that matched, which bounds the size. */
+export type RoutineCounts = Map<Routine | Rule, RoutineCount>
+
+export function countRoutine(counts: RoutineCounts, entry: Routine | Rule, match: Match): void {
+  const existing = counts.get(entry)
+  if (existing !== undefined) existing.count++
+  else counts.set(entry, { text: evidenceText(match), line: match.lineNumber, count: 1 })
 }

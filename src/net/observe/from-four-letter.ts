@@ -19,13 +19,15 @@ export async function fromFourLetter(context: SourceContext): Promise<MemberResp
   const send = (command: string) =>
     fourLetterCommand(host, at.port, command, { ...exchangeOptions(context), tls: at.tls })
   // Sending srvr alone keeps the other two queries out of its connection count.
-  const srvr = await send('srvr')
+  let srvr = await send('srvr')
   const [mntr, conf] = await Promise.all([orUndefined(send('mntr')), orUndefined(send('conf'))])
   if (isKeeperReply(srvr) || isKeeperReply(mntr ?? '')) {
     const stat = srvr === '' ? await orUndefined(send('stat')) : undefined
     const answer = parseKeeperResponses(stat || srvr, mntr ?? '', conf ?? '')
     if (answer !== undefined) return { ...answer, answerMs: performance.now() - started }
   }
+  // A member closes all connections whenever it fails to join a leader.
+  if (srvr === '' && (mntr || conf)) srvr = (await orUndefined(send('srvr'))) ?? ''
   const fields = srvrFields(srvr)
   const entries = mntr === undefined ? new Map<string, string>() : mntrEntries(mntr)
   const fallbackState = srvr.startsWith(NOT_SERVING) ? 'looking' : stateFrom(entries.get('server_state'))

@@ -20,20 +20,7 @@ export function departedMembers({ members, departures, end }: History): readonly
       ? `server ${peer} left the quorum${atTime(shown.time)} and has not returned in ${secondsText(end - shown.time)}`
       : `${namesOf(events)} lost the connection to server ${peer}${atTime(shown.time)}; only the log of the leader shows whether it left the quorum`
     const [severity, suspect] = [confirmed ? 'warning' : 'info', members.find(({ id }) => id === peer)] as const
-    return [
-      {
-        code: shown.code!,
-        variant: 'left',
-        severity,
-        message,
-        remedy: REMEDY,
-        events,
-        shown,
-        recovery: undefined,
-        peer,
-        suspect,
-      },
-    ]
+    return [{ code: shown.code!, variant: 'left', severity, message, remedy: REMEDY, events, shown, peer, suspect }]
   })
 }
 

@@ -42,7 +42,7 @@ export interface DirectoryOptions {
 
 export async function examineDirectories(
   inputs: Inputs,
-  { members, suspects, signal, progress }: DirectoryOptions,
+  { members, suspects, ...context }: DirectoryOptions,
 ): Promise<{ examined: readonly ExaminedDirectory[]; findings: readonly DiagnosisFinding[] }> {
   const examined: ExaminedDirectory[] = []
   const findings: DiagnosisFinding[] = []
@@ -72,6 +72,7 @@ export async function examineDirectories(
       for (const path of [directory, layout.dataDir.value, layout.dataLogDir.value]) covered.add(canonical(path))
       const [server, role] = [nearestRelease(member?.version ?? '')?.name, member?.role]
       const result = await diagnose({
+        ...context,
         dir: directory,
         config,
         logDir,
@@ -79,8 +80,6 @@ export async function examineDirectories(
         role,
         jvmFlags: [],
         peers: [],
-        signal,
-        progress,
       })
       const flags = Object.entries({ config, 'log-dir': logDir, server, role }).flatMap(([name, value]) =>
         value ? [`--${name}`, value] : [],
@@ -138,14 +137,8 @@ function namedInLog(member: Member): readonly Candidate[] {
   const local = config !== undefined && isAbsolute(config) && statOf(config)?.isFile() ? dataDirOf(config) : undefined
   const directory = dataDir ?? local
   if (directory === undefined || !isAbsolute(directory) || !storeAt(directory).isVersioned) return []
-  return [
-    {
-      directory,
-      config: local !== undefined && isSamePath(local, directory) ? config : undefined,
-      foundIn: 'log',
-      member,
-    },
-  ]
+  const isConfigured = local !== undefined && isSamePath(local, directory)
+  return [{ directory, config: isConfigured ? config : undefined, foundIn: 'log', member }]
 }
 
 function memberOf(

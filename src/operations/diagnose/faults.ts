@@ -151,7 +151,6 @@ export function expiringClients({ events }: History): readonly Problem[] {
           message,
           events: own,
           shown,
-          recovery: undefined,
           recurs: true,
         },
       ]

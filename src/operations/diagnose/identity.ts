@@ -8,13 +8,14 @@ import { lastTime, listText, namesOf, occurrences, type Problem, restartAfter, s
 /** Members that start an election together have dialed their peers within this time. */
 const DIALING_MS = 10_000
 const REPEATED = 3
+const LISTS_DIFFER = { code: 'diagnose.server-lists-differ', severity: 'warning' } as const
 
 export function duplicateIds({ members }: History): readonly Problem[] {
   return [...groupBy(members, ({ id, name }) => id ?? name).values()].flatMap((duplicates): Problem[] => {
     const all = duplicates.flatMap(({ events }) => events).sort((a, b) => a.order - b.order)
     const claims = all.filter(({ kind }) => kind === 'duplicate-id')
     const { id, name } = duplicates[0]!
-    const problem = { code: 'diagnose.duplicate-id', severity: 'error', recovery: undefined } as const
+    const problem = { code: 'diagnose.duplicate-id', severity: 'error' } as const
     if (duplicates.length === 1) {
       if (claims.length === 0) return []
       const recovery = restartAfter(claims.at(-1)!)
@@ -53,12 +54,10 @@ export function unsharedPeers({ members, events }: History): readonly Problem[] 
     const peers = group.map(({ peer }) => String(peer)).sort()
     const others = [...new Set(group.flatMap((one) => one.others))].map(({ name }) => name)
     return {
-      code: 'diagnose.server-lists-differ',
-      severity: 'warning',
+      ...LISTS_DIFFER,
       message: `the server lists differ: ${names} dialed server${peers.length > 1 ? 's' : ''} ${listText(peers)}, which ${listText(others)} never dialed`,
       events: own,
       shown: own.at(-1)!,
-      recovery: undefined,
     }
   })
 }
@@ -78,9 +77,7 @@ export function unlistedPeers({ members, events }: History): readonly Problem[] 
     const isTransient = occurrences(all) < REPEATED && shown.member.states.length > 0
     if (hasJoined || isTransient || servingAfter(shown) !== undefined) return []
     const message = `the server lists differ: server ${peer} takes part in elections, but is not a voter in the list of ${namesOf(all)}`
-    return [
-      { code: 'diagnose.server-lists-differ', severity: 'warning', message, events: all, shown, recovery: undefined },
-    ]
+    return [{ ...LISTS_DIFFER, message, events: all, shown }]
   })
 }
 
@@ -104,6 +101,6 @@ export function loopbackBinds({ members, events }: History, symptoms: readonly P
     const shown = member.events.findLast(({ kind }) => kind === 'listening')
     if (related.length === 0 || shown === undefined) return []
     const message = `${name} listens for its peers on the loopback address ${address}, which other hosts cannot reach`
-    return [{ code: 'diagnose.loopback-bind', severity: 'error', message, events: [shown], shown, recovery: undefined }]
+    return [{ code: 'diagnose.loopback-bind', severity: 'error', message, events: [shown], shown }]
   })
 }

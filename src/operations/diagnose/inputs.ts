@@ -45,6 +45,8 @@ const ZOOKEEPER_TEXT = /zookeeper|\[myid|QuorumPeer/i
 /** These directories are searched first, because the search may stop at its entry limit. */
 const LIKELY_DIRECTORY = /zoo|zk|kafka|^(?:var|logs?)$/i
 const VIRTUAL_DIRECTORY = /^\/(?:proc|sys|dev)$/
+const PASS_ARCHIVE = 'Pass it as an argument, with a name that ends in .tar, .tar.gz, .tgz or .zip.'
+const PASS_JOURNAL = 'Pass the output of "journalctl --file FILE -o short-iso-precise".'
 
 export function incomplete(severity: Severity, message: string, file?: string, remedy?: string): DiagnosisFinding {
   return { ...serverLogFinding('diagnose.incomplete', severity, message, { file, remedy }), source: 'input' }
@@ -145,25 +147,11 @@ function kindOf(file: string, isArgument: boolean): 'log' | 'config' | 'data' | 
     return 'data'
   if (CONFIG_NAME.test(name) && !name.includes('sample')) return 'config'
   if (isArgument && CONFIG_KEY.test(text) && !LOG_LINE.test(text)) return 'config'
-  if (archiveFormat(file) !== undefined) {
-    return incomplete(
-      'info',
-      'the archive was not opened',
-      file,
-      'Pass it as an argument, with a name that ends in .tar, .tar.gz, .tgz or .zip.',
-    )
-  }
+  if (archiveFormat(file) !== undefined) return incomplete('info', 'the archive was not opened', file, PASS_ARCHIVE)
   const compressionHint = head.length < 4 ? undefined : decompressHint(head.readInt32BE())
   if (compressionHint !== undefined)
     return mayBeLog ? incomplete('warning', 'the file was not read', file, compressionHint) : 'other'
-  if (text.startsWith('LPKSHHRH')) {
-    return incomplete(
-      'info',
-      'the binary journal was not read',
-      file,
-      'Pass the output of "journalctl --file FILE -o short-iso-precise".',
-    )
-  }
+  if (text.startsWith('LPKSHHRH')) return incomplete('info', 'the binary journal was not read', file, PASS_JOURNAL)
   return mayBeLog || text.startsWith('\x1f\x8b') || !text.includes('\0') ? 'log' : 'other'
 }
 

@@ -6,7 +6,7 @@ import { CLIENT_LOG_FINDINGS } from '../../serverlog/client-findings.ts'
 import { SERVER_LOG_FINDINGS } from '../../serverlog/findings.ts'
 import type { LeaderlessPeriod } from '../../serverlog/leaderless.ts'
 import type { History, Member } from '../../serverlog/members.ts'
-import type { FindingCatalogue, Severity } from '../../support/finding.ts'
+import type { FindingCatalogue } from '../../support/finding.ts'
 import { isLongStall } from './causality.ts'
 import { clientProblems } from './clients.ts'
 import { departedMembers } from './departures.ts'
@@ -23,15 +23,11 @@ import { type DiagnosisFinding, isoOrNull } from './result.ts'
 import { startFailures } from './start-failures.ts'
 import { exits, unexplained } from './unexplained.ts'
 
-export interface LogFinding {
+export interface LogFinding extends Pick<Ranked, 'impact' | 'incident' | 'root'> {
   readonly finding: DiagnosisFinding
   readonly member: Member
   /** The ids of all members that the finding is about. */
   readonly memberIds: readonly (number | null)[]
-  /** See `Ranked`. */
-  readonly impact: Severity
-  readonly incident: Ranked['incident']
-  readonly root: Ranked['root']
   /** Whether the root cause of the incident is recent enough to explain the present state. */
   readonly isActive: boolean
 }

@@ -9,7 +9,7 @@ import { asUtf8, type ScannedLog, scanLog } from '../../serverlog/read.ts'
 import { isKind } from '../../support/errors.ts'
 import { groupBy } from '../../support/group.ts'
 import type { Progress } from '../../support/progress.ts'
-import { offsetName, type TimeZone } from '../../support/time-zone.ts'
+import { offsetName, type TimeZone, timeZoneOf } from '../../support/time-zone.ts'
 import { type Inputs, incomplete } from './inputs.ts'
 import { markProbes } from './probes.ts'
 import type { DiagnosedLog, DiagnosisFinding, RoutineRecords } from './result.ts'
@@ -25,7 +25,7 @@ export interface LogOptions {
 export interface LogOrigin {
   /** Undefined if the log may belong to another server on the same host. */
   readonly id: number | undefined
-  readonly timeZone: LogOptions['timeZone']
+  readonly timeZone: string | null
   /** How far the member's clock is ahead. */
   readonly clockOffsetMs: number
   readonly year: number
@@ -73,7 +73,7 @@ export async function readServerLogs(
       }
       const origin = origins.get(file)
       const year = origin?.year ?? (statOf(file)?.mtime ?? new Date()).getUTCFullYear()
-      const [zone, clockOffsetMs] = [(timeZone ?? origin?.timeZone)?.zone, origin?.clockOffsetMs ?? 0]
+      const [zone, clockOffsetMs] = [timeZone?.zone ?? hostZoneOf(origin), origin?.clockOffsetMs ?? 0]
       try {
         scanned.push(await scanLog(file, await asUtf8(read), { store, zone, year, clockOffsetMs }))
       } finally {
@@ -99,7 +99,7 @@ export async function readServerLogs(
   const recognized = new Set([...serverFiles, ...history.clients.flatMap(({ files }) => files)])
   const logs = scanned
     .filter(({ file }) => recognized.has(file))
-    .map((log) => describe(log, timeZone?.name, origins.get(log.file)?.timeZone?.name))
+    .map((log) => describe(log, timeZone?.name, origins.get(log.file)))
   for (const { file } of scanned.filter(({ file, lines }) => named.has(file) && !recognized.has(file) && lines > 0)) {
     const remedy = 'Pass the log of a server, or of an application that uses ZooKeeper.'
     findings.push(incomplete('info', 'the file has no messages of a ZooKeeper server or client', file, remedy))
@@ -111,15 +111,15 @@ export async function readServerLogs(
     const has = (level: string): boolean => own.some(({ levels }) => levels.has(level))
     if (has('INFO') || (has('WARN') && own.every(({ file, lines }) => lines < FRAGMENT_LINES && !origins.has(file))))
       return undefined
-    return has('WARN')
-      ? 'no INFO lines'
-      : has('ERROR')
-        ? 'only errors'
-        : events.length === 0
-          ? 'no server records'
-          : undefined
+    if (has('WARN')) return 'no INFO lines'
+    if (has('ERROR')) return 'only errors'
+    return events.length === 0 ? 'no server records' : undefined
   })
   return { history, completeSince: store.droppedUntil, logs, findings, routine, muted }
+}
+
+function hostZoneOf(origin: LogOrigin | undefined): TimeZone | undefined {
+  return origin?.timeZone ? timeZoneOf(origin.timeZone) : undefined
 }
 
 function routineIn(streams: readonly Stream[]): readonly RoutineRecords[] {
@@ -157,12 +157,12 @@ function identify(
 function describe(
   { file, lines, offsets }: ScannedLog,
   zoneName: string | undefined,
-  hostZone: string | undefined,
+  origin: LogOrigin | undefined,
 ): DiagnosedLog {
   if (offsets.length === 0) return { file, lines, timeZone: null, timeZoneStatus: null }
   if (!offsets.some(Number.isNaN))
     return { file, lines, timeZone: offsets.map(offsetName).join(', '), timeZoneStatus: 'inferred' }
-  if (zoneName === undefined && hostZone !== undefined)
-    return { file, lines, timeZone: hostZone, timeZoneStatus: 'collected' }
+  if (zoneName === undefined && hostZoneOf(origin) !== undefined)
+    return { file, lines, timeZone: origin!.timeZone, timeZoneStatus: 'collected' }
   return { file, lines, timeZone: zoneName ?? 'UTC', timeZoneStatus: zoneName === undefined ? 'assumed' : 'given' }
 }

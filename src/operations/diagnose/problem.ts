@@ -18,7 +18,7 @@ export interface Problem {
   readonly events: readonly MemberEvent[]
   /** The event that the finding quotes. */
   readonly shown: MemberEvent
-  readonly recovery: Recovery | undefined
+  readonly recovery?: Recovery | undefined
   /** The id of the peer that the events are about. */
   readonly peer?: number | undefined
   /** Whether the events are failed starts. */

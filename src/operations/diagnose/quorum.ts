@@ -67,7 +67,7 @@ export function failedJoins({ members }: History): readonly Problem[] {
     const shown = events.findLast(({ kind, subject }) => kind === 'join-failed' && subject === undefined)
     if (shown === undefined || nextLastingService(shown) !== undefined) return []
     const message = `${name} failed to take its role after an election: ${rootCauseText(shown.text)}`
-    return [{ code: shown.code!, severity: 'warning', message, events: [shown], shown, recovery: undefined }]
+    return [{ code: shown.code!, severity: 'warning', message, events: [shown], shown }]
   })
 }
 
@@ -203,7 +203,7 @@ export function snapshotTransfers(history: History, present: Present | undefined
     if (known.length > 0 ? !isWaiting : !(ageMs >= RESTART_MS && ageMs < MAX_PAUSE_MS)) return []
     const [since, peer] = [atTime(shown.time).replace('at', 'since'), id ?? undefined]
     const message = `${name} has been receiving a snapshot from the leader${since}`
-    return [{ code: shown.code!, severity: 'warning', message, events: [shown], shown, recovery: undefined, peer }]
+    return [{ code: shown.code!, severity: 'warning', message, events: [shown], shown, peer }]
   })
 }
 
@@ -224,5 +224,5 @@ export function missingLeader({ members, end }: History, periods: readonly Leade
   events.sort((a, b) => a.order - b.order)
   const waited = events[0]!.member.lastTime - events[0]!.time
   const message = `${namesOf(events)} had no leader when the logs end${waited > 0 ? `, after ${secondsText(waited)}` : ''}`
-  return [{ code: 'diagnose.no-leader', severity: 'error', message, events, shown: events[0]!, recovery: undefined }]
+  return [{ code: 'diagnose.no-leader', severity: 'error', message, events, shown: events[0]! }]
 }

@@ -8,13 +8,9 @@ export function describeServers(
   members: readonly Member[],
   examined: readonly ExaminedDirectory[],
 ): readonly DiagnosedServer[] {
+  const directoryOf = (member: Member): ExaminedDirectory | undefined => examined.find((one) => one.member === member)
   return [
-    ...members.map((member) =>
-      serverOf(
-        member,
-        examined.find((one) => one.member === member),
-      ),
-    ),
+    ...members.map((member) => serverOf(member, directoryOf(member))),
     ...examined.filter(({ member }) => member === undefined).map((one) => serverOf({}, one)),
   ]
 }

@@ -116,7 +116,6 @@ function summarize(
     message: `${namesOf(events)} logged ${what}`,
     events,
     shown: events[0]!,
-    recovery: undefined,
     recurs: !events[0]!.member.isClient,
   })
   return [

@@ -13,11 +13,9 @@ import { type TopClient, topClient } from '../../net/observe/connections.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { type BackupFacts, backupFacts } from './backup.ts'
 import type { CertificateValidity } from './certs/validity.ts'
-import { type CountSamples, recount } from './count-spread.ts'
-import { type DataFacts, dataFacts } from './data.ts'
+import { type CountSamples, type DataFacts, dataFacts, recount } from './data.ts'
 import type { HostDetails, LocalFacts } from './local.ts'
-import type { Measured } from './measure.ts'
-import type { Progress } from './progress.ts'
+import type { Measured, Progress } from './measure.ts'
 import type { Rule } from './rule.ts'
 
 export interface HealthDetails {
@@ -87,7 +85,9 @@ export async function collectDetails(
   const [clientPorts, nextStarts, certificates, clients, data, recounted, backup] = await Promise.all([
     probing,
     hostDetails !== null && isSelected('health.next-start')
-      ? nextStartsOf(overview, target, hostDetails, signal)
+      ? import('./next-start.ts').then(({ nextStartsOf }) =>
+          nextStartsOf(overview, hostDetails.surveys, target, signal),
+        )
       : undefined,
     isSelected('health.certificate-expiry')
       ? probing.then((ports) => certificatesOf(target, overview, hostDetails?.configs ?? [], ports, options))
@@ -121,22 +121,6 @@ function withHostMetrics(member: ObservedMember, { metrics }: HostDetails): Obse
   if (answer === null) return member
   const all = new Map([...(metrics.get(memberKey(member)) ?? []), ...answer.metrics])
   return { ...member, answer: { ...answer, metrics: all } }
-}
-
-async function nextStartsOf(
-  overview: Overview,
-  target: Target,
-  { surveys }: HostDetails,
-  signal: AbortSignal,
-): Promise<HealthDetails['nextStarts']> {
-  const judged = (await import('./next-start.ts')).judgeNextStarts(overview, surveys, target)
-  const { changedClientStores } = await import('./client-stores.ts')
-  const entries = overview.members.map(async (member) => {
-    const key = memberKey(member)
-    const stores = await changedClientStores(member, surveys.get(key), target, signal)
-    return [key, [...(judged.get(key) ?? []), ...stores]] as const
-  })
-  return new Map(await Promise.all(entries))
 }
 
 async function clientPortsOf(

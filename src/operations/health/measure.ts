@@ -1,12 +1,18 @@
-/* Measures latency during the check, unless the previous run is conclusive. This takes at most one timeout. */
-
+/* Measures latency and progress during the check, unless the previous run is conclusive. Each takes about one timeout. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { accessOf } from '../../ensemble/access.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
-import { memberKey } from '../../ensemble/overview.ts'
+import { memberKey, type Overview } from '../../ensemble/overview.ts'
 import { remainingTimeoutMs } from '../../net/exchange.ts'
 import { resample } from '../../net/observe/ensemble.ts'
-import { isInQuorum, type Metrics, type ObservedMember, type ObserveOptions, stateOf } from '../../net/observe/model.ts'
+import {
+  isInQuorum,
+  type Metrics,
+  type ObservedMember,
+  type ObserveOptions,
+  sessionTimeoutOf,
+  stateOf,
+} from '../../net/observe/model.ts'
 import { clientEndpoint } from '../../net/observe/source.ts'
 import { FSYNCS, hasRecentRun, latencyOf, lowestLimit, READS, REQUESTS, type Timer, WRITES } from './latency.ts'
 import type { LimitsOf } from './limits.ts'
@@ -65,7 +71,7 @@ export async function measureLatency(
   return { samples, write: ms === undefined ? undefined : { member: memberKey(member), ms } }
 }
 
-export const acceptsWrites = (member: ObservedMember): boolean =>
+const acceptsWrites = (member: ObservedMember): boolean =>
   (isInQuorum(member) || stateOf(member) === 'standalone') && !member.answer!.refusesClients
 
 /** On an idle server, only a write this many times slower than the limit justifies a session. */
@@ -105,4 +111,56 @@ async function fastestSession(
     if (timed.outcome === 'timeout') break
   }
   return times.length === 0 ? undefined : Math.min(...times)
+}
+
+export type Progress =
+  | { readonly kind: 'working' | 'unknown' }
+  | { readonly kind: 'stalled'; readonly waitedMs: number; readonly outstanding: number }
+
+/** A busy server applies a write in this time, and so needs no session. */
+const PAUSE_MS = 100
+/** A server that closes the connection sooner has refused the session. A later close is the session's own timeout. */
+const REFUSAL_MS = 2000
+
+const outstandingOf = (member: ObservedMember): number => metric(member, 'outstanding_requests') ?? 0
+
+/**
+ * The progress of each serving member that has outstanding requests, by `memberKey`. Latency cannot show a hung fsync,
+ * because only completed requests are measured. The evidence is in srvr, so the default whitelist is enough.
+ */
+export async function measureProgress(
+  { members }: Overview,
+  target: Target,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, Progress>> {
+  const waiting = members.filter(
+    (member) => acceptsWrites(member) && outstandingOf(member) > 0 && sessionTimeoutOf(member) === undefined,
+  )
+  if (waiting.length === 0) return new Map()
+  const options = { ...(await accessOf(target)), signal }
+  await sleep(PAUSE_MS, undefined, { signal })
+  return new Map(
+    await Promise.all(waiting.map(async (member) => [memberKey(member), await progressOf(member, options)] as const)),
+  )
+}
+
+/** A queue that does not move is only a suspicion: it may consist of reads, or the counter may have leaked. */
+async function progressOf(member: ObservedMember, options: ObserveOptions): Promise<Progress> {
+  const sinceFirstSample = async (): Promise<'working' | 'unknown' | 'unchanged'> => {
+    const later = (await resample([member], options))[0]!
+    if (!acceptsWrites(later) || later.answer!.zxid === null) return 'unknown'
+    return later.answer!.zxid === member.answer!.zxid && outstandingOf(later) > 0 ? 'unchanged' : 'working'
+  }
+  const first = await sinceFirstSample()
+  if (first !== 'unchanged') return { kind: first }
+  const endpoint = clientEndpoint({ address: member.address, tls: options.tls })
+  if (endpoint === null) return { kind: 'unknown' }
+  const { timeSession } = await import('../../net/client/session-probe.ts')
+  const session = await timeSession({ host: member.address.host, ...endpoint }, options)
+  if (session?.outcome === 'granted') return { kind: 'working' }
+  if (session === undefined || (session.outcome === 'closed' && session.ms < REFUSAL_MS)) return { kind: 'unknown' }
+  // An overloaded server may not reach the session in time, but it applies the writes that are queued before it.
+  const last = await sinceFirstSample()
+  if (last !== 'unchanged') return { kind: last }
+  return { kind: 'stalled', waitedMs: Math.round(session.ms), outstanding: outstandingOf(member) }
 }

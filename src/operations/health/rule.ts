@@ -48,21 +48,11 @@ export interface Rule {
 
 type RuleDefinition = FindingExplanation & Pick<Rule, 'code'> & Partial<Omit<Rule, 'explanation' | 'check'>>
 
-export function rule(
-  {
-    code,
-    limits,
-    expectedInMaintenance = true,
-    perMember = false,
-    event = false,
-    lasts,
-    storedMetrics = [],
-    counts = [],
-    ...explanation
-  }: RuleDefinition,
-  check: Rule['check'],
-): Rule {
-  return { code, explanation, limits, expectedInMaintenance, perMember, event, lasts, storedMetrics, counts, check }
+const DEFAULTS = { expectedInMaintenance: true, perMember: false, event: false, storedMetrics: [], counts: [] }
+
+export function rule(definition: RuleDefinition, check: Rule['check']): Rule {
+  const { summary, cause, evidence, remedy, source, ...settings } = definition
+  return { ...DEFAULTS, ...settings, explanation: { summary, cause, evidence, remedy, source }, check }
 }
 
 type MemberIssue = Omit<Issue, 'member'>

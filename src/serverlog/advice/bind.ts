@@ -20,7 +20,6 @@ export const BIND_ADVICE: readonly Advice[] = [
     PORTS.map(([name, when, setting]) => ({
       variant: `${name.toLowerCase()}-port`,
       when,
-      subject: LISTEN_ADDRESS,
       phrase: `found its ${name} port[ {}] in use`,
       remedy: `Find the process with "ss -ltnp"; it may be an earlier server that is still running. If it is another program, free the port, or change ${setting}.`,
     })),
@@ -31,7 +30,6 @@ export const BIND_ADVICE: readonly Advice[] = [
       {
         variant: 'own-name',
         when: /^(?=.*(?:while listening|t bind to))[\s\S]*(?:Unresolved address|UnknownHost)/,
-        subject: LISTEN_ADDRESS,
         phrase: 'could not resolve its own address[ {}] to listen on it',
         remedy:
           'Fix the server.N entry or the DNS record, or set quorumListenOnAllIPs=true. In Kubernetes, set publishNotReadyAddresses on the headless service.',
@@ -44,14 +42,12 @@ export const BIND_ADVICE: readonly Advice[] = [
       {
         variant: 'client-address-not-local',
         when: /Cannot assign requested address[\s\S]*(?:ServerCnxnFactory|AdminServer|jetty)/,
-        subject: LISTEN_ADDRESS,
         phrase: 'could not listen for clients, because the address[ {}] is not on its host',
         remedy: 'Correct clientPortAddress, admin.serverAddress, or the client address in the server.N entry.',
       },
       {
         variant: 'address-not-local',
         when: /Cannot assign requested address/,
-        subject: LISTEN_ADDRESS,
         phrase: 'could not listen on its own address[ {}], which is not on its host',
         remedy:
           'First check that myid has the N of the server.N entry for this host. Then compare that entry and its DNS record with "ip address". For a public, NAT or service address, set quorumListenOnAllIPs=true. Otherwise correct the entry or the record.',
@@ -59,7 +55,6 @@ export const BIND_ADVICE: readonly Advice[] = [
       {
         variant: 'port-denied',
         when: /Permission denied|Operation not permitted/,
-        subject: LISTEN_ADDRESS,
         phrase: 'was not permitted to listen on a port[ ({})]',
         remedy: 'Use a port above 1023, or grant CAP_NET_BIND_SERVICE. For other ports, check the SELinux policy.',
       },
@@ -67,18 +62,16 @@ export const BIND_ADVICE: readonly Advice[] = [
       ...PORTS.filter(([name]) => name !== 'quorum' && name !== 'election').map(([name, when, setting]) => ({
         variant: `${name.toLowerCase()}-port`,
         when,
-        subject: LISTEN_ADDRESS,
         phrase: `could not listen on its ${name} port[ {}]`,
         remedy: `Check whether the port is in use ("ss -ltnp"), and whether its address is on this host ("ip address"). If it is in use, change ${setting}.`,
       })),
       ...(['quorum', 'election'] as const).map((port) => ({
         variant: `${port}-port`,
         when: port === 'quorum' ? /Leader/ : /[Ll]isten/,
-        subject: LISTEN_ADDRESS,
         phrase: `could not listen on its ${port} port[ {}]`,
         remedy:
           'Check whether the port is in use ("ss -ltnp"), and whether the address in the server.N entry resolves to this host. Behind NAT or a service, set quorumListenOnAllIPs=true.',
       })),
     ],
   ),
-]
+].map((advice) => ({ ...advice, subject: LISTEN_ADDRESS }))

@@ -28,23 +28,30 @@ function isTlsHandshake(length: number): boolean {
   return length >>> 16 === 0x1603
 }
 
-function symptom(
-  kind: SymptomKind,
-  code: string,
-  literals: readonly string[],
-  rest: Partial<Rule> = {},
-): readonly Rule[] {
-  return rules(literals, { kind, code, ...rest })
+/** The codes that are not named after their kind. */
+const CODES: Readonly<Partial<Record<SymptomKind, string>>> = {
+  'digest-mismatch': 'data.digest-mismatch',
+  'disk-full': 'data.disk-full',
+  'election-stalled': 'diagnose.no-leader',
+  'join-failed': 'diagnose.election-loop',
+  'not-serving': 'diagnose.no-leader',
+  'quorum-lost': 'diagnose.no-leader',
+  'sasl-failure': 'diagnose.sasl',
+  'session-expired': 'diagnose.session-expiry',
+  'ticket-expiry': 'diagnose.sasl',
+  'tls-failure': 'diagnose.tls',
+  'unlisted-peer': 'diagnose.server-lists-differ',
+}
+
+function symptom(kind: SymptomKind, literals: readonly string[], rest: Partial<Rule> = {}): readonly Rule[] {
+  return rules(literals, { kind, code: CODES[kind] ?? `diagnose.${kind}`, ...rest })
 }
 
 export const RUNTIME_RULES: readonly Rule[] = [
-  ...symptom(
-    'disk-full',
-    'data.disk-full',
-    ['No space left on device', 'Disk quota exceeded', 'not enough space on the disk'],
-    { isGeneric: true },
-  ),
-  ...symptom('out-of-memory', 'diagnose.out-of-memory', ['OutOfMemoryError'], {
+  ...symptom('disk-full', ['No space left on device', 'Disk quota exceeded', 'not enough space on the disk'], {
+    isGeneric: true,
+  }),
+  ...symptom('out-of-memory', ['OutOfMemoryError'], {
     // The JVM flags that zkServer.sh passes and prints contain the same word.
     pattern: /(?<!On)OutOfMemoryError/,
     startCode: 'data.heap',
@@ -52,7 +59,6 @@ export const RUNTIME_RULES: readonly Rule[] = [
   }),
   ...symptom(
     'out-of-memory',
-    'diagnose.out-of-memory',
     [
       'insufficient memory for the Java Runtime',
       'pthread_create failed',
@@ -61,105 +67,103 @@ export const RUNTIME_RULES: readonly Rule[] = [
     ],
     { isGeneric: true },
   ),
-  ...symptom('open-files', 'diagnose.open-files', ['Too many open files'], { isGeneric: true }),
-  ...symptom('port-in-use', 'diagnose.admin-port-in-use', ['Address already in use', 'Address in use'], {
+  ...symptom('open-files', ['Too many open files'], { isGeneric: true }),
+  ...symptom('port-in-use', ['Address already in use', 'Address in use'], {
+    code: 'diagnose.admin-port-in-use',
     // A standalone server exits on this error.
     trace: /^(?!.*exiting abnormally|[\s\S]*ZooKeeperServerMain).*Problem starting AdminServer/,
   }),
-  ...symptom('port-in-use', 'diagnose.port-in-use', ['Address already in use', 'Address in use'], { isGeneric: true }),
-  ...symptom('bind-failed', 'diagnose.peer-unresolved', ['Unresolved address', 'UnknownHostException'], {
+  ...symptom('port-in-use', ['Address already in use', 'Address in use'], { isGeneric: true }),
+  ...symptom('bind-failed', ['Unresolved address', 'UnknownHostException'], {
+    code: 'diagnose.peer-unresolved',
     pattern: /while listening|t bind to/,
   }),
-  ...symptom('bind-failed', 'diagnose.bind-failed', ['BindException'], { isGeneric: true }),
-  ...symptom('bind-failed', 'diagnose.bind-failed', [
+  ...symptom('bind-failed', ['BindException'], { isGeneric: true }),
+  ...symptom('bind-failed', [
     'Leader failed to initialize any of the following sockets',
     "Couldn't bind to",
     'leaving the listener thread',
     'Leaving listener thread for address',
   ]),
-  ...symptom('duplicate-id', 'diagnose.duplicate-id', ['from a server with our own ID']),
-  ...symptom('slow-fsync', 'diagnose.slow-fsync', ['fsync-ing the write ahead log'], {
+  ...symptom('duplicate-id', ['from a server with our own ID']),
+  ...symptom('slow-fsync', ['fsync-ing the write ahead log'], {
     pattern: /ahead log(?: in (?:SyncThread:(?<id>[1-9]\d*)|.*?) took (?<value>\d+) ?ms)?/,
   }),
-  ...symptom('jvm-pause', 'diagnose.jvm-pause', ['Detected pause in JVM or host'], {
+  ...symptom('jvm-pause', ['Detected pause in JVM or host'], {
     pattern: /JVM or host(?:.*? approximately (?<value>\d+))?/,
     isGeneric: true,
   }),
-  ...symptom('digest-mismatch', 'data.digest-mismatch', ['First digest mismatch on txn', 'Digests are not matching']),
-  ...symptom('connection-limit', 'diagnose.connection-limit', [' - max is ', 'Too many connections max allowed']),
-  ...symptom('client-ahead', 'diagnose.client-ahead', ['as it has seen zxid'], {
+  ...symptom('digest-mismatch', ['First digest mismatch on txn', 'Digests are not matching']),
+  ...symptom('connection-limit', [' - max is ', 'Too many connections max allowed']),
+  ...symptom('client-ahead', ['as it has seen zxid'], {
     pattern: /seen zxid(?: (?<seen>0x[0-9a-f]{1,16}) our last zxid is (?<own>0x[0-9a-f]{1,16}))?/,
   }),
-  ...symptom('session-expired', 'diagnose.session-expiry', ['Expiring session 0x']),
+  ...symptom('session-expired', ['Expiring session 0x']),
   { literal: 'Invalid session 0x', kind: 'session-invalid', pattern: new RegExp(`for client (?<address>${ADDRESS})`) },
-  ...symptom('leader-epoch-behind', 'diagnose.leader-epoch-behind', [
+  ...symptom('leader-epoch-behind', [
     'is less than accepted epoch',
     'is less than our accepted epoch',
     'Epoch of leader is lower',
   ]),
 
-  ...symptom('oversized-packet', 'diagnose.oversized-packet', ['Len error'], {
+  ...symptom('oversized-packet', ['Len error'], {
     pattern: CLIENT_LENGTH,
     accepts: isRealLength,
     trace: new RegExp(`^(?!.*${WITHOUT_SESSION})`),
   }),
-  ...symptom('oversized-packet', 'diagnose.oversized-packet', ['Unreasonable length'], {
+  ...symptom('oversized-packet', ['Unreasonable length'], {
     pattern: QUORUM_LENGTH,
     accepts: isRealLength,
     trace: new RegExp(`^(?!.*${WITHOUT_SESSION})`),
   }),
-  ...symptom('client-mismatch', 'diagnose.client-mismatch', ['Unreasonable length'], {
+  ...symptom('client-mismatch', ['Unreasonable length'], {
     pattern: new RegExp(`${WITHOUT_SESSION}|Exception caught.*Cnxn|Cnxn.*Exception caught`),
   }),
-  ...symptom('client-mismatch', 'diagnose.client-mismatch', [
+  ...symptom('client-mismatch', [
     'requested but reconfig feature is disabled',
     'packet at server of unknown type',
     'Missing AuthenticationProvider for',
     'No authentication provider for scheme',
   ]),
-  ...symptom('tls-failure', 'diagnose.tls', ['Len error'], { pattern: CLIENT_LENGTH, accepts: isTlsHandshake }),
-  ...symptom('tls-failure', 'diagnose.tls', ['Invalid server id'], {
+  ...symptom('tls-failure', ['Len error'], { pattern: CLIENT_LENGTH, accepts: isTlsHandshake }),
+  ...symptom('tls-failure', ['Invalid server id'], {
     pattern: /server id: (?<value>\d+)/,
     accepts: (value) => isTlsHandshake(Math.floor(value / 2 ** 32)),
   }),
-  ...symptom('foreign-protocol', 'diagnose.foreign-protocol', ['Len error'], { pattern: FOREIGN_LENGTH }),
-  ...symptom('foreign-protocol', 'diagnose.foreign-protocol', ['Unreasonable length'], {
+  ...symptom('foreign-protocol', ['Len error'], { pattern: FOREIGN_LENGTH }),
+  ...symptom('foreign-protocol', ['Unreasonable length'], {
     pattern: /(?:LearnerHandler|while sock still open|Closing connection to \/)[\s\S]*length = (?<bytes>-?\d{1,10})\b/,
   }),
-  ...symptom('foreign-protocol', 'diagnose.foreign-protocol', ['First packet '], {
+  ...symptom('foreign-protocol', ['First packet '], {
     pattern: /First packet (?<bytes>-?\d{3,10}),/,
   }),
   // The versions of the election protocol have five digits.
-  ...symptom('foreign-protocol', 'diagnose.foreign-protocol', ['unrecognized protocol version'], {
+  ...symptom('foreign-protocol', ['unrecognized protocol version'], {
     pattern: /protocol version (?<bytes>-\d{11,19})\b/,
   }),
-  ...symptom(
-    'foreign-protocol',
-    'diagnose.client-on-election-port',
-    ['Connection broken for id', 'Invalid server id'],
-    {
-      pattern: /(?:for id|server id:) (?<bytes>(?<value>\d{12}))\b(?:, my id = (?<id>\d+))?/,
-      accepts: (id) => foreignBytes(String(id), 8).protocol === 'client',
-    },
-  ),
-  ...symptom('tls-failure', 'diagnose.tls', ['Connection broken for id'], {
+  ...symptom('foreign-protocol', ['Connection broken for id', 'Invalid server id'], {
+    code: 'diagnose.client-on-election-port',
+    pattern: /(?:for id|server id:) (?<bytes>(?<value>\d{12}))\b(?:, my id = (?<id>\d+))?/,
+    accepts: (id) => foreignBytes(String(id), 8).protocol === 'client',
+  }),
+  ...symptom('tls-failure', ['Connection broken for id'], {
     pattern: /for id (?<value>\d{19})\b/,
     accepts: (value) => isTlsHandshake(Math.floor(value / 2 ** 32)),
   }),
-  ...symptom('foreign-protocol', 'diagnose.foreign-protocol', ['Connection broken for id', 'Invalid server id'], {
+  ...symptom('foreign-protocol', ['Connection broken for id', 'Invalid server id'], {
     pattern: FOREIGN_ID,
     trace: /Invalid server id|invalid packet|for id \d{19}/,
   }),
-  ...symptom('unlisted-peer', 'diagnose.server-lists-differ', ['Invalid server id'], {
+  ...symptom('unlisted-peer', ['Invalid server id'], {
     pattern: /server id: (?<subject>\d{1,9})\b/,
   }),
-  ...symptom('unlisted-peer', 'diagnose.server-lists-differ', ['Ignoring notification'], {
+  ...symptom('unlisted-peer', ['Ignoring notification'], {
     pattern: /(?:non-cluster|non-quorum) member (?:sid )?(?<subject>\d{1,9})\b/,
   }),
   ...rules(['Len error'], { kind: 'noise' }),
 
   // A plaintext client starts with the length of its connect request. Probes send other bytes, or close the connection.
-  ...symptom('tls-failure', 'diagnose.tls', [PLAINTEXT_CLIENT], { isGeneric: true, pattern: /record: 0000002[cd]/ }),
+  ...symptom('tls-failure', [PLAINTEXT_CLIENT], { isGeneric: true, pattern: /record: 0000002[cd]/ }),
   ...rules([PLAINTEXT_CLIENT], { kind: 'noise', isGeneric: true, pattern: /TLS record: [0-9a-f]{2}/ }),
   ...rules(['Remote host terminated the handshake', 'Remote host closed connection during handshake'], {
     isGeneric: true,
@@ -167,7 +171,6 @@ export const RUNTIME_RULES: readonly Rule[] = [
   }),
   ...symptom(
     'tls-failure',
-    'diagnose.tls',
     [
       'SSLHandshakeException',
       'NotSslRecordException',
@@ -179,7 +182,7 @@ export const RUNTIME_RULES: readonly Rule[] = [
     ],
     { isGeneric: true },
   ),
-  ...symptom('tls-failure', 'diagnose.tls', [
+  ...symptom('tls-failure', [
     'Failed to verify both host address and host name',
     'Failed to verify host address, and reverse',
     'Failed to create KeyManager',
@@ -191,15 +194,10 @@ export const RUNTIME_RULES: readonly Rule[] = [
     'X509Exception$',
     'supported in NIOServerCnxn',
   ]),
-  ...symptom(
-    'ticket-expiry',
-    'diagnose.sasl',
-    ['TGT cannot be renewed', 'xiting refresh thread', 'refresh thread exit'],
-    {
-      isGeneric: true,
-    },
-  ),
-  ...symptom('sasl-failure', 'diagnose.sasl', [
+  ...symptom('ticket-expiry', ['TGT cannot be renewed', 'xiting refresh thread', 'refresh thread exit'], {
+    isGeneric: true,
+  }),
+  ...symptom('sasl-failure', [
     'failed to SASL authenticate',
     'Failed to authenticate using SASL',
     'Authentication failed against server addr',
@@ -219,38 +217,32 @@ export const RUNTIME_RULES: readonly Rule[] = [
     'DIGEST-MD5 authenticateable users',
     'Learner not trying to authenticate',
   ]),
-  ...symptom('sasl-failure', 'diagnose.sasl', ['SaslException', 'LoginException', 'No JAAS configuration section'], {
+  ...symptom('sasl-failure', ['SaslException', 'LoginException', 'No JAAS configuration section'], {
     isGeneric: true,
     pattern: /^(?![\s\S]*(?:ClientCnxn|SendThread))/,
   }),
 
-  ...symptom('peer-unresolved', 'diagnose.peer-unresolved', ['UnknownHostException', 'UnresolvedAddressException'], {
+  ...symptom('peer-unresolved', ['UnknownHostException', 'UnresolvedAddressException'], {
     pattern: PEER,
   }),
-  ...symptom('peer-unresolved', 'diagnose.peer-unresolved', ['Failed to resolve address']),
-  ...symptom('peer-unresolved', 'diagnose.peer-unresolved', ['Unresolved address', 'UnknownHostException'], {
+  ...symptom('peer-unresolved', ['Failed to resolve address']),
+  ...symptom('peer-unresolved', ['Unresolved address', 'UnknownHostException'], {
     pattern: /connecting to|Failed connect to/,
   }),
-  ...symptom(
-    'peer-unreachable',
-    'diagnose.peer-unreachable',
-    ['Cannot open channel to', 'Cannot open secure channel to'],
-    { pattern: new RegExp(String.raw`channel to (?<subject>\d+)(?: at election address (?<address>${ADDRESS}))?`) },
-  ),
-  ...symptom('join-failed', 'diagnose.election-loop', ['connecting to', 'Failed connect to'], {
+  ...symptom('peer-unreachable', ['Cannot open channel to', 'Cannot open secure channel to'], {
+    pattern: new RegExp(String.raw`channel to (?<subject>\d+)(?: at election address (?<address>${ADDRESS}))?`),
+  }),
+  ...symptom('join-failed', ['connecting to', 'Failed connect to'], {
     pattern: LEADER_ADDRESS,
   }),
   // A leader that has just stopped refuses the first attempt. Only a network fault makes that attempt time out.
-  ...symptom('join-failed', 'diagnose.election-loop', ['connecting to'], {
+  ...symptom('join-failed', ['connecting to'], {
     pattern: new RegExp(`tries=0.*connecting to (?<address>${ADDRESS})`),
     trace: /[Cc]onnect(?:ion)? timed out|NoRouteToHost/,
   }),
-  ...symptom('sync-timeout', 'diagnose.sync-timeout', ['Read timed out'], { pattern: QUORUM_LINK }),
-  ...symptom('sync-timeout', 'diagnose.sync-timeout', [
-    'peer due to transaction timeout',
-    'Waiting for a quorum of followers',
-  ]),
-  ...symptom('join-failed', 'diagnose.election-loop', [
+  ...symptom('sync-timeout', ['Read timed out'], { pattern: QUORUM_LINK }),
+  ...symptom('sync-timeout', ['peer due to transaction timeout', 'Waiting for a quorum of followers']),
+  ...symptom('join-failed', [
     'Timeout while waiting for epoch',
     'Timeout while waiting for NEWLEADER',
     'Follower is ahead of the leader',
@@ -258,20 +250,17 @@ export const RUNTIME_RULES: readonly Rule[] = [
     'connectToLeader exceeded',
     'initLimit exceeded',
   ]),
-  ...symptom('election-stalled', 'diagnose.no-leader', ['Notification time out'], {
+  ...symptom('election-stalled', ['Notification time out'], {
     pattern: /time out: (?<value>\d+)/,
     accepts: (ms) => ms >= STALLED_ELECTION_MS,
   }),
   ...rules(['Notification time out'], { kind: 'noise' }),
   // Skipped early, because each znode path in this frequent message would be classified separately.
   ...rules(['Got user-level KeeperException'], { kind: 'noise' }),
-  ...symptom('quorum-lost', 'diagnose.no-leader', ['Not sufficient followers synced', 'followers, need ']),
-  ...symptom('not-serving', 'diagnose.no-leader', ['ZooKeeperServer not running']),
-  ...rules(['Exception when following the leader', 'Exception when observing the leader'], {
-    kind: 'leader-lost',
-    code: 'diagnose.leader-lost',
-  }),
+  ...symptom('quorum-lost', ['Not sufficient followers synced', 'followers, need ']),
+  ...symptom('not-serving', ['ZooKeeperServer not running']),
+  ...symptom('leader-lost', ['Exception when following the leader', 'Exception when observing the leader']),
   // A 3.4 follower logs no address for its last attempt, unlike for the earlier ones.
   { literal: 'Learner.connectToLeader', kind: 'noise', trace: /ConnectException|timed out|NoRouteToHost/ },
-  ...symptom('fatal-error', 'diagnose.fatal-error', ['Severe unrecoverable error']),
+  ...symptom('fatal-error', ['Severe unrecoverable error']),
 ]

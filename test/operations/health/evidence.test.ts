@@ -138,12 +138,12 @@ test('Nagios output keeps the problems within one NRPE packet, and drops metrics
 test('every command in a remedy receives the target flags', () => {
   const named = Object.entries({ ...HEALTH_FINDINGS, ...CANARY_FINDINGS }).filter(([, { remedy }]) =>
     // An offline command runs on the member, which has no inventory.
-    /zkops (?!that|data repair)\w/.test(remedy),
+    /zkops (?!that|data repair|health check --local)\w/.test(remedy),
   )
   const findings = named.map(([code, { remedy }]) => ({ code, remedy, severity: 'info', message: '' }) as const)
   expect(findings.length).toBeGreaterThan(10)
   for (const { remedy } of withTargetFlags(findings, { flags: ' --ensemble prod' }))
-    expect(remedy).toMatch(/: zkops [a-z /-]+ --ensemble prod$/)
+    expect(remedy).toMatch(/: zkops [a-z /-]+ --ensemble prod$|"zkops roll restart --ensemble prod"/)
 })
 
 test('TLS files that cannot be used are input errors', { tags: ['slow'] }, async () => {

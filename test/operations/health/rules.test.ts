@@ -168,3 +168,19 @@ test('the threshold table in docs/health.md matches the rules', () => {
   })
   expect(table?.split('\n').slice(2)).toEqual(rows.sort())
 })
+
+test('the remedy for slow writes follows the fsync times of all voters', () => {
+  const remedyWith = (...totalsMs: readonly number[]): string | undefined => {
+    const metrics = totalsMs.map((ms, i) => [i + 1, { metrics: { sum_fsynctime: ms, cnt_fsynctime: 10 } }])
+    const before = { sum_fsynctime: 0, cnt_fsynctime: 0 }
+    const { found } = findings({
+      members: Object.fromEntries(metrics),
+      beforeMetrics: { 1: before, 2: before, 3: before },
+      measured: { samples: new Map(), write: { member: '1', ms: 1700 } },
+    })
+    return found.find(({ code }) => code === 'health.update-latency')!.remedy
+  }
+  expect(remedyWith(3, 3, 3)).toMatch(/^The disks are fast. Check the links between the members/)
+  expect(remedyWith(3, 9000, 3)).toMatch(/^Check the transaction log device of server 2,/)
+  expect(remedyWith(3, 3)).toMatch(/^Check the fsync times, the links/)
+})

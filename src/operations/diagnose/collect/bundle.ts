@@ -36,13 +36,7 @@ export interface Bundle extends Manifest {
   readonly directory: string
 }
 
-const COPIES: Readonly<Record<MemberFile, string>> = {
-  config: 'zoo.cfg',
-  dynamic: 'zoo.cfg.dynamic',
-  myid: 'myid',
-  currentEpoch: 'currentEpoch',
-  acceptedEpoch: 'acceptedEpoch',
-}
+const COPIES: Readonly<Partial<Record<MemberFile, string>>> = { config: 'zoo.cfg', dynamic: 'zoo.cfg.dynamic' }
 
 export function memberDirectory(id: number): string {
   return `server-${id}`
@@ -50,7 +44,7 @@ export function memberDirectory(id: number): string {
 
 /** The path of a member's file in the bundle. */
 export function copyOf(id: number, kind: MemberFile): string {
-  return `${memberDirectory(id)}/${COPIES[kind]}`
+  return `${memberDirectory(id)}/${COPIES[kind] ?? kind}`
 }
 
 /** The text of myid or an epoch file. Throws `input.too-long`. */

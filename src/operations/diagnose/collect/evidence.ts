@@ -1,7 +1,6 @@
 /* Opens bundles for the diagnosis, which reads collected data only through this module. */
 import { join } from 'node:path'
 import type { Member } from '../../../serverlog/members.ts'
-import { timeZoneOf } from '../../../support/time-zone.ts'
 import type { LogOrigin } from '../logs.ts'
 import { type LiveState, presentOf } from '../present.ts'
 import type { HostFacts } from '../recovery/evidence.ts'
@@ -81,15 +80,13 @@ function originsOf(bundle: Bundle): (readonly [string, LogOrigin])[] {
   const year = new Date(collectedAt).getUTCFullYear()
   const myids = members.map((member) => myidOf(bundle, member))
   return members.flatMap(({ id: listed, hostname, clockOffsetMs, logs }, i) =>
-    logs.map(({ file, source, timeZone: name }) => {
+    logs.map(({ file, source, timeZone }) => {
       // Peers identify a member by its myid, unless another member has the same id.
       const isUnique = myids[i] !== null && myids.filter((myid) => myid === myids[i]).length === 1
       const readers = members.filter(
         (one) => one.hostname === hostname && one.logs.some((log) => log.source === source),
       )
       const id = hostname !== null && readers.length > 1 ? undefined : isUnique ? Number(myids[i]) : listed
-      const zone = name === null ? undefined : timeZoneOf(name)
-      const timeZone = zone && { name: name!, zone }
       return [join(directory, file), { id, timeZone, clockOffsetMs: clockOffsetMs ?? 0, year }] as const
     }),
   )

@@ -1,5 +1,9 @@
 /* Findings from the state of the members' hosts. */
 import { join, posix } from 'node:path'
+import { DEFAULT_RELEASE_LINE, releaseOf } from '../../../config/release.ts'
+import { type ListedDirectories, parseListing } from '../../../datadir/access/ls-listing.ts'
+import { judgeStart } from '../../../datadir/access/obstacles.ts'
+import { accessCommands, assumptionFindings, obstacleFindings } from '../../../datadir/access/remedies.ts'
 import { numberIn } from '../../../datadir/startup/epoch/files.ts'
 import { simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
 import { DATA_FINDINGS } from '../../../datadir/startup/findings.ts'
@@ -13,11 +17,10 @@ import { incomplete } from '../inputs.ts'
 import { areServing } from '../present.ts'
 import { listText, secondsText } from '../problem.ts'
 import type { DiagnosisFinding, Present } from '../result.ts'
-import { type Bundle, contentOf, type MemberFile } from './bundle.ts'
+import { type Bundle, contentOf, listingOf, type MemberFile } from './bundle.ts'
 import { collectFinding } from './findings.ts'
-import { storedAccessFindings } from './ownership.ts'
+import { unrecognizedLogs } from './own-records.ts'
 import type { CollectedMember } from './result.ts'
-import { unrecognizedLogs } from './unrecognized.ts'
 
 const knownFinding = findingFactory({ ...DATA_FINDINGS, ...SERVER_LOG_FINDINGS })
 
@@ -122,7 +125,9 @@ function missingDirectories({ id, host, directories = [], answered }: CollectedM
 
 /** For a serving member, the health check reports the permissions. A nearly full disk explains a stopped one. */
 function accessFaults(bundle: Bundle, member: CollectedMember, isServing: boolean): readonly Finding[] {
-  return storedAccessFindings(bundle, member).flatMap((finding): Finding[] => {
+  // Bundles of earlier releases store no verdict, but the listing and the free space.
+  const findings = member.access ?? accessFindings(member.id, parseListing(listingOf(bundle, member), member))
+  return findings.flatMap((finding): Finding[] => {
     const isSpace = finding.code === 'data.disk-full'
     const severity = member.answered ? 'warning' : isSpace ? 'error' : finding.severity
     return isServing && !isSpace ? [] : [{ ...finding, severity }]
@@ -141,4 +146,19 @@ function epochFaults(bundle: Bundle, member: CollectedMember): readonly Finding[
   const code = start.why === 'unreadable' ? 'data.epoch-unreadable' : 'data.epoch-accepted'
   const message = `server ${member.id} cannot start with ${start.file}: ${start.message}`
   return [knownFinding(code, 'error', message, { member: String(member.id) })]
+}
+
+export function accessFindings(id: number, { user, dataDir, dataLogDir }: ListedDirectories): readonly Finding[] {
+  if (dataDir === undefined || dataLogDir === undefined) return []
+  const release = releaseOf(DEFAULT_RELEASE_LINE)!
+  const { obstacles } = judgeStart({ release, role: 'quorum', snapshots: dataDir, logs: dataLogDir })
+  const findings = obstacleFindings(obstacles, `server ${id}`, (group) => {
+    const commands = user === undefined ? [] : accessCommands(group, user, [dataDir.path, dataLogDir.path])
+    if (commands.length === 0) return undefined
+    return `If ${user!.source} is the server's user, run "${commands.join(' && ')}" as root.`
+  })
+  return [...findings, ...assumptionFindings(user, [dataLogDir, dataDir])].map((finding) => ({
+    ...finding,
+    member: String(id),
+  }))
 }

@@ -1,8 +1,13 @@
-/* Separates a server's output from that of other programs, whose secrets no rule could recognize. */
+/* Separates a server's records from other output, whose secrets no rule could recognize. */
+
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { isBanner, type LogLine, parseLine } from '../../../serverlog/layout.ts'
 import { isFrame, isServerText, levelOf } from '../../../serverlog/record.ts'
 import { QUIET_SERVER } from '../../../serverlog/rules/routine.ts'
 import { withoutPid } from '../../../serverlog/scanner.ts'
+import type { Bundle } from './bundle.ts'
+import type { CollectedMember } from './result.ts'
 
 /** The console output of a server that dies before its first record, or that logs to another file. */
 const CONSOLE =
@@ -32,4 +37,25 @@ export function ownRecords(log: string): string {
   const isKept = (line: string, i: number): boolean =>
     own.has(programs[i]!) || (SUPERVISOR.test(programs[i]!) && /zookeeper|\bzk[\w@.-]*\.service/i.test(line))
   return lines.filter(isKept).join('\n')
+}
+
+/** Finds output that is not a log, such as a usage text. `recognized` holds the files with server or client messages. */
+export function unrecognizedLogs(
+  { directory }: Bundle,
+  { logs }: CollectedMember,
+  recognized: ReadonlySet<string>,
+): readonly string[] {
+  const hasRecord = (file: string): boolean =>
+    recognized.has(file) ||
+    readFileSync(file, 'latin1')
+      .split('\n')
+      .some((raw) => {
+        const line = parseLine(raw, () => 2000)
+        return !Number.isNaN(line.clock) || isBanner(line)
+      })
+  const withoutRecords = logs.filter(({ file }) => !hasRecord(join(directory, file)))
+  // If the server has a separate log, a file with redirected output often contains only JVM notices.
+  return withoutRecords
+    .filter(({ source }) => !source.startsWith('/') || withoutRecords.length === logs.length)
+    .map(({ source }) => `no log record was recognized in ${source.startsWith('/') ? '' : 'the output of '}${source}`)
 }

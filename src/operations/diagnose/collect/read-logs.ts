@@ -17,7 +17,6 @@ import { capture, type Limits } from '../../../net/remote/capture.ts'
 import type { Section } from '../../../net/remote/frame.ts'
 import { lastLines } from '../../../net/remote/run.ts'
 import { packagedScript, runScript } from '../../../net/remote/script.ts'
-import { unwritableLogs } from './log-access.ts'
 import { certainSources, logSources, NOT_SERVER_LOGS } from './log-sources.ts'
 import { ownRecords } from './own-records.ts'
 
@@ -154,4 +153,30 @@ function logOf({ kind, detail, body }: Section): readonly RawLog[] {
 function rawLog(source: string, name: string, text: string, limit: number, modifiedMs: number | undefined): RawLog {
   const isTruncated = text.length >= limit
   return { source, name, text: isTruncated ? text.replace(/^[^\n]*\n?/, '') : text, isTruncated, modifiedMs }
+}
+
+const FULL_KIB = 64
+const ACCESS = /^(\d+) (\d+) (\d+) (\d+) (.*)/
+
+/** Logs that the server cannot write lack evidence. `isOwn` returns whether a file is a log of the server. */
+function unwritableLogs(
+  sections: readonly Section[],
+  survey: Survey,
+  isOwn: (path: string) => boolean,
+): readonly string[] {
+  const { process, launchers } = survey
+  const user = process?.uid ?? survey.user?.uid ?? 0
+  return sections.flatMap(({ kind, detail }) => {
+    const [, uid, mode, modified, free, path] = (kind === 'access' && ACCESS.exec(detail)) || []
+    if (path === undefined || !isOwn(path)) return []
+    if (Number(free) < FULL_KIB)
+      return [`the disk of ${posix.dirname(path)} is full, so the server cannot write its log`]
+    const isShared = (Number.parseInt(mode!, 8) & 0o022) !== 0
+    // A supervisor that runs as root may write the file on behalf of the server.
+    const isWritten =
+      1000 * Number(modified) >= (process?.startedAtMs ?? Number.POSITIVE_INFINITY) ||
+      launchers.some(({ content }) => content.includes(`:${path}`))
+    if (user === 0 || Number(uid) === user || isShared || isWritten) return []
+    return [`${path} belongs to the user id ${uid}, so the server (user id ${user}) cannot write to it`]
+  })
 }

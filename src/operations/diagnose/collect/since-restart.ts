@@ -4,10 +4,9 @@ import type { TargetServer } from '../../../config/inventory/target.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
 import { leaderlessPeriods } from '../../../serverlog/leaderless.ts'
 import { noProgress } from '../../../support/progress.ts'
-import { timeZoneOf } from '../../../support/time-zone.ts'
 import { findInputs } from '../inputs.ts'
 import { logFindings } from '../log-findings.ts'
-import { type LogOrigin, readServerLogs } from '../logs.ts'
+import { readServerLogs } from '../logs.ts'
 import { isCause, isSymptom } from '../order.ts'
 import type { DiagnosisFinding } from '../result.ts'
 import { collectMember, secretsOf, surveyMember } from './member.ts'
@@ -28,11 +27,8 @@ export async function loggedCause(
   try {
     const request = { ...limits, writer: bundleWriter(directory, secretsOf(surveyed)), sinceMs, logBytes: LOG_BYTES }
     const logs = (await collectMember(surveyed, request)).logs.filter(({ older }) => !older)
-    const origins = logs.map(({ file, timeZone: name }): [string, LogOrigin] => {
-      const zone = name === null ? undefined : timeZoneOf(name)
-      const year = new Date().getUTCFullYear()
-      return [join(directory, file), { id: server.id, timeZone: zone && { name: name!, zone }, clockOffsetMs: 0, year }]
-    })
+    const origin = { id: server.id, clockOffsetMs: 0, year: new Date().getUTCFullYear() }
+    const origins = logs.map(({ file, timeZone }) => [join(directory, file), { ...origin, timeZone }] as const)
     const options = { timeZone: undefined, signal, progress: noProgress }
     const { history, completeSince } = await readServerLogs(findInputs([]), options, new Map(origins))
     const cause = logFindings(history, leaderlessPeriods(history, completeSince), undefined)

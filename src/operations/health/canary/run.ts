@@ -28,17 +28,17 @@ import type { HealthStatus } from '../judge.ts'
 import type { LimitFlags } from '../limits.ts'
 import type { HealthMetric } from '../metrics.ts'
 import type { Limits } from '../rule.ts'
-import { coverageFindings, testedMembers } from './coverage.ts'
-import { cleanupFindings, failureFinding, slowFindings, statusOf, timesOf } from './judge.ts'
-import { canaryLimits } from './limits.ts'
 import {
-  type CanaryParent,
-  canaryName,
-  canaryParent,
-  type ParentCleanup,
-  removeLeftOvers,
-  removeParent,
-} from './parent.ts'
+  cleanupFindings,
+  coverageFindings,
+  failureFinding,
+  slowFindings,
+  statusOf,
+  testedMembers,
+  timesOf,
+} from './judge.ts'
+import { canaryLimits } from './limits.ts'
+import { canaryName, canaryParent, type ParentCleanup, removeLeftOvers, removeParent } from './parent.ts'
 import {
   type CanaryMember,
   canaryMember,
@@ -46,6 +46,7 @@ import {
   runTrial,
   type Trial,
   type TrialOptions,
+  type TrialPlan,
   type TrialResult,
   withRouteFault,
 } from './trial.ts'
@@ -146,14 +147,7 @@ interface Outcome {
   readonly end: ParentCleanup | 'unknown'
 }
 
-interface Plan {
-  readonly parent: CanaryParent
-  readonly count: number
-  readonly timeoutMs: number
-  readonly isOver: () => boolean
-}
-
-async function runTrials(trials: readonly Trial[], plan: Plan): Promise<Outcome> {
+async function runTrials(trials: readonly Trial[], plan: Omit<TrialPlan, 'path'>): Promise<Outcome> {
   const open = trials.filter(({ held }) => held !== null)
   if (open.length === 0) return { tried: trials.map(withoutRounds), removed: 0, end: 'gone' }
   const removed = (await removeLeftOvers(open[0]!.held!.session, plan.parent).catch(nullOnFailure)) ?? 0

@@ -26,7 +26,7 @@ export interface Trial {
   readonly member: ObservedMember
   /** Null if no session could be opened. */
   readonly held: HeldSession | null
-  readonly connectMs: number | null
+  readonly connectMs?: number
   readonly failure: TrialFailure | null
   readonly routeLog?: RouteLog
 }
@@ -40,7 +40,6 @@ export async function openTrial(member: ObservedMember, options: TrialOptions): 
   const failed = (step: TrialFailure['step'], error: ZkopsError): Trial => ({
     member,
     held: null,
-    connectMs: null,
     failure: { step, error },
   })
   const stateError = untestableError(member)
@@ -95,11 +94,13 @@ export interface TrialResult extends Trial {
   readonly rounds: readonly Times[]
 }
 
+export type TrialPlan = Omit<Round, 'writer' | 'reader'> & { readonly count: number; isOver(): boolean }
+
 /** Runs up to `count` rounds in sequence, until one fails or `isOver` returns true. */
 export async function runTrial(
   trial: Trial,
   reader: Trial,
-  { count, isOver, ...round }: Omit<Round, 'writer' | 'reader'> & { count: number; isOver: () => boolean },
+  { count, isOver, ...round }: TrialPlan,
 ): Promise<TrialResult> {
   const rounds: Times[] = []
   const [writer, readerSession] = [trial.held!.session, reader.held!.session]
@@ -168,7 +169,7 @@ export function canaryMember(
     state: stateOf(member),
     unreachable: member.unreachable,
     ok: failure === null,
-    connectMs: connectMs === null ? null : roundToHundredths(connectMs),
+    connectMs: connectMs === undefined ? null : roundToHundredths(connectMs),
     createMs: steps?.create.p50 ?? null,
     readMs: steps?.read.p50 ?? null,
     watchMs: steps?.watch.p50 ?? null,

@@ -99,11 +99,10 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
   const ports = probed.filter(({ certain, served }) => certain || served.state === 'tls')
   const stores = configs.flatMap(ownStores)
   const findings = judgeCertificates({
+    ...options,
     ports,
     stores,
     now,
-    warnMs: options.warnMs,
-    criticalMs: options.criticalMs,
     trusted: material?.ca === undefined ? null : caCertificatesIn(material.ca),
     servername: material?.servername ?? null,
     unchecked: target === null ? [] : target.servers.map(({ id }) => id).filter((id) => !hasQuorumPort(wanted, id)),
@@ -122,13 +121,9 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
 export function ownStores(member: Member): readonly OwnStore[] {
   const id = memberId(member)
   const line = id === null ? undefined : member.ensemble.servers.get(id)
-  const memberInfo = { host: line?.addresses[0]?.host ?? null, voter: line?.role === 'participant' }
-  return storesOf(member).map((store) => ({
-    ...store,
-    member: id === null ? null : Number(id),
-    config: member.file,
-    ...memberInfo,
-  }))
+  const owner = { member: id === null ? null : Number(id), config: member.file }
+  const entry = { host: line?.addresses[0]?.host ?? null, voter: line?.role === 'participant' }
+  return storesOf(member).map((store) => ({ ...store, ...owner, ...entry }))
 }
 
 const hasQuorumPort = (ports: readonly TlsPort[], id: number): boolean =>

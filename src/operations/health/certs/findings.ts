@@ -60,7 +60,7 @@ export const CERTS_FINDINGS = {
     summary: 'A server presents a different certificate than the one in its key store.',
     cause: 'The key store was replaced, but the server still uses the old certificate.',
     evidence: 'Both certificates and their expiry dates.',
-    remedy: 'Run zkops roll restart, or set sslQuorumReloadCertFiles or client.certReload.',
+    remedy: 'Run "zkops roll restart", or set sslQuorumReloadCertFiles or client.certReload.',
     source: 'a TLS handshake, compared with the key store',
   },
   'certs.store': {
@@ -81,7 +81,7 @@ export const CERTS_FINDINGS = {
     summary: 'A port that should use TLS does not.',
     cause: 'The server runs with an older configuration, or another program uses the port.',
     evidence: 'The port and its response.',
-    remedy: 'Check which process listens on the port. To apply a changed configuration, run zkops roll restart.',
+    remedy: 'Check which process listens on the port. To apply a changed configuration, run "zkops roll restart".',
     source: 'a TLS handshake',
   },
   'certs.unreachable': {

@@ -51,15 +51,8 @@ export function chainAtPort({ member, kind, host, port, served }: ProbedPort): r
   return [{ member, where, file: null, kind, chain: served.chain, host, voter: true }]
 }
 
-export function chainInStore({
-  member,
-  prefix,
-  role,
-  location,
-  outcome,
-  host,
-  voter,
-}: OwnStore): readonly FoundChain[] {
+export function chainInStore(store: OwnStore): readonly FoundChain[] {
+  const { member, prefix, role, location, outcome, host, voter } = store
   if (role !== 'keyStore' || outcome.state !== 'opened' || outcome.own.length === 0) return []
   const kind = prefix === 'ssl.' ? 'client' : 'quorum'
   return [{ member, where: location.value, file: location.value, kind, chain: outcome.own, host, voter }]

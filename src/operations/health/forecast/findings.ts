@@ -9,7 +9,7 @@ export const FORECAST_FINDINGS = {
     cause:
       'The counter has 32 bits and grows with every write. On overflow the leader steps down, causing an unplanned election.',
     evidence: RATE,
-    remedy: 'Run zkops roll restart off-peak before the overflow. A new epoch resets the counter to 0.',
+    remedy: 'Run "zkops roll restart" off-peak before the overflow. A new epoch resets the counter to 0.',
     source: 'ZOOKEEPER-1277, Leader.propose',
   },
   'forecast.sequence': {

@@ -16,9 +16,16 @@ import { diskSize } from '../../../io/disk-size.ts'
 import { isKind, ZkopsError } from '../../../support/errors.ts'
 import { fileSystemOf } from '../../../support/free-space.ts'
 import { noProgress } from '../../../support/progress.ts'
-import { HEAP_SHARE, SYNC_ASSUMPTIONS, SYNC_SAFETY_FACTOR, syncMs, treeHeapBytes } from '../../../tree/needs.ts'
+import { HEAP_SHARE, syncMs, treeHeapBytes } from '../../../tree/needs.ts'
 import { autopurgeOf } from '../autopurge.ts'
-import { certificateInput, type ForecastInput, type ForecastInputs, type SkippedForecast, zxidInput } from './inputs.ts'
+import {
+  certificateInput,
+  type ForecastInput,
+  type ForecastInputs,
+  type SkippedForecast,
+  syncForecastInput,
+  zxidInput,
+} from './forecast.ts'
 import { type SnapshotFigures, snapshotFigures } from './snapshot-figures.ts'
 import { type Point, trendOf } from './trend.ts'
 
@@ -127,14 +134,7 @@ function syncInput(trees: Trees, member: Member | null): ForecastInput {
   const usesDefaults = member === null || settingOf(member, 'initLimit') === undefined
   const assumption = usesDefaults ? `an initLimit of ${DEFAULTS.initLimit} ticks of ${DEFAULTS.tickTime} ms; ` : ''
   const needed = ({ bytes, znodes }: SnapshotFigures) => syncMs(bytes, znodes)
-  return {
-    what: 'init-limit',
-    value: needed(trees.now),
-    limit: limitMs / SYNC_SAFETY_FACTOR,
-    unit: 'ms',
-    trend: growthOf(trees, needed),
-    assumes: `${assumption}${SYNC_ASSUMPTIONS}`,
-  }
+  return syncForecastInput(needed(trees.now), limitMs, growthOf(trees, needed), assumption)
 }
 
 function heapInputs(trees: Trees, member: Member | null): readonly ForecastInput[] {

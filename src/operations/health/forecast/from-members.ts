@@ -10,12 +10,12 @@ import { memberKey, type Overview } from '../../../ensemble/overview.ts'
 import type { TrendPoint } from '../../../ensemble/state/state.ts'
 import { readOwnState, stateFileFor } from '../../../ensemble/state/state-owner.ts'
 import { trendPoint } from '../../../ensemble/state/trend.ts'
-import { counterOf, epochOf } from '../../../formats/zxid.ts'
+import { epochOf } from '../../../formats/zxid.ts'
 import { maxOf } from '../../../support/bigint.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { configsOf } from '../certs/sources.ts'
 import { clientCertificates } from '../certs/validity.ts'
-import { certificateInput, type ForecastInput, type ForecastInputs, zxidInput } from './inputs.ts'
+import { certificateInput, type ForecastInput, type ForecastInputs, zxidInput } from './forecast.ts'
 import { treeForecasts } from './of-tree.ts'
 
 export interface MembersOptions extends LiveOptions {
@@ -28,7 +28,6 @@ export interface MembersOptions extends LiveOptions {
 export interface MemberInputs extends ForecastInputs {
   readonly ensemble: string
   readonly kind: 'state' | 'samples'
-  readonly answered: boolean
   readonly flags: string
 }
 
@@ -50,7 +49,6 @@ export async function fromMembers(options: MembersOptions): Promise<MemberInputs
   return {
     ensemble: targetName(found.target),
     kind,
-    answered,
     flags: found.target.flags,
     given: [...zxid(overview, points), ...tree.given, ...(await certificates(found, overview, signal))],
     unseen: [
@@ -95,7 +93,7 @@ function zxid({ leader, members }: Overview, points: readonly TrendPoint[]): rea
     ({ zxid: one }, i) => i > 0 && epochOf(one) < epochOf(zxidTimes[i - 1]!.zxid),
   )
   const one = zxidInput(now, zxidTimes.slice(Math.max(0, historyStart)))
-  return [{ ...one, member: leader === null ? null : memberKey(leader), value: Number(counterOf(now)) }]
+  return [{ ...one, member: leader === null ? null : memberKey(leader) }]
 }
 
 /** The certificates on the client and AdminServer ports. */

@@ -3,16 +3,8 @@
 import { isStandalone, memberKey, type Overview } from '../../../ensemble/overview.ts'
 import type { TrendPoint } from '../../../ensemble/state/state.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
-import {
-  HEAP_SHARE,
-  SYNC_ASSUMPTIONS,
-  SYNC_SAFETY_FACTOR,
-  snapshotBytes,
-  syncMs,
-  type TreeSize,
-  treeHeapBytes,
-} from '../../../tree/needs.ts'
-import type { ForecastInput, SkippedForecast } from './inputs.ts'
+import { HEAP_SHARE, snapshotBytes, syncMs, type TreeSize, treeHeapBytes } from '../../../tree/needs.ts'
+import { type ForecastInput, type SkippedForecast, syncForecastInput } from './forecast.ts'
 import { type Trend, trendOf } from './trend.ts'
 
 export function treeForecasts(overview: Overview, points: readonly TrendPoint[]) {
@@ -33,14 +25,7 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
   if (isStandalone(overview) || membership?.servers.size === 1) {
     // No follower has to sync a snapshot, so initLimit does not apply.
   } else if (limit > 0) {
-    given.push({
-      what: 'init-limit',
-      value: needed(size),
-      limit: limit / SYNC_SAFETY_FACTOR,
-      unit: 'ms',
-      trend: trend(needed),
-      assumes: SYNC_ASSUMPTIONS,
-    })
+    given.push(syncForecastInput(needed(size), limit, trend(needed)))
   } else unseen.push({ what: 'init-limit', why: 'no member reports its initLimit: add conf to 4lw.commands.whitelist' })
   const heaps = members.flatMap((member) => heapOf(member) ?? [])
   const heap = { what: 'heap', value: treeHeapBytes(size), unit: 'B', trend: trend(treeHeapBytes) } as const

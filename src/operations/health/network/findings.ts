@@ -24,7 +24,7 @@ export const NETWORK_FINDINGS = {
     cause: 'A firewall that allows only one direction, a wrong address, or an election listener that has exited.',
     evidence: 'The source, the destination address and the result of the TCP handshake.',
     remedy:
-      'Open the election port in both directions between all members. If a running server refuses connections and its log contains "leaving the listener thread", run zkops roll restart for it.',
+      'Open the election port in both directions between all members. If a running server refuses connections and its log contains "leaving the listener thread", run "zkops roll restart" for it.',
     source: 'QuorumCnxManager keeps the connection opened by the higher id; ZOOKEEPER-2164, ZOOKEEPER-3320',
   },
   'network.quorum-blocked': {

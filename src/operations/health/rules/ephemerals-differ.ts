@@ -1,4 +1,4 @@
-import { spreadOf } from '../count-spread.ts'
+import { spreadOf } from '../data.ts'
 import { isSustained, lowerSeverity, rounded, rule, severityOf } from '../rule.ts'
 
 export const ephemeralsDiffer = rule(

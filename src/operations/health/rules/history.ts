@@ -168,7 +168,7 @@ const zxidRollover = rule(
     summary: 'The zxid counter is close to overflow.',
     cause: 'The counter has 32 bits. On overflow the leader steps down, causing an unplanned election.',
     evidence: 'The counter, and the days left at the rate since the previous run.',
-    remedy: 'Run zkops roll restart off-peak. A new epoch resets the counter to 0.',
+    remedy: 'Run "zkops roll restart" off-peak. A new epoch resets the counter to 0.',
     source: 'ZOOKEEPER-1277, Leader.propose',
     limits: { warn: 80, critical: 95, unit: '%' },
     storedMetrics: ['counter', 'epoch'],

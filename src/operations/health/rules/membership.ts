@@ -68,7 +68,7 @@ const roleDiffers = memberRule(
     summary: "A member's role differs from its configured role.",
     cause: "peerType in the member's zoo.cfg differs, or the member runs with an old configuration.",
     evidence: 'The configured role and the actual state.',
-    remedy: 'Correct peerType or the server list of the member, and apply it with zkops roll restart.',
+    remedy: 'Correct peerType or the server list of the member, and apply it with "zkops roll restart".',
     source: 'QuorumPeer.learnerType',
   },
   function* (member) {

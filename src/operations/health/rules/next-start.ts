@@ -65,7 +65,7 @@ const fileDiffers = memberRule(
     cause: 'The file was changed without a restart, or settings were changed through JMX.',
     evidence: 'The running and the configured value of each setting.',
     remedy:
-      'Correct the file, or apply it with zkops roll restart. The settings in the file take effect at the next start.',
+      'Correct the file, or apply it with "zkops roll restart". The settings in the file take effect at the next start.',
     source: "the member's conf or configuration response, compared with its zoo.cfg; needs exec or --local",
   },
   function* (member, { local, membership }) {
@@ -85,7 +85,7 @@ const fileDiffers = memberRule(
 /** The kernel reports the start time in whole seconds, and a startup script may write the file. */
 const SLACK_MS = 60_000
 
-const ADVICE = 'Run zkops roll restart off-peak, or restore the previous file.'
+const ADVICE = 'Run "zkops roll restart" off-peak, or restore the previous file.'
 
 const restartPending = memberRule(
   {

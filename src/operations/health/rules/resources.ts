@@ -64,7 +64,7 @@ const diskUsage = rule(
 const HOUR_MS = 3_600_000
 
 const PURGE_ADVICE =
-  'Run zkops roll restart if autopurge was enabled after the member started; otherwise check its log.'
+  'Run "zkops roll restart" if autopurge was enabled after the member started; otherwise check its log.'
 
 const purge = memberRule(
   {

@@ -1,4 +1,4 @@
-import { spreadOf } from '../count-spread.ts'
+import { spreadOf } from '../data.ts'
 import { type Issue, isSustained, metric, rounded, rule, severityOf } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
