@@ -4,7 +4,7 @@ import { printable, type Style } from '../render/common/style.ts'
 import { type Change, type ChangeResult, NOTHING_APPLIED, type PlanResult } from '../support/change.ts'
 import { ZkopsCommand } from './base-command.ts'
 import { ExitCode } from './exit-codes.ts'
-import { checkConfirmed } from './flags/accept-loss.ts'
+import { requireConfirmation } from './flags/accept-loss.ts'
 
 /**
  * A command that makes changes. It shows its plan, asks for confirmation, and reports what it applied and verified.
@@ -54,9 +54,13 @@ export abstract class ChangeCommand extends ZkopsCommand {
     { typed = null, ...change }: Change & { readonly typed?: string | null | undefined },
     flags: { readonly 'dry-run': boolean; readonly execute: boolean; readonly confirm?: string | undefined },
   ): Promise<PlanResult | ChangeResult> {
-    // A plan with a loss is refused unless --accept-loss was passed.
-    if (typed !== null && change.refused === null)
-      checkConfirmed({ confirm: undefined, ...flags, 'accept-loss': true }, typed)
+    if (typed !== null && change.refused === null && flags.execute) {
+      requireConfirmation(
+        'accept-loss' in flags && flags['accept-loss'] ? '--accept-loss with --execute' : '--execute',
+        flags.confirm,
+        typed,
+      )
+    }
     const result = await this.change(change, flags, typed)
     this.setExitCodeFromChecks(result)
     return result

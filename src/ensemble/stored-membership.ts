@@ -6,6 +6,7 @@ import { execTimeoutMs } from '../net/remote/time-limit.ts'
 import type { Target } from './inventory/target.ts'
 import { nextStartOf, predatesConfig } from './preflight/next-start.ts'
 import { surveyMember } from './survey/member.ts'
+import type { Survey } from './survey/model.ts'
 
 /** Null if no list can be read through `exec`, or if the lists do not decide. Throws `interrupted`. */
 export async function storedMembership(
@@ -17,14 +18,19 @@ export async function storedMembership(
     const server = servers.find(({ id }) => id === idOf(member))
     if (member.answer === null || server?.exec == null) return []
     const survey = await surveyMember(member, server, execTimeoutMs(timeoutMs), signal)
-    const next = 'why' in survey ? survey.why : nextStartOf(server.id, survey)
-    if (typeof next === 'string' || next.list == null) return []
-    // A process does not see later edits of a static list, whereas it writes its dynamic files itself.
-    if (next.dynamic === null && predatesConfig(next.survey)) return []
-    const version = /\.dynamic\.([0-9a-f]+)$/.exec(next.config.dynamic?.file ?? '')?.[1]
-    return [{ ...next.list, version: version === undefined ? null : BigInt(`0x${version}`) }]
+    return ['why' in survey ? [] : (storedList(server.id, survey) ?? [])].flat()
   })
   return newestList((await Promise.all(lists)).flat())
+}
+
+/** The server list in a member's files, with the version in the name of its dynamic file. */
+export function storedList(id: number, survey: Survey): Membership | undefined {
+  const next = nextStartOf(id, survey)
+  if (typeof next === 'string' || next.list == null) return undefined
+  // A process does not see later edits of a static list, whereas it writes its dynamic files itself.
+  if (next.dynamic === null && predatesConfig(survey)) return undefined
+  const version = /\.dynamic\.([0-9a-f]+)$/.exec(next.config.dynamic?.file ?? '')?.[1]
+  return { ...next.list, version: version === undefined ? null : BigInt(`0x${version}`) }
 }
 
 /** Members adopt the highest version in an election. Null if lists of that version have different voters. */

@@ -9,7 +9,7 @@ foreign_entries() (
   for entry in "$1"/* "$1"/.[!.]*; do
     [ -e "$entry" ] || [ -L "$entry" ] || continue
     case ${entry##*/} in
-      version-2* | myid | initialize | zookeeper_server.pid | zkops-undo | lost+found | .snapshot | .keep) continue ;;
+      version-2* | myid | initialize | zookeeper_server.pid | zkops-undo | zkops-restore.json | lost+found | .snapshot | .keep) continue ;;
     esac
     [ "$1" != "$conf" ] || case ${entry##*/} in
       zoo* | java.env* | environment | log4j.properties | logback.xml | configuration.xsl) continue ;;
@@ -105,7 +105,7 @@ WORDS
       ;;
   esac
   [ "$(readlink -f "$config")" = "$(readlink -f "$conf/zoo.cfg")" ] ||
-    fail "$script would start the server with $config instead of $conf/zoo.cfg. Generate the files with $hint"
+    fail "$script would start the server with $config instead of $conf/zoo.cfg. Generate the files with --conf-dir $(readlink -m "${config%/*}"), or with $hint"
   # shellcheck disable=SC2016 # The inner shell expands the variables.
   as_service bash -c 'command -v "$0"' "$java" >/dev/null || fail "$script would run $java, which does not exist. Install Java."
   # shellcheck disable=SC2016

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Installs the files and the service of server {{id}}, which is to join a running ensemble. Run it as root on its host.
 # It is safe to run again. Until the server is a member, run it again before every restart, with the server stopped.
+# With --no-unit, systemd is left alone.
 set -eu
 cd "$(dirname "$0")"
 id={{id}}
@@ -45,6 +46,7 @@ for file in $files; do
   if [ "$(realpath "$file")" = "$(realpath "$conf/$file")" ]; then chown "$user" "$file"; else put "$file" "$conf/$file"; fi
 done
 put myid "$data/myid"
+[ "${1:-}" != --no-unit ] || exit 0
 
 if systemctl cat "$unit" >/dev/null 2>&1 && ! grep -qsF "$(head -n 1 "$unit")" "/etc/systemd/system/$unit"; then
   echo "This host already has $unit, which was kept."

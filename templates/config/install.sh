@@ -1,14 +1,16 @@
 #!/bin/sh
 # Installs the files and the service of member {{id}} on its host. Run it as root, before the member's first start.
-# It is safe to run again: once the member has data, it replaces no file.
+# It is safe to run again: once the member has data, it replaces no file. With --no-unit, systemd is left alone.
 set -eu
 cd "$(dirname "$0")"
 id='{{id}}' user=zookeeper conf='{{confDir}}' data='{{dataDir}}' logs='{{logDir}}' unit='{{unit}}' files='{{confFiles}}'
+option=${1:-}
 
 fail() { echo "cannot install member $id: $*" >&2; exit 1; }
 {{functions}}
 
 put_unit() {
+  [ "$option" != --no-unit ] || return 0
   install -D -m 644 "$unit" "/etc/systemd/system/$unit"
   systemctl daemon-reload || echo "systemd is not running here. $unit shows how to start the server." >&2
 }
@@ -47,5 +49,6 @@ else
   put myid "$data/myid"
   put_unit
 fi
+[ "$option" != --no-unit ] || exit 0
 check_launcher
 echo "Start the server with: systemctl enable --now $unit"

@@ -5,7 +5,7 @@ import { ROOT } from '../helpers/cli/run.ts'
 
 const TOPICS = [
   ...'log snapshot config data quorum inspect znode health ensemble'.split(' '),
-  ...'diagnose roll member reconfig recover sandbox backup demo meta'.split(' '),
+  ...'diagnose roll member install reconfig recover sandbox backup demo meta'.split(' '),
 ]
 
 /** The directories of src/, lowest first. A file may import only from its own directory and from earlier ones. */

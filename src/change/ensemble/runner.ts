@@ -6,6 +6,7 @@
  * the change and leaves the journal open for a resume, as a crash or an interrupt does.
  */
 import { errorKind, isKind, ZkopsError } from '../../support/errors.ts'
+import { warn } from '../../support/warn.ts'
 import { withEnsembleLock } from './ensemble-lock.ts'
 import {
   createJournal,
@@ -71,7 +72,14 @@ export interface Run {
 /** Throws `refused.locked` if another process is changing the ensemble. */
 export function runChange<J extends Journal, T>(change: OnlineChange<J>, work: (run: Run) => Promise<T>): Promise<T> {
   const locked = (): Promise<T> =>
-    change.withLock(async (lock) => work(createRun(change, lock, await openJournal(change))))
+    change.withLock(async (lock) =>
+      work(createRun(change, lock, await openJournal(change))).catch((error) => {
+        const { kind, flags = '' } = change.head
+        const next = change.scope === undefined ? `"zkops ${kind} resume${flags}"` : 'the same command again'
+        if (change.signal.aborted) warn(`the change is unfinished. To continue it, run ${next}.`)
+        throw error
+      }),
+    )
   return withEnsembleLock(change.scope?.lock ?? change.head.ensemble, locked, change.head.inventory)
 }
 

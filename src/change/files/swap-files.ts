@@ -33,6 +33,7 @@ import {
   type Bundle,
   type BundleDirectory,
   type BundleEntry,
+  bundleId,
   bundleText,
   LEFTOVER,
   PARTIAL_BUNDLE,
@@ -62,7 +63,7 @@ export async function prepareSwap(
   const changes = requestedChanges.map((change) => ({ ...change, target: resolve(change.target) }))
   await removeLeftovers(join(root, UNDO_DIRECTORY), PARTIAL_BUNDLE)
   const time = new Date().toISOString()
-  const id = `${time.replace(/[:.]/g, '-')}-${kind.replaceAll(' ', '-')}`
+  const id = bundleId(kind, time)
   const directory = await newDirectory(join(root, UNDO_DIRECTORY, id))
   try {
     const entries: BundleEntry[] = []

@@ -93,6 +93,13 @@ export function isBundleId(candidate: string): boolean {
   return /^\d{4}-\d\d-\d\dT[\d-]+Z-[a-z-]+$/.test(candidate)
 }
 
+export function bundleId(kind: string, time: string = new Date().toISOString()): string {
+  return `${time.replace(/[:.]/g, '-')}-${kind.replaceAll(' ', '-')}`
+}
+
+/** Such a change has replaced the data of all members, and can only be undone on all of them. */
+export const isEnsembleBundle = (id: string): boolean => /Z-(backup-restore|data-undo)$/.test(id)
+
 /** Lists the usable bundles of a data directory, oldest first. Throws `input.*`. */
 export async function listBundles(root: string): Promise<readonly Bundle[]> {
   return (await scanBundles(root)).flatMap((one) => ('entries' in one ? [one] : []))
@@ -196,5 +203,5 @@ export function rootOfBundle({ directory }: Bundle): string {
 
 /** The command that undoes the bundle's change. */
 export function undoCommand(bundle: Bundle): string {
-  return `zkops data undo ${bundle.id} ${quoted(rootOfBundle(bundle))}`
+  return `zkops data undo ${bundle.id} ${isEnsembleBundle(bundle.id) ? '--ensemble NAME' : quoted(rootOfBundle(bundle))}`
 }

@@ -71,7 +71,10 @@ export async function editsOf(copy: MemberCopy, before: readonly Bundle[], appli
 }
 
 /** A new version-2 is like its parent, except on a new file system: root owns that, so it is given to the server's user. */
-function newStore(directory: string, { files, survey: { user } }: MemberCopy): FileEdits['directories'] {
+export function newStore(
+  directory: string,
+  { files, survey: { user } }: Omit<MemberCopy, 'root'>,
+): FileEdits['directories'] {
   const existing = files.entries.get(directory)
   const parent = nearestEntry(files, directory)!
   const isForeign = files.uid === 0 && parent.uid === 0 && user !== undefined && user.uid !== 0
@@ -117,7 +120,7 @@ export function editRefusal(edits: FileEdits): Refusal | null {
   return accessRefusal(edits, denied ?? host.dataDir)
 }
 
-export function accessRefusal({ host, files }: MemberCopy, path: string): Refusal {
+export function accessRefusal({ host, files }: Omit<MemberCopy, 'root'>, path: string): Refusal {
   const advice = `Run exec as the server's user or as root, as in "${SUDO_EXEC}", on a writable mount`
   return refusal('other-user', `uid ${files.uid} cannot change ${path} on server ${host.executor.id}. ${advice}`)
 }

@@ -78,7 +78,7 @@ export function forgetfulStartRefusal(view: RollView, { id, name, role }: RollMe
 
 /** Another ensemble has a server with the same id. `configured` is the server list on the host that `exec` reaches. */
 export function otherEnsembleRefusal(
-  { membership }: RollView,
+  { membership }: Pick<RollView, 'membership'>,
   id: number,
   configured: Ensemble | undefined,
 ): Refusal | null {

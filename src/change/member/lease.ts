@@ -33,7 +33,7 @@ export async function requireNoChange({ host, files }: MemberCopy, signal: Abort
 
 /** Also creates the missing directories. At the end, the lease and all staged files are removed. Throws as `runOnHost`. */
 export async function withLease<T>(
-  { host, files, directories, owner }: FileEdits,
+  { host, files, directories, owner }: Pick<FileEdits, 'host' | 'files' | 'directories' | 'owner'>,
   kind: string,
   signal: AbortSignal,
   work: (host: DataHost) => Promise<T>,

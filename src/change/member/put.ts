@@ -19,7 +19,7 @@ import { type Attributes, call, type HostScript, nearestEntry, otherFiles, owner
 
 /** More bytes than these are sent on standard input, which takes an `exec` of its own. */
 const INLINE_BYTES = 256
-const TRANSFER_TIMEOUT_MS = 6 * 3_600_000
+export const TRANSFER_TIMEOUT_MS = 6 * 3_600_000
 /** The scripts of a killed run may still be writing, so each run has its own names. */
 const RUN = randomBytes(4).toString('hex')
 

@@ -70,18 +70,26 @@ export async function isRunning(
   work: ServiceWork,
   view?: RollView,
 ): Promise<boolean> {
-  const { service, observer, signal } = work
-  const { executor, dataDir, dataLogDir } = host
-  if (knownServers(view ?? (await observer.poll())).some(({ id, answer }) => id === member.id && answer)) return true
+  if (knownServers(view ?? (await work.observer.poll())).some(({ id, answer }) => id === member.id && answer))
+    return true
+  return (await hasProcess(host, work.service, work.signal)) ?? isPortOpen(member, work)
+}
+
+/** Whether the host shows a server on these directories. Undefined if it hides its processes. */
+export async function hasProcess(
+  { executor, dataDir, dataLogDir }: DataHost,
+  service: Service | undefined,
+  signal: AbortSignal,
+): Promise<boolean | undefined> {
   // The engine decides for a container, unless the server is stopped inside it.
   const isAtRest = entersContainer(service?.stop.text ?? null) ? undefined : await isStopped(executor, signal)
   if (isAtRest !== undefined) return !isAtRest
   const { survey, failure } = await surveyHost(executor, { signal, dataDir, dataLogDir })
   if (failure !== undefined) throw failure
-  return survey!.state === 'unknown' ? isPortOpen(member, work) : survey!.state !== 'absent'
+  return survey!.state === 'unknown' ? undefined : survey!.state !== 'absent'
 }
 
-export function restartedError({ name }: RollMember): ZkopsError {
+export function restartedError({ name }: Pick<RollMember, 'name'>): ZkopsError {
   return new ZkopsError('stopped.not-gone', `${name} was started by something else during the change`, {
     hint: 'Pause its supervisor, or set stop in zkops.yaml to a command of that supervisor.',
   })

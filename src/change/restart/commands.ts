@@ -87,7 +87,11 @@ export function waitForExit(member: RollMember, trace: Trace, work: RestartWork)
 }
 
 /** Throws `stopped.not-gone` if the member still `runs` after the timeout. */
-export async function waitWhile(member: RollMember, work: RestartWork, runs: () => Promise<boolean>): Promise<void> {
+export async function waitWhile(
+  member: Pick<RollMember, 'name'>,
+  work: Pick<RestartWork, 'waitMs' | 'signal'>,
+  runs: () => Promise<boolean>,
+): Promise<void> {
   const { waitMs, signal } = work
   const deadline = clock.now() + waitMs
   while (await runs()) {

@@ -70,7 +70,7 @@ export const MACHINE = {
 }
 
 export const OUTPUT = {
-  output: directoryFlag({ summary: 'Output directory, with a subdirectory per member.', required: true }),
+  output: directoryFlag({ summary: 'Output directory, with a subdirectory per member. Optional with --install.' }),
   accept: Flags.option({
     summary: 'Risk to accept, overriding the refusal of the same name.',
     options: ['unsafe'] as const,

@@ -1,6 +1,8 @@
 import * as Flags from '@oclif/core/flags'
+import type { Progress } from '../../support/progress.ts'
 import { ACCEPTABLE_RISKS } from '../../support/reconfig-risks.ts'
 import type { FlagValues } from './common.ts'
+import { INSTALL } from './install.ts'
 import { LIVE, liveOptions } from './live.ts'
 
 /** Flags shared by all membership changes. */
@@ -36,6 +38,12 @@ export const REMOVAL_FLAGS = {
   }),
 }
 
+/** Flags for commands that add members. A saved plan cannot hold the joiners' files, which may contain secrets. */
+export const JOINER_FLAGS = { ...INSTALL, install: { ...INSTALL.install, exclusive: ['output'] } }
+
+export const installOf = ({ install, wait }: FlagValues<typeof JOINER_FLAGS>, progress: Progress) =>
+  install ? { waitMs: wait, progress } : undefined
+
 export const JOURNAL = Flags.string({
   summary: 'Journal id, from the status command (default: the newest unfinished one of the ensemble).',
   helpValue: '<id>',
@@ -46,7 +54,7 @@ export function reconfigOptions(flags: FlagValues<typeof RECONFIG> & { readonly 
   return { live: liveOptions(flags), accept: flags.accept ?? [], strict: flags.strict, stop: flags.stop }
 }
 
-/** An abort changes no server and never prompts. It accepts --execute because scripts pass that to every change. */
+/** An abort changes no member and never prompts. It accepts --execute because scripts pass that to every change. */
 export const ABORT = {
   ...LIVE,
   journal: JOURNAL,

@@ -1,32 +1,45 @@
 import * as Flags from '@oclif/core/flags'
+import { ZkopsError } from '../../support/errors.ts'
 import { ACCEPT_LOSS } from './accept-loss.ts'
 import { configFlag, directoryFlag, type FlagValues, juteMaxbuffer } from './common.ts'
-import { INVENTORY_MEMBERS, zookeeperRelease } from './config.ts'
+import { zookeeperRelease } from './config.ts'
 import { MULTI_DATA_DIR_FLAGS } from './data.ts'
-import { MEMBER_DIRECTORIES } from './generate.ts'
+import { MEMBERS, membersOf } from './input.ts'
+import { INSTALL, missingFlag } from './install.ts'
 import { output } from './log.ts'
 import { ACCEPTED_EPOCH, KEEP_SESSIONS } from './snapshot.ts'
 
 /** The inputs of a recovery plan. */
 export const RECOVER = {
   ...MULTI_DATA_DIR_FLAGS,
-  truth: directoryFlag({ summary: 'Surviving data directory to recover from (default: chosen by comparing them).' }),
+  ...MEMBERS,
+  inventory: {
+    ...MEMBERS.inventory,
+    summary: 'Inventory of the survivors. Without --server, its servers are the new members.',
+  },
+  truth: directoryFlag({
+    summary: 'Surviving data directory or member id to recover from (default: chosen by comparing them).',
+  }),
   server: Flags.string({
     summary: 'Server specification of each member: ID=HOST[:QUORUM:ELECTION[:ROLE]][;CLIENT], as in a server.N entry.',
     multiple: true,
-    exactlyOne: ['server', 'inventory'],
   }),
-  ...INVENTORY_MEMBERS,
   from: configFlag({
     summary: 'Configuration file of a survivor, whose settings the new members get (default: --config).',
   }),
   zookeeper: zookeeperRelease({
     summary: 'ZooKeeper release or release line of the new servers (default: 3.9, or 3.4 for 3.4 data).',
   }),
-  output,
+  output: directoryFlag({ summary: `${output.summary} Optional with --install.` }),
+  ...INSTALL,
   epoch: ACCEPTED_EPOCH,
   sessions: KEEP_SESSIONS,
-  'conf-dir': MEMBER_DIRECTORIES['conf-dir'],
+  'conf-dir': Flags.string({
+    summary: 'Configuration directory of the members (default: that of --from or a survivor, or /etc/zookeeper).',
+  }),
+  'zookeeper-home': Flags.string({
+    summary: "ZooKeeper installation directory for a new unit (default: a survivor's, or /opt/zookeeper).",
+  }),
   'data-dir': directoryFlag({ summary: "Data directory (dataDir) of the new members (default: the survivor's)." }),
   'data-log-dir': directoryFlag({
     summary: "Transaction log directory (dataLogDir) of the new members (default: the survivor's).",
@@ -35,10 +48,19 @@ export const RECOVER = {
   'jute-maxbuffer': juteMaxbuffer,
 }
 
-/** Converts the flags to options for recovery operations. */
+/** Converts the flags to options for recovery operations. Throws `usage`. */
 export function recoverOptions(flags: FlagValues<typeof RECOVER>) {
   const { config, truth, inventory, ensemble, zookeeper, output, epoch, sessions } = flags
+  const isRemote = flags.install || flags.member !== undefined
+  if (output === undefined && !flags.install) throw missingFlag('--output')
+  if (!isRemote && ((flags.server === undefined) === (inventory === undefined) || (flags.server && ensemble))) {
+    throw new ZkopsError('usage', 'specify the new members with either --server or --inventory', {
+      hint: 'Pass --member for each survivor in an inventory.',
+    })
+  }
   return {
+    members: flags.member && membersOf(flags),
+    zookeeperHome: flags['zookeeper-home'],
     config,
     truth,
     inventory,

@@ -5,19 +5,22 @@ import { ACCEPT_LOSS, checkConfirmed } from '../../cli/flags/accept-loss.ts'
 import { IDENTITY, repositoryOptions, TIMELINE } from '../../cli/flags/backup.ts'
 import { REPOSITORY } from '../../cli/flags/backup-commands.ts'
 import { configFlag, directoryFlag } from '../../cli/flags/common.ts'
+import { INSTALL, installOptions, missingFlag } from '../../cli/flags/install.ts'
 import { RECOVER } from '../../cli/flags/recover.ts'
 import { TIME_ZONE } from '../../cli/flags/time.ts'
 import { TREE } from '../../cli/flags/tree.ts'
 import { withRestore } from '../../operations/backup/restore.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
+import { ZkopsError } from '../../support/errors.ts'
 
 const MEMBERS = { helpGroup: 'ENSEMBLE', dependsOn: ['server'] }
 
 export default class BackupRestore extends ChangeCommand {
   static override summary = 'Restore a backup to a point in time, for a server or an ensemble.'
   static override description = [
-    'Write a data directory that a standalone server starts from. The tree is replayed from the backups and verified against its digests. Stats and sequence counters are preserved. A time without a zone is UTC.',
-    'With --server, write one directory per member, with its configuration. The epoch is raised above all known ones, and the stored membership is replaced, so a clone never contacts the original members.',
+    'With --install, stop all members of the ensemble, move their data into undo bundles, put the restored tree there, start them and compare the trees. "zkops data undo --ensemble" reverses that.',
+    'Otherwise, write a data directory that a standalone server starts from. The tree is replayed from the backups and verified against its digests. Stats and sequence counters are preserved. A time without a zone is UTC.',
+    'With --server, write one directory per member, with its configuration and an install.sh. The epoch is raised above all known ones, and the stored membership is replaced, so a clone never contacts the original members.',
     'Restart the clients after a restore. Refused (exit 5) if the point is in a gap, or was discarded and --accept-loss is not passed.',
     'For other ways to restore data, see "Which command?" in "zkops help restore".',
   ].join('\n\n')
@@ -36,11 +39,14 @@ export default class BackupRestore extends ChangeCommand {
     at: TREE.at,
     ...TIME_ZONE,
     output: RECOVER.output,
+    ...INSTALL,
+    install: { ...INSTALL.install, exclusive: ['server', 'output', 'conf-dir'] },
     sessions: RECOVER.sessions,
     zookeeper: RECOVER.zookeeper,
     server: Flags.string({ summary: RECOVER.server.summary!, multiple: true, helpGroup: 'ENSEMBLE' }),
     from: configFlag({ summary: 'Configuration file whose settings the members get.', ...MEMBERS }),
-    epoch: { ...RECOVER.epoch, ...MEMBERS },
+    epoch: { ...RECOVER.epoch, helpGroup: 'ENSEMBLE' },
+    'zookeeper-home': { ...RECOVER['zookeeper-home'], ...MEMBERS },
     'conf-dir': RECOVER['conf-dir'],
     'data-dir': directoryFlag({
       summary: 'Data directory (dataDir) of the members (default: as in --from).',
@@ -51,17 +57,21 @@ export default class BackupRestore extends ChangeCommand {
       ...MEMBERS,
     }),
     ...ACCEPT_LOSS,
+    confirm: {
+      ...ACCEPT_LOSS.confirm,
+      summary:
+        'Confirmation for --execute: the name of the ensemble with --install, or else the output directory with --accept-loss.',
+    },
   }
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { flags } = await this.parse(BackupRestore)
-    checkConfirmed(flags, flags.output)
     const { timeline, output, sessions, epoch, zookeeper, from } = flags
     const options = {
       repository: repositoryOptions(flags),
       at: flags.at ?? {},
       timeline,
-      output,
+      zookeeperHome: flags['zookeeper-home'],
       sessions,
       epoch,
       zookeeper,
@@ -73,6 +83,15 @@ export default class BackupRestore extends ChangeCommand {
       acceptLoss: flags['accept-loss'],
       ...this.context,
     }
-    return withRestore(options, (change) => this.change(change, flags))
+    const install = installOptions(flags, this.context)
+    if (install !== undefined) {
+      const { withInstalledRestore } = await import('../../operations/backup/restore-install.ts')
+      return withInstalledRestore(options, install, (change) => this.changeFiles(change, flags))
+    }
+    if (output === undefined) throw missingFlag('--output')
+    if (epoch !== undefined && flags.server === undefined)
+      throw new ZkopsError('usage', '--epoch requires --server or --install')
+    checkConfirmed(flags, output)
+    return withRestore({ ...options, output }, (change) => this.change(change, flags))
   }
 }

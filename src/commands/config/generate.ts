@@ -4,15 +4,23 @@ import { example } from '../../cli/example.ts'
 import { REPO } from '../../cli/flags/backup.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
 import { LOAD, MACHINE, MEMBER_DIRECTORIES, MEMBERS, OUTPUT, RECONFIG } from '../../cli/flags/generate.ts'
+import { INSTALL, installOptions, missingFlag } from '../../cli/flags/install.ts'
 import { askSecret } from '../../cli/terminal/ask-secret.ts'
-import { EXTRAS, type ExplainedResult, generateConfig, LOG_DEVICES } from '../../operations/config/generate/generate.ts'
+import {
+  EXTRAS,
+  type ExplainedResult,
+  type GenerateOptions,
+  generateConfig,
+  LOG_DEVICES,
+} from '../../operations/config/generate/generate.ts'
 import { readSuperuser } from '../../operations/config/generate/superuser.ts'
 import { explainedText, groupedDiffsText, groupedPlan, nextStepsText } from '../../render/config/generate.ts'
+import { ZkopsError } from '../../support/errors.ts'
 
 export default class ConfigGenerate extends ChangeCommand {
   static override summary = 'Generate zoo.cfg and deployment files from a hardware profile.'
   static override description =
-    'Write a directory for each member with zoo.cfg, the dynamic file, myid, java.env, a systemd unit, a logging configuration and an install script. A comment explains each value. The same input gives the same files on every machine.\n\n--reconfig prepares the ensemble for "zkops reconfig add" and protects it with a superuser. --with adds files for Compose, Kubernetes, Prometheus, Nagios, cron and systemd timers, and --repo adds backup jobs. Containers also get a zkops.yaml. Templates in ~/.config/zkops/templates override the built-in ones.\n\nThe output is linted first. Nothing is written (exit 5) if a server could not start with it, or if it replaces files whose membership cannot safely change to the new one by restarts. Changes are shown as a diff, the old files are kept, and the steps that deploy them are printed.'
+    'Write a directory for each member with zoo.cfg, the dynamic file, myid, java.env, a systemd unit, a logging configuration and an install script. A comment explains each value. With --install, the hosts of --inventory are checked, installed, started and verified through exec.\n\n--reconfig prepares the ensemble for "zkops reconfig add" and protects it with a superuser. --with adds files for Compose, Kubernetes, Prometheus, Nagios, cron and systemd timers, and --repo adds backup jobs. Containers also get a zkops.yaml. Templates in ~/.config/zkops/templates override the built-in ones.\n\nThe output is linted first. Nothing is written (exit 5) if a server could not start with it, or if it replaces files whose membership cannot safely change to the new one by restarts. Changes are shown as a diff, the old files are kept, and the steps that deploy them are printed.'
   static override examples = [
     example(
       'Generate three members with 8 GiB of memory and an SSD for the logs.',
@@ -42,11 +50,16 @@ export default class ConfigGenerate extends ChangeCommand {
     with: Flags.option({ summary: 'Additional files to generate.', options: EXTRAS, multiple: true, delimiter: ',' })(),
     ...REPO,
     ...OUTPUT,
+    ...INSTALL,
     ...RECONFIG,
   }
 
   async run(): Promise<ExplainedResult> {
-    const { flags } = await this.parse(ConfigGenerate)
+    const { flags, metadata } = await this.parse(ConfigGenerate)
+    const { install, inventory, ensemble, 'jute-maxbuffer': limit } = flags
+    if (flags.output === undefined && (!install || flags.with !== undefined)) throw missingFlag('--output')
+    if (install && flags.server !== undefined)
+      throw new ZkopsError('usage', '--install needs the exec of an inventory: pass --inventory in place of --server')
     const login = { reconfig: flags.reconfig, user: flags['auth-user'], file: flags['password-file'] }
     const superuser = await readSuperuser(login, (question) => askSecret(question, this.signal))
     const options = {
@@ -54,15 +67,18 @@ export default class ConfigGenerate extends ChangeCommand {
       servers: flags.server ?? [],
       zookeeper: flags.zookeeper,
       output: flags.output,
-      inventory: flags.inventory,
-      ensemble: flags.ensemble,
+      inventory,
+      ensemble,
       name: flags.name,
       extras: flags.with ?? [],
       dataDir: flags['data-dir'],
       logDir: flags['log-dir'],
       confDir: flags['conf-dir'],
       zookeeperHome: flags['zookeeper-home'],
-      set: flags.set ?? [],
+      set: [
+        ...(metadata.flags['jute-maxbuffer']?.setFromDefault ? [] : [`jute.maxbuffer=${limit}`]),
+        ...(flags.set ?? []),
+      ],
       detect: flags.detect,
       superuser,
       acceptUnsafe: flags.accept === 'unsafe',
@@ -80,17 +96,20 @@ export default class ConfigGenerate extends ChangeCommand {
         roundTripMs: flags['round-trip'],
       },
     }
-    const { change, diffs, members, evidence, next, isUpdate } = await generateConfig(options, {
-      location: flags['from-data'],
-      logDir: flags['from-logs'],
-      juteMaxbuffer: flags['jute-maxbuffer'],
-      ...this.context,
-    })
+    const reading = { location: flags['from-data'], logDir: flags['from-logs'], juteMaxbuffer: limit, ...this.context }
+    const planInstalled = async (all: GenerateOptions) =>
+      (await import('../../operations/install/generate.ts')).planInstalled(all, installOptions(flags, this.context)!)
+    const { change, diffs, members, evidence, next, isUpdate } = await generateConfig(
+      options,
+      reading,
+      install ? planInstalled : undefined,
+    )
     const { style } = this.stdoutTerminal
     if (flags.explain) this.print(explainedText(members, evidence, style))
     this.print(groupedDiffsText(diffs, style))
-    const plan = this.jsonEnabled() ? change.plan : groupedPlan(change.plan, flags.output, style)
+    const plan = this.jsonEnabled() || install ? change.plan : groupedPlan(change.plan, flags.output!, style)
     const result = await this.change({ ...change, plan }, flags)
+    this.setExitCodeFromChecks(result)
     this.print(nextStepsText(next, isUpdate))
     return { ...result, next, ...(flags.explain ? { members, evidence } : {}) }
   }

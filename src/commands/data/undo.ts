@@ -5,16 +5,20 @@ import { checkHiddenServer } from '../../change/files/unseen-server.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
+import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
 import { DATA_DIR_FLAGS } from '../../cli/flags/data.ts'
+import { installOptions } from '../../cli/flags/install.ts'
+import { LIVE } from '../../cli/flags/live.ts'
 import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
 import { listUndo, planUndo, type UndoListing } from '../../operations/data/repair/undo.ts'
 import { undoListText } from '../../render/data/undo.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
+import { ZkopsError } from '../../support/errors.ts'
 
 export default class DataUndo extends ChangeCommand {
   static override summary = 'Undo a change to a data directory, byte for byte.'
   static override description =
-    'Undo "data repair", "data seed" or "epoch repair". Changed files are restored with their contents, modes, owners and times, and created files are removed. If interrupted, run the same command again.\n\nPass the data directory and the undo id in any order (default: the newest id), or the directory of the undo bundle. --list shows all ids. With --member, the server is started only if its original files load without loss.\n\nRefused (exit 5) while a server uses the directory, or if a file was modified, created or removed after the change.'
+    'Undo "data repair", "data seed" or "epoch repair". Changed files are restored with their contents, modes, owners and times, and created files are removed. If interrupted, run the same command again.\n\nPass the data directory and the undo id in any order (default: the newest id), or the directory of the undo bundle. --list shows all ids. With --member, the server is started only if its original files load without loss. With only --ensemble, "backup restore --install" is undone on all members.\n\nRefused (exit 5) while a server uses the directory, or if a file was modified, created or removed after the change.'
   static override examples = [
     example('List the changes that can be undone.', '--list members/1'),
     example('Preview undoing the newest change.', 'members/1 --dry-run'),
@@ -27,12 +31,25 @@ export default class DataUndo extends ChangeCommand {
     config: DATA_DIR_FLAGS.config,
     list: Flags.boolean({ summary: 'List the changes that can be undone.' }),
     ...MEMBER_CHANGE,
+    ensemble: LIVE.ensemble,
+    inventory: LIVE.inventory,
+    wait: { ...MEMBER_CHANGE.wait, dependsOn: [] },
+    confirm: { ...ACCEPT_LOSS.confirm, summary: 'Confirmation for all members: the name of the ensemble.' },
   }
 
   async run(): Promise<PlanResult | ChangeResult | UndoListing> {
     const { argv, flags } = await this.parse(DataUndo)
     const undoInput = { args: argv as string[], config: flags.config }
     const member = memberRequest(flags, flags.config)
+    if (member === undefined && (flags.ensemble ?? flags.inventory) !== undefined) {
+      if (flags.list || flags.config !== undefined)
+        throw new ZkopsError('usage', '--list and --config select one server: pass --member or a path')
+      const { planEnsembleUndo } = await import('../../operations/install/undo.ts')
+      return this.changeFiles(
+        await planEnsembleUndo(undoInput.args, installOptions({ ...flags, install: true }, this.context)!),
+        flags,
+      )
+    }
     const remote = member && {
       ...(await import('../../operations/member/jobs.ts')),
       request: { ...member, ...this.context },

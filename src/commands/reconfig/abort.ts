@@ -1,14 +1,16 @@
 import { abortChange, type ChangeAborted } from '../../change/ensemble/abort.ts'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
-import { liveOptions } from '../../cli/flags/live.ts'
+import { ExitCode } from '../../cli/exit-codes.ts'
+import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { ABORT } from '../../cli/flags/reconfig.ts'
+import type { ReconfigJournal } from '../../operations/reconfig/plan.ts'
 import { abortedText } from '../../render/reconfig/change.ts'
 
 export default class ReconfigAbort extends ZkopsCommand {
   static override summary = 'Abort an interrupted membership change.'
   static override description =
-    'Close the journal so that another change can start. No server is contacted. Completed steps stay in effect, and the command that undoes them is printed.\n\nRun "zkops reconfig show" first: a step that was started may have taken effect.'
+    'Close the journal so that another change can start. After --install, a joiner that has not become a member is stopped and disabled (exit 1 if that fails). Other completed steps stay in effect, and the command that undoes them is printed.\n\nRun "zkops reconfig show" first: a step that was started may have taken effect.'
   static override examples = [
     example('Abort the newest change of the default ensemble.'),
     example('Select the ensemble by address, and print JSON.', '--connect zk1:2181 --json'),
@@ -20,7 +22,17 @@ export default class ReconfigAbort extends ZkopsCommand {
 
   async run(): Promise<ChangeAborted> {
     const { flags } = await this.parse(ReconfigAbort)
-    const aborted = await abortChange('reconfig', { live: liveOptions(flags), journal: flags.journal })
+    const live = liveOptions(flags)
+    const aborted = await abortChange<ReconfigJournal>(
+      'reconfig',
+      { live, journal: flags.journal },
+      async (journal) => {
+        if (journal.data.install === undefined) return undefined
+        const { abortJoining } = await import('../../operations/reconfig/install.ts')
+        return abortJoining(journal, { live, waitMs: undefined, ...this.context }, liveContext(this.signal))
+      },
+    )
+    if (aborted.verified?.some(({ ok }) => !ok)) process.exitCode = ExitCode.Findings
     return this.present(aborted, abortedText)
   }
 }

@@ -2,14 +2,14 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { example } from '../../cli/example.ts'
 import { liveContext } from '../../cli/flags/live.ts'
-import { PLAN_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
+import { installOf, JOINER_FLAGS, PLAN_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { prepareReconfig } from '../../operations/reconfig/change.ts'
 
 export default class ReconfigAdd extends OnlineChangeCommand {
   static override summary = 'Add servers to a running ensemble.'
   static override description =
-    'Each server must already be running with the files from "zkops config joiner", and be in sync as a non-voting follower. Specify it by its id in the inventory, or by its full server.N entry.\n\nThe plan shows the pre-checks, the quorums before, during and after the change, and the request, which is conditional on the planned configuration version. Afterwards, every member\'s configuration and a test write are verified.\n\nRefused (exit 5) if a server is not in sync or belongs to another ensemble. ZooKeeper itself would accept it, reducing failure tolerance.'
+    'With --install, a host that has only Java and ZooKeeper is checked, installed, started, added and recorded in zkops.yaml. Otherwise the server must already run with the files from "zkops config joiner", and be in sync. Specify it by its id in the inventory, or by its full server.N entry.\n\nThe plan shows the pre-checks, the quorums before, during and after the change, and the request, which is conditional on the planned configuration version. Afterwards, every member\'s configuration and a test write are verified.\n\nRefused (exit 5) if a server is not in sync or belongs to another ensemble. ZooKeeper itself would accept it, reducing failure tolerance.'
   static override examples = [
     example(
       'Preview adding a server by id; without --spec, its address comes from the inventory.',
@@ -30,6 +30,7 @@ export default class ReconfigAdd extends OnlineChangeCommand {
   }
   static override flags = {
     ...PLAN_FLAGS,
+    ...JOINER_FLAGS,
     spec: Flags.string({
       summary: 'Server specification for a server that is passed by id.',
       helpValue: "'server.4=host:2888:3888;2181'",
@@ -40,7 +41,7 @@ export default class ReconfigAdd extends OnlineChangeCommand {
   async run(): Promise<CheckedResult> {
     const { argv, flags } = await this.parse(ReconfigAdd)
     const request = { kind: 'add', servers: argv as string[], specs: flags.spec ?? [] } as const
-    const prepared = await prepareReconfig({ ...reconfigOptions(flags), request }, liveContext(this.signal))
-    return this.applyPrepared(prepared, flags)
+    const options = { ...reconfigOptions(flags), request, install: installOf(flags, this.progress) }
+    return this.applyPrepared(await prepareReconfig(options, liveContext(this.signal)), flags)
   }
 }

@@ -1,4 +1,5 @@
 import { example } from '../../cli/example.ts'
+import { INSTALL } from '../../cli/flags/install.ts'
 import { liveContext } from '../../cli/flags/live.ts'
 import { JOURNAL, RECONFIG, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'
@@ -14,11 +15,11 @@ export default class ReconfigResume extends OnlineChangeCommand {
   ]
   static override related = ['reconfig status', 'reconfig abort']
   static override completion = { '--journal': 'nothing' } as const
-  static override flags = { ...RECONFIG, journal: JOURNAL }
+  static override flags = { ...RECONFIG, journal: JOURNAL, wait: { ...INSTALL.wait, dependsOn: [] } }
 
   async run(): Promise<CheckedResult> {
     const { flags } = await this.parse(ReconfigResume)
-    const options = { ...reconfigOptions(flags), journal: flags.journal }
+    const options = { ...reconfigOptions(flags), journal: flags.journal, waitMs: flags.wait, progress: this.progress }
     return this.applyPrepared(await prepareResume(options, liveContext(this.signal)), flags)
   }
 }

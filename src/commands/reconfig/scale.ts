@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { example } from '../../cli/example.ts'
 import { liveContext } from '../../cli/flags/live.ts'
-import { REMOVAL_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
+import { installOf, JOINER_FLAGS, REMOVAL_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { prepareReconfig } from '../../operations/reconfig/change.ts'
 import { parseVoterCount } from '../../operations/reconfig/requested.ts'
@@ -10,7 +10,7 @@ import { parseVoterCount } from '../../operations/reconfig/requested.ts'
 export default class ReconfigScale extends OnlineChangeCommand {
   static override summary = 'Scale an ensemble to N voting members.'
   static override description =
-    'When scaling up, the servers in --with join in order (default: servers in the inventory that are not members). All must be running and in sync. When scaling down, the highest ids are removed, and the leader last.\n\nThe change is one request if every intermediate state is safe, and several otherwise.'
+    'When scaling up, the servers in --with join in order (default: servers in the inventory that are not members). --install installs and starts them; otherwise all must be in sync. When scaling down, the highest ids are removed, and the leader last.\n\nThe change is one request if every intermediate state is safe, and several otherwise.'
   static override examples = [
     example(
       'Preview scaling from three to five voters.',
@@ -27,13 +27,14 @@ export default class ReconfigScale extends OnlineChangeCommand {
   }
   static override flags = {
     ...REMOVAL_FLAGS,
+    ...JOINER_FLAGS,
     with: Flags.string({ summary: 'Servers to add: ids in the inventory, or full server.N entries.', multiple: true }),
   }
 
   async run(): Promise<CheckedResult> {
     const { args, flags } = await this.parse(ReconfigScale)
     const request = { kind: 'scale', voters: args.voters, joiners: flags.with ?? [] } as const
-    const prepared = await prepareReconfig({ ...reconfigOptions(flags), request }, liveContext(this.signal))
-    return this.applyPrepared(prepared, flags)
+    const options = { ...reconfigOptions(flags), request, install: installOf(flags, this.progress) }
+    return this.applyPrepared(await prepareReconfig(options, liveContext(this.signal)), flags)
   }
 }

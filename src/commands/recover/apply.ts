@@ -3,15 +3,16 @@ import { ChangeCommand } from '../../cli/change-command.ts'
 import { example } from '../../cli/example.ts'
 import { requireConfirmation } from '../../cli/flags/accept-loss.ts'
 import { DATA_DIRECTORIES } from '../../cli/flags/data.ts'
+import { installOptions } from '../../cli/flags/install.ts'
 import { RECOVER, recoverOptions } from '../../cli/flags/recover.ts'
-import { planRecover } from '../../operations/recover/recover.ts'
+import { prepareRecovery } from '../../operations/recover/recover.ts'
 import { stepsText } from '../../render/config/steps.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
 
 export default class RecoverApply extends ChangeCommand {
   static override summary = 'Recover from permanent quorum loss by creating new members.'
   static override description =
-    'Write a directory for each new member, with the tree that "zkops recover plan" reports, a survivor\'s settings and the new membership. The epoch is raised so that a lost member that returns cannot win an election or keep its extra transactions.\n\nThe directories are created atomically, read back and checked with a simulated start. The survivors\' directories are only read. Refused (exit 5) while a server uses one of them.\n\nWARNING: transactions that only the lost members had are lost. Follow the printed steps: fence the lost members, copy the directories, start the servers, and run "zkops recover verify".\n\nFor other ways to restore data, see "Which command?" in "zkops help restore".'
+    'Write a directory for each new member, with the tree that "zkops recover plan" reports, a survivor\'s settings and the new membership. The epoch is raised so that a lost member that returns cannot win an election or keep its extra transactions.\n\nWith --member and --install, the survivors are stopped, all members are installed, started and verified, and zkops.yaml is updated. Otherwise the survivors must be stopped and are only read, and each directory has an install.sh.\n\nWARNING: transactions that only the lost members had are lost. Fence the lost members first: zkops cannot do that.\n\nFor other ways to restore data, see "Which command?" in "zkops help restore".'
   static override examples = [
     example(
       'Preview the recovery.',
@@ -30,7 +31,7 @@ export default class RecoverApply extends ChangeCommand {
   static override flags = {
     ...RECOVER,
     confirm: Flags.string({
-      summary: 'Confirmation for --execute: the --output directory.',
+      summary: 'Confirmation for --execute: the --output directory, or with --install the name of the ensemble.',
       helpValue: '<text>',
       helpGroup: 'CHANGE',
     }),
@@ -38,13 +39,13 @@ export default class RecoverApply extends ChangeCommand {
 
   async run(): Promise<(PlanResult | ChangeResult) & { readonly next: readonly string[] }> {
     const { argv, flags } = await this.parse(RecoverApply)
-    if (flags.execute && !flags['dry-run']) requireConfirmation('--execute', flags.confirm, flags.output)
-    const { change, next } = await planRecover({
-      ...recoverOptions(flags),
-      directories: argv as string[],
-      ...this.context,
-    })
-    const result = await this.change(change, flags, flags.output)
+    const request = { ...recoverOptions(flags), directories: argv as string[], ...this.context }
+    const needsConfirmation =
+      flags.execute && !flags['dry-run'] && (flags.output === undefined || flags.confirm !== flags.output)
+    if (needsConfirmation && !flags.install) requireConfirmation('--execute', flags.confirm, flags.output!)
+    const { change, next, typed } = await prepareRecovery(request, installOptions(flags, this.context))
+    if (needsConfirmation && change.refused === null) requireConfirmation('--execute', flags.confirm, typed)
+    const result = await this.change(change, flags, typed)
     this.print(stepsText('Next steps', next))
     this.setExitCodeFromChecks(result)
     return { ...result, next }

@@ -2,8 +2,9 @@ import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { DATA_DIRECTORIES } from '../../cli/flags/data.ts'
+import { installOptions } from '../../cli/flags/install.ts'
 import { RECOVER, recoverOptions } from '../../cli/flags/recover.ts'
-import { planRecover } from '../../operations/recover/recover.ts'
+import { prepareRecovery } from '../../operations/recover/recover.ts'
 import { planText } from '../../render/common/plan.ts'
 import { stepsText } from '../../render/config/steps.ts'
 import type { PlanResult } from '../../support/change.ts'
@@ -11,7 +12,7 @@ import type { PlanResult } from '../../support/change.ts'
 export default class RecoverPlan extends ZkopsCommand {
   static override summary = 'Plan recovery from permanent quorum loss and report data loss.'
   static override description =
-    'Use this when a majority of the members and their disks are permanently lost. Pass the directories of all survivors, stopped, or copies of them. The source is chosen as in "zkops data compare", and its tree is verified against every digest.\n\nThe plan shows the last recovered zxid, extra transactions on other survivors, whether a majority survived after all, and the files to write. Writes that only the lost members acknowledged cannot be detected.\n\nNo files are changed. "zkops recover apply" takes the same flags.\n\nFor other ways to restore data, see "Which command?" in "zkops help restore".'
+    'Use this when a majority of the members and their disks are permanently lost. Pass --member for each survivor, or their directories or copies. The source is chosen as in "zkops data compare", and its tree is verified against every digest.\n\nThe plan shows the last recovered zxid, extra transactions on other survivors, whether a majority survived after all, and the files to write. Writes that only the lost members acknowledged cannot be detected.\n\nNo files are changed. "zkops recover apply" takes the same flags.\n\nFor other ways to restore data, see "Which command?" in "zkops help restore".'
   static override examples = [
     example(
       'Plan three new members from two survivors.',
@@ -28,11 +29,8 @@ export default class RecoverPlan extends ZkopsCommand {
 
   async run(): Promise<PlanResult & { readonly next: readonly string[] }> {
     const { argv, flags } = await this.parse(RecoverPlan)
-    const { change, next } = await planRecover({
-      ...recoverOptions(flags),
-      directories: argv as string[],
-      ...this.context,
-    })
+    const request = { ...recoverOptions(flags), directories: argv as string[], ...this.context }
+    const { change, next } = await prepareRecovery(request, installOptions(flags, this.context))
     const { plan, refused, findings } = change
     this.print(planText(change, this.stdoutTerminal.style))
     this.print(stepsText('Next steps after recover apply', next))

@@ -1,6 +1,6 @@
 /*
  * Merges the known facts about an ensemble into an inventory. Existing servers are updated, and new servers are
- * appended. Nothing is removed, and comments are preserved.
+ * appended. A server is removed only on request, and comments are preserved.
  */
 import { Document, isMap, isScalar, isSeq, YAMLMap, YAMLSeq } from 'yaml'
 import { ZkopsError } from '../../support/errors.ts'
@@ -18,6 +18,9 @@ export interface DiscoveredEnsemble {
   readonly standalone?: boolean
   /** True if the server data is complete, so a null client port means "none" rather than "unknown". */
   readonly exact?: boolean
+  readonly removed?: readonly number[]
+  /** A server that gets a new id on its host keeps its other fields. */
+  readonly renamed?: readonly (readonly [from: number, to: number])[]
   /** Fields to set on the ensemble, such as `exec`. */
   readonly fields?: Readonly<Record<string, unknown>>
 }
@@ -40,12 +43,28 @@ export function mergedInventory(text: string, { document, value }: YamlText, dis
     readonly ensembles: Readonly<Record<string, RawEnsemble>>
   }
   const [only, ...others] = Object.keys(ensembles)
-  putEnsemble(document, ensembles[discovered.name], discovered)
+  putEnsemble(document, withoutRemoved(document, discovered) ?? ensembles[discovered.name], discovered)
   // Make the former sole ensemble the default, so that commands without --ensemble still select it.
   if (defaultName === undefined && only !== undefined && others.length === 0 && only !== discovered.name) {
     document.set('default', only)
   }
   return textOf(document, style)
+}
+
+/** Renames and removes servers, and returns the resulting ensemble. Undefined if none was requested. */
+function withoutRemoved(
+  document: Document,
+  { name, removed = [], renamed = [] }: DiscoveredEnsemble,
+): RawEnsemble | undefined {
+  if (removed.length === 0) return undefined
+  const list = document.getIn(['ensembles', name, 'servers'])
+  if (!isSeq(list) || !list.items.every(isMap)) throw aliasError(`the servers of ${name}`)
+  const entryOf = (id: number): YAMLMap | undefined =>
+    (list.items as YAMLMap[]).find((item) => Number(item.get('id')) === id)
+  for (const [from, to] of renamed)
+    if (removed.includes(from) && entryOf(to) === undefined) entryOf(from)?.set('id', to)
+  list.items = list.items.filter((item) => !removed.some((id) => entryOf(id) === item))
+  return document.toJS().ensembles[name]
 }
 
 function putEnsemble(document: Document, raw: RawEnsemble | undefined, discovered: DiscoveredEnsemble): void {

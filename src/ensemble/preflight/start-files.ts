@@ -10,20 +10,22 @@ import { isAfterStart, type NextStart } from './next-start.ts'
 export const QUORUM_STORES = ['ssl.quorum.keyStore.location', 'ssl.quorum.trustStore.location'] as const
 const CLIENT_STORES = ['ssl.keyStore.location', 'ssl.trustStore.location'] as const
 
+type Configured = Pick<NextStart, 'config'>
+
 /** A leading "=" tells Java to use only this file. */
-const jaasFiles = ({ config }: NextStart): readonly string[] => {
+const jaasFiles = ({ config }: Configured): readonly string[] => {
   const file = config.flags.get('java.security.auth.login.config')?.value.replace(/^=?(file:\/*(?=\/))?/, '')
   return file === undefined ? [] : [file]
 }
 
-export function servesClientTls({ config }: NextStart, release: Release): boolean {
+export function servesClientTls({ config }: Configured, release: Release): boolean {
   const inEntry = [...config.ensemble.servers.values()].some(({ secureClient }) => secureClient != null)
   const hasPort = inEntry || settingOf(config, 'secureClientPort') !== undefined
   return release.minor > 4 && (hasPort || isOn(config, 'client.portUnification', release))
 }
 
 /** The JAAS file and the TLS stores that the server would open. */
-export function securityFiles(next: NextStart, release: Release): readonly string[] {
+export function securityFiles(next: Configured, release: Release): readonly string[] {
   const valuesOf = (keys: readonly string[]) => keys.flatMap((key) => settingOf(next.config, key)?.value ?? [])
   const hasQuorumTls =
     release.minor > 4 && ['sslQuorum', 'portUnification'].some((key) => isOn(next.config, key, release))

@@ -17,6 +17,8 @@ export interface PodHold {
   /** Shell lines, to be run in order. After an interruption, all can be repeated from the first. */
   readonly hold: readonly string[]
   readonly release: readonly string[]
+  /** Replaces `release` for the last of several pods that are released together. */
+  readonly releaseLast: readonly string[]
 }
 
 const EPHEMERAL = ['emptyDir', 'ephemeral', 'configMap', 'secret', 'projected', 'downwardAPI']
@@ -70,7 +72,7 @@ export function holdOf(container: Container, pod: Pod, set: StatefulSet | undefi
   const commandIn = (one?: Pod): string => one?.spec?.containers?.find((c) => c.name === name)?.command?.join(' ') ?? ''
   const sleeps = /^(?:\S*\/)?sleep(?: |$)/.test(commandIn(pod)) && pod.metadata?.deletionTimestamp === undefined
   if (set === undefined) {
-    if (sleeps) return { isHeld: true, hasCrashed: false, hold: [], release: [] }
+    if (sleeps) return { isHeld: true, hasCrashed: false, hold: [], release: [], releaseLast: [] }
     throw new ZkopsError('refused.executor', `cannot hold ${container.name}: it is not a pod of a StatefulSet`, {
       hint: 'Re-create the pod with the command "sleep infinity" and no liveness or startup probe, and name it in exec.',
     })
@@ -98,16 +100,16 @@ export function holdOf(container: Container, pod: Pod, set: StatefulSet | undefi
     until('get', podName),
     kubectl('rollout', 'undo', setName),
   ]
-  // The original strategy would restart any other pod that is held.
-  const restore = held.some(([one]) => one !== key)
-    ? [patch(null, {})]
-    : [until('wait', podName, '--for=condition=Ready'), patch(null, { updateStrategy })]
+  const remove = kubectl('delete', podName, '--now')
+  const releaseLast = [remove, until('wait', podName, '--for=condition=Ready'), patch(null, { updateStrategy })]
   const { state, lastState } = pod.status?.containerStatuses?.find((one) => one.name === name) ?? {}
   return {
     // While the template sleeps, the hold is incomplete: a released pod would sleep again.
     isHeld: sleeps && commandIn(set.spec?.template) !== SLEEP.join(' '),
     hasCrashed: !state?.running && (state?.terminated ?? lastState?.terminated) !== undefined,
     hold: [recreate.join(' && '), until('wait', podName, '--for=jsonpath={.status.phase}=Running')],
-    release: [kubectl('delete', podName, '--now'), ...restore],
+    // The original strategy would restart any other pod that is held.
+    release: held.some(([one]) => one !== key) ? [remove, patch(null, {})] : releaseLast,
+    releaseLast,
   }
 }

@@ -58,7 +58,7 @@ const NOT_FOUND = 127
 const fallbacks = new Map<string, Transport>()
 
 /** Returns a script of templates/exec without its comments and indentation. */
-export function packagedScript(name: 'survey' | 'container' | 'logs' | 'relay' | 'files' | 'put' | 'entries'): string {
+export function packagedScript(name: string): string {
   return readFileSync(join(packageRoot(), `templates/exec/${name}.sh`), 'utf8').replace(/^ *(?:#.*\n|\n)?/gm, '')
 }
 

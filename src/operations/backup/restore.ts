@@ -10,6 +10,7 @@ import { behindReason } from '../../backup/point-findings.ts'
 import { randomId, withRepository } from '../../backup/repository.ts'
 import { MARKER_NAME, type RestoreMarker } from '../../backup/restore-marker.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
+import { bundleId } from '../../change/files/undo-bundle.ts'
 import { splitServerList } from '../../config/profiles/members.ts'
 import { directoryChange, removalOf } from '../../datadir/directory-change.ts'
 import { inheritedOwner } from '../../datadir/new-directory.ts'
@@ -19,19 +20,22 @@ import { raisedEpoch } from '../../datadir/write/raised-epoch.ts'
 import { type DataDirectory, plannedRestore, writeRestored } from '../../datadir/write/restored.ts'
 import { flagOf, requirementNotes } from '../../datadir/write/server-needs.ts'
 import { epochOf } from '../../formats/zxid.ts'
-import { type Change, emptyPlan, makePlan, refusedChange, reversibleStep, withNotes } from '../../support/change.ts'
+import {
+  type Change,
+  type Check,
+  emptyPlan,
+  makePlan,
+  refusedChange,
+  reversibleStep,
+  withNotes,
+} from '../../support/change.ts'
 import { isKind, ZkopsError } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
 import { warn } from '../../support/warn.ts'
 import { releaseFor } from '../config/lint.ts'
-import {
-  CONF_DIR_NOTE,
-  generateMembers,
-  type MembersOptions,
-  type WantedMembers,
-  wantedMembers,
-} from '../recover/members.ts'
+import { generateMembers, type MembersOptions, type WantedMembers, wantedMembers } from '../recover/members.ts'
+import { deploySteps } from '../recover/next-steps.ts'
 import { launcherTexts } from '../snapshot/build/server-settings.ts'
 import { type RestoredTree, restoredTree, withMembership } from './restored-tree.ts'
 
@@ -62,6 +66,17 @@ export async function withRestore<T>(options: RestoreOptions, use: (change: Chan
     ensemble: undefined,
   }
   const wanted = members.servers.length === 0 ? undefined : wantedMembers(members)
+  return withRestoredTree(options, use, (catalog, tree) =>
+    planRestore(catalog, tree, wanted, { ...options, ...members }),
+  )
+}
+
+/** Passes the result of `plan` to `use`, or a refusal if the repository cannot give the tree. */
+export async function withRestoredTree<T>(
+  options: RestoreOptions,
+  use: (change: Change) => Promise<T>,
+  plan: (catalog: Catalog, tree: RestoredTree) => Promise<Change>,
+): Promise<T> {
   return withRepository(await backupSettings(options.repository), options, async (repository) => {
     const refuse = (code: string, why: string): Promise<T> =>
       use(
@@ -75,41 +90,46 @@ export async function withRestore<T>(options: RestoreOptions, use: (change: Chan
     )
     if (tree instanceof ZkopsError)
       return refuse(tree.code, [tree.message, tree.hint?.replace(/\.$/, '')].filter(Boolean).join('. '))
-    return planRestore(catalog, tree, wanted, { ...options, ...members })
-      .then(use)
-      .finally(tree.fetched.remove)
+    return plan(catalog, tree).then(use).finally(tree.fetched.remove)
   })
 }
 
-async function planRestore(
+/** What every restore plans and writes. `knownEpoch` is the highest on the members, or null for a standalone server. */
+export function restoreParts(
   catalog: Catalog,
   { fetched, draft }: RestoredTree,
-  wanted: WantedMembers | undefined,
-  options: RestoreOptions & MembersOptions,
-): Promise<Change> {
+  knownEpoch: number | null,
+  options: RestoreOptions,
+) {
   const { repository, timelines } = catalog
-  const { output, sessions } = options
-  const { zxid, tree } = draft.content
+  const { timeline, history, juteMaxbuffer } = fetched
+  const { sessions } = options
+  const { zxid } = draft.content
   const epochs = timelines.flatMap(({ id, minEpoch }) => [catalog.highestEpoch(id), minEpoch ?? 0])
-  const highestEpoch = BigInt(Math.max(catalog.state(0).acceptedEpoch, Number(epochOf(zxid)), ...epochs))
-  const epoch = wanted && raisedEpoch(highestEpoch, options.epoch)
-  const release = releaseFor(options.zookeeper ?? (tree.lookup('/zookeeper/config') ? undefined : '3.4'))
-  const { generated: generatedMembers, refused: rejected } =
-    wanted === undefined ? { generated: [], refused: null } : generateMembers(wanted, release, options, draft.required)
-  const launcher = wanted === undefined ? launcherTexts(draft.required) : []
-  const serverEntries = generatedMembers.map(({ own }) => `server.${own.id}=${own.value}`)
-  const step = (action: string, target: string, detail: string) => reversibleStep(action, join(output, target), detail)
-  const subdirectories = wanted === undefined ? [''] : generatedMembers.map(({ own }) => String(own.id))
+  const highestEpoch = BigInt(
+    Math.max(catalog.state(0).acceptedEpoch, Number(epochOf(zxid)), knownEpoch ?? 0, ...epochs),
+  )
+  const epoch = knownEpoch === null ? undefined : raisedEpoch(highestEpoch, options.epoch)
   const acceptedEpoch = epoch === undefined ? null : Number(epoch.accepted)
-  const plan = makePlan({
-    kind: KIND,
+  const marker: RestoreMarker = {
+    id: randomId(),
+    repository: repository.id,
+    timeline,
+    zxid,
+    lastTimeline: timelines.length,
+    acceptedEpoch,
+  }
+  const epochFiles = epoch === undefined ? [] : epochTextFiles(zxid, epoch.accepted)
+  return {
+    highestEpoch,
+    epoch,
     base: {
       repository: repository.store.location,
-      timeline: fetched.timeline,
+      timeline,
       moment: fetched.text,
       zxid,
       timeMs: draft.source.timeMs,
-      confirmedZxid: fetched.history.lastConfirmed(zxid),
+      confirmedZxid: history.lastConfirmed(zxid),
       snapshot: fetched.base.snapshot?.key ?? null,
       objects: fetched.objects.length,
       sessions,
@@ -117,94 +137,98 @@ async function planRestore(
       jvmFlags: draft.required.map(flagOf),
       proof: draft.proof,
     },
-    steps: [
-      ...subdirectories.map((subdirectory, i) =>
-        step('write', join(subdirectory, 'version-2', draft.name), i === 0 ? draft.detail : 'identical copy'),
-      ),
-      ...(epoch === undefined
-        ? []
-        : [
-            step(
-              'raise epoch',
-              '*/version-2/acceptedEpoch',
-              `${epoch.accepted}: the highest epoch in the repository is ${highestEpoch}`,
-            ),
-          ]),
-      ...launcher.map(({ name }) =>
-        step('configure', name, `copy it next to zoo.cfg: ${draft.required.map(flagOf).join(' ')}`),
-      ),
-      ...generatedMembers.map(({ files }, i) =>
-        step('configure', subdirectories[i]!, `${serverEntries[i]} (${files.map(({ name }) => name).join(', ')})`),
-      ),
-    ],
     loses: {
       ...draft.loses,
-      ...lossAfter(fetched.history, zxid),
+      ...lossAfter(history, zxid),
       ...(behindReason(fetched.findings) && { uncounted: 'transactions between the last backup and that time' }),
     },
-    undo: `The backups are not changed; ${removalOf(output)}.`,
-  })
+    files: [
+      { name: MARKER_NAME, bytes: encodeDocument(marker) },
+      ...epochFiles.map(({ name, text }) => ({ name, bytes: Buffer.from(text) })),
+    ],
+    notes: [
+      `restore point: ${fetched.text} on timeline ${timeline}; last transaction included: ${draft.source.last}`,
+      SESSION_NOTES[sessions],
+      epoch === undefined
+        ? `restart the clients: a standalone server at ${hex64(zxid)} rejects running clients that have seen a higher zxid`
+        : 'restart the clients: running clients can reconnect in the new epoch, and are not notified of lost writes',
+    ],
+    /** `entries` become the stored membership. */
+    async write(entries: readonly string[], directories: readonly DataDirectory[]): Promise<readonly Check[]> {
+      const content = await withMembership(
+        draft.content,
+        entries.length === 0 ? '' : [...entries, 'version=0'].join('\n'),
+        fetched.directory,
+      )
+      if (acceptedEpoch !== null) await reserveEpoch(catalog, acceptedEpoch)
+      return [
+        draft.check,
+        ...(await writeRestored({ content, name: draft.name }, directories, { ...options, juteMaxbuffer })),
+      ]
+    },
+  }
+}
+
+async function planRestore(
+  catalog: Catalog,
+  restored: RestoredTree,
+  wanted: WantedMembers | undefined,
+  options: RestoreOptions & MembersOptions,
+): Promise<Change> {
+  const { fetched, draft } = restored
+  const { output } = options
+  const { base, loses, epoch, highestEpoch, ...parts } = restoreParts(catalog, restored, wanted ? 0 : null, options)
+  const release = releaseFor(options.zookeeper ?? (draft.content.tree.lookup('/zookeeper/config') ? undefined : '3.4'))
+  const { generated = [], refused: rejected = null } =
+    (wanted && generateMembers(wanted, release, options, draft.required, bundleId(KIND))) ?? {}
+  const launcher = wanted === undefined ? launcherTexts(draft.required) : []
+  const serverEntries = generated.map(({ own }) => `server.${own.id}=${own.value}`)
+  const step = (action: string, target: string, detail: string) => reversibleStep(action, join(output, target), detail)
+  const subdirectories = wanted === undefined ? [''] : generated.map(({ own }) => String(own.id))
+  const raised = `${epoch?.accepted}: the highest epoch in the repository is ${highestEpoch}`
+  const steps = [
+    ...subdirectories.map((subdirectory, i) =>
+      step('write', join(subdirectory, 'version-2', draft.name), i === 0 ? draft.detail : 'identical copy'),
+    ),
+    ...(epoch === undefined ? [] : [step('raise epoch', '*/version-2/acceptedEpoch', raised)]),
+    ...launcher.map(({ name }) => step('configure', name, `copy it next to zoo.cfg: ${base.jvmFlags.join(' ')}`)),
+    ...generated.map(({ installer: { files } }, i) =>
+      step('configure', subdirectories[i]!, `${serverEntries[i]} (${files.map(({ name }) => name).join(', ')})`),
+    ),
+  ]
+  const plan = makePlan({ kind: KIND, base, steps, loses, undo: `The backups are not changed; ${removalOf(output)}.` })
+  const minimal = 'no --from was passed, so the members get minimal settings'
   const findings = [
     ...fetched.findings,
     ...draft.findings,
-    ...(wanted?.plain
-      ? [
-          backupFinding(
-            'backup.default-settings',
-            'warning',
-            'no --from was passed, so the members get minimal settings',
-          ),
-        ]
-      : []),
+    ...(wanted?.plain ? [backupFinding('backup.default-settings', 'warning', minimal)] : []),
   ]
   const refused = draft.refused ?? epoch?.refused ?? rejected
   if (refused !== null) return refusedChange(plan, refused, findings)
+  const deployment =
+    wanted === undefined
+      ? [
+          'the stored membership (/zookeeper/config) is cleared. For an ensemble, pass --server',
+          `the files get mode 0600 and belong to uid ${inheritedOwner(output)?.uid ?? process.geteuid?.()}: if the server runs as another user, make it their owner`,
+        ]
+      : [
+          'the stored membership (/zookeeper/config) is replaced, so the new members contact only each other',
+          ...deploySteps(generated, output),
+        ]
   const notes = [
-    `restore point: ${fetched.text} on timeline ${fetched.timeline}; last transaction included: ${draft.source.last}`,
+    ...parts.notes,
     ...requirementNotes(draft.required),
-    SESSION_NOTES[sessions],
-    wanted === undefined
-      ? `restart the clients: a standalone server at ${hex64(zxid)} rejects running clients that have seen a higher zxid. For an ensemble, pass --server`
-      : 'restart the clients: running clients can reconnect in the new epoch, and are not notified of lost writes. Stop the original members first if the addresses are the same',
-    wanted === undefined
-      ? 'the stored membership (/zookeeper/config) is cleared'
-      : 'the stored membership (/zookeeper/config) is replaced, so the new members contact only each other',
-    `the files get mode 0600 and belong to uid ${inheritedOwner(output)?.uid ?? process.geteuid?.()}: if the server runs as another user, make it their owner. Later backups of this data start a new timeline`,
-    ...(wanted === undefined ? [] : [CONF_DIR_NOTE]),
-    ...generatedMembers.map(
-      ({ own, dataDir, confDir }) =>
-        `server ${own.id}: copy version-2, myid and ${MARKER_NAME} to ${dataDir}, and the configuration to ${confDir}. Move the old version-2 out of dataDir and dataLogDir first`,
-    ),
+    'later backups of this data start a new timeline. To restore onto the servers of an inventory, pass --ensemble and --install',
+    ...deployment,
   ]
-  const marker: RestoreMarker = {
-    id: randomId(),
-    repository: repository.id,
-    timeline: fetched.timeline,
-    zxid,
-    lastTimeline: timelines.length,
-    acceptedEpoch,
-  }
-  const extraFiles = epoch === undefined ? launcher : epochTextFiles(zxid, epoch.accepted)
-  const shared = [{ name: MARKER_NAME, bytes: encodeDocument(marker) }, ...extraFiles]
   const directories = subdirectories.map(
     (subdirectory, i): DataDirectory => ({
       subdirectory,
-      files: [...shared, ...(generatedMembers[i]?.files ?? [])],
+      files: [...parts.files, ...(generated[i]?.installer.files ?? launcher)],
     }),
   )
   const planned = plannedRestore(draft.content, directories, options)
-  return directoryChange(withNotes(plan, notes), findings, planned, async () => {
-    const membership = wanted === undefined ? '' : [...serverEntries, 'version=0'].join('\n')
-    const content = await withMembership(draft.content, membership, fetched.directory)
-    if (acceptedEpoch !== null) await reserveEpoch(catalog, acceptedEpoch)
-    return [
-      draft.check,
-      ...(await writeRestored({ content, name: draft.name }, directories, {
-        ...options,
-        juteMaxbuffer: fetched.juteMaxbuffer,
-      })),
-    ]
-  })
+  return directoryChange(withNotes(plan, notes), findings, planned, () => parts.write(serverEntries, directories))
 }
 
 /** Makes the next restore choose a higher epoch, even if this ensemble is never backed up. */

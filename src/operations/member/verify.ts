@@ -43,14 +43,14 @@ export async function verifyMember(
   ]
 }
 
-function checkOf(check: string, comparison: Comparison | undefined): readonly Check[] {
+export function checkOf(check: string, comparison: Comparison | undefined): readonly Check[] {
   if (comparison === undefined) return []
   if (comparison.answer === 'yes') return [{ check, ok: true, detail: 'tried after the start' }]
   return [{ check, ok: comparison.answer === 'no' ? false : null, detail: comparison.why }]
 }
 
-/** If counts and digests do not decide, the trees are read. Only znodes that ACLs hide may remain uncompared. */
-export async function sameDataCheck(id: number, view: RollView, { found, signal }: RestartEnv): Promise<Check> {
+/** If counts and digests do not decide, the trees are read. Only znodes that ACLs hide may remain uncompared. Without an id, all members must agree. */
+export async function sameDataCheck(id: number | null, view: RollView, { found, signal }: RestartEnv): Promise<Check> {
   const serving = view.members.filter(({ ready }) => ready).map((member) => member.id)
   const members = view.overview.members.filter((one) => serving.includes(idOf(one)!))
   const request = { target: found.target, leaving: [], joiningOrPromoted: [], signal }
@@ -59,7 +59,7 @@ export async function sameDataCheck(id: number, view: RollView, { found, signal 
     comparison = await compareMembers(members, { ...request, depth: { path: '/' } })
   const { answer, detail, differing } = checkResultFor(comparison, request)
   const { trees } = comparison
-  const check = "the member has the ensemble's data"
+  const check = id === null ? 'all members have the same tree' : "the member has the ensemble's data"
   if (
     answer === 'unknown' &&
     trees?.unreadable.count &&
@@ -67,6 +67,6 @@ export async function sameDataCheck(id: number, view: RollView, { found, signal 
   ) {
     return { check, ok: true, detail: 'the readable znodes are equal; those that need a login were not compared' }
   }
-  const isAnother = differing.length > 0 && !differing.includes(id)
+  const isAnother = id !== null && differing.length > 0 && !differing.includes(id)
   return { check: isAnother ? 'warning' : check, ok: answer === 'yes' || isAnother, detail }
 }

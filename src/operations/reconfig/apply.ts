@@ -1,7 +1,7 @@
 /*
  * Applies a planned membership change:
  *
- * 1. Under the locks, the state that the plan is based on is checked again.
+ * 1. Under the locks, the state that the plan is based on is checked again. With --install, the joiners are started.
  * 2. Before each step, joiners are verified to be in sync by reading the newly written lock znode from them, and the
  *    preflight runs again.
  * 3. Each request is conditional on the version that the previous one produced. It is complete when the configuration
@@ -15,6 +15,7 @@ import { type Journal, progressOf } from '../../change/ensemble/journal.ts'
 import { hasLock, LOCK_PATH, requireLock } from '../../change/ensemble/lock-znode.ts'
 import { portableFlags } from '../../change/ensemble/resume-flags.ts'
 import { type ChangeStep, type Halt, type OnlineChange, type Run, runChange } from '../../change/ensemble/runner.ts'
+import { changeStepOf, type Phase } from '../../change/install/job.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
 import { cutOffError, isCutOff } from '../../ensemble/outage.ts'
 import { overviewOf } from '../../ensemble/overview.ts'
@@ -28,6 +29,7 @@ import { hex64 } from '../../support/hex.ts'
 import { entriesOf } from './current-state.ts'
 import type { PlannedChange } from './ensemble-checks.ts'
 import { preflightChecks } from './host-checks.ts'
+import type { Joining } from './install.ts'
 import { addressesAfter, observeJoiners } from './locate.ts'
 import {
   type CommittedConfig,
@@ -39,6 +41,7 @@ import {
 } from './observe.ts'
 import { pathChecks } from './paths.ts'
 import type { ReconfigJournal, ReconfigStep } from './plan.ts'
+import { installSteps } from './plan.ts'
 import type { Acceptable } from './refusals.ts'
 import { request, versionChangedError } from './request.ts'
 import { type Stop, stopRemoved } from './stop-removed.ts'
@@ -54,6 +57,7 @@ export interface ReconfigWork {
   /** The members that the whole change removes. */
   readonly leaving: readonly ObservedMember[]
   readonly stops: readonly Stop[]
+  readonly joining?: Omit<Joining, 'after'> & { readonly after: readonly Phase[] }
   /** The journal being resumed, and the number of completed steps. */
   readonly resumed: { readonly journal: Journal; readonly done: number } | null
   readonly signal: AbortSignal
@@ -63,8 +67,11 @@ export interface ReconfigWork {
 export function applyReconfig(work: ReconfigWork): Promise<Applied> {
   const { seen, plan, requests, committed, accept, stops, resumed, signal } = work
   const steps = requests.map(({ to, ...parts }) => ({ ...parts, to: entriesOf(to) }))
-  const data = { accept, steps, stop: stops.length > 0 }
-  const done = Array.from({ length: resumed?.done ?? 0 }, (_, i) => i + 1)
+  const data = { accept, steps, stop: stops.length > 0, install: work.joining?.record }
+  const offset = installSteps(resumed?.journal ?? work)
+  const done = Array.from({ length: offset + (resumed?.done ?? 0) }, (_, i) => i + 1).slice(
+    work.joining?.before.length ? offset : 0,
+  )
   const change: OnlineChange<ReconfigJournal> = {
     head: {
       kind: 'reconfig',
@@ -73,7 +80,7 @@ export function applyReconfig(work: ReconfigWork): Promise<Applied> {
       plan,
       data,
     },
-    resumed: resumed && { journal: resumed.journal, done, changed: done.length > 0 },
+    resumed: resumed && { journal: resumed.journal, done, changed: offset + done.length > 0 },
     signal,
     withLock: (run) =>
       seen.sessions.with(async (session) => {
@@ -97,7 +104,18 @@ async function runSteps(work: ReconfigWork, run: Run): Promise<Applied> {
   const { requests, plan, seen, resumed, signal } = work
   const { journal, lock } = run
   const { flags } = seen.target
-  const before = resumed?.done ?? 0
+  const recorded = resumed?.journal ?? work
+  const before = installSteps(recorded) + (resumed?.done ?? 0)
+  const phaseSteps = (phases: readonly Phase[] = []): ChangeStep[] =>
+    phases.map((one) => {
+      const n = recorded.plan.steps.find(({ action, target }) => action === one.action && target === one.target)?.n
+      return { ...changeStepOf(one, n ?? 0, work.joining!.progress), unlocked: true }
+    })
+  const runPhases = async (phases: readonly Phase[] | undefined, done: number): Promise<void> => {
+    const halt = await run.steps(phaseSteps(phases))
+    if (halt !== null) throw stoppedError({ ...halt, step: undefined }, done + halt.index, flags, true)
+  }
+  await runPhases(work.joining?.before, 0)
   let committed = work.committed
   const joined: JoinerObservation[] = []
   const observe = () => observeAgain(seen, signal)
@@ -111,7 +129,13 @@ async function runSteps(work: ReconfigWork, run: Run): Promise<Applied> {
       const joiners = await joinersReady(work, step, committed, lock.session)
       await requirePreflight(work, { committed, path: [step.to], joiners }, joined)
       joined.push(...joiners)
-      return { n, detail: plan.steps[i]!.detail, evidence: { version: committed.version }, atomic: true, run: send }
+      return {
+        n,
+        detail: plan.steps[installSteps(work) + i]!.detail,
+        evidence: { version: committed.version },
+        atomic: true,
+        run: send,
+      }
     }
     return { n, gate }
   })
@@ -128,21 +152,31 @@ async function runSteps(work: ReconfigWork, run: Run): Promise<Applied> {
     signal,
     removed: work.leaving,
     stopping: work.stops.length > 0,
+    updatesInventory: work.joining !== undefined,
     down: new Set(seen.overview.members.filter(({ answer }) => answer === null).map((member) => idOf(member)!)),
   })
   const done = resumed === null ? new Set<number>() : progressOf(resumed.journal).done
   const context = { seen, run, before: before + requests.length, done, signal }
   const { open, verified, ...halted } = await stopRemoved(work.stops, postChecks, context)
-  if (halted.stopped === undefined) await journal.end('done', `version ${hex64(committed.version)}`)
+  if (halted.stopped === undefined) {
+    await runPhases(work.joining?.after, plan.steps.length - 1)
+    await journal.end('done', `version ${hex64(committed.version)}`)
+  }
   const all = [...(lock.session === null ? [NO_LOCK] : []), ...postChecks, ...verified]
-  return { stepsDone: plan.steps.length - open, verified: all, journal: journal.file, undo: plan.undo, ...halted }
+  return {
+    stepsDone: plan.steps.length - (open && open + (work.joining?.after.length ?? 0)),
+    verified: all,
+    journal: journal.file,
+    undo: plan.undo,
+    ...halted,
+  }
 }
 
 /** Converts a refusal or a server error that came after `done` steps into `stopped.*`. */
-function stoppedError({ error, step }: Halt, done: number, flags: string): ZkopsError {
+function stoppedError({ error, step }: Halt, done: number, flags: string, lacksHint = false): ZkopsError {
   const { code, message, hint } = error
   const kind = errorKind(code)
-  if (kind !== 'refused' && kind !== 'server') return error
+  if (kind !== 'refused' && kind !== 'server' && !lacksHint) return error
   const state =
     kind === 'server' && step !== undefined
       ? `the outcome of step ${step} is unknown`

@@ -9,22 +9,31 @@
 import { unfinishedJournals } from '../../change/ensemble/find.ts'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { unfinishedRefusal } from '../../change/ensemble/unfinished.ts'
+import { planStepOf } from '../../change/install/job.ts'
 import { enableCommand } from '../../ensemble/enable-command.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
 import type { LiveOptions } from '../../ensemble/inventory/target.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
-import { idOf, type ObservedMember } from '../../net/observe/model.ts'
-import { type Change, emptyPlan, type Refusal, refusedChange } from '../../support/change.ts'
+import { idOf, isReplaced, type ObservedMember } from '../../net/observe/model.ts'
+import { type Change, emptyPlan, makePlan, type Refusal, refusedChange, withNotes } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import type { InstallOptions } from '../install/hosts.ts'
 import { applyReconfig, type ReconfigWork } from './apply.ts'
 import { checkAuthorization } from './authorised.ts'
 import { type PreCheck, warningOf } from './check-result.ts'
 import { applyStrict, prechecks } from './ensemble-checks.ts'
 import { preflightChecks } from './host-checks.ts'
+import type { InstallRecord, Joining } from './install.ts'
 import { joinerChecks, movedChecks } from './joiner-checks.ts'
 import { observeJoiners } from './locate.ts'
-import { type CommittedConfig, currentStateOf, type EnsembleObservation, observeReconfig } from './observe.ts'
+import {
+  type CommittedConfig,
+  currentStateOf,
+  type EnsembleObservation,
+  type JoinerObservation,
+  observeReconfig,
+} from './observe.ts'
 import { pathChecks } from './paths.ts'
 import { planReconfig, type ReconfigPlan } from './plan.ts'
 import type { Acceptable } from './refusals.ts'
@@ -41,6 +50,8 @@ export interface ReconfigOptions {
   readonly strict: boolean
   /** Also stop the removed servers. */
   readonly stop?: boolean | undefined
+  /** Also install and start the joiners. */
+  readonly install?: Pick<InstallOptions, 'waitMs' | 'progress'> | undefined
 }
 
 export interface PreparedReconfig {
@@ -63,20 +74,64 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
   const { request } = options
   if (committed === null) return unsavableReconfig(noDynamicConfigRefusal(`reconfig ${request.kind}`, seen))
   const access = checkAuthorization(seen)
-  if (access.code === 'refused.reconfig-disabled' && namesUnlisted(request, committed.membership, seen.target)) {
+  if (
+    access.code === 'refused.reconfig-disabled' &&
+    (options.install || namesUnlisted(request, committed.membership, seen.target))
+  ) {
     // Enabling reconfig comes before setting up the new server, so it is reported first.
     const plan = emptyPlan(`reconfig ${request.kind}`, { ensemble: seen.name }, 'nothing to undo')
     return unsavableReconfig(refusedChange(plan, firstRefusalIn([access])!, seen.findings), [access])
   }
   const wanted = resolveRequest(request, committed.membership, seen.target)
-  const planned = await planAndCheck(seen, committed, wanted, options, context.signal)
-  const refused = planned.refused ?? (await refuseIfUnfinished(seen))
-  const work = await workOf(seen, committed, planned, options, context.signal)
+  // The joiner of an unfinished change would otherwise be reported as an obstacle.
+  const unfinished = await refuseIfUnfinished(seen)
+  const joining = await joiningOf(seen, wanted, options, context.signal)
+  const planned = await planAndCheck(
+    joining?.seen ?? seen,
+    committed,
+    joining?.wanted ?? wanted,
+    options,
+    context.signal,
+    joining,
+  )
+  const refused = (joining && unfinished) ?? planned.refused ?? unfinished
+  const work = withJoining(await workOf(seen, committed, planned, options, context.signal), joining)
   const { accept, stop = false } = options
   return {
     change: changeOf(work, refused, planned.findings),
     prechecks: planned.prechecks,
     save: (file) => savePlan(file, { wanted, accept, stop, plan: work.plan }),
+  }
+}
+
+/** Undefined without --install. */
+export async function joiningOf(
+  seen: EnsembleObservation,
+  wanted: DesiredChange,
+  { live, accept, install }: Pick<ReconfigOptions, 'live' | 'accept' | 'install'>,
+  signal: AbortSignal,
+  earlier?: InstallRecord,
+): Promise<Joining | undefined> {
+  const options = install && { ...install, live, acceptsMixed: accept.includes('mixed'), signal }
+  return options && (await import('./install.ts')).prepareJoining(seen, wanted, options, earlier)
+}
+
+/** A removed server that still runs stays in the inventory, because its stop and the undo need it. */
+export function withJoining<Work extends ReconfigWork>(work: Work, joining: Joining | undefined): Work {
+  if (joining === undefined) return work
+  const { plan, leaving, stops } = work
+  const removed = leaving.filter((member) => stops.length > 0 || member.answer === null || isReplaced(member))
+  const after = joining.after(removed.map(({ address }) => address.id!))
+  const steps = [
+    ...joining.before.map(planStepOf),
+    ...plan.steps.map(({ n: _, ...step }) => step),
+    ...after.map(planStepOf),
+  ]
+  return {
+    ...work,
+    seen: joining.seen,
+    plan: withNotes(makePlan({ ...plan, steps }), joining.notes),
+    joining: { ...joining, after },
   }
 }
 
@@ -126,11 +181,15 @@ export async function planAndCheck(
   wanted: DesiredChange,
   { accept, strict }: Pick<ReconfigOptions, 'accept' | 'strict'>,
   signal: AbortSignal,
+  installing?: Joining,
 ): Promise<CheckedPlan> {
   const accepted = new Set(accept)
   const before = await currentStateOf(seen, committed, [])
   const lines = new Map([...newLines(wanted, before)].filter(([id]) => !committed.membership.servers.has(id)))
-  const joiners = await observeJoiners(lines, seen, signal)
+  const joiners = (await observeJoiners(lines, seen, signal)).map(
+    (one): JoinerObservation =>
+      installing?.pending.includes(one.id) ? { ...one, member: { ...one.member, answer: null }, isPending: true } : one,
+  )
   const currentState = await currentStateOf(seen, committed, joiners)
   const plan = planReconfig(wanted, currentState, accepted)
   const path = plan.requests.map(({ to }) => to)
@@ -140,7 +199,7 @@ export async function planAndCheck(
   const [joining, network, preflight] = await Promise.all([
     Promise.all(joiners.map((joiner) => joinerChecks(joiner, seen, committed, currentState))),
     pathChecks(seen, change, accept, signal),
-    preflightChecks(seen, change, path.at(-1), accept, signal),
+    preflightChecks(seen, { ...change, joiners: joiners.filter((one) => !one.isPending) }, path.at(-1), accept, signal),
   ])
   const moving = [...movedEntries(wanted, before)].flatMap(([id, line]) => movedChecks(id, line, currentState))
   const servers = [...joining.flat(), ...moving].map((check) => applyStrict(check, strict))
@@ -155,8 +214,9 @@ export async function planAndCheck(
     firstRefusalIn(checks, ['refused.locked']) ??
     firstRefusalIn(checks, PERMANENT_REFUSALS) ??
     plan.refused ??
+    installing?.refused ??
     firstRefusalIn(checks)
-  const findings = [...checks.flatMap(warningOf), ...seen.findings]
+  const findings = [...checks.flatMap(warningOf), ...seen.findings, ...(installing?.findings ?? [])]
   const removed = seen.overview.members.filter((member) => leaving.has(idOf(member)!))
   return { plan, prechecks: checks, refused, findings, leaving: removed }
 }

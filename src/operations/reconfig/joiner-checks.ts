@@ -23,6 +23,7 @@ export async function joinerChecks(
   currentState: CurrentState,
 ): Promise<readonly PreCheck[]> {
   const check = `joiner ${joiner.id}`
+  if (joiner.isPending) return [loopback(check, joiner, currentState)]
   const autocreate = await autocreateOff(check, joiner, seen.sessions.access)
   return [
     identity(check, joiner, committed),

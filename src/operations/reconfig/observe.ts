@@ -31,6 +31,7 @@ import { type CurrentState, linesOf, type MemberObservation } from './current-st
 import { addressFromEntry } from './locate.ts'
 import { configOf, isSynced, type MemberConfig } from './member-configs.ts'
 import type { ReconfigJournal } from './plan.ts'
+import { installSteps } from './plan.ts'
 import type { Sessions } from './sessions.ts'
 import { isMoved } from './wanted.ts'
 
@@ -70,6 +71,8 @@ export interface JoinerObservation {
   readonly id: number
   readonly line: ServerLine
   readonly member: ObservedMember
+  /** The plan installs and starts it, and waits until it is in sync. */
+  readonly isPending?: boolean
 }
 
 /** Throws `server.*` if no session can be opened. */
@@ -196,7 +199,8 @@ export async function currentStateOf(
     idOf(member)!,
     toMemberObservation(member),
   ])
-  const joining = joiners.map(({ id, member }): [number, MemberObservation] => {
+  const joining = joiners.map(({ id, member, isPending }): [number, MemberObservation] => {
+    if (isPending) return [id, { runs: true, synced: true, connectedAs: 'follower' }]
     const seen = toMemberObservation(member)
     const zxid = member.answer?.zxid ?? null
     const behind = leader !== null && zxid !== null && leader - zxid > MAX_JOINER_LAG_TXNS
@@ -236,7 +240,7 @@ async function historyOf(
   const journals = filterByKind<ReconfigJournal>('reconfig', await journalsOf(ensemble))
   const pastEntries = journals.flatMap((journal) => {
     const { done } = progressOf(journal)
-    return journal.plan.base.memberships.filter((_, i) => i === 0 || done.has(i)).flat()
+    return journal.plan.base.memberships.filter((_, i) => i === 0 || done.has(i + installSteps(journal))).flat()
   })
   const [retired, returning] = [new Set<number>(), new Set<number>()]
   for (const { id, line } of joiners) {

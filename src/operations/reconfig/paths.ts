@@ -40,7 +40,11 @@ export async function pathChecks(
   const unchecked = new Map<number, string>()
   const members = [...after.lines.keys()].flatMap((id) => {
     const member = observed.find((one) => idOf(one) === id)
-    if (member?.answer != null) return [pathMember(id, member, { before, after, target, signal })]
+    const context = { before, after, target, signal }
+    if (joiners.some((one) => one.id === id && one.isPending)) {
+      return [{ ...pathMember(id, member!, context), listening: [], electionPort: undefined, hasChanged: () => false }]
+    }
+    if (member?.answer != null) return [pathMember(id, member, context)]
     if (after.servers.get(id) === 'participant') unchecked.set(id, 'not responding')
     return []
   })
@@ -137,11 +141,12 @@ async function joinerCheck(
   const [inbound, outbound] = (['to', 'from'] as const).map((end) =>
     report.passed.filter((link) => link[end] === String(joiner.id) && link.port === 'election'),
   )
-  const localProbe = inbound!.length > 0 ? null : await joinerPortsFromHere(check, joiner, target.timeoutMs, signal)
+  const localProbe =
+    inbound!.length > 0 || joiner.isPending ? null : await joinerPortsFromHere(check, joiner, target.timeoutMs, signal)
   if (localProbe?.result === 'refused') return localProbe
   const detail = [
     localProbe?.detail ??
-      `${electionPorts(inbound!)} accepts connections from ${nameList(inbound!.map(({ from }) => from))}`,
+      `${electionPorts(inbound!)} ${joiner.isPending ? 'is not filtered' : 'accepts connections'} from ${nameList(inbound!.map(({ from }) => from))}`,
     ...(outbound!.length === 0 ? [] : [`server ${joiner.id} reaches ${nameList(outbound!.map(({ to }) => to))}`]),
     ...(report.unchecked.size === 0 ? [] : [`not checked from ${uncheckedText(report.unchecked)}`]),
   ].join('; ')

@@ -17,6 +17,7 @@ import { votersOf } from '../../quorum/quorum.ts'
 import { LOSES_NOTHING, makePlan, type Plan, type PlanBase, type Refusal } from '../../support/change.ts'
 import { ACCEPTABLE_RISKS } from '../../support/reconfig-risks.ts'
 import { type CurrentState, entriesOf, isHierarchical, lineOf, type MemberObservation } from './current-state.ts'
+import type { InstallRecord } from './install.ts'
 import { type Acceptable, refusedPath, refusedRequest } from './refusals.ts'
 import { commandOf, type UndoRequest, undoRequestOf } from './undo.ts'
 import { type DesiredChange, type Path, pathsOf } from './wanted.ts'
@@ -52,9 +53,17 @@ interface ReconfigData {
   readonly accept: readonly Acceptable[]
   readonly steps: readonly (Omit<ReconfigStep, 'to'> & { readonly to: readonly string[] })[]
   readonly stop?: boolean
+  readonly install?: InstallRecord | undefined
 }
 
 export type ReconfigJournal = Journal<'reconfig', ReconfigBase, ReconfigData>
+
+/** The number of steps before the first request. */
+export const installSteps = ({ plan }: Pick<Journal, 'plan'>): number =>
+  Math.max(
+    0,
+    plan.steps.findIndex(({ action }) => action === 'reconfig'),
+  )
 
 /** Throws `usage` for an invalid server.N entry. */
 export function planReconfig(
@@ -85,10 +94,12 @@ function undoOf(
   path: Path,
   accepted: ReadonlySet<Acceptable>,
 ): string {
-  // The leader after a handover is unknown.
+  // The leader after a handover is unknown, unless one voter is left.
   const afterHandover = (member: MemberObservation): MemberObservation =>
     accepted.has('leader') && member.connectedAs === 'leader' ? { ...member, connectedAs: 'follower' } : member
   const seen = new Map([...currentState.seen].map(([id, member]) => [id, afterHandover(member)]))
+  const [sole, ...others] = votersOf(path.at(-1)!)
+  if (others.length === 0) seen.set(sole!, { runs: true, synced: true, connectedAs: 'leader' })
   const stateAfter: CurrentState = { ...currentState, membership: path.at(-1)!, seen }
   const accept = new Set<Acceptable>()
   for (;;) {

@@ -99,7 +99,7 @@ function refusedJoiner(id: number, line: ServerLine, { seen, membership }: Curre
     const why = member === undefined ? 'was not found' : 'is not running'
     return refuse(
       'joiner-down',
-      `server ${id} ${why}: ZooKeeper would add it anyway, and it would count as a failed member. Start it first; "zkops config joiner" generates its files`,
+      `server ${id} ${why}: ZooKeeper would add it anyway, and it would count as a failed member. Pass --install, or start it first; "zkops config joiner" generates its files`,
     )
   }
   if (member.connectedAs === null) {

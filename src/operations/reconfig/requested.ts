@@ -136,7 +136,7 @@ function lineOf(text: string, { lines }: ParsedMembership, { servers }: Inventor
   const known = servers.find((server) => server.id === id)
   if (known !== undefined) return `server.${id}=${serverLineOf(known)}`
   throw new ZkopsError('usage', `the address of server ${id} is unknown: no inventory lists it`, {
-    hint: `Pass the complete entry, such as 'server.${id}=HOST:2888:3888;2181', or follow "zkops help add-a-member".`,
+    hint: `Pass the complete entry, such as 'server.${id}=HOST:2888:3888;2181', with --install for an empty host, or follow "zkops help add-a-member".`,
   })
 }
 

@@ -13,13 +13,16 @@ import type { LiveContext } from '../../ensemble/session.ts'
 import { type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
 import { emptyPlan, idleChange, type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import { hex64 } from '../../support/hex.ts'
+import { noProgress, type Progress } from '../../support/progress.ts'
 import {
   changeOf,
+  joiningOf,
   noDynamicConfigRefusal,
   observeForChange,
   type PreparedReconfig,
   planAndCheck,
   unsavableReconfig,
+  withJoining,
 } from './change.ts'
 import { entriesOf, sameMembership } from './current-state.ts'
 import { observeJoiners } from './locate.ts'
@@ -31,6 +34,8 @@ import { stopsOf, withStops } from './stop-removed.ts'
 export interface ResumeOptions extends JournalOptions {
   readonly accept: readonly Acceptable[]
   readonly strict: boolean
+  readonly progress?: Progress
+  readonly waitMs?: number | undefined
 }
 
 const KIND = 'reconfig resume'
@@ -58,20 +63,30 @@ export async function prepareResume(options: ResumeOptions, context: LiveContext
     const why = `version ${hex64(committed.version)} matches no membership in ${journal.id}: another client changed the membership. Run "zkops reconfig abort${seen.target.flags}" and plan again`
     return refusedResume(refusal('moved', why))
   }
-  const { accept: saved, stop = false } = journal.data
+  const { accept: saved, stop = false, install: earlier } = journal.data
   const accept = [...new Set([...options.accept, ...saved])]
   const leaving = await leavingOf(memberships, seen, context.signal)
   const stops = stop ? await stopsOf(leaving, seen, context.signal) : []
   const resumed = { journal, done }
   const base = { committed, seen, accept, leaving, stops, resumed, signal: context.signal }
+  const remaining = memberships.slice(Math.min(done + 1, memberships.length - 1))
+  const wanted = { kind: 'resume', memberships: remaining.map(entriesOf) } as const
+  const install = earlier && { waitMs: options.waitMs ?? earlier.waitMs, progress: options.progress ?? noProgress }
+  const joining = await joiningOf(seen, wanted, { ...options, accept, install }, context.signal, earlier)
   if (done === memberships.length - 1) {
     const plan = withStops(resumePlan(KIND, origin, [], undo), stops)
-    return unsavableReconfig(changeOf({ ...base, plan, requests: [] }, null, findings))
+    return unsavableReconfig(changeOf(withJoining({ ...base, plan, requests: [] }, joining), null, findings))
   }
-  const wanted = { kind: 'resume', memberships: memberships.slice(done + 1).map(entriesOf) } as const
-  const planned = await planAndCheck(seen, committed, wanted, { ...options, accept }, context.signal)
+  const planned = await planAndCheck(
+    joining?.seen ?? seen,
+    committed,
+    wanted,
+    { ...options, accept },
+    context.signal,
+    joining,
+  )
   const plan = withStops({ ...planned.plan.plan, kind: KIND, undo }, stops)
-  const work = { ...base, plan, requests: planned.plan.requests }
+  const work = withJoining({ ...base, plan, requests: planned.plan.requests }, joining)
   return unsavableReconfig(changeOf(work, planned.refused, planned.findings), planned.prechecks)
 }
 

@@ -29,6 +29,8 @@ export interface VerifyContext {
   readonly removed: readonly ObservedMember[]
   /** The plan stops the removed servers. */
   readonly stopping?: boolean
+  /** The plan deletes those that no longer run from the inventory. */
+  readonly updatesInventory?: boolean
   /** The members that were already known to be down. */
   readonly down: ReadonlySet<number>
   readonly signal: AbortSignal
@@ -222,8 +224,9 @@ async function post6(
 }
 
 /** The inventory entries are not removed, because the undo and a later stop need them. */
-function staleEntries({ target: { source, servers }, removed }: VerifyContext): string {
-  const ids = removed.flatMap((member) => servers.find(({ id }) => id === idOf(member))?.id ?? [])
+function staleEntries({ target: { source, servers }, removed, stopping, updatesInventory }: VerifyContext): string {
+  const listed = removed.filter(({ answer }) => !updatesInventory || (!stopping && answer !== null))
+  const ids = listed.flatMap((member) => servers.find(({ id }) => id === idOf(member))?.id ?? [])
   if (source.kind !== 'inventory' || ids.length === 0) return ''
   return `; once retired, delete ${names(ids)} from ${source.file}`
 }

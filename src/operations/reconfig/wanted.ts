@@ -127,7 +127,7 @@ function scaledMembership(
   if (missing > added.length) {
     const what = missing === 1 ? '1 more voter is' : `${missing} more voters are`
     throw new ZkopsError('usage', `${what} needed, but the joiners provide ${added.length || 'none'}`, {
-      hint: "Pass servers that are running and in sync: --with 'server.5=zk5:2888:3888;2181'.",
+      hint: "Pass them in --with 'server.5=zk5:2888:3888;2181', and --install unless they are running and in sync.",
     })
   }
   for (const [id, line] of added) all.set(id, line)

@@ -1,7 +1,11 @@
 /* Generates the new members' configurations, with a survivor's settings and only the new servers as members. */
 
+import { existsSync } from 'node:fs'
+import { dirname, isAbsolute, join, resolve } from 'node:path'
+import { normalizeHost } from '../../config/ensemble.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { readMember } from '../../config/files/read-member.ts'
+import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import { completeJoiner, type Joiner, joinerFiles } from '../../config/joiner/joiner.ts'
 import { type Member, type Setting, settingOf } from '../../config/member.ts'
 import { memberLine, type NewMember, newMembers } from '../../config/profiles/members.ts'
@@ -11,25 +15,42 @@ import { isAdminOptIn } from '../../config/topology.ts'
 import type { RequiredProperty } from '../../datadir/write/server-needs.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
+import { unitName } from '../config/generate/files.ts'
 import { inventoryMembers } from '../config/generate/from-inventory.ts'
-import { companionsOf, type JoinerOutput, parserRefusal } from '../config/joiner/member-files.ts'
+import { checkedPath } from '../config/generate/options.ts'
+import type { Installer } from '../config/generate/service.ts'
+import type { Listing } from '../config/joiner/listing.ts'
+import { type GeneratedJoiner, parserRefusal } from '../config/joiner/member-files.ts'
+import { installerOf, unitOf } from '../config/joiner/service.ts'
+import type { Source } from '../config/joiner/source.ts'
+import { sourceOf } from '../config/joiner/source.ts'
 import { withRequired } from '../snapshot/build/server-settings.ts'
 
 export interface MembersOptions {
   /** A survivor's zoo.cfg. */
   readonly from: string | undefined
-  /** `ID=HOST…` entries, which are ignored if there is an inventory. */
+  /** `ID=HOST…` entries, which take precedence over the inventory's servers. */
   readonly servers: readonly string[]
   readonly inventory: string | undefined
   readonly ensemble: string | undefined
   /** Paths on the new members. Undefined keeps the survivor's path. */
-  readonly confDir: string
+  readonly confDir: string | undefined
   readonly dataDir: string | undefined
   readonly dataLogDir: string | undefined
+  readonly zookeeperHome?: string | undefined
+}
+
+/** A survivor that was read through its `exec`. */
+export interface SurvivingServer extends MemberPaths {
+  readonly server: InventoryServer
+  readonly source: Source
 }
 
 export interface WantedMembers {
   readonly base: Member
+  readonly source: Source
+  readonly survivors: readonly SurvivingServer[]
+  readonly listing: Listing | undefined
   /** True if no survivor's zoo.cfg was supplied, so minimal settings are used. */
   readonly plain: boolean
   readonly members: readonly NewMember[]
@@ -40,25 +61,41 @@ export interface WantedMembers {
   readonly findings: readonly Finding[]
 }
 
-export interface GeneratedMember extends JoinerOutput, MemberPaths {}
+export interface GeneratedMember extends Pick<GeneratedJoiner, 'own' | 'files' | 'paths'> {
+  readonly installer: Installer
+  /** The id of the survivor whose installation this member takes over. */
+  readonly survivor: number | undefined
+}
 
 export const PLAIN_SETTINGS = 'tickTime=2000\ninitLimit=10\nsyncLimit=5\n'
-export const CONF_DIR_NOTE =
-  "the servers must read zoo.cfg from the directory below. If theirs differs, as Debian's /etc/zookeeper/conf does, pass --conf-dir"
+const PLAIN_CONF_DIR = '/etc/zookeeper'
 const PLAIN_DATA_DIR = '/var/lib/zookeeper'
 
 /** Throws `usage` for an invalid server entry, and `input.*` for an unreadable file. */
-export function wantedMembers({ from, servers, inventory, ensemble }: MembersOptions): WantedMembers {
-  const base = from === undefined ? loadMember('zoo.cfg', Buffer.from(PLAIN_SETTINGS)).member : readMember(from).member
+export function wantedMembers(
+  { from, servers, inventory, ensemble }: MembersOptions,
+  survivors: readonly SurvivingServer[] = [],
+  listing?: Listing,
+): WantedMembers {
+  const plain: Source = {
+    members: [loadMember('zoo.cfg', Buffer.from(PLAIN_SETTINGS)).member],
+    companions: [],
+    mode: undefined,
+  }
+  const source = from === undefined ? (survivors[0]?.source ?? plain) : sourceOf([readMember(from).member])
+  const base = source.members[0]!
   const wanted =
-    inventory === undefined
+    inventory === undefined || servers.length > 0
       ? { members: servers.map(memberLine), settings: [], zookeeper: null, findings: [] }
       : inventoryMembers(inventory, ensemble)
   const members = newMembers(wanted.members)
   const entriesById = new Map(wanted.members.map(({ server }) => [BigInt(server.split('=', 1)[0]!), server]))
   return {
     base,
-    plain: from === undefined,
+    source,
+    survivors,
+    listing,
+    plain: source === plain,
     members,
     zookeeper: wanted.zookeeper,
     findings: wanted.findings,
@@ -80,33 +117,75 @@ function joinerFor(member: NewMember, given: string, base: Member): Joiner {
   return { id, line, value }
 }
 
-/** Generates each member's files, and a refusal if servers of the release would reject them. */
+/** The directory from which the server of a local zoo.cfg reads it. The place of a mere copy does not show that. */
+function installedDirectory(base: Member): string {
+  const directory = dirname(resolve(base.file))
+  const dynamic = settingOf(base, 'dynamicConfigFile')?.value ?? ''
+  if (directory.startsWith('/etc/') || existsSync(join(directory, '../bin/zkServer.sh'))) return directory
+  return isAbsolute(dynamic) ? dirname(dynamic) : PLAIN_CONF_DIR
+}
+
+/** Members that share a host are told apart by their quorum ports. */
+function survivorAt({ line, onHost }: NewMember, survivors: readonly SurvivingServer[]): SurvivingServer | undefined {
+  const { host, quorumPort } = line.addresses[0]!
+  const local = survivors.filter(({ server }) => normalizeHost(server.host) === normalizeHost(host))
+  return local.find(({ server }) => server.ports.quorum === quorumPort) ?? (onHost === null ? local[0] : undefined)
+}
+
+/** Generates each member's files, and a refusal if the release would reject them. `bundle` is the undo id of install.sh. */
 export function generateMembers(
-  { base, plain, members, joiners, groups }: WantedMembers,
+  wanted: WantedMembers,
   release: Release,
   given: MembersOptions,
   required: readonly RequiredProperty[],
+  bundle: string,
 ): { readonly generated: readonly GeneratedMember[]; readonly refused: Refusal | null } {
-  const companions = plain ? [] : companionsOf(base)
+  const { plain, members, joiners, groups, survivors, listing } = wanted
+  const setting = (key: string): string | undefined => settingOf(wanted.base, key)?.value
+  const zookeeperHome = given.zookeeperHome && checkedPath('--zookeeper-home', given.zookeeperHome)
   // Keep the survivor's layout: a static list or a dynamic file.
-  const layout = release.minor === 4 || (!plain && base.dynamic === null) ? 'static' : 'dynamic'
-  const firstAdminPort = Number(settingOf(base, 'admin.serverPort')?.value ?? 8080)
+  const layout = release.minor === 4 || (!plain && setting('dynamicConfigFile') === undefined) ? 'static' : 'dynamic'
+  const flags = { confDir: given.confDir, dataDir: given.dataDir, logDir: given.dataLogDir }
+  const inherited = survivors[0] ?? {
+    confDir: plain ? PLAIN_CONF_DIR : installedDirectory(wanted.base),
+    dataDir: setting('dataDir') ?? PLAIN_DATA_DIR,
+    logDir: setting('dataLogDir'),
+  }
   let refused: Refusal | null = null
-  const generated = members.map(({ own: paths, onHost, adminPort }, i): GeneratedMember => {
+  const generated = members.map((member, i): GeneratedMember => {
+    const { onHost, line } = member
     const own = joiners[i]!
-    const perMember = (directory: string) => (onHost === null ? directory : `${directory}/${own.id}`)
-    const dataDir = paths.dataDir ?? perMember(given.dataDir ?? settingOf(base, 'dataDir')?.value ?? PLAIN_DATA_DIR)
-    const logs = given.dataLogDir ?? settingOf(base, 'dataLogDir')?.value
-    const logDir = paths.logDir ?? (logs === undefined ? undefined : perMember(logs))
-    const confDir = paths.confDir ?? perMember(given.confDir)
+    const survivor = survivorAt(member, survivors)
+    const listed = survivor?.server ?? listing?.serverAt(Number(own.id), line.addresses[0]!.host)
+    const source = (given.from === undefined && survivor?.source) || wanted.source
+    const base = source.members[0]!
+    const perMember = (directory?: string | null) =>
+      directory == null ? undefined : onHost === null ? directory : `${directory}/${own.id}`
+    const inInventory = {
+      confDir: listed?.config && dirname(listed.config),
+      dataDir: listed?.dataDir,
+      logDir: listed?.dataLogDir,
+    }
+    const directory = (key: keyof MemberPaths): string | undefined =>
+      member.own[key] ??
+      perMember(flags[key]) ??
+      (survivor ? (survivor[key] ?? undefined) : (inInventory[key] ?? perMember(inherited[key])))
     // Setting the port enables the AdminServer in releases where it is off by default.
-    const setsAdminPort = onHost !== null || (plain && isAdminOptIn(release))
-    const admin = adminPort ?? (setsAdminPort ? firstAdminPort + (onHost ?? 0) : undefined)
-    const inputs = { base, release, present: groups, joiners, companions, layout } as const
-    const at = { confDir, dataDir, logDir, adminPort: release.minor === 4 ? undefined : admin }
-    const files = withRequired(joinerFiles(own, { ...inputs, paths: at }), required, base)
-    refused ??= parserRefusal([{ own, files }], { paths: at, release }) ?? null
-    return { own, dataDir, logDir: logDir ?? null, confDir, files }
+    const setsAdminPort = (onHost !== null && survivor === undefined) || (plain && isAdminOptIn(release))
+    const admin =
+      member.adminPort ?? (setsAdminPort ? Number(setting('admin.serverPort') ?? 8080) + (onHost ?? 0) : undefined)
+    const paths = {
+      confDir: directory('confDir')!,
+      dataDir: directory('dataDir'),
+      logDir: directory('logDir'),
+      adminPort: release.minor === 4 ? undefined : admin,
+    }
+    const inputs = { base, release, present: groups, joiners, companions: source.companions, layout, paths } as const
+    const files = withRequired(joinerFiles(own, inputs), required, base)
+    refused ??= parserRefusal([{ own, files }], inputs) ?? null
+    const unit = (listed && unitOf(listed)) ?? unitName(member)
+    const installer = installerOf({ own, files, paths, unit }, { source, zookeeperHome }, bundle)
+    return { own, files, paths, installer, survivor: survivor?.server.id }
   })
   return { generated, refused }
 }

@@ -3,8 +3,31 @@ import { type Member, settingOf } from '../../config/member.ts'
 import { entryClientAddress } from '../../net/observe/membership.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { quoted } from '../../support/shell-words.ts'
+import { commandOn, scriptCommand } from '../config/install-command.ts'
 import type { GeneratedMember } from './members.ts'
 import type { OldMembers } from './old-members.ts'
+
+export const CLIENT_STEP =
+  'Notify application owners of the time after which writes may be lost. Restart the clients, which do not detect the recovery, and set the ACL of /zookeeper/config again if it had one.'
+
+export function fenceStep(lost: OldMembers['lost']): string {
+  const names = lost?.map((id) => `server ${id}`).join(', ') || 'every lost member'
+  return `Fence ${names} permanently: cut the power or network, or disable the service. If a majority of the old members starts without reaching the new ones, it forms a separate ensemble.`
+}
+
+/** Runs each install.sh. No member may start before all have the tree, because the old data would win an election. */
+export function deploySteps(generated: readonly GeneratedMember[], output: string): readonly string[] {
+  const hostOf = ({ own }: GeneratedMember): string => own.line.addresses[0]!.host
+  const installs = generated.map((member) => {
+    const { id, confDir } = member.installer
+    const command = scriptCommand({ directory: join(output, String(id)), host: hostOf(member), script: 'install.sh' })
+    return `Install server.${id}, with zoo.cfg in ${confDir} (--conf-dir): ${command}`
+  })
+  const starts = generated.map((member) =>
+    commandOn(hostOf(member), `sudo systemctl enable --now ${quoted(member.installer.unit)}`),
+  )
+  return [...installs, `Once all are installed, start them: ${starts.join(' && ')}`]
+}
 
 /** The steps that the operator takes after the files are written, in order. */
 export function nextSteps(
@@ -13,8 +36,6 @@ export function nextSteps(
   base: Member,
   { output }: { readonly output: string },
 ): readonly string[] {
-  const lostText =
-    lost === null || lost.length === 0 ? 'every lost member' : lost.map((id) => `server ${id}`).join(', ')
   const addresses = generated.map(({ own }) => entryClientAddress(own.line))
   const plaintext = addresses.filter(({ port }) => port !== null)
   const securePort = Number(settingOf(base, 'secureClientPort')?.value)
@@ -23,14 +44,10 @@ export function nextSteps(
   )
   const tls = plaintext.length > 0 ? '' : ' (add your --client-config, or --tls-ca, --tls-cert and --tls-key)'
   return [
-    `Fence ${lostText} permanently: cut the power or network, or disable the service. If a majority of the old members starts without reaching the new ones, it forms a separate ensemble.`,
-    'Keep the old directories of the survivors, in a location that no server uses.',
-    ...generated.map(({ own, dataDir, logDir, confDir }) => {
-      const directory = join(output, String(own.id))
-      const logs = logDir === null ? '' : `, and create an empty version-2 in ${logDir}`
-      return `On the host of server.${own.id}: copy ${directory}/myid and ${directory}/version-2 into the empty directory ${dataDir}${logs}. Copy the other files of ${directory} into ${confDir}.`
-    }),
-    `Start all new members, and verify them${tls}: zkops recover verify ${quoted(output)} --connect ${quoted(clients.join(','))}`,
-    `Notify application owners${majority ? '' : ' of the time after which writes may be lost'}. Restart the clients, which do not detect the recovery, and set the ACL of /zookeeper/config again if it had one.`,
+    fenceStep(lost),
+    ...deploySteps(generated, output),
+    `Verify the members${tls}: zkops recover verify ${quoted(output)} --connect ${quoted(clients.join(','))}`,
+    'List only the new members in zkops.yaml. With --member and --install, zkops does the steps from 2 to this one.',
+    majority ? CLIENT_STEP.replace(/ of the time[^.]*/, '') : CLIENT_STEP,
   ]
 }

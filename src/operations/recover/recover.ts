@@ -12,16 +12,22 @@
  */
 
 import { join } from 'node:path'
-import { modeForCopies } from '../../config/files/read-by-others.ts'
+import { bundleId } from '../../change/files/undo-bundle.ts'
+import { inventoryFile } from '../../change/install/inventory.ts'
+import type { Target } from '../../config/inventory/target.ts'
 import { hostFindings } from '../../config/joiner/host-settings.ts'
+import type { Release } from '../../config/release.ts'
 import { directoryChange, removalOf } from '../../datadir/directory-change.ts'
+import { isConfigName } from '../../datadir/names.ts'
 import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
 import { epochTextFiles } from '../../datadir/write/member-texts.ts'
 import { raisedEpoch } from '../../datadir/write/raised-epoch.ts'
 import { plannedRestore, writeRestored } from '../../datadir/write/restored.ts'
 import { requirementNotes } from '../../datadir/write/server-needs.ts'
+import { findTarget } from '../../ensemble/inventory/target.ts'
 import { resolveAllServerDirectories } from '../../input/directories.ts'
-import { openInput } from '../../input/open.ts'
+import type { MemberLocation } from '../../input/member/open.ts'
+import { type MemberSelection, openInput } from '../../input/open.ts'
 import { ascending } from '../../support/bigint.ts'
 import {
   type Change,
@@ -33,14 +39,16 @@ import {
   withNotes,
 } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { listingOf } from '../config/joiner/listing.ts'
 import { ownFiles } from '../config/joiner/member-files.ts'
 import { releaseFor } from '../config/lint.ts'
+import type { InstallOptions } from '../install/hosts.ts'
 import { draftTree, type TreeDraft } from '../snapshot/build/draft.ts'
 import { checkFiles } from './check-files.ts'
 import { type GeneratedMember, generateMembers, type MembersOptions, wantedMembers } from './members.ts'
 import { nextSteps } from './next-steps.ts'
 import { type OldMembers, oldMembers, plainSettings } from './old-members.ts'
-import { readSurvivors, runningSurvivorRefusal, type Survivors } from './survivors.ts'
+import { readSurvivors, remoteOf, runningSurvivorRefusal, type Survivors, survivingServer } from './survivors.ts'
 
 export interface RecoverOptions extends MembersOptions, Omit<ReadLogsOptions, 'logPaths'> {
   /** The survivors' data directories. */
@@ -53,35 +61,66 @@ export interface RecoverOptions extends MembersOptions, Omit<ReadLogsOptions, 'l
   readonly sessions: 'keep' | 'drop'
   readonly zookeeper: string | undefined
   readonly acceptLoss: boolean
+  /** The survivors that are read through their `exec`. */
+  readonly members?: MemberSelection | undefined
+  /** Those may still run, because the plan stops them. */
+  readonly stopsSurvivors?: boolean
 }
+
+export type RecoverRequest = Omit<RecoverOptions, 'output'> & { readonly output: string | undefined }
 
 export interface PlannedRecovery {
   readonly change: Change
   /** The operator's next steps, in order. */
   readonly next: readonly string[]
+  /** What --install deploys. */
+  readonly recovery?: Pick<OldMembers, 'lost'> & {
+    readonly generated: readonly GeneratedMember[]
+    readonly tree: TreeDraft
+    readonly release: Release
+    readonly bundle: string
+    readonly accepted: bigint
+  }
 }
 
-/** Throws `usage`, `input.*`. */
-export async function planRecover(options: RecoverOptions): Promise<PlannedRecovery> {
-  const dataPaths = await resolveAllServerDirectories(options.directories, options)
-  const wanted = wantedMembers(options)
+/** Only `install` makes the output optional. Throws `usage` and `input.*`. */
+export async function prepareRecovery(
+  request: RecoverRequest,
+  install: InstallOptions | undefined,
+): Promise<PlannedRecovery & { readonly typed: string }> {
+  const { members, output = '' } = request
+  const target = (install ?? members) && (await findTarget(install?.live ?? members!)).target
+  if (install === undefined) return { ...(await planRecover({ ...request, output }, target)), typed: output }
+  return { ...(await (await import('./install.ts')).planInstalledRecovery(request, install)), typed: target!.ensemble! }
+}
+
+/** `target` is the survivors' ensemble. Throws `usage`, `input.*`. */
+export async function planRecover(options: RecoverOptions, target?: Target): Promise<PlannedRecovery> {
+  const locations = await resolveAllServerDirectories(options.directories, options)
+  const dataPaths = locations.filter((location) => !(options.stopsSurvivors && remoteOf(location)))
+  const servers = await Promise.all(locations.map((location) => survivingServer(location, options.signal)))
+  const from = options.from ?? options.directories.find(isConfigName)
+  const listed = target && { inventory: inventoryFile(target), ensemble: target.ensemble ?? undefined }
+  const wanted = wantedMembers({ ...options, from, ...listed }, servers.flat(), target && listingOf(target))
   const running = await runningSurvivorRefusal(dataPaths)
   if (running !== null) return earlyRefusal(options, running)
-  const survivors = await readSurvivors(options)
+  const survivors = await readSurvivors(locations, options)
   const { truth } = survivors
   if (truth === null || survivors.refused !== null) return earlyRefusal(options, survivors.refused!, survivors)
 
   const zookeeper = options.zookeeper ?? wanted.zookeeper ?? undefined
   const { snapshots, logs } = truth.location
+  const opened = remoteOf(truth.location) && (truth.location as MemberLocation)
   const input = await openInput(
-    { ...options, location: snapshots, logDir: logs, config: undefined, mayLackLogs: true },
+    { ...options, opened, location: snapshots, logDir: logs, config: undefined, mayLackLogs: true },
     'tree',
   )
   const tree = await draftTree({ ...options, ...input, zookeeper, until: {}, compression: 'none' })
   const old = await oldMembers(tree.content, wanted.base.ensemble, survivors, options.signal)
   // /zookeeper/config was added in 3.5, so a tree without it is from 3.4.
   const release = releaseFor(zookeeper ?? (tree.content.tree.lookup('/zookeeper/config') ? undefined : '3.4'))
-  const { generated, refused: rejected } = generateMembers(wanted, release, options, tree.required)
+  const bundle = bundleId('recover apply')
+  const { generated, refused: rejected } = generateMembers(wanted, release, options, tree.required, bundle)
   const epoch = raisedEpoch(survivors.knownEpoch, options.epoch)
   const plan = makePlan({
     kind: 'recover apply',
@@ -94,13 +133,13 @@ export async function planRecover(options: RecoverOptions): Promise<PlannedRecov
     ...[...wanted.findings, ...survivors.findings, ...tree.findings],
     ...old.findings(tree.content.zxid, generated),
     ...(wanted.plain ? [plainSettings()] : ownFiles(wanted.base)),
-    ...generated.flatMap(({ own }) => hostFindings(wanted.base, own.line)),
+    ...generated.flatMap(({ own, survivor }) => (survivor === undefined ? hostFindings(wanted.base, own.line) : [])),
   ]
   const refused = tree.refused ?? epoch.refused ?? rejected
   if (refused !== null) return { change: refusedChange(plan, refused, findings), next: [] }
-  const mode = modeForCopies(wanted.base) ?? 0o666
+  const mode = wanted.source.mode ?? 0o666
   const epochs = epochTextFiles(tree.content.zxid, epoch.accepted)
-  const directories = generated.map(({ own, files }) => ({
+  const directories = generated.map(({ own, installer: { files } }) => ({
     subdirectory: String(own.id),
     files: [...files.map((file) => (file.name === 'myid' ? file : { ...file, mode })), ...epochs],
   }))
@@ -118,7 +157,8 @@ export async function planRecover(options: RecoverOptions): Promise<PlannedRecov
     plannedRestore(tree.content, directories, options),
     write,
   )
-  return { change, next: change.refused === null ? nextSteps(generated, old, wanted.base, options) : [] }
+  const recovery = { generated, tree, release, bundle, accepted: epoch.accepted, lost: old.lost }
+  return { change, recovery, next: change.refused === null ? nextSteps(generated, old, wanted.base, options) : [] }
 }
 
 function earlyRefusal({ directories }: RecoverOptions, refused: Refusal, survivors?: Survivors): PlannedRecovery {
@@ -166,7 +206,7 @@ function stepsOf(
       join(output, '*', 'version-2/acceptedEpoch'),
       `${accepted}: the highest epoch known to the survivors is ${known}, and no lost member can have reached the new one`,
     ),
-    ...generated.map(({ own, files }) => {
+    ...generated.map(({ own, installer: { files } }) => {
       const names = files.map(({ name }) => name).join(', ')
       return reversibleStep('configure', join(output, String(own.id)), `server.${own.id}=${own.value} (${names})`)
     }),

@@ -3,22 +3,27 @@
  * have, and the highest epoch that any of them has recorded.
  */
 
-import { resolve } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { runningServerRefusal } from '../../change/files/guard.ts'
+import { loadMember } from '../../config/files/load.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { numberIn } from '../../datadir/startup/epoch/files.ts'
+import { withoutVersion } from '../../ensemble/survey/survey.ts'
+import type { MemberLocation, RemoteCopy } from '../../input/member/open.ts'
 import { maxOf } from '../../support/bigint.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { plural } from '../../support/plural.ts'
+import { remoteSource, sourceOf } from '../config/joiner/source.ts'
 import { type CompareDataResult, compareMembers } from '../data/compare.ts'
-import { type EpochOptions, highestKnownEpoch, type MemberEpochs, readMembers } from '../data/epoch/inspect.ts'
+import { type EpochOptions, highestKnownEpoch, type MemberEpochs, readEpochs } from '../data/epoch/inspect.ts'
 import { recoverFinding } from './findings.ts'
+import type { SurvivingServer } from './members.ts'
 
 export interface SurvivorOptions extends EpochOptions {
-  /** One of the directories, to override the automatic choice. */
+  /** One of the directories, or the id of a member, to override the automatic choice. */
   readonly truth?: string | undefined
   /** Accept a directory without transaction logs. */
   readonly acceptLoss: boolean
@@ -41,8 +46,9 @@ export interface Survivors {
 }
 
 /** Throws `usage` if `truth` is not one of the directories, and `input.*` if a directory or log cannot be opened. */
-export async function readSurvivors(options: SurvivorOptions): Promise<Survivors> {
-  const members = await readMembers(options, 'whole')
+export async function readSurvivors(locations: readonly DataLocation[], options: SurvivorOptions): Promise<Survivors> {
+  const members: MemberEpochs[] = []
+  for (const location of locations) members.push(await readEpochs(location, { ...options, depth: 'whole' }))
   const compared = await compareMembers(members, { ...options, trees: false, survivors: true })
   // Damage in a sole survivor is assessed when its tree is restored.
   const found = compared.truth ?? (members.length === 1 ? members[0]!.location.directory : null)
@@ -70,17 +76,55 @@ const ELECTION_FINDINGS: ReadonlySet<string> = new Set(['compare.tail', 'compare
 
 /** Refuses if a survivor is running, because it may still be part of a quorum. */
 export async function runningSurvivorRefusal(dataPaths: readonly DataLocation[]): Promise<Refusal | null> {
-  for (const { directory, snapshots, logs } of dataPaths) {
+  for (const location of dataPaths) {
+    const { directory, snapshots, logs } = location
+    const remote = remoteOf(location)
+    if (remote?.survey.process !== undefined) {
+      return refusal(
+        'running-server',
+        `server ${remote.server.id} (${remote.server.host}) is running. Pass --install, which stops the survivors`,
+      )
+    }
     const refused = await runningServerRefusal(directory, [snapshots, logs])
     if (refused !== undefined) return { ...refused, why: `${refused.why}; stop all survivors first` }
   }
   return null
 }
 
+export const remoteOf = (location: DataLocation): RemoteCopy | undefined => (location as Partial<MemberLocation>).remote
+
+/** A member is named by its id, or as HOST:PATH as in the output. */
+function namesMember(name: string, location: DataLocation): boolean {
+  const { server, root = '' } = remoteOf(location) ?? {}
+  return (
+    server !== undefined &&
+    [String(server.id), `${server.host}:${location.directory.slice(root.length)}`].includes(name)
+  )
+}
+
+/** The settings and directories of a member. A container that writes its zoo.cfg at each start has none to read. */
+export async function survivingServer(
+  location: DataLocation,
+  signal: AbortSignal,
+): Promise<readonly SurvivingServer[]> {
+  const remote = remoteOf(location)
+  const config = remote?.survey.files.config
+  if (remote === undefined || config?.status !== 'read') return []
+  const { root, server } = remote
+  const read = await remoteSource(server, config.path, signal)
+  const source = typeof read === 'string' ? sourceOf([loadMember(root + config.path).member]) : read
+  const [dataDir, logDir] = [location.snapshots, location.logs].map((path) => withoutVersion(path.slice(root.length)))
+  return [
+    { server, source, confDir: dirname(config.path), dataDir: dataDir!, logDir: logDir === dataDir ? null : logDir! },
+  ]
+}
+
 function requireMember(members: readonly MemberEpochs[], authoritative: string): MemberEpochs {
-  const found = members.find(({ location }) => resolve(location.directory) === resolve(authoritative))
+  const found = members.find(
+    ({ location }) => resolve(location.directory) === resolve(authoritative) || namesMember(authoritative, location),
+  )
   if (found !== undefined) return found
-  throw new ZkopsError('usage', `--truth ${authoritative} is not one of the specified directories`)
+  throw new ZkopsError('usage', `--truth ${authoritative} is not one of the specified directories or members`)
 }
 
 function highestEpochOf(member: MemberEpochs): bigint {

@@ -13,7 +13,7 @@ import type { RollMember } from '../../change/restart/view.ts'
 import { configsAt } from '../../config/files/find-configs.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { requireReadable } from '../../config/files/read-member.ts'
-import { type PropertiesFile, parseProperties } from '../../config/java/properties.ts'
+import { parseProperties } from '../../config/java/properties.ts'
 import { type Member, memberId } from '../../config/member.ts'
 import { rewriteProperties } from '../../config/rewrite.ts'
 import { whileStopped } from '../../support/advice.ts'
@@ -23,7 +23,15 @@ import type { Finding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { type ConfigDiff, diffOf } from './config-diff.ts'
 import { changedKeys, checksOf, draftPhase, type MemberDraft, memberOf, refusal, settingMismatches } from './draft.ts'
-import { DYNAMIC_FILE, isMembershipKey, keysOf, membershipText, withCurrentMembership } from './file-membership.ts'
+import {
+  DYNAMIC_FILE,
+  isMembershipKey,
+  isMovedByServer,
+  keysOf,
+  listsSameMembers,
+  membershipText,
+  withCurrentMembership,
+} from './file-membership.ts'
 import { rollFinding } from './findings.ts'
 import { findPendingDrafts, readSavedDrafts, savedFilesDirectory, saveFiles } from './kept-files.ts'
 import { acceptFlags, lintDrafts } from './lint-drafts.ts'
@@ -63,19 +71,29 @@ export function configBuilder({ path, set }: ConfigOptions): ConfigBuilder {
   }
   const loaded = configsAt(path).map((one) => ({ ...one, member: requireReadable(loadMember(one.file)).member }))
   if (loaded.length === 1 && loaded[0]!.file === path) {
-    return (_, before) => keepDynamicFile(loaded[0]!.member.properties, before)
+    return (_, before) => keepLayout(loaded[0]!.member, before)
   }
-  const byId = new Map(loaded.map(({ member }) => [idOf(member), member.properties]))
+  const byId = new Map(loaded.map(({ member }) => [idOf(member), member]))
   return ({ id }, before) => {
     const file = byId.get(id)
-    return file && keepDynamicFile(file, before)
+    return file && keepLayout(file, before)
   }
 }
 
-/** Keeps the current dynamicConfigFile, because servers rename that file at every membership change. */
-function keepDynamicFile(file: PropertiesFile, before: Uint8Array): Uint8Array {
-  const present = keysOf(before).get(DYNAMIC_FILE)
-  return present === undefined ? file.bytes : rewriteProperties(file, new Map([[DYNAMIC_FILE, present]]))
+/**
+ * Keeps the current dynamicConfigFile, because servers rename that file at every membership change. A static list is
+ * kept too if the new file only stores or spells it in another way.
+ */
+function keepLayout({ properties: file, ensemble }: Member, before: Uint8Array): Uint8Array {
+  const present = keysOf(before)
+  if (present.has(DYNAMIC_FILE)) return rewriteProperties(file, new Map([[DYNAMIC_FILE, present.get(DYNAMIC_FILE)!]]))
+  const given = keysOf(file.bytes)
+  const keys = [...given.keys(), ...present.keys()].filter(isMovedByServer)
+  const isRespelled =
+    keys.some((key) => isMembershipKey(key) && given.get(key) !== present.get(key)) &&
+    listsSameMembers(before, ensemble)
+  const kept = keys.filter((key) => isMembershipKey(key) || !given.has(key))
+  return isRespelled ? rewriteProperties(file, new Map(kept.map((key) => [key, present.get(key) ?? null]))) : file.bytes
 }
 
 function parseSetting(text: string): readonly [string, string | null] {

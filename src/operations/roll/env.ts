@@ -13,6 +13,11 @@ const LOAD_BYTES_PER_MS = 5000
 
 type BaseEnv = Omit<Unplanned, 'kind' | 'settleMs' | 'bootMs' | 'rollback'>
 
+export const loggedCause: BaseEnv['loggedCause'] = async (...args) =>
+  (await import('../diagnose/collect/since-restart.ts')).loggedCause(...args)
+
+export const loadMs = (bytes: number): number => Math.round(bytes / LOAD_BYTES_PER_MS)
+
 export async function envOf(parts: Omit<BaseEnv, 'actions' | 'flags' | 'loggedCause'>): Promise<BaseEnv> {
   const { found, observer, waitMs: timeoutMs, accept, exec, to } = parts
   const members = observer.first.members.map(actionMember)
@@ -20,14 +25,15 @@ export async function envOf(parts: Omit<BaseEnv, 'actions' | 'flags' | 'loggedCa
   // Accepted lint errors belong to one change of settings, so they are not repeated.
   const risks = accept.filter((risk) => !risk.startsWith('config.')).map((risk) => ` --accept ${risk}`)
   const flags = `${found.target.flags}${exec === undefined ? '' : ` --exec ${quoted(exec)}`}${risks.join('')}`
-  const loggedCause: BaseEnv['loggedCause'] = async (...args) =>
-    (await import('../diagnose/collect/since-restart.ts')).loggedCause(...args)
   return { ...parts, actions, flags, loggedCause }
 }
 
 /** `bytes` is the size of the files that a member has to load, if that is known. */
 export function defaultWaitMs({ members, overview }: RollView, target: Target, bytes: number = 0): number {
   const sizes = members.map(({ answer }) => answer?.metrics.get('approximate_data_size') ?? 0)
-  const loadMs = Math.round(Math.max(bytes, ...sizes) / LOAD_BYTES_PER_MS)
-  return healthView(overview, expectationsOf(target), null).initLimitMs() + loadMs + WAIT_MARGIN_MS
+  return (
+    healthView(overview, expectationsOf(target), null).initLimitMs() +
+    loadMs(Math.max(bytes, ...sizes)) +
+    WAIT_MARGIN_MS
+  )
 }

@@ -3,6 +3,8 @@
  * renames that file at every membership change (QuorumPeerConfig.editStaticConfig), possibly in the middle of a roll.
  */
 
+import { isDeepStrictEqual } from 'node:util'
+import { canonicalServer, type Ensemble, readEnsemble, type ServerLine } from '../../config/ensemble.ts'
 import { parseProperties } from '../../config/java/properties.ts'
 import { settingsOf } from '../../config/member.ts'
 import { rewriteProperties } from '../../config/rewrite.ts'
@@ -36,4 +38,22 @@ export function withCurrentMembership(bytes: Uint8Array, current: Uint8Array): U
   if (own.length === 1 && keys.get(DYNAMIC_FILE) === dynamicFile) return bytes
   const changes = new Map<string, string | null>(own.map((key) => [key, null]))
   return rewriteProperties(parseProperties(bytes), changes.set(DYNAMIC_FILE, dynamicFile))
+}
+
+/** Whether the static list in a zoo.cfg has these members. Without a client address in it, zoo.cfg sets the port. */
+export function listsSameMembers(bytes: Uint8Array, { servers, groups, weights }: Ensemble): boolean {
+  const own = readEnsemble(settingsOf('', parseProperties(bytes)))
+  const isListed = (line: ServerLine): boolean => {
+    const other = servers.get(line.id)
+    return (
+      other !== undefined &&
+      canonicalServer({ ...line, client: line.client ?? other.client }) === canonicalServer(other)
+    )
+  }
+  return (
+    servers.size > 0 &&
+    servers.size === own.servers.size &&
+    [...own.servers.values()].every(isListed) &&
+    isDeepStrictEqual([groups, weights], [own.groups, own.weights])
+  )
 }

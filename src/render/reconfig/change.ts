@@ -5,6 +5,7 @@ import type { PlanResult } from '../../support/change.ts'
 import { groupBy } from '../../support/group.ts'
 import { countsText, isReminder, isSetupGap } from '../common/check-counts.ts'
 import { findingsText } from '../common/findings.ts'
+import { checksText } from '../common/plan.ts'
 import { printable, type Style } from '../common/style.ts'
 
 export type PreChecks = readonly PreCheck[]
@@ -77,8 +78,8 @@ function changeText(change: ChangeStatus, { color }: Style): string {
   return `${kind}, started ${startedAt} by ${printable(by)}: ${sign} (${id})\n${rows.join('')}${next}  undo:   ${printable(undo)}\n`
 }
 
-export function abortedText({ ensemble, change, undo }: ChangeAborted, style: Style): string {
+export function abortedText({ ensemble, change, undo, verified = [] }: ChangeAborted, style: Style): string {
   if (change === null) return `${style.color.bold(printable(ensemble))}: no unfinished change\n`
   const undoText = undo === null ? 'Nothing to undo.' : `To undo the applied steps, run: ${printable(undo)}`
-  return `${changeText(change, style)}${undoText}\n`
+  return `${changeText(change, style)}${checksText(verified, { ...style, verbose: true })}${undoText}\n`
 }

@@ -12,6 +12,11 @@ export const JOINER_REFUSALS = errorCatalogue(SHARED, {
     cause: 'Its host and its quorum or election port appear in another server.N entry.',
     remedy: 'Choose another host or other ports in --server.',
   },
+  'refused.host': {
+    summary: 'A host is not ready for --install.',
+    cause: 'It lacks Java, the ZooKeeper release, systemd, a free port, or a file that the configuration names.',
+    remedy: 'Provide what the refusal names. zkops installs neither Java nor ZooKeeper, and copies no keys.',
+  },
   'refused.id-taken': {
     summary: 'The id of the joiner is already in use.',
     cause: 'Adding it would silently replace the server with that id.',

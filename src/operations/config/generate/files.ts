@@ -6,7 +6,7 @@ import type { NewMember } from '../../../config/profiles/members.ts'
 import type { GeneratedValue, MemberPaths } from '../../../config/profiles/values.ts'
 import type { Release } from '../../../config/release.ts'
 import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
-import { installScript, serviceUnit } from './service.ts'
+import { DEFAULT_USER, type Installer, installScript, serviceUnit } from './service.ts'
 import { rendered } from './templates.ts'
 
 export interface NewFile {
@@ -30,6 +30,8 @@ export interface FileInputs extends Omit<ConfInputs, 'label'> {
   readonly member: NewMember
   readonly paths: MemberPaths
   readonly openFiles: number
+  /** The unit that the inventory's commands name. */
+  readonly unit: string | undefined
   readonly zookeeperHome: string
 }
 
@@ -71,8 +73,8 @@ export function unitName({ id, onHost }: Pick<NewMember, 'id' | 'onHost'>): stri
   return onHost === null ? 'zookeeper.service' : `zookeeper-${id}.service`
 }
 
-export function memberFiles(inputs: FileInputs): readonly NewFile[] {
-  const { release, member, paths, openFiles, zookeeperHome } = inputs
+export function memberInstaller(inputs: FileInputs): Installer {
+  const { release, member, paths, openFiles, zookeeperHome, unit = unitName(member) } = inputs
   const id = String(member.id)
   const { confDir, dataDir } = paths
   const logDir = paths.logDir ?? dataDir
@@ -82,7 +84,6 @@ export function memberFiles(inputs: FileInputs): readonly NewFile[] {
   })
   const values = { id, confDir, dataDir, logDir }
   const names = confFileNames(release, zookeeperHome).join(' ')
-  const unit = unitName(member)
   const files = [
     ...confFiles({ ...inputs, label: id }),
     file('myid', { id }),
@@ -90,8 +91,8 @@ export function memberFiles(inputs: FileInputs): readonly NewFile[] {
     ...(release.minor >= 6 ? [file('initialize', {})] : []),
     { name: unit, text: serviceUnit({ ...values, openFiles, zookeeperHome }) },
     { name: 'install.sh', text: installScript('config/install.sh', { ...values, confFiles: names, unit }) },
-  ]
-  return files.map(({ name, text }) => ({ name: `${id}/${name}`, text }))
+  ].map(({ name, text }) => ({ name, bytes: Buffer.from(text) }))
+  return { ...values, id: Number(id), line: member.line, unit, user: DEFAULT_USER, files }
 }
 
 function formatWithComments(

@@ -8,22 +8,25 @@
  * 5. The differences decide the steps that deploy the files (deployment/).
  *
  * In an empty directory, the same profile, options and templates give the same bytes anywhere, unless --detect reads
- * this machine. Only the immutable fields of a deployment and the user's zkops.yaml are kept from replaced files.
+ * this machine, or the inventory's members already run with files of their own (adopted.ts).
+ * Only the immutable fields of a deployment and the user's zkops.yaml are kept from replaced files.
  */
 
 import { join } from 'node:path'
 import type { FileDiff } from '../../../change/files/file-diff.ts'
 import { createWriteChange, diffOf, draftOf } from '../../../change/files/write.ts'
 import { DEBIAN_HOME } from '../../../config/jvm-env.ts'
-import { displaySettingValue } from '../../../config/member.ts'
+import { displaySettingValue, type Member } from '../../../config/member.ts'
 import { NO_FACTS, type SizingFacts } from '../../../config/profiles/facts.ts'
 import { finding, generateFindings } from '../../../config/profiles/findings.ts'
 import { membership, newMembers, parseServerFlags } from '../../../config/profiles/members.ts'
 import { openFiles } from '../../../config/profiles/sizing.ts'
 import { type GeneratedValue, valuesFor } from '../../../config/profiles/values.ts'
+import type { Release } from '../../../config/release.ts'
 import { redactConfigLines } from '../../../config/shown-lines.ts'
 import { type Change, type ChangeResult, type PlanResult, refusedChange } from '../../../support/change.ts'
 import { releaseFor } from '../lint.ts'
+import { adoptedMembers, adoptedPaths, adoptedValues } from './adopted.ts'
 import { planDeployment } from './deployment/plan.ts'
 import { detectDedicated, detectedFacts } from './detect.ts'
 import type { BackupTarget } from './extras/backup.ts'
@@ -31,14 +34,15 @@ import { type Extra, rejectExtra } from './extras/extra.ts'
 import { extraFiles } from './extras/index.ts'
 import { withJobInstallers } from './extras/jobs.ts'
 import { withImmutableFields } from './extras/statefulset.ts'
-import { memberFiles } from './files.ts'
+import { memberInstaller } from './files.ts'
 import type { FromDataOptions } from './from-data.ts'
 import { type InventoryMembers, inventoryMembers } from './from-inventory.ts'
 import { lintOutput, startRefusal } from './lint-output.ts'
 import { CONFIG_MAP } from './membership/server-lists.ts'
 import { checkCapacities, checkedMemberPaths, checkedName, checkedPath, memberPathsOf, settingsOf } from './options.ts'
-import { filesIn, outputOf } from './output.ts'
+import { filesIn, outputOf, type ReadFile } from './output.ts'
 import { loadProfile } from './profiles.ts'
+import type { Installer } from './service.ts'
 import { type Superuser, withReconfig } from './superuser.ts'
 
 export { LOG_DEVICES } from '../../../config/profiles/facts.ts'
@@ -55,7 +59,11 @@ export interface GenerateOptions {
   /** The name of the ensemble in the inventory. */
   readonly ensemble?: string | undefined
   readonly zookeeper: string | undefined
-  readonly output: string
+  /** Only --install needs none. */
+  readonly output: string | undefined
+  /** Set by --install: the units that the inventory's commands name, by id. */
+  readonly units?: ReadonlyMap<number, string | undefined>
+  readonly adopted?: ReadonlyMap<bigint, Member> | undefined
   readonly facts: GivenFacts
   readonly dataDir: string
   readonly logDir: string | undefined
@@ -99,6 +107,8 @@ export interface Generated {
   readonly next: readonly string[]
   /** The steps assume that the replaced files are in use. */
   readonly isUpdate: boolean
+  readonly installers: readonly Installer[]
+  readonly release: Release
 }
 
 /** The change, the next steps, and what --explain adds. */
@@ -110,12 +120,14 @@ const DEFAULT_LOG_DIR = '/var/lib/zookeeper-log'
 export async function generateConfig(
   options: GenerateOptions,
   { location, ...reading }: Omit<FromDataOptions, 'location'> & { readonly location: string | undefined },
+  plan = async (all: GenerateOptions): Promise<Generated> =>
+    planGenerate({ ...all, adopted: await adoptedMembers(all, reading.signal) }),
 ): Promise<Generated> {
-  if (location === undefined) return planGenerate(options)
+  if (location === undefined) return plan(options)
   // Load the tree code only if there is a data directory to read.
   const { factsFromData } = await import('./from-data.ts')
   const { facts, findings } = await factsFromData({ location, ...reading })
-  const planned = planGenerate({ ...options, facts: { ...facts, ...definedFacts(options.facts) } })
+  const planned = await plan({ ...options, facts: { ...facts, ...definedFacts(options.facts) } })
   return { ...planned, change: { ...planned.change, findings: [...findings, ...planned.change.findings] } }
 }
 
@@ -145,26 +157,44 @@ export function planGenerate(options: GenerateOptions): Generated {
     const hint = "Use Apache's archive, or the metrics of zkops health check --format prometheus."
     rejectExtra('prometheus', "Debian's package does not include the Prometheus metrics provider", hint)
   }
+  const { output: directory = '', units, adopted } = options
+  // An installation goes onto empty hosts, so earlier files do not describe a deployment.
+  const before: ReadFile = units === undefined ? filesIn(directory) : () => undefined
+  const chosen = [...set.keys(), ...(options.superuser === undefined ? [] : ['reconfigEnabled', 'standaloneEnabled'])]
   const generated = members.map((member) => {
-    const own = memberPathsOf(member, paths)
-    return { member, paths: own, values: valuesFor(member, own, inputs) }
+    // An inventory names a dataLogDir only if it is separate. Files that already have one keep it.
+    const hasOneDirectory =
+      member.own.dataDir !== undefined &&
+      options.logDir === undefined &&
+      !/^dataLogDir=/m.test(before(`${member.id}/zoo.cfg`) ?? '')
+    const running = adopted?.get(member.id)
+    const own = running
+      ? adoptedPaths(running, paths)
+      : memberPathsOf(member, hasOneDirectory ? { ...paths, logDir: null } : paths)
+    const values = valuesFor(member, own, inputs)
+    return { member, paths: own, values: running ? adoptedValues(running, values, chosen) : values }
   })
   const shared = { release, profile: profile.name, openFiles: openFiles(profile, facts), zookeeperHome }
-  const [name, before] = [checkedName(options.name), filesIn(options.output)]
+  const installers = generated.map((one) =>
+    memberInstaller({ ...shared, ...one, unit: units?.get(Number(one.member.id)) }),
+  )
+  const name = checkedName(options.name)
   const kept = withImmutableFields(
     extraFiles(options.extras, { ...inputs, name, paths, generated, before }, options.backup),
     before,
   )
   const files = [
-    ...generated.flatMap((one) => memberFiles({ ...shared, ...one })),
+    ...installers.flatMap(({ id, files: own }) =>
+      own.map((file) => ({ name: `${id}/${file.name}`, text: String(file.bytes) })),
+    ),
     ...withJobInstallers(kept.files, options.mailTo),
   ]
-  const output = outputOf(options.output, files)
+  const output = outputOf(directory, files, before)
   const base = { profile: profile.name, zookeeper: release.line, members: membership(members), facts }
   const linted = [
     ...wanted.findings,
     ...generateFindings(inputs, paths, dedicated),
-    ...lintOutput(files, options.output, inputs),
+    ...lintOutput(files, directory, inputs),
   ]
   const fatal = startRefusal(linted)
   // If a server would reject the files, they may not contain a server list to deploy.
@@ -179,11 +209,11 @@ export function planGenerate(options: GenerateOptions): Generated {
     const message = `${CONFIG_MAP} contains a password or digest`
     findings.push(finding('generate.secret-in-configmap', 'warning', message, { evidence: {} }))
   }
-  const drafts = [...files, ...deployed.files].flatMap(({ name, text }) => {
-    const draft = draftOf(join(options.output, name), text)
+  const drafts = (options.output === undefined ? [] : [...files, ...deployed.files]).flatMap(({ name, text }) => {
+    const draft = draftOf(join(directory, name), text)
     return draft === undefined ? [] : { ...draft, secret: secret.has(name) }
   })
-  const change = createWriteChange('config generate', drafts, base, options.output, findings)
+  const change = createWriteChange('config generate', drafts, base, directory, findings)
   return {
     change: refusal === undefined ? change : refusedChange(change.plan, refusal, findings),
     diffs: refusal === undefined ? drafts.flatMap(diffOf) : [],
@@ -191,6 +221,8 @@ export function planGenerate(options: GenerateOptions): Generated {
     evidence: facts.from,
     next,
     isUpdate,
+    installers,
+    release,
   }
 }
 

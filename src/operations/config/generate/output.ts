@@ -20,8 +20,8 @@ export function filesIn(directory: string): ReadFile {
   }
 }
 
-export function outputOf(directory: string, files: readonly NewFile[]): Output {
-  return { directory, before: filesIn(directory), after: (name) => files.find((file) => file.name === name)?.text }
+export function outputOf(directory: string, files: readonly NewFile[], before: ReadFile): Output {
+  return { directory, before, after: (name) => files.find((file) => file.name === name)?.text }
 }
 
 /** Whether a generated file is new, or differs from the old one in more than comments and blank lines. */

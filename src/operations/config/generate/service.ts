@@ -1,6 +1,33 @@
 /* The parts of a member's service that config generate and config joiner share. */
+
+import type { SiteFile } from '../../../change/install/site.ts'
+import type { ServerLine } from '../../../config/ensemble.ts'
 import { DEBIAN_HOME } from '../../../config/jvm-env.ts'
 import { rendered } from './templates.ts'
+
+export const DEFAULT_HOME = '/opt/zookeeper'
+export const DEFAULT_USER = 'zookeeper'
+
+/** Where a server is installed on its host. */
+export interface InstallPaths {
+  readonly id: number
+  readonly confDir: string
+  readonly dataDir: string
+  readonly logDir: string
+  readonly unit: string
+}
+
+/** A server's install.sh, and the files beside it. */
+export interface Installer extends InstallPaths {
+  readonly line: ServerLine
+  readonly user: string
+  readonly files: readonly SiteFile[]
+}
+
+/** The part of an installer that a journal may record. */
+export function pathsOfInstaller({ id, confDir, dataDir, logDir, unit }: Installer): InstallPaths {
+  return { id, confDir, dataDir, logDir, unit }
+}
 
 export interface UnitValues {
   readonly id: string

@@ -10,6 +10,7 @@
 import { dirname, join } from 'node:path'
 import type { FileDiff } from '../../../change/files/file-diff.ts'
 import { createWriteChange, diffOf, draftOf } from '../../../change/files/write.ts'
+import { readEnsemble } from '../../../config/ensemble.ts'
 import { memberDefaults, serversOf } from '../../../config/inventory/from-config.ts'
 import { clientAddresses } from '../../../config/inventory/target.ts'
 import { JOINER_FINDINGS } from '../../../config/joiner/findings.ts'
@@ -18,23 +19,27 @@ import {
   completeJoiner,
   type Joiner,
   type JoinerInputs,
+  type JoinerPaths,
   joinerFiles,
   membershipLines,
 } from '../../../config/joiner/joiner.ts'
-import { refuseJoiners } from '../../../config/joiner/refuse.ts'
+import { type LiveSetting, refuseJoiners } from '../../../config/joiner/refuse.ts'
 import { isOn, type Member, settingOf } from '../../../config/member.ts'
 import type { Release } from '../../../config/release.ts'
 import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
 import type { LiveOptions, Target } from '../../../ensemble/inventory/target.ts'
-import { type Change, refusedChange } from '../../../support/change.ts'
+import { type Change, type Refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { checkedPath } from '../generate/options.ts'
+import type { Installer } from '../generate/service.ts'
 import { releaseFor } from '../lint.ts'
+import type { Listing } from './listing.ts'
 import { type GeneratedJoiner, ownFiles, parserRefusal } from './member-files.ts'
-import { DEFAULT_UNIT, homeText, nextSteps, serviceFiles, serviceFindings, unitOf } from './service.ts'
+import { DEFAULT_UNIT, homeText, installerOf, nextSteps, serviceFindings, unitOf } from './service.ts'
+import type { Source } from './source.ts'
 import { localSource } from './source.ts'
 
 export interface JoinerOptions {
@@ -74,11 +79,70 @@ export async function planJoiner(options: JoinerOptions, signal: AbortSignal): P
   const running = live === undefined ? undefined : await (await import('./running.ts')).runningMembers(live, signal)
   const release = releaseFor(options.zookeeper ?? running?.zookeeper ?? undefined)
   const source = from === undefined ? await running!.source() : localSource(from)
-  const { members, companions, mode } = source
-  const base = members[0]!
+  const base = source.members[0]!
+  const listing = running && (await import('./listing.ts')).listingOf(running.target)
+  const context = {
+    source,
+    release,
+    present: running?.lines ?? membershipLines(base),
+    live: running?.settings ?? [],
+    listing,
+  }
   const joiners = joinersOf(options, base)
-  const listing = running && (await import('./listing.ts')).listingOf(running.target, live!.inventory)
-  const shared = { base, release, present: running?.lines ?? membershipLines(base), joiners, companions }
+  const { generated, installers, refused, findings } = generateJoiners(joiners, { ...options, zookeeperHome }, context)
+  const inventory = refused === undefined ? listing?.update(generated, options.keepInventory !== true) : undefined
+  const drafts = [
+    ...generated.flatMap(({ files, directory }, i) =>
+      (installers[i]?.files ?? files).flatMap(
+        ({ name, bytes }) =>
+          draftOf(join(directory, name), Buffer.from(bytes), name === 'install.sh' ? undefined : source.mode) ?? [],
+      ),
+    ),
+    ...(inventory?.drafts ?? []),
+  ]
+  const origin = {
+    from: base.file,
+    zookeeper: release.line,
+    joining: joiners.map(({ id, value }) => `server.${id}=${value}`),
+  }
+  // If the inventory is changed too, removing the output directory is not a complete undo.
+  const root = inventory?.drafts.length ? '.' : output
+  const change = createWriteChange('config joiner', drafts, origin, root, [...(running?.findings ?? []), ...findings])
+  if (refused !== undefined) {
+    return { change: refusedChange(change.plan, refused, change.findings), diffs: [], next: [] }
+  }
+  const steps = {
+    flags: addFlags(base, running?.target),
+    listed: inventory?.ids ?? [],
+    home: homeText({ source, zookeeperHome }),
+  }
+  return { change, diffs: drafts.flatMap(diffOf), next: generated.flatMap((one) => nextSteps(one, steps)) }
+}
+
+interface JoinerContext extends Pick<JoinerInputs, 'release' | 'present'> {
+  readonly source: Source
+  readonly live: readonly LiveSetting[]
+  readonly listing: Listing | undefined
+}
+
+interface GeneratedJoiners {
+  readonly generated: readonly GeneratedJoiner[]
+  /** Empty after a refusal. */
+  readonly installers: readonly Installer[]
+  readonly refused: Refusal | undefined
+  readonly findings: readonly Finding[]
+}
+
+/** Generates the files of servers that join together. */
+export function generateJoiners(
+  joiners: readonly Joiner[],
+  options: Pick<JoinerOptions, keyof JoinerPaths | 'output' | 'zookeeperHome'>,
+  { source, release, present, live, listing }: JoinerContext,
+): GeneratedJoiners {
+  const { members, companions } = source
+  const { output, zookeeperHome } = options
+  const base = members[0]!
+  const shared = { base, release, present, joiners, companions }
   const generated = joiners.map((own): GeneratedJoiner => {
     const { host } = own.line.addresses[0]!
     const listed = listing?.serverAt(Number(own.id), host)
@@ -89,7 +153,7 @@ export async function planJoiner(options: JoinerOptions, signal: AbortSignal): P
       adminPort: options.adminPort,
     }
     const directory = joiners.length === 1 ? output : join(output, String(own.id))
-    const lines = [...base.ensemble.servers.values(), ...joiners.map(({ line }) => line)]
+    const lines = [...readEnsemble(present).servers.values(), ...joiners.map(({ line }) => line)]
     const sharesHost = lines.some((line) => line !== own.line && line.addresses[0]?.host === host)
     const unit = (listed && unitOf(listed)) ?? (sharesHost ? `zookeeper-${own.id}.service` : DEFAULT_UNIT)
     return { own, paths, directory, unit, files: joinerFiles(own, { ...shared, paths }) }
@@ -98,41 +162,17 @@ export async function planJoiner(options: JoinerOptions, signal: AbortSignal): P
   const inherited = options.dataDir === undefined && paths.dataDir === settingOf(base, 'dataDir')?.value
   const inputs: JoinerInputs = { ...shared, paths: inherited ? { ...paths, dataDir: undefined } : paths }
   const refused =
-    refuseJoiners(inputs, members, running?.settings ?? []) ??
+    refuseJoiners(inputs, members, live) ??
     generated.flatMap((one) => parserRefusal([one], { paths: one.paths, release }) ?? [])[0]
-  const inventory = refused === undefined ? listing?.update(generated, options.keepInventory !== true) : undefined
-  const service = { base, memberUnit: source.unit, zookeeperHome }
-  const drafts = [
-    ...generated.flatMap(({ files, directory }) =>
-      files.flatMap(({ name, bytes }) => draftOf(join(directory, name), Buffer.from(bytes), mode) ?? []),
-    ),
-    ...(refused === undefined ? generated : []).flatMap((one) =>
-      serviceFiles(one, service).flatMap(
-        ({ name, text }) => draftOf(join(one.directory, name), text, name === one.unit ? mode : undefined) ?? [],
-      ),
-    ),
-    ...(inventory?.drafts ?? []),
-  ]
+  const service = { source, zookeeperHome }
+  const installers = refused === undefined ? generated.map((one) => installerOf(one, service)) : []
   const findings = [
-    ...(running?.findings ?? []),
     ...(source.findings ?? []),
     ...findingsOf(base, release),
     ...joiners.flatMap(({ line }) => hostFindings(base, line)),
     ...serviceFindings(service),
   ]
-  // If the inventory is changed too, removing the output directory is not a complete undo.
-  const change = createWriteChange(
-    'config joiner',
-    drafts,
-    baseOf(inputs),
-    inventory?.drafts.length ? '.' : output,
-    findings,
-  )
-  if (refused !== undefined) {
-    return { change: refusedChange(change.plan, refused, change.findings), diffs: [], next: [] }
-  }
-  const context = { flags: addFlags(base, running?.target), listed: inventory?.ids ?? [], home: homeText(service) }
-  return { change, diffs: drafts.flatMap(diffOf), next: generated.flatMap((one) => nextSteps(one, context)) }
+  return { generated, installers, refused, findings }
 }
 
 /** The flags with which `reconfig add` reaches the ensemble and logs in as its superuser. */
@@ -164,11 +204,6 @@ function joinersOf({ ids, servers }: JoinerOptions, base: Member): readonly Join
       hint: "For example --server 'zk4:2888:3888:participant;2181'.",
     })
   })
-}
-
-function baseOf({ base, release, joiners }: JoinerInputs): Readonly<Record<string, unknown>> {
-  const lines = joiners.map(({ id, value }) => `server.${id}=${value}`)
-  return { from: base.file, zookeeper: release.line, joining: lines }
 }
 
 function findingsOf(base: Member, release: Release): readonly Finding[] {

@@ -1,26 +1,28 @@
 /* Lists joiners in zkops.yaml, so that `reconfig add` finds them by id and later rolling restarts include them. */
 import { constants } from 'node:fs'
 import { dirname } from 'node:path'
-import { type Draft, draftOf } from '../../../change/files/write.ts'
+import type { Draft } from '../../../change/files/write.ts'
+import { inventoryFile, updatedInventory } from '../../../change/install/inventory.ts'
 import { canonicalServer, readEnsemble, type ServerLine } from '../../../config/ensemble.ts'
 import { loadMember } from '../../../config/files/load.ts'
 import { memberDefaults, serversOf } from '../../../config/inventory/from-config.ts'
 import { type InventoryServer, inventoryEnsemble, type RawEnsemble } from '../../../config/inventory/inventory.ts'
-import { mergedInventory } from '../../../config/inventory/merge.ts'
 import { serverLineOf } from '../../../config/inventory/server-line.ts'
 import { hostKind } from '../../../config/topology.ts'
-import { findInventory, readInventory } from '../../../ensemble/inventory/read.ts'
-import { searchContext } from '../../../ensemble/inventory/search-context.ts'
+import { readInventory } from '../../../ensemble/inventory/read.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import { isAccessible } from '../../../support/file-status.ts'
 import { hostPort } from '../../../support/host-port.ts'
-import { LIMITS } from '../../../support/limits.ts'
-import { readTextFile } from '../../../support/read-file.ts'
 import type { GeneratedJoiner } from './member-files.ts'
+
+type ListedJoiner = Pick<GeneratedJoiner, 'own' | 'files' | 'paths'>
 
 export interface Listing {
   /** Returns the inventory's settings for a server, including the defaults of the ensemble. */
   serverAt(id: number, host: string): InventoryServer
+  entries(joiners: readonly ListedJoiner[]): readonly InventoryServer[]
+  /** The entries of the joiners that the inventory lacks, or lists with other addresses. */
+  missing(joiners: readonly ListedJoiner[]): readonly InventoryServer[]
   /** Returns the updated inventory, and the ids of the joiners whose server entries it reproduces exactly. */
   update(
     joiners: readonly GeneratedJoiner[],
@@ -28,41 +30,32 @@ export interface Listing {
   ): { readonly drafts: readonly Draft[]; readonly ids: readonly bigint[] }
 }
 
-/** Returns undefined unless the target's servers come from a zkops.yaml. `given` is the value of --inventory. */
-export function listingOf({ source, ensemble: name, servers }: Target, given: string | undefined): Listing | undefined {
-  if (source.kind !== 'inventory' || name === null || servers.length === 0) return undefined
-  const { file } = source
-  // A sandbox also appears as an inventory.
-  if (file !== (given ?? findInventory(searchContext()))) return undefined
-  const { yaml } = readInventory(file)
-  const rawOf = (value: unknown): RawEnsemble => (value as { ensembles: Record<string, RawEnsemble> }).ensembles[name]!
-  const raw = rawOf(yaml.value)
-  const matching = (listed: readonly InventoryServer[], joiners: readonly GeneratedJoiner[]): readonly bigint[] =>
+/** Returns undefined unless the target's servers come from a zkops.yaml. */
+export function listingOf(target: Target): Listing | undefined {
+  const { ensemble: name, servers } = target
+  const file = inventoryFile(target)
+  if (file === undefined || name === null) return undefined
+  const raw = (readInventory(file).yaml.value as { ensembles: Record<string, RawEnsemble> }).ensembles[name]!
+  const matching = (listed: readonly InventoryServer[], joiners: readonly ListedJoiner[]): readonly bigint[] =>
     joiners.flatMap(({ own }) => (listed.some((server) => matchesServerLine(server, own.line)) ? [own.id] : []))
+  const entries: Listing['entries'] = (joiners) => joiners.map((joiner) => entryOf(joiner, servers))
+  const missing: Listing['missing'] = (joiners) =>
+    entries(joiners.filter((one) => matching(servers, [one]).length === 0))
   return {
     serverAt: (id, host) =>
       servers.find((server) => server.id === id) ??
       inventoryEnsemble(name, { ...raw, servers: [{ id, host }] }).servers[0]!,
+    entries,
+    missing,
     update(joiners, write) {
-      const ids = matching(servers, joiners)
-      const missing = joiners.filter(({ own }) => !ids.includes(own.id))
-      if (missing.length === 0 || !write || !isWritable(file)) return { drafts: [], ids }
-      const known = {
-        name,
-        zookeeper: null,
-        connect: null,
-        exact: true,
-        servers: missing.map((joiner) => entryOf(joiner, servers)),
-      }
-      const draft = draftOf(file, mergedInventory(readTextFile(file, LIMITS.inventory), yaml, known))
-      const updated = inventoryEnsemble(name, rawOf(yaml.document.toJS())).servers
-      return { drafts: draft === undefined ? [] : [draft], ids: matching(updated, joiners) }
+      const updated = updatedInventory(target, { servers: write && isWritable(file) ? missing(joiners) : [] })
+      return { drafts: updated.drafts, ids: matching(updated.target.servers, joiners) }
     },
   }
 }
 
 function entryOf(
-  { own: { id, line }, files, paths }: GeneratedJoiner,
+  { own: { id, line }, files, paths }: ListedJoiner,
   listed: readonly InventoryServer[],
 ): InventoryServer {
   const { member } = loadMember('zoo.cfg', files.find(({ name }) => name === 'zoo.cfg')!.bytes)

@@ -1,5 +1,6 @@
 /* Collects the inputs for a new member's files and checks the result, for any source. */
 import { dirname, join } from 'node:path'
+import type { SiteFile } from '../../../change/install/site.ts'
 import { readLauncherEnv } from '../../../config/files/launcher-env.ts'
 import { readBytes } from '../../../config/files/server-view.ts'
 import { joinerFinding } from '../../../config/joiner/findings.ts'
@@ -27,7 +28,7 @@ export function companionsOf({ file, jvm }: Member): readonly JoinerFile[] {
 }
 
 /** Returns the JVM flags that a launcher derives from these files, or null if none is a launcher file. */
-export function launcherOf(files: readonly JoinerFile[]): JvmEnv | null {
+export function launcherOf(files: readonly SiteFile[]): JvmEnv | null {
   return readLauncherEnv('.', (file) =>
     files.filter(({ name }) => name === file).map(({ bytes }) => ({ file, text: Buffer.from(bytes).toString() })),
   )

@@ -1,20 +1,23 @@
 /* The configuration that a joiner's files are copied from: local files, or a member's files read through its executor. */
 
 import { dirname, join, resolve } from 'node:path'
+import { readEnsemble } from '../../../config/ensemble.ts'
 import { configsAt } from '../../../config/files/find-configs.ts'
-import { loadMember } from '../../../config/files/load.ts'
+import { flagSettings, loadMember } from '../../../config/files/load.ts'
 import { modeForCopies } from '../../../config/files/read-by-others.ts'
 import { requireReadable } from '../../../config/files/read-member.ts'
 import { readBytes } from '../../../config/files/server-view.ts'
+import type { InventoryServer } from '../../../config/inventory/inventory.ts'
+import { parseProperties } from '../../../config/java/properties.ts'
 import { COMPANION_NAMES, type JoinerFile } from '../../../config/joiner/joiner.ts'
-import { type Member, type Setting, settingOf } from '../../../config/member.ts'
+import { type Member, settingOf, settingsOf } from '../../../config/member.ts'
 import { withPeerHosts } from '../../../config/peer-hosts.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
-import type { MemberHost } from '../../../ensemble/member-host.ts'
-import { isCode, ZkopsError } from '../../../support/errors.ts'
+import type { Section } from '../../../net/remote/frame.ts'
+import { packagedScript, runScript } from '../../../net/remote/script.ts'
+import { isCode } from '../../../support/errors.ts'
 import { namesIn } from '../../../support/file-status.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { quoted } from '../../../support/shell-words.ts'
 import { companionsOf, launcherOf } from './member-files.ts'
 import { DEFAULT_UNIT, type MemberUnit, unitOf } from './service.ts'
 
@@ -25,6 +28,12 @@ export interface Source {
   /** The mode of the new files, or undefined for the default. */
   readonly mode: number | undefined
   readonly unit?: MemberUnit | undefined
+  /** The member's installation directory. */
+  readonly home?: string | undefined
+  /** The owner of its data, if the inventory starts it without systemd. */
+  readonly user?: string | undefined
+  /** The size of its newest snapshot. */
+  readonly snapshotBytes?: number
   readonly findings?: readonly Finding[]
 }
 
@@ -33,6 +42,10 @@ export function localSource(path: string): Source {
   const loaded = configsAt(path).map(({ file }) => requireReadable(loadMember(file)).member)
   const lists = loaded.map(({ ensemble }) => ensemble)
   const members = loaded.map((member) => ({ ...member, ensemble: withPeerHosts(member.ensemble, lists) }))
+  return sourceOf(members)
+}
+
+export function sourceOf(members: readonly Member[]): Source {
   const base = members[0]!
   return { members, companions: companionsOf(base), mode: modeForCopies(base), unit: unitBeside(base) }
 }
@@ -54,50 +67,52 @@ export async function inventorySource(
   ids: readonly number[],
   signal: AbortSignal,
 ): Promise<Source | string> {
-  const { isLocalHost, memberHost } = await import('../../../ensemble/member-host.ts')
-  const { memberActions } = await import('../../../ensemble/member-actions.ts')
+  const { isLocalHost } = await import('../../../ensemble/member-host.ts')
   const { configPathOf } = await import('../../../ensemble/survey/locate.ts')
-  const actions = await memberActions({ target, members: [], exec: undefined, timeoutMs: target.timeoutMs })
   let problem = 'the inventory has no "config" and "exec" for a running member'
   for (const server of target.servers.filter(({ id }) => ids.includes(id))) {
-    const { id, exec } = server
     const config = await configPathOf(server, signal)
-    if (config === null || (exec === null && !isLocalHost(server.host))) continue
-    const host = (): MemberHost =>
-      memberHost(exec, actions.executor({ ...server, clientPort: server.ports.client }, 'restart').values, signal)
-    const read = async (file: string): Promise<Buffer | null> => {
-      const bytes = await host().read(file)
-      if (bytes === 'denied')
-        throw new ZkopsError('stopped.command', `cannot read ${file} of server ${id}: permission denied`)
-      return bytes === 'missing' ? null : bytes
-    }
-    try {
-      const zooCfg = await read(config)
-      problem = `${config} does not exist on server ${id}`
-      if (zooCfg === null) continue
-      const companions: JoinerFile[] = []
-      for (const name of COMPANION_NAMES) {
-        const bytes = await read(join(dirname(config), name))
-        if (bytes !== null) companions.push({ name, bytes })
-      }
-      const unitOutput = await host().run(`systemctl cat ${quoted(unitOf(server) ?? DEFAULT_UNIT)}`)
-      const unit = unitOutput.exitCode === 0 ? { text: unitOutput.stdout.toString(), config } : undefined
-      // The files may contain secrets, and their original mode is unknown.
-      return { members: [memberOf(id, config, zooCfg, companions)], companions, mode: 0o600, unit }
-    } catch (error) {
-      if (!isCode(error, 'stopped.command', 'refused.executor', 'usage')) throw error
-      problem = error.message
-    }
+    if (config === null || (server.exec === null && !isLocalHost(server.host))) continue
+    const source = await remoteSource(server, config, signal).catch((error) =>
+      isCode(error, 'usage') ? error.message : Promise.reject(error),
+    )
+    if (typeof source !== 'string') return source
+    problem = source
   }
   return problem
 }
 
-function memberOf(id: number, file: string, zooCfg: Buffer, companions: readonly JoinerFile[]): Member {
-  const { member } = requireReadable(loadMember(file, zooCfg))
-  const jvm = launcherOf(companions)
-  const flags = [...(jvm?.properties ?? [])].map(([key, { value, line }]): [string, Setting] => [
-    key,
-    { key, value, file: jvm!.file, line },
+/** Reads a member's files in one round trip (templates/exec/settings.sh). Otherwise returns the reason. */
+export async function remoteSource(
+  server: InventoryServer,
+  config: string,
+  signal: AbortSignal,
+): Promise<Source | string> {
+  const { id } = server
+  const args = [config, unitOf(server) ?? DEFAULT_UNIT, ...COMPANION_NAMES]
+  const { sections, failure } = await runScript(server, packagedScript('settings'), { args, signal })
+  const find = (kind: string): Section | undefined => sections.find((one) => one.kind === kind)
+  const bytesOf = (kind: string): Buffer => Buffer.from(find(kind)?.body ?? '', 'latin1')
+  if (failure !== undefined) return failure.message
+  if (find('denied')) return `cannot read ${find('denied')!.detail} of server ${id}: permission denied`
+  if (!find('config')) return `${config} does not exist on server ${id}`
+  const companions = COMPANION_NAMES.filter(find).map((name) => ({ name, bytes: bytesOf(name) }))
+  const { member } = requireReadable(loadMember(config, bytesOf('config')))
+  const ensemble = readEnsemble([
+    ...member.settings.values(),
+    ...settingsOf(config, parseProperties(bytesOf('dynamic'))),
   ])
-  return { ...member, jvm, flags: new Map(flags), dynamic: null, myid: { state: 'id', id: BigInt(id) } }
+  const jvm = launcherOf(companions)
+  return {
+    members: [
+      { ...member, ensemble, jvm, flags: flagSettings(jvm), dynamic: null, myid: { state: 'id', id: BigInt(id) } },
+    ],
+    companions,
+    // The files may contain secrets, and their original mode is unknown.
+    mode: 0o600,
+    unit: find('unit') && { text: bytesOf('unit').toString(), config },
+    home: find('home')?.detail,
+    user: (server.restart ?? server.start) !== null && unitOf(server) === undefined ? find('owner')?.detail : undefined,
+    snapshotBytes: Number(find('size')?.detail) || 0,
+  }
 }

@@ -10,6 +10,7 @@ import { type OfflineChange, runningServerRefusal } from '../../../change/files/
 import {
   type Bundle,
   isBundleId,
+  isEnsembleBundle,
   listBundles,
   rootOfBundle,
   staleOutsideTarget,
@@ -28,6 +29,7 @@ import {
   LOSES_NOTHING,
   makePlan,
   type Refusal,
+  refusal,
   refusedChange,
   throwIfRefused,
 } from '../../../support/change.ts'
@@ -77,7 +79,7 @@ export async function listUndo(undoTarget: UndoTarget): Promise<UndoListing> {
       kind: bundle.kind,
       time: bundle.time,
       files: bundle.entries.length,
-      state: changed ? 'changed' : state === 'new' ? 'done' : 'unfinished',
+      state: isEnsembleBundle(bundle.id) ? 'done' : changed ? 'changed' : state === 'new' ? 'done' : 'unfinished',
       undo: undoCommand(bundle),
     })
   }
@@ -125,6 +127,9 @@ export async function planUndo(undoTarget: UndoTarget): Promise<OfflineChange> {
 }
 
 async function refusalOf(bundle: Bundle): Promise<Refusal | undefined> {
+  if (isEnsembleBundle(bundle.id)) {
+    return refusal('other-command', `${bundle.kind} has changed all members. To undo it, run: ${undoCommand(bundle)}`)
+  }
   const bundleDirectories = bundle.folders.map(({ folder }) => folder)
   const server = await runningServerRefusal(rootOfBundle(bundle), bundleDirectories)
   if (server !== undefined) return server

@@ -153,7 +153,10 @@ export function hostDeployment(inputs: DeploymentInputs, zookeeperHome: string):
     target,
     // The preflight of each roll checks the directories.
     obstacle: () => lists.from && idChange(lists.from, lists.to, target),
-    install: () => [`On each host, install ${software}.`, ...generated.map(start)],
+    install: () => [
+      `On each host, install ${software}. With --inventory and --install, zkops installs and starts the members.`,
+      ...generated.map(start),
+    ],
     redeploy,
     update: (change) => (movedIds(change.from, change.to).length > 0 ? replaceList(change) : update(change)),
     replaceList,

@@ -1,4 +1,6 @@
 /* Compares the new files with the ones that they replace, and returns the steps for each requested deployment. */
+
+import { join } from 'node:path'
 import { type Refusal, refusal } from '../../../../support/change.ts'
 import type { Finding } from '../../../../support/finding.ts'
 import { persistentInitializeFindings } from '../extras/compose.ts'
@@ -11,6 +13,7 @@ import { checkMembership, OVERRIDE, REINSTALL } from '../membership/check.ts'
 import { isChanged } from '../output.ts'
 import { composeDeployment } from './compose.ts'
 import type { Deployment, DeploymentInputs } from './deployment.ts'
+import { shell } from './deployment.ts'
 import { hostDeployment } from './hosts.ts'
 import { containerInventory } from './inventory.ts'
 import { kubernetesDeployment } from './kubernetes.ts'
@@ -44,9 +47,11 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
       : kubernetesDeployment({ ...inputs, target }, options.name),
   )
   const onHosts = containers.length === 0
-  const deployments = onHosts
-    ? [hostDeployment({ ...inputs, target: inventoryFlags(options) }, inputs.zookeeperHome)]
-    : containers
+  // --install and a rolled profile need none of the steps on the hosts.
+  const deployments =
+    onHosts && (options.units ?? options.adopted) === undefined
+      ? [hostDeployment({ ...inputs, target: inventoryFlags(options) }, inputs.zookeeperHome)]
+      : containers
   const statefulSet = options.extras.includes('kubernetes') ? options.name : null
   const acceptUnsafe = options.acceptUnsafe === true
   const membership = checkMembership({
@@ -74,10 +79,21 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
   }
   const isUpdate = !deployments.every(isNew)
   const next = [
+    ...(options.adopted === undefined ? [] : profileSteps(inputs, options)),
     ...deployments.flatMap((deployment) => deploymentSteps(deployment, rollout, options.superuser)),
     ...pendingJobSteps(inputs, options, onHosts, (name) => !isUpdate || isChanged(output, name)),
   ]
   return { files, findings, refusal: undefined, next, isUpdate }
+}
+
+/** The members' launchers may have flags of their own, so java.env is not copied over them. */
+function profileSteps({ output: { directory }, generated }: PlanInputs, options: GenerateOptions): string[] {
+  const downtime =
+    generated.filter(({ member }) => member.line.role === 'participant').length < 3 ? ['--accept', 'downtime'] : []
+  return [
+    `To apply the heap size too, add the flags of ${join(directory, 'ID/java.env')} to those of each member.`,
+    `Deploy zoo.cfg: ${shell('zkops', 'roll', 'config', directory, ...inventoryFlags(options), ...downtime)}`,
+  ]
 }
 
 function inventoryFlags({ inventory, ensemble }: GenerateOptions): string[] {

@@ -1,0 +1,31 @@
+/* The flags with which a command puts its result on the hosts. */
+
+import { Flags } from '@oclif/core'
+import type { InstallOptions } from '../../operations/install/hosts.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import { duration, type FlagValues } from './common.ts'
+import type { MemberFlags } from './input.ts'
+
+export const INSTALL = {
+  install: Flags.boolean({
+    summary: "Put the files on the hosts through the inventory's exec, start the servers and verify them.",
+  }),
+  wait: duration({
+    summary: 'Timeout for the start of a server (default: 3m, and more for a large tree).',
+    dependsOn: ['install'],
+  }),
+}
+
+/** For a flag that only --install makes optional. */
+export const missingFlag = (flag: string): ZkopsError =>
+  new ZkopsError('usage', `missing required flag ${flag}`, {
+    hint: 'To put the files on the hosts instead, pass --install.',
+  })
+
+/** Undefined without --install. */
+export function installOptions(
+  { install, wait, inventory, ensemble }: FlagValues<typeof INSTALL> & Pick<MemberFlags, 'inventory' | 'ensemble'>,
+  context: Pick<InstallOptions, 'signal' | 'progress'>,
+): InstallOptions | undefined {
+  return install ? { live: { inventory, ensemble }, waitMs: wait, ...context } : undefined
+}

@@ -1,0 +1,78 @@
+/* Examines a host on which a server is to be installed, in one round trip (templates/exec/new-host.sh). */
+
+import { membershipOf } from '../../net/observe/membership.ts'
+import type { Executor } from '../../net/remote/command.ts'
+import type { Section } from '../../net/remote/frame.ts'
+import { packagedScript, runScript } from '../../net/remote/script.ts'
+import { javaMajor } from '../../support/java-version.ts'
+import { readSockets } from '../network/listeners.ts'
+
+/** What the installation will use. */
+export interface HostRequest {
+  readonly confDir: string
+  readonly dataDir: string
+  readonly logDir: string
+  readonly user: string
+  /** Null if systemd does not start the server. */
+  readonly unit: string | null
+  /** A unit that the host already has is not replaced. */
+  readonly keepsUnit: boolean
+  /** The start script, or an empty string if it is unknown. */
+  readonly launcher: string
+  readonly java: string
+  /** The files that the server reads and that are not installed, such as its key stores. */
+  readonly ownFiles: readonly string[]
+}
+
+export type NewHost = Readonly<ReturnType<typeof parseNewHost>>
+
+/** Returns the reason if `exec` fails. Throws `usage` and `interrupted`. */
+export async function surveyNewHost(
+  executor: Executor,
+  request: HostRequest,
+  signal: AbortSignal,
+): Promise<NewHost | string> {
+  const { confDir, dataDir, logDir, user, unit, keepsUnit, launcher, java, ownFiles } = request
+  const args = [confDir, dataDir, logDir, user, unit ?? '', keepsUnit ? 'yes' : '', launcher, java, ...ownFiles]
+  // An ejected install script may have no mode that only reads, so the packaged functions are used.
+  const script = ['../config/install-functions', 'new-host'].map(packagedScript).join('\n')
+  const { sections, failure } = await runScript(executor, script, { args, signal })
+  return failure?.message ?? parseNewHost(sections)
+}
+
+export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' | 'body'>[]) {
+  const all = (kind: string): readonly string[] => sections.flatMap((one) => (one.kind === kind ? one.detail : []))
+  const body = (kind: string): string => sections.find((one) => one.kind === kind)?.body ?? ''
+  const has = (kind: string): boolean => all(kind).length > 0
+  return {
+    isRoot: all('uid')[0] === '0',
+    /** Equal for two executors that reach the same file system. */
+    identity: all('identity')[0] ?? '',
+    myid: all('myid')[0] ? Number(all('myid')[0]) : undefined,
+    /** The server list in the existing configuration. */
+    list: membershipOf(body('entries').split('\n'), 'file'),
+    missing: all('missing'),
+    /** Why a directory cannot be given to the server's user. */
+    shared: all('shared')[0],
+    readOnly: all('read-only')[0],
+    /** For the directories of the configuration, the snapshots and the logs. */
+    freeBytes: all('free').map((text) => text.split(' ').reduce((product, factor) => product * Number(factor), 1)),
+    /** One of the two data directories, if it is not empty. */
+    data: all('data')[0],
+    hasLogs: has('logs'),
+    /** Another dataDir with data, which the existing configuration names. */
+    otherData: all('other')[0],
+    /** A server runs with this configuration or unit. */
+    isRunning: has('running') || has('active'),
+    /** The configuration files of all other running servers. */
+    otherServers: all('server'),
+    listeners: readSockets(sections).map(({ local }) => local),
+    lacksSystemd: has('no-systemd'),
+    hasUnit: has('kept-unit'),
+    launcher: all('launcher')[0] ?? '',
+    lacksLauncher: has('no-launcher'),
+    hasDebianPackage: has('debian'),
+    releases: [...new Set(all('jar').flatMap((name) => /zookeeper-(\d+\.\d+\.\d+)/.exec(name)?.[1] ?? []))],
+    java: javaMajor(body('java')),
+  }
+}

@@ -1,0 +1,134 @@
+/* `backup restore --install`: puts the restored tree on the members of an ensemble. */
+
+import { join } from 'node:path'
+import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
+import { ENTER_STAGE, onEach, siteName, stageFiles } from '../../change/install/site.ts'
+import { releaseOf } from '../../config/release.ts'
+import { isEnsembleMember } from '../../config/topology.ts'
+import { flagOf, type RequiredProperty } from '../../datadir/write/server-needs.ts'
+import { serializedSize } from '../../datadir/write/tree-bytes.ts'
+import { nextStartOf, propertiesOf } from '../../ensemble/preflight/next-start.ts'
+import { epochOf } from '../../formats/zxid.ts'
+import { temporaryDirectory } from '../../io/temporary-directory.ts'
+import { containerOf } from '../../net/platform/container.ts'
+import { maxOf } from '../../support/bigint.ts'
+import { emptyPlan, type Loss, type Refusal, refusal, refusedChange } from '../../support/change.ts'
+import { type InstallOptions, serverWork } from '../install/hosts.ts'
+import { highestEpoch, holdsData, type MemberSite, openAllMembers } from '../install/members.ts'
+import { type Replacement, replaceData } from '../install/replace-data.ts'
+import { sampleOf } from '../install/verify.ts'
+import type { JobChange } from '../member/rehearse.ts'
+import type { RestoreOptions } from './restore.ts'
+import { restoreParts, withRestoredTree } from './restore.ts'
+
+/** Covers the small files and the undo bundle. */
+const OVERHEAD_BYTES = 1 << 20
+
+/** Plans the restore, and passes it to `use`. Throws `usage` and `input.*`. */
+export async function withInstalledRestore<T>(
+  options: Omit<RestoreOptions, 'output'>,
+  install: InstallOptions,
+  use: (change: JobChange) => Promise<T>,
+): Promise<T> {
+  const { target, findings } = await findTargetToChange(install.live)
+  const members = await openAllMembers(serverWork(target, install), options.acceptLoss)
+  const { sites, membership, refused } = members
+  if (refused !== null)
+    return use(refusedChange(emptyPlan('backup restore', { ensemble: target.ensemble }), refused, findings))
+  const running = sites.flatMap(({ answer }) => releaseOf(answer?.version ?? '')?.name ?? [])[0]
+  const zookeeper = options.zookeeper ?? running ?? target.zookeeper ?? undefined
+  const temporary = await temporaryDirectory('zkops-restore-')
+  const request = {
+    ...options,
+    zookeeper,
+    output: join(temporary.directory, 'tree'),
+    repository: { ...options.repository, ensemble: target.ensemble! },
+  }
+  return withRestoredTree(request, use, async (catalog, restored) => {
+    const { fetched, draft } = restored
+    const isQuorum = sites.length > 1 || !runsStandalone(sites[0]!)
+    const { base, loses, files, notes, epoch, write } = restoreParts(
+      catalog,
+      restored,
+      isQuorum ? highestEpoch(sites) : null,
+      request,
+    )
+    const bytes = serializedSize(draft.content.tree)
+    const work = serverWork(target, install, bytes)
+    const replacement: Replacement = {
+      kind: 'backup restore',
+      key: [catalog.repository.id, fetched.timeline, base.zxid, options.sessions].join(' '),
+      base: { ...base, ensemble: target.ensemble },
+      tree: { acceptedEpoch: base.acceptedEpoch, sample: sampleOf(draft.content) },
+      detail: draft.detail,
+      loses: sites.some(holdsData)
+        ? lossOnMembers(
+            loses,
+            base.zxid,
+            sites.flatMap(({ answer }) => answer?.zxid ?? []),
+          )
+        : loses,
+      notes: [...notes, ...draft.required.map((one) => `every server needs ${flagOf(one)}: ${one.why}`)],
+      findings: [...findings, ...fetched.findings, ...draft.findings],
+      refused:
+        draft.refused ??
+        epoch?.refused ??
+        sites.map((site) => restoreRefusal(site, bytes, draft.required)).find(Boolean) ??
+        null,
+      async stage(leased) {
+        await write(isQuorum ? (membership?.text.split('\n') ?? []) : [], [{ subdirectory: '', files: [] }])
+        const snapshot = join(request.output, 'version-2', draft.name)
+        await onEach(leased, (site) => {
+          const myid =
+            isQuorum && site.survey.dataDir?.myid === undefined
+              ? [{ name: 'myid', bytes: Buffer.from(`${site.executor.id}\n`) }]
+              : []
+          return stageFiles(site, [...files, ...myid], snapshot, work.signal)
+        })
+      },
+      put: () => [ENTER_STAGE, 'set_aside', 'put_tree link_or_copy'],
+    }
+    return replaceData(members, replacement, work)
+  }).finally(temporary.remove)
+}
+
+function runsStandalone({ executor, survey }: MemberSite): boolean {
+  const next = nextStartOf(executor.id, survey)
+  return typeof next === 'string' ? survey.files.acceptedEpoch?.status !== 'read' : !isEnsembleMember(next.config)
+}
+
+/** The members also have writes that no backup has. `served` are the zxids that they report. */
+export function lossOnMembers(backedUp: Loss, zxid: bigint, served: readonly bigint[]): Loss {
+  const lastZxid = [...served, backedUp.lastZxid ?? zxid].reduce(maxOf)
+  const uncounted = 'later writes on the members; all stay in the undo bundles'
+  if (lastZxid <= (backedUp.lastZxid ?? zxid)) return { ...backedUp, uncounted }
+  const txns = epochOf(lastZxid) === epochOf(zxid) ? Number(lastZxid - zxid) : 0
+  return { ...backedUp, txns, firstZxid: backedUp.firstZxid ?? zxid + 1n, lastZxid, uncounted }
+}
+
+/** Refuses a member that has no space for the tree, or whose settings would not load it. Pure. */
+export function restoreRefusal(site: MemberSite, bytes: number, required: readonly RequiredProperty[]): Refusal | null {
+  const { executor, survey } = site
+  // A server writes a second snapshot when it starts.
+  for (const [directory, neededBytes] of [
+    [survey.dataDir, 2 * bytes + OVERHEAD_BYTES],
+    [survey.dataLogDir, OVERHEAD_BYTES],
+  ] as const) {
+    const freeBytes = directory?.disk?.freeBytes ?? neededBytes
+    const why = `${directory?.path} on ${siteName(site)} has no space for the restored tree. Enlarge the volume, or free space with zkops data purge`
+    if (freeBytes < neededBytes) return refusal('disk', why, { neededBytes, freeBytes })
+  }
+  const next = nextStartOf(executor.id, survey)
+  if (typeof next === 'string') {
+    return containerOf(executor) || survey.files.config?.status !== 'missing'
+      ? null
+      : refusal('config', `${siteName(site)} has no configuration: ${next}`)
+  }
+  const properties = propertiesOf(next)
+  const missing = required.find(
+    ({ name, value }) => properties.get(name) !== value && !(Number(properties.get(name)) >= Number(value)),
+  )
+  return missing && survey.flagsComplete
+    ? refusal('config', `${siteName(site)} must run with ${flagOf(missing)}: ${missing.why}`)
+    : null
+}

@@ -1,0 +1,171 @@
+/* `config generate --install`: takes empty hosts to a serving ensemble. */
+
+import { resolve } from 'node:path'
+import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
+import {
+  type InventoryUpdate,
+  inventoryChange,
+  inventoryPhases,
+  requireInventory,
+  updatedInventory,
+} from '../../change/install/inventory.ts'
+import { CONTINUED, type Job, jobChange, phase, unfinishedJob } from '../../change/install/job.ts'
+import { onEach, sitesName } from '../../change/install/site.ts'
+import { call } from '../../change/member/host.ts'
+import type { InventoryServer } from '../../config/inventory/inventory.ts'
+import type { Target } from '../../config/inventory/target.ts'
+import { DEBIAN_HOME } from '../../config/jvm-env.ts'
+import { DEFAULT_RELEASE_LINE, type Release, releaseOf } from '../../config/release.ts'
+import { throughExec } from '../../net/remote/command.ts'
+import { type Refusal, refusal, refusedChange } from '../../support/change.ts'
+import { plural } from '../../support/plural.ts'
+import { sha256 } from '../../support/sha256.ts'
+import { type Generated, type GenerateOptions, planGenerate } from '../config/generate/generate.ts'
+import { DEFAULT_HOME, type Installer } from '../config/generate/service.ts'
+import type { Superuser } from '../config/generate/superuser.ts'
+import { unitOf } from '../config/joiner/service.ts'
+import {
+  checkPaths,
+  containerRefusal,
+  examineHost,
+  factsOf,
+  hostNotes,
+  hostsRefusal,
+  type InstallOptions,
+  installEmpty,
+  installText,
+  type NewServer,
+  platformRefusal,
+  serverWork,
+  startPhase,
+} from './hosts.ts'
+import { verifyInstalled } from './verify.ts'
+
+const KIND = 'config generate'
+/** install.sh gives the first vote only to a host that was never installed. Here, all hosts are known to be empty. */
+const FIRST_VOTE = '[ ! -e initialize ] || cp -pL "$data/myid" "$logs/initialize"'
+
+/** Throws `usage` and `input.*`. */
+export async function planInstalled(options: GenerateOptions, install: InstallOptions): Promise<Generated> {
+  const { target } = await findTargetToChange(install.live)
+  requireInventory(target)
+  const units = new Map(target.servers.map((server) => [server.id, unitOf(server)]))
+  const generated = planGenerate({ ...options, units })
+  const { change, installers, release } = generated
+  const refuse = (refused: Refusal): Generated => ({
+    ...generated,
+    change: refusedChange(change.plan, refused, change.findings),
+    diffs: [],
+    next: [],
+  })
+  const platform = options.extras.find((extra) => extra === 'compose' || extra === 'kubernetes')
+  const unusable = platform
+    ? containerRefusal(platform === 'kubernetes')
+    : (platformRefusal(target.servers) ?? change.refused)
+  if (unusable !== null) return refuse(unusable)
+  const hasTls = generated.members[0]!.values.some(({ key }) =>
+    ['secureClientPort', 'client.portUnification'].includes(key),
+  )
+
+  const update = inventoryUpdate(target, installers, release, options.superuser)
+  const work = serverWork(updatedInventory(target, update).target, install)
+  const servers = await onEach(installers, (installer) => examineHost(installer, release, false, work))
+  const detected = detectedOptions(options, target, servers)
+  if (detected !== undefined) return planInstalled({ ...options, ...detected }, install)
+
+  const key = sha256(JSON.stringify(generated.members))
+  const earlier = await unfinishedJob(target)
+  const hasOwnId = (server: NewServer): boolean => factsOf(server)?.myid === server.executor.id
+  const isContinued = earlier?.data.key === key && earlier.begun.includes('start') && servers.every(hasOwnId)
+  const isRetried = earlier?.kind === KIND && !servers.some((server) => factsOf(server)?.hasLogs)
+  const isOwn = (server: NewServer): boolean => (isContinued || isRetried) && hasOwnId(server)
+  const used = servers.filter(
+    (one) => !isOwn(one) && (one.observed.answer !== null || (hasOwnId(one) && factsOf(one)!.data)),
+  )
+  if (used.length > 0) {
+    const advice = `To apply a profile to an existing ensemble, pass --output DIR in place of --install, and run: zkops roll config DIR${target.flags}`
+    return refuse(refusal('running', `ZooKeeper already runs or has data on ${sitesName(used)}. ${advice}`))
+  }
+  if (target.tls !== null && !hasTls) {
+    return refuse(
+      refusal(
+        'config',
+        'zkops.yaml uses TLS, but the files open no TLS port. Pass secureClientPort and the stores in --set',
+      ),
+    )
+  }
+  const unready = hostsRefusal(servers, { releases: [release.name], snapshotBytes: 0 }, (one) =>
+    isOwn(one) ? 'leftover' : 'empty',
+  )
+  if (unready !== null) return refuse(unready)
+  const paths = await checkPaths(servers, work)
+
+  const files = change.plan.steps.length
+  const installAll = () => onEach(servers, (server) => installEmpty(server, work, FIRST_VOTE))
+  const stops = servers.map(({ executor, service, needs: { unit } }) =>
+    unit === null
+      ? service!.stop.text
+      : throughExec(call('systemctl', 'disable', '--now', unit), executor.exec, executor).text,
+  )
+  const job: Job = {
+    ...change.plan,
+    data: { key, bundle: key },
+    phases: [
+      ...(files === 0 ? [] : [phase('write', options.output!, plural(files, 'file'), change.apply)]),
+      ...(isContinued
+        ? []
+        : [phase('install', sitesName(servers), [...new Set(servers.map(installText))].join('; '), installAll)]),
+      ...inventoryPhases(target, update, 'record the paths and commands'),
+      startPhase(servers, work, isContinued),
+    ],
+    undo: 'a printed command stops and disables the servers; their files stay',
+    undoCommand: stops.join('; '),
+    notes: [...(isContinued ? [CONTINUED] : hostNotes(servers)), ...paths.notes],
+    findings: change.findings,
+    verify: () => verifyInstalled(servers, { acceptedEpoch: null }, work),
+  }
+  const refused = paths.refused ?? inventoryChange(target, update).refused
+  return refused === null ? { ...generated, change: jobChange(job, null, work) } : refuse(refused)
+}
+
+/** What all hosts have takes the place of a default. */
+function detectedOptions(
+  options: GenerateOptions,
+  target: Target,
+  servers: readonly NewServer[],
+): Partial<GenerateOptions> | undefined {
+  const hosts = servers.map(factsOf)
+  if (options.zookeeperHome === DEFAULT_HOME && hosts.every((host) => host?.lacksLauncher && host.hasDebianPackage)) {
+    return { zookeeperHome: DEBIAN_HOME }
+  }
+  const [line, ...others] = new Set(hosts.map((host) => releaseOf(host?.releases[0] ?? '')?.line))
+  const isOpen = (options.zookeeper ?? target.zookeeper) === null && line !== DEFAULT_RELEASE_LINE
+  return isOpen && line !== undefined && others.length === 0 ? { zookeeper: line } : undefined
+}
+
+/** Adds what later commands need and the inventory lacks, as far as it is the same for all servers. */
+function inventoryUpdate(
+  { servers, auth, zookeeper }: Target,
+  installers: readonly Installer[],
+  release: Release,
+  superuser: Superuser | undefined,
+): InventoryUpdate {
+  const fields: Record<string, unknown> = zookeeper === null ? { zookeeper: release.line } : {}
+  const add = (key: keyof InventoryServer, valueFor: (installer: Installer) => string): void => {
+    const patterns = installers.map((one) =>
+      valueFor(one).replace(new RegExp(`(?<=[/-])${one.id}(?=/zoo.cfg$|.service$|$)`), '{id}'),
+    )
+    const common = [installers.map(valueFor), patterns].find((values) => new Set(values).size === 1)
+    if (common !== undefined && servers.some((server) => server[key] === null)) fields[key] = common[0]
+  }
+  add('config', ({ confDir }) => `${confDir}/zoo.cfg`)
+  add('dataDir', ({ dataDir }) => dataDir)
+  add('dataLogDir', ({ logDir }) => logDir)
+  if (servers.every(({ restart, start }) => (restart ?? start) === null)) {
+    for (const verb of ['restart', 'stop', 'start', 'disable'] as const)
+      add(verb, ({ unit }) => `systemctl ${verb} ${unit}`)
+  }
+  if (auth === null && superuser?.file !== undefined)
+    fields.auth = { user: superuser.user, passwordFile: resolve(superuser.file) }
+  return { fields }
+}

@@ -1,0 +1,223 @@
+/* Examines all members of an ensemble whose data is to be replaced. No data file is transferred. */
+
+import { basename, dirname, resolve } from 'node:path'
+import { requireInventory } from '../../change/install/inventory.ts'
+import { type Phase, phase } from '../../change/install/job.ts'
+import {
+  commandsText,
+  queryServer,
+  type ServerWork,
+  type ServiceSite,
+  serviceRefusal,
+  stillRuns,
+  stopServer,
+  withService,
+} from '../../change/install/servers.ts'
+import { onEach, siteName, sitesName } from '../../change/install/site.ts'
+import { accessRefusal } from '../../change/member/edits.ts'
+import { otherEnsembleRefusal, unsavedRefusal } from '../../change/member/gates.ts'
+import { type HostFiles, inspectHost, nearestEntry } from '../../change/member/host.ts'
+import { leaseRefusal } from '../../change/member/lease.ts'
+import { lockRefusal } from '../../change/restart/lock.ts'
+import type { InventoryServer } from '../../config/inventory/inventory.ts'
+import type { Target } from '../../config/inventory/target.ts'
+import { isLocalHost } from '../../ensemble/member-host.ts'
+import { evidenceOf } from '../../ensemble/stop/observe.ts'
+import { judgeStop } from '../../ensemble/stop/verdict.ts'
+import { newestList, storedList } from '../../ensemble/stored-membership.ts'
+import { requireReachableAfterStop } from '../../ensemble/survey/container.ts'
+import { locateDirectories, whyUnknown } from '../../ensemble/survey/locate.ts'
+import type { Survey } from '../../ensemble/survey/model.ts'
+import { epochOf } from '../../formats/zxid.ts'
+import type { Membership } from '../../net/observe/membership.ts'
+import type { MemberResponse } from '../../net/observe/model.ts'
+import { containerOf } from '../../net/platform/container.ts'
+import { type PodHold, podHold } from '../../net/platform/pod-hold.ts'
+import { nullOnFailure } from '../../support/attempt.ts'
+import { type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import { platformRefusal } from './hosts.ts'
+import { restartEnv } from './verify.ts'
+
+export interface MemberSite extends ServiceSite {
+  readonly survey: Survey
+  readonly files: HostFiles
+  readonly pod: PodHold | undefined
+  /** Its response before the survey, or null. */
+  readonly answer: MemberResponse | null
+}
+
+export interface Members {
+  readonly sites: readonly MemberSite[]
+  readonly membership: Membership | null
+  readonly refused: Refusal | null
+  readonly notes: readonly string[]
+}
+
+/** Throws `usage`, `refused.*` and the failures of `exec`. */
+export async function openSite(server: InventoryServer, work: ServerWork): Promise<MemberSite> {
+  const { signal } = work
+  if (server.exec === null && !isLocalHost(server.host)) throwIfRefused(platformRefusal([server]))
+  const executor = { ...server, reachesStopped: true }
+  const { answer } = await queryServer({ executor }, work)
+  const { survey, dataDir, dataLogDir } = await locateDirectories(executor, signal)
+  const site = { executor, dataDir: resolve('/', dataDir), dataLogDir: resolve('/', dataLogDir ?? dataDir) }
+  const [files, pod] = await Promise.all([inspectHost(site, signal), podHold({ ...executor, ...site }, signal)])
+  // Logs that stay behind would be replayed on top of the new tree.
+  if (dataLogDir === null && !filesIn({ files }, `${site.dataDir}/version-2`).some((name) => name.startsWith('log.'))) {
+    throw new ZkopsError(
+      'usage',
+      `its dataLogDir is unknown, because ${whyUnknown(survey)}. Set config or dataLogDir in zkops.yaml`,
+    )
+  }
+  const { service } = pod === undefined ? await withService(site, work) : { service: undefined }
+  return { ...site, survey, files, pod, answer, service }
+}
+
+/** The names of the snapshots and logs in a directory. */
+export function filesIn({ files }: Pick<MemberSite, 'files'>, directory: string): readonly string[] {
+  return [...files.entries.keys()].flatMap((path) =>
+    dirname(path) === directory && /^(log|snapshot)\./.test(basename(path)) ? basename(path) : [],
+  )
+}
+
+export const holdsData = (site: MemberSite): boolean =>
+  [site.dataDir, site.dataLogDir].some((root) =>
+    filesIn(site, `${root}/version-2`).some((name) => name !== 'snapshot.0'),
+  )
+
+/** The highest epoch that a member has seen. */
+export function highestEpoch(sites: readonly MemberSite[]): number {
+  const recorded = sites.flatMap(({ survey: { files } }) =>
+    [files.acceptedEpoch, files.currentEpoch].map((file) => Number(file?.content)),
+  )
+  return Math.max(
+    0,
+    ...recorded.filter(Number.isInteger),
+    ...sites.map(({ answer }) => Number(epochOf(answer?.zxid ?? 0n))),
+  )
+}
+
+/** A stop loses a tree that exists only in memory, and no undo brings it back. */
+export function onlyCopyRefusal(
+  sites: readonly MemberSite[],
+  membership: Membership | null,
+  { flags }: Target,
+): Refusal | null {
+  const evidence = sites.map(({ executor: { id, role }, answer, survey }) => ({
+    ...evidenceOf(id, answer, survey),
+    votes: role !== 'observer',
+  }))
+  for (const one of evidence) {
+    const verdict = judgeStop(one, evidence, membership)
+    if (verdict.answer === 'no' && verdict.isOnlyCopy)
+      return unsavedRefusal(`server ${one.id}`, verdict, `${flags} --member ${one.id}`)
+  }
+  return null
+}
+
+export async function openAllMembers(work: ServerWork, acceptLoss: boolean): Promise<Members> {
+  const { target, signal } = work
+  if (target.servers.length === 0) requireInventory(target)
+  const failures = new Map<number, string>()
+  const open = (server: InventoryServer) =>
+    openSite(server, work).catch((error) => nullOnFailure(error) ?? void failures.set(server.id, error.message))
+  const opened = (await onEach(target.servers, open)).filter((site) => site !== undefined)
+  const unsaved = onlyCopyRefusal(opened, null, target)
+  // A session is a write, which a server without its files may not survive.
+  const env = unsaved === null ? await restartEnv(work) : undefined
+  const reported = env?.observer.first.membership ?? null
+  const stored = newestList(opened.flatMap(({ executor, survey }) => storedList(executor.id, survey) ?? []))
+  const membership = reported?.from === 'voting-view' ? (stored ?? reported) : (reported ?? stored)
+  const roles = new Map([...(membership?.servers.values() ?? target.servers)].map(({ id, role }) => [Number(id), role]))
+  const sites = opened.filter(({ executor }) => roles.has(executor.id))
+  const absent = [...roles.keys()].filter((id) => !sites.some(({ executor }) => executor.id === id))
+  const listed = target.servers.filter(({ id }) => roles.has(id))
+  const pods = await onEach(
+    listed,
+    async (server) =>
+      sites.find(({ executor }) => executor.id === server.id)?.pod ?? podHold(server, signal).catch(nullOnFailure),
+  )
+  const refused =
+    (acceptLoss ? null : unsaved) ??
+    absentRefusal(
+      absent.filter((id) => roles.get(id) !== 'observer'),
+      failures,
+      listed,
+      pods,
+    ) ??
+    sites.map((site) => siteRefusal(site, sites, reported)).find(Boolean) ??
+    (env === undefined ? null : await lockRefusal(env))
+  if (refused === null)
+    await onEach(
+      sites,
+      async ({ executor, survey, service }) => service && requireReachableAfterStop(executor, survey, signal),
+    )
+  const notes = absent.map(
+    (id) =>
+      `observer ${id} cannot be reached, and keeps its old data. When its host is back, run: zkops data repair${target.flags} --member ${id} --remedy data.resync`,
+  )
+  return { sites, membership, refused, notes }
+}
+
+/** A voter that keeps its old data could win an election with it. Pure. */
+export function absentRefusal(
+  voters: readonly number[],
+  failures: ReadonlyMap<number, string>,
+  listed: readonly InventoryServer[],
+  pods: readonly (PodHold | null | undefined)[],
+): Refusal | null {
+  if (voters.length === 0) return null
+  if (pods.some((pod) => pod?.hasCrashed && !pod.isHeld)) return unheldRefusal(pods)
+  const reasons = voters.map((id) => {
+    const executor = listed.find((server) => server.id === id)
+    return executor === undefined
+      ? `server ${id} is not in zkops.yaml`
+      : `${siteName({ executor })} cannot be examined: ${failures.get(id)}`
+  })
+  return refusal('unreachable', `every voter must get the new data, but ${reasons.join('; ')}`)
+}
+
+export function unheldRefusal(pods: readonly (PodHold | null | undefined)[]): Refusal | null {
+  const commands = pods.flatMap((pod) => (pod?.isHeld === false ? pod.hold : []))
+  const why = 'all pods must be held without their servers, which stops the service. Hold them, and repeat this command'
+  return commands.length === 0 ? null : refusal('running-server', `${why}. To hold them, run: ${commands.join(' && ')}`)
+}
+
+/** `membership` is the one that the running members report. Pure. */
+export function siteRefusal(
+  site: MemberSite,
+  all: readonly MemberSite[],
+  membership: Membership | null,
+): Refusal | null {
+  const { executor, dataDir, files, survey, pod } = site
+  const twin = all.find(
+    (other) => other.survey.identity === survey.identity && other.files.realDataDir === files.realDataDir,
+  )!
+  if (twin !== site && containerOf(executor) === undefined) {
+    return refusal('wrong-member', `exec reaches the same host and dataDir for ${siteName(twin)} and ${siteName(site)}`)
+  }
+  if (files.problem !== undefined) return refusal('executor', `${files.problem} on ${siteName(site)}`)
+  const isOtherUser = ![0, survey.user?.uid, nearestEntry(files, `${dataDir}/version-2`)?.uid].includes(files.uid)
+  if (files.denied.length > 0 || isOtherUser)
+    return accessRefusal({ host: site, files, survey }, files.denied[0] ?? dataDir)
+  return (
+    leaseRefusal(files, dataDir) ??
+    otherEnsembleRefusal({ membership }, executor.id, storedList(executor.id, survey)) ??
+    (pod === undefined ? serviceRefusal(site) : null)
+  )
+}
+
+/** Stops all servers. If one cannot be stopped, nothing has been changed, so those that ran are started again. */
+export function stopPhase(sites: readonly MemberSite[], work: ServerWork, mayRestart: boolean): Phase {
+  const detail = sites.some(({ service }) => service) ? commandsText(sites, 'stop') : 'check that no server runs'
+  return phase('stop', sitesName(sites), detail, () =>
+    onEach(sites, (site) => stopServer(site, work)).catch(async (error) => {
+      const ran = sites.filter(({ answer }) => mayRestart && answer !== null)
+      await onEach(ran, async (site) => (await stillRuns(site, work)) || site.service?.start.run(work.signal)).catch(
+        nullOnFailure,
+      )
+      throw error
+    }),
+  )
+}

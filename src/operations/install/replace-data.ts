@@ -1,0 +1,147 @@
+/*
+ * Replaces the data of all members, and keeps their configuration: stage, stop, put, start and verify.
+ *
+ * A repeated run keeps the id of its undo bundles, so they hold the files from before the first run. Once a start has
+ * begun, clients may have written, so a repeated run only starts and verifies.
+ */
+
+import { bundleId, UNDO_DIRECTORY } from '../../change/files/undo-bundle.ts'
+import { CONTINUED, type Job, type JobData, jobChange, phase, unfinishedJob } from '../../change/install/job.ts'
+import { type ServerWork, stillRuns } from '../../change/install/servers.ts'
+import { holdsOnAll, onEach, runSwap, siteName, sitesName } from '../../change/install/site.ts'
+import { newStore } from '../../change/member/edits.ts'
+import { nearestEntry } from '../../change/member/host.ts'
+import { withLease } from '../../change/member/lease.ts'
+import { restartedError } from '../../change/member/service.ts'
+import { counterOf } from '../../formats/zxid.ts'
+import { isInQuorum } from '../../net/observe/model.ts'
+import { LOSES_NOTHING, type Refusal } from '../../support/change.ts'
+import type { JobChange } from '../member/rehearse.ts'
+import { startPhase } from './hosts.ts'
+import { holdsData, type MemberSite, type Members, stopPhase, unheldRefusal } from './members.ts'
+import { type InstalledTree, verifyInstalled } from './verify.ts'
+
+export interface Replacement extends Pick<Job, 'kind' | 'base' | 'loses' | 'notes' | 'findings'> {
+  readonly key: string
+  readonly tree: InstalledTree
+  readonly refused: Refusal | null
+  /** Describes the new data. */
+  readonly detail: string
+  /** Sends the new data to all hosts. */
+  stage?(sites: readonly MemberSite[]): Promise<unknown>
+  /** The calls of templates/exec/swap.sh that replace a member's data. */
+  put(site: MemberSite): readonly string[]
+  /** Those that follow a complete job. */
+  readonly finish?: readonly string[]
+  /** The members that are not started. */
+  readonly idle?: readonly MemberSite[]
+}
+
+interface ReplacementData extends JobData {
+  readonly tree: InstalledTree
+}
+
+export async function replaceData(members: Members, replacement: Replacement, work: ServerWork): Promise<JobChange> {
+  const { kind, key, stage, finish = [], idle = [] } = replacement
+  const { target, signal } = work
+  const earlier = await unfinishedJob<ReplacementData>(target)
+  const isMixed =
+    earlier?.begun.includes('put') === true && !earlier.begun.includes('start') && !members.sites.some(isInQuorum)
+  const isRepeated = isMixed && earlier.kind === kind && earlier.data.bundle !== key
+  const isContinued =
+    earlier?.data.key === key &&
+    earlier.begun.includes('start') &&
+    (await holdsOnAll(members.sites, earlier.data.bundle, '[ -e "$kept/placed" ]', signal))
+  const data = isContinued
+    ? earlier.data
+    : { key, bundle: isRepeated ? earlier.data.bundle : bundleId(kind), tree: replacement.tree }
+  const { bundle } = data
+  let { sites } = members
+  const name = sitesName(sites)
+  const started = sites.filter((site) => !idle.includes(site))
+  const held = sites.flatMap(({ pod }) => (pod?.isHeld ? pod : []))
+
+  const put = async (): Promise<void> => {
+    const requireStopped = () =>
+      onEach(
+        sites,
+        async (site) => (await stillRuns(site, work)) && Promise.reject(restartedError({ name: siteName(site) })),
+      )
+    await requireStopped()
+    await onEach(sites, (site) => runSwap(site, bundle, [...ownerOf(site), ...replacement.put(site)], signal))
+    await requireStopped()
+  }
+  const changes = [
+    ...(stage === undefined ? [] : [phase('stage', name, replacement.detail, () => stage(sites))]),
+    stopPhase(sites, work, !isMixed),
+    phase(
+      'put',
+      name,
+      `move the snapshots and logs into ${UNDO_DIRECTORY} on their disks, and put ${stage ? 'the staged tree' : replacement.detail} there`,
+      put,
+    ),
+  ]
+  const release = held.flatMap((pod) => (pod === held.at(-1) ? pod.releaseLast : pod.release)).join(' && ')
+  const pending =
+    held.length > 0
+      ? `the files are ready, and the pods are held. Release them, and repeat this command to verify them${release && `. To release them, run: ${release}`}`
+      : `${sitesName(idle)} had no data, and stayed stopped. For the next step, run: zkops diagnose --collect${target.flags}`
+  const waits = held.length === 0 && started.length > 0
+  const unverified =
+    held.length + idle.length === 0 ? [] : [{ check: 'every member serves', ok: false, detail: pending }]
+  const downtime = sites.some(({ answer }) => answer !== null)
+    ? 'downtime: ZooKeeper is unavailable to all clients from the stop until the members have loaded the data and elected a leader'
+    : 'downtime: no member runs, and none is started until all have the data'
+  const job: Job = {
+    ...replacement,
+    data,
+    phases: [
+      ...(isContinued ? [] : changes),
+      waits ? startPhase(started, work, isContinued) : phase('start', name, 'left to the operator', async () => {}),
+    ],
+    loses: isContinued ? LOSES_NOTHING : replacement.loses,
+    undo: `zkops data undo${target.flags}`,
+    undoCommand: `zkops data undo ${bundle}${target.flags} --confirm ${target.ensemble}`,
+    notes: [...(isContinued ? [CONTINUED] : [downtime, ...replacement.notes]), ...members.notes],
+    staysOpen: held.length > 0,
+    around: (run) =>
+      withLeases(members.sites, kind, signal, (leased) => {
+        sites = leased
+        return run()
+      }),
+    async verify() {
+      const checks = waits ? await verifyInstalled(started, data.tree, work) : []
+      if (waits && finish.length > 0 && checks.every(({ ok }) => ok !== false))
+        await onEach(sites, (site) => runSwap(site, bundle, finish, signal))
+      return [...checks, ...unverified]
+    },
+  }
+  const refused =
+    members.refused ?? (isContinued ? null : (replacement.refused ?? unheldRefusal(sites.map(({ pod }) => pod))))
+  const hasData = sites.some((site) => holdsData(site) || counterOf(site.answer?.zxid ?? 0n) > 0n)
+  return { ...jobChange(job, refused, work), typed: hasData && !isContinued ? target.ensemble : null }
+}
+
+/** Root owns a volume that the server writes through its group. */
+function ownerOf({ files, dataDir, survey: { user } }: MemberSite): readonly string[] {
+  const { uid, gid } = nearestEntry(files, `${dataDir}/version-2`)!
+  return uid === 0 && user !== undefined ? [`owner=${user.uid}:${user.groups[0] ?? gid}`] : []
+}
+
+/** Also creates what a replaced disk lacks. */
+function withLeases<T>(
+  [site, ...others]: readonly MemberSite[],
+  kind: string,
+  signal: AbortSignal,
+  work: (leased: readonly MemberSite[]) => Promise<T>,
+): Promise<T> {
+  if (site === undefined) return work([])
+  const { files, survey, dataDir, dataLogDir } = site
+  const directories = [...new Set([dataDir, dataLogDir])]
+    .filter((root) => !files.entries.has(`${root}/version-2`))
+    .flatMap((root) => newStore(root, { host: site, files, survey }))
+  const owner = directories.find(({ path }) => path === dataDir) ?? nearestEntry(files, dataDir)!
+  return withLease({ host: site, files, directories, owner }, kind, signal, ({ lease }) =>
+    withLeases(others, kind, signal, (leased) => work([{ ...site, lease: lease! }, ...leased])),
+  )
+}

@@ -1,0 +1,78 @@
+/* `data undo --ensemble`: gives all members the data that they had before a restore, or aborts an unfinished one. */
+
+import { basename } from 'node:path'
+import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
+import { isBundleId, isEnsembleBundle, UNDO_DIRECTORY } from '../../change/files/undo-bundle.ts'
+import { unfinishedJob } from '../../change/install/job.ts'
+import { holdsOnAll, onEach, sitesName } from '../../change/install/site.ts'
+import { isQuorum } from '../../config/ensemble.ts'
+import { MARKER_NAME } from '../../datadir/resolve/unused-restore.ts'
+import { emptyPlan, idleChange, LOSES_NOTHING, refusal, refusedChange } from '../../support/change.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import type { JobChange } from '../member/rehearse.ts'
+import { type InstallOptions, serverWork } from './hosts.ts'
+import { highestEpoch, type MemberSite, openAllMembers } from './members.ts'
+import { type Replacement, replaceData } from './replace-data.ts'
+
+const KIND = 'data undo'
+
+/** `args` may name the bundle (default: the newest). Throws `usage` and `input.*`. */
+export async function planEnsembleUndo(args: readonly string[], options: InstallOptions): Promise<JobChange> {
+  const other = args.find((arg, i) => i > 0 || !isEnsembleBundle(arg) || !isBundleId(arg))
+  if (other !== undefined) {
+    throw new ZkopsError('usage', `"${other}" is not the undo id of a restore`, {
+      hint: 'To undo a change to one member, pass --member.',
+    })
+  }
+  const { target, findings } = await findTargetToChange(options.live)
+  const work = serverWork(target, options)
+  const members = await openAllMembers(work, false)
+  const { sites } = members
+  const earlier = await unfinishedJob(target)
+  const idsOf = ({ files }: MemberSite): string[] =>
+    [...files.manifests.keys()].map((path) => basename(path)).filter(isEnsembleBundle)
+  // The key of an undo is the id that it undoes.
+  const interrupted =
+    earlier?.kind === KIND ? earlier.data.key : earlier?.begun.includes('stop') ? earlier.data.bundle : undefined
+  const newest =
+    earlier?.kind === 'backup restore'
+      ? undefined
+      : sites
+          .flatMap(idsOf)
+          .filter((id) => id.endsWith('-restore'))
+          .sort()
+          .at(-1)
+  const id = args[0] ?? (isEnsembleBundle(interrupted ?? '') ? interrupted : newest)
+  const base = { ensemble: target.ensemble, bundle: id ?? null }
+  if (members.refused !== null) return refusedChange(emptyPlan(KIND, base), members.refused, findings)
+  if (id === undefined) return idleChange(emptyPlan(KIND, base), findings)
+
+  // A member that an interrupted restore has not reached still has its original files.
+  const lacking = sites.filter((site) => !idsOf(site).includes(id) && id !== interrupted)
+  const hasOriginals = `from=$data/${UNDO_DIRECTORY}/${id}; ls "$from"/old-1-version-2/snapshot.* || { [ ! -e "$from/moved" ] && ls "$data"/version-2/snapshot.*; } || ls "$logs/${UNDO_DIRECTORY}/${id}"/old-1-version-2/log.*`
+  const hadData = await onEach(sites, (site) => holdsOnAll([site], id, hasOriginals, options.signal))
+  const voters = sites
+    .filter(({ executor }, i) => hadData[i] && executor.role !== 'observer')
+    .map(({ executor }) => BigInt(executor.id))
+  const hasQuorum =
+    members.membership === null ? 2 * voters.length > sites.length : isQuorum(members.membership, new Set(voters))
+  // Clients and membership versions have seen the epochs of the restored ensemble.
+  const epoch = highestEpoch(sites)
+  const replacement: Replacement = {
+    kind: KIND,
+    key: id,
+    base,
+    tree: { acceptedEpoch: null },
+    detail: `the files of ${id}`,
+    loses: { ...LOSES_NOTHING, uncounted: 'the writes since that change, which stay in a new undo bundle' },
+    notes: ['restart the clients: they are not notified that the tree has changed'],
+    findings,
+    refused:
+      lacking.length === 0 ? null : refusal('undo-bundle', `the undo bundle ${id} is missing on ${sitesName(lacking)}`),
+    put: () => [`revert ${id}`, `put_back ${id} "$data/${MARKER_NAME}"`, `raise_epoch ${epoch}`, 'mark_placed'],
+    finish: [`on_disks remove_bundle ${id}`],
+    // Members without data could outvote those that have it.
+    idle: sites.filter((_, i) => !hadData[i] || !hasQuorum),
+  }
+  return replaceData(members, replacement, work)
+}

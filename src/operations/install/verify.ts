@@ -1,0 +1,66 @@
+/* The checks of an ensemble whose members have all been installed and started. */
+
+import type { ServerWork } from '../../change/install/servers.ts'
+import type { Site } from '../../change/install/site.ts'
+import { compareWith } from '../../change/restart/baseline.ts'
+import type { RestartEnv } from '../../change/restart/env.ts'
+import { observerOf } from '../../change/restart/view.ts'
+import type { SnapshotContent } from '../../datadir/write/tree-bytes.ts'
+import { nameList } from '../../ensemble/network/text.ts'
+import type { DataSample } from '../../ensemble/restart/compare.ts'
+import { epochOf } from '../../formats/zxid.ts'
+import type { Check } from '../../support/change.ts'
+import { hex64 } from '../../support/hex.ts'
+import { checkOf, sameDataCheck } from '../member/verify.ts'
+import { envOf } from '../roll/env.ts'
+
+/** What the servers were given. */
+export interface InstalledTree {
+  /** The first leader must choose a higher epoch. Null for a standalone server. */
+  readonly acceptedEpoch: number | null
+  readonly sample?: DataSample
+}
+
+export async function restartEnv({ target, ...work }: ServerWork): Promise<RestartEnv> {
+  const found = { target, findings: [] }
+  const observer = await observerOf(found, work.signal)
+  return envOf({ ...work, found, observer, members: [], accept: [], exec: undefined, to: undefined })
+}
+
+export async function verifyInstalled(
+  sites: readonly Site[],
+  { acceptedEpoch, sample }: InstalledTree,
+  work: ServerWork,
+): Promise<readonly Check[]> {
+  const env = await restartEnv(work)
+  const view = env.observer.first
+  const serving = view.members.filter(({ id, ready }) => ready && sites.some(({ executor }) => executor.id === id))
+  const leader = view.members.find(({ id }) => id === view.leaders[0])
+  const detail = `${serving.length} of ${sites.length}, led by ${leader === undefined ? 'none' : nameList(view.leaders.map(String))}`
+  const serves = {
+    check: 'every member serves',
+    ok: serving.length === sites.length && view.leaders.length === 1,
+    detail,
+  }
+  if (!serves.ok) return [serves]
+  const epoch = epochOf(leader!.answer!.zxid ?? 0n)
+  const baseline = { ports: { [work.target.tls === null ? 'plain' : 'tls']: true }, data: sample }
+  const compared = await Promise.all(serving.map((member) => compareWith(baseline, member, view, env)))
+  return [
+    serves,
+    ...(acceptedEpoch === null
+      ? []
+      : [{ check: 'raised epoch', ok: epoch > acceptedEpoch, detail: `the leader is in epoch ${epoch}` }]),
+    ...serving.flatMap(({ name }, i) => [
+      ...checkOf(`${name} has the installed tree`, compared[i]!.data),
+      ...checkOf(`the client ports of ${name} work`, compared[i]!.ports),
+    ]),
+    ...(serving.length === 1 ? [] : [await sameDataCheck(null, view, env)]),
+  ]
+}
+
+/** Ephemeral znodes may expire at once, and releases differ in their built-in znodes, so neither is counted. */
+export function sampleOf({ tree, zxid }: SnapshotContent): DataSample {
+  const { nodes, ephemerals } = tree.counts()
+  return { zxid: hex64(zxid), znodes: nodes - ephemerals - 1, isExact: true }
+}

@@ -1,0 +1,70 @@
+#!/bin/sh
+# Installs the data, the files and the service of server {{id}}. Run it as root on its host, with the server stopped.
+# The old data and files go into zkops-undo on their disks, and "install.sh --undo" puts them back.
+# It is safe to run again: once the data is installed, it changes nothing. With --no-unit, systemd is left alone.
+set -eu
+cd "$(dirname "$0")"
+id={{id}}
+conf={{confDir}}
+data={{dataDir}}
+logs={{logDir}}
+user={{user}}
+unit={{unit}}
+files='{{confFiles}}'
+bundle={{bundle}}
+option=${1:-}
+
+fail() { echo "cannot install server {{id}}: $*" >&2; exit 1; }
+{{functions}}
+{{swap}}
+
+case $option in '' | --undo | --no-unit) ;; *) fail "unknown option $option" ;; esac
+[ "$(id -u)" = 0 ] || fail 'run this script as root'
+if [ "$option" != --undo ] && [ -e "$kept/placed" ]; then
+  echo "Server {{id}} is already installed. Nothing was changed."
+  exit 0
+fi
+case $option$(systemctl is-active "$unit" 2>/dev/null) in
+  active | activating) fail "$unit is running. Stop it first: systemctl stop $unit" ;;
+esac
+cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\0' '\n' | sed -n '/^org\.apache\.zookeeper\.server\..*Main$/{n;p;}' | while read -r file; do
+  other=$(sed -n 's/[[:space:]]*$//; s/^ *dataDir *= *//p' "$file" 2>/dev/null) || continue
+  [ "$(readlink -m "${other:-/}")" != "$(readlink -m "$data")" ] || fail "a server is running with $file. Stop it first."
+done
+
+set -- "$data/myid" "$data/zkops-restore.json" "$conf/zoo.cfg.dynamic.next"
+for file in $files; do set -- "$@" "$conf/$file"; done
+if [ "$option" = --undo ]; then
+  [ -d "$kept" ] || { echo "Server {{id}} is not installed. Nothing was changed."; exit 0; }
+  installed=$bundle bundle=$bundle-undo kept=$kept-undo
+  revert "$installed"
+  put_back "$installed" "$@"
+  [ -e "$conf/zoo.cfg" ] || systemctl disable "$unit" 2>/dev/null || :
+  on_disks remove_bundle "$installed"
+  echo "The earlier files are back. The data of server {{id}} is kept in $kept."
+  exit 0
+fi
+
+# An existing installation keeps its user, and the owners and modes of its directories.
+existing=$(systemctl cat "$unit" 2>/dev/null | sed -n 's/^User=//p' | tail -n 1)
+[ -n "$existing" ] || existing=$(stat -L -c %U "$data/version-2" 2>/dev/null) || :
+! id "$existing" >/dev/null 2>&1 || user=$existing
+if [ ! -e "$conf/zoo.cfg" ] || [ ! -d "$data/version-2" ] || [ ! -d "$logs/version-2" ]; then make_directories; fi
+owner=$(id -u "$user"):$(id -g "$user")
+
+keep_files "$@"
+rm -f "$conf/zoo.cfg.dynamic.next"
+for file in $files; do put "$file" "$conf/$file"; done
+if [ "$option" != --no-unit ]; then
+  if systemctl cat "$unit" >/dev/null 2>&1; then
+    echo "This host already has $unit, which was kept."
+  else
+    install -D -m 644 "$unit" "/etc/systemd/system/$unit"
+    systemctl daemon-reload || echo "systemd is not running here. $unit shows how to start the server." >&2
+  fi
+  (check_launcher) || { put_back "$bundle" "$@"; exit 1; }
+fi
+set_aside
+# A server may rewrite its snapshot, so only a staged copy is linked.
+case $PWD in */zkops-undo/*) put_tree link_or_copy ;; *) put_tree cp ;; esac
+echo "Once all members are installed, start the server with: systemctl enable --now $unit"
