@@ -25,6 +25,8 @@ export interface Layout {
   /** Whether the inventory has `tls`. The servers reject a TLS client without a certificate. */
   readonly operatorTls: boolean
   readonly dataLogDir: boolean
+  /** All four-letter commands are allowed in place of the AdminServer, which halves the CPU time of a start. */
+  readonly withoutAdminServer?: boolean
   readonly snapCount?: number | undefined
 }
 
@@ -64,6 +66,7 @@ function optionsOf(layout: Layout, authority: OpensslCa): EnsembleOptions {
     members,
     properties: {
       snapCount: layout.snapCount,
+      ...(layout.withoutAdminServer && { 'admin.enableServer': false, '4lw.commands.whitelist': '*' }),
       ...Object.fromEntries(
         servers.map(({ id, host, role }) => [`server.${id}`, `${host}:2888:3888:${role}${client}`]),
       ),

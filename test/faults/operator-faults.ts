@@ -35,12 +35,14 @@ const hasEpochs = ({ topology }: Layout): boolean => topology !== 'standalone'
 const hasLogDisk = ({ dataLogDir }: Layout): boolean => dataLogDir
 const hasStaticPeers = (layout: Layout): boolean => hasPeers(layout) && !layout.reconfig
 
-/** Starts a server, and waits until it has exited or serves, or has had the time for either. */
+/** Starts a server, and waits until it has exited, serves or refuses its leader, or has had the time for that. */
 async function tryStart({ ensemble }: Testbed, id: number): Promise<void> {
   await ensemble.start(id)
   const host = ensemble.host(id)
   const pid = readFileSync(host.pathOf('/run/units/zookeeper.service.pid'), 'utf8').trim()
-  await within(30_000, async () => !host.has(`/proc/${pid}`) || (await ensemble.mode(id)))
+  const refuses = (): boolean =>
+    readFileSync(host.pathOf('/var/log/journal/zookeeper.service.log')).includes('Leaders epoch')
+  await within(30_000, async () => !host.has(`/proc/${pid}`) || refuses() || (await ensemble.mode(id)))
 }
 
 function damage(name: DamageName): OperatorFault {

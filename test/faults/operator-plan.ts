@@ -15,12 +15,12 @@ export interface OperatorPlan extends Layout {
   readonly faults: readonly PlacedFault[]
 }
 
-/** Of consecutive seeds, a third have one server, and two fifths have two faults. */
+/** Of consecutive seeds, half have one server, and two fifths have two faults. */
 export function operatorPlanOf(seed: number): OperatorPlan {
   const dice = new Dice(seed)
   const zookeeper = dice.pick('3.9', '3.9', '3.10', '3.8', '3.6', '3.4')
   const isOld = zookeeper === '3.4'
-  const topology = seed % 3 !== 0 ? 'three voters' : isOld || dice.chance(0.7) ? 'standalone' : 'one voter'
+  const topology = seed % 2 !== 0 ? 'three voters' : isOld || dice.chance(0.7) ? 'standalone' : 'one voter'
   const clientPorts = isOld || dice.chance(0.85) ? 'plaintext' : dice.pick('both', 'TLS')
   const layout: Layout = {
     zookeeper,
@@ -30,7 +30,8 @@ export function operatorPlanOf(seed: number): OperatorPlan {
     quorumTls: false,
     operatorTls: clientPorts !== 'plaintext',
     dataLogDir: dice.chance(0.6),
-    snapCount: 400,
+    withoutAdminServer: clientPorts !== 'TLS' && dice.chance(0.75),
+    snapCount: 200,
   }
   const names = (Object.keys(OPERATOR_FAULTS) as FaultName[]).filter((name) => faultOf(name).fits?.(layout) ?? true)
   const faults: PlacedFault[] = []

@@ -7,7 +7,7 @@ import { CONFIG, type FaultName } from './operator-faults.ts'
 import type { OperatorPlan, PlacedFault } from './operator-plan.ts'
 
 function planOf(name: FaultName, on: PlacedFault['on'], layout: Partial<Layout> = {}): OperatorPlan {
-  return { ...PLAIN_LAYOUT, snapCount: 400, ...layout, seed: 0, faults: [{ name, on }] }
+  return { ...PLAIN_LAYOUT, snapCount: 200, withoutAdminServer: !FULL, ...layout, seed: 0, faults: [{ name, on }] }
 }
 
 const TWO_LEADERS = planOf('a second leader', 'the leader')

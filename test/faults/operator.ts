@@ -109,13 +109,19 @@ class OperatorRun {
     this.#testbed = testbed
     await testbed.ensemble.operator.write('.ssh/config', SHARED_SSH, 'admin')
     await this.#inject()
+    let command: string | undefined
     for (let round = 0; ; round++) {
       await this.#settle()
-      // A shared state file would report the restarts of the recovery.
-      const health = await this.#report<HealthResult>(`zkops health check --state /tmp/state-${round}`)
-      if (health.status !== 'unknown' && alarms(health.findings).length === 0) return await this.#afterOk()
-      if (health.next === undefined) return ['not recovered', 'the alert names no command']
-      const { recovery } = await this.#report<DiagnoseResult>(health.next)
+      // A diagnosis includes a health check, so another one runs only when that has passed.
+      const diagnosis = command === undefined ? undefined : await this.#report<DiagnoseResult>(command)
+      if (!alarms(diagnosis?.findings ?? []).some(({ source }) => source === 'health')) {
+        // A shared state file would report the restarts of the recovery.
+        const health = await this.#report<HealthResult>(`zkops health check --state /tmp/state-${round}`)
+        if (health.status !== 'unknown' && alarms(health.findings).length === 0) return await this.#afterOk(diagnosis)
+        command = health.next
+      }
+      if (command === undefined) return ['not recovered', 'the alert names no command']
+      const { recovery } = diagnosis ?? (await this.#report<DiagnoseResult>(command))
       this.log(JSON.stringify(recovery, null, 1))
       const step = recovery.find((one) => !this.#done.has(keyOf(one)))
       if (step === undefined || round === MAX_STEPS)
@@ -154,7 +160,7 @@ class OperatorRun {
     const states = await Promise.all(ids.map((id) => host(id).run('systemctl is-active zookeeper')))
     const running = ids.filter((_, i) => states[i]!.exitCode === 0)
     const isClear = this.steps.length > 0 && this.#faults.every(({ named, remove }) => !named || !remove)
-    if (2 * running.length > ids.length) await allServe(this.#testbed, isClear ? REJOIN_MS / 2 : 10_000, running)
+    if (2 * running.length > ids.length) await allServe(this.#testbed, isClear ? REJOIN_MS / 2 : 5000, running)
   }
 
   async #report<R extends { readonly findings: readonly Finding[] }>(command: string): Promise<R> {
@@ -230,7 +236,7 @@ class OperatorRun {
     return new Set([...this.#destroyed, ...exported])
   }
 
-  async #afterOk(): Promise<Verdict> {
+  async #afterOk(diagnosis: DiagnoseResult | undefined): Promise<Verdict> {
     const testbed = this.#testbed
     const { ensemble, witness } = testbed
     await witness.host.heal()
@@ -239,7 +245,7 @@ class OperatorRun {
     const excused = await this.#excused()
     const wrong = await wrongTree(testbed, excused)
     if (wrong !== undefined) return [this.steps.length === 0 ? 'false OK' : 'harm', wrong]
-    const { findings } = await this.#report<DiagnoseResult>('zkops diagnose --collect')
+    const { findings } = diagnosis ?? (await this.#report<DiagnoseResult>('zkops diagnose --collect'))
     await ensemble.signal('KILL', ...ensemble.ids)
     await Promise.all(
       ensemble.ids.map((id) => ensemble.host(id).must('while systemctl -q is-active zookeeper; do sleep 0.1; done')),
