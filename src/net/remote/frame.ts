@@ -120,7 +120,9 @@ export class FrameReader {
     const stdout = Buffer.from(normalizeNewlines(output), 'latin1')
     this.#onOutput?.(stdout)
     // Bash writes line by line, so the headers of concurrent jobs can share one line ending.
-    const headers = [...output.matchAll(new RegExp(`${line}${this.#mark} (\\w+) ?([^\\n]{0,8192}?)(?=${line})`, 'g'))]
+    const headers = [
+      ...output.matchAll(new RegExp(`${line}${this.#mark} ([\\w.-]+) ?([^\\n]{0,8192}?)(?=${line})`, 'g')),
+    ]
     const sections: Section[] = []
     for (const [i, { 0: header, 1: kind, 2: detail, index }] of headers.entries()) {
       const start = index + header.length + line.length
