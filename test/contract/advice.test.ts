@@ -27,13 +27,16 @@ const EXCEPTIONS: Readonly<Record<string, RegExp>> = {
     /the state file|Remove snapshot\.\w|data in the subtree|unneeded data|another extension|the new files|(?:existing )?file elsewhere\.|^(?:change\/ensemble\/findings|config\/profiles\/|znodes\/stream\/|operations\/(?:znode\/|backup\/verify|health\/state-file))/,
   'No command moves a data directory, so the sentence names the check that must pass first.': /^support\/advice/,
   'A change has passed its checks, and cannot move this file itself.': /: move the \w+ (?:elsewhere )?manually/i,
-  'zkops has made the checks, and the gated command follows.': /: resync the member: \$\{|^znodes\/members\/\S+ Resync \$\{/,
+  'zkops has made the checks, and the gated command follows.':
+    /: resync the member: \$\{|^znodes\/members\/\S+ Resync \$\{/,
   'A roll or a membership change has checked this member, and holds the lock that another command would need.':
     /^(?:change\/restart\/|operations\/(?:roll\/(?:failure|traps)|reconfig\/verify)|support\/codes\/stopped)/,
   'These are the ordered steps of a planned deployment that zkops cannot carry out itself.':
     /^operations\/(?:config\/(?:generate|joiner)\/|reconfig\/(?:refusals|enable\/manual)|roll\/config)/,
   'The operator has asked to replace the data, which needs stopped servers.':
     /^(?:operations\/(?:backup\/restore|recover\/|snapshot\/build\/)|change\/files\/\S+ stop it first)/,
+  'Without exec, a step of the recovery names the check that must pass first.':
+    /^operations\/diagnose\/recovery\/steps/,
   'Only a person can choose between two histories in one directory.': /logs and snapshots of the other/,
 }
 

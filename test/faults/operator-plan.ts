@@ -21,7 +21,9 @@ export function operatorPlanOf(seed: number): OperatorPlan {
   const zookeeper = dice.pick('3.9', '3.9', '3.10', '3.8', '3.6', '3.4')
   const isOld = zookeeper === '3.4'
   const topology = seed % 2 !== 0 ? 'three voters' : isOld || dice.chance(0.7) ? 'standalone' : 'one voter'
-  const clientPorts = isOld || dice.chance(0.85) ? 'plaintext' : dice.pick('both', 'TLS')
+  // The test's own probe cannot read the mode of 3.10 without a plaintext port.
+  const clientPorts =
+    isOld || dice.chance(0.85) ? 'plaintext' : dice.pick('both', zookeeper === '3.10' ? 'both' : 'TLS')
   const layout: Layout = {
     zookeeper,
     topology,

@@ -121,3 +121,25 @@ export function keeperRefusal({ keeper, kept, lost, accept, flags }: KeeperChoic
   const command = `zkops data repair${flags} --member ${keeper} --remedy ${RESYNC_OTHERS} --accept ${DOWNTIME}`
   return refusal('loss', `${risk}; to accept the loss, run: ${command} --accept-loss --confirm server.${keeper}`)
 }
+
+interface JoinRequest extends Pick<StopRequest, 'member' | 'flags'> {
+  readonly keeper?: number | undefined
+  /** The server list of the next start: null if there is none, and undefined if it is unknown. */
+  readonly list: Ensemble | null | undefined
+  /** The znodes with writes that the quorum never had. */
+  readonly conflicts: readonly string[]
+}
+
+/** A sync compares only zxids, so a member with another history either keeps it or loses it without notice. */
+export function joinRefusal(view: RollView, { member, flags, keeper, list, conflicts }: JoinRequest): Refusal | null {
+  const { id, name } = member
+  const repair = `zkops data repair${flags} --remedy`
+  if (member.isOutsider && keeper === undefined)
+    return refusal('other-command', `${name} serves outside the quorum. Run: ${repair} ${SET_ASIDE}`)
+  const hasPeers = view.members.some((one) => one.id !== id && one.answer !== null)
+  if (hasPeers && list !== undefined && (list?.servers.size ?? 0) <= 1)
+    return refusal('membership', `${name} would serve on its own. Restore the server.N entries in its zoo.cfg`)
+  if (conflicts.length === 0) return null
+  const choice = `To export them and keep the quorum's data, run "${repair} ${SET_ASIDE}". To keep the data of ${name}, run "${repair} ${RESYNC_OTHERS}"`
+  return refusal('data-differs', `${name} has writes that the quorum never had, as in ${conflicts[0]}. ${choice}`)
+}

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { keeperRefusal, RESYNC_OTHERS, SET_ASIDE } from '../../change/member/gates.ts'
+import { targetFlags } from '../../config/inventory/target.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'
 import {
   type Applied,
@@ -29,15 +30,21 @@ export function planHistoryRepair(given: Given, request: MemberRequest): Promise
 }
 
 function setAsideJob(given: Given, request: MemberRequest): MemberJob {
-  const { id, progress } = request
+  const { id, live, progress } = request
   let output = resolve(`saved-${id}.jsonl`)
   for (let n = 2; existsSync(output); n++) output = resolve(`saved-${id}-${n}.jsonl`)
   const job = finishingFirst('data repair', { ...given, remedy: SET_ASIDE }, async (_, options) => {
     const { plan, ...planned } = await repair({ ...options, live: undefined, acceptLoss: true })
-    const steps = [{ n: 0, ...reversibleStep('export', `the tree of server ${id}`, `to ${output}`) }, ...plan.steps]
+    const steps = [
+      { n: 0, ...reversibleStep('export', `the tree of server ${id}`, `to ${output}, unless it is empty`) },
+      ...plan.steps,
+    ]
     const loses = { ...LOSES_NOTHING, uncounted: `writes that only server ${id} has, until you import them` }
+    const notes = [
+      `to review those writes afterwards, run: zkops znode import ${quoted(output)}${targetFlags(live)} --dry-run`,
+    ]
     const apply = plan.steps.length === 0 ? async () => NOTHING_APPLIED : planned.apply
-    return { ...planned, plan: { ...plan, steps, loses }, findings: [], typed: null, apply }
+    return { ...planned, plan: { ...plan, steps, loses, notes }, findings: [], typed: null, apply }
   })
   return {
     ...job,
@@ -49,7 +56,7 @@ function setAsideJob(given: Given, request: MemberRequest): MemberJob {
       const { snapshots: location, logs } = member.location
       const input = { ...work, kind: 'directory', location, logs: [logs], replayed: true } as const
       await exportOffline(input, `server ${id}`, { path: '/', output, write() {}, showSecrets: true, progress })
-      return `to review the znodes that the ensemble lacks, run: zkops znode import ${quoted(output)} --dry-run`
+      return output
     },
   }
 }

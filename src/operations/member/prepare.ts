@@ -28,7 +28,7 @@ import type { Finding } from '../../support/finding.ts'
 import { defaultWaitMs, envOf } from '../roll/env.ts'
 import { changesFiles, courseOf, courseRefusal, holdRefusal, replanRefusal, stoppedChecks } from './course.ts'
 import { memberPlan } from './plan.ts'
-import { identityRefusal, idleRefusal, joinRefusal, type MemberEnv, memberStopRefusal } from './refusals.ts'
+import { identityRefusal, idleRefusal, type MemberEnv, memberJoinRefusal, memberStopRefusal } from './refusals.ts'
 import {
   type JobChange,
   type MemberJob,
@@ -104,7 +104,7 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
     withRouteFlags(rehearsal.refused, request) ??
     (changes ? editRefusal(rehearsal.edits) : null) ??
     courseRefusal(situation) ??
-    (course.verifies || id === request.keeper ? await joinRefusal(copy, rehearsal, env) : null)
+    (course.verifies || id === request.keeper ? await memberJoinRefusal(copy, rehearsal, env) : null)
   if (refused !== null) return (changes ? refusedPreview : refusedChange)(plan, refused, findings)
   if (plan.steps.length === 0) return idleChange(plan, findings)
   if (course.stop !== undefined) await requireReachableAfterStop(executor, copy.survey, signal)

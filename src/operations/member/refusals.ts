@@ -2,8 +2,8 @@
 
 import type { MemberCopy } from '../../change/member/edits.ts'
 import {
+  joinRefusal,
   otherEnsembleRefusal,
-  RESYNC_OTHERS,
   SET_ASIDE,
   setAsideRefusal,
   stopRefusal,
@@ -21,7 +21,6 @@ import { verifyExecutors } from '../../ensemble/verify-executors.ts'
 import { nullOnFailure } from '../../support/attempt.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { Progress } from '../../support/progress.ts'
-import { znodesText } from '../data/compare/exclusive.ts'
 import { conflictsWith } from '../data/repair/live-history.ts'
 import { type OpenedMember, type RehearsedJob, readCopy } from './rehearse.ts'
 import { sameDataCheck } from './verify.ts'
@@ -105,28 +104,19 @@ export async function idleRefusal(kind: string, rehearsed: RehearsedJob, env: Me
     : refusal('no-help', `the files of ${member.name} need no repair, but its data is not verified: ${detail}`)
 }
 
-/** A sync compares only zxids, so a member with another history either keeps it or loses it without notice. */
-export async function joinRefusal(
+export async function memberJoinRefusal(
   copy: OpenedMember,
   rehearsed: RehearsedJob,
   env: MemberEnv,
 ): Promise<Refusal | null> {
-  const { member, observer, found, flags, keeper } = env
-  const { members, overview } = observer.first
-  const { id, name } = member
-  const repair = `zkops data repair${flags} --remedy`
-  if (member.isOutsider && keeper === undefined)
-    return refusal('other-command', `${name} serves outside the quorum. Run: ${repair} ${SET_ASIDE}`)
-  if (member.ready || members.every((one) => one.id === id || one.answer === null)) return null
-  const next = nextStartOf(id, copy.survey)
-  if (typeof next !== 'string' && next.list !== undefined && (next.list?.servers.size ?? 0) <= 1)
-    return refusal('membership', `${name} would serve on its own: restore the server.N entries in ${next.config.file}`)
-  const { leader } = overview
-  if (leader === null || keeper !== undefined || rehearsed.isEmpty || rehearsed.typed != null) return null
-  const paths = await readCopy(copy, env)
-    .then(({ tree, work }) => conflictsWith(leader, tree, found.target, work))
-    .catch(nullOnFailure)
-  if (!paths?.length) return null
-  const choice = `To export them and continue with the quorum's data, run "${repair} ${SET_ASIDE}". To continue with the data of ${name}, run "${repair} ${RESYNC_OTHERS}"`
-  return refusal('data-differs', `${name} has writes that the quorum never had, in ${znodesText(paths)}. ${choice}`)
+  const { member, observer, found, keeper } = env
+  const { leader } = observer.first.overview
+  const isCompared = leader !== null && !member.ready && keeper === undefined && !rehearsed.isEmpty && !rehearsed.typed
+  const compare = async (): Promise<readonly string[]> => {
+    const { tree, work } = await readCopy(copy, env)
+    return conflictsWith(leader!, tree, found.target, work)
+  }
+  const conflicts = (isCompared && (await compare().catch(nullOnFailure))) || []
+  const next = nextStartOf(member.id, copy.survey)
+  return joinRefusal(observer.first, { ...env, list: typeof next === 'string' ? undefined : next.list, conflicts })
 }

@@ -45,6 +45,7 @@ function stateSentence(summary: EnsembleSummary): string {
   }
   if (standalone) return 'one server, standalone'
   if (quorum === null) return members.map(singleServerText).join('; ')
+  if (summary.findings?.some(({ code }) => code === 'health.two-leaders')) return 'more than one leader'
   const { serving, voters, needed, canLose } = quorum
   const since = leaderUptimeMs === null ? '' : ` for ${spanText(leaderUptimeMs)}`
   const lead = members.some(({ state }) => state === 'leading') ? `leader ${leader ?? '?'}${since}` : 'no leader seen'

@@ -1,7 +1,15 @@
 import { expect, test } from 'vitest'
 import { ownHolder } from '../../../src/change/ensemble/lock-znode.ts'
-import { forgetfulStartRefusal, otherEnsembleRefusal, stopRefusal } from '../../../src/change/member/gates.ts'
+import {
+  forgetfulStartRefusal,
+  joinRefusal,
+  keeperRefusal,
+  otherEnsembleRefusal,
+  setAsideRefusal,
+  stopRefusal,
+} from '../../../src/change/member/gates.ts'
 import { leaseRefusal } from '../../../src/change/member/lease.ts'
+import { withoutOutsiders } from '../../../src/change/member/outsiders.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
 
@@ -67,4 +75,56 @@ test('a lease is refused until its process has ended or it has expired', () => {
     Array(3).fill('refused.busy'),
   )
   expect([codeFor({ startedAt: '1' }), codeFor({ host: 'other' }, 16), codeFor('')]).toEqual(Array(3).fill(undefined))
+})
+
+const ONLY_FIRST = membershipOf(['server.1=zk1:2888:3888'], 'conf')
+
+/** A view in which server 1 runs with only its own entry. */
+function splitView(states) {
+  const first = rollView({ states })
+  first.overview.members[0].answer.membership = states[0] === 'A' ? null : ONLY_FIRST
+  return withoutOutsiders({ first }).first
+}
+
+test.each([
+  ['LLF', {}, undefined],
+  ['ALF', {}, undefined],
+  ['LLF', unsaved(false), 'forgetful'],
+  ['L?-', {}, 'degraded'],
+])('the stop of server 1 outside the quorum of %s, case %#', (states, more, code) => {
+  const view = splitView(states)
+  expect(view.members.map(({ isOutsider }) => isOutsider)).toEqual([true, undefined, undefined])
+  const request = { member: view.members[0], survey: {}, files: { answer: 'yes' }, accept: [], flags: '', ...more }
+  expect(stopRefusal(view, request)?.code).toBe(code && `refused.${code}`)
+})
+
+test.each(['LLF', 'LF?', 'A--', 'LJ'])('no member of %s with one server list is outside the quorum', (states) => {
+  const observer = { first: rollView({ states }) }
+  expect(withoutOutsiders(observer)).toBe(observer)
+})
+
+test('a history is set aside only for a quorum that has znodes', () => {
+  const specs = [{ states: '?LF' }, { states: '??-' }, { states: '?LF', metrics: { 2: { znode_count: 5 } } }]
+  const codes = specs.map(rollView).map((view) => setAsideRefusal(view, view.members[0], '')?.code)
+  expect(codes).toEqual([undefined, 'refused.no-leader', 'refused.other-command'])
+})
+
+test.each([
+  [{}, undefined],
+  [{ kept: [] }, 'refused.no-help'],
+  [{ accept: [] }, 'refused.no-spare'],
+  [{ lost: ['/new'] }, 'refused.loss'],
+])('the resync of all other members with %j gives %s', (more, code) => {
+  expect(keeperRefusal({ keeper: 3, kept: ['/app'], lost: [], flags: '', ...DOWNTIME, ...more })?.code).toBe(code)
+})
+
+test.each([
+  [rollView({ states: '-LF' }), {}, undefined],
+  [rollView({ states: '-' }), { list: null }, undefined],
+  [rollView({ states: '-LF' }), { list: null }, 'refused.membership'],
+  [rollView({ states: '-?-' }), { list: ONLY_FIRST }, 'refused.membership'],
+  [rollView({ states: '-LF' }), { conflicts: ['/own'] }, 'refused.data-differs'],
+  [splitView('LLF'), {}, 'refused.other-command'],
+])('the start of a member that may not share the history, case %#', (view, more, code) => {
+  expect(joinRefusal(view, { member: view.members[0], flags: '', conflicts: [], ...more })?.code).toBe(code)
 })

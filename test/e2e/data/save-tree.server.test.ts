@@ -123,7 +123,7 @@ test('an edited dataDir, and one that is deleted under an idle server with other
   await run(deployment, "mkdir 1/new && sed -i.old 's|/data$|/new|' 1/zoo.cfg", 0)
   expect(await run(deployment, 'zkops data doctor --member 1', 1)).toContain('data.directory-changed')
   const { findings } = JSON.parse(await run(deployment, 'zkops health check --json', 1))
-  expect(findings.find(({ code }) => code === 'health.file-differs').remedy).toMatch(/^Resolve health.next-start/)
+  expect(findings.find(({ code }) => code === 'health.file-differs').remedy).toMatch(/zkops roll restart/)
   await run(deployment, 'mv 1/zoo.cfg.old 1/zoo.cfg', 0)
 
   await killAndStart(deployment)

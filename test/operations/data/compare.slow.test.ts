@@ -12,7 +12,7 @@ import { createStyle } from '../../../src/render/common/style.ts'
 import { dataCompareText } from '../../../src/render/data/compare.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { creates, log } from '../../helpers/builders/log.ts'
+import { closeSession, create, creates, log } from '../../helpers/builders/log.ts'
 import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
 import { writes } from '../../helpers/commands/backup.ts'
 import { FIXTURE_RELEASES, FIXTURES } from '../../helpers/fixtures/fixtures.ts'
@@ -319,4 +319,24 @@ test('no wipe is advised for a wrong winner with the same tree, and no observer 
     const { remedy } = findings.find(({ code }) => code === 'compare.wrong-winner')!
     expect([/wipe/.test(remedy!), /is the leader/.test(remedy!)]).toEqual([false, count === 3])
   }
+})
+
+test.each([
+  ['no write', closeSession(E1 + 1n), '3'],
+  ['a write', create(E1 + 1n, '/new'), null],
+])('an emptied majority with %s of its own', async (_, first, truth) => {
+  const members = stage('3.9.5')
+  for (const { data, logs } of members.slice(0, 2)) {
+    for (const store of [data, logs].map((one) => join(one, 'version-2')))
+      for (const name of readdirSync(store)) rmSync(join(store, name))
+    cpSync(join(members[2]!.data, 'version-2/snapshot.0'), join(data, 'version-2/snapshot.0'))
+    for (const name of ['currentEpoch', 'acceptedEpoch']) writeFileSync(join(data, 'version-2', name), '1')
+    writeFileSync(
+      join(logs, 'version-2/log.100000001'),
+      log([first, ...[2n, 3n, 4n, 5n, 6n].map((n) => closeSession(E1 + n))]),
+    )
+  }
+  const result = await compare(members)
+  expect([result.data.verdict, short(result.truth)]).toEqual(['different', truth])
+  expect(result.why.includes('--member 3 --remedy data.resync-others')).toBe(truth !== null)
 })

@@ -41,7 +41,9 @@ export async function chooseMember(evidence: ChoiceEvidence): Promise<Choice> {
   if (chosen !== undefined) {
     const row = rows[chosen]!
     if (wouldWin) findings.push(...wrongWinner(wouldWin, row, differ(rows.indexOf(wouldWin), chosen, evidence)))
-    return { truth: row.directory, why: reasonFor(row, rows.length), findings }
+    const isLast = !evidence.survivors && rows.length > 2 && emptiedMembers(chosen, evidence).length === rows.length - 1
+    const keep = `the others were emptied; run "zkops data repair --member ${row.myid ?? 'ID'} --remedy data.resync-others"`
+    return { truth: row.directory, why: isLast ? keep : reasonFor(row, rows.length), findings }
   }
   const why =
     [...new Set(objections)].slice(0, 2).join('; ') ||
@@ -130,11 +132,9 @@ function treeFindings({ members, compared }: ChoiceEvidence, chosen: number | un
       ? `the tree of ${list(divergent)} differs from that of the majority (${list(majority)})`
       : `the trees of ${list([a])} and ${list([b])} differ, and no majority shows which is right`
   const remedy =
-    chosen === undefined
+    chosen === undefined || divergent.includes(`${chosen}`)
       ? undefined
-      : divergent.includes(`${chosen}`)
-        ? `The majority was emptied. With the id of ${list([`${chosen}`])}, run: zkops data repair --member ID --remedy data.resync-others`
-        : `Once ${list([`${chosen}`])} is in a running quorum, resync each member that differs from it, one at a time.`
+      : `Once ${list([`${chosen}`])} is in a running quorum, resync each member that differs from it with "zkops data repair --remedy data.resync", one at a time.`
   return [...findings, compareFinding('compare.trees-differ', 'error', message, { zxid: zxid!, remedy })]
 }
 

@@ -52,7 +52,8 @@ function stepsFor(faults: readonly DiagnosisFinding[], evidence: Evidence): read
     /serving|standalone|unknown/.test(condition) && members.every(({ access }) => !access?.some(isError))
   const choice = historyChoice(members, leader, faults, evidence)
   const first = unsaved.filter(canSave).map(save)
-  if (choice !== undefined) return [...first, ...obstacles, ...choice]
+  const verify = present === undefined ? [] : [ensembleStep('health check', 'verify the result', evidence)]
+  if (choice !== undefined) return [...first, ...obstacles, ...choice, ...verify]
   const others = members.filter((member) => !outsiders.includes(member)).sort(startOrder)
   const steps = [
     ...first,
@@ -61,10 +62,9 @@ function stepsFor(faults: readonly DiagnosisFinding[], evidence: Evidence): read
     ...others.flatMap((member) => (unsaved.includes(member) ? [] : (repairOf(member, evidence) ?? []))),
     ...unsaved.filter((member) => !canSave(member)).map(save),
     ...(leader === undefined ? setAside : []),
-    ...outsiders.map((member) => memberStep('repair', member, `${member.name} has to rejoin`, evidence)),
+    ...outsiders.map((member) => memberStep('rejoin', member, `${member.name} has to rejoin`, evidence)),
   ]
-  if (steps.length === 0) return withoutRepair(faults, members, evidence)
-  return present === undefined ? steps : [...steps, ensembleStep('health check', 'verify the result', evidence)]
+  return steps.length === 0 ? withoutRepair(faults, members, evidence) : [...steps, ...verify]
 }
 
 const isError = ({ severity }: Pick<DiagnosisFinding, 'severity'>): boolean => severity === 'error'

@@ -1,5 +1,6 @@
 /* Words a step as a command for this machine or, without exec, for the member's host and with its condition. Pure. */
 import { memberCommand } from '../../../ensemble/member-command.ts'
+import { forbidsStop } from '../../../support/finding.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import type { DiagnosisFinding, RecoveryStep } from '../result.ts'
 import type { Evidence, MemberFacts } from './evidence.ts'
@@ -17,7 +18,11 @@ const ACTIONS = {
   ],
   'set aside': [
     ' --remedy data.set-aside',
-    'if "zkops data doctor FILES" allows it, stop the server. Do not start it before "zkops data repair FILES --remedy data.resync PEERS" has succeeded, which shows how to save its writes',
+    'if "zkops data doctor FILES" allows it, stop the server, and keep it stopped',
+  ],
+  rejoin: [
+    '',
+    'run "zkops data repair FILES --remedy data.resync PEERS", which shows how to save its own writes. Start the server only after that has succeeded',
   ],
   keep: [' --remedy data.resync-others --accept downtime', 'keep all files, and follow "zkops help recover"'],
   resync: [
@@ -36,6 +41,8 @@ export function memberStep(action: keyof typeof ACTIONS, member: MemberFacts, wh
   const [remedy, onHost] = ACTIONS[action]
   const isOnly = action === 'repair' && present?.members.length === 1 && condition !== 'down'
   const flags = isOnly ? ' --accept downtime' : remedy
+  const local = faults.find((one) => one.source === 'doctor' && forbidsStop(one))?.next
+  if (action === 'save' && local !== undefined) return { why, command: local }
   const command = memberCommand('data repair', collected, id)
   if (command !== undefined) return { why, command: command + flags, resolves: faults }
   if (bundleFlags !== undefined && target === undefined)

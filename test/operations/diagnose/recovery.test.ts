@@ -1,0 +1,126 @@
+import { expect, test } from 'vitest'
+import { planRecovery } from '../../../src/operations/diagnose/recovery/plan.ts'
+import { diagnoseFiles, recording } from '../../helpers/fixtures/server-logs.ts'
+
+const LEADER = { state: 'leading', condition: 'serving' }
+const FOLLOWER = { state: 'following', condition: 'serving' }
+const DOWN = { state: 'down', condition: 'down' }
+const LOOKING = { state: 'looking', condition: 'cut-off' }
+const EMPTIED = { emptyTree: true, epoch: 1 }
+const UNSAVED = { evidence: { safeToStop: false } }
+
+const fault = (code, id, more = {}) => ({
+  code,
+  member: id && String(id),
+  severity: 'error',
+  source: 'health',
+  message: code,
+  remedy: `Remove ${code}.`,
+  ...more,
+})
+
+function recoveryOf(states, findings = [fault('health.no-spare')], more = {}) {
+  const members = states.map((one, i) => ({ id: i + 1, host: `zk${i + 1}`, epoch: 2, hasData: true, ...one }))
+  const target = { flags: '', servers: members.map(({ id }) => ({ id, exec: 'ssh' })) }
+  const listed = new Map(members.map(({ id, entries = members.length }) => [id, entries]))
+  const evidence = { present: { members }, observed: members, hosts: members, servers: [], listed, bundleFlags: '' }
+  return planRecovery(findings, { ...evidence, target, collected: target, ...more }).recovery
+}
+
+const SPLIT = [[{ ...LEADER, outsider: true, entries: 1 }, LEADER, FOLLOWER], [fault('health.two-leaders')]]
+const KEEP = '3 --remedy data.resync-others --accept downtime'
+
+test.each([
+  ['two leaders', ...SPLIT, ['1 --remedy data.set-aside', 'manual', '1']],
+  [
+    'a stopped second leader',
+    [{ ...DOWN, entries: 1 }, LEADER, FOLLOWER],
+    undefined,
+    ['1 --remedy data.set-aside', 'manual', '1'],
+  ],
+  ['two leaders with unknown lists', [LEADER, LEADER, FOLLOWER], SPLIT[1], ['zkops data compare', 'manual']],
+  ['an emptied quorum', [{ ...LEADER, ...EMPTIED }, { ...FOLLOWER, ...EMPTIED }, LOOKING], undefined, [KEEP]],
+  ['an emptied majority', [{ ...DOWN, hasData: false }, { ...DOWN, hasData: false }, DOWN], undefined, [KEEP]],
+  [
+    'a quorum with another history',
+    [LEADER, FOLLOWER, { ...DOWN, epoch: 7 }],
+    undefined,
+    ['zkops data compare', 'manual'],
+  ],
+  [
+    'an unused ensemble',
+    [
+      { ...LEADER, ...EMPTIED },
+      { ...FOLLOWER, ...EMPTIED },
+      { ...DOWN, epoch: 1 },
+    ],
+    undefined,
+    ['3'],
+  ],
+  [
+    'an accepted epoch ahead',
+    [LEADER, FOLLOWER, LOOKING],
+    [fault('diagnose.leader-epoch-behind', 3, { source: 'log' })],
+    ['3 --remedy data.resync'],
+  ],
+  ['foreign data', [LEADER, FOLLOWER, DOWN], [fault('data.epoch-behind', 3, { source: 'log' })], ['3']],
+  [
+    'a diverged member',
+    [LEADER, FOLLOWER, FOLLOWER],
+    [fault('health.znodes-differ', undefined, { evidence: { divergent: ['2'] } })],
+    ['2 --remedy data.resync'],
+  ],
+  ['three stopped members', [DOWN, { ...DOWN, epoch: 1 }, DOWN], [fault('log.crc', 1)], ['3', '2', '1']],
+  [
+    'deleted files and an obstacle',
+    [DOWN, LEADER, FOLLOWER],
+    [fault('config.rejected', 1), fault('health.next-start', 3, UNSAVED)],
+    ['3 --remedy data.save-tree', 'manual', '1'],
+  ],
+  [
+    'deleted files of a standalone server',
+    [{ state: 'standalone', condition: 'serving' }],
+    [fault('health.next-start', '0', UNSAVED)],
+    ['1 --remedy data.save-tree'],
+  ],
+])('the recovery from %s', (_, states, findings, expected) => {
+  const steps = recoveryOf(states, findings).map(({ command = 'manual' }) =>
+    command.replace('zkops data repair --member ', ''),
+  )
+  expect(steps).toEqual([...expected, 'zkops health check'])
+})
+
+test('a fault that is over needs no step', () => {
+  expect(recoveryOf([LEADER, FOLLOWER, FOLLOWER], [fault('log.crc', 1, { past: true })])).toEqual([])
+})
+
+test('with exec, the hosts are read before anything is changed', () => {
+  expect(recoveryOf(...SPLIT, { collected: undefined })).toMatchObject([{ command: 'zkops diagnose --collect' }])
+})
+
+test('without exec, each step on a host has its condition', () => {
+  const target = { flags: ' --connect zk2:2181', servers: [] }
+  const steps = recoveryOf(...SPLIT, {
+    collected: undefined,
+    bundleFlags: undefined,
+    hosts: [],
+    listed: undefined,
+    target,
+  })
+  expect(steps.map(({ manual, command }) => manual ?? command).join('\n')).toMatch(
+    /^On the host of server 1, if .*stop.*\n.*server\.N.*\n.*data\.resync --connect zk2:2181.*only after.*\nzkops health check --connect zk2:2181$/,
+  )
+})
+
+test('the reader of a bundle gets no command for the own machine', () => {
+  const steps = recoveryOf(...SPLIT, { collected: undefined, target: undefined, bundleFlags: ' --ensemble prod' })
+  expect(steps.flatMap(({ command }) => command ?? [])).toEqual([])
+  expect(steps[0].manual).toMatch(/: zkops data repair --member 1 --remedy data.set-aside --ensemble prod$/)
+})
+
+test('logs alone lead to the doctor on the host', async () => {
+  const { recovery } = await diagnoseFiles(recording('3.9.5', 'epoch-unreadable'))
+  expect(recovery).toMatchObject([
+    { manual: expect.stringMatching(/^On the host of server \d, run: zkops data doctor /) },
+  ])
+})
