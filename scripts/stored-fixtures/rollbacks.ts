@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { decodeDocument, encodeDocument } from '../../src/backup/format.ts'
-import { bigintAsHex } from '../../src/support/hex.ts'
+import { bigintAsHex } from '../../src/support/bigint.ts'
 import { startEnsemble, type TestEnsemble } from '../../test/helpers/servers/ensemble.ts'
 import { copyVolumes, writeZnodes } from '../../test/helpers/servers/volume-rollback.ts'
 

@@ -1,8 +1,8 @@
 /* The interface of an application module, and helpers for reading an application's znodes. */
 import { secretIn } from '../formats/payload/secrets.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
-import { attempt } from '../support/attempt.ts'
 import { type DataValue, dataValue } from '../support/data-value.ts'
+import { attempt } from '../support/errors.ts'
 import { isRecord } from '../support/is-record.ts'
 import type { Count } from '../support/json-types.ts'
 import type { Absent, Skipped, Znode } from '../znodes/source.ts'

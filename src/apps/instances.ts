@@ -7,7 +7,7 @@
  * Payloads and URL parameters can contain credentials, so only the fields below are kept.
  */
 
-import { attempt } from '../support/attempt.ts'
+import { attempt } from '../support/errors.ts'
 import { unbracketed } from '../support/host-port.ts'
 import { isRecord } from '../support/is-record.ts'
 import type { Int } from '../support/json-types.ts'

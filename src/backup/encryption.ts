@@ -1,8 +1,7 @@
 /* Encryption of data objects in the age format. */
 import type { Decrypter, Encrypter } from 'age-encryption'
 import { ZkopsError } from '../support/errors.ts'
-import { LIMITS } from '../support/limits.ts'
-import { readTextFile } from '../support/read-file.ts'
+import { LIMITS, readTextFile } from '../support/limits.ts'
 
 export type Transform = (input: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>
 

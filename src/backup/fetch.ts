@@ -3,9 +3,9 @@
  * contains only the committed history of one timeline, and only the objects that the request needs.
  */
 import { counterOf } from '../formats/zxid.ts'
+import { hex64 } from '../support/bigint.ts'
 import { isCode, isKind, ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
-import { hex64 } from '../support/hex.ts'
 import { plural } from '../support/plural.ts'
 import type { PointInTime } from '../support/point-in-time.ts'
 import type { Catalog } from './catalog.ts'

@@ -3,9 +3,8 @@
  * the SHA-256 of its other fields. Fields whose names end in `zxid` hold hexadecimal strings.
  */
 
-import { attempt } from '../support/attempt.ts'
-import { ZkopsError } from '../support/errors.ts'
-import { bigintAsHex } from '../support/hex.ts'
+import { bigintAsHex } from '../support/bigint.ts'
+import { attempt, ZkopsError } from '../support/errors.ts'
 import { isRecord } from '../support/is-record.ts'
 import { sha256 } from '../support/sha256.ts'
 import { getBytes, type ObjectStore } from './store/object-store.ts'

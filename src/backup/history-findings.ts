@@ -1,6 +1,7 @@
 /* Findings about the state of a timeline. */
+
+import { hex64 } from '../support/bigint.ts'
 import type { Finding, Severity } from '../support/finding.ts'
-import { hex64 } from '../support/hex.ts'
 import type { Catalog } from './catalog.ts'
 import { backupFinding } from './findings.ts'
 import { countTransactions, type History, type Span, subtractSpans, union } from './history.ts'

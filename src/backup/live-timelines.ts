@@ -1,7 +1,6 @@
 /* Finds the timelines that the ensemble may be on. Only a recorded succession rules one out; timestamps do not. */
-import { maxOf } from '../support/bigint.ts'
+import { hex64, maxOf } from '../support/bigint.ts'
 import type { Finding } from '../support/finding.ts'
-import { hex64 } from '../support/hex.ts'
 import { isoTime } from '../support/time.ts'
 import type { Catalog } from './catalog.ts'
 import { backupFinding } from './findings.ts'

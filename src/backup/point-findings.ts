@@ -1,8 +1,8 @@
 /* Findings about a selected restore point or range. */
 
 import { reachesPoint } from '../datadir/read/reaches-point.ts'
+import { hex64 } from '../support/bigint.ts'
 import type { Finding } from '../support/finding.ts'
-import { hex64 } from '../support/hex.ts'
 import { isoTime } from '../support/time.ts'
 import type { Catalog } from './catalog.ts'
 import { backupFinding } from './findings.ts'

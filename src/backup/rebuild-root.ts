@@ -1,6 +1,6 @@
 /* Derives the content of a lost repository.json from the other objects. */
 
-import { ignoreCodes } from '../support/attempt.ts'
+import { ignoreCodes } from '../support/errors.ts'
 import { type Manifest, type RepositoryDocument, readDocument } from './format.ts'
 import { listAll, type ObjectStore } from './store/object-store.ts'
 

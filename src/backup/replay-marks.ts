@@ -1,7 +1,6 @@
 /* Determines how much of a timeline has been verified by replays. */
-import { maxOf, minOf } from '../support/bigint.ts'
+import { hex64, maxOf, minOf } from '../support/bigint.ts'
 import type { Finding } from '../support/finding.ts'
-import { hex64 } from '../support/hex.ts'
 import type { Catalog } from './catalog.ts'
 import { backupFinding } from './findings.ts'
 import type { ReplayMark } from './format.ts'

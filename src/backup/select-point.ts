@@ -1,9 +1,9 @@
 /* Turns a point in time into a zxid of the committed history, or explains why it cannot be restored. */
 import { disambiguate, type ResolvedPointInTime } from '../datadir/read/resolve-point-in-time.ts'
 import { counterOf } from '../formats/zxid.ts'
+import { hex64 } from '../support/bigint.ts'
 import { ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
-import { hex64 } from '../support/hex.ts'
 import { deletionPaths, type PointInTime } from '../support/point-in-time.ts'
 import { isoTime } from '../support/time.ts'
 import type { Catalog } from './catalog.ts'

@@ -1,6 +1,6 @@
 /* Tracks when a repository was last current. Each writer records this in a small document, so monitoring is cheap. */
 import type { InventoryBackup } from '../config/inventory/inventory.ts'
-import { ignoreCodes } from '../support/attempt.ts'
+import { ignoreCodes } from '../support/errors.ts'
 import { mapConcurrent } from '../support/pool.ts'
 import { encodeDocument, readDocument } from './format.ts'
 import { type Repository, withRepository } from './repository.ts'

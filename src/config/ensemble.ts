@@ -1,6 +1,6 @@
 /* Parses the members, groups and weights in a file. Any syntax that some release accepts is accepted. */
 
-import { attemptUnless } from '../support/attempt.ts'
+import { attemptUnless } from '../support/errors.ts'
 import { hostPort, unbracketed } from '../support/host-port.ts'
 import { ipv4, ipv6 } from './java/inet.ts'
 import { JavaError, parseInt64 } from './java/values.ts'

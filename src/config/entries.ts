@@ -1,7 +1,6 @@
 /* Reads a complete membership from a file, standard input or the command line. */
 import { ZkopsError } from '../support/errors.ts'
-import { LIMITS } from '../support/limits.ts'
-import { readTextInput } from '../support/read-file.ts'
+import { LIMITS, readTextInput } from '../support/limits.ts'
 
 /** Skips `version=` and comments. Throws `usage` unless exactly one source is given, and `input.*`. */
 export async function readMembershipEntries(

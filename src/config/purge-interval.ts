@@ -1,5 +1,5 @@
 /* autopurge.purgeInterval as 3.10 parses it (QuorumPeerConfig.parseProperties, Time.parseTimeInterval). */
-import { attemptUnless } from '../support/attempt.ts'
+import { attemptUnless } from '../support/errors.ts'
 import { JavaError, parseInt32 } from './java/values.ts'
 
 export const HOUR_MS = 3_600_000

@@ -1,8 +1,7 @@
 /* Finds the server process of a data directory from what every user may read. The directory need not exist. */
 import { readlinkSync } from 'node:fs'
 import { isAbsolute, resolve } from 'node:path'
-import { attempt, attemptUnless } from '../support/attempt.ts'
-import { ZkopsError } from '../support/errors.ts'
+import { attempt, attemptUnless, ZkopsError } from '../support/errors.ts'
 import { rootOf } from './log-files.ts'
 import { configuredPaths } from './resolve/configs.ts'
 import { isSamePath } from './resolve/stores.ts'

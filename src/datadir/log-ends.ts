@@ -7,8 +7,7 @@ import { adler32 } from '../formats/checksum/adler32.ts'
 import { FIELD } from '../formats/txnlog/fields.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, readLogHeader } from '../formats/txnlog/header.ts'
 import { openQuietly } from '../io/quiet-open.ts'
-import { throwFileError } from '../support/attempt.ts'
-import { fileError } from '../support/errors.ts'
+import { fileError, throwFileError } from '../support/errors.ts'
 
 export interface LogEnds {
   /** Null if the log has no records. */

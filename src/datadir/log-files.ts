@@ -4,9 +4,8 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { FIELD } from '../formats/txnlog/fields.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, readLogHeader } from '../formats/txnlog/header.ts'
 import { openSource } from '../io/byte-source.ts'
-import { throwFileError } from '../support/attempt.ts'
 import { ascending } from '../support/bigint.ts'
-import { fileError, systemErrorCode, ZkopsError } from '../support/errors.ts'
+import { fileError, systemErrorCode, throwFileError, ZkopsError } from '../support/errors.ts'
 import { isMemberFile, strayKind, zxidFromName } from './names.ts'
 
 /** One transaction log to read. */

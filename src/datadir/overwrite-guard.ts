@@ -1,6 +1,6 @@
 import { type FileHandle, open } from 'node:fs/promises'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
-import { readAndClose } from '../support/read-file.ts'
+import { readAndClose } from '../support/limits.ts'
 
 /**
  * Allows overwriting only an empty file or previous zkops output, recognized by the prefix `start`. `what` names the

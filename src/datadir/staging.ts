@@ -12,7 +12,7 @@ import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs'
 import { open, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { syncDirectory } from '../io/replace-file.ts'
-import { attempt } from '../support/attempt.ts'
+import { attempt } from '../support/errors.ts'
 import { isRunning, procStat } from '../support/process-identity.ts'
 import { VOLUME_ENTRIES } from './names.ts'
 

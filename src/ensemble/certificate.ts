@@ -1,6 +1,6 @@
 /* The representation of a certificate in results, and checks of individual certificates. */
 import type { X509Certificate } from 'node:crypto'
-import { attempt } from '../support/attempt.ts'
+import { attempt } from '../support/errors.ts'
 import type { IsoTime } from '../support/json-types.ts'
 
 export interface CertificateView {

@@ -4,8 +4,7 @@ import type { TlsFiles } from '../config/inventory/inventory.ts'
 import { isJks } from '../formats/keystore/jks.ts'
 import type { TlsMaterial } from '../net/exchange.ts'
 import { ZkopsError } from '../support/errors.ts'
-import { LIMITS } from '../support/limits.ts'
-import { readBounded } from '../support/read-file.ts'
+import { LIMITS, readBounded } from '../support/limits.ts'
 import { readJavaTls } from './tls-stores.ts'
 
 interface Pem<T> {

@@ -1,6 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync, type Stats, statSync } from 'node:fs'
-import { withFileErrors } from '../support/attempt.ts'
-import { fileError, systemErrorCode } from '../support/errors.ts'
+import { fileError, systemErrorCode, withFileErrors } from '../support/errors.ts'
 
 /** Random access to a file that another process is writing. */
 export interface GrowingFile {

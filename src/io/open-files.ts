@@ -1,7 +1,6 @@
 import { readdirSync, readlinkSync, realpathSync } from 'node:fs'
 import { join } from 'node:path'
-import { attempt } from '../support/attempt.ts'
-import { systemErrorCode } from '../support/errors.ts'
+import { attempt, systemErrorCode } from '../support/errors.ts'
 import { namesIn } from '../support/file-status.ts'
 
 export interface OpenFile {

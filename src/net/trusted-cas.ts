@@ -1,7 +1,7 @@
 /* The CA certificates that are trusted if none is configured. Node ignores the system's, and Node 20 has no API for them. */
 import { readFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { attempt } from '../support/attempt.ts'
+import { attempt } from '../support/errors.ts'
 import { namesIn } from '../support/file-status.ts'
 
 /** Debian and Arch; Red Hat; SUSE; Alpine, macOS and the BSDs. */

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
-import { attempt } from '../support/attempt.ts'
-import { ZkopsError } from '../support/errors.ts'
+import { attempt, ZkopsError } from '../support/errors.ts'
 import { isAtLeast } from './releases.ts'
 import type { SandboxSpec, ServerSpec } from './state.ts'
 

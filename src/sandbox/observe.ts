@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { fourLetterCommand } from '../net/admin/four-letter.ts'
-import { attempt } from '../support/attempt.ts'
+import { attempt } from '../support/errors.ts'
 import { namesIn } from '../support/file-status.ts'
 import type { Int } from '../support/json-types.ts'
 import { processIdentity } from '../support/process-identity.ts'

@@ -11,7 +11,7 @@
  * Any other prefix is left to prefixes.ts.
  */
 
-import { attempt } from '../support/attempt.ts'
+import { attempt } from '../support/errors.ts'
 import type { Prefixes } from './prefixes.ts'
 import { isFrame, levelOf } from './record.ts'
 

@@ -1,4 +1,4 @@
-import { attempt } from './attempt.ts'
+import { attempt } from './errors.ts'
 import { readStart, statOf } from './file-status.ts'
 
 export type ArchiveFormat = 'tar' | 'tar.gz' | 'zip'

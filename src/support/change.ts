@@ -2,9 +2,10 @@
  * The common protocol for changes: observe, plan, show, confirm, apply and verify, with an undo. An operation prepares
  * a Change from the current state. cli/change-command.ts shows the plan, asks for confirmation and applies it.
  */
+
+import { bigintAsHex } from './bigint.ts'
 import { type CodeName, ZkopsError } from './errors.ts'
 import type { Finding } from './finding.ts'
-import { bigintAsHex } from './hex.ts'
 import type { Count, PositiveInt } from './json-types.ts'
 import { sha256 } from './sha256.ts'
 

@@ -1,7 +1,7 @@
 /* The archives that this process has extracted, so that output can name them instead of temporary directories. */
 
 import type { ArchiveFormat } from './archive-format.ts'
-import { attempt } from './attempt.ts'
+import { attempt } from './errors.ts'
 
 export interface ExtractedArchive {
   readonly file: string

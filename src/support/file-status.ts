@@ -1,6 +1,6 @@
 /* Queries about paths that may be missing or inaccessible. Only `readStart` throws. */
 import { accessSync, closeSync, constants, openSync, readdirSync, readSync, type Stats, statSync } from 'node:fs'
-import { attempt } from './attempt.ts'
+import { attempt } from './errors.ts'
 
 /** Follows symbolic links. */
 export const statOf = (path: string): Stats | undefined => attempt(() => statSync(path))

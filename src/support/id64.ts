@@ -1,6 +1,7 @@
 /* Parses zxids and session ids from user input. File names use hexadecimal without 0x, and Kafka prints decimal. */
+
+import { hex64 } from './bigint.ts'
 import { ZkopsError } from './errors.ts'
-import { hex64 } from './hex.ts'
 import { warn } from './warn.ts'
 
 export type IdKind = 'zxid' | 'session id'

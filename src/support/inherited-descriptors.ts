@@ -4,7 +4,7 @@
  * event loop still receives events for it, and ends the next session whose socket gets the same number (error -112).
  */
 import { closeSync, fstatSync, openSync } from 'node:fs'
-import { attempt } from './attempt.ts'
+import { attempt } from './errors.ts'
 import { namesIn } from './file-status.ts'
 import { textOrEmptySync } from './text-or-empty.ts'
 

@@ -1,7 +1,7 @@
 /* Identifies a process by pid and start time, because pids are reused. */
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { attempt } from './attempt.ts'
+import { attempt } from './errors.ts'
 
 export interface ProcessIdentity {
   readonly pid: number

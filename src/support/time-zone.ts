@@ -1,6 +1,5 @@
-import { attempt } from './attempt.ts'
 import { DAY_MS } from './duration.ts'
-import { ZkopsError } from './errors.ts'
+import { attempt, ZkopsError } from './errors.ts'
 
 /** The offset from UTC, in milliseconds, at a point in time. */
 export type TimeZone = (timeMs: number) => number

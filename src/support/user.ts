@@ -1,6 +1,6 @@
 /* The current user. In containers, the uid often has no passwd entry, so name lookups can fail. */
 import { homedir, userInfo } from 'node:os'
-import { attempt } from './attempt.ts'
+import { attempt } from './errors.ts'
 
 export function userName(): string {
   return attempt(() => userInfo().username) ?? String(process.getuid?.() ?? '?')

@@ -1,7 +1,7 @@
 /* The values that Patroni 1 to 4 keep in a scope. */
 import { printableText } from '../../formats/payload/text.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
-import { attempt } from '../../support/attempt.ts'
+import { attempt } from '../../support/errors.ts'
 import { isRecord } from '../../support/is-record.ts'
 import type { Count } from '../../support/json-types.ts'
 import {

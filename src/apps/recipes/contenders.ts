@@ -1,6 +1,7 @@
 /* Reads the contenders of a lock or an election, and checks their sessions and watches. */
+
+import { hex64 } from '../../support/bigint.ts'
 import type { DataValue } from '../../support/data-value.ts'
-import { hex64 } from '../../support/hex.ts'
 import type { Count, Int } from '../../support/json-types.ts'
 import { type Age, ageOf, type Context, redactedData } from '../application.ts'
 import type { TreeNode } from '../node.ts'

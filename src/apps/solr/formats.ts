@@ -1,6 +1,6 @@
 /* The values and znode names that Solr 6 to 9 write. */
 import { inflateSync } from 'node:zlib'
-import { attempt } from '../../support/attempt.ts'
+import { attempt } from '../../support/errors.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { type Format, integerOrNull, type JsonObject, jsonFormat, jsonObject, stringOrNull } from '../application.ts'
 import { compareText } from '../node.ts'

@@ -1,5 +1,5 @@
 /* The overseer of a Solr cluster, its election and its queues. */
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
 import { type Age, ageOf, type Context, jsonObject, parseValue, readParsed } from '../application.ts'

@@ -1,6 +1,7 @@
 /* Findings about the branches that earlier releases have left within one timeline. */
+
+import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import { isoTime } from '../../support/time.ts'
 import type { Catalog } from '../catalog.ts'
 import { backupFinding } from '../findings.ts'

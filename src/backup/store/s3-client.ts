@@ -3,8 +3,7 @@
 import { createHash } from 'node:crypto'
 import { S3Client } from '@aws-sdk/client-s3'
 import { systemContext } from '../../net/tls-options.ts'
-import { attempt } from '../../support/attempt.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { attempt, ZkopsError } from '../../support/errors.ts'
 import { checkEndpoint } from './s3-location.ts'
 
 export interface S3Settings {

@@ -7,8 +7,7 @@ import type { LiveOptions } from '../../ensemble/inventory/target.ts'
 import { appDirectoryError } from '../../support/app-directory.ts'
 import { isKind, systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { LIMITS } from '../../support/limits.ts'
-import { readBounded } from '../../support/read-file.ts'
+import { LIMITS, readBounded } from '../../support/limits.ts'
 import { JOURNAL_FINDINGS } from './findings.ts'
 import {
   FORMAT_VERSION,

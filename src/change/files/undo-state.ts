@@ -3,8 +3,7 @@ import { createHash } from 'node:crypto'
 import { createReadStream, type Stats } from 'node:fs'
 import { lstat, readdir, readlink } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ignoreMissing, throwFileError } from '../../support/attempt.ts'
-import { fileError } from '../../support/errors.ts'
+import { fileError, ignoreMissing, throwFileError } from '../../support/errors.ts'
 import {
   type Bundle,
   type BundleDirectory,

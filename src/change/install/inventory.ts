@@ -9,10 +9,8 @@ import { SUDO_EXEC } from '../../net/remote/command.ts'
 import { sandboxesDirectory } from '../../sandbox/directories.ts'
 import type { Change } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { LIMITS } from '../../support/limits.ts'
-import { readTextFile } from '../../support/read-file.ts'
-import type { Draft } from '../files/write.ts'
-import { createWriteChange, draftOf } from '../files/write.ts'
+import { LIMITS, readTextFile } from '../../support/limits.ts'
+import { createWriteChange, type Draft, draftOf } from '../files/write.ts'
 import { type Phase, phase } from './job.ts'
 
 /** An update has no effect when it is repeated. */

@@ -3,8 +3,8 @@
  * writes checks and renews it, so a process whose lease was taken over changes nothing more.
  */
 import { join } from 'node:path'
-import { nullOnFailure } from '../../support/attempt.ts'
 import { type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
+import { nullOnFailure } from '../../support/errors.ts'
 import { holderOf, holderText, isStaleHolder, ownHolder } from '../ensemble/lock-znode.ts'
 import { UNDO_DIRECTORY } from '../files/undo-bundle.ts'
 import type { FileEdits, MemberCopy } from './edits.ts'

@@ -1,7 +1,7 @@
 /* Watches a restarted member's process to detect a new process or an exit, and to find the cause of a failed start. */
 import type { Survey } from '../../ensemble/survey/model.ts'
-import { nullOnFailure } from '../../support/attempt.ts'
 import { clock } from '../../support/clock.ts'
+import { nullOnFailure } from '../../support/errors.ts'
 import type { LoggedCause, RestartEnv } from './env.ts'
 import { surveyOf } from './survey.ts'
 import type { RollMember } from './view.ts'

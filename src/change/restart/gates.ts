@@ -6,9 +6,9 @@
 import { CUT_OFF, isCutOff, noQuorumHint } from '../../ensemble/outage.ts'
 import { memberName } from '../../ensemble/overview.ts'
 import { addressKey, idOf, stateOf } from '../../net/observe/model.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
-import { hex64 } from '../../support/hex.ts'
 import { plural } from '../../support/plural.ts'
 import { ACCEPT_DOWNTIME, isLeaving, listMismatch, runningList, stepProblem, votesIn } from './rollout.ts'
 import {

@@ -5,9 +5,8 @@
 
 import { answeringAddresses } from '../../ensemble/client-address.ts'
 import { type HeldSession, holdSession } from '../../ensemble/held-session.ts'
-import { nullOnFailure } from '../../support/attempt.ts'
 import { type Check, type Refusal, refusal } from '../../support/change.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { type HeldLock, holderText, isStaleHolder, LOCK_PATH, lockHolder } from '../ensemble/lock-znode.ts'
 import type { RestartEnv } from './env.ts'
 import { rollAccess } from './login.ts'

@@ -1,6 +1,6 @@
 /* Compares an edit with the state of its znode just before the write, or after a write whose reply was lost. */
 
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { isStoredAs } from './acl.ts'
 import type { Connection } from './connection.ts'
 import { dataFromBase64, type Edit, writeCountOf } from './edits.ts'

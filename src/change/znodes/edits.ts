@@ -1,7 +1,7 @@
 /* The writes of a plan, in a safe order. They are spooled, so a plan can have millions. */
 
 import { createHash } from 'node:crypto'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { CounterPlan } from './counter-plan.ts'
 import { type Acl, type Content, type FoundZnode, record, type Tally, tally } from './model.ts'
 import { createSpool, jsonItems, type Spool } from './spool.ts'

@@ -3,8 +3,8 @@
  * next command may name another member, and a forwarded port may lead to another ensemble.
  */
 import { lookup } from 'node:dns/promises'
-import { ignoreCodes } from '../../support/attempt.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
+import { ignoreCodes } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { isWithin } from '../../support/znode-path.ts'

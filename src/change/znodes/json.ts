@@ -1,7 +1,7 @@
 /* The JSON forms of values and ACLs in export and undo files. The decoders return undefined for invalid input. */
 import { isUtf8 } from 'node:buffer'
 import { permsText } from '../../formats/txnlog/perms.ts'
-import { attempt } from '../../support/attempt.ts'
+import { attempt } from '../../support/errors.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { permsOf } from './acl.ts'
 import type { Acl } from './model.ts'

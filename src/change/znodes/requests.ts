@@ -1,6 +1,6 @@
 /* Sends edits to the server, together as one transaction or one by one. */
 import type { MultiOp, Session } from '../../net/client/types.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Connection } from './connection.ts'
 import { dataFromBase64, type Edit, writeCountOf } from './edits.ts'
 

@@ -3,7 +3,7 @@
  * earlier undo was interrupted. A value or ACL is reverted only while it is still the one that the change wrote.
  */
 
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { isStoredAs, sameAcl, withoutMasked } from './acl.ts'
 import type { EarlierRuns } from './earlier.ts'
 import { decodeAcl, decodeData } from './json.ts'

@@ -1,3 +1,5 @@
+/* Flag types and flags that several topics use. */
+
 import * as Flags from '@oclif/core/flags'
 import type { InferredFlags } from '@oclif/core/interfaces'
 import { parseDurationMs } from '../../support/duration.ts'
@@ -5,6 +7,8 @@ import { ZkopsError } from '../../support/errors.ts'
 import { type ParsedId, parseId } from '../../support/id64.ts'
 import { MAX_WAIT_DAYS, MAX_WAIT_MS } from '../../support/limits.ts'
 import { parseSizeBytes } from '../../support/size.ts'
+import { type ParsedTime, parseTime } from '../../support/time.ts'
+import { parseTimeZone, type TimeZone } from '../../support/time-zone.ts'
 import { parsePathGlob, parseZnodePath } from '../../support/znode-path.ts'
 
 /** The parsed values of a set of flags. */
@@ -90,3 +94,56 @@ export const juteMaxbuffer = size({
   default: 1_048_575,
   defaultHelp: async () => '1048575',
 })
+
+export const html = fileFlag({ summary: 'File for an additional, self-contained HTML report with charts.' })
+
+/**
+ * Returns the comma-separated lists passed with `flag`. A value with commas is one list. Several values without commas
+ * after one flag also form one list. This reads the raw arguments because oclif merges the values of all occurrences.
+ */
+export function listsOf(words: readonly string[], flag: string): readonly string[] {
+  const end = words.indexOf('--')
+  const optionWords = end === -1 ? words : words.slice(0, end)
+  const lists: string[] = []
+  for (const [i, word] of optionWords.entries()) {
+    if (word.startsWith(`${flag}=`)) lists.push(word.slice(flag.length + 1))
+    if (word !== flag) continue
+    const next = optionWords.findIndex((other, j) => j > i && other.startsWith('-'))
+    const values = optionWords.slice(i + 1, next === -1 ? undefined : next)
+    if (values.some((value) => value.includes(','))) lists.push(...values)
+    else lists.push(values.join(','))
+  }
+  return lists
+}
+
+/** A timestamp, a Unix time, or an age relative to now. Commands that use this flag also take TIME_ZONE. */
+export const time = Flags.custom<ParsedTime>({
+  helpValue: '<time>',
+  parse: async (input, { argv }) => parseTime(input, startTimeMs(), timeZoneFromArgv(argv)),
+})
+
+export const TIME_ZONE = {
+  'time-zone': Flags.custom<TimeZone>({
+    summary: 'Zone of times given without one, such as Asia/Shanghai, +08:00 or local (default: UTC).',
+    helpValue: '<zone>',
+    parse: async (input) => parseTimeZone(input),
+  })(),
+}
+
+let startedMs: number | undefined
+
+/** The reference time for all ages on the command line. */
+export function startTimeMs(): number {
+  startedMs ??= Date.now()
+  return startedMs
+}
+
+/** Reads `--time-zone` from the command line, because oclif parses each flag in isolation. */
+export function timeZoneFromArgv(argv: readonly string[]): TimeZone | undefined {
+  for (const [i, word] of argv.entries()) {
+    if (word === '--') break
+    if (word === '--time-zone') return parseTimeZone(argv[i + 1] ?? '')
+    if (word.startsWith('--time-zone=')) return parseTimeZone(word.slice('--time-zone='.length))
+  }
+  return undefined
+}

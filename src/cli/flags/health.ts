@@ -1,7 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { REPO } from './backup.ts'
-import { duration, formatFlag, znodePath } from './common.ts'
-import { html } from './html.ts'
+import { duration, formatFlag, html, znodePath } from './common.ts'
 import { LIVE, stateFile } from './live.ts'
 
 const list = (summary: string, helpValue: string) =>

@@ -3,10 +3,9 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import type { ParsedTime } from '../../support/time.ts'
 import { BACKUP_SOURCE } from './backup.ts'
-import { configFlag, znodePath } from './common.ts'
+import { configFlag, time, znodePath } from './common.ts'
 import { type InputFlags, inputOf, MEMBER } from './input.ts'
 import { heavyFlag, liveContext, liveOptions, ZNODE_FLAGS } from './live.ts'
-import { time } from './time.ts'
 import { TREE_FILES } from './tree.ts'
 
 export const INSPECT_INPUT_ARG = Args.string({

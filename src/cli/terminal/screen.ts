@@ -6,7 +6,7 @@
  * - The terminal is restored however the process ends (quit, SIGINT, SIGTERM, SIGHUP, an exception, a closed output),
  *     because every path goes through `close` or the exit handler. Ctrl-Z restores the terminal until `fg`.
  */
-import { attempt } from '../../support/attempt.ts'
+import { attempt } from '../../support/errors.ts'
 import { exitByHangup } from './exit.ts'
 import { decodeKeys, readKeys } from './keys.ts'
 import { writeAll } from './stdout.ts'

@@ -1,8 +1,7 @@
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
-import { DATA_DIRECTORIES, MULTI_DATA_DIR_FLAGS } from '../../cli/flags/data.ts'
-import { MEMBERS, membersOf } from '../../cli/flags/input.ts'
+import { DATA_DIRECTORIES, MEMBERS, MULTI_DATA_DIR_FLAGS, membersOf } from '../../cli/flags/input.ts'
 import { type EpochResult, showEpochs } from '../../operations/data/epoch/inspect.ts'
 import { epochText } from '../../render/data/epoch.ts'
 

@@ -1,7 +1,7 @@
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { example } from '../../cli/example.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
-import { DATA_DIR_FLAGS } from '../../cli/flags/data.ts'
+import { DATA_DIR_FLAGS } from '../../cli/flags/input.ts'
 import { LOG_INPUTS_ARG, output } from '../../cli/flags/log.ts'
 import { openInput } from '../../input/open.ts'
 import { planSalvage } from '../../operations/log/repair/salvage.ts'

@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { listsOf } from '../../cli/flags/list.ts'
+import { listsOf } from '../../cli/flags/common.ts'
 import { type SimulateResult, simulateQuorum } from '../../operations/quorum/simulate.ts'
 import { simulationText } from '../../render/quorum/simulate.ts'
 

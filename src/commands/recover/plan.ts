@@ -1,7 +1,7 @@
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { DATA_DIRECTORIES } from '../../cli/flags/data.ts'
+import { DATA_DIRECTORIES } from '../../cli/flags/input.ts'
 import { installOptions } from '../../cli/flags/install.ts'
 import { RECOVER, recoverOptions } from '../../cli/flags/recover.ts'
 import { prepareRecovery } from '../../operations/recover/recover.ts'

@@ -1,8 +1,7 @@
 /* Reads client properties and JAAS files. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { LIMITS } from '../../support/limits.ts'
-import { decodeText, readBounded, readTextFile } from '../../support/read-file.ts'
+import { decodeText, LIMITS, readBounded, readTextFile } from '../../support/limits.ts'
 import { homeDirectory, userName } from '../../support/user.ts'
 import { escapeNonAscii } from '../java/properties.ts'
 import { type JaasLogin, jaasLogin } from './jaas-login.ts'

@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { attempt } from '../../support/attempt.ts'
+import { attempt } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
 
 /** The search depth, which is enough for `DIR/zk1/conf/zoo.cfg`. */

@@ -2,11 +2,10 @@
 
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, relative } from 'node:path'
-import { attemptUnless } from '../../support/attempt.ts'
+import { attemptUnless } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
 import type { Finding } from '../../support/finding.ts'
-import { LIMITS } from '../../support/limits.ts'
-import { readBoundedInput } from '../../support/read-file.ts'
+import { LIMITS, readBoundedInput } from '../../support/limits.ts'
 import { readEnsemble } from '../ensemble.ts'
 import { parseProperties } from '../java/properties.ts'
 import { JavaError, javaTrim, parseInt64 } from '../java/values.ts'

@@ -1,8 +1,7 @@
 /* Checks an inventory beyond its schema, and converts all problems to findings. */
 
-import { attemptUnless } from '../../support/attempt.ts'
 import { durationMs } from '../../support/duration.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { attemptUnless, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { MAX_WAIT_DAYS, MAX_WAIT_MS } from '../../support/limits.ts'

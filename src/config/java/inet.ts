@@ -3,7 +3,7 @@
  * resolves names, and prefers the first IPv4 address as Java does.
  */
 import { isIPv6 } from 'node:net'
-import { attemptUnless } from '../../support/attempt.ts'
+import { attemptUnless } from '../../support/errors.ts'
 import { illegalArgument, JavaError } from './values.ts'
 
 /** The result of a lookup: an address literal or an error message. */

@@ -1,4 +1,4 @@
-import { attempt } from '../../support/attempt.ts'
+import { attempt } from '../../support/errors.ts'
 import { isAnyLocal, type SocketAddress, sameSocketAddress, socketAddressText } from '../java/inet.ts'
 import { configError, illegalArgument, JavaError, javaPath, parseInt64 } from '../java/values.ts'
 

@@ -9,7 +9,7 @@
  *
  * A host may be an IPv6 literal in brackets.
  */
-import { attempt } from '../../support/attempt.ts'
+import { attempt } from '../../support/errors.ts'
 import type { HostPort } from '../../support/host-port.ts'
 import { checkPort, type Resolved, socketAddress } from '../java/inet.ts'
 import { configError, type JavaError, javaSplit, javaTrim, parseInt32, part } from '../java/values.ts'

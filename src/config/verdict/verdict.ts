@@ -3,7 +3,7 @@
  * QuorumPeerConfig.parse step by step. Other files and name lookups are accessed through ServerView.
  */
 
-import { attemptUnless } from '../../support/attempt.ts'
+import { attemptUnless } from '../../support/errors.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { propertiesOrder } from '../java/hash-order.ts'
 import { anySocketAddress, inetAddress, type Resolved, type SocketAddress, socketAddress } from '../java/inet.ts'

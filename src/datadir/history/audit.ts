@@ -13,9 +13,9 @@
 import { type AuditRecord, parseAuditLine } from '../../formats/audit/line.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 import { readLines } from '../../io/lines.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { getOrInsert } from '../../support/group.ts'
-import { hex64 } from '../../support/hex.ts'
 import type { ZnodeEvent } from './znode-events.ts'
 
 /** The audit information for a change. */

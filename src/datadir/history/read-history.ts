@@ -6,8 +6,8 @@
  * too, because the history after a gap may lack changes made in it.
  */
 import { zxidAt } from '../../formats/txnlog/scan.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import { isReadable, type LogBatch, openLogs, type ReadLogsOptions } from '../read/read-logs.ts'
 import { gapWarning } from '../read/zxid-findings.ts'
 import { type Gap, orderCheck } from '../read/zxid-order.ts'

@@ -3,7 +3,7 @@ import { txnAt } from '../../formats/txnlog/decode.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { opName } from '../../formats/txnlog/ops.ts'
 import type { Text, TxnBody } from '../../formats/txnlog/types.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { type DecoderProgram, type ProgramDecoded, runDecoder } from './decoder-program.ts'
 import type { LogBatch } from './read-logs.ts'
 

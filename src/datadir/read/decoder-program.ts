@@ -8,8 +8,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { parseJson } from '../../formats/payload/json.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
-import { attempt } from '../../support/attempt.ts'
-import { interrupted, systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { attempt, interrupted, systemErrorCode, ZkopsError } from '../../support/errors.ts'
 
 export type ProgramDecoded =
   | { readonly kind: 'program'; readonly value: unknown }

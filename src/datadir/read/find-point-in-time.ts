@@ -1,9 +1,9 @@
 /* Resolves a requested point in time to the restore point at which the replay ends. */
 
+import { hex64 } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import { deletionPaths, type PointInTime } from '../../support/point-in-time.ts'
 import type { ReadLogsOptions } from './read-logs.ts'
 import { type PointInTimeSource, resolvePointInTime } from './resolve-point-in-time.ts'

@@ -1,6 +1,7 @@
 /* Turns the zxid, time and session flags of a log command into exact bounds. */
+
+import { hex64 } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { hex64 } from '../../support/hex.ts'
 import { checkAmbiguousId, type ParsedId } from '../../support/id64.ts'
 import { isoTime, type ParsedTime } from '../../support/time.ts'
 import { logCoverage } from './log-coverage.ts'

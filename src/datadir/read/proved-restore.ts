@@ -8,7 +8,7 @@
  *
  * Replaying the logs onto an older snapshot must then produce the same tree. Every digest in that replay is compared.
  */
-import { ignoreCodes } from '../../support/attempt.ts'
+import { ignoreCodes } from '../../support/errors.ts'
 import { explainMismatch } from '../../tree/digest.ts'
 import type { ReplayProof } from '../../tree/replay.ts'
 import { type Restored, type RestoreOptions, restore } from './restore.ts'

@@ -1,5 +1,5 @@
 /* Decides whether a directory or a backup repository has every transaction up to a requested point. */
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { isoTime } from '../../support/time.ts'
 import type { RestorePoint } from './restore-point.ts'
 

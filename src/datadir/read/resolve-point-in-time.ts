@@ -1,9 +1,8 @@
 /* Resolves an ambiguous value of --at. The rules are the same for files and for backups. */
 
-import { ignoreCodes } from '../../support/attempt.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
-import { ZkopsError } from '../../support/errors.ts'
-import { hex64 } from '../../support/hex.ts'
+import { ignoreCodes, ZkopsError } from '../../support/errors.ts'
 import { checkAmbiguousId } from '../../support/id64.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
 import { isoTime } from '../../support/time.ts'

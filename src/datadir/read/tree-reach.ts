@@ -1,8 +1,8 @@
 /* Applies `reachesPoint` to a restored tree, and derives what reading and writing commands report. */
 import { counterOf } from '../../formats/zxid.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { type Loss, type Refusal, refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import type { DataInput } from '../resolve/input.ts'
 import { isFreshRestore, unknownRefusal } from '../resolve/layout-findings.ts'
 import { snapshotFile } from '../snapshot-files.ts'

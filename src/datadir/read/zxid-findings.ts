@@ -1,7 +1,7 @@
 import { SERVERS } from '../../formats/txnlog/servers.ts'
 import { epochOf } from '../../formats/zxid.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 
 type OrderFinding = Pick<Finding, 'code' | 'severity' | 'message' | 'evidence' | 'remedy'>
 

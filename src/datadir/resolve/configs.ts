@@ -3,10 +3,8 @@ import { existsSync, readlinkSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
 import { lastEntries, parseProperties } from '../../config/java/properties.ts'
 import { javaTrim } from '../../config/java/values.ts'
-import { attempt } from '../../support/attempt.ts'
-import { isKind, ZkopsError } from '../../support/errors.ts'
-import { LIMITS } from '../../support/limits.ts'
-import { readBounded } from '../../support/read-file.ts'
+import { attempt, isKind, ZkopsError } from '../../support/errors.ts'
+import { LIMITS, readBounded } from '../../support/limits.ts'
 import { ancestors, hasData, isSamePath, type Store, statOf, storeAt, storesBelow } from './stores.ts'
 
 /** The directories that a configuration names, as absolute paths. */

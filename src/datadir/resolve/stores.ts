@@ -2,8 +2,7 @@
 
 import { type Dirent, existsSync, readdirSync, realpathSync, type Stats, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { attempt, withFileErrors } from '../../support/attempt.ts'
-import { fileError, isCode, systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { attempt, fileError, isCode, systemErrorCode, withFileErrors, ZkopsError } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
 import { isRepository } from '../file-kind.ts'
 import { zxidFromName } from '../names.ts'

@@ -1,7 +1,7 @@
 /* Recognises the output of `backup restore` on which no server has run. Such a directory needs no transaction logs. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { attempt } from '../../support/attempt.ts'
+import { attempt } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
 import { zxidFromName } from '../names.ts'
 import type { Store } from './stores.ts'

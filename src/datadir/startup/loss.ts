@@ -9,7 +9,7 @@
  */
 
 import { counterOf, epochOf } from '../../formats/zxid.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Count } from '../../support/json-types.ts'
 import { intactRecordsAfter } from './intact-records.ts'
 import type { JudgeOptions } from './judge-snapshot.ts'

@@ -2,8 +2,8 @@
 
 import { releaseOf } from '../../config/release.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { ReadLogsOptions } from '../read/read-logs.ts'
 import type { DataLocation } from '../resolve/input.ts'

@@ -1,7 +1,7 @@
 /* Checks a snapshot without transaction logs. That is harmless only if the files explain why nothing was logged. */
 
+import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { rootOf } from '../log-files.ts'
 import { storeAt } from '../resolve/stores.ts'

@@ -6,8 +6,8 @@ import { NODE_FLAG, ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.
 import { pathAt, STAT } from '../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../formats/snapshot/scan.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 
 /** The transaction header, the number of paths and the digest. */
 const FIXED_BYTES = 32 + 4 + 12

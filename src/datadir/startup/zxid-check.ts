@@ -3,7 +3,7 @@
 import { FIELD } from '../../formats/txnlog/fields.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 import { type RecordBatch, zxidAt } from '../../formats/txnlog/scan.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { NamedLog } from './listing.ts'
 import { type Refusal, unknownType } from './log-refusals.ts'
 import type { LoaderSettings } from './settings.ts'

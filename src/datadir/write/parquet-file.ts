@@ -6,7 +6,7 @@ import type { ParquetOutput, RowGroup } from '../../formats/parquet/types.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { limitHeapGrowth } from '../../support/heap-growth.ts'
-import { readAndClose } from '../../support/read-file.ts'
+import { readAndClose } from '../../support/limits.ts'
 import { resolveRealPath } from '../target-checks.ts'
 import { type OpenParquetOutput, parquetOutput } from './parquet-output.ts'
 

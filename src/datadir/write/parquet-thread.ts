@@ -6,8 +6,7 @@ import { writeSync } from 'node:fs'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker, workerData } from 'node:worker_threads'
 import { groupEncoder } from '../../formats/parquet/encoder.ts'
 import type { GroupMetadata, Page, RowGroup } from '../../formats/parquet/types.ts'
-import { attempt } from '../../support/attempt.ts'
-import { systemErrorCode } from '../../support/errors.ts'
+import { attempt, systemErrorCode } from '../../support/errors.ts'
 
 export interface EncoderThread {
   /** False until the thread has started, and after `stop`. A thread that cannot start is never ready. */

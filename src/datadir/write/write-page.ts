@@ -1,6 +1,6 @@
 /* Writes a result as an HTML report, in addition to the printed output. */
 
-import { throwFileError } from '../../support/attempt.ts'
+import { throwFileError } from '../../support/errors.ts'
 import { withArchivePaths } from '../../support/extracted-archives.ts'
 
 /** The zkops version and the time of a report. */

@@ -2,7 +2,7 @@
 import type { StoreRole } from '../../config/files/member-store.ts'
 import { settingOf } from '../../config/member.ts'
 import type { Executor } from '../../net/remote/command.ts'
-import { nullOnFailure } from '../../support/attempt.ts'
+import { nullOnFailure } from '../../support/errors.ts'
 import { memberHost } from '../member-host.ts'
 import { type Answer, no, passIfExamined } from '../preflight/answer.ts'
 import { type MemberEvidence, nextStartFor } from '../preflight/judge.ts'

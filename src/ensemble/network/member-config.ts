@@ -2,7 +2,7 @@
 import { loadMember } from '../../config/files/load.ts'
 import { type Member, settingOf } from '../../config/member.ts'
 import type { Executor } from '../../net/remote/command.ts'
-import { nullOnFailure } from '../../support/attempt.ts'
+import { nullOnFailure } from '../../support/errors.ts'
 import { memberHost } from '../member-host.ts'
 
 /** Reads zoo.cfg through `exec`. Null if `exec` or `config` is unset or the read fails. Throws `interrupted`. */

@@ -1,8 +1,8 @@
 /* Compares a restarted member with what worked on it before. Pure. */
 import { counterOf } from '../../formats/zxid.ts'
 import { isLoginFailure } from '../../net/client/sasl/errors.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { ZkopsError } from '../../support/errors.ts'
-import { hex64 } from '../../support/hex.ts'
 import type { PortAnswer } from '../client-ports/check.ts'
 import type { ClientPortKind } from '../client-ports/configured.ts'
 

@@ -4,10 +4,9 @@
  */
 
 import { basename, dirname, join } from 'node:path'
-import { attempt } from '../../support/attempt.ts'
+import { attempt } from '../../support/errors.ts'
 import { namesIn } from '../../support/file-status.ts'
-import { LIMITS } from '../../support/limits.ts'
-import { readTextFile } from '../../support/read-file.ts'
+import { LIMITS, readTextFile } from '../../support/limits.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { type EnsembleName, ensembleName, isSameEnsemble, sharesMember } from '../identity.ts'
 import type { Target } from '../inventory/target.ts'

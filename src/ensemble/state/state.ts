@@ -8,11 +8,9 @@
 import { mkdir, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { putFile } from '../../io/replace-file.ts'
-import { attempt } from '../../support/attempt.ts'
-import { systemErrorCode } from '../../support/errors.ts'
+import { attempt, systemErrorCode } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { LIMITS } from '../../support/limits.ts'
-import { readTextFile } from '../../support/read-file.ts'
+import { LIMITS, readTextFile } from '../../support/limits.ts'
 import { stateDirectory } from '../../support/state-directory.ts'
 import type { EnsembleName } from '../identity.ts'
 

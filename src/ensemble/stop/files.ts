@@ -11,7 +11,7 @@ import { zxidFromName } from '../../datadir/names.ts'
 import { loaderSettings } from '../../datadir/startup/settings.ts'
 import { counterOf, follows } from '../../formats/zxid.ts'
 import { isInQuorum, type MemberResponse } from '../../net/observe/model.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { nextStartOf, propertiesOf, SLACK_MS } from '../preflight/next-start.ts'
 import type { Survey } from '../survey/model.ts'
 import {

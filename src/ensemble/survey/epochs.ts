@@ -3,7 +3,7 @@ import { JavaError, parseInt64 } from '../../config/java/values.ts'
 import type { Release } from '../../config/release.ts'
 import type { EpochValue } from '../../datadir/startup/epoch/files.ts'
 import { type EpochStart, epochRulesOf, simulateEpochCheck } from '../../datadir/startup/epoch/start.ts'
-import { attemptUnless } from '../../support/attempt.ts'
+import { attemptUnless } from '../../support/errors.ts'
 import type { Survey } from './model.ts'
 
 /** `content` is undefined for a missing file. */

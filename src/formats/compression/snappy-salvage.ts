@@ -3,7 +3,7 @@
  * resumes after a damaged one: at its declared end if a block starts there, and otherwise at the next valid block that
  * has the standard size or is followed by another block or the end.
  */
-import { attemptUnless } from '../../support/attempt.ts'
+import { attemptUnless } from '../../support/errors.ts'
 import { FormatError } from '../errors.ts'
 import { decodeSnappyBlock, SNAPPY_MAGIC } from './snappy.ts'
 

@@ -1,4 +1,4 @@
-import { attempt, attemptUnless } from '../../support/attempt.ts'
+import { attempt, attemptUnless } from '../../support/errors.ts'
 import { getOrInsert } from '../../support/group.ts'
 
 /** The part of the API that is used. TypeScript declares WebAssembly only in its DOM library. */

@@ -6,7 +6,7 @@
  *   certificate = type utf (version 2 only), length u4, DER
  */
 import { createHash } from 'node:crypto'
-import { attemptUnless } from '../../support/attempt.ts'
+import { attemptUnless } from '../../support/errors.ts'
 import { FormatError } from '../errors.ts'
 import { type JuteReader, juteReader } from '../jute/reader.ts'
 

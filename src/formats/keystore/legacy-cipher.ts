@@ -1,5 +1,5 @@
 /* The ciphers of PEM keys that Java still reads, but that OpenSSL 3 and therefore Node no longer provide. */
-import { attemptUnless } from '../../support/attempt.ts'
+import { attemptUnless } from '../../support/errors.ts'
 import { oidOf, partsOf, readAll } from './der.ts'
 
 const PBES2 = '1.2.840.113549.1.5.13'

@@ -6,7 +6,7 @@
  *   body 2 => LedgerMetadataFormat in the text format
  *   body 1 => writeQuorum LF ensembleSize LF length LF (firstEntryId (TAB bookie)* LF)* (lastEntryId TAB 'CLOSED')?
  */
-import { attempt } from '../../support/attempt.ts'
+import { attempt } from '../../support/errors.ts'
 import { exactInteger } from './integer.ts'
 import { messageDecoder } from './protobuf.ts'
 import { bytesField, messageField, parseTextMessage, stringField } from './protobuf-text.ts'

@@ -1,6 +1,6 @@
 /* Protocol Buffers through protobufjs, which is loaded when the first message is decoded. */
 import type * as Protobuf from 'protobufjs'
-import { attempt } from '../../support/attempt.ts'
+import { attempt } from '../../support/errors.ts'
 import { requireLibrary } from '../../support/require-library.ts'
 import { exactInteger } from './integer.ts'
 import { printableText } from './text.ts'

@@ -2,7 +2,7 @@
  * Znodes in which known applications keep secrets. Locations are matched as path substrings, so that any chroot is
  * covered. A value without a credential is not a secret, and an unparsable value is treated as one.
  */
-import { attempt } from '../../support/attempt.ts'
+import { attempt } from '../../support/errors.ts'
 import { decodeLedger, hasLedgerMagic, readLedger } from './bookkeeper.ts'
 import { ddlVerdict, definitionVerdict } from './credentials/clickhouse.ts'
 import { pulsarVerdict } from './credentials/pulsar.ts'

@@ -6,7 +6,7 @@
  * block  => one raw block, as Curator's SnappyCompressionProvider stores it. It has no magic, so it must be fully
  *           valid and decompress to a recognised format.
  */
-import { attemptUnless } from '../../support/attempt.ts'
+import { attemptUnless } from '../../support/errors.ts'
 import { decodeSnappyBlock, SNAPPY_MAGIC, snappyDecoder } from '../compression/snappy.ts'
 import { FormatError } from '../errors.ts'
 import { decodeTruncated, MAX_DECOMPRESSED_BYTES, type ReadInner } from './deflate.ts'

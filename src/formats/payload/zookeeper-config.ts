@@ -8,7 +8,7 @@
  *   client  => [host ':'] port
  *   host    => name | IPv4 | '[' IPv6 ']'
  */
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { printableText } from './text.ts'
 import type { ConfigMember, Decoded } from './types.ts'
 

@@ -1,8 +1,8 @@
 /* Findings for the end of a snapshot: read errors, checksums, trailing bytes, the file name and the trailer blocks. */
 
 import { ASK_DOCTOR } from '../../support/advice.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import { decompressHint } from '../compression/other-compressors.ts'
 import { counterOf } from '../zxid.ts'
 import type { ReadProblem, SnapshotEnd } from './scan.ts'

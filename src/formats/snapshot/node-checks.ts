@@ -4,8 +4,8 @@
  */
 
 import { ASK_DOCTOR } from '../../support/advice.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import { textOf } from '../txnlog/filter.ts'
 import { NODE_FLAG, ROW, ROW_WORDS } from './kernel/kernel.ts'
 import { nodeAt, nodeIndex, pathAt, STAT } from './node.ts'

@@ -9,7 +9,7 @@
  *
  * Different digest values mean that the trees differ. Digests of different versions are not comparable.
  */
-import { attemptUnless } from '../../support/attempt.ts'
+import { attemptUnless } from '../../support/errors.ts'
 import { FormatError } from '../errors.ts'
 import { DIGEST_BYTES, decodeTxn } from './decode.ts'
 import { textOf } from './filter.ts'

@@ -4,8 +4,9 @@
  * A torn tail is an incomplete or zeroed record with nothing valid after it, as a crash leaves it. The record was never
  * fully on disk, so it was never acknowledged. Any other early end is damage.
  */
+
+import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import { decompressHint } from '../compression/other-compressors.ts'
 import { STOP, type StopKind } from '../kernel/stop.ts'
 import { COPY_FIRST, DAMAGE, FRAMING_DAMAGE, RESYNC } from './damage.ts'

@@ -3,7 +3,7 @@
  * is a transaction, so this is the last resort if neither four-letter commands nor the AdminServer are available.
  */
 
-import { ignoreCodes } from '../../support/attempt.ts'
+import { ignoreCodes } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import type { Session, SessionOptions } from '../client/session.ts'
 import { probeSession } from '../client/session-probe.ts'

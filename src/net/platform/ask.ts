@@ -3,8 +3,7 @@
  * code that does so. It only reads, and never runs while the member responds.
  */
 
-import { attempt, attemptUnless } from '../../support/attempt.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { attempt, attemptUnless, ZkopsError } from '../../support/errors.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { capture, type Limits, type Output } from '../remote/capture.ts'
 import type { Executor, MemberCommand } from '../remote/command.ts'

@@ -2,8 +2,7 @@
  * The commands that hold a pod with `sleep` in place of its server, and release it. zkops only prints them.
  * OnDelete keeps the StatefulSet from restarting other pods. An annotation for each held pod keeps the original strategy.
  */
-import { attempt } from '../../support/attempt.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { attempt, ZkopsError } from '../../support/errors.ts'
 import type { Executor } from '../remote/command.ts'
 import { scriptTimeoutMs } from '../remote/time-limit.ts'
 import { objectIn, runWithin } from './ask.ts'

@@ -3,7 +3,7 @@
  * which would end with it. With ControlMaster=no, ssh still uses a master that already exists.
  */
 import { basename, delimiter, join } from 'node:path'
-import { attempt } from '../../support/attempt.ts'
+import { attempt } from '../../support/errors.ts'
 import { readStart } from '../../support/file-status.ts'
 import type { MemberCommand } from './command.ts'
 

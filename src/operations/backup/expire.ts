@@ -16,7 +16,7 @@ import { listAll, type ObjectEntry } from '../../backup/store/object-store.ts'
 import { isS3Url } from '../../backup/store/s3-location.ts'
 import { isDiskFull } from '../../datadir/disk-full.ts'
 import { outputRefusal } from '../../datadir/output-refusal.ts'
-import { ascending, maxOf } from '../../support/bigint.ts'
+import { ascending, hex64, maxOf } from '../../support/bigint.ts'
 import {
   type Change,
   type Check,
@@ -30,7 +30,6 @@ import {
   withNotes,
 } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { hex64 } from '../../support/hex.ts'
 import { plural } from '../../support/plural.ts'
 import { mapConcurrent } from '../../support/pool.ts'
 import { isoTime } from '../../support/time.ts'

@@ -20,6 +20,7 @@ import { raisedEpoch } from '../../datadir/write/raised-epoch.ts'
 import { type DataDirectory, plannedRestore, writeRestored } from '../../datadir/write/restored.ts'
 import { flagOf, requirementNotes } from '../../datadir/write/server-needs.ts'
 import { epochOf } from '../../formats/zxid.ts'
+import { hex64 } from '../../support/bigint.ts'
 import {
   type Change,
   type Check,
@@ -30,7 +31,6 @@ import {
   withNotes,
 } from '../../support/change.ts'
 import { isKind, ZkopsError } from '../../support/errors.ts'
-import { hex64 } from '../../support/hex.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
 import { warn } from '../../support/warn.ts'
 import { releaseFor } from '../config/lint.ts'

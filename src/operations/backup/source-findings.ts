@@ -2,8 +2,8 @@
 import type { Catalog } from '../../backup/catalog.ts'
 import { type Gap, timelineFindings } from '../../backup/history-findings.ts'
 import { epochOf } from '../../formats/zxid.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import type { Listing } from './source/source.ts'
 
 /**

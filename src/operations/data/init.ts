@@ -23,7 +23,6 @@ import { namedConfig } from '../../datadir/resolve/layout.ts'
 import { runningServer } from '../../datadir/running-server.ts'
 import { refuseRepository } from '../../input/directories.ts'
 import { putFile, syncDirectory } from '../../io/replace-file.ts'
-import { ignoreMissing } from '../../support/attempt.ts'
 import {
   type Applied,
   type Change,
@@ -34,7 +33,7 @@ import {
   refusedChange,
   refusedPreview,
 } from '../../support/change.ts'
-import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { ignoreMissing, systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 

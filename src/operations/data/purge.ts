@@ -35,6 +35,7 @@ import { counterOf } from '../../formats/zxid.ts'
 import { openInput } from '../../input/open.ts'
 import { diskSize } from '../../io/disk-size.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
+import { hex64 } from '../../support/bigint.ts'
 import {
   type Applied,
   emptyPlan,
@@ -46,7 +47,6 @@ import {
 } from '../../support/change.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import { syncSnapshot, type ZxidGap } from '../log/repair/chain.ts'
 import { type VerifyLogResult, verifyLogs } from '../log/verify.ts'
 import { unfinishedRefusal } from './doctor/unfinished.ts'

@@ -26,8 +26,8 @@ import { txnAt } from '../../formats/txnlog/decode.ts'
 import { FIELD } from '../../formats/txnlog/fields.ts'
 import { OP, opName } from '../../formats/txnlog/ops.ts'
 import type { Txn } from '../../formats/txnlog/types.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import type { DumpBatch } from './dump.ts'
 
 export interface LogSessionOptions extends ReadLogsOptions {

@@ -15,8 +15,7 @@ import type { QuorumPlan, Step } from '../../quorum/check-plan.ts'
 import { type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
 import { PLAN_FORMAT } from '../../quorum/plan-format.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { LIMITS } from '../../support/limits.ts'
-import { readTextInput } from '../../support/read-file.ts'
+import { LIMITS, readTextInput } from '../../support/limits.ts'
 
 export type Method = 'reconfig' | 'files'
 

@@ -7,9 +7,14 @@ import type { Session } from '../../net/client/session.ts'
 import { serverOf } from '../../net/observe/from-client.ts'
 import { observeMember } from '../../net/observe/member.ts'
 import { entryClientAddress, membershipOf } from '../../net/observe/membership.ts'
-import type { ObservedMember } from '../../net/observe/model.ts'
-import { addressKey, GUESSED_ADMIN_PORT, idOf, type MemberAddress } from '../../net/observe/model.ts'
-import { ignoreCodes } from '../../support/attempt.ts'
+import {
+  addressKey,
+  GUESSED_ADMIN_PORT,
+  idOf,
+  type MemberAddress,
+  type ObservedMember,
+} from '../../net/observe/model.ts'
+import { ignoreCodes } from '../../support/errors.ts'
 import { inconclusive } from './access-probes.ts'
 import type { CommittedConfig, EnsembleObservation, JoinerObservation } from './observe.ts'
 import type { Sessions } from './sessions.ts'

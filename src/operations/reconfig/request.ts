@@ -10,10 +10,9 @@
 
 import { CUT_OFF, CUT_OFF_HINT, isCutOff, noQuorumHint } from '../../ensemble/outage.ts'
 import type { ObservedEnsemble } from '../../net/observe/ensemble.ts'
-import { ignoreCodes } from '../../support/attempt.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { clock } from '../../support/clock.ts'
-import { type CodeName, isCode, ZkopsError } from '../../support/errors.ts'
-import { hex64 } from '../../support/hex.ts'
+import { type CodeName, ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
 import { entriesOf, sameMembership } from './current-state.ts'
 import { type CommittedConfig, readCommittedConfig } from './observe.ts'
 import type { ReconfigStep } from './plan.ts'

@@ -11,8 +11,8 @@ import { type JournalOptions, unfinishedChange } from '../../change/ensemble/fin
 import { resumePlan, runningRefusal } from '../../change/ensemble/unfinished.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
 import { type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { emptyPlan, idleChange, type Refusal, refusal, refusedChange } from '../../support/change.ts'
-import { hex64 } from '../../support/hex.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
 import {
   changeOf,

@@ -2,8 +2,8 @@
 
 import { putOwnFile } from '../../io/replace-file.ts'
 import { PLAN_FORMAT } from '../../quorum/plan-format.ts'
+import { bigintAsHex } from '../../support/bigint.ts'
 import type { Plan } from '../../support/change.ts'
-import { bigintAsHex } from '../../support/hex.ts'
 import { sha256 } from '../../support/sha256.ts'
 import type { ReconfigBase } from './plan.ts'
 import type { Acceptable } from './refusals.ts'

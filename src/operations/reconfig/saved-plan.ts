@@ -2,11 +2,9 @@
 
 import type { LiveContext } from '../../ensemble/session.ts'
 import { PLAN_FORMAT } from '../../quorum/plan-format.ts'
-import { attempt } from '../../support/attempt.ts'
 import type { Refusal } from '../../support/change.ts'
-import { ZkopsError } from '../../support/errors.ts'
-import { LIMITS } from '../../support/limits.ts'
-import { readTextInput } from '../../support/read-file.ts'
+import { attempt, ZkopsError } from '../../support/errors.ts'
+import { LIMITS, readTextInput } from '../../support/limits.ts'
 import {
   changeOf,
   noDynamicConfigRefusal,

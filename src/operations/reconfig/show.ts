@@ -17,9 +17,8 @@ import { isFormerMember, memberKey, memberName, type Overview } from '../../ense
 import type { Membership } from '../../net/observe/membership.ts'
 import { idOf, type MemberState, type ObservedMember, platformOf, stateOf } from '../../net/observe/model.ts'
 import { listGroups } from '../../net/observe/server-lists.ts'
-import { maxOf } from '../../support/bigint.ts'
+import { hex64, maxOf } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import type { Count, Int } from '../../support/json-types.ts'
 import { reconfigFinding } from './findings.ts'
 import {

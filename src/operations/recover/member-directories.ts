@@ -7,8 +7,7 @@ import { javaTrim } from '../../config/java/values.ts'
 import { COMPANION_NAMES, DYNAMIC_NAME, type JoinerFile } from '../../config/joiner/joiner.ts'
 import { type MemberFiles, readMemberFiles } from '../../datadir/member-files.ts'
 import { type Membership, membershipOf } from '../../net/observe/membership.ts'
-import { throwFileError } from '../../support/attempt.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { throwFileError, ZkopsError } from '../../support/errors.ts'
 
 export interface MemberDirectory extends MemberFiles {
   readonly id: number

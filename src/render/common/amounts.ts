@@ -1,6 +1,6 @@
-/* Human-readable counts, sizes, bars and sparklines. */
+/* Human-readable counts, sizes, times, bars and sparklines. */
 
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Style } from './style.ts'
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const
@@ -50,3 +50,10 @@ export const orDash = (value: string | number | null): string => String(value ??
 export const countOrDash = (value: number | null): string => (value === null ? '-' : countText(value))
 export const sizeOrDash = (bytes: number | null): string => (bytes === null ? '-' : sizeText(bytes))
 export const hexOrDash = (value: bigint | null): string => (value === null ? '-' : hex64(value))
+
+export { spanText } from '../../support/duration.ts'
+
+/** Converts an ISO 8601 time with milliseconds to the form `2026-11-23 13:36:34`. */
+export function clockText(time: string | null): string {
+  return time === null ? '(no time)' : time.slice(0, time.indexOf('.')).replace('T', ' ')
+}

@@ -1,9 +1,8 @@
+import { hex64 } from '../../support/bigint.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
-import { hex64 } from '../../support/hex.ts'
 import { plural } from '../../support/plural.ts'
-import { SEVERITY_COLORS } from './colors.ts'
-import { printable, type Style } from './style.ts'
+import { printable, SEVERITY_COLORS, type Style } from './style.ts'
 import { hiddenText, isNote } from './verbose.ts'
 
 /**

@@ -1,4 +1,4 @@
-import { bigintAsHex } from '../../support/hex.ts'
+import { bigintAsHex } from '../../support/bigint.ts'
 
 /** A result as one JSON document: bigints (zxids, session ids, owners, digests) become `"0x…"`, undefined is absent. */
 export function jsonText(result: unknown): string {

@@ -1,6 +1,6 @@
+import { hex64 } from '../../support/bigint.ts'
 import type { ChangeResult, Check, Loss, PlanResult } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import { plural } from '../../support/plural.ts'
 import { countsText, isReminder, isSetupFinding, isSetupGap, withoutLabels } from './check-counts.ts'
 import { findingsText } from './findings.ts'

@@ -1,4 +1,7 @@
+/* The colours and characters of terminal output. The same word has the same colour in every command. */
+
 import { Chalk, type ChalkInstance } from 'chalk'
+import type { Severity } from '../../support/finding.ts'
 
 /** The colours and characters that a renderer may use, and how much it shows. */
 export interface Style {
@@ -39,3 +42,13 @@ export function shortened(text: string, width: number): string {
 
 const UNSAFE =
   /[\u0000-\u001f\u007f-\u009f\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff\ufff9-\ufffb]|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g
+
+export const SEVERITY_COLORS: Readonly<Record<Severity, 'red' | 'yellow' | 'cyan'>> = {
+  error: 'red',
+  warning: 'yellow',
+  info: 'cyan',
+}
+
+export const STATUS_COLORS = { ok: 'green', warning: 'yellow', critical: 'red', unknown: 'magenta' } as const
+
+export const COMPARISON_COLORS = { identical: 'green', prefix: 'yellow', hole: 'red', diverged: 'red' } as const

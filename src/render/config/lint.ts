@@ -1,12 +1,10 @@
 import { basename } from 'node:path'
 import { byLevel } from '../../config/rules/rule.ts'
 import type { FileVerdict, LintResult } from '../../operations/config/lint.ts'
-import type { Finding } from '../../support/finding.ts'
-import { findingIdentity } from '../../support/finding.ts'
+import { type Finding, findingIdentity } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
-import { SEVERITY_COLORS } from '../common/colors.ts'
-import { printable, type Style } from '../common/style.ts'
+import { printable, SEVERITY_COLORS, type Style } from '../common/style.ts'
 import { hiddenText } from '../common/verbose.ts'
 
 const MAX_NAMES = 7

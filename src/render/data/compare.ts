@@ -1,9 +1,8 @@
 import type { CompareDataResult } from '../../operations/data/compare.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { hexOrDash, orDash } from '../common/amounts.ts'
-import { COMPARISON_COLORS } from '../common/colors.ts'
 import { findingsText } from '../common/findings.ts'
-import { printable, type Style } from '../common/style.ts'
+import { COMPARISON_COLORS, printable, type Style } from '../common/style.ts'
 import { tableText } from '../common/table.ts'
 
 const HEAD = ['', 'directory', 'id', 'epoch', 'last zxid', 'records', 'agrees to', 'tail', 'intact']

@@ -1,5 +1,5 @@
 import type { EpochResult } from '../../operations/data/epoch/inspect.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { orDash } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import type { Style } from '../common/style.ts'

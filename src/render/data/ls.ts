@@ -1,7 +1,7 @@
 import { basename } from 'node:path'
 import { epochOf } from '../../formats/zxid.ts'
 import type { DataLsResult, ListedFile } from '../../operations/data/ls.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { countOrDash, hexOrDash, sizeText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'

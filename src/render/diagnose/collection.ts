@@ -1,7 +1,6 @@
 import type { CollectedMember } from '../../operations/diagnose/collect/result.ts'
 import type { DiagnoseResult } from '../../operations/diagnose/result.ts'
-import { sizeText } from '../common/amounts.ts'
-import { clockText } from '../common/duration.ts'
+import { clockText, sizeText } from '../common/amounts.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columns } from '../common/table.ts'
 

@@ -1,8 +1,7 @@
 /* The timeline as a chart: one lane per member with its states, its symptoms and its write rate. */
 import type { DiagnosedServer, DiagnoseResult, TimelineEvent, WriteRate } from '../../operations/diagnose/result.ts'
 import { distinctBy } from '../../support/group.ts'
-import { countText } from '../common/amounts.ts'
-import { clockText } from '../common/duration.ts'
+import { clockText, countText } from '../common/amounts.ts'
 import { percent } from '../html/charts.ts'
 import { type Content, html, type Markup } from '../html/markup.ts'
 import type { TimeRange } from './incident.ts'

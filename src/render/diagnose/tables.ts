@@ -1,7 +1,6 @@
 /* The detail sections of a diagnosis: routine records, servers, clients and the timeline. */
 import type { DiagnoseResult } from '../../operations/diagnose/result.ts'
-import { countText } from '../common/amounts.ts'
-import { clockText } from '../common/duration.ts'
+import { clockText, countText } from '../common/amounts.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columns } from '../common/table.ts'
 import { timelineRows } from './timeline.ts'

@@ -9,8 +9,7 @@ import type {
 } from '../../operations/diagnose/result.ts'
 import { ELECTION_MS } from '../../operations/diagnose/waits.ts'
 import { isState } from '../../serverlog/events.ts'
-import { countOf, countText } from '../common/amounts.ts'
-import { clockText, spanText } from '../common/duration.ts'
+import { clockText, countOf, countText, spanText } from '../common/amounts.ts'
 import { printable } from '../common/style.ts'
 import { clockNotes } from './collection.ts'
 

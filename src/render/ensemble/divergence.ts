@@ -1,6 +1,6 @@
 import type { ComparedTrees, Divergence } from '../../operations/ensemble/divergence.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { groupBy } from '../../support/group.ts'
-import { hex64 } from '../../support/hex.ts'
 import { hostText } from '../../support/host-port.ts'
 import type { DifferingZnode, MemberCopy } from '../../znodes/members/differences.ts'
 import { countOrDash, countText, hexOrDash } from '../common/amounts.ts'

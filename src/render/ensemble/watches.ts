@@ -1,5 +1,5 @@
 import { CHANGES, type EnsembleWatches, type WatchesMember } from '../../operations/ensemble/clients/watches.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { countOf, countOrDash, countText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'

@@ -2,9 +2,8 @@ import type { CertificateView } from '../../ensemble/certificate.ts'
 import type { CertsResult, PortCertificates, StoreCertificates } from '../../operations/health/certs/check.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { orDash } from '../common/amounts.ts'
-import { STATUS_COLORS } from '../common/colors.ts'
 import { findingsText } from '../common/findings.ts'
-import { printable, type Style } from '../common/style.ts'
+import { printable, STATUS_COLORS, type Style } from '../common/style.ts'
 import { tableText } from '../common/table.ts'
 
 const HEAD = ['SERVER', 'SOURCE', 'CERTIFICATE', 'NAMES', 'EXPIRES', 'DAYS']

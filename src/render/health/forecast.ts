@@ -1,9 +1,7 @@
 import type { Forecast, ForecastResult } from '../../operations/health/forecast/forecast.ts'
-import { countText, sizeText } from '../common/amounts.ts'
-import { STATUS_COLORS } from '../common/colors.ts'
-import { spanText } from '../common/duration.ts'
+import { countText, sizeText, spanText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
-import { printable, type Style } from '../common/style.ts'
+import { printable, STATUS_COLORS, type Style } from '../common/style.ts'
 import { tableText } from '../common/table.ts'
 
 const HEAD = ['RESOURCE', 'SUBJECT', 'NOW', 'LIMIT', 'PER DAY', 'LEFT', 'CONFIDENCE']

@@ -2,8 +2,7 @@
  * Charts that fill the page width. Horizontal positions are percentages, so that text keeps its size on a phone and in
  * print.
  */
-import { countText, sizeText } from '../common/amounts.ts'
-import { clockText } from '../common/duration.ts'
+import { clockText, countText, sizeText } from '../common/amounts.ts'
 import { type Content, html, type Markup } from './markup.ts'
 import type { Tone } from './page.ts'
 

@@ -2,7 +2,7 @@
 
 import type { ReportOrigin } from '../../datadir/write/write-page.ts'
 import type { CompareDataResult } from '../../operations/data/compare.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { countText } from '../common/amounts.ts'
 import { dataText } from '../data/compare.ts'
 import { historyChart } from './history-chart.ts'

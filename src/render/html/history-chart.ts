@@ -4,8 +4,7 @@
  */
 import { counterOf, epochOf } from '../../formats/zxid.ts'
 import type { CompareDataResult, ComparedDirectory } from '../../operations/data/compare.ts'
-import { maxOf, minOf } from '../../support/bigint.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64, maxOf, minOf } from '../../support/bigint.ts'
 import { printable } from '../common/style.ts'
 import { percent, truncateStart } from './charts.ts'
 import { type Content, html, type Markup } from './markup.ts'

@@ -2,9 +2,8 @@
 
 import type { ReportOrigin } from '../../datadir/write/write-page.ts'
 import type { ErrorCount, Estimated, StatLogResult } from '../../operations/log/stat/result.ts'
-import { hex64 } from '../../support/hex.ts'
-import { countText, sizeOrDash, sizeText } from '../common/amounts.ts'
-import { clockText, spanText } from '../common/duration.ts'
+import { hex64 } from '../../support/bigint.ts'
+import { clockText, countText, sizeOrDash, sizeText, spanText } from '../common/amounts.ts'
 import { amplificationText, errorText } from '../log/stat.ts'
 import { barOf, histogram } from './charts.ts'
 import { type Content, html, type Markup } from './markup.ts'

@@ -1,7 +1,7 @@
 /* The layout of every HTML report: one self-contained file for a browser, a ticket or a printer. */
 import { PAGE_START, type ReportOrigin } from '../../datadir/write/write-page.ts'
 import type { Finding, Severity } from '../../support/finding.ts'
-import { clockText } from '../common/duration.ts'
+import { clockText } from '../common/amounts.ts'
 import { findingLocations, serversOf } from '../common/findings.ts'
 import { type Content, html, type Markup } from './markup.ts'
 import { STYLE } from './style.ts'

@@ -2,10 +2,9 @@
 
 import type { ReportOrigin } from '../../datadir/write/write-page.ts'
 import type { UsageOfTree } from '../../operations/snapshot/du.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { DiskUsage, Usage } from '../../znodes/disk-usage.ts'
-import { countText, sizeText } from '../common/amounts.ts'
-import { clockText } from '../common/duration.ts'
+import { clockText, countText, sizeText } from '../common/amounts.ts'
 import { levelRows } from '../snapshot/du.ts'
 import { barOf } from './charts.ts'
 import { type Content, html } from './markup.ts'

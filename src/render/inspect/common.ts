@@ -1,11 +1,10 @@
 /* The layout that all inspect commands share: problems first, then the entries, the history and the notes. */
 import type { InspectionResult } from '../../operations/inspect/inspect.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { DataValue } from '../../support/data-value.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
-import { hex64 } from '../../support/hex.ts'
-import { countText } from '../common/amounts.ts'
-import { clockText, spanText } from '../common/duration.ts'
+import { clockText, countText, spanText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style, shortened } from '../common/style.ts'
 import { columns } from '../common/table.ts'

@@ -1,8 +1,8 @@
 import type { AppEvent, Cause } from '../../apps/history/events.ts'
 import type { Durations } from '../../apps/history/lock-totals.ts'
 import type { History } from '../../operations/inspect/history.ts'
-import { hex64 } from '../../support/hex.ts'
-import { spanText } from '../common/duration.ts'
+import { hex64 } from '../../support/bigint.ts'
+import { spanText } from '../common/amounts.ts'
 import { printable, type Style } from '../common/style.ts'
 import { headedColumns } from '../common/table.ts'
 

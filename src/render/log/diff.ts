@@ -1,10 +1,9 @@
 import type { CompareLogsResult } from '../../operations/log/diff/compare.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { withArchivePaths } from '../../support/extracted-archives.ts'
-import { hex64 } from '../../support/hex.ts'
 import { plural } from '../../support/plural.ts'
-import { COMPARISON_COLORS } from '../common/colors.ts'
 import { findingsText } from '../common/findings.ts'
-import { printable, type Style } from '../common/style.ts'
+import { COMPARISON_COLORS, printable, type Style } from '../common/style.ts'
 import { padded, widest } from '../common/width.ts'
 
 /** Prints one line per side, the common range, the findings, the first difference and the verdict. */

@@ -4,7 +4,7 @@
  *     list,key,name,count,bytes,maxMissed
  */
 import type { StatLogResult } from '../../operations/log/stat/result.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { type CsvOptions, csvLine } from '../common/csv.ts'
 
 const HEADER = ['list', 'key', 'name', 'count', 'bytes', 'maxMissed'] as const

@@ -3,9 +3,8 @@
  * order. `+n` after a count means that the true count may be up to n higher.
  */
 import type { ErrorCount, Estimated, StatFile, StatLogResult } from '../../operations/log/stat/result.ts'
-import { hex64 } from '../../support/hex.ts'
-import { bar, countOf, countText, sizeOrDash, sizeText, sparkline } from '../common/amounts.ts'
-import { clockText, spanText } from '../common/duration.ts'
+import { hex64 } from '../../support/bigint.ts'
+import { bar, clockText, countOf, countText, sizeOrDash, sizeText, spanText, sparkline } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columns } from '../common/table.ts'

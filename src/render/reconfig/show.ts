@@ -1,5 +1,5 @@
 import type { ReconfigShowResult } from '../../operations/reconfig/show.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { orDash } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { type Column, fittedTableText, type TableDisplay } from '../common/table.ts'

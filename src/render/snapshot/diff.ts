@@ -9,10 +9,14 @@
 
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { nodeKind, ttlMs } from '../../formats/snapshot/owner.ts'
-import type { ChangeField, NodeChange, NodeState } from '../../operations/snapshot/diff/compare.ts'
-import { CHANGE_FIELDS } from '../../operations/snapshot/diff/compare.ts'
+import {
+  CHANGE_FIELDS,
+  type ChangeField,
+  type NodeChange,
+  type NodeState,
+} from '../../operations/snapshot/diff/compare.ts'
 import type { DiffSnapshotsResult } from '../../operations/snapshot/diff/diff.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { countOf, countText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { jsonLine } from '../common/json.ts'

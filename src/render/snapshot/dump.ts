@@ -5,7 +5,7 @@ import { type NODE_LINE_FORMAT, NODE_LINE_STOP } from '../../formats/snapshot/ke
 import { nodeAt } from '../../formats/snapshot/node.ts'
 import { iterateSessions } from '../../formats/snapshot/sessions.ts'
 import type { NodeDumpBatch, SnapshotDumpPart } from '../../operations/snapshot/dump.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { CsvOptions } from '../common/csv.ts'
 import { jsonLine } from '../common/json.ts'
 import { printable } from '../common/style.ts'

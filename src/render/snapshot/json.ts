@@ -9,7 +9,7 @@ import { type NodeStat, nodeAt, type SnapshotNode } from '../../formats/snapshot
 import { nodeKind, ttlMs } from '../../formats/snapshot/owner.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import type { NodeDumpBatch } from '../../operations/snapshot/dump.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { jsonLine } from '../common/json.ts'
 import { aclJson, dataJson, type TxnJsonOptions, timeText } from '../log/txn-json.ts'
 import type { NodeAclJson, NodeFieldsJson, SnapshotLine, StatJson } from './json-types.ts'

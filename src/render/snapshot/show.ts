@@ -9,7 +9,7 @@
  */
 import type { TreeProof } from '../../datadir/read/tree-proof.ts'
 import type { ShownSnapshot, ShownTree } from '../../operations/snapshot/show.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { countOf, countText, sizeText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'

@@ -1,5 +1,5 @@
 import type { VerifySnapshotResult } from '../../datadir/read/examine-snapshot.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { plural } from '../../support/plural.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'

@@ -3,7 +3,7 @@ import type { PreparedZnodes, ZnodeChangeDetails } from '../../operations/znode/
 import type { ChangeList } from '../../operations/znode/change/recorded.ts'
 import type { ValueDiff } from '../../operations/znode/change/value-diff.ts'
 import type { ExportResult } from '../../operations/znode/export.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { plural } from '../../support/plural.ts'
 import { countText, sizeText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'

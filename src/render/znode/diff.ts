@@ -1,6 +1,6 @@
 /* The differences between two subtrees, one znode per line, in the style of "snapshot diff". */
 import type { Difference, DiffField, ZnodeDifference, ZnodeDiffResult } from '../../operations/znode/diff/diff.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Count } from '../../support/json-types.ts'
 import type { ZnodeRecord } from '../../znodes/stream/record.ts'
 import { countText } from '../common/amounts.ts'

@@ -1,5 +1,5 @@
 import type { ShownSnapshot, ShownTree } from '../../operations/snapshot/show.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { LazyDiskUsage, LazyUsage } from '../../znodes/disk-usage.ts'
 import type { Listing, TreeBranch } from '../../znodes/listing.ts'
 import type { TreeSource, Znode } from '../../znodes/source.ts'

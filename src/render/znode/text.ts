@@ -2,7 +2,7 @@
  * Znodes as text: names, tables, zkCli's stat, and a tree diagram.
  */
 
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Listing, TreeBranch } from '../../znodes/listing.ts'
 import type { TreeSource, Znode } from '../../znodes/source.ts'
 import { countOf, countText, sizeText } from '../common/amounts.ts'

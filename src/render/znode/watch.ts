@@ -1,5 +1,5 @@
 import type { WatchReport } from '../../operations/znode/watch.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { jsonLine } from '../common/json.ts'
 import type { Redaction } from '../common/redaction.ts'
 import { printable, type Style } from '../common/style.ts'

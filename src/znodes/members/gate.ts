@@ -4,7 +4,7 @@ import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import type { SessionAuth } from '../../ensemble/session.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
-import { hex64 } from '../../support/hex.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { compareMembers, type MemberComparison } from './compare.ts'
 import { dataFindings, treesCommand } from './findings.ts'
 

@@ -5,10 +5,9 @@ import type { Target } from '../../ensemble/inventory/target.ts'
 import type { SessionAuth } from '../../ensemble/session.ts'
 import { counterOf } from '../../formats/zxid.ts'
 import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
-import { maxOf } from '../../support/bigint.ts'
+import { hex64, maxOf } from '../../support/bigint.ts'
 import { clock } from '../../support/clock.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { hex64 } from '../../support/hex.ts'
 
 export interface ReaderOptions {
   readonly target: Target

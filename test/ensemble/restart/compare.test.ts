@@ -4,7 +4,7 @@ import type { PortAnswer } from '../../../src/ensemble/client-ports/check.ts'
 import { judgePort } from '../../../src/ensemble/client-ports/judge.ts'
 import type { ProbeOutcome } from '../../../src/ensemble/client-ports/probe.ts'
 import { compareData, comparePorts, type DataSample } from '../../../src/ensemble/restart/compare.ts'
-import { hex64 } from '../../../src/support/hex.ts'
+import { hex64 } from '../../../src/support/bigint.ts'
 
 function tlsPort(outcome: ProbeOutcome): PortAnswer {
   const port = { kind: 'tls', host: 'zk1', port: 2281, exposure: 'expected' } as const

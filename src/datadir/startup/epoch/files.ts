@@ -6,9 +6,8 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { JavaError, parseInt64 } from '../../../config/java/values.ts'
 import { openQuietly } from '../../../io/quiet-open.ts'
-import { attemptUnless } from '../../../support/attempt.ts'
-import { systemErrorCode } from '../../../support/errors.ts'
-import { readAndClose } from '../../../support/read-file.ts'
+import { attemptUnless, systemErrorCode } from '../../../support/errors.ts'
+import { readAndClose } from '../../../support/limits.ts'
 
 export type EpochValue =
   | { readonly state: 'missing' }

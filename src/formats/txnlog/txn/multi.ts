@@ -6,7 +6,7 @@
  * member with a slower disk may store type -1 with the original body, which exceeds 4 bytes, for all operations.
  */
 
-import { attemptUnless } from '../../../support/attempt.ts'
+import { attemptUnless } from '../../../support/errors.ts'
 import { FormatError } from '../../errors.ts'
 import { type JuteReader, juteReader } from '../../jute/reader.ts'
 import { OP } from '../ops.ts'

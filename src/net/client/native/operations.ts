@@ -1,8 +1,7 @@
 /* The Session of the native client. */
 import { EVENT_TYPES } from '../../../formats/wire/records.ts'
 import { CREATE_FLAGS } from '../../../formats/wire/requests.ts'
-import { ignoreCodes } from '../../../support/attempt.ts'
-import { isCode, ZkopsError } from '../../../support/errors.ts'
+import { ignoreCodes, isCode, ZkopsError } from '../../../support/errors.ts'
 import { CONFIG, configOf } from '../config.ts'
 import { outcomeUnknown } from '../errors.ts'
 import type { CreateMode, OnEvent, Session, ZnodeStat } from '../types.ts'

@@ -29,8 +29,7 @@ import { refuseLiteralSecret } from '../../../net/remote/written-secret.ts'
 import { type Change, emptyPlan, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { hostPort } from '../../../support/host-port.ts'
-import { LIMITS } from '../../../support/limits.ts'
-import { readTextFile } from '../../../support/read-file.ts'
+import { LIMITS, readTextFile } from '../../../support/limits.ts'
 import type { LiveInventory } from './init-live.ts'
 
 export interface InitOptions {

@@ -1,7 +1,7 @@
 /* Chooses the directory to continue with. It must be known to contain every write of the other directories. */
 
+import { hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hex64 } from '../../../support/hex.ts'
 import type { CompareDataResult, ComparedDirectory, ComparedMember } from '../compare.ts'
 import { compareFinding } from '../findings.ts'
 import { applicationPaths, type MemberTree } from '../member-tree.ts'

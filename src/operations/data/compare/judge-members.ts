@@ -1,9 +1,8 @@
 /* Determines from logs and epoch files which member would win an election, and what was never committed. */
 
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
-import { ascending, maxOf, minOf } from '../../../support/bigint.ts'
+import { ascending, hex64, maxOf, minOf } from '../../../support/bigint.ts'
 import { type Finding, hasError } from '../../../support/finding.ts'
-import { hex64 } from '../../../support/hex.ts'
 import type { ComparedDirectory, ComparedMember, MemberPair } from '../compare.ts'
 
 const LAST_STANDALONE_ZXID = 0xffff_ffffn

@@ -1,8 +1,7 @@
 /* Copies taken from running members differ only in their last zxid. In that case, no wipe or znode export is needed. */
 
-import { ascending } from '../../../support/bigint.ts'
+import { ascending, hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hex64 } from '../../../support/hex.ts'
 import type { CompareDataResult } from '../compare.ts'
 
 /** The findings that assume that all members stopped together. */

@@ -1,7 +1,7 @@
 /* Compares the znode trees in the members' data directories, as evidence for the data verdict. */
 
+import { hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hex64 } from '../../../support/hex.ts'
 import { type HistoryComparison, historyTally, type MissingWrite } from '../../../tree/verdict/history.ts'
 import { type DataVerdict, type EqualityVerdict, judgeData } from '../../../tree/verdict/verdict.ts'
 import type { TreeEvidence } from '../../../tree/verdict/znodes.ts'

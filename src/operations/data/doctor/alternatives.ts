@@ -9,7 +9,7 @@ import { type Loss, lossesOf } from '../../../datadir/startup/loss.ts'
 import { predictStart, type Start } from '../../../datadir/startup/predict.ts'
 import { findServerPaths, type ServerPathOptions, type ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { type LoaderSettings, loaderSettings, type Role } from '../../../datadir/startup/settings.ts'
-import { hex64 } from '../../../support/hex.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import { releaseFor } from '../../config/lint.ts'
 import { findingsOf } from './judge-findings.ts'
 

@@ -6,8 +6,8 @@ import { listDirectory, logsIn } from '../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
 import { batchesOf } from '../../../datadir/startup/unread-logs.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hex64 } from '../../../support/hex.ts'
 
 /** A contiguous range of zxids. */
 interface Span {

@@ -4,7 +4,7 @@ import { isSince } from '../../../config/release.ts'
 import { treeSizeOf } from '../../../datadir/startup/heap.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
 import type { LoaderSettings, Role } from '../../../datadir/startup/settings.ts'
-import { hex64 } from '../../../support/hex.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { treeHeapBytes } from '../../../tree/needs.ts'
 

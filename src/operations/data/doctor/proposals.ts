@@ -9,7 +9,7 @@ import type { NamedLog } from '../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
-import { hex64 } from '../../../support/hex.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { damagedLogs, isCovered, lastVerifiedZxid } from './reached.ts'
 import {

@@ -23,6 +23,7 @@ import { simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
 import { predictMember, untrustedEpochReason } from '../../../datadir/startup/member-start.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { resolveAllServerDirectories } from '../../../input/directories.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import {
   type Check,
   LOSES_NOTHING,
@@ -35,7 +36,6 @@ import {
   throwIfRefused,
   withNotes,
 } from '../../../support/change.ts'
-import { hex64 } from '../../../support/hex.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { accessChecks } from '../access-check.ts'
 import { unfinishedRefusal } from '../doctor/unfinished.ts'

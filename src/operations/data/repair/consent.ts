@@ -1,6 +1,7 @@
 /* A change that loses transactions needs the user's consent to exactly that range. */
+
+import { hex64 } from '../../../support/bigint.ts'
 import type { Loss, Refusal } from '../../../support/change.ts'
-import { hex64 } from '../../../support/hex.ts'
 import { quoted } from '../../../support/shell-words.ts'
 
 export function isLoss({ txns, firstZxid, znodes }: Loss): boolean {

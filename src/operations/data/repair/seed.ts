@@ -25,6 +25,7 @@ import { createLikeParent } from '../../../datadir/version-directory.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { isInitialZxid } from '../../../formats/zxid.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import {
   type Applied,
   type Change,
@@ -38,7 +39,6 @@ import {
 } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hex64 } from '../../../support/hex.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { lossAfter } from '../../log/repair/omitted.ts'
 import { planBuild } from '../../snapshot/build/build.ts'

@@ -1,8 +1,8 @@
 /* The only code that writes to a bundle. Every method redacts its input, so callers pass collected data unmodified. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { withFileErrors } from '../../../support/attempt.ts'
-import { bigintAsHex } from '../../../support/hex.ts'
+import { bigintAsHex } from '../../../support/bigint.ts'
+import { withFileErrors } from '../../../support/errors.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { BUNDLE_MANIFEST } from '../inputs.ts'
 import type { Manifest } from './bundle.ts'

@@ -7,7 +7,7 @@
  * processes are removed when their sessions expire.
  */
 import { readFileSync, readlinkSync } from 'node:fs'
-import { attempt } from '../../../support/attempt.ts'
+import { attempt } from '../../../support/errors.ts'
 import { isRunning, type ProcessIdentity, processIdentity } from '../../../support/process-identity.ts'
 
 /** The data of a parent znode that a canary created. */

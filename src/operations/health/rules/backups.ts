@@ -1,7 +1,7 @@
 /* Snapshots and backups that fail or are overdue. */
 
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
-import { hex64 } from '../../../support/hex.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import { backupAgeOf } from '../backup.ts'
 import { isSustained, limitRule, memberRule, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
 

@@ -1,7 +1,7 @@
 import type { TxnForm } from '../../../formats/txnlog/same-txn.ts'
 import { epochOf } from '../../../formats/zxid.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hex64 } from '../../../support/hex.ts'
 import type { DIFF_FINDINGS } from './findings.ts'
 import type { DifferentTxn, DiffSummary, OneSidedRun } from './ledger.ts'
 import type { Side } from './side.ts'

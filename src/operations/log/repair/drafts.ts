@@ -9,10 +9,10 @@ import { accessOf, fillDirectory, type NewDirectory } from '../../../datadir/new
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { GAP_CODES } from '../../../datadir/read/zxid-findings.ts'
 import { openRanges, type RangeReader } from '../../../io/range-reader.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import type { Change, Check, Plan } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hex64 } from '../../../support/hex.ts'
 import { verifyLogs } from '../verify.ts'
 
 export type Piece =

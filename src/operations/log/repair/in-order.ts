@@ -8,9 +8,9 @@
  */
 
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hex64 } from '../../../support/hex.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { compareLogs } from '../diff/compare.ts'
 import type { SalvagedLog } from './salvaged.ts'

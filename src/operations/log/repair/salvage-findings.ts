@@ -1,7 +1,7 @@
 /* Findings for salvaged logs: repaired, quarantined and lost data. */
 import { decompressionFinding } from '../../../formats/txnlog/tail.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hex64 } from '../../../support/hex.ts'
 import type { LocatedGap } from './gaps.ts'
 import { isStandardHeader, type Run, type Survey } from './runs.ts'
 import type { SalvagedLog } from './salvaged.ts'

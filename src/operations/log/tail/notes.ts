@@ -1,8 +1,8 @@
 /* Findings that are printed between the records of followed logs. */
 
 import { GAP_CODES } from '../../../datadir/read/zxid-findings.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hex64 } from '../../../support/hex.ts'
 import type { TAIL_FINDINGS } from './findings.ts'
 import type { FileState, LiveLog } from './live-log.ts'
 

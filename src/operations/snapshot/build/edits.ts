@@ -2,8 +2,8 @@
 import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
 import { nodeKind } from '../../../formats/snapshot/owner.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { hex64 } from '../../../support/hex.ts'
 import { plural } from '../../../support/plural.ts'
 import { childIndex, rowOf, type Tree } from '../../../tree/tree.ts'
 

@@ -6,9 +6,8 @@ import { readMemberFiles } from '../../../datadir/member-files.ts'
 import { epochTextFiles, type MemberTextFile, memberTextFiles } from '../../../datadir/write/member-texts.ts'
 import { raisedEpoch } from '../../../datadir/write/raised-epoch.ts'
 import { epochOf } from '../../../formats/zxid.ts'
-import { maxOf } from '../../../support/bigint.ts'
+import { hex64, maxOf } from '../../../support/bigint.ts'
 import type { Refusal } from '../../../support/change.ts'
-import { hex64 } from '../../../support/hex.ts'
 
 export interface EpochChoice {
   readonly myid?: number | undefined

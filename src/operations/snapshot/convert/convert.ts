@@ -27,6 +27,7 @@ import { SESSION_BYTES } from '../../../formats/snapshot/sessions.ts'
 import { openInput, type TreeLocation } from '../../../input/open.ts'
 import type { Compression } from '../../../io/decompress.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import {
   type Change,
   LOSES_NOTHING,
@@ -39,7 +40,6 @@ import {
 } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hex64 } from '../../../support/hex.ts'
 import { plural } from '../../../support/plural.ts'
 import { type BlockPlan, blockPlan, blocksOf } from './blocks.ts'
 import { countSelection, type SelectionCounts } from './census.ts'

@@ -16,8 +16,7 @@ import { NodeIndex } from '../../../formats/snapshot/node-index.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { CACHE_BYTES, type CachedFile, openCached } from '../../../io/cached-file.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
-import { throwFileError, withFileErrors } from '../../../support/attempt.ts'
-import { ZkopsError } from '../../../support/errors.ts'
+import { throwFileError, withFileErrors, ZkopsError } from '../../../support/errors.ts'
 
 export interface LeftSide {
   readonly index: NodeIndex

@@ -1,7 +1,7 @@
 /* The findings of a salvage: lost data, repairs, and how far the result is verified. */
 import type { SnapshotSurvey } from '../../../formats/snapshot/salvage/survey.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hex64 } from '../../../support/hex.ts'
 import type { Choice } from './choose.ts'
 import type { Intact } from './intact.ts'
 

@@ -21,6 +21,7 @@ import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { memberTextFiles } from '../../../datadir/write/member-texts.ts'
 import { serializedSize } from '../../../datadir/write/tree-bytes.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import {
   type Change,
   emptyPlan,
@@ -34,7 +35,6 @@ import {
 } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hex64 } from '../../../support/hex.ts'
 import { plural } from '../../../support/plural.ts'
 import { type Choice, choose, restrictLostAcls } from './choose.ts'
 import { salvageFindings } from './findings.ts'

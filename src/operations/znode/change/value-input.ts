@@ -6,8 +6,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { LIMITS } from '../../../support/limits.ts'
-import { readBounded, readBoundedInput } from '../../../support/read-file.ts'
+import { LIMITS, readBounded, readBoundedInput } from '../../../support/limits.ts'
 import { baseName } from '../../../support/znode-path.ts'
 
 /** The flags that supply a value. */
