@@ -46,6 +46,13 @@ export const ROLL_FINDINGS = {
     remedy: 'Check the release notes for incompatible changes.',
     source: 'zkops help roll',
   },
+  'roll.old-release-file': {
+    summary: 'A member still needs a file of its old release.',
+    cause: 'dynamicConfigFile has a real path, which stays when a link to the release is switched.',
+    evidence: 'The path contains the number of the running release.',
+    remedy: 'Keep that directory as long as dynamicConfigFile in zoo.cfg names it.',
+    source: 'zkops help roll',
+  },
   'roll.config-rewritten': {
     summary: 'The servers will rewrite zoo.cfg.',
     cause: 'With reconfigEnabled=true, a server keeps the membership in a dynamic file and refers to it from zoo.cfg.',

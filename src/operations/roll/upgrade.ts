@@ -9,6 +9,7 @@
  *    command (--exec, in which {to} is the release). For a sandbox, zkops installs it once the plan is confirmed.
  */
 
+import { inventoryChange, inventoryFile } from '../../change/install/inventory.ts'
 import { actionMember, type RollMember, votersIn } from '../../change/restart/view.ts'
 import { isNewerLine, NEWEST_RELEASE_LINE, nearestRelease, type Release, releaseOf } from '../../config/release.ts'
 import { type MemberAction, memberActions } from '../../ensemble/member-actions.ts'
@@ -16,6 +17,7 @@ import type { Judgement } from '../../ensemble/verify-executors.ts'
 import type { Installation } from '../../sandbox/locate.ts'
 import { resolveRelease } from '../../sandbox/releases.ts'
 import type { SandboxSpec } from '../../sandbox/state.ts'
+import { nullOnFailure } from '../../support/attempt.ts'
 import { type Check, type Refusal, undoCommand } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -25,7 +27,7 @@ import { releaseFor } from '../config/lint.ts'
 import { DOWNGRADE, downgradeRefusal } from './downgrade.ts'
 import { rollFinding } from './findings.ts'
 import { checkRequirements, hasRequirements } from './requirements.ts'
-import { runtimesOf } from './runtime.ts'
+import { type MemberRuntime, runtimesOf } from './runtime.ts'
 import { trapsBetween } from './traps.ts'
 import { checkDirectories } from './upgrade-data.ts'
 import type { KindData, Reversal, RollEnv, RollKindOf, RollWork } from './work.ts'
@@ -41,7 +43,7 @@ export function upgradeKind(to: string, progress: Progress, recorded?: string): 
     const pending = members.filter((member) => !runs(member, version))
     const traps = trapsOf(pending, release)
     const unknown = unknownReleases(pending, version, env)
-    const runtimes = hasRequirements(release) || release.minor === 5 ? await runtimesOf(pending, env) : []
+    const runtimes = await runtimesOf(pending, env)
     // The --exec of an upgrade installs the release, so the remedies must not repeat it.
     const forRemedies = { ...env, flags: env.found.target.flags }
     const required = checkRequirements(hasRequirements(release) ? runtimes : [], release, forRemedies)
@@ -68,7 +70,7 @@ export function upgradeKind(to: string, progress: Progress, recorded?: string): 
         unknown.refused ??
         required.refused ??
         data.refused,
-      findings: [...required.findings, ...traps, ...unknown.findings, ...data.findings],
+      findings: [...required.findings, ...traps, ...unknown.findings, ...data.findings, ...oldFiles(runtimes)],
       undo,
       ...(sandbox === null ? {} : { begin: install }),
       phases: [
@@ -85,7 +87,7 @@ export function upgradeKind(to: string, progress: Progress, recorded?: string): 
             runs(member, version) ? undefined : `it runs ${member.version ?? 'an unknown release'}, not ${to}`,
         },
       ],
-      checks: async (all) => [releaseCheck(all, version)],
+      checks: async (all) => [releaseCheck(all, version), ...(await recordRelease(release, version, env))],
     }
   }
 }
@@ -123,6 +125,26 @@ function runs(member: RollMember, to: Version): boolean {
 function releaseCheck(members: readonly RollMember[], to: Version): Check {
   const reported = members.map(({ name, version }) => `${name} ${version ?? '?'}`).join(', ')
   return { check: 'the release', ok: members.every((member) => runs(member, to)), detail: reported }
+}
+
+/** Updates an inventory that names another release, once all members run this one. */
+async function recordRelease({ line }: Release, to: Version, { found, observer }: RollEnv): Promise<readonly Check[]> {
+  const [file, listed] = [inventoryFile(found.target), versionOf(found.target.zookeeper ?? '')]
+  if (file === undefined || listed === undefined || compareVersions(listed, to) === 0) return []
+  if (!(await observer.poll()).members.every((member) => runs(member, to))) return []
+  const zookeeper = listed.patch === null || isNewerLine(to.name) ? line : to.name
+  const update = async () => inventoryChange(found.target, { fields: { zookeeper } }).apply()
+  const ok = (await update().catch(nullOnFailure)) && true
+  return [{ check: 'the inventory', ok, detail: `${file} ${ok ? 'has' : 'needs'} zookeeper: "${zookeeper}"` }]
+}
+
+/** A server records the real path of its dynamic file, so a switched link to the release does not change it. */
+function oldFiles(runtimes: readonly MemberRuntime[]): readonly Finding[] {
+  return runtimes.flatMap(({ member: { name, version }, properties }) => {
+    const [file, release] = [properties.get('zookeeper.dynamicConfigFile'), releaseOf(version ?? '')]
+    const message = `${name} keeps its membership in ${file}, inside its present release`
+    return release && file?.includes(`-${release.name}`) ? rollFinding('roll.old-release-file', 'warning', message) : []
+  })
 }
 
 /** The roll back to the members' present release, if they have one in common and may return to it. */
