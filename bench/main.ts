@@ -1,5 +1,6 @@
 import { cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
+import { addition } from './addition.ts'
 import { backup, backupArchive } from './backup.ts'
 import { backupArchivers } from './backup-archivers.ts'
 import { backupPlan } from './backup-plan.ts'
@@ -58,6 +59,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   relay,
   member,
   repair,
+  addition,
   walk,
   znodes,
   divergence,

@@ -2,12 +2,14 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { ROOT } from '../../helpers/cli/run.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { installSendmail, runCron } from '../../helpers/hosts/cron.ts'
+import { LAYOUTS } from '../../helpers/hosts/empty-hosts.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { startNetwork } from '../../helpers/hosts/network.ts'
 import { installCommands, jobCommand } from '../../helpers/hosts/printed.ts'
-import { installDebianPackage, installZooKeeper, modeOf, serving } from '../../helpers/hosts/server.ts'
+import { modeOf, serving } from '../../helpers/hosts/server.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
 import { installTarball } from '../../helpers/hosts/tarball.ts'
 import { until } from '../../helpers/hosts/until.ts'
@@ -18,15 +20,10 @@ const LOG_DIR = '/ssd/zookeeper'
 const guide = (start: string): string => GUIDE_COMMANDS.find((command) => command.startsWith(start))!
 const FIRST_COMMANDS = commandsOfGuide('first-ensemble')
 
-const APACHE = { layout: "Apache's archive", flags: '', install: (host: Host) => installZooKeeper(host, '3.9') }
-const DEBIAN = {
-  layout: "Debian's package",
-  flags: '--zookeeper 3.8 --zookeeper-home /usr/share/zookeeper',
-  install: installDebianPackage,
-}
+const INVENTORY = /```yaml\n([^`]+)/.exec(readFileSync(join(ROOT, 'docs/guides/first-ensemble.md'), 'utf8'))![1]
 const HEALTH_JOB = 'zkops-health-zookeeper'
 
-describeOnHosts.each(FULL ? [APACHE, DEBIAN] : [APACHE])('a new user of $layout', ({ flags, install }) => {
+describeOnHosts.each(Object.entries(LAYOUTS).slice(0, FULL ? 2 : 1))('a new user of %s', (_, install) => {
   test('generates three members, gets an alert, adds a fourth, reads a log and repairs', {
     timeout: 1_200_000,
   }, async () => {
@@ -54,16 +51,11 @@ describeOnHosts.each(FULL ? [APACHE, DEBIAN] : [APACHE])('a new user of $layout'
       return commands
     }
 
-    const generated = await type(`${first('zkops config generate')[0]} ${flags} --execute`)
-    expect(installCommands(generated)).toEqual(first('scp '))
-    for (const command of installCommands(generated)) await type(command)
-    await serving([zk1, zk2, zk3])
+    await operator.write('zkops.yaml', INVENTORY, 'admin')
+    const generated = await type(`${first('zkops config generate')[0]} --execute`)
     expect(await zk1.must('systemctl is-enabled zookeeper; ps -o user:20= -C java')).toBe('enabled\nzookeeper\n')
-    expect(await type(installCommands(generated)[0]!)).toContain('already has data')
     expect(zk1.has(`${LOG_DIR}/initialize`)).toBe(false)
 
-    expect(first('zkops config inventory init')).toEqual([guide('zkops config inventory init')])
-    await type(`${guide('zkops config inventory init')} --execute`)
     // A loaded machine can cause a latency warning.
     for (const command of [...first('zkops health check'), ...first('zkops diagnose')]) {
       let output = ''
@@ -93,6 +85,7 @@ describeOnHosts.each(FULL ? [APACHE, DEBIAN] : [APACHE])('a new user of $layout'
     const disks = await operator.run(first('for ')[0]!, { user: 'admin' })
     // The machine's own disk may be fuller than the threshold.
     expect(disks.stdout.match(/Installed zkops-disk\. /g), disks.stderr).toHaveLength(3)
+    expect(await type('ssh zk1 sudo sh 1/install.sh')).toContain('already has data')
     expect([...untyped]).toEqual([])
 
     await type(guide('(umask'))

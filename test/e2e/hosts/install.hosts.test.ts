@@ -11,6 +11,7 @@ import { describeOnHosts } from '../../helpers/hosts/suite.ts'
 import { installTarball } from '../../helpers/hosts/tarball.ts'
 import { until } from '../../helpers/hosts/until.ts'
 import { startWitness } from '../../helpers/hosts/witness.ts'
+import { GUIDE_INSTALL } from '../../helpers/servers/add-member-guide.ts'
 
 const INVENTORY = `ensembles:
   prod:
@@ -19,7 +20,7 @@ const INVENTORY = `ensembles:
     servers: [{id: 1, host: zk1}, {id: 2, host: zk2}, {id: 3, host: zk3}]
 `
 const GENERATE =
-  'zkops config generate --profile small --inventory zkops.yaml --password-file password --jute-maxbuffer 4MiB --install --execute'
+  'zkops config generate --profile small --inventory zkops.yaml --password-file super.password --jute-maxbuffer 4MiB --install --execute'
 
 describeOnHosts.each(Object.entries(LAYOUTS).slice(FULL ? 0 : 1))('--install on %s', (_, install) => {
   test('creates, grows, repairs, restores and recovers an ensemble', { timeout: 1_800_000 }, async () => {
@@ -34,7 +35,7 @@ describeOnHosts.each(Object.entries(LAYOUTS).slice(FULL ? 0 : 1))('--install on 
     const { type, undo, servers } = operatorShell(operator)
     await boot(1, 2, 3, 4, 5)
     await operator.write('zkops.yaml', INVENTORY, 'admin')
-    await type(`(umask 077; echo secret >password); ${GENERATE}`)
+    await type(`(umask 077; echo secret >super.password); ${GENERATE}`)
     for (const id of [1, 2, 3]) {
       expect(await zk[id].must('systemctl is-enabled zookeeper; ps -o user:20,args -C java')).toMatch(
         /^enabled.*\nzookeeper .*-Djute.maxbuffer=4194304/s,
@@ -48,7 +49,7 @@ describeOnHosts.each(Object.entries(LAYOUTS).slice(FULL ? 0 : 1))('--install on 
       for (const id of voters) expect(await witness.read(id)).toEqual({ lost: [], voters })
       expect(await servers()).toEqual(voters.map((id) => `${id}=zk${id}`))
     }
-    await type('zkops reconfig add server.4=zk4 --install --execute')
+    await type(`${GUIDE_INSTALL} --execute`)
     await expectMembers([1, 2, 3, 4])
     await type('ssh -O exit zk3')
     await network.destroy(zk[3])

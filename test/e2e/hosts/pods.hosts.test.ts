@@ -113,6 +113,18 @@ describeOnHosts('pods that do not run', () => {
       expect(await witness.read(id)).toEqual({ lost: [], voters: [1, 2, 3] })
     }
 
+    if (FULL) {
+      await succeed('zkops znode create /app good --execute && zkops backup create --ensemble main --repo backups')
+      await succeed('zkops znode set /app bad --execute')
+      const restore = 'zkops backup restore --ensemble main --repo backups --install --confirm main --execute'
+      for (const expected of [5, 1]) {
+        const { exitCode, stdout, stderr } = await shell(restore)
+        expect(exitCode, stdout + stderr).toBe(expected)
+        await succeed(/(?<=To (?:hold|release) them, run:\s+)kubectl .*/.exec(stdout + stderr)![0])
+      }
+      expect(await succeed(`${restore} >&2 && zkops znode get /app`)).toContain('good')
+    }
+
     const unschedulable = {
       updateStrategy: { type: 'OnDelete', rollingUpdate: null },
       template: { spec: { nodeSelector: { disk: 'none' } } },

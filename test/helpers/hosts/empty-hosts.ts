@@ -1,6 +1,6 @@
 /* Hosts that have only Java and ZooKeeper, and an operator who installs ensembles on them with --install. */
 
-import { expect } from 'vitest'
+import { equal } from 'node:assert/strict'
 import { parse } from 'yaml'
 import type { Host } from './host.ts'
 import type { Network } from './network.ts'
@@ -30,7 +30,7 @@ export function operatorShell(operator: Host) {
   const type = async (line: string, expected = 0): Promise<string> => {
     const { exitCode, stdout, stderr } = await operator.run(line, { user: 'admin' })
     if (process.env.SHOW) console.log(`$ ${line}\n${stderr}${stdout}[${exitCode}]`)
-    expect(exitCode, `${line}\n${stdout}${stderr}`).toBe(expected)
+    equal(exitCode, expected, `${line} exited with ${exitCode}\n${stdout}${stderr}`)
     return stdout + stderr
   }
   return {
@@ -39,25 +39,23 @@ export function operatorShell(operator: Host) {
     undo: (output: string, flags = '') => type(`${/^undo with: (.*)$/m.exec(output)![1]} ${flags}`),
     servers: async () =>
       parse(await type('cat zkops.yaml')).ensembles.prod.servers.map(({ id, host }) => `${id}=${host}`),
-    /**
-     * Runs zkops with an ssh that kills it at the first command that contains `text`. With `after`, that command is
-     * completed first. All commands are recorded in ssh.log.
-     */
-    async killedAt(args: string, text: string, when: 'before' | 'after' = 'before'): Promise<void> {
+    /** Kills zkops after the first remote command that matches `text`. All commands are recorded in ssh.log. */
+    async killedAfter(args: string, text: string): Promise<void> {
       const ssh = `#!/bin/bash
         printf '%s\\n' "$*" >>ssh.log
         input=$(mktemp); cat >"$input"
         [ ! -e killed ] || exit 255
         if { printf '%s\\n' "$*"; [[ $* == *.stream* ]] || cat "$input"; } | grep -aqE -- "$TEXT"; then
           mkdir killed || exit 255
-          [ ${when} = before ] || /usr/bin/ssh "$@" <"$input" >/dev/null
+          /usr/bin/ssh "$@" <"$input" >/dev/null
           kill -9 "$ZKOPS_PID"; exit 255
         fi
         exec /usr/bin/ssh "$@" <"$input"`
       await operator.write('shims/ssh', ssh, 'admin')
       const line = `chmod +x shims/ssh; rm -rf killed; PATH=$PWD/shims:$PATH ZKOPS_PID=$$ exec zkops ${args} --execute`
       const { exitCode, stdout, stderr } = await operator.run(line, { user: 'admin', env: { TEXT: text } })
-      expect(exitCode, stdout + stderr).toBeNull()
+      if (process.env.SHOW) console.log(`$ KILL ${text} ${args}\n${stderr}[${exitCode}]`)
+      equal(exitCode, null, stdout + stderr)
     },
   }
 }

@@ -13,7 +13,7 @@ export const commandsOfGuide = (name: string): readonly string[] =>
     .split('\n')
     .flatMap((line) => (line.startsWith('    ') ? [line.trim()] : []))
 
-export const GUIDE_COMMANDS = commandsOfGuide('add-a-member')
+export const [GUIDE_INSTALL, ...GUIDE_COMMANDS] = commandsOfGuide('add-a-member')
 
 export const LOGIN = '--auth-user super --password-file super.password'
 

@@ -30,7 +30,7 @@ test.each([
   const own = completeJoiner(4n, entry, loadMember('zoo.cfg', bytes).member)!
   const paths = { confDir: '/conf', dataDir: undefined, logDir: undefined, adminPort: undefined }
   const update = async (write: boolean) =>
-    listingOf((await findTarget({ inventory })).target, inventory)!.update(
+    listingOf((await findTarget({ inventory })).target)!.update(
       [{ own, paths, directory, files: [{ name: 'zoo.cfg', bytes }] }],
       write,
     )

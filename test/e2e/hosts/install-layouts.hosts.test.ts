@@ -1,0 +1,103 @@
+/* --install and the install scripts on ensembles that zkops did not create. systemd and Docker are stand-ins. */
+import { expect, test } from 'vitest'
+import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
+import { CLIENT_STORES, INVENTORY_TLS, installClientStores, SECURE_PORT } from '../../helpers/hosts/client-tls.ts'
+import { deployDocker, shareSshConnections } from '../../helpers/hosts/containers.ts'
+import { emptyHost, operatorShell } from '../../helpers/hosts/empty-hosts.ts'
+import { deployEnsemble } from '../../helpers/hosts/ensemble.ts'
+import { serving } from '../../helpers/hosts/server.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
+
+const LIMIT = { timeout: 1_500_000 }
+const RESTORE = 'zkops backup restore --repo backups --ensemble prod --install --confirm prod --execute'
+
+/** The backup has the value "good", and the ensemble has "bad". */
+async function withMistake(ensemble) {
+  await shareSshConnections(ensemble)
+  const shell = operatorShell(ensemble.operator)
+  await shell.type('zkops znode create /app good --execute && zkops backup create --ensemble prod --repo backups')
+  await shell.type('zkops znode set /app bad --execute')
+  return { ...shell, value: async (flags = '') => (await shell.type(`zkops znode get /app ${flags}`)).trim() }
+}
+
+describeInFull('an adopted ensemble', () => {
+  test('is restored in running and stopped containers, but gets no new one', LIMIT, async () => {
+    await using ensemble = await deployDocker('busybox', { reconfig: true })
+    const { type, undo, value } = await withMistake(ensemble)
+    expect(await type('zkops reconfig add server.4=zk4 --install --execute', 5)).toContain('zkops help templates')
+    await ensemble.host(1).must('docker stop zk')
+    const restored = await type(RESTORE)
+    expect(await value('--connect zk1:2181')).toBe('good')
+    await undo(restored, '--execute')
+    expect(await value()).toBe('bad')
+  })
+
+  test('is restored on a standalone server, also on empty disks', LIMIT, async () => {
+    await using ensemble = await deployEnsemble({ members: 1, properties: { 'server.1': undefined } })
+    const { type, undo, value } = await withMistake(ensemble)
+    const restored = await type(RESTORE)
+    expect([await value(), await ensemble.mode(1)]).toEqual(['good', 'standalone'])
+    await undo(restored, '--execute')
+    expect(await value()).toBe('bad')
+    await ensemble.host(1).must('systemctl stop zookeeper; rm -r /var/lib/zookeeper*/*')
+    await type(RESTORE.replace(' --confirm prod', ''))
+    expect(await value()).toBe('good')
+  })
+
+  test('grows from one member with TLS, replaces a host at its address, and is restored', LIMIT, async () => {
+    using authority = createOpensslCa()
+    const serverCnxnFactory = 'org.apache.zookeeper.server.NettyServerCnxnFactory'
+    await using ensemble = await deployEnsemble({
+      members: 1,
+      reconfig: true,
+      properties: { secureClientPort: SECURE_PORT, serverCnxnFactory, ...CLIENT_STORES },
+      inventory: { tls: INVENTORY_TLS, ports: { secure: SECURE_PORT }, timeout: '20s' },
+      prepare: (host) => installClientStores(host, authority),
+    })
+    const { network, operator } = ensemble
+    await installClientStores(operator, authority)
+    const { type, value, servers } = await withMistake(ensemble)
+    const hosts = [await emptyHost(network, 2), await emptyHost(network, 3)]
+    await ensemble.writeInventory({}, [1, 2, 3])
+    const scale = 'zkops reconfig scale 3 --install --execute'
+    expect(await type(scale, 5)).toMatch(/zk2\) lacks \S+own.p12.*zk3\) lacks/)
+    for (const host of hosts) await installClientStores(host, authority)
+    await type(scale)
+    await network.destroy(hosts[1])
+    await installClientStores(await emptyHost(network, 3), authority)
+    await operator.must('ip neigh flush all')
+    await type('zkops reconfig replace 3 --with server.4=zk3 --install --execute')
+    expect(await servers()).toEqual(['1=zk1', '2=zk2', '4=zk3'])
+    await type(RESTORE)
+    expect(await value()).toBe('good')
+  })
+
+  test('gets a profile, and is restored and recovered with the printed scripts', LIMIT, async () => {
+    const properties = { dataLogDir: '/var/lib/zookeeper-log/txn', clientPort: 2181 }
+    await using ensemble = await deployEnsemble({ properties })
+    const { type, value } = await withMistake(ensemble)
+    await type('zkops config generate --profile small --inventory zkops.yaml --output tuned --execute')
+    await type('zkops roll config tuned --settle 100ms --execute')
+    const config = await ensemble.host(1).read('/etc/zookeeper/zoo.cfg')
+    for (const line of [`dataLogDir=${properties.dataLogDir}`, 'server.3=zk3', 'autopurge'])
+      expect(config).toContain(line)
+
+    const follow = async (output: string) => {
+      const commands = output.match(/(?<=: )(scp|ssh) .*/g)!
+      for (const command of commands) await type(command)
+    }
+    await ensemble.stop(1, 2, 3)
+    await type('ssh zk1 sudo cat /etc/zookeeper/zoo.cfg >zoo.cfg')
+    await follow(
+      await type('zkops backup restore --repo backups --server zk1,zk2,zk3 --from zoo.cfg -o restored --execute'),
+    )
+    await ensemble.serving()
+    expect(await value()).toBe('good')
+
+    await ensemble.stop(1, 2, 3)
+    const zk4 = await emptyHost(ensemble.network, 4)
+    await follow(await type('zkops recover apply --member 1 --server 11=zk1 14=zk4 -o new --confirm new --execute'))
+    await serving([ensemble.host(1), zk4])
+    expect(await value('--connect zk4:2181')).toBe('good')
+  })
+})

@@ -1,0 +1,97 @@
+import { expect, test } from 'vitest'
+import { lossOnMembers, restoreRefusal } from '../../../src/operations/backup/restore-install.ts'
+import { configNameRefusal, hostsRefusal, platformRefusal } from '../../../src/operations/install/hosts.ts'
+import { absentRefusal, siteRefusal, unheldRefusal } from '../../../src/operations/install/members.ts'
+import { fenceRefusal } from '../../../src/operations/recover/install.ts'
+import { LOSES_NOTHING } from '../../../src/support/change.ts'
+import { NEEDS, newHost } from '../../helpers/builders/new-host.ts'
+import { list, surveyedMember } from '../../helpers/builders/preflight-member.ts'
+
+const executor = (id, exec = 'ssh {host}') => ({ id, host: `zk${id}`, exec })
+
+function newServer(id, changes = {}) {
+  return {
+    executor: executor(id),
+    dataDir: '/data',
+    service: {},
+    needs: { ...NEEDS, id, name: `zk${id}` },
+    host: newHost({ identity: `host ${id}`, ...changes }),
+    observed: { answer: null, failures: [] },
+  }
+}
+
+function site(id, survey = {}, files = {}) {
+  return {
+    executor: executor(id),
+    dataDir: '/data',
+    service: {},
+    survey: { ...surveyedMember(id).survey, identity: `host ${id}`, flagsComplete: true, ...survey },
+    files: { uid: 0, denied: [], entries: new Map(), ...files },
+  }
+}
+
+test.each([
+  ['docker exec -i zk-{id} sh -c', 'zkops help templates'],
+  ['docker compose exec -T zk{id} sh -c', 'zkops help templates'],
+  ['kubectl exec -i {pod} -- sh -c', 'zkops help resize-a-statefulset'],
+  [null, 'server 2 (zk2) has no exec'],
+])('no server is created through %s', (exec, text) => {
+  expect(platformRefusal([executor(1), executor(2, exec)])?.why).toContain(text)
+})
+
+test('every host that fails is named', () => {
+  const refusalOf = (...servers) => hostsRefusal([newServer(1), ...servers], {}, () => 'empty')
+  expect(refusalOf(newServer(2))).toBeNull()
+  expect(refusalOf(newServer(2, { java: '' }), newServer(3, { data: '/data' }))?.why).toMatch(/^zk2 .*; zk3 /)
+  expect(refusalOf(newServer(2, { identity: 'host 1' }))?.code).toBe('refused.wrong-member')
+  expect(refusalOf({ ...newServer(2), service: undefined })?.code).toBe('refused.no-executor')
+  const observed = { answer: null, failures: [{ unreached: true }] }
+  expect(refusalOf({ ...newServer(2), observed })?.code).toBe('refused.unreachable')
+})
+
+test("a host's own unit must read zoo.cfg", () => {
+  const packaged = [newServer(1, { 'kept-unit': '' })]
+  expect(configNameRefusal(packaged, '/conf/zookeeper.properties')?.code).toBe('refused.host')
+  expect(configNameRefusal(packaged, '/conf/zoo.cfg')).toBeNull()
+  expect(configNameRefusal([newServer(1)], '/conf/zookeeper.properties')).toBeNull()
+})
+
+test('a restore needs every voter, and held pods', () => {
+  expect(absentRefusal([2, 3], new Map([[2, 'no route']]), [executor(2)], [])?.why).toContain(
+    'server 2 (zk2) cannot be examined: no route; server 3 is not in zkops.yaml',
+  )
+  expect(absentRefusal([], new Map(), [], [])).toBeNull()
+  const pods = [true, false].map((isHeld, i) => ({ isHeld, hold: [`hold ${i}`] }))
+  expect(unheldRefusal(pods)?.why).toMatch(/run: hold 1$/)
+  expect(unheldRefusal([pods[0], undefined])).toBeNull()
+})
+
+test.each([
+  [undefined, site(2), [1, 2, 3]],
+  ['refused.wrong-member', site(2, { identity: 'host 1' }), [1, 2, 3]],
+  ['refused.wrong-member', site(2), [7, 8, 9]],
+  ['refused.executor', site(2, {}, { problem: 'stat is missing' }), [1, 2, 3]],
+  ['refused.busy', site(2, {}, { lockedBy: 7 }), [1, 2, 3]],
+  ['refused.no-executor', { ...site(2), service: undefined }, [1, 2, 3]],
+])('replacing the data of a member gives %s', (code, member, ids) => {
+  expect(siteRefusal(member, [site(1), member], list(ids))?.code).toBe(code)
+})
+
+test('a member needs the space and the settings for the restored tree', () => {
+  const required = [{ name: 'jute.maxbuffer', value: '2000000', why: 'a large value' }]
+  expect(restoreRefusal(site(1), 2 ** 50, [])?.code).toBe('refused.disk')
+  expect(restoreRefusal(site(1), 1, required)?.why).toContain('-Djute.maxbuffer=2000000')
+  expect(restoreRefusal(site(1, { flags: ['-Djute.maxbuffer=4000000'] }), 1, required)).toBeNull()
+})
+
+test('the loss includes the writes that no backup has', () => {
+  expect(lossOnMembers(LOSES_NOTHING, 5n, [8n, 9n])).toMatchObject({ txns: 4, firstZxid: 6n, lastZxid: 9n })
+})
+
+test('a recovery needs a lost quorum, and no running member besides the survivors', () => {
+  const members = (...states) =>
+    states.map((state, i) => ({ address: { id: i + 1, host: 'zk' }, answer: state && { state }, failures: [] }))
+  expect(fenceRefusal(members('looking', null, null), [1])).toBeNull()
+  expect(fenceRefusal(members('looking', 'looking', null), [1])?.why).toContain('server 2 (zk) is running')
+  expect(fenceRefusal(members('following', 'leading', null), [1, 2])?.why).toContain('the quorum is not lost')
+})
