@@ -253,3 +253,13 @@ test('uses a remembered id only for a member that reports none', async () => {
     [3, 'observer'],
   ])
 })
+
+test('a member that closes only the connection for srvr, as between two elections, is looking', async () => {
+  const words = { srvr: '' }
+  await using member = await fakeMember({
+    kind: 'words',
+    words,
+    hold: async () => void (words.srvr = LOOKING_RESPONSES.srvr!),
+  })
+  expect((await ask([place(member.port)], 60_000)).members.map(stateOf)).toEqual(['looking'])
+})

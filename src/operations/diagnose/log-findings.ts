@@ -95,7 +95,8 @@ export function logFindings(
     ...clientProblems(history),
     ...expiringClients(history),
   ]
-  const problems = [...known, ...unexplained(history, new Set(known.map(({ shown }) => shown)))]
+  const unknown = unexplained(history, new Set(known.map(({ shown }) => shown)))
+  const problems = [...known, ...unknown.map((problem) => withLiveRecovery(problem, present))]
   return rank(problems, endOf).map(({ problem, cause, isAlone, ...ranked }): LogFinding => {
     const { root, incident } = ranked
     const finding = findingOf(problem, cause, incident === 'recurring' && problem.recurs === true)

@@ -10,9 +10,11 @@ import {
   lastOfEachMember,
   lastTime,
   type Problem,
+  recoveryOfAll,
+  restartAfter,
   statesAfter,
 } from './problem.ts'
-import { QUIET_MS } from './recency.ts'
+import { QUIET_MS, rhythmOf } from './recency.ts'
 import type { MemberCondition, Present, PresentMember } from './result.ts'
 
 /** The parts of a health check that a diagnosis uses. */
@@ -162,6 +164,13 @@ function endsWithService(problem: Problem, present: LiveState, ids: Ids): boolea
   return code === 'diagnose.open-files'
 }
 
+/** An error ends with the process that logged it, and a flood of routine warnings when no member is missing. */
+function hasCeased({ code, recurs, events, shown }: Problem, present: LiveState): boolean {
+  if (!recurs || !present.endsLogs || !/unknown-|log-flood|tls|sasl/.test(code) || rhythmOf(events)) return false
+  if (shown.kind === 'flood' && present.members.every(({ condition }) => condition === 'serving')) return true
+  return recoveryOfAll(events, restartAfter) !== undefined
+}
+
 function hasRejoined(event: MemberEvent): boolean {
   return statesAfter(event).some(({ kind }) => kind === 'looking')
 }
@@ -178,6 +187,7 @@ export function withLiveRecovery(problem: Problem, present: LiveState | undefine
   const when = atTime(Date.parse(present.at))
   if (code === 'data.disk-full' && isRuledOut(problem, present, concerned))
     return { ...problem, severity: 'warning', recovery: { text: `the disk had space${when}`, time: Number.NaN } }
+  if (areServing(present, concerned) && hasCeased(problem, present)) return { ...problem, hasCeased: true }
   if (!areServing(present, concerned) || !endsWithService(problem, present, concerned)) return problem
   if (present.endsLogs && isSecondInstance(shown)) return asSecondInstance(problem)
   // With INFO lines, the waits of an ordinary start or restart would not have been reported at all.

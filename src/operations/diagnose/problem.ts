@@ -32,6 +32,8 @@ export interface Problem {
   readonly suspect?: Member | undefined
   /** The fault is logged on every occurrence, so it has ended once the logs continue without it. */
   readonly recurs?: boolean
+  /** The health check shows that such a fault has ended, however recently it was logged. */
+  readonly hasCeased?: boolean
 }
 
 /** Whether the doctor can check a finding of this code against the files. */

@@ -88,7 +88,7 @@ function stateOf(family: readonly Problem[], end: number): Ranked['incident'] {
   if (family.some(isOngoing)) return 'ongoing'
   const root = family[0]!
   const isOpen = root.recurs === true && root.recovery === undefined
-  if (isOpen && !hasStopped(root.events, end)) return 'recurring'
+  if (isOpen && !root.hasCeased && !hasStopped(root.events, end)) return 'recurring'
   if (family.some(({ recovery }) => recovery !== undefined)) return 'recovered'
   return isOpen ? 'stopped' : 'undecided'
 }

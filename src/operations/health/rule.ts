@@ -48,46 +48,47 @@ export interface Rule {
 
 type RuleDefinition = FindingExplanation & Pick<Rule, 'code'> & Partial<Omit<Rule, 'explanation' | 'check'>>
 
+interface MemberRuleDefinition extends RuleDefinition {
+  check(member: ObservedMember, view: HealthView, limits: Limits): Iterable<Omit<Issue, 'member'>>
+}
+
+interface LimitRuleDefinition extends RuleDefinition {
+  readonly limits: Limits & { readonly unit: Unit }
+  /** A single high value is noise: the severity is one level lower until it has lasted three runs or five minutes. */
+  readonly sustained?: boolean
+  value(member: ObservedMember, view: HealthView): number | null
+  message(value: string): string
+}
+
 const DEFAULTS = { expectedInMaintenance: true, perMember: false, event: false, storedMetrics: [], counts: [] }
 
-export function rule(definition: RuleDefinition, check: Rule['check']): Rule {
+export function rule(definition: RuleDefinition & Pick<Rule, 'check'>): Rule {
   const { summary, cause, evidence, remedy, source, ...settings } = definition
-  return { ...DEFAULTS, ...settings, explanation: { summary, cause, evidence, remedy, source }, check }
+  return { ...DEFAULTS, ...settings, explanation: { summary, cause, evidence, remedy, source } }
 }
-
-type MemberIssue = Omit<Issue, 'member'>
 
 /** Creates a rule that checks each responding member. */
-export function memberRule(
-  definition: RuleDefinition,
-  check: (member: ObservedMember, view: HealthView, limits: Limits) => Iterable<MemberIssue>,
-): Rule {
-  return rule({ ...definition, perMember: true }, function* (view, limits) {
+export function memberRule(definition: MemberRuleDefinition): Rule {
+  function* check(view: HealthView, limits: Limits): Iterable<Issue> {
     for (const member of view.members) {
       if (member.answer === null) continue
-      for (const issue of check(member, view, limits)) yield { member, ...issue }
+      for (const issue of definition.check(member, view, limits)) yield { member, ...issue }
     }
-  })
+  }
+  return rule({ ...definition, perMember: true, check })
 }
 
-/**
- * Creates a rule that compares one value per member with thresholds. With `sustained`, a single high value is treated
- * as noise: the severity is lowered by one level until the breach has lasted three runs or five minutes.
- */
-export function limitRule(
-  definition: RuleDefinition & { readonly limits: Limits & { readonly unit: Unit }; readonly sustained?: boolean },
-  value: (member: ObservedMember, view: HealthView) => number | null,
-  formatMessage: (value: string) => string,
-): Rule {
-  const { sustained: requiresSustained = false, ...rest } = definition
-  return memberRule(rest, function* (member, view, limits) {
-    const measuredValue = value(member, view)
-    const reached = measuredValue === null ? null : severityOf(measuredValue, limits)
-    if (measuredValue === null || reached === null) return
-    const severity = requiresSustained && !isSustained(view, definition.code, member) ? lowerSeverity(reached) : reached
-    const evidence = { value: measuredValue, warn: limits.warn, critical: limits.critical }
-    yield { severity, message: formatMessage(`${rounded(measuredValue)}${unitText(definition.limits.unit)}`), evidence }
-  })
+/** Creates a rule that compares one value per member with thresholds. */
+export function limitRule({ sustained, value: measure, message, ...definition }: LimitRuleDefinition): Rule {
+  function* check(member: ObservedMember, view: HealthView, limits: Limits): Iterable<Issue> {
+    const value = measure(member, view)
+    const reached = value === null ? null : severityOf(value, limits)
+    if (value === null || reached === null) return
+    const severity = sustained && !isSustained(view, definition.code, member) ? lowerSeverity(reached) : reached
+    const evidence = { value, warn: limits.warn, critical: limits.critical }
+    yield { severity, message: message(`${rounded(value)}${unitText(definition.limits.unit)}`), evidence }
+  }
+  return memberRule({ ...definition, check })
 }
 
 export function severityOf(value: number, { warn, critical }: Limits): 'error' | 'warning' | null {

@@ -76,3 +76,9 @@ test('a second instance has not recovered because the first one serves', async (
   )
   expect((await collect(log + starts(90) + joins(91), 'following')).findings[0]!.recovered).toBe(true)
 })
+
+test('an error without a rule ends with its process', async () => {
+  const log = joins(0) + record(60, 3, 'ERROR', 'Something new', 'java.lang.IllegalStateException: new')
+  expect((await collect(log, 'following')).cause).toBe('diagnose.unknown-error')
+  expect((await collect(log + info(70, 'Starting quorum peer') + joins(71), 'following')).cause).toBeNull()
+})

@@ -5,62 +5,20 @@ import { hex64 } from '../../../support/bigint.ts'
 import { backupAgeOf } from '../backup.ts'
 import { isSustained, limitRule, memberRule, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
 
-const snapshotErrors = memberRule(
-  {
-    code: 'health.snapshot-errors',
-    summary: 'A snapshot that was requested through the AdminServer could not be written.',
-    cause: 'The data device is full or faulty.',
-    evidence: 'The number of failures since the previous run.',
-    remedy: 'Free disk space or check the device, and request the snapshot again.',
-    source: "snapshot_error_count (3.9 and later), which does not count the server's periodic snapshots",
-    storedMetrics: ['snapshot_error_count'],
-    expectedInMaintenance: false,
-    event: true,
-  },
-  function* (member, view) {
-    const times = view.delta(member, 'snapshot_error_count') ?? 0
-    if (times === 0) return
-    const message = `${times === 1 ? 'a requested snapshot' : `${times} requested snapshots`} could not be written ${view.since(member)}`
-    yield { severity: 'error', message, evidence: { times } }
-  },
-)
-
-const snapshotAge = limitRule(
-  {
-    code: 'health.snapshot-age',
-    summary: 'Many transactions have been logged since the last snapshot.',
-    cause: 'Snapshots fail (a full disk or missing permissions), or snapCount is very high.',
-    evidence: 'The transactions since the last snapshot. Default thresholds: 2 and 10 times the default snapCount.',
-    remedy: 'Check the server log for failed snapshots. If you raised snapCount, raise the thresholds of this rule.',
-    source:
-      'last_snapshot of the AdminServer (3.5.10, 3.6 and later); compared only within an epoch, because each leader starts a new one',
-    limits: { warn: 200_000, critical: 1_000_000, unit: '' },
-  },
-  (member) => {
-    const [epoch, counter] = [metric(member, 'snapshot_epoch'), metric(member, 'snapshot_counter')]
-    const zxid = member.answer?.zxid ?? null
-    if (epoch === null || counter === null || zxid === null || Number(epochOf(zxid)) !== epoch) return null
-    return Math.max(0, Number(counterOf(zxid)) - counter)
-  },
-  (value) => `the last snapshot was taken ${value} transactions ago`,
-)
-
 const HOUR_MS = 3_600_000
 
-export const backupAge = rule(
-  {
-    code: 'health.backup-age',
-    summary: 'The newest backup is too old, not restorable or ambiguous, or the repository cannot be read.',
-    cause:
-      'The archiver or the backup job has stopped, fails, or reads a member that is stopped, frozen or out of the ensemble.',
-    evidence:
-      'The last zxid in the repository and that of the ensemble. If they differ, the age is that of the newest stored transaction.',
-    remedy: 'Check the log of the archiver or backup job, and that it writes to this repository.',
-    source: 'the metadata of the repository in --repo or zkops.yaml, including how far the backups were replayed',
-    limits: { warn: 26, critical: 50, unit: 'h' },
-    expectedInMaintenance: false,
-  },
-  function* (view, limits) {
+export const backupAge: Rule = rule({
+  code: 'health.backup-age',
+  summary: 'The newest backup is too old, not restorable or ambiguous, or the repository cannot be read.',
+  cause:
+    'The archiver or the backup job has stopped, fails, or reads a member that is stopped, frozen or out of the ensemble.',
+  evidence:
+    'The last zxid in the repository and that of the ensemble. If they differ, the age is that of the newest stored transaction.',
+  remedy: 'Check the log of the archiver or backup job, and that it writes to this repository.',
+  source: 'the metadata of the repository in --repo or zkops.yaml, including how far the backups were replayed',
+  limits: { warn: 26, critical: 50, unit: 'h' },
+  expectedInMaintenance: false,
+  *check(view, limits) {
     const { backup, at, expected } = view
     if (backup == null) return
     const { repo, latest, problem } = backup
@@ -120,11 +78,47 @@ export const backupAge = rule(
       evidence: { ...evidence, ensembleZxid },
     }
   },
-)
+})
 
 function ageText(hours: number): string {
   if (hours >= 2) return `${Math.floor(hours)} h`
   return hours >= 1 / 30 ? `${Math.floor(hours * 60)} min` : `${Math.floor(hours * 3600)} s`
 }
 
-export const BACKUP_RULES: readonly Rule[] = [snapshotErrors, snapshotAge, backupAge]
+export const BACKUP_RULES: readonly Rule[] = [
+  memberRule({
+    code: 'health.snapshot-errors',
+    summary: 'A snapshot that was requested through the AdminServer could not be written.',
+    cause: 'The data device is full or faulty.',
+    evidence: 'The number of failures since the previous run.',
+    remedy: 'Free disk space or check the device, and request the snapshot again.',
+    source: "snapshot_error_count (3.9 and later), which does not count the server's periodic snapshots",
+    storedMetrics: ['snapshot_error_count'],
+    expectedInMaintenance: false,
+    event: true,
+    *check(member, view) {
+      const times = view.delta(member, 'snapshot_error_count') ?? 0
+      if (times === 0) return
+      const message = `${times === 1 ? 'a requested snapshot' : `${times} requested snapshots`} could not be written ${view.since(member)}`
+      yield { severity: 'error', message, evidence: { times } }
+    },
+  }),
+  limitRule({
+    code: 'health.snapshot-age',
+    summary: 'Many transactions have been logged since the last snapshot.',
+    cause: 'Snapshots fail (a full disk or missing permissions), or snapCount is very high.',
+    evidence: 'The transactions since the last snapshot. Default thresholds: 2 and 10 times the default snapCount.',
+    remedy: 'Check the server log for failed snapshots. If you raised snapCount, raise the thresholds of this rule.',
+    source:
+      'last_snapshot of the AdminServer (3.5.10, 3.6 and later); compared only within an epoch, because each leader starts a new one',
+    limits: { warn: 200_000, critical: 1_000_000, unit: '' },
+    value: (member) => {
+      const [epoch, counter] = [metric(member, 'snapshot_epoch'), metric(member, 'snapshot_counter')]
+      const zxid = member.answer?.zxid ?? null
+      if (epoch === null || counter === null || zxid === null || Number(epochOf(zxid)) !== epoch) return null
+      return Math.max(0, Number(counterOf(zxid)) - counter)
+    },
+    message: (value) => `the last snapshot was taken ${value} transactions ago`,
+  }),
+  backupAge,
+]

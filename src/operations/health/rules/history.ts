@@ -15,103 +15,11 @@ const ERROR_AFTER_MS = 60_000
 /** Until the first transactions of an epoch have propagated, members may still report a zxid of the previous one. */
 const PROPAGATION_TXNS = 100n
 
-const epochDiffers = memberRule(
-  {
-    code: 'health.epoch-differs',
-    summary: 'A member is in a different epoch than the leader.',
-    cause: 'The member follows another leader, or has not noticed the leader change.',
-    evidence: 'Both epochs.',
-    remedy: `This is normal for up to a minute after an election. ${ASK_DIAGNOSE}`,
-    source: 'the upper 32 bits of the zxid',
-  },
-  function* (member, view) {
-    const ahead = view.leader?.answer?.zxid
-    const own = member.answer?.zxid
-    if (ahead == null || own == null || member === view.leader || epochOf(own) === epochOf(ahead)) return
-    if (!['following', 'observing', 'leading'].includes(stateOf(member))) return
-    if (epochOf(own) < epochOf(ahead) && counterOf(ahead) < PROPAGATION_TXNS) return
-    const { forMs } = view.breach('health.epoch-differs', memberKey(member))
-    const message = `the server is in epoch ${epochOf(own)}, but the leader, ${memberName(view.leader!)}, is in epoch ${epochOf(ahead)}`
-    yield {
-      severity: forMs > ERROR_AFTER_MS ? 'error' : 'warning',
-      message,
-      evidence: { zxid: own, leaderZxid: ahead },
-    }
-  },
-)
-
-const zxidBack = memberRule(
-  {
-    code: 'health.zxid-back',
-    summary: "A member's zxid went backwards.",
-    cause: 'The data directory was emptied or restored from a copy, or a different disk is mounted there.',
-    evidence: 'The highest zxid that the member has reported, and its current zxid.',
-    remedy:
-      'A voter without its history can lose acknowledged writes. If it was restored on purpose, delete the state file. To compare the members, run: zkops ensemble divergence',
-    source: 'the highest zxid of each member, kept in the state file',
-    expectedInMaintenance: false,
-    event: true,
-  },
-  function* (member, view) {
-    const highest = view.lastSample(member)?.highestZxid
-    const now = member.answer?.zxid ?? null
-    // A member without any transaction reports 0, or the first zxid of the leader's epoch.
-    if (highest == null || now === null || now >= BigInt(highest)) return
-    const message = `the zxid went backwards from ${highest} to ${hex64(now)}`
-    yield { severity: 'error', message, evidence: { zxid: now, highest } }
-  },
-)
-
 /** The count of a new server: the root, which counts twice, /zookeeper and its two children. */
 const BUILT_IN = 5
 /** Locks and probes alone create and delete a few znodes. */
 const MIN_ZNODES = 5
 const RESET_BY_RESTART = ['packets_received', 'max_latency']
-
-const treeShrank = rule(
-  {
-    code: 'health.tree-shrank',
-    summary: 'Most znodes have disappeared since the previous run.',
-    cause:
-      'Members without data, or with an older copy, elected a leader, and the others synced to it. Or clients deleted them: without a restart or an election, this is a note unless the tree is empty.',
-    evidence: 'The previous and the current number of znodes, without the ephemeral ones if those are reported.',
-    remedy:
-      'If the loss was not intended, stop the clients and copy the data directories of all members before old snapshots are purged. Then restore the znodes from a backup or an earlier snapshot.',
-    source: "znode_count of the leader, and of all members in the state file; srvr's Node count",
-    storedMetrics: ['znode_count', 'ephemerals_count', ...RESET_BY_RESTART],
-    limits: { warn: 50, critical: 90, unit: '%' },
-    expectedInMaintenance: false,
-    event: true,
-    // The loss counts as undone once half of the missing znodes are back.
-    lasts: ({ before, now, interrupted }, { members }) =>
-      interrupted === true &&
-      members.some((member) => {
-        const count = userZnodes(metric(member, 'znode_count') ?? Infinity, metric(member, 'ephemerals_count'))
-        return count < (Number(before) + Number(now)) / 2
-      }),
-  },
-  function* (view, limits) {
-    const member = view.leader ?? view.members.find((one) => stateOf(one) === 'standalone')
-    const count = member === undefined ? null : metric(member, 'znode_count')
-    const earlier = lastCounted(view)
-    if (member === undefined || count === null || earlier.length === 0) return
-    const before = Math.max(...earlier.map(({ metrics }) => userZnodes(metrics.znode_count!, metrics.ephemerals_count)))
-    const now = userZnodes(count, metric(member, 'ephemerals_count'))
-    const percent = ((before - now) * 100) / before
-    const reached = before < MIN_ZNODES ? null : severityOf(percent, limits)
-    if (reached === null) return
-    const isInterrupted = wasInterrupted(member, earlier, view)
-    const mayBeEphemeral = now > 0 && earlier.some(({ metrics }) => metrics.ephemerals_count === undefined)
-    const isProven = isInterrupted && !mayBeEphemeral
-    const when = isInterrupted ? ', across a restart or an election' : ''
-    yield {
-      // Clients may drain a queue, but they seldom delete every znode.
-      severity: isProven ? reached : isInterrupted || now === 0 ? 'warning' : 'info',
-      message: `${before - now} of ${before} znodes disappeared since the previous run${when}${mayBeEphemeral ? '; some may have been ephemeral' : ''}`,
-      evidence: { before, now, percent: rounded(percent), interrupted: isInterrupted },
-    }
-  },
-)
 
 const userZnodes = (count: number, ephemerals: number | null | undefined): number =>
   Math.max(0, count - (ephemerals ?? 0) - BUILT_IN)
@@ -133,8 +41,95 @@ function wasInterrupted(leader: ObservedMember, earlier: readonly StoredSample[]
   return RESET_BY_RESTART.some((name) => (metric(leader, name) ?? Infinity) < (own.metrics[name] ?? 0))
 }
 
-const zxidLag = memberRule(
-  {
+const ZXID_COUNTER_LIMIT = 2 ** 32
+
+export const HISTORY_RULES: readonly Rule[] = [
+  memberRule({
+    code: 'health.epoch-differs',
+    summary: 'A member is in a different epoch than the leader.',
+    cause: 'The member follows another leader, or has not noticed the leader change.',
+    evidence: 'Both epochs.',
+    remedy: `This is normal for up to a minute after an election. ${ASK_DIAGNOSE}`,
+    source: 'the upper 32 bits of the zxid',
+    *check(member, view) {
+      const ahead = view.leader?.answer?.zxid
+      const own = member.answer?.zxid
+      if (ahead == null || own == null || member === view.leader || epochOf(own) === epochOf(ahead)) return
+      if (!['following', 'observing', 'leading'].includes(stateOf(member))) return
+      if (epochOf(own) < epochOf(ahead) && counterOf(ahead) < PROPAGATION_TXNS) return
+      const { forMs } = view.breach('health.epoch-differs', memberKey(member))
+      const message = `the server is in epoch ${epochOf(own)}, but the leader, ${memberName(view.leader!)}, is in epoch ${epochOf(ahead)}`
+      yield {
+        severity: forMs > ERROR_AFTER_MS ? 'error' : 'warning',
+        message,
+        evidence: { zxid: own, leaderZxid: ahead },
+      }
+    },
+  }),
+  memberRule({
+    code: 'health.zxid-back',
+    summary: "A member's zxid went backwards.",
+    cause: 'The data directory was emptied or restored from a copy, or a different disk is mounted there.',
+    evidence: 'The highest zxid that the member has reported, and its current zxid.',
+    remedy:
+      'A voter without its history can lose acknowledged writes. If it was restored on purpose, delete the state file. To compare the members, run: zkops ensemble divergence',
+    source: 'the highest zxid of each member, kept in the state file',
+    expectedInMaintenance: false,
+    event: true,
+    *check(member, view) {
+      const highest = view.lastSample(member)?.highestZxid
+      const now = member.answer?.zxid ?? null
+      // A member without any transaction reports 0, or the first zxid of the leader's epoch.
+      if (highest == null || now === null || now >= BigInt(highest)) return
+      const message = `the zxid went backwards from ${highest} to ${hex64(now)}`
+      yield { severity: 'error', message, evidence: { zxid: now, highest } }
+    },
+  }),
+  rule({
+    code: 'health.tree-shrank',
+    summary: 'Most znodes have disappeared since the previous run.',
+    cause:
+      'Members without data, or with an older copy, elected a leader, and the others synced to it. Or clients deleted them: without a restart or an election, this is a note unless the tree is empty.',
+    evidence: 'The previous and the current number of znodes, without the ephemeral ones if those are reported.',
+    remedy:
+      'If the loss was not intended, stop the clients and copy the data directories of all members before old snapshots are purged. Then restore the znodes from a backup or an earlier snapshot.',
+    source: "znode_count of the leader, and of all members in the state file; srvr's Node count",
+    storedMetrics: ['znode_count', 'ephemerals_count', ...RESET_BY_RESTART],
+    limits: { warn: 50, critical: 90, unit: '%' },
+    expectedInMaintenance: false,
+    event: true,
+    // The loss counts as undone once half of the missing znodes are back.
+    lasts: ({ before, now, interrupted }, { members }) =>
+      interrupted === true &&
+      members.some((member) => {
+        const count = userZnodes(metric(member, 'znode_count') ?? Infinity, metric(member, 'ephemerals_count'))
+        return count < (Number(before) + Number(now)) / 2
+      }),
+    *check(view, limits) {
+      const member = view.leader ?? view.members.find((one) => stateOf(one) === 'standalone')
+      const count = member === undefined ? null : metric(member, 'znode_count')
+      const earlier = lastCounted(view)
+      if (member === undefined || count === null || earlier.length === 0) return
+      const before = Math.max(
+        ...earlier.map(({ metrics }) => userZnodes(metrics.znode_count!, metrics.ephemerals_count)),
+      )
+      const now = userZnodes(count, metric(member, 'ephemerals_count'))
+      const percent = ((before - now) * 100) / before
+      const reached = before < MIN_ZNODES ? null : severityOf(percent, limits)
+      if (reached === null) return
+      const isInterrupted = wasInterrupted(member, earlier, view)
+      const mayBeEphemeral = now > 0 && earlier.some(({ metrics }) => metrics.ephemerals_count === undefined)
+      const isProven = isInterrupted && !mayBeEphemeral
+      const when = isInterrupted ? ', across a restart or an election' : ''
+      yield {
+        // Clients may drain a queue, but they seldom delete every znode.
+        severity: isProven ? reached : isInterrupted || now === 0 ? 'warning' : 'info',
+        message: `${before - now} of ${before} znodes disappeared since the previous run${when}${mayBeEphemeral ? '; some may have been ephemeral' : ''}`,
+        evidence: { before, now, percent: rounded(percent), interrupted: isInterrupted },
+      }
+    },
+  }),
+  memberRule({
     code: 'health.zxid-lag',
     summary: 'A member is far behind the leader.',
     cause: "The member's disk or network cannot keep up with the write rate.",
@@ -144,26 +139,21 @@ const zxidLag = memberRule(
     source: 'zxids of the same epoch; members are queried at slightly different times',
     limits: { warn: 1000, critical: 500, unit: '' },
     storedMetrics: ['lag'],
-  },
-  function* (member, view, { warn, critical }) {
-    const lag = lagOf(member, view)
-    if (lag === null || !['following', 'observing'].includes(stateOf(member))) return
-    const before = view.lastSample(member)?.metrics.lag ?? null
-    const grows = before !== null && lag > before
-    const isFarBehind = warn !== null && lag >= warn
-    // A sample may fall between a write and its commit on this member, so only a growing lag counts.
-    const mayBeLost = grows && critical !== null && lag >= critical
-    if (!isFarBehind && !mayBeLost) return
-    const sustained = isSustained(view, 'health.zxid-lag', member)
-    const severity = mayBeLost && sustained ? 'error' : grows && isFarBehind ? 'warning' : 'info'
-    yield { severity, message: `the server is ${lag} transactions behind the leader`, evidence: { lag, before } }
-  },
-)
-
-const ZXID_COUNTER_LIMIT = 2 ** 32
-
-const zxidRollover = rule(
-  {
+    *check(member, view, { warn, critical }) {
+      const lag = lagOf(member, view)
+      if (lag === null || !['following', 'observing'].includes(stateOf(member))) return
+      const before = view.lastSample(member)?.metrics.lag ?? null
+      const grows = before !== null && lag > before
+      const isFarBehind = warn !== null && lag >= warn
+      // A sample may fall between a write and its commit on this member, so only a growing lag counts.
+      const mayBeLost = grows && critical !== null && lag >= critical
+      if (!isFarBehind && !mayBeLost) return
+      const sustained = isSustained(view, 'health.zxid-lag', member)
+      const severity = mayBeLost && sustained ? 'error' : grows && isFarBehind ? 'warning' : 'info'
+      yield { severity, message: `the server is ${lag} transactions behind the leader`, evidence: { lag, before } }
+    },
+  }),
+  rule({
     code: 'health.zxid-rollover',
     summary: 'The zxid counter is close to overflow.',
     cause: 'The counter has 32 bits. On overflow the leader steps down, causing an unplanned election.',
@@ -172,28 +162,26 @@ const zxidRollover = rule(
     source: 'ZOOKEEPER-1277, Leader.propose',
     limits: { warn: 80, critical: 95, unit: '%' },
     storedMetrics: ['counter', 'epoch'],
-  },
-  function* (view, limits) {
-    const { leader } = view
-    const zxid = leader?.answer?.zxid ?? null
-    if (leader === null || zxid === null) return
-    const counter = Number(counterOf(zxid))
-    const percent = (counter * 100) / ZXID_COUNTER_LIMIT
-    const previous = view.lastSample(leader)?.metrics
-    const elapsedMs = view.elapsedMs(leader) ?? 0
-    const sameEpoch = previous?.epoch === Number(epochOf(zxid))
-    const increase = sameEpoch && elapsedMs > 0 ? counter - (previous?.counter ?? counter) : 0
-    const daysLeft = increase > 0 ? ((ZXID_COUNTER_LIMIT - counter) / increase) * (elapsedMs / DAY_MS) : null
-    const forecastSeverity = daysLeft === null ? null : daysLeft < 1 ? 'error' : daysLeft < 7 ? 'warning' : null
-    const severity =
-      severityOf(percent, limits) === 'error' ? 'error' : (forecastSeverity ?? severityOf(percent, limits))
-    if (severity === null) return
-    const days = daysLeft === null ? '' : `; ${rounded(daysLeft)} days are left at the current rate`
-    // Round down, because the counter never reaches 100%.
-    const reached = Math.floor(percent * 100) / 100
-    const message = `the zxid counter has reached ${reached}%${days}`
-    yield { severity, message, evidence: { counter, percent: reached, daysLeft } }
-  },
-)
-
-export const HISTORY_RULES: readonly Rule[] = [epochDiffers, zxidBack, treeShrank, zxidLag, zxidRollover]
+    *check(view, limits) {
+      const { leader } = view
+      const zxid = leader?.answer?.zxid ?? null
+      if (leader === null || zxid === null) return
+      const counter = Number(counterOf(zxid))
+      const percent = (counter * 100) / ZXID_COUNTER_LIMIT
+      const previous = view.lastSample(leader)?.metrics
+      const elapsedMs = view.elapsedMs(leader) ?? 0
+      const sameEpoch = previous?.epoch === Number(epochOf(zxid))
+      const increase = sameEpoch && elapsedMs > 0 ? counter - (previous?.counter ?? counter) : 0
+      const daysLeft = increase > 0 ? ((ZXID_COUNTER_LIMIT - counter) / increase) * (elapsedMs / DAY_MS) : null
+      const forecastSeverity = daysLeft === null ? null : daysLeft < 1 ? 'error' : daysLeft < 7 ? 'warning' : null
+      const severity =
+        severityOf(percent, limits) === 'error' ? 'error' : (forecastSeverity ?? severityOf(percent, limits))
+      if (severity === null) return
+      const days = daysLeft === null ? '' : `; ${rounded(daysLeft)} days are left at the current rate`
+      // Round down, because the counter never reaches 100%.
+      const reached = Math.floor(percent * 100) / 100
+      const message = `the zxid counter has reached ${reached}%${days}`
+      yield { severity, message, evidence: { counter, percent: reached, daysLeft } }
+    },
+  }),
+]

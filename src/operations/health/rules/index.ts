@@ -2,25 +2,21 @@
 
 import type { Rule } from '../rule.ts'
 import { BACKUP_RULES } from './backups.ts'
-import { certificateExpiry } from './certificate-expiry.ts'
-import { clockOffset } from './clock-offset.ts'
-import { digestMismatches } from './digest-mismatches.ts'
-import { ephemeralsDiffer } from './ephemerals-differ.ts'
 import { HISTORY_RULES } from './history.ts'
 import { INTERRUPTION_RULES } from './interruptions.ts'
 import { LATENCY_RULES } from './latency.ts'
-import { learnersStuck } from './learners-stuck.ts'
 import { MEMBERSHIP_RULES } from './membership.ts'
 import { NEXT_START_RULES } from './next-start.ts'
 import { QUORUM_RULES } from './quorum.ts'
 import { REACHABILITY_RULES } from './reachability.ts'
 import { REJECTION_RULES } from './rejections.ts'
 import { RELEASE_RULES } from './releases.ts'
+import { REPLICATION_RULES } from './replication.ts'
 import { RESOURCE_RULES } from './resources.ts'
+import { SERVER_ERROR_RULES } from './server-errors.ts'
 import { SERVING_RULES } from './serving.ts'
-import { unrecoverableErrors } from './unrecoverable-errors.ts'
+import { TIME_RULES } from './time.ts'
 import { VISIBILITY_RULES } from './visibility.ts'
-import { znodesDiffer } from './znodes-differ.ts'
 
 export const RULES: readonly Rule[] = [
   ...QUORUM_RULES,
@@ -28,19 +24,15 @@ export const RULES: readonly Rule[] = [
   ...SERVING_RULES,
   ...MEMBERSHIP_RULES,
   ...HISTORY_RULES,
-  znodesDiffer,
-  ephemeralsDiffer,
-  learnersStuck,
+  ...REPLICATION_RULES,
   ...INTERRUPTION_RULES,
   ...RELEASE_RULES,
   ...LATENCY_RULES,
   ...RESOURCE_RULES,
-  certificateExpiry,
-  clockOffset,
+  ...TIME_RULES,
   ...NEXT_START_RULES,
   ...REJECTION_RULES,
   ...BACKUP_RULES,
-  digestMismatches,
-  unrecoverableErrors,
+  ...SERVER_ERROR_RULES,
   ...VISIBILITY_RULES,
 ]

@@ -8,72 +8,7 @@ import type { HealthView } from '../view.ts'
 
 const FREQUENT_PER_HOUR = 3
 
-const leaderChanged = rule(
-  {
-    code: 'health.leader-changed',
-    summary: 'The leader changed since the previous run.',
-    cause: 'The previous leader was restarted, crashed, paused too long, or lost its followers.',
-    evidence: 'Both leaders and the number of changes in the last hour.',
-    remedy:
-      'If the previous leader was not restarted, check its log around that time for slow fsyncs, pauses and network errors.',
-    source: 'the leader of the previous run, from the state file',
-    event: true,
-  },
-  function* ({ leader, before, at }) {
-    const now = leader === null ? null : idOf(leader)
-    if (leader === null || before === null || before.leader === null || now === before.leader) return
-    const recent = before.leaderChanges.filter((time) => at.getTime() - Date.parse(time) < 3_600_000).length + 1
-    const times = recent === 1 ? '' : `; ${recent} changes within an hour`
-    const message = `the leader changed from server ${before.leader} to ${memberName(leader)} since the previous run${times}`
-    const evidence = { leader: now, before: before.leader, changesInHour: recent }
-    yield { severity: recent >= FREQUENT_PER_HOUR ? 'error' : 'warning', message, evidence }
-  },
-)
-
 const RECENT_ELECTION_MS = 5 * 60_000
-
-const leaderYoung = rule(
-  {
-    code: 'health.leader-young',
-    summary: 'The leader was elected less than five minutes ago.',
-    cause: 'A recent election. This is expected after a restart; otherwise it indicates a problem.',
-    evidence: "The leader's uptime.",
-    remedy: 'Use a state file (--state) to have leader changes reported as health.leader-changed.',
-    source: 'leader_uptime (3.6 and later)',
-  },
-  function* ({ leader, isEnsemble, expected }) {
-    const uptimeMs = leader === null ? null : metric(leader, 'leader_uptime')
-    if (!isEnsemble || leader === null || uptimeMs === null || uptimeMs >= RECENT_ELECTION_MS) return
-    const message = `${memberName(leader)} has been the leader for only ${Math.round(uptimeMs / 1000)} s`
-    const remedy = expected.stateless ? undefined : "If nothing was restarted, read the previous leader's log."
-    yield { severity: 'info', message, remedy, evidence: { leaderUptimeMs: uptimeMs } }
-  },
-)
-
-const elections = memberRule(
-  {
-    code: 'health.elections',
-    summary: 'A member entered leader election since the previous run.',
-    cause: 'The member lost its leader or its followers: a restart, a pause, a network problem or slow disks.',
-    evidence: 'The number of elections.',
-    remedy: 'If nothing was restarted, search the server log for "LOOKING" and read the preceding lines.',
-    source: 'looking_count (3.6 and later), or the epoch of the zxid',
-    storedMetrics: ['looking_count'],
-    counts: ['looking_count'],
-    event: true,
-  },
-  function* (member, view) {
-    const times = view.delta(member, 'looking_count')
-    if (times === null || times < 1) return yield* epochChange(member, view)
-    const perHour = view.within(member, 'looking_count', 3_600_000) ?? 0
-    const message = `the server entered leader election ${times === 1 ? 'once' : `${times} times`} ${view.since(member)}`
-    yield {
-      severity: perHour >= FREQUENT_PER_HOUR ? 'error' : 'warning',
-      message,
-      evidence: { times, perHour: rounded(perHour) },
-    }
-  },
-)
 
 /** Reports, once per ensemble, an election that re-elected the leader and appears in no counter (a full restart). */
 function epochChange(member: ObservedMember, view: HealthView): readonly Issue[] {
@@ -100,8 +35,66 @@ const PROCESS_COUNTERS = [
 /** This counter is also reset by srst, and on all members by an election. */
 const ROLE_COUNTER = 'packets_received'
 
-const restarted = memberRule(
-  {
+const MIN_SESSIONS = 10
+
+export const INTERRUPTION_RULES: readonly Rule[] = [
+  rule({
+    code: 'health.leader-changed',
+    summary: 'The leader changed since the previous run.',
+    cause: 'The previous leader was restarted, crashed, paused too long, or lost its followers.',
+    evidence: 'Both leaders and the number of changes in the last hour.',
+    remedy:
+      'If the previous leader was not restarted, check its log around that time for slow fsyncs, pauses and network errors.',
+    source: 'the leader of the previous run, from the state file',
+    event: true,
+    *check({ leader, before, at }) {
+      const now = leader === null ? null : idOf(leader)
+      if (leader === null || before === null || before.leader === null || now === before.leader) return
+      const recent = before.leaderChanges.filter((time) => at.getTime() - Date.parse(time) < 3_600_000).length + 1
+      const times = recent === 1 ? '' : `; ${recent} changes within an hour`
+      const message = `the leader changed from server ${before.leader} to ${memberName(leader)} since the previous run${times}`
+      const evidence = { leader: now, before: before.leader, changesInHour: recent }
+      yield { severity: recent >= FREQUENT_PER_HOUR ? 'error' : 'warning', message, evidence }
+    },
+  }),
+  rule({
+    code: 'health.leader-young',
+    summary: 'The leader was elected less than five minutes ago.',
+    cause: 'A recent election. This is expected after a restart; otherwise it indicates a problem.',
+    evidence: "The leader's uptime.",
+    remedy: 'Use a state file (--state) to have leader changes reported as health.leader-changed.',
+    source: 'leader_uptime (3.6 and later)',
+    *check({ leader, isEnsemble, expected }) {
+      const uptimeMs = leader === null ? null : metric(leader, 'leader_uptime')
+      if (!isEnsemble || leader === null || uptimeMs === null || uptimeMs >= RECENT_ELECTION_MS) return
+      const message = `${memberName(leader)} has been the leader for only ${Math.round(uptimeMs / 1000)} s`
+      const remedy = expected.stateless ? undefined : "If nothing was restarted, read the previous leader's log."
+      yield { severity: 'info', message, remedy, evidence: { leaderUptimeMs: uptimeMs } }
+    },
+  }),
+  memberRule({
+    code: 'health.elections',
+    summary: 'A member entered leader election since the previous run.',
+    cause: 'The member lost its leader or its followers: a restart, a pause, a network problem or slow disks.',
+    evidence: 'The number of elections.',
+    remedy: 'If nothing was restarted, search the server log for "LOOKING" and read the preceding lines.',
+    source: 'looking_count (3.6 and later), or the epoch of the zxid',
+    storedMetrics: ['looking_count'],
+    counts: ['looking_count'],
+    event: true,
+    *check(member, view) {
+      const times = view.delta(member, 'looking_count')
+      if (times === null || times < 1) return yield* epochChange(member, view)
+      const perHour = view.within(member, 'looking_count', 3_600_000) ?? 0
+      const message = `the server entered leader election ${times === 1 ? 'once' : `${times} times`} ${view.since(member)}`
+      yield {
+        severity: perHour >= FREQUENT_PER_HOUR ? 'error' : 'warning',
+        message,
+        evidence: { times, perHour: rounded(perHour) },
+      }
+    },
+  }),
+  memberRule({
     code: 'health.restarted',
     summary: 'A server restarted since the previous run.',
     cause: 'The server was restarted manually, or crashed and was restarted by its supervisor.',
@@ -111,25 +104,20 @@ const restarted = memberRule(
       'process counters that decreased since the previous run (3.6 and later); otherwise packets_received, if the leader is unchanged',
     storedMetrics: [...PROCESS_COUNTERS, ROLE_COUNTER],
     event: true,
-  },
-  function* (member, view) {
-    const now = member.answer!.metrics
-    const previous = view.lastSample(member)?.metrics
-    const leader = view.leader === null ? null : idOf(view.leader)
-    const hasProcessCounters = PROCESS_COUNTERS.some((name) => now.has(name))
-    const counters = hasProcessCounters ? PROCESS_COUNTERS : leader === view.before?.leader ? [ROLE_COUNTER] : []
-    const resetCounter = counters.find((name) => (now.get(name) ?? Infinity) < (previous?.[name] ?? 0))
-    if (resetCounter === undefined) return
-    const evidence = { counter: resetCounter, before: previous?.[resetCounter], now: now.get(resetCounter) }
-    const what = hasProcessCounters ? 'the server restarted' : 'the server restarted or lost its leader'
-    yield { severity: 'warning', message: `${what} ${view.since(member)}`, evidence }
-  },
-)
-
-const MIN_SESSIONS = 10
-
-const sessionsCollapse = rule(
-  {
+    *check(member, view) {
+      const now = member.answer!.metrics
+      const previous = view.lastSample(member)?.metrics
+      const leader = view.leader === null ? null : idOf(view.leader)
+      const hasProcessCounters = PROCESS_COUNTERS.some((name) => now.has(name))
+      const counters = hasProcessCounters ? PROCESS_COUNTERS : leader === view.before?.leader ? [ROLE_COUNTER] : []
+      const resetCounter = counters.find((name) => (now.get(name) ?? Infinity) < (previous?.[name] ?? 0))
+      if (resetCounter === undefined) return
+      const evidence = { counter: resetCounter, before: previous?.[resetCounter], now: now.get(resetCounter) }
+      const what = hasProcessCounters ? 'the server restarted' : 'the server restarted or lost its leader'
+      yield { severity: 'warning', message: `${what} ${view.since(member)}`, evidence }
+    },
+  }),
+  rule({
     code: 'health.sessions-collapse',
     summary: 'Most sessions have ended since the previous run.',
     cause: 'A long pause, a network failure or a restart expired the sessions. Clients will reconnect all at once.',
@@ -139,19 +127,17 @@ const sessionsCollapse = rule(
     storedMetrics: ['global_sessions'],
     limits: { warn: 50, critical: null, unit: '%' },
     event: true,
-  },
-  function* ({ leader, lastSample, members, before }, { warn }) {
-    if (leader === null || warn === null) return
-    const now = metric(leader, 'global_sessions')
-    // A member that did not respond in the previous run has an older count.
-    const last = members.map(lastSample).filter((sample) => sample?.at === before?.at)
-    const previous = Math.max(0, ...last.map((sample) => sample?.metrics.global_sessions ?? 0))
-    if (now === null || previous < MIN_SESSIONS) return
-    const lost = ((previous - now) * 100) / previous
-    if (lost < warn) return
-    const message = `${previous - now} of ${previous} sessions ended since the previous run`
-    yield { severity: 'warning', message, evidence: { before: previous, now, percent: rounded(lost) } }
-  },
-)
-
-export const INTERRUPTION_RULES: readonly Rule[] = [leaderChanged, leaderYoung, elections, restarted, sessionsCollapse]
+    *check({ leader, lastSample, members, before }, { warn }) {
+      if (leader === null || warn === null) return
+      const now = metric(leader, 'global_sessions')
+      // A member that did not respond in the previous run has an older count.
+      const last = members.map(lastSample).filter((sample) => sample?.at === before?.at)
+      const previous = Math.max(0, ...last.map((sample) => sample?.metrics.global_sessions ?? 0))
+      if (now === null || previous < MIN_SESSIONS) return
+      const lost = ((previous - now) * 100) / previous
+      if (lost < warn) return
+      const message = `${previous - now} of ${previous} sessions ended since the previous run`
+      yield { severity: 'warning', message, evidence: { before: previous, now, percent: rounded(lost) } }
+    },
+  }),
+]

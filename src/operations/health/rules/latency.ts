@@ -20,62 +20,6 @@ import type { HealthView } from '../view.ts'
 
 const DEFAULT_WARN_MS = 1000
 
-const slowAnswer = memberRule(
-  {
-    code: 'health.slow-answer',
-    summary: 'A member responds slowly to the health check.',
-    cause: 'A busy or pausing JVM, a slow network, or an interface that was tried first and did not respond.',
-    evidence: 'The response time.',
-    remedy: "Compare with the member's request latency and JVM pauses, and check which interface responded.",
-    source: 'the time from the first query to the last byte of the response',
-    limits: { warn: DEFAULT_WARN_MS, critical: null, unit: 'ms' },
-  },
-  function* (member, view, { warn, critical }) {
-    const value = member.answer!.answerMs
-    const reached = severityOf(value, { warn, critical })
-    if (reached === null) return
-    // Without a state file, a threshold that the user set would never take effect unless it applied at once.
-    const immediate = view.expected.stateless && (reached === 'error' || warn !== DEFAULT_WARN_MS)
-    const severity = immediate || isSustained(view, 'health.slow-answer', member) ? reached : lowerSeverity(reached)
-    yield {
-      severity,
-      message: `the response to this check took ${rounded(value)} ms`,
-      evidence: { value, warn, critical },
-    }
-  },
-)
-
-const avgLatency = memberRule(
-  {
-    code: 'health.avg-latency',
-    summary: 'The average request latency is high.',
-    cause: 'A slow transaction log device, packet loss between members, an overloaded leader, or JVM pauses.',
-    evidence:
-      'The average since the previous run or during the check. Servers before 3.6, and those that allow only srvr, report only the average since their last role change, from which a lower bound for the recent requests is derived.',
-    remedy: 'Check the fsync times, the links between the members, JVM pauses and the load from clients.',
-    source: 'readlatency and updatelatency (3.6 and later), else avg_latency',
-    limits: { warn: 50, critical: 200, unit: 'ms' },
-    storedMetrics: [...countersOf(REQUESTS), 'avg_latency', 'packets_received'],
-  },
-  function* (member, view, limits) {
-    const latency = latencyOf(member, view, REQUESTS, limits)
-    const issue = slowIssue(latency, 'a request', limits)
-    if (issue !== undefined) return yield { ...issue, remedy: slowWriteRemedy(view) }
-    const overall = metric(member, 'avg_latency')
-    const hasFewRequests = (metric(member, 'packets_received') ?? Infinity) < REQUESTS.enough
-    if (latency.kind !== 'unreported' || overall === null || hasFewRequests) return
-    const recent = lowerBound(member, view, overall)
-    const severity = recent === null ? null : severityOf(recent, limits)
-    if (severity !== null) {
-      const message = `a request took at least ${rounded(recent!)} ms on average ${view.since(member)}`
-      yield { severity, message, evidence: { value: recent, ...limits } }
-    } else if (severityOf(overall, limits) !== null) {
-      const message = `the average request latency is ${rounded(overall)} ms since the last role change`
-      yield { severity: 'info', message, evidence: { value: overall, ...limits } }
-    }
-  },
-)
-
 /**
  * A lower bound on the average since the previous run. Old servers round the overall average to milliseconds. The packets include
  * four-letter words, which have no latency, so only a rising average shows slow requests, and none was slower than the maximum.
@@ -90,8 +34,61 @@ function lowerBound(member: ObservedMember, view: HealthView, overall: number): 
   return bound > (metric(member, 'max_latency') ?? Infinity) ? overall : bound
 }
 
-const updateLatency = memberRule(
-  {
+/** The pause monitor always oversleeps slightly, so the sum also grows on a healthy server. */
+const DRIFT_MS = 200
+
+export const LATENCY_RULES: readonly Rule[] = [
+  memberRule({
+    code: 'health.slow-answer',
+    summary: 'A member responds slowly to the health check.',
+    cause: 'A busy or pausing JVM, a slow network, or an interface that was tried first and did not respond.',
+    evidence: 'The response time.',
+    remedy: "Compare with the member's request latency and JVM pauses, and check which interface responded.",
+    source: 'the time from the first query to the last byte of the response',
+    limits: { warn: DEFAULT_WARN_MS, critical: null, unit: 'ms' },
+    *check(member, view, { warn, critical }) {
+      const value = member.answer!.answerMs
+      const reached = severityOf(value, { warn, critical })
+      if (reached === null) return
+      // Without a state file, a threshold that the user set would never take effect unless it applied at once.
+      const immediate = view.expected.stateless && (reached === 'error' || warn !== DEFAULT_WARN_MS)
+      const severity = immediate || isSustained(view, 'health.slow-answer', member) ? reached : lowerSeverity(reached)
+      yield {
+        severity,
+        message: `the response to this check took ${rounded(value)} ms`,
+        evidence: { value, warn, critical },
+      }
+    },
+  }),
+  memberRule({
+    code: 'health.avg-latency',
+    summary: 'The average request latency is high.',
+    cause: 'A slow transaction log device, packet loss between members, an overloaded leader, or JVM pauses.',
+    evidence:
+      'The average since the previous run or during the check. Servers before 3.6, and those that allow only srvr, report only the average since their last role change, from which a lower bound for the recent requests is derived.',
+    remedy: 'Check the fsync times, the links between the members, JVM pauses and the load from clients.',
+    source: 'readlatency and updatelatency (3.6 and later), else avg_latency',
+    limits: { warn: 50, critical: 200, unit: 'ms' },
+    storedMetrics: [...countersOf(REQUESTS), 'avg_latency', 'packets_received'],
+    *check(member, view, limits) {
+      const latency = latencyOf(member, view, REQUESTS, limits)
+      const issue = slowIssue(latency, 'a request', limits)
+      if (issue !== undefined) return yield { ...issue, remedy: slowWriteRemedy(view) }
+      const overall = metric(member, 'avg_latency')
+      const hasFewRequests = (metric(member, 'packets_received') ?? Infinity) < REQUESTS.enough
+      if (latency.kind !== 'unreported' || overall === null || hasFewRequests) return
+      const recent = lowerBound(member, view, overall)
+      const severity = recent === null ? null : severityOf(recent, limits)
+      if (severity !== null) {
+        const message = `a request took at least ${rounded(recent!)} ms on average ${view.since(member)}`
+        yield { severity, message, evidence: { value: recent, ...limits } }
+      } else if (severityOf(overall, limits) !== null) {
+        const message = `the average request latency is ${rounded(overall)} ms since the last role change`
+        yield { severity: 'info', message, evidence: { value: overall, ...limits } }
+      }
+    },
+  }),
+  memberRule({
     code: 'health.update-latency',
     summary: 'Writes are slow.',
     cause:
@@ -103,24 +100,21 @@ const updateLatency = memberRule(
     source: 'the change in the sum and count of updatelatency (3.6 and later), or a session, which a quorum must log',
     limits: { warn: 100, critical: 1000, unit: 'ms' },
     storedMetrics: countersOf(WRITES),
-  },
-  function* (member, view, limits) {
-    const { member: probed, ms = 0 } = view.measured?.write ?? {}
-    const severity = probed === memberKey(member) ? severityOf(ms, limits) : null
-    if (severity !== null) {
-      const message = `a write took at least ${rounded(ms)} ms during this check (opening a session)`
-      const evidence = { value: ms, warn: limits.warn, critical: limits.critical }
-      return yield { severity, message, evidence, remedy: slowWriteRemedy(view) }
-    }
-    const issue =
-      slowIssue(latencyOf(member, view, WRITES, limits), 'a write', limits) ??
-      percentileNote(member, 'updatelatency', 'write latency', limits)
-    if (issue !== undefined) yield { remedy: slowWriteRemedy(view), ...issue }
-  },
-)
-
-const readLatency = memberRule(
-  {
+    *check(member, view, limits) {
+      const { member: probed, ms = 0 } = view.measured?.write ?? {}
+      const severity = probed === memberKey(member) ? severityOf(ms, limits) : null
+      if (severity !== null) {
+        const message = `a write took at least ${rounded(ms)} ms during this check (opening a session)`
+        const evidence = { value: ms, warn: limits.warn, critical: limits.critical }
+        return yield { severity, message, evidence, remedy: slowWriteRemedy(view) }
+      }
+      const issue =
+        slowIssue(latencyOf(member, view, WRITES, limits), 'a write', limits) ??
+        percentileNote(member, 'updatelatency', 'write latency', limits)
+      if (issue !== undefined) yield { remedy: slowWriteRemedy(view), ...issue }
+    },
+  }),
+  memberRule({
     code: 'health.read-latency',
     summary: 'Reads are slow.',
     cause: 'Reads are served from memory, so the cause is CPU load, JVM pauses or very large child lists.',
@@ -130,17 +124,14 @@ const readLatency = memberRule(
     source: 'the change in the sum and count of readlatency (3.6 and later)',
     limits: { warn: 20, critical: 200, unit: 'ms' },
     storedMetrics: countersOf(READS),
-  },
-  function* (member, view, limits) {
-    const issue =
-      slowIssue(latencyOf(member, view, READS, limits), 'a read', limits) ??
-      percentileNote(member, 'readlatency', 'read latency', limits)
-    if (issue !== undefined) yield issue
-  },
-)
-
-const outstanding = limitRule(
-  {
+    *check(member, view, limits) {
+      const issue =
+        slowIssue(latencyOf(member, view, READS, limits), 'a read', limits) ??
+        percentileNote(member, 'readlatency', 'read latency', limits)
+      if (issue !== undefined) yield issue
+    },
+  }),
+  limitRule({
     code: 'health.outstanding',
     summary: 'Requests are queuing up.',
     cause: 'The server cannot keep up with the requests: slow disks, a slow leader, or a client that floods it.',
@@ -150,13 +141,10 @@ const outstanding = limitRule(
     source: 'outstanding_requests',
     limits: { warn: 10, critical: 50, unit: '' },
     sustained: true,
-  },
-  (member) => metric(member, 'outstanding_requests'),
-  (value) => `${value} requests are outstanding`,
-)
-
-const fsyncMean = memberRule(
-  {
+    value: (member) => metric(member, 'outstanding_requests'),
+    message: (value) => `${value} requests are outstanding`,
+  }),
+  memberRule({
     code: 'health.fsync-mean',
     summary: 'The transaction log device is slow.',
     cause: 'A shared or spinning disk, snapshots on the same device, or a noisy neighbor.',
@@ -165,15 +153,12 @@ const fsyncMean = memberRule(
     source: 'the change in the sum and count of fsynctime (3.6 and later)',
     limits: { ...FSYNC_LIMITS, unit: 'ms' },
     storedMetrics: countersOf(FSYNCS),
-  },
-  function* (member, view, limits) {
-    const issue = slowIssue(latencyOf(member, view, FSYNCS, limits), 'an fsync', limits)
-    if (issue !== undefined) yield issue
-  },
-)
-
-const fsyncSlow = limitRule(
-  {
+    *check(member, view, limits) {
+      const issue = slowIssue(latencyOf(member, view, FSYNCS, limits), 'an fsync', limits)
+      if (issue !== undefined) yield issue
+    },
+  }),
+  limitRule({
     code: 'health.fsync-slow',
     summary: 'Some fsyncs took longer than a second.',
     cause: 'The transaction log device stalls.',
@@ -185,20 +170,14 @@ const fsyncSlow = limitRule(
     storedMetrics: ['fsync_threshold_exceed_count'],
     counts: ['fsync_threshold_exceed_count'],
     event: true,
-  },
-  (member, view) => {
-    // Earlier slow fsyncs add to the severity only while new ones occur.
-    if (!view.delta(member, 'fsync_threshold_exceed_count')) return null
-    return Math.max(1, view.within(member, 'fsync_threshold_exceed_count', 300_000)!)
-  },
-  (value) => `${value} fsyncs in five minutes exceeded fsync.warningthresholdms`,
-)
-
-/** The pause monitor always oversleeps slightly, so the sum also grows on a healthy server. */
-const DRIFT_MS = 200
-
-const jvmPause = limitRule(
-  {
+    value: (member, view) => {
+      // Earlier slow fsyncs add to the severity only while new ones occur.
+      if (!view.delta(member, 'fsync_threshold_exceed_count')) return null
+      return Math.max(1, view.within(member, 'fsync_threshold_exceed_count', 300_000)!)
+    },
+    message: (value) => `${value} fsyncs in five minutes exceeded fsync.warningthresholdms`,
+  }),
+  limitRule({
     code: 'health.jvm-pause',
     summary: 'The JVM paused.',
     cause: 'Garbage collection with too small or too large a heap, swapping, or a frozen host.',
@@ -209,26 +188,15 @@ const jvmPause = limitRule(
     storedMetrics: ['sum_jvm_pause_time_ms', 'max_jvm_pause_time_ms'],
     counts: ['sum_jvm_pause_time_ms'],
     event: true,
-  },
-  (member, view) => {
-    const increase = view.delta(member, 'sum_jvm_pause_time_ms')
-    if (increase === null) return null
-    // Earlier pauses count only while new ones occur.
-    const all = increase < DRIFT_MS ? increase : view.within(member, 'sum_jvm_pause_time_ms', 300_000)!
-    const isLongest = (view.delta(member, 'max_jvm_pause_time_ms') ?? 0) > 0
-    const longest = isLongest ? metric(member, 'max_jvm_pause_time_ms')! : 0
-    return Math.max(all, longest)
-  },
-  (value) => `the JVM paused for at least ${value} within five minutes`,
-)
-
-export const LATENCY_RULES: readonly Rule[] = [
-  slowAnswer,
-  avgLatency,
-  updateLatency,
-  readLatency,
-  outstanding,
-  fsyncMean,
-  fsyncSlow,
-  jvmPause,
+    value: (member, view) => {
+      const increase = view.delta(member, 'sum_jvm_pause_time_ms')
+      if (increase === null) return null
+      // Earlier pauses count only while new ones occur.
+      const all = increase < DRIFT_MS ? increase : view.within(member, 'sum_jvm_pause_time_ms', 300_000)!
+      const isLongest = (view.delta(member, 'max_jvm_pause_time_ms') ?? 0) > 0
+      const longest = isLongest ? metric(member, 'max_jvm_pause_time_ms')! : 0
+      return Math.max(all, longest)
+    },
+    message: (value) => `the JVM paused for at least ${value} within five minutes`,
+  }),
 ]

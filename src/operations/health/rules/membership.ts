@@ -12,167 +12,21 @@ import { hostText } from '../../../support/host-port.ts'
 import { idsOf, memberRule, metric, namesOf, type Rule, rule } from '../rule.ts'
 import { votersAmong } from '../view.ts'
 
-const wrongId = memberRule(
-  {
-    code: 'health.wrong-id',
-    summary: 'A server reports an unexpected id.',
-    cause: 'A copied myid file, swapped addresses, or an outdated inventory.',
-    evidence: 'The expected and the reported id.',
-    remedy: 'Compare myid with the server.N entries. Never run two members with the same id at the same time.',
-    source: 'serverId from conf or the AdminServer',
-    expectedInMaintenance: false,
-  },
-  function* ({ address, answer }) {
-    const reportedId = answer?.id ?? null
-    if (reportedId === null || address.id === null || reportedId === address.id) return
-    // A standalone server reports id 0 whatever its myid is.
-    if (answer?.state === 'standalone' && reportedId === 0) return
-    const message = `the server reports id ${reportedId}`
-    yield { severity: 'error', message, evidence: { expected: address.id, said: reportedId } }
-  },
-)
-
-const sameId = rule(
-  {
-    code: 'health.same-id',
-    summary: 'Two addresses report the same server id.',
-    cause: 'One server is listed twice (an alias or a load balancer), or two servers share a myid.',
-    evidence: 'The id and the addresses that report it.',
-    remedy: 'List each member once. If these are two processes, correct the myid of one.',
-    source: 'serverId from conf or the AdminServer',
-  },
-  function* ({ members }) {
-    // A standalone server has no id and reports 0.
-    const groups = groupBy(members, ({ answer }) =>
-      answer?.id == null || answer.state === 'standalone' ? undefined : String(answer.id),
-    )
-    for (const [id, duplicates] of groups) {
-      if (duplicates.length < 2) continue
-      const addresses = duplicates.map(({ address }) =>
-        hostText(address.host, address.clientPort ?? address.securePort),
-      )
-      const message = `${addresses.join(' and ')} both answer as server ${id}`
-      yield {
-        severity: 'warning',
-        member: duplicates[1],
-        message,
-        evidence: { id, places: addresses, members: namesOf(duplicates) },
-      }
-    }
-  },
-)
-
-const roleDiffers = memberRule(
-  {
-    code: 'health.role-differs',
-    summary: "A member's role differs from its configured role.",
-    cause: "peerType in the member's zoo.cfg differs, or the member runs with an old configuration.",
-    evidence: 'The configured role and the actual state.',
-    remedy: 'Correct peerType or the server list of the member, and apply it with "zkops roll restart".',
-    source: 'QuorumPeer.learnerType',
-  },
-  function* (member) {
-    const state = stateOf(member)
-    const votes = state === 'leading' || state === 'following'
-    if (member.address.role === null || !(votes || state === 'observing')) return
-    if ((member.address.role === 'participant') === votes) return
-    const message = `the server is ${state}, but its configured role is ${member.address.role}`
-    yield { severity: 'warning', message, evidence: { role: member.address.role, state } }
-  },
-)
-
 const ERROR_AFTER_MS = 60_000
-
-const configDiffers = rule(
-  {
-    code: 'health.config-differs',
-    summary: 'Members disagree about the ensemble membership.',
-    cause: 'A reconfiguration has not reached all members, or their configuration files differ.',
-    evidence: 'The entries that differ, and the configuration version of each member.',
-    remedy: `After a reconfiguration, wait a minute. Otherwise a member may have writes that the others lack. ${ASK_DIAGNOSE}`,
-    source: 'conf, voting_view or /zookeeper/config of each member',
-  },
-  function* (view) {
-    const { members } = view
-    const byList = listGroups(members).map((group) => group.members)
-    const byVersion = groupBy(members, ({ answer }) =>
-      answer?.membership?.from === 'conf' ? String(answer.membership.version) : undefined,
-    )
-    const [common, ...others] = byList.length > 1 ? byList : [...byVersion.values()].sort((a, b) => b.length - a.length)
-    const divergent = others.flat()
-    if (divergent.length === 0) return
-    const versions = members.map(({ answer }) => answer?.membership?.version ?? null)
-    const severity = view.breach('health.config-differs', null).forMs > ERROR_AFTER_MS ? 'error' : 'warning'
-    const message =
-      differingLists(members) ??
-      `${namesOf(divergent)} ${divergent.length === 1 ? 'has' : 'have'} a different configuration version than ${namesOf(common!)}`
-    yield { severity, message, evidence: { odd: idsOf(divergent), versions } }
-  },
-)
-
-const membersDiffer = rule(
-  {
-    code: 'health.members-differ',
-    summary: 'The ensemble membership differs from the inventory or the configuration file.',
-    cause: 'Members were added or removed without updating the inventory, or the file is not the one in use.',
-    evidence: 'The ids that appear on only one side, and the roles that differ.',
-    remedy: 'Update zkops.yaml or zoo.cfg to match the running membership: zkops reconfig show',
-    source: 'conf, voting_view or /zookeeper/config, compared with the inventory',
-  },
-  function* ({ expected, membership, members }) {
-    if (expected.servers === null || membership === null) return
-    const listsObservers = membership.from !== 'voting-view'
-    const wanted = expected.servers.filter(({ role }) => listsObservers || role === 'participant')
-    const reported = [...membership.servers.values()].map(({ id, role }) => ({ id: Number(id), role }))
-    const idsMissingFrom = (a: readonly { readonly id: number }[], b: readonly { readonly id: number }[]) =>
-      a.filter(({ id }) => !b.some((one) => one.id === id)).map(({ id }) => id)
-    const unknown = idsMissingFrom(reported, expected.servers)
-    const missing = idsMissingFrom(wanted, reported)
-    const roles = reported.filter(({ id, role }) => expected.servers!.some((one) => one.id === id && one.role !== role))
-    const joining = missing.filter((id) => members.some((one) => idOf(one) === id && stateOf(one) === 'following'))
-    const absent = missing.filter((id) => !joining.includes(id))
-    // A dynamic configuration changes only on request, so an unlisted server was either removed or not yet added.
-    const onlyStale = Boolean(membership.version) && unknown.length + joining.length + roles.length === 0
-    const differences = [
-      unknown.length === 0 ? '' : `${unknown.join(', ')} not expected`,
-      absent.length === 0 ? '' : `${absent.join(', ')} missing`,
-      ...joining.map((id) => `server ${id} is running, but has not been added or was removed`),
-      roles.length === 0 ? '' : `${roles.map(({ id, role }) => `${id} is ${role}`).join(', ')}`,
-    ].filter((part) => part !== '')
-    if (differences.length === 0) return
-    const evidence = { unknown, missing, roles: roles.map(({ id }) => id) }
-    if (onlyStale && !members.some((one) => one.answer !== null && absent.includes(idOf(one) ?? -1))) {
-      const message = `listed, but not a member: ${absent.map((id) => `server ${id}`).join(', ')}`
-      return yield {
-        severity: 'info',
-        message,
-        evidence,
-        remedy: 'If a server was removed, delete its entry from zkops.yaml.',
-      }
-    }
-    yield {
-      severity: 'warning',
-      message: `the membership differs from the expected one: ${differences.join('; ')}`,
-      evidence,
-    }
-  },
-)
 
 export const MEMBERSHIP_REMEDY =
   'List all members in --connect, --config or zkops.yaml, or add conf to 4lw.commands.whitelist (3.5 and later).'
 
-export const membersUnknown = rule(
-  {
-    code: 'health.members-unknown',
-    summary: 'No server reports the full membership.',
-    cause:
-      "ZooKeeper 3.4 does not report it. Later releases do in conf and /zookeeper/config, but neither could be read. The AdminServer's voting view omits observers.",
-    evidence: 'The number of members specified and the number of learners that the leader has.',
-    remedy: MEMBERSHIP_REMEDY,
-    source: 'conf (3.5 and later), voting_view (3.6 and later), /zookeeper/config (3.5 and later)',
-    expectedInMaintenance: false,
-  },
-  function* (view) {
+export const membersUnknown: Rule = rule({
+  code: 'health.members-unknown',
+  summary: 'No server reports the full membership.',
+  cause:
+    "ZooKeeper 3.4 does not report it. Later releases do in conf and /zookeeper/config, but neither could be read. The AdminServer's voting view omits observers.",
+  evidence: 'The number of members specified and the number of learners that the leader has.',
+  remedy: MEMBERSHIP_REMEDY,
+  source: 'conf (3.5 and later), voting_view (3.6 and later), /zookeeper/config (3.5 and later)',
+  expectedInMaintenance: false,
+  *check(view) {
     const { members, membership, leader, expected } = view
     const learners = leader === null ? null : metric(leader, 'learners')
     const evidence = { named: members.length, learners }
@@ -191,7 +45,7 @@ export const membersUnknown = rule(
       : `cannot read the membership (${causeOf(members)}): ${more} than ${named}`
     yield { severity: 'info', message, evidence }
   },
-)
+})
 
 export function unlistedVotersMessage(members: readonly ObservedMember[]): string {
   return `cannot read the membership, so the other voters were not checked: ${causeOf(members)}`
@@ -212,8 +66,141 @@ function causeOf(members: readonly ObservedMember[]): string {
   return old ? 'ZooKeeper 3.4 does not report it' : 'neither conf nor /zookeeper/config lists these servers'
 }
 
-const evenVoters = rule(
-  {
+export const MEMBERSHIP_RULES: readonly Rule[] = [
+  memberRule({
+    code: 'health.wrong-id',
+    summary: 'A server reports an unexpected id.',
+    cause: 'A copied myid file, swapped addresses, or an outdated inventory.',
+    evidence: 'The expected and the reported id.',
+    remedy: 'Compare myid with the server.N entries. Never run two members with the same id at the same time.',
+    source: 'serverId from conf or the AdminServer',
+    expectedInMaintenance: false,
+    *check({ address, answer }) {
+      const reportedId = answer?.id ?? null
+      if (reportedId === null || address.id === null || reportedId === address.id) return
+      // A standalone server reports id 0 whatever its myid is.
+      if (answer?.state === 'standalone' && reportedId === 0) return
+      const message = `the server reports id ${reportedId}`
+      yield { severity: 'error', message, evidence: { expected: address.id, said: reportedId } }
+    },
+  }),
+  rule({
+    code: 'health.same-id',
+    summary: 'Two addresses report the same server id.',
+    cause: 'One server is listed twice (an alias or a load balancer), or two servers share a myid.',
+    evidence: 'The id and the addresses that report it.',
+    remedy: 'List each member once. If these are two processes, correct the myid of one.',
+    source: 'serverId from conf or the AdminServer',
+    *check({ members }) {
+      // A standalone server has no id and reports 0.
+      const groups = groupBy(members, ({ answer }) =>
+        answer?.id == null || answer.state === 'standalone' ? undefined : String(answer.id),
+      )
+      for (const [id, duplicates] of groups) {
+        if (duplicates.length < 2) continue
+        const addresses = duplicates.map(({ address }) =>
+          hostText(address.host, address.clientPort ?? address.securePort),
+        )
+        const message = `${addresses.join(' and ')} both answer as server ${id}`
+        yield {
+          severity: 'warning',
+          member: duplicates[1],
+          message,
+          evidence: { id, places: addresses, members: namesOf(duplicates) },
+        }
+      }
+    },
+  }),
+  memberRule({
+    code: 'health.role-differs',
+    summary: "A member's role differs from its configured role.",
+    cause: "peerType in the member's zoo.cfg differs, or the member runs with an old configuration.",
+    evidence: 'The configured role and the actual state.',
+    remedy: 'Correct peerType or the server list of the member, and apply it with "zkops roll restart".',
+    source: 'QuorumPeer.learnerType',
+    *check(member) {
+      const state = stateOf(member)
+      const votes = state === 'leading' || state === 'following'
+      if (member.address.role === null || !(votes || state === 'observing')) return
+      if ((member.address.role === 'participant') === votes) return
+      const message = `the server is ${state}, but its configured role is ${member.address.role}`
+      yield { severity: 'warning', message, evidence: { role: member.address.role, state } }
+    },
+  }),
+  rule({
+    code: 'health.config-differs',
+    summary: 'Members disagree about the ensemble membership.',
+    cause: 'A reconfiguration has not reached all members, or their configuration files differ.',
+    evidence: 'The entries that differ, and the configuration version of each member.',
+    remedy: `After a reconfiguration, wait a minute. Otherwise a member may have writes that the others lack. ${ASK_DIAGNOSE}`,
+    source: 'conf, voting_view or /zookeeper/config of each member',
+    *check(view) {
+      const { members } = view
+      const byList = listGroups(members).map((group) => group.members)
+      const byVersion = groupBy(members, ({ answer }) =>
+        answer?.membership?.from === 'conf' ? String(answer.membership.version) : undefined,
+      )
+      const [common, ...others] =
+        byList.length > 1 ? byList : [...byVersion.values()].sort((a, b) => b.length - a.length)
+      const divergent = others.flat()
+      if (divergent.length === 0) return
+      const versions = members.map(({ answer }) => answer?.membership?.version ?? null)
+      const severity = view.breach('health.config-differs', null).forMs > ERROR_AFTER_MS ? 'error' : 'warning'
+      const message =
+        differingLists(members) ??
+        `${namesOf(divergent)} ${divergent.length === 1 ? 'has' : 'have'} a different configuration version than ${namesOf(common!)}`
+      yield { severity, message, evidence: { odd: idsOf(divergent), versions } }
+    },
+  }),
+  rule({
+    code: 'health.members-differ',
+    summary: 'The ensemble membership differs from the inventory or the configuration file.',
+    cause: 'Members were added or removed without updating the inventory, or the file is not the one in use.',
+    evidence: 'The ids that appear on only one side, and the roles that differ.',
+    remedy: 'Update zkops.yaml or zoo.cfg to match the running membership: zkops reconfig show',
+    source: 'conf, voting_view or /zookeeper/config, compared with the inventory',
+    *check({ expected, membership, members }) {
+      if (expected.servers === null || membership === null) return
+      const listsObservers = membership.from !== 'voting-view'
+      const wanted = expected.servers.filter(({ role }) => listsObservers || role === 'participant')
+      const reported = [...membership.servers.values()].map(({ id, role }) => ({ id: Number(id), role }))
+      const idsMissingFrom = (a: readonly { readonly id: number }[], b: readonly { readonly id: number }[]) =>
+        a.filter(({ id }) => !b.some((one) => one.id === id)).map(({ id }) => id)
+      const unknown = idsMissingFrom(reported, expected.servers)
+      const missing = idsMissingFrom(wanted, reported)
+      const roles = reported.filter(({ id, role }) =>
+        expected.servers!.some((one) => one.id === id && one.role !== role),
+      )
+      const joining = missing.filter((id) => members.some((one) => idOf(one) === id && stateOf(one) === 'following'))
+      const absent = missing.filter((id) => !joining.includes(id))
+      // A dynamic configuration changes only on request, so an unlisted server was either removed or not yet added.
+      const onlyStale = Boolean(membership.version) && unknown.length + joining.length + roles.length === 0
+      const differences = [
+        unknown.length === 0 ? '' : `${unknown.join(', ')} not expected`,
+        absent.length === 0 ? '' : `${absent.join(', ')} missing`,
+        ...joining.map((id) => `server ${id} is running, but has not been added or was removed`),
+        roles.length === 0 ? '' : `${roles.map(({ id, role }) => `${id} is ${role}`).join(', ')}`,
+      ].filter((part) => part !== '')
+      if (differences.length === 0) return
+      const evidence = { unknown, missing, roles: roles.map(({ id }) => id) }
+      if (onlyStale && !members.some((one) => one.answer !== null && absent.includes(idOf(one) ?? -1))) {
+        const message = `listed, but not a member: ${absent.map((id) => `server ${id}`).join(', ')}`
+        return yield {
+          severity: 'info',
+          message,
+          evidence,
+          remedy: 'If a server was removed, delete its entry from zkops.yaml.',
+        }
+      }
+      yield {
+        severity: 'warning',
+        message: `the membership differs from the expected one: ${differences.join('; ')}`,
+        evidence,
+      }
+    },
+  }),
+  membersUnknown,
+  rule({
     code: 'health.even-voters',
     summary: 'The ensemble has an even number of voters.',
     cause:
@@ -221,53 +208,39 @@ const evenVoters = rule(
     evidence: 'The number of voters.',
     remedy: 'Add or remove a voter, or demote one to an observer.',
     source: 'QuorumMaj',
-  },
-  function* ({ isEnsemble, quorum, membership, moreVoters, votersAssumed }) {
-    if (votersAssumed) return
-    const { voters } = quorum
-    if (!isEnsemble || moreVoters || voters === 0 || voters % 2 !== 0 || (membership?.groups.size ?? 0) > 0) return
-    const message = `${voters} voters tolerate ${voters / 2 - 1} failure${voters === 4 ? '' : 's'}, the same as ${voters - 1}`
-    yield { severity: 'warning', message, evidence: { voters } }
-  },
-)
-
-const domainMajority = rule(
-  {
+    *check({ isEnsemble, quorum, membership, moreVoters, votersAssumed }) {
+      if (votersAssumed) return
+      const { voters } = quorum
+      if (!isEnsemble || moreVoters || voters === 0 || voters % 2 !== 0 || (membership?.groups.size ?? 0) > 0) return
+      const message = `${voters} voters tolerate ${voters / 2 - 1} failure${voters === 4 ? '' : 's'}, the same as ${voters - 1}`
+      yield { severity: 'warning', message, evidence: { voters } }
+    },
+  }),
+  rule({
     code: 'health.domain-majority',
     summary: 'The loss of one zone would stop the ensemble.',
     cause: 'One zone holds enough of the serving voters that the rest cannot form a quorum.',
     evidence: 'The zone, the number of serving voters in it, and the quorum size.',
     remedy: 'Restore the voters in the other zones, or spread the voters over three zones.',
     source: 'the zones in the inventory',
-  },
-  function* (view) {
-    const { expected, quorum, isEnsemble, hasQuorum, membership } = view
-    if (!isEnsemble || !hasQuorum || expected.zones.size === 0) return
-    if (votersAmong(view).some((member) => stateOf(member) === 'unknown')) return
-    const live = votersAmong(view).filter((member) => ['leading', 'following'].includes(stateOf(member)))
-    const zones = live.map((member) => expected.zones.get(idOf(member) ?? -1))
-    if (zones.includes(undefined) || new Set(expected.zones.values()).size < 2) return
-    for (const zone of new Set(zones)) {
-      const votersInZone = zones.filter((one) => one === zone).length
-      const rest = live.filter((_, i) => zones[i] !== zone).map((member) => BigInt(idOf(member) ?? -1))
-      if (membership === null ? rest.length >= quorum.needed : isQuorum(membership, new Set(rest))) continue
-      const message = `${votersInZone} of the ${live.length} serving voters are in ${zone}: losing that zone loses the quorum`
-      yield {
-        severity: 'warning',
-        message,
-        evidence: { zone, there: votersInZone, serving: live.length, needed: quorum.needed },
+    *check(view) {
+      const { expected, quorum, isEnsemble, hasQuorum, membership } = view
+      if (!isEnsemble || !hasQuorum || expected.zones.size === 0) return
+      if (votersAmong(view).some((member) => stateOf(member) === 'unknown')) return
+      const live = votersAmong(view).filter((member) => ['leading', 'following'].includes(stateOf(member)))
+      const zones = live.map((member) => expected.zones.get(idOf(member) ?? -1))
+      if (zones.includes(undefined) || new Set(expected.zones.values()).size < 2) return
+      for (const zone of new Set(zones)) {
+        const votersInZone = zones.filter((one) => one === zone).length
+        const rest = live.filter((_, i) => zones[i] !== zone).map((member) => BigInt(idOf(member) ?? -1))
+        if (membership === null ? rest.length >= quorum.needed : isQuorum(membership, new Set(rest))) continue
+        const message = `${votersInZone} of the ${live.length} serving voters are in ${zone}: losing that zone loses the quorum`
+        yield {
+          severity: 'warning',
+          message,
+          evidence: { zone, there: votersInZone, serving: live.length, needed: quorum.needed },
+        }
       }
-    }
-  },
-)
-
-export const MEMBERSHIP_RULES: readonly Rule[] = [
-  wrongId,
-  sameId,
-  roleDiffers,
-  configDiffers,
-  membersDiffer,
-  membersUnknown,
-  evenVoters,
-  domainMajority,
+    },
+  }),
 ]

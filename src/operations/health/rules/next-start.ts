@@ -7,8 +7,18 @@ import { whileStopped } from '../../../support/advice.ts'
 import { diffRemedy } from '../host-remedies.ts'
 import { memberRule, namesOf, type Rule, rule } from '../rule.ts'
 
-const nextStart = rule(
-  {
+/** The kernel reports the start time in whole seconds, and a startup script may write the file. */
+const SLACK_MS = 60_000
+
+const ADVICE = 'Run "zkops roll restart" off-peak, or restore the previous file.'
+
+const ERROR_AFTER_MS = 5 * 60_000
+
+/** If nothing is mounted on an image's VOLUME, Docker, Podman and containerd create a volume with a random name. */
+const ANONYMOUS = /\/[0-9a-f]{64}\/_data$|\/volumes\/[0-9a-f]{64}$/
+
+export const NEXT_START_RULES: readonly Rule[] = [
+  rule({
     code: 'health.next-start',
     summary: 'A running member would lose data in a restart, or would not start, rejoin or serve.',
     cause:
@@ -19,47 +29,44 @@ const nextStart = rule(
       'Correct the fault before the member restarts. If data files were deleted, do not stop it: run zkops data repair --remedy data.save-tree.',
     source: 'the preflight, with exec or --local; see zkops help preflight',
     perMember: true,
-  },
-  function* ({ members, nextStarts }) {
-    const answersOf = (member: (typeof members)[number]) => nextStarts?.get(memberKey(member)) ?? []
-    for (const member of members) {
-      for (const one of answersOf(member)) {
-        if (one.answer !== 'no') continue
-        const { fault, problem: message, remedy, starts, stop } = one
-        if (stop === undefined) {
-          yield { member, severity: starts ? 'warning' : 'error', message, remedy: `${remedy}.`, evidence: { fault } }
-        } else {
-          const evidence = { fault, safeToStop: false, onlyCopy: stop.isOnlyCopy }
-          yield { member, severity: 'error', message, remedy, evidence, expectedInMaintenance: false }
+    *check({ members, nextStarts }) {
+      const answersOf = (member: (typeof members)[number]) => nextStarts?.get(memberKey(member)) ?? []
+      for (const member of members) {
+        for (const one of answersOf(member)) {
+          if (one.answer !== 'no') continue
+          const { fault, problem: message, remedy, starts, stop } = one
+          if (stop === undefined) {
+            yield { member, severity: starts ? 'warning' : 'error', message, remedy: `${remedy}.`, evidence: { fault } }
+          } else {
+            const evidence = { fault, safeToStop: false, onlyCopy: stop.isOnlyCopy }
+            yield { member, severity: 'error', message, remedy, evidence, expectedInMaintenance: false }
+          }
         }
       }
-    }
-    const unchecked = members.flatMap((member) =>
-      answersOf(member).some(({ question, answer }) => question === 'config' && answer !== 'unknown')
-        ? answersOf(member).filter(({ question, answer }) => question === 'data-directory' && answer === 'unknown')
-        : [],
-    )
-    if (unchecked.length > 0) {
+      const unchecked = members.flatMap((member) =>
+        answersOf(member).some(({ question, answer }) => question === 'config' && answer !== 'unknown')
+          ? answersOf(member).filter(({ question, answer }) => question === 'data-directory' && answer === 'unknown')
+          : [],
+      )
+      if (unchecked.length > 0) {
+        yield {
+          severity: 'info',
+          message: `not checked whether the data survives a restart: ${unknownText(unchecked)}`,
+          remedy: "Let exec run as the server's user.",
+          evidence: { fault: 'moved-data' },
+        }
+      }
+      const tls = members.filter((member) => answersOf(member).some(({ question }) => question === 'quorum-tls'))
+      if (tls.length === 0) return
       yield {
         severity: 'info',
-        message: `not checked whether the data survives a restart: ${unknownText(unchecked)}`,
-        remedy: "Let exec run as the server's user.",
-        evidence: { fault: 'moved-data' },
+        message: `not checked whether ${namesOf(tls)} could complete new quorum TLS handshakes`,
+        remedy: 'Check the certificates with "zkops health certs --quorum-tls".',
+        evidence: { fault: 'quorum-tls' },
       }
-    }
-    const tls = members.filter((member) => answersOf(member).some(({ question }) => question === 'quorum-tls'))
-    if (tls.length === 0) return
-    yield {
-      severity: 'info',
-      message: `not checked whether ${namesOf(tls)} could complete new quorum TLS handshakes`,
-      remedy: 'Check the certificates with "zkops health certs --quorum-tls".',
-      evidence: { fault: 'quorum-tls' },
-    }
-  },
-)
-
-const fileDiffers = memberRule(
-  {
+    },
+  }),
+  memberRule({
     code: 'health.file-differs',
     summary: "A member's running settings differ from its configuration file.",
     cause: 'The file was changed without a restart, or settings were changed through JMX.',
@@ -67,28 +74,20 @@ const fileDiffers = memberRule(
     remedy:
       'Correct the file, or apply it with "zkops roll restart". The settings in the file take effect at the next start.',
     source: "the member's conf or configuration response, compared with its zoo.cfg; needs exec or --local",
-  },
-  function* (member, { local, membership }) {
-    const { file = '', dynamic = false, differences: all = [] } = local.get(memberKey(member))?.config ?? {}
-    // A waiting joiner has stored the ensemble's configuration, which lacks its own entry, and must not be restarted.
-    const joining = dynamic && membership?.servers.has(BigInt(idOf(member) ?? -1)) === false
-    const differences = all.filter(({ key, says }) => !(joining && key === 'clientPort' && says === null))
-    if (differences.length === 0) return
-    const descriptions = differences.map(
-      ({ key, runs, says }) => `${key} (running ${runs ?? 'unset'}, file ${says ?? 'unset'})`,
-    )
-    const message = `the running settings differ from the configuration file: ${descriptions.join(', ')}`
-    yield { severity: 'warning', message, evidence: { file, differences } }
-  },
-)
-
-/** The kernel reports the start time in whole seconds, and a startup script may write the file. */
-const SLACK_MS = 60_000
-
-const ADVICE = 'Run "zkops roll restart" off-peak, or restore the previous file.'
-
-const restartPending = memberRule(
-  {
+    *check(member, { local, membership }) {
+      const { file = '', dynamic = false, differences: all = [] } = local.get(memberKey(member))?.config ?? {}
+      // A waiting joiner has stored the ensemble's configuration, which lacks its own entry, and must not be restarted.
+      const joining = dynamic && membership?.servers.has(BigInt(idOf(member) ?? -1)) === false
+      const differences = all.filter(({ key, says }) => !(joining && key === 'clientPort' && says === null))
+      if (differences.length === 0) return
+      const descriptions = differences.map(
+        ({ key, runs, says }) => `${key} (running ${runs ?? 'unset'}, file ${says ?? 'unset'})`,
+      )
+      const message = `the running settings differ from the configuration file: ${descriptions.join(', ')}`
+      yield { severity: 'warning', message, evidence: { file, differences } }
+    },
+  }),
+  memberRule({
     code: 'health.restart-pending',
     summary: "A member's configuration file changed after the server started.",
     cause: 'A user or a tool changed the file without restarting the server.',
@@ -96,50 +95,39 @@ const restartPending = memberRule(
     remedy: ADVICE,
     source:
       'the modification time of zoo.cfg and the process start time, with exec or --local; files that servers rewrite themselves are excluded',
-  },
-  function* (member, { local }) {
-    const facts = local.get(memberKey(member))
-    const { config = null, startedAtMs = null } = facts ?? {}
-    // A server with a dynamic configuration file rewrites both files on reconfiguration.
-    if (config === null || startedAtMs === null || config.dynamic) return
-    if (config.changedAtMs < startedAtMs + SLACK_MS) return
-    const [started, changed] = [startedAtMs, config.changedAtMs].map((ms) => new Date(ms).toISOString())
-    const message = 'the configuration file changed after the server started'
-    yield {
-      severity: 'warning',
-      message,
-      remedy: diffRemedy(ADVICE, member, config.file),
-      evidence: { started, changed, file: config.file },
-    }
-  },
-)
-
-const ERROR_AFTER_MS = 5 * 60_000
-
-const reconfigPending = memberRule(
-  {
+    *check(member, { local }) {
+      const facts = local.get(memberKey(member))
+      const { config = null, startedAtMs = null } = facts ?? {}
+      // A server with a dynamic configuration file rewrites both files on reconfiguration.
+      if (config === null || startedAtMs === null || config.dynamic) return
+      if (config.changedAtMs < startedAtMs + SLACK_MS) return
+      const [started, changed] = [startedAtMs, config.changedAtMs].map((ms) => new Date(ms).toISOString())
+      const message = 'the configuration file changed after the server started'
+      yield {
+        severity: 'warning',
+        message,
+        remedy: diffRemedy(ADVICE, member, config.file),
+        evidence: { started, changed, file: config.file },
+      }
+    },
+  }),
+  memberRule({
     code: 'health.reconfig-pending',
     summary: 'A membership change was proposed but not committed.',
     cause: 'The change is in progress, or it missed a quorum and the next leader that has it will apply it.',
     evidence: 'The file and its modification time.',
     remedy: `To discard the change: ${whileStopped('remove the file')} Compare it with the current membership: zkops reconfig show`,
     source: '<zoo.cfg>.dynamic.next, with exec or --local; QuorumPeer.setLastSeenQuorumVerifier',
-  },
-  function* (member, { at, local }) {
-    const { file, proposedAtMs = null } = local.get(memberKey(member))?.config ?? {}
-    if (proposedAtMs === null) return
-    const since = new Date(proposedAtMs).toISOString()
-    const message = `a membership change was proposed at ${since} but is not committed`
-    const severity = at.getTime() - proposedAtMs > ERROR_AFTER_MS ? 'error' : 'warning'
-    yield { severity, message, evidence: { file: `${file}.dynamic.next`, since } }
-  },
-)
-
-/** If nothing is mounted on an image's VOLUME, Docker, Podman and containerd create a volume with a random name. */
-const ANONYMOUS = /\/[0-9a-f]{64}\/_data$|\/volumes\/[0-9a-f]{64}$/
-
-const anonymousVolume = rule(
-  {
+    *check(member, { at, local }) {
+      const { file, proposedAtMs = null } = local.get(memberKey(member))?.config ?? {}
+      if (proposedAtMs === null) return
+      const since = new Date(proposedAtMs).toISOString()
+      const message = `a membership change was proposed at ${since} but is not committed`
+      const severity = at.getTime() - proposedAtMs > ERROR_AFTER_MS ? 'error' : 'warning'
+      yield { severity, message, evidence: { file: `${file}.dynamic.next`, since } }
+    },
+  }),
+  rule({
     code: 'health.anonymous-volume',
     summary: 'Data or transaction logs are on an anonymous container volume.',
     cause:
@@ -148,22 +136,14 @@ const anonymousVolume = rule(
     remedy: `Do not remove the container yet. ${whileStopped('mount a named volume with a copy of the directory')}`,
     source: 'the mounts of the server process, with exec or --local',
     perMember: true,
-  },
-  function* (view) {
-    for (const member of view.members) {
-      for (const { directory, mountRoot = '' } of view.local.get(memberKey(member))?.disks ?? []) {
-        if (!ANONYMOUS.test(mountRoot)) continue
-        const message = `${directory} is on an anonymous volume: a new container starts without its files`
-        yield { severity: 'warning', member, message, evidence: { directory, volume: mountRoot } }
+    *check(view) {
+      for (const member of view.members) {
+        for (const { directory, mountRoot = '' } of view.local.get(memberKey(member))?.disks ?? []) {
+          if (!ANONYMOUS.test(mountRoot)) continue
+          const message = `${directory} is on an anonymous volume: a new container starts without its files`
+          yield { severity: 'warning', member, message, evidence: { directory, volume: mountRoot } }
+        }
       }
-    }
-  },
-)
-
-export const NEXT_START_RULES: readonly Rule[] = [
-  nextStart,
-  fileDiffers,
-  restartPending,
-  reconfigPending,
-  anonymousVolume,
+    },
+  }),
 ]

@@ -19,18 +19,16 @@ import { ASK_DIAGNOSE, SET_ASIDE } from '../../../support/advice.ts'
 import { groupBy } from '../../../support/group.ts'
 import { idsOf, memberRule, namesOf, type Rule, rule } from '../rule.ts'
 
-export const noAnswer = rule(
-  {
-    code: 'health.no-answer',
-    summary: 'No member responds.',
-    cause: 'All servers are down or unreachable because of DNS, a firewall, TLS settings or wrong ports.',
-    evidence: 'The error from each interface of each member.',
-    remedy: ASK_DIAGNOSE,
-    source: 'no response from the AdminServer, srvr, mntr or a client session',
-    expectedInMaintenance: false,
-    perMember: true,
-  },
-  function* ({ members, membership, expected, isEnsemble }) {
+export const noAnswer: Rule = rule({
+  code: 'health.no-answer',
+  summary: 'No member responds.',
+  cause: 'All servers are down or unreachable because of DNS, a firewall, TLS settings or wrong ports.',
+  evidence: 'The error from each interface of each member.',
+  remedy: ASK_DIAGNOSE,
+  source: 'no response from the AdminServer, srvr, mntr or a client session',
+  expectedInMaintenance: false,
+  perMember: true,
+  *check({ members, membership, expected, isEnsemble }) {
     if (members.some(({ answer, unreachable }) => answer !== null || unreachable === 'tls')) return
     if (expected.singleMember && members.every(({ unreachable }) => unreachable !== undefined)) return
     const first =
@@ -57,21 +55,19 @@ export const noAnswer = rule(
       expectedInMaintenance: expected.singleMember,
     }
   },
-)
+})
 
 const ASSUMED = " (counted from the inventory: the members' own server lists may differ)"
 
-export const noQuorum = rule(
-  {
-    code: 'health.no-quorum',
-    summary: 'The quorum is lost or in doubt. Without one, the ensemble accepts no writes.',
-    cause: 'Too many voters are down, partitioned, or unable to agree on a leader.',
-    evidence: 'The number of voters, the number serving, and the quorum size.',
-    remedy: `Do not wipe a data directory to make a server start. ${ASK_DIAGNOSE}`,
-    source: 'QuorumMaj.containsQuorum, QuorumHierarchical.containsQuorum',
-    expectedInMaintenance: false,
-  },
-  function* ({ isEnsemble, hasQuorum, quorum, unseenVoters, moreVoters, votersAssumed, members, membership }) {
+export const noQuorum: Rule = rule({
+  code: 'health.no-quorum',
+  summary: 'The quorum is lost or in doubt. Without one, the ensemble accepts no writes.',
+  cause: 'Too many voters are down, partitioned, or unable to agree on a leader.',
+  evidence: 'The number of voters, the number serving, and the quorum size.',
+  remedy: `Do not wipe a data directory to make a server start. ${ASK_DIAGNOSE}`,
+  source: 'QuorumMaj.containsQuorum, QuorumHierarchical.containsQuorum',
+  expectedInMaintenance: false,
+  *check({ isEnsemble, hasQuorum, quorum, unseenVoters, moreVoters, votersAssumed, members, membership }) {
     if (!isEnsemble || hasQuorum || !members.some(({ answer }) => answer !== null)) return
     const { serving, voters, needed } = quorum
     const needs = neededText(quorum) + (votersAssumed ? ASSUMED : '')
@@ -110,10 +106,12 @@ export const noQuorum = rule(
       : hint
     yield { severity: 'error', message, evidence: { ...quorum }, remedy }
   },
-)
+})
 
-const noLeader = rule(
-  {
+export const QUORUM_RULES: readonly Rule[] = [
+  noAnswer,
+  noQuorum,
+  rule({
     code: 'health.no-leader',
     summary: 'Members respond, but none is the leader.',
     cause: 'An election is in progress or stuck, or the leader serves its followers but is unreachable from here.',
@@ -122,21 +120,20 @@ const noLeader = rule(
       "An election normally takes seconds. If it does not finish, check that the members can reach each other's election ports.",
     source: 'FastLeaderElection',
     expectedInMaintenance: false,
-  },
-  function* ({ isEnsemble, leader, members, membership }) {
-    const states = members.map(stateOf).filter((state) => state !== 'down')
-    if (!isEnsemble || leader !== null || states.length === 0) return
-    if (states.some((state) => state === 'serving' || state === 'unknown')) return
-    const followed = states.includes('following')
-    // If the membership is unknown, the leader may be a member that was not queried.
-    if (followed && membership === null && states.length === members.length) return
-    const message = followed ? 'members follow a leader that does not respond to this host' : 'no member is the leader'
-    yield { severity: followed ? 'warning' : 'error', message, evidence: { states } }
-  },
-)
-
-const twoLeaders = rule(
-  {
+    *check({ isEnsemble, leader, members, membership }) {
+      const states = members.map(stateOf).filter((state) => state !== 'down')
+      if (!isEnsemble || leader !== null || states.length === 0) return
+      if (states.some((state) => state === 'serving' || state === 'unknown')) return
+      const followed = states.includes('following')
+      // If the membership is unknown, the leader may be a member that was not queried.
+      if (followed && membership === null && states.length === members.length) return
+      const message = followed
+        ? 'members follow a leader that does not respond to this host'
+        : 'no member is the leader'
+      yield { severity: followed ? 'warning' : 'error', message, evidence: { states } }
+    },
+  }),
+  rule({
     code: 'health.two-leaders',
     summary: 'More than one member claims to be the leader.',
     cause:
@@ -145,46 +142,40 @@ const twoLeaders = rule(
     remedy: `One of them serves outside the quorum. ${SET_ASIDE} ${ASK_DIAGNOSE}`,
     source: 'two members in the leading state in two consecutive samples',
     expectedInMaintenance: false,
-  },
-  function* ({ members }) {
-    // Responses with the same id, epoch and membership come from one server, which health.same-id reports.
-    const servers = groupBy(members, (member) => {
-      if (stateOf(member) !== 'leading') return undefined
-      const { zxid, membership } = member.answer!
-      return `${member.answer!.id ?? memberKey(member)} ${epochOf(zxid ?? 0n)} ${membership?.text}`
-    })
-    const leaders = [...servers.values()].map(([first]) => first!)
-    if (leaders.length < 2) return
-    const epochs = leaders.map(({ answer }) => (answer?.zxid == null ? null : Number(epochOf(answer.zxid))))
-    const same = new Set(epochs).size < epochs.length
-    const message = `${namesOf(leaders)} each claim to be the leader${same ? ', in the same epoch' : ''}`
-    yield { severity: 'error', message, evidence: { leaders: idsOf(leaders), epochs } }
-  },
-)
-
-const noSpare = rule(
-  {
+    *check({ members }) {
+      // Responses with the same id, epoch and membership come from one server, which health.same-id reports.
+      const servers = groupBy(members, (member) => {
+        if (stateOf(member) !== 'leading') return undefined
+        const { zxid, membership } = member.answer!
+        return `${member.answer!.id ?? memberKey(member)} ${epochOf(zxid ?? 0n)} ${membership?.text}`
+      })
+      const leaders = [...servers.values()].map(([first]) => first!)
+      if (leaders.length < 2) return
+      const epochs = leaders.map(({ answer }) => (answer?.zxid == null ? null : Number(epochOf(answer.zxid))))
+      const same = new Set(epochs).size < epochs.length
+      const message = `${namesOf(leaders)} each claim to be the leader${same ? ', in the same epoch' : ''}`
+      yield { severity: 'error', message, evidence: { leaders: idsOf(leaders), epochs } }
+    },
+  }),
+  rule({
     code: 'health.no-spare',
     summary: 'One more failure would stop the ensemble.',
     cause: 'Voters are down or not serving, and the rest form only a minimal quorum.',
     evidence: 'The number of voters, the number serving, and the quorum size.',
     remedy: 'Restore the missing voters before any other restart or change.',
     source: 'the synced voters and the leader, compared with the quorum size',
-  },
-  function* ({ isEnsemble, hasQuorum, quorum, unseenVoters, members }) {
-    if (members.every(({ answer }) => answer === null)) return
-    const { voters, needed, serving } = quorum
-    // Voters that cannot be queried may be serving.
-    const maxServing = serving + unseenVoters
-    if (!isEnsemble || !hasQuorum || voters < 3 || serving === voters || maxServing > needed) return
-    const count = unseenVoters === 0 ? serving : `at most ${maxServing}`
-    const message = `${count} of ${voters} voters are serving and ${neededText(quorum)}: one more failure loses the quorum`
-    yield { severity: 'error', message, evidence: { ...quorum } }
-  },
-)
-
-const standalone = memberRule(
-  {
+    *check({ isEnsemble, hasQuorum, quorum, unseenVoters, members }) {
+      if (members.every(({ answer }) => answer === null)) return
+      const { voters, needed, serving } = quorum
+      // Voters that cannot be queried may be serving.
+      const maxServing = serving + unseenVoters
+      if (!isEnsemble || !hasQuorum || voters < 3 || serving === voters || maxServing > needed) return
+      const count = unseenVoters === 0 ? serving : `at most ${maxServing}`
+      const message = `${count} of ${voters} voters are serving and ${neededText(quorum)}: one more failure loses the quorum`
+      yield { severity: 'error', message, evidence: { ...quorum } }
+    },
+  }),
+  memberRule({
     code: 'health.standalone',
     summary: 'A member of an ensemble is running in standalone mode.',
     cause: 'The server was started with no other members configured, so it writes to a separate data set.',
@@ -192,17 +183,15 @@ const standalone = memberRule(
     remedy: `${SET_ASIDE} ${ASK_DIAGNOSE}`,
     source: 'ZooKeeperServerMain is started when there is at most one server.N entry',
     expectedInMaintenance: false,
-  },
-  function* (member, { expected, members, membership, before }) {
-    const expectsEnsemble = expected.ensemble || members.length > 1 || (membership?.servers.size ?? 0) > 1
-    if (stateOf(member) !== 'standalone' || !(expectsEnsemble || (before?.voters ?? 0) > 1)) return
-    const expectedCount = Math.max(expected.servers?.length ?? 0, members.length, before?.voters ?? 0)
-    yield {
-      severity: 'error',
-      message: `the server runs standalone, but ${expectedCount} members are expected`,
-      evidence: { expected: expectedCount },
-    }
-  },
-)
-
-export const QUORUM_RULES: readonly Rule[] = [noAnswer, noQuorum, noLeader, twoLeaders, noSpare, standalone]
+    *check(member, { expected, members, membership, before }) {
+      const expectsEnsemble = expected.ensemble || members.length > 1 || (membership?.servers.size ?? 0) > 1
+      if (stateOf(member) !== 'standalone' || !(expectsEnsemble || (before?.voters ?? 0) > 1)) return
+      const expectedCount = Math.max(expected.servers?.length ?? 0, members.length, before?.voters ?? 0)
+      yield {
+        severity: 'error',
+        message: `the server runs standalone, but ${expectedCount} members are expected`,
+        evidence: { expected: expectedCount },
+      }
+    },
+  }),
+]

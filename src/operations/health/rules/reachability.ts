@@ -9,50 +9,6 @@ import { ASK_DIAGNOSE } from '../../../support/advice.ts'
 import { type Issue, type Rule, rule, severityOf } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
-const memberDown = rule(
-  {
-    code: 'health.member-down',
-    summary: 'A member does not respond.',
-    cause: 'The server is down or hung, its host, pod or container is down, or the network path is blocked.',
-    evidence: 'The error from each interface, or the state that kubectl, docker or podman reports.',
-    remedy: ASK_DIAGNOSE,
-    source: 'no timely response from the AdminServer, srvr, mntr or a client session',
-    perMember: true,
-  },
-  function* ({ members }) {
-    const isAnyUp = members.some(({ answer, unreachable }) => answer !== null || unreachable === 'tls')
-    for (const member of members) {
-      const platform = platformOf(member)
-      // If no member responds, health.no-answer reports that, and only a reason from the platform adds to it.
-      if (stateOf(member) !== 'down' || !(isAnyUp || platform?.state === 'down')) continue
-      const why = member.failures.at(-1)?.message ?? 'no query was sent'
-      const subject = member.address.role === 'observer' ? 'the observer' : 'the server'
-      yield {
-        severity: 'warning',
-        member,
-        message: `${subject} ${platform?.state === 'down' ? 'is down' : 'does not respond'}: ${why}`,
-        evidence: { sources: member.failures.map(({ source, message }) => ({ source, message })) },
-        remedy: platform?.remedy,
-      }
-    }
-  },
-)
-
-const memberUnreachable: Rule = rule(
-  {
-    code: 'health.member-unreachable',
-    summary: 'A member is not reachable from this host, but may be running.',
-    cause:
-      'A firewall, a name that does not resolve, a failing exec, a mapped port, an unknown client port, or a client port bound to the loopback interface.',
-    evidence: "The connection error, and whether the leader's count of synced members includes the member.",
-    remedy:
-      'Check the member on its own host, or set a reachable clientHost and ports.client in zkops.yaml. To accept a partial view, pass --skip member-unreachable to the health check.',
-    source: 'synced_followers and synced_observers of the leader; a session, which requires a quorum',
-    perMember: true,
-  },
-  unreachableIssues,
-)
-
 export function unreachableIssues(overview: Overview): readonly Issue[] {
   return [...networkIssues(overview), ...unresolvedIssues(overview)]
 }
@@ -101,19 +57,17 @@ function configuredCause({ address, failures }: ObservedMember): string | undefi
   return wrongGuess || (address.clientPort ?? address.securePort) === null ? 'its client port is unknown' : undefined
 }
 
-export const tlsMismatch: Rule = rule(
-  {
-    code: 'health.tls-mismatch',
-    summary: 'A member is up, but the TLS settings of the check do not match its client port.',
-    cause: 'Missing or superfluous TLS flags, the wrong CA or host name, or a missing or rejected client certificate.',
-    evidence: 'The response of the port to a TLS handshake and to a plaintext query.',
-    remedy: 'Correct --tls-ca, --tls-cert, --tls-key and --tls-servername, or tls in zkops.yaml.',
-    source: 'secureClientPort and ssl.clientAuth of the server',
-    expectedInMaintenance: false,
-    perMember: true,
-  },
-  tlsIssues,
-)
+export const tlsMismatch: Rule = rule({
+  code: 'health.tls-mismatch',
+  summary: 'A member is up, but the TLS settings of the check do not match its client port.',
+  cause: 'Missing or superfluous TLS flags, the wrong CA or host name, or a missing or rejected client certificate.',
+  evidence: 'The response of the port to a TLS handshake and to a plaintext query.',
+  remedy: 'Correct --tls-ca, --tls-cert, --tls-key and --tls-servername, or tls in zkops.yaml.',
+  source: 'secureClientPort and ssl.clientAuth of the server',
+  expectedInMaintenance: false,
+  perMember: true,
+  check: tlsIssues,
+})
 
 export function tlsIssues({ members }: Overview): readonly Issue[] {
   return members
@@ -133,19 +87,17 @@ const REMEDIES: Readonly<Record<PortFault, string>> = {
 }
 const PRIVATE_PLAIN_PORT = ' If only the plaintext port is closed on purpose, set ports.client to null there.'
 
-export const clientPort: Rule = rule(
-  {
-    code: 'health.client-port',
-    summary: 'A member is serving, but clients cannot use one of its client ports.',
-    cause:
-      'A firewall blocks the port, the server listens on another address, or it cannot load its TLS key store or trust store.',
-    evidence: 'The port, and the share of the members with that kind of port (plaintext or TLS) on which it fails.',
-    remedy: REMEDIES.unreachable,
-    source: 'srvr or a TLS handshake on each client port in zkops.yaml, zoo.cfg, the membership and conf',
-    limits: { warn: 1, critical: 100, unit: '%' },
-    perMember: true,
-  },
-  function* (view, limits) {
+export const clientPort: Rule = rule({
+  code: 'health.client-port',
+  summary: 'A member is serving, but clients cannot use one of its client ports.',
+  cause:
+    'A firewall blocks the port, the server listens on another address, or it cannot load its TLS key store or trust store.',
+  evidence: 'The port, and the share of the members with that kind of port (plaintext or TLS) on which it fails.',
+  remedy: REMEDIES.unreachable,
+  source: 'srvr or a TLS handshake on each client port in zkops.yaml, zoo.cfg, the membership and conf',
+  limits: { warn: 1, critical: 100, unit: '%' },
+  perMember: true,
+  *check(view, limits) {
     for (const member of view.members) {
       const ports = view.clientPorts?.get(memberKey(member)) ?? []
       for (const one of ports) {
@@ -168,7 +120,7 @@ export const clientPort: Rule = rule(
       }
     }
   },
-)
+})
 
 /** Members that serve no clients do not count. One whose state is unknown may accept them. */
 function failingPercent({ members, clientPorts }: HealthView, kind: ClientPortKind): number {
@@ -179,4 +131,45 @@ function failingPercent({ members, clientPorts }: HealthView, kind: ClientPortKi
   return Math.round((100 * answers.filter((answer) => answer === 'no').length) / answers.length)
 }
 
-export const REACHABILITY_RULES: readonly Rule[] = [memberDown, memberUnreachable, tlsMismatch, clientPort]
+export const REACHABILITY_RULES: readonly Rule[] = [
+  rule({
+    code: 'health.member-down',
+    summary: 'A member does not respond.',
+    cause: 'The server is down or hung, its host, pod or container is down, or the network path is blocked.',
+    evidence: 'The error from each interface, or the state that kubectl, docker or podman reports.',
+    remedy: ASK_DIAGNOSE,
+    source: 'no timely response from the AdminServer, srvr, mntr or a client session',
+    perMember: true,
+    *check({ members }) {
+      const isAnyUp = members.some(({ answer, unreachable }) => answer !== null || unreachable === 'tls')
+      for (const member of members) {
+        const platform = platformOf(member)
+        // If no member responds, health.no-answer reports that, and only a reason from the platform adds to it.
+        if (stateOf(member) !== 'down' || !(isAnyUp || platform?.state === 'down')) continue
+        const why = member.failures.at(-1)?.message ?? 'no query was sent'
+        const subject = member.address.role === 'observer' ? 'the observer' : 'the server'
+        yield {
+          severity: 'warning',
+          member,
+          message: `${subject} ${platform?.state === 'down' ? 'is down' : 'does not respond'}: ${why}`,
+          evidence: { sources: member.failures.map(({ source, message }) => ({ source, message })) },
+          remedy: platform?.remedy,
+        }
+      }
+    },
+  }),
+  rule({
+    code: 'health.member-unreachable',
+    summary: 'A member is not reachable from this host, but may be running.',
+    cause:
+      'A firewall, a name that does not resolve, a failing exec, a mapped port, an unknown client port, or a client port bound to the loopback interface.',
+    evidence: "The connection error, and whether the leader's count of synced members includes the member.",
+    remedy:
+      'Check the member on its own host, or set a reachable clientHost and ports.client in zkops.yaml. To accept a partial view, pass --skip member-unreachable to the health check.',
+    source: 'synced_followers and synced_observers of the leader; a session, which requires a quorum',
+    perMember: true,
+    check: unreachableIssues,
+  }),
+  tlsMismatch,
+  clientPort,
+]

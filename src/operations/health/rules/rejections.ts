@@ -7,65 +7,10 @@ import type { HealthView } from '../view.ts'
 
 const REJECTED_FREQUENT_PER_MINUTE = 3
 
-const rejectedConnections = memberRule(
-  {
-    code: 'health.rejected-connections',
-    summary: 'A member rejected connections.',
-    cause:
-      'maxClientCnxns (per address) or maxCnxns (total) was reached, or connections were throttled. Connections dropped by clients are informational, because every port probe counts as one.',
-    evidence: 'The number of connections since the previous run.',
-    remedy: 'Find the client that opens too many connections; raise the limit only if it needs them.',
-    source: 'connection_rejected, and connection_drop_count for connections dropped by clients (3.6 and later)',
-    storedMetrics: ['connection_rejected', 'connection_drop_count'],
-    event: true,
-  },
-  function* (member, view) {
-    const dropped = view.delta(member, 'connection_drop_count') ?? 0
-    if (dropped > 0) {
-      const what = dropped === 1 ? 'one connection' : `${dropped} connections`
-      const message = `clients dropped ${what} without closing their session ${view.since(member)}`
-      const remedy =
-        'Ignore this if a load balancer or a probe checks the port. Otherwise find out why clients crash or lose their connection.'
-      yield { severity: 'info', message, evidence: { dropped }, remedy }
-    }
-    const times = view.delta(member, 'connection_rejected') ?? 0
-    if (times === 0) return
-    const perMinute = view.within(member, 'connection_rejected', 60_000) ?? 0
-    const message = `the server rejected ${times === 1 ? 'one connection' : `${times} connections`} ${view.since(member)}`
-    const severity = perMinute > REJECTED_FREQUENT_PER_MINUTE ? 'error' : 'warning'
-    yield { severity, message, evidence: { times, perMinute: rounded(perMinute) } }
-  },
-)
-
 const BY_HANDSHAKE = ['auth_failed_count', 'unsuccessful_handshake']
 const COUNTERS = [...BY_HANDSHAKE, 'ensemble_auth_fail', 'tls_handshake_exceeded']
 const PLAINTEXT_CONNECTIONS = ['non_mtls_local_conn_count', 'non_mtls_remote_conn_count']
 const AUTH_FREQUENT_PER_MINUTE = 10
-
-const authFailures = memberRule(
-  {
-    code: 'health.auth-failures',
-    summary: 'Authentication or TLS handshakes failed.',
-    cause: 'A client with a wrong password or certificate, an expired certificate, or an intrusion attempt.',
-    evidence:
-      'The counters that increased since the previous run. Up to ten failed handshakes a minute count as probes.',
-    remedy: 'Find the client address in the server log, and check for expired certificates.',
-    source: 'auth_failed_count, ensemble_auth_fail, unsuccessful_handshake, tls_handshake_exceeded (3.6 and later)',
-    storedMetrics: [...COUNTERS, ...PLAINTEXT_CONNECTIONS],
-    event: true,
-  },
-  function* (member, view) {
-    const probes = probeCount(member, view)
-    const growth = (name: string) => (view.delta(member, name) ?? 0) - (BY_HANDSHAKE.includes(name) ? probes : 0)
-    const increases = COUNTERS.map((name) => [name, growth(name)] as const).filter(([, by]) => by > 0)
-    if (increases.length === 0) return
-    const times = increases.reduce((sum, [, by]) => sum + by, 0)
-    const perMinute = COUNTERS.reduce((sum, name) => sum + (view.within(member, name, 60_000) ?? 0), 0)
-    const message = `authentication failed ${times === 1 ? 'once' : `${times} times`} ${view.since(member)}`
-    const evidence = { ...Object.fromEntries(increases), perMinute: rounded(perMinute) }
-    yield { severity: perMinute > AUTH_FREQUENT_PER_MINUTE ? 'error' : 'warning', message, evidence }
-  },
-)
 
 /** Probes and certificate checks leave a few handshakes unfinished, whereas a rejected client retries at once. */
 function probeCount(member: ObservedMember, view: HealthView): number {
@@ -80,4 +25,54 @@ function probeCount(member: ObservedMember, view: HealthView): number {
   return lacksCertificate && failed <= plaintext ? failed : 0
 }
 
-export const REJECTION_RULES: readonly Rule[] = [rejectedConnections, authFailures]
+export const REJECTION_RULES: readonly Rule[] = [
+  memberRule({
+    code: 'health.rejected-connections',
+    summary: 'A member rejected connections.',
+    cause:
+      'maxClientCnxns (per address) or maxCnxns (total) was reached, or connections were throttled. Connections dropped by clients are informational, because every port probe counts as one.',
+    evidence: 'The number of connections since the previous run.',
+    remedy: 'Find the client that opens too many connections; raise the limit only if it needs them.',
+    source: 'connection_rejected, and connection_drop_count for connections dropped by clients (3.6 and later)',
+    storedMetrics: ['connection_rejected', 'connection_drop_count'],
+    event: true,
+    *check(member, view) {
+      const dropped = view.delta(member, 'connection_drop_count') ?? 0
+      if (dropped > 0) {
+        const what = dropped === 1 ? 'one connection' : `${dropped} connections`
+        const message = `clients dropped ${what} without closing their session ${view.since(member)}`
+        const remedy =
+          'Ignore this if a load balancer or a probe checks the port. Otherwise find out why clients crash or lose their connection.'
+        yield { severity: 'info', message, evidence: { dropped }, remedy }
+      }
+      const times = view.delta(member, 'connection_rejected') ?? 0
+      if (times === 0) return
+      const perMinute = view.within(member, 'connection_rejected', 60_000) ?? 0
+      const message = `the server rejected ${times === 1 ? 'one connection' : `${times} connections`} ${view.since(member)}`
+      const severity = perMinute > REJECTED_FREQUENT_PER_MINUTE ? 'error' : 'warning'
+      yield { severity, message, evidence: { times, perMinute: rounded(perMinute) } }
+    },
+  }),
+  memberRule({
+    code: 'health.auth-failures',
+    summary: 'Authentication or TLS handshakes failed.',
+    cause: 'A client with a wrong password or certificate, an expired certificate, or an intrusion attempt.',
+    evidence:
+      'The counters that increased since the previous run. Up to ten failed handshakes a minute count as probes.',
+    remedy: 'Find the client address in the server log, and check for expired certificates.',
+    source: 'auth_failed_count, ensemble_auth_fail, unsuccessful_handshake, tls_handshake_exceeded (3.6 and later)',
+    storedMetrics: [...COUNTERS, ...PLAINTEXT_CONNECTIONS],
+    event: true,
+    *check(member, view) {
+      const probes = probeCount(member, view)
+      const growth = (name: string) => (view.delta(member, name) ?? 0) - (BY_HANDSHAKE.includes(name) ? probes : 0)
+      const increases = COUNTERS.map((name) => [name, growth(name)] as const).filter(([, by]) => by > 0)
+      if (increases.length === 0) return
+      const times = increases.reduce((sum, [, by]) => sum + by, 0)
+      const perMinute = COUNTERS.reduce((sum, name) => sum + (view.within(member, name, 60_000) ?? 0), 0)
+      const message = `authentication failed ${times === 1 ? 'once' : `${times} times`} ${view.since(member)}`
+      const evidence = { ...Object.fromEntries(increases), perMinute: rounded(perMinute) }
+      yield { severity: perMinute > AUTH_FREQUENT_PER_MINUTE ? 'error' : 'warning', message, evidence }
+    },
+  }),
+]

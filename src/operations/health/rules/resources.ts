@@ -9,8 +9,18 @@ import { treeForecasts } from '../forecast/of-tree.ts'
 import { purgeRemedy } from '../host-remedies.ts'
 import { limitRule, memberRule, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
 
-const openFiles = limitRule(
-  {
+const DISK_ADVICE =
+  'Free disk space, and set autopurge.purgeInterval if nothing purges old snapshots and logs. A server stops when its log disk is full.'
+
+const HOUR_MS = 3_600_000
+
+const PURGE_ADVICE =
+  'Run "zkops roll restart" if autopurge was enabled after the member started; otherwise check its log.'
+
+const BYTES_PER_WATCH = 100
+
+export const RESOURCE_RULES: readonly Rule[] = [
+  limitRule({
     code: 'health.open-files',
     summary: 'A member is near its open file limit.',
     cause: 'The limit is too low for the number of connections.',
@@ -18,20 +28,14 @@ const openFiles = limitRule(
     remedy: 'Raise the limit (LimitNOFILE in the systemd unit) before connections are refused.',
     source: 'open_file_descriptor_count and max_file_descriptor_count; otherwise the process, with exec or --local',
     limits: { warn: 75, critical: 90, unit: '%' },
-  },
-  (member) => {
-    const open = metric(member, 'open_file_descriptor_count')
-    const max = metric(member, 'max_file_descriptor_count')
-    return open === null || max === null || max <= 0 ? null : (open * 100) / max
-  },
-  (value) => `the server uses ${value} of its open file limit`,
-)
-
-const DISK_ADVICE =
-  'Free disk space, and set autopurge.purgeInterval if nothing purges old snapshots and logs. A server stops when its log disk is full.'
-
-const diskUsage = rule(
-  {
+    value: (member) => {
+      const open = metric(member, 'open_file_descriptor_count')
+      const max = metric(member, 'max_file_descriptor_count')
+      return open === null || max === null || max <= 0 ? null : (open * 100) / max
+    },
+    message: (value) => `the server uses ${value} of its open file limit`,
+  }),
+  rule({
     code: 'health.disk-usage',
     summary: 'The data or transaction log disk is nearly full.',
     cause: 'Old snapshots and logs are not purged (autopurge is off by default), or other files are growing.',
@@ -41,61 +45,50 @@ const diskUsage = rule(
     limits: { warn: 70, critical: 85, unit: '%' },
     expectedInMaintenance: false,
     perMember: true,
-  },
-  function* (view, limits) {
-    // A full disk stops the server, so members that do not respond are checked too.
-    for (const member of view.members) {
-      for (const { directory, usedPercent, freeBytes } of view.local.get(memberKey(member))?.disks ?? []) {
-        const severity = severityOf(usedPercent, limits)
-        if (severity === null) continue
-        const message = `the disk of ${directory} is ${rounded(usedPercent)}% full`
-        yield {
-          severity,
-          member,
-          message,
-          remedy: purgeRemedy(DISK_ADVICE, member, view),
-          evidence: { directory, usedPercent: rounded(usedPercent), freeBytes },
+    *check(view, limits) {
+      // A full disk stops the server, so members that do not respond are checked too.
+      for (const member of view.members) {
+        for (const { directory, usedPercent, freeBytes } of view.local.get(memberKey(member))?.disks ?? []) {
+          const severity = severityOf(usedPercent, limits)
+          if (severity === null) continue
+          const message = `the disk of ${directory} is ${rounded(usedPercent)}% full`
+          yield {
+            severity,
+            member,
+            message,
+            remedy: purgeRemedy(DISK_ADVICE, member, view),
+            evidence: { directory, usedPercent: rounded(usedPercent), freeBytes },
+          }
         }
       }
-    }
-  },
-)
-
-const HOUR_MS = 3_600_000
-
-const PURGE_ADVICE =
-  'Run "zkops roll restart" if autopurge was enabled after the member started; otherwise check its log.'
-
-const purge = memberRule(
-  {
+    },
+  }),
+  memberRule({
     code: 'health.purge',
     summary: 'Autopurge has not removed old snapshots.',
     cause: 'Autopurge was enabled after the server started, fails (permissions), or does not count corrupt snapshots.',
     evidence: 'The number of snapshots older than two purge intervals, and the number that autopurge retains.',
     remedy: PURGE_ADVICE,
     source: 'autopurge.* in zoo.cfg and the snapshot modification times, with exec or --local; DatadirCleanupManager',
-  },
-  function* (member, view) {
-    const { at, local } = view
-    const facts = local.get(memberKey(member))
-    const purging = facts?.config?.purge ?? null
-    if (facts === undefined || purging === null || facts.startedAtMs === null) return
-    // Allow two intervals, because one may have just ended.
-    const due = at.getTime() - 2 * purging.hours * HOUR_MS
-    const old = facts.snapshotsAtMs.filter((time) => time < due).length
-    if (facts.startedAtMs > due || old <= purging.keep) return
-    const message = `${old} snapshots are older than two autopurge intervals, but only ${purging.keep} should be retained`
-    yield {
-      severity: 'warning',
-      message,
-      remedy: purgeRemedy(PURGE_ADVICE, member, view),
-      evidence: { old, ...purging },
-    }
-  },
-)
-
-const heap = limitRule(
-  {
+    *check(member, view) {
+      const { at, local } = view
+      const facts = local.get(memberKey(member))
+      const purging = facts?.config?.purge ?? null
+      if (facts === undefined || purging === null || facts.startedAtMs === null) return
+      // Allow two intervals, because one may have just ended.
+      const due = at.getTime() - 2 * purging.hours * HOUR_MS
+      const old = facts.snapshotsAtMs.filter((time) => time < due).length
+      if (facts.startedAtMs > due || old <= purging.keep) return
+      const message = `${old} snapshots are older than two autopurge intervals, but only ${purging.keep} should be retained`
+      yield {
+        severity: 'warning',
+        message,
+        remedy: purgeRemedy(PURGE_ADVICE, member, view),
+        evidence: { old, ...purging },
+      }
+    },
+  }),
+  limitRule({
     code: 'health.heap',
     summary: 'The JVM heap is nearly full.',
     cause: 'The data tree, watches or queued requests have grown, or garbage has not been collected yet.',
@@ -105,16 +98,13 @@ const heap = limitRule(
     source: 'environment of the AdminServer (os.memory), or jvm_memory of the Prometheus provider',
     limits: { warn: 80, critical: 90, unit: '%' },
     sustained: true,
-  },
-  (member) => {
-    const [used, heapMax] = [metric(member, 'heap_used'), metric(member, 'heap_max')]
-    return used === null || heapMax === null || heapMax <= 0 ? null : (used * 100) / heapMax
-  },
-  (value) => `the heap is ${value} full`,
-)
-
-const heapTree = limitRule(
-  {
+    value: (member) => {
+      const [used, heapMax] = [metric(member, 'heap_used'), metric(member, 'heap_max')]
+      return used === null || heapMax === null || heapMax <= 0 ? null : (used * 100) / heapMax
+    },
+    message: (value) => `the heap is ${value} full`,
+  }),
+  limitRule({
     code: 'health.heap-tree',
     summary: 'The data tree uses a large part of the heap.',
     cause: 'Znodes, data or watches have grown, and all are held in memory.',
@@ -123,19 +113,16 @@ const heapTree = limitRule(
       'Raise -Xmx on one member at a time until half of the heap is free. To find large subtrees, read every znode off-peak: zkops znode du /',
     source: 'the data size plus about 350 bytes per znode and 100 per watch, compared with the heap size',
     limits: { warn: 50, critical: 65, unit: '%' },
-  },
-  (member) => {
-    const heapMax = metric(member, 'heap_max')
-    const [dataBytes, znodes] = [metric(member, 'approximate_data_size'), metric(member, 'znode_count')]
-    if (heapMax === null || heapMax <= 0 || dataBytes === null || znodes === null) return null
-    const [ephemerals, watches] = [metric(member, 'ephemerals_count') ?? 0, metric(member, 'watch_count') ?? 0]
-    return (treeHeapBytes({ dataBytes, znodes, ephemerals, watches }) * 100) / heapMax
-  },
-  (value) => `the data tree and watches use about ${value} of the heap`,
-)
-
-const treeGrowth = rule(
-  {
+    value: (member) => {
+      const heapMax = metric(member, 'heap_max')
+      const [dataBytes, znodes] = [metric(member, 'approximate_data_size'), metric(member, 'znode_count')]
+      if (heapMax === null || heapMax <= 0 || dataBytes === null || znodes === null) return null
+      const [ephemerals, watches] = [metric(member, 'ephemerals_count') ?? 0, metric(member, 'watch_count') ?? 0]
+      return (treeHeapBytes({ dataBytes, znodes, ephemerals, watches }) * 100) / heapMax
+    },
+    message: (value) => `the data tree and watches use about ${value} of the heap`,
+  }),
+  rule({
     code: 'health.tree-growth',
     summary: 'At the current rate, the data tree will soon outgrow the heap or initLimit.',
     cause:
@@ -145,22 +132,19 @@ const treeGrowth = rule(
       'Delete unused znodes, or raise the heap size and initLimit. To see the time left, run: zkops health forecast',
     source: 'a linear fit over at least one day of samples in the state file',
     limits: { warn: 30, critical: 7, unit: 'd' },
-  },
-  function* (view, { warn, critical }) {
-    const days = { warn: warn ?? -1, critical: critical ?? -1 }
-    const points = [...(view.before?.trend ?? []), trendPoint(view)]
-    const forecasts = treeForecasts(view, points).given.map((given) => forecastOf(given, days, view.at.getTime()))
-    // A rate over a few hours may be a burst. The rules heap-tree and init-limit report limits already reached.
-    const confident = forecasts.filter(({ confidence, daysLeft }) => confidence === 'high' && daysLeft !== 0)
-    for (const { severity, message, evidence = {}, member: key, remedy } of findingsOf(confident)) {
-      const member = view.members.find((one) => memberKey(one) === key)
-      yield { severity, message, evidence, member, remedy }
-    }
-  },
-)
-
-const initLimit = rule(
-  {
+    *check(view, { warn, critical }) {
+      const days = { warn: warn ?? -1, critical: critical ?? -1 }
+      const points = [...(view.before?.trend ?? []), trendPoint(view)]
+      const forecasts = treeForecasts(view, points).given.map((given) => forecastOf(given, days, view.at.getTime()))
+      // A rate over a few hours may be a burst. The rules heap-tree and init-limit report limits already reached.
+      const confident = forecasts.filter(({ confidence, daysLeft }) => confidence === 'high' && daysLeft !== 0)
+      for (const { severity, message, evidence = {}, member: key, remedy } of findingsOf(confident)) {
+        const member = view.members.find((one) => memberKey(one) === key)
+        yield { severity, message, evidence, member, remedy }
+      }
+    },
+  }),
+  rule({
     code: 'health.init-limit',
     summary: 'A full snapshot sync may not finish within initLimit.',
     cause: 'The data tree has grown, but initLimit was not raised.',
@@ -170,22 +154,17 @@ const initLimit = rule(
     source:
       'the size of the data tree at the rates of zkops health forecast, compared with initLimit ticks; Learner.syncWithLeader',
     limits: { warn: 33, critical: 67, unit: '%' },
-  },
-  function* (view, limits) {
-    const sync = treeForecasts(view, []).given.find(({ what }) => what === 'init-limit')
-    if (sync === undefined) return
-    const percent = (sync.value * 100) / (sync.limit * SYNC_SAFETY_FACTOR)
-    const severity = severityOf(percent, limits)
-    if (severity === null) return
-    const message = `a follower needs about ${Math.ceil(sync.value / 1000)} s to sync a full snapshot, ${rounded(percent)}% of initLimit`
-    yield { severity, message, evidence: { syncMs: sync.value, percent: rounded(percent) } }
-  },
-)
-
-const BYTES_PER_WATCH = 100
-
-const watches = limitRule(
-  {
+    *check(view, limits) {
+      const sync = treeForecasts(view, []).given.find(({ what }) => what === 'init-limit')
+      if (sync === undefined) return
+      const percent = (sync.value * 100) / (sync.limit * SYNC_SAFETY_FACTOR)
+      const severity = severityOf(percent, limits)
+      if (severity === null) return
+      const message = `a follower needs about ${Math.ceil(sync.value / 1000)} s to sync a full snapshot, ${rounded(percent)}% of initLimit`
+      yield { severity, message, evidence: { syncMs: sync.value, percent: rounded(percent) } }
+    },
+  }),
+  limitRule({
     code: 'health.watches',
     summary: 'Watches use a large part of the heap.',
     cause: 'Many clients watch many znodes, or a client leaks watches.',
@@ -193,16 +172,13 @@ const watches = limitRule(
     remedy: 'Run wchs once to count watching connections and paths. On 3.6 and later, use WatchManagerOptimized.',
     source: 'watch_count, compared with the heap size',
     limits: { warn: 10, critical: 25, unit: '%' },
-  },
-  (member) => {
-    const [count, heapMax] = [metric(member, 'watch_count'), metric(member, 'heap_max')]
-    return count === null || heapMax === null || heapMax <= 0 ? null : (count * BYTES_PER_WATCH * 100) / heapMax
-  },
-  (value) => `watches use about ${value} of the heap`,
-)
-
-const swapped = memberRule(
-  {
+    value: (member) => {
+      const [count, heapMax] = [metric(member, 'watch_count'), metric(member, 'heap_max')]
+      return count === null || heapMax === null || heapMax <= 0 ? null : (count * BYTES_PER_WATCH * 100) / heapMax
+    },
+    message: (value) => `watches use about ${value} of the heap`,
+  }),
+  memberRule({
     code: 'health.swapped',
     summary: "Part of a server's memory is swapped out.",
     cause: 'The host has too little memory for the heap and its other processes.',
@@ -211,19 +187,20 @@ const swapped = memberRule(
       'Disable swap or set vm.swappiness to 1, and keep the heap smaller than physical memory. Sessions expire while the server waits for swapped pages.',
     source: 'VmSwap of the server process, with exec or --local',
     storedMetrics: ['swapped_bytes'],
-  },
-  function* (member, view) {
-    const bytes = view.local.get(memberKey(member))?.swappedBytes ?? 0
-    if (bytes === 0) return
-    const before = view.lastSample(member)?.metrics.swapped_bytes ?? null
-    const severity = before !== null && bytes > before ? 'error' : 'warning'
-    const grows = severity === 'error' ? ', and the amount is growing' : ''
-    yield { severity, message: `${bytes} bytes of server memory are swapped out${grows}`, evidence: { bytes, before } }
-  },
-)
-
-const clientConnections = memberRule(
-  {
+    *check(member, view) {
+      const bytes = view.local.get(memberKey(member))?.swappedBytes ?? 0
+      if (bytes === 0) return
+      const before = view.lastSample(member)?.metrics.swapped_bytes ?? null
+      const severity = before !== null && bytes > before ? 'error' : 'warning'
+      const grows = severity === 'error' ? ', and the amount is growing' : ''
+      yield {
+        severity,
+        message: `${bytes} bytes of server memory are swapped out${grows}`,
+        evidence: { bytes, before },
+      }
+    },
+  }),
+  memberRule({
     code: 'health.client-connections',
     summary: 'A client address is near its connection limit (maxClientCnxns).',
     cause: 'The client leaks connections, or many clients share one address (NAT, or a host with many processes).',
@@ -232,38 +209,25 @@ const clientConnections = memberRule(
       'Check the client for a connection leak, and raise maxClientCnxns only if the connections are needed. At the limit, new connections are refused.',
     source: 'the connection list (AdminServer, cons), queried only when the total is high enough to matter',
     limits: { warn: 80, critical: 95, unit: '%' },
-  },
-  function* (member, view, limits) {
-    const top = view.clients.get(memberKey(member))
-    const maxClientCnxns = Number(member.answer?.settings.get('maxClientCnxns') ?? 0)
-    const connections = metric(member, 'num_alive_connections') ?? 0
-    if (top === undefined && maxClientCnxns > 0 && connections > MAX_LISTED) {
-      const message = `the server has ${connections} connections, too many to list by client on every run`
-      yield {
-        severity: 'info',
-        message,
-        evidence: { connections, limit: maxClientCnxns },
-        remedy: 'List the connections by client: zkops ensemble connections',
+    *check(member, view, limits) {
+      const top = view.clients.get(memberKey(member))
+      const maxClientCnxns = Number(member.answer?.settings.get('maxClientCnxns') ?? 0)
+      const connections = metric(member, 'num_alive_connections') ?? 0
+      if (top === undefined && maxClientCnxns > 0 && connections > MAX_LISTED) {
+        const message = `the server has ${connections} connections, too many to list by client on every run`
+        yield {
+          severity: 'info',
+          message,
+          evidence: { connections, limit: maxClientCnxns },
+          remedy: 'List the connections by client: zkops ensemble connections',
+        }
       }
-    }
-    if (top === undefined || maxClientCnxns <= 0) return
-    const percent = (top.connections * 100) / maxClientCnxns
-    const severity = severityOf(percent, limits)
-    if (severity === null) return
-    const message = `${top.address} has ${top.connections} of ${maxClientCnxns} connections`
-    yield { severity, message, evidence: { ...top, limit: maxClientCnxns, percent: rounded(percent) } }
-  },
-)
-
-export const RESOURCE_RULES: readonly Rule[] = [
-  openFiles,
-  diskUsage,
-  purge,
-  heap,
-  heapTree,
-  treeGrowth,
-  initLimit,
-  watches,
-  swapped,
-  clientConnections,
+      if (top === undefined || maxClientCnxns <= 0) return
+      const percent = (top.connections * 100) / maxClientCnxns
+      const severity = severityOf(percent, limits)
+      if (severity === null) return
+      const message = `${top.address} has ${top.connections} of ${maxClientCnxns} connections`
+      yield { severity, message, evidence: { ...top, limit: maxClientCnxns, percent: rounded(percent) } }
+    },
+  }),
 ]

@@ -9,17 +9,15 @@ import { idsOf, isSustained, memberRule, namesOf, type Rule, rule } from '../rul
 const CODE = 'health.exec-failed'
 const SLOW_REMEDY = 'Check the host for high load or a hung mount. If exec is always this slow, raise --timeout.'
 
-export const execFailed = memberRule(
-  {
-    code: CODE,
-    summary: "A member's host could not be checked, so a full disk would go unnoticed.",
-    cause: 'The exec command fails, for example because cron has no ssh agent, or the host is overloaded.',
-    evidence: 'The error of the command, and whether it timed out.',
-    remedy:
-      'Correct exec in zkops.yaml, or give this user its credentials: cron has no ssh agent. To accept that hosts are not checked, pass --no-local.',
-    source: 'exec in zkops.yaml. A timeout is a note until it has lasted three runs or five minutes.',
-  },
-  function* (member, view) {
+export const execFailed: Rule = memberRule({
+  code: CODE,
+  summary: "A member's host could not be checked, so a full disk would go unnoticed.",
+  cause: 'The exec command fails, for example because cron has no ssh agent, or the host is overloaded.',
+  evidence: 'The error of the command, and whether it timed out.',
+  remedy:
+    'Correct exec in zkops.yaml, or give this user its credentials: cron has no ssh agent. To accept that hosts are not checked, pass --no-local.',
+  source: 'exec in zkops.yaml. A timeout is a note until it has lasted three runs or five minutes.',
+  *check(member, view) {
     const failure = view.hostFailures?.get(memberKey(member))
     if (failure === undefined) return
     const { why, timedOut, remedy } = failure
@@ -31,35 +29,7 @@ export const execFailed = memberRule(
       remedy: timedOut ? SLOW_REMEDY : remedy,
     }
   },
-)
-
-const blind = rule(
-  {
-    code: 'health.blind',
-    summary: 'Some data could not be collected.',
-    cause:
-      'The AdminServer is off, unreachable or slow and the four-letter command is not whitelisted, or the release is too old to report the data.',
-    evidence: 'The members concerned.',
-    remedy: 'Apply the setting named in the finding.',
-    source: '4lw.commands.whitelist; only srvr is allowed by default since 3.5.3',
-  },
-  function* ({ members }) {
-    const missing = members.flatMap((member) => missingDataOf(member).map((one) => ({ one, member })))
-    for (const group of groupBy(missing, ({ one }) => `${one.what} ${one.setting}`).values()) {
-      const { one } = group[0]!
-      const of = group.map(({ member }) => member)
-      const predicateText =
-        of.length === 1 ? `does not report ${one.what}` : `do not report ${one.what.replace(/\bits\b/g, 'their')}`
-      const message = `${of.length === members.length ? `no member reports ${one.what}` : `${namesOf(of)} ${predicateText}`}: ${one.why}`
-      yield {
-        severity: 'info',
-        message,
-        evidence: { members: idsOf(of) },
-        remedy: one.remedy ?? `${settingAdvice(one.setting)} to collect this data.`,
-      }
-    }
-  },
-)
+})
 
 const NO_CLIENT_PORT: MissingData = {
   what: 'anything',
@@ -73,4 +43,31 @@ function missingDataOf(member: ObservedMember): readonly MissingData[] {
   return answer?.missingData ?? (stateOf(member) === 'unknown' ? [NO_CLIENT_PORT] : [])
 }
 
-export const VISIBILITY_RULES: readonly Rule[] = [execFailed, blind]
+export const VISIBILITY_RULES: readonly Rule[] = [
+  execFailed,
+  rule({
+    code: 'health.blind',
+    summary: 'Some data could not be collected.',
+    cause:
+      'The AdminServer is off, unreachable or slow and the four-letter command is not whitelisted, or the release is too old to report the data.',
+    evidence: 'The members concerned.',
+    remedy: 'Apply the setting named in the finding.',
+    source: '4lw.commands.whitelist; only srvr is allowed by default since 3.5.3',
+    *check({ members }) {
+      const missing = members.flatMap((member) => missingDataOf(member).map((one) => ({ one, member })))
+      for (const group of groupBy(missing, ({ one }) => `${one.what} ${one.setting}`).values()) {
+        const { one } = group[0]!
+        const of = group.map(({ member }) => member)
+        const predicateText =
+          of.length === 1 ? `does not report ${one.what}` : `do not report ${one.what.replace(/\bits\b/g, 'their')}`
+        const message = `${of.length === members.length ? `no member reports ${one.what}` : `${namesOf(of)} ${predicateText}`}: ${one.why}`
+        yield {
+          severity: 'info',
+          message,
+          evidence: { members: idsOf(of) },
+          remedy: one.remedy ?? `${settingAdvice(one.setting)} to collect this data.`,
+        }
+      }
+    },
+  }),
+]

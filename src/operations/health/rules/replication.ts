@@ -1,0 +1,92 @@
+/* Members that lack the leader's data. */
+
+import { memberName } from '../../../ensemble/overview.ts'
+import { stateOf } from '../../../net/observe/model.ts'
+import { spreadOf } from '../data.ts'
+import { type Issue, isSustained, lowerSeverity, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
+import type { HealthView } from '../view.ts'
+
+/** Finds differing counts, or a divergence that health.digest-mismatches misses because no member counts mismatches. */
+function confirmedDivergence({ data, members }: HealthView): Omit<Issue, 'severity'> | undefined {
+  const differences = data?.findings.filter(({ severity }) => severity === 'error') ?? []
+  const [first] = differences
+  const divergent = differences.flatMap(({ member }) => member ?? [])
+  const byCounts = differences.find(({ code }) => code === 'divergence.counts')
+  if (byCounts === undefined) {
+    if (first === undefined || members.some((member) => metric(member, 'digest_mismatches_count'))) return undefined
+    return { message: first.message, evidence: { divergent, zxid: first.zxid, ...first.evidence } }
+  }
+  const values = (byCounts.evidence!.counts as readonly { readonly znodes: number }[]).map(({ znodes }) => znodes)
+  const [min, max] = [Math.min(...values), Math.max(...values)]
+  const evidence = { divergent, least: min, most: max, percent: ((max - min) * 100) / max, ...byCounts.evidence }
+  return { message: byCounts.message, evidence }
+}
+
+export const REPLICATION_RULES: readonly Rule[] = [
+  rule({
+    code: 'health.znodes-differ',
+    summary: 'Members hold different znodes, or different numbers of them.',
+    cause: 'A member is lagging, or the data has diverged.',
+    evidence: 'The lowest and the highest count.',
+    remedy:
+      'If the difference persists, keep the data of every member and compare them: zkops ensemble divergence --trees',
+    source: 'znode_count of the serving members and, if it differs at one zxid, their digests and znodes',
+    limits: { warn: 1, critical: 10, unit: '%' },
+    *check(view, limits) {
+      if (view.data?.verdict === 'same') return
+      const confirmedDifference = confirmedDivergence(view)
+      if (confirmedDifference !== undefined)
+        return yield { severity: 'error', ...confirmedDifference, expectedInMaintenance: false }
+      const spread = spreadOf(view, 'znode_count')
+      const reached = spread === null ? null : severityOf(spread.percent, limits)
+      if (spread === null || reached === null) return
+      const sustained = isSustained(view, 'health.znodes-differ')
+      const severity = reached === 'error' && !sustained ? 'warning' : reached
+      const message = `members hold between ${spread.least} and ${spread.most} znodes (${rounded(spread.percent)}%)`
+      yield { severity, message, evidence: { ...spread }, expectedInMaintenance: !sustained }
+    },
+  }),
+  rule({
+    code: 'health.ephemerals-differ',
+    summary: 'Members hold different numbers of ephemeral znodes.',
+    cause: 'A member is lagging or has stale ephemeral znodes.',
+    evidence: 'The lowest and the highest count.',
+    remedy: 'If the difference persists, compare the members: zkops ensemble divergence --trees',
+    source: 'ephemerals_count of the serving members',
+    limits: { warn: 5, critical: null, unit: '%' },
+    *check(view, limits) {
+      const spread = spreadOf(view, 'ephemerals_count')
+      const reached = spread === null ? null : severityOf(spread.percent, limits)
+      if (spread === null || reached === null) return
+      const severity = isSustained(view, 'health.ephemerals-differ') ? reached : lowerSeverity(reached)
+      const message = `members hold between ${spread.least} and ${spread.most} ephemerals (${rounded(spread.percent)}%)`
+      yield { severity, message, evidence: { ...spread } }
+    },
+  }),
+  rule({
+    code: 'health.learners-stuck',
+    summary: 'The leader has learners that are not synced.',
+    cause: 'A member is loading a snapshot from the leader, possibly repeatedly because initLimit is too short.',
+    evidence: 'The number of learners and of synced learners.',
+    remedy:
+      'If this lasts longer than initLimit, check the link to the leader for packet loss and a wrong MTU. If the tree is large, raise initLimit first.',
+    source: 'learners, synced_followers and synced_observers of the leader',
+    *check(view) {
+      const { leader, members } = view
+      if (leader === null) return
+      const learners = metric(leader, 'learners')
+      const followers = metric(leader, 'synced_followers')
+      if (learners === null || followers === null) return
+      // 3.4 and 3.5 count observers as learners but do not report how many are synced. Any member that was not queried
+      // may be a synced observer.
+      const possibleObservers = members.filter((member) => ['observing', 'unknown'].includes(stateOf(member))).length
+      const unlistedLearners = Math.max(0, learners + 1 - members.length)
+      const synced = followers + (metric(leader, 'synced_observers') ?? possibleObservers + unlistedLearners)
+      if (learners <= synced) return
+      const { forMs } = view.breach('health.learners-stuck', null)
+      const message = `${learners - synced} of ${learners} learners of ${memberName(leader)} are not synced`
+      const severity = forMs > view.initLimitMs() ? 'warning' : 'info'
+      yield { severity, message, evidence: { learners, synced, forMs } }
+    },
+  }),
+]

@@ -1,0 +1,61 @@
+/* Expiry dates, and the clocks of the members. */
+
+import { DAY_MS } from '../../../support/duration.ts'
+import { metric, namesOf, type Rule, rounded, rule, severityOf } from '../rule.ts'
+
+export const TIME_RULES: readonly Rule[] = [
+  rule({
+    code: 'health.certificate-expiry',
+    summary: 'A certificate expires soon or has expired.',
+    cause: 'The certificate has not been renewed.',
+    evidence: 'Where the certificate was found, its expiry date and the days left.',
+    remedy: 'Replace the certificate, one member at a time. To check all certificates, run: zkops health certs',
+    source: 'handshakes with the TLS client and AdminServer ports; with --local, also the key stores',
+    limits: { warn: 30, critical: 7, unit: 'd' },
+    perMember: true,
+    expectedInMaintenance: false,
+    *check({ at, certificates, members }, { warn, critical }) {
+      for (const { member: id, where, subject, fromMs, toMs } of certificates) {
+        const daysLeft = (toMs - at.getTime()) / DAY_MS
+        const invalid = daysLeft < 0 || fromMs > at.getTime()
+        const severity = critical !== null && daysLeft < critical ? 'error' : 'warning'
+        if (!invalid && !(warn !== null && daysLeft < warn) && severity !== 'error') continue
+        const expiry = new Date(toMs).toISOString()
+        const early = fromMs > at.getTime() ? `is not valid before ${new Date(fromMs).toISOString()}` : null
+        const description = early ?? (daysLeft < 0 ? `expired on ${expiry}` : `expires in ${Math.floor(daysLeft)} days`)
+        yield {
+          severity: invalid ? 'error' : severity,
+          message: `the certificate of ${subject} ${description} (${where})`,
+          member: members.find(({ address }) => address.id === id),
+          evidence: { where, subject, validTo: expiry, daysLeft: rounded(daysLeft) },
+        }
+      }
+    },
+  }),
+  rule({
+    code: 'health.clock-offset',
+    summary: 'The clocks of members differ.',
+    cause: 'NTP is not running on a member, or cannot reach its time servers.',
+    evidence: 'The minimum offset and the members concerned.',
+    remedy:
+      'Run chrony or another NTP client on all members. Clock skew does not affect sessions, but does affect TTL znodes, container znodes and logs.',
+    source:
+      'the Date header of AdminServer responses, which cannot show offsets under two seconds; exact with exec or --local',
+    limits: { warn: 100, critical: 1000, unit: 'ms' },
+    *check({ members }, limits) {
+      const clocks = members.flatMap((member) => {
+        const [low, high] = [metric(member, 'clock_low'), metric(member, 'clock_high')]
+        return low === null || high === null ? [] : [{ member, low, high }]
+      })
+      if (clocks.length < 2) return
+      const ahead = clocks.reduce((a, b) => (b.low > a.low ? b : a))
+      const behind = clocks.reduce((a, b) => (b.high < a.high ? b : a))
+      const offsetMs = ahead.low - behind.high
+      const severity = offsetMs <= 0 ? null : severityOf(offsetMs, limits)
+      if (severity === null) return
+      const names = [namesOf([ahead.member]), namesOf([behind.member])] as const
+      const message = `the clock of ${names[0]} is at least ${rounded(offsetMs)} ms ahead of ${names[1]}`
+      yield { severity, message, evidence: { offsetMs, ahead: names[0], behind: names[1] } }
+    },
+  }),
+]
