@@ -2,7 +2,7 @@ import { basename } from 'node:path'
 import type { DoctorResult } from '../../operations/data/doctor/doctor.ts'
 import type { ChainLink } from '../../operations/data/doctor/prediction.ts'
 import { hex64 } from '../../support/bigint.ts'
-import { forbidsStop, hasError } from '../../support/finding.ts'
+import { type Finding, forbidsStop, hasError } from '../../support/finding.ts'
 import { runsOf } from '../../support/group.ts'
 import { countText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
@@ -23,7 +23,9 @@ export function doctorText(result: DoctorResult, style: Style): string {
     verdictText(result, style),
     `\n${color.bold('Based on')}\n${evidenceText(result.evidence, style)}`,
     loss.length === 0 ? '' : `\n${color.bold('Lost at the next start')}\n${lossText(result)}`,
-    findings.length === 0 ? '' : `\n${color.bold('Findings')}\n${findingsText(findings, { ...style, verbose })}`,
+    findings.length === 0
+      ? ''
+      : `\n${color.bold('Findings')}\n${findingsText(findings.map(withoutReferral), { ...style, verbose })}`,
     remedyText('Run first, in this order', steps, style),
     remedyText(`${steps.length === 0 ? 'Remedies' : 'Then one of these'}, least data loss first`, choices, style),
     remedyText(`After remedy ${choices[0]?.rank ?? steps.length}, in this order`, followUps, style),
@@ -86,6 +88,12 @@ function gapsBefore({ file }: ChainLink, loss: DoctorResult['loss']): readonly s
 const OUTCOMES = { serves: 'the server starts and serves', refuses: 'the server refuses to start' } as const
 const FAILS_LATER = 'the server loads its data, but fails when it writes'
 const WRITE_FAULTS: ReadonlySet<string> = new Set(['data.not-writable', 'data.disk-full'])
+
+/** Other commands report the same findings, and refer to the doctor. */
+function withoutReferral({ remedy = '', ...finding }: Finding): Finding {
+  const sentences = remedy.split(/(?<=\.) /).filter((sentence) => !/zkops data doctor(?! -)/.test(sentence))
+  return sentences.join('') === '' ? finding : { ...finding, remedy: sentences.join(' ') }
+}
 
 function verdictText({ prediction, loss, unknowns, findings }: DoctorResult, { color }: Style): string {
   const [unknown] = unknowns

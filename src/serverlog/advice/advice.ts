@@ -17,8 +17,8 @@ export interface Advice {
 
 type Entry = Omit<Advice, 'codes'>
 
-export function refine(codes: readonly string[], entries: readonly Entry[]): readonly Advice[] {
-  return entries.map((entry) => ({ codes, ...entry }))
+export function refine(codes: string | readonly string[], entries: readonly Entry[]): readonly Advice[] {
+  return entries.map((entry) => ({ codes: [codes].flat(), ...entry }))
 }
 
 /** Substitutes the subject into a `phrase` template. */

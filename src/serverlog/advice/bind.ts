@@ -16,7 +16,7 @@ const PORTS: readonly (readonly [name: string, when: RegExp, setting: string])[]
 
 export const BIND_ADVICE: readonly Advice[] = [
   ...refine(
-    ['diagnose.port-in-use'],
+    'diagnose.port-in-use',
     PORTS.map(([name, when, setting]) => ({
       variant: `${name.toLowerCase()}-port`,
       when,
@@ -36,42 +36,39 @@ export const BIND_ADVICE: readonly Advice[] = [
       },
     ],
   ),
-  ...refine(
-    ['diagnose.bind-failed'],
-    [
-      {
-        variant: 'client-address-not-local',
-        when: /Cannot assign requested address[\s\S]*(?:ServerCnxnFactory|AdminServer|jetty)/,
-        phrase: 'could not listen for clients, because the address[ {}] is not on its host',
-        remedy: 'Correct clientPortAddress, admin.serverAddress, or the client address in the server.N entry.',
-      },
-      {
-        variant: 'address-not-local',
-        when: /Cannot assign requested address/,
-        phrase: 'could not listen on its own address[ {}], which is not on its host',
-        remedy:
-          'First check that myid has the N of the server.N entry for this host. Then compare that entry and its DNS record with "ip address". For a public, NAT or service address, set quorumListenOnAllIPs=true. Otherwise correct the entry or the record.',
-      },
-      {
-        variant: 'port-denied',
-        when: /Permission denied|Operation not permitted/,
-        phrase: 'was not permitted to listen on a port[ ({})]',
-        remedy: 'Use a port above 1023, or grant CAP_NET_BIND_SERVICE. For other ports, check the SELinux policy.',
-      },
-      // The system error message may be localized, but the port can still be identified.
-      ...PORTS.filter(([name]) => name !== 'quorum' && name !== 'election').map(([name, when, setting]) => ({
-        variant: `${name.toLowerCase()}-port`,
-        when,
-        phrase: `could not listen on its ${name} port[ {}]`,
-        remedy: `Check whether the port is in use ("ss -ltnp"), and whether its address is on this host ("ip address"). If it is in use, change ${setting}.`,
-      })),
-      ...(['quorum', 'election'] as const).map((port) => ({
-        variant: `${port}-port`,
-        when: port === 'quorum' ? /Leader/ : /[Ll]isten/,
-        phrase: `could not listen on its ${port} port[ {}]`,
-        remedy:
-          'Check whether the port is in use ("ss -ltnp"), and whether the address in the server.N entry resolves to this host. Behind NAT or a service, set quorumListenOnAllIPs=true.',
-      })),
-    ],
-  ),
+  ...refine('diagnose.bind-failed', [
+    {
+      variant: 'client-address-not-local',
+      when: /Cannot assign requested address[\s\S]*(?:ServerCnxnFactory|AdminServer|jetty)/,
+      phrase: 'could not listen for clients, because the address[ {}] is not on its host',
+      remedy: 'Correct clientPortAddress, admin.serverAddress, or the client address in the server.N entry.',
+    },
+    {
+      variant: 'address-not-local',
+      when: /Cannot assign requested address/,
+      phrase: 'could not listen on its own address[ {}], which is not on its host',
+      remedy:
+        'First check that myid has the N of the server.N entry for this host. Then compare that entry and its DNS record with "ip address". For a public, NAT or service address, set quorumListenOnAllIPs=true. Otherwise correct the entry or the record.',
+    },
+    {
+      variant: 'port-denied',
+      when: /Permission denied|Operation not permitted/,
+      phrase: 'was not permitted to listen on a port[ ({})]',
+      remedy: 'Use a port above 1023, or grant CAP_NET_BIND_SERVICE. For other ports, check the SELinux policy.',
+    },
+    // The system error message may be localized, but the port can still be identified.
+    ...PORTS.filter(([name]) => name !== 'quorum' && name !== 'election').map(([name, when, setting]) => ({
+      variant: `${name.toLowerCase()}-port`,
+      when,
+      phrase: `could not listen on its ${name} port[ {}]`,
+      remedy: `Check whether the port is in use ("ss -ltnp"), and whether its address is on this host ("ip address"). If it is in use, change ${setting}.`,
+    })),
+    ...(['quorum', 'election'] as const).map((port) => ({
+      variant: `${port}-port`,
+      when: port === 'quorum' ? /Leader/ : /[Ll]isten/,
+      phrase: `could not listen on its ${port} port[ {}]`,
+      remedy:
+        'Check whether the port is in use ("ss -ltnp"), and whether the address in the server.N entry resolves to this host. Behind NAT or a service, set quorumListenOnAllIPs=true.',
+    })),
+  ]),
 ].map((advice) => ({ ...advice, subject: LISTEN_ADDRESS }))

@@ -92,23 +92,20 @@ export const START_ADVICE: readonly Advice[] = refine(
   ],
 )
 
-export const CONFIG_ADVICE: readonly Advice[] = refine(
-  ['data.config'],
-  [
-    {
-      variant: 'no-myid',
-      when: /myid file is missing/,
-      phrase: 'found no myid file: its data directory may be empty or missing',
-      remedy: MISSING_MYID,
-    },
-    {
-      variant: 'unlisted-id',
-      when: /not in the peer list/,
-      remedy:
-        'Compare myid with the server.N entries, also in the dynamic configuration file. Add the missing entry, or correct myid if it is not the id of this host.',
-    },
-  ],
-)
+export const CONFIG_ADVICE: readonly Advice[] = refine('data.config', [
+  {
+    variant: 'no-myid',
+    when: /myid file is missing/,
+    phrase: 'found no myid file: its data directory may be empty or missing',
+    remedy: MISSING_MYID,
+  },
+  {
+    variant: 'unlisted-id',
+    when: /not in the peer list/,
+    remedy:
+      'Compare myid with the server.N entries, also in the dynamic configuration file. Add the missing entry, or correct myid if it is not the id of this host.',
+  },
+])
 
 export const FILE_ADVICE: readonly Advice[] = refine(
   ['data.not-writable', 'data.missing'],

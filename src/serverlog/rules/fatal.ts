@@ -6,6 +6,8 @@ export const MAIN_THREAD_DIED = /Exception in thread \\?"main|Thread\[(?:#\d+,)?
 
 const UNCAUGHT = { kind: 'fatal-error', code: 'diagnose.fatal-error', startCode: 'diagnose.start-failed' } as const
 const LAUNCH = { kind: 'start-failed', code: 'diagnose.start-failed', isGeneric: true } as const
+const SERVER_LAUNCH = { ...LAUNCH, launch: 'fatal', isGeneric: false } as const
+const EXIT = { kind: 'exited', code: 'diagnose.fatal-error' } as const
 /** The JVM exits with 128 plus the signal number on SIGINT and SIGTERM. */
 const ORDERLY_EXITS = [0, 15, 130, 143]
 
@@ -16,29 +18,25 @@ export const FATAL_RULES: readonly Rule[] = [
   { literal: 'fatal error has been detected by the Java', ...UNCAUGHT, isGeneric: true },
   {
     literal: 'Exiting JVM with code',
-    kind: 'exited',
-    code: 'diagnose.fatal-error',
+    ...EXIT,
     pattern: /with code (?<value>\d+)/,
     accepts: (code) => code !== 0,
     isGeneric: true,
   },
   {
     literal: 'ain process exited, code=',
-    kind: 'exited',
-    code: 'diagnose.fatal-error',
+    ...EXIT,
     pattern: /(?:zookeeper|\bzk)[\w@.-]*\.service: main process exited, code=\w+, status=(?<value>\d+)/i,
     accepts: (code) => !ORDERLY_EXITS.includes(code),
     isGeneric: true,
   },
   ...rules(['killed by the OOM killer', 'oom-kill'], {
-    kind: 'exited',
-    code: 'diagnose.fatal-error',
+    ...EXIT,
     pattern: /(?:zookeeper|\bzk)[\w@.-]*\.service: (?:A process of this unit|Failed with result)/i,
   }),
   {
     literal: 'Dependency failed for',
-    kind: 'exited',
-    code: 'diagnose.fatal-error',
+    ...EXIT,
     pattern: /Dependency failed for (?:zk(?!ops)[\w@.-]*\.service|(?!zkops)(?:\S*zookeeper\S*|Apache ZooKeeper))/i,
   },
   ...rules(['Exiting JVM with code', 'ain process exited, code='], { kind: 'noise', isGeneric: true }),
@@ -56,12 +54,10 @@ export const FATAL_RULES: readonly Rule[] = [
     ],
     { ...LAUNCH, launch: 'fatal' },
   ),
-  ...rules(['FAILED TO START', 'FAILED TO WRITE PID'], { ...LAUNCH, launch: 'fatal', isGeneric: false }),
+  ...rules(['FAILED TO START', 'FAILED TO WRITE PID'], SERVER_LAUNCH),
   // The Java launcher localizes "Error: Could not find or load main class".
   ...rules(['quorum.QuorumPeerMain', 'server.ZooKeeperServerMain'], {
-    ...LAUNCH,
-    launch: 'fatal',
-    isGeneric: false,
+    ...SERVER_LAUNCH,
     pattern: /^[^\s:\d]{2,20} ?: (?!.*(?:INFO|WARN|DEBUG| -D| -cp )).*org\.apache\.zookeeper\.server\.\S*Main\b/,
   }),
   ...rules(['mkdir: ', 'chown: ', 'chmod: ', 'touch: ', '.sh: line ', '.env: line '], {
@@ -76,19 +72,11 @@ export const FATAL_RULES: readonly Rule[] = [
   }),
   // The start script that "zkops config generate" writes for containers.
   ...rules(['the server list has no member for', ' does not start: ', ', but this is member '], {
-    ...LAUNCH,
-    launch: 'fatal',
-    isGeneric: false,
+    ...SERVER_LAUNCH,
     pattern: /MEMBER_ID: the server list|^Member \d+ does not start|belongs to member \S*, but/,
   }),
   // The entry point of Confluent's image checks its settings and directories first.
-  {
-    literal: 'FAILED !',
-    ...LAUNCH,
-    launch: 'fatal',
-    isGeneric: false,
-    pattern: /^Command \[.*zookeeper(?!_connect).*\] FAILED/i,
-  },
+  { literal: 'FAILED !', ...SERVER_LAUNCH, pattern: /^Command \[.*zookeeper(?!_connect).*\] FAILED/i },
   { literal: 'Using config: ', kind: 'banner', pattern: /^\s*Using config: (?<config>\S+)/ },
   { literal: 'JMX enabled by default', kind: 'banner' },
 ]

@@ -33,12 +33,7 @@ export const START_RULES: readonly Rule[] = [
   { literal: 'problem reading snap file', kind: 'data-error', code: 'data.snapshot-failed' },
   { literal: 'invalid snapshot ', kind: 'data-error', code: 'data.unreadable', trace: /Permission denied/ },
   { literal: 'invalid snapshot ', kind: 'noise' },
-  {
-    literal: 'OutOfMemoryError',
-    kind: 'start-failed',
-    code: 'data.heap',
-    trace: /Server\.startdata|QuorumPeer\.loadDataBase/,
-  },
+  ...failure('data.heap', ['OutOfMemoryError'], { trace: /Server\.startdata|QuorumPeer\.loadDataBase/ }),
   ...failure('data.no-snapshot', ['No snapshot found, but there are log entries']),
   ...failure('data.no-valid-snapshot', ['Not able to find valid snapshots']),
   ...failure('data.mixed', ['Log directory has snapshot files', 'Snapshot directory has log files']),

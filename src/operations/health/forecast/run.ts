@@ -44,11 +44,9 @@ function rejectLiveFlags({ ensemble, connect, inventory, state, intervalMs }: Fo
   })
 }
 
-interface Subject {
+interface Subject extends Pick<ForecastResult, 'ensemble' | 'directory'> {
   /** The arguments that complete the command of a remedy. */
   readonly flags: string
-  readonly ensemble: string | null
-  readonly directory: string | null
   readonly kind: 'state' | 'samples' | 'directory'
 }
 

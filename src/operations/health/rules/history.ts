@@ -11,7 +11,7 @@ import { DAY_MS } from '../../../support/duration.ts'
 import { isSustained, memberRule, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
-const ERROR_AFTER_MS = 60_000
+const EPOCH_GRACE_MS = 60_000
 /** Until the first transactions of an epoch have propagated, members may still report a zxid of the previous one. */
 const PROPAGATION_TXNS = 100n
 
@@ -60,7 +60,7 @@ export const HISTORY_RULES: readonly Rule[] = [
       const { forMs } = view.breach('health.epoch-differs', memberKey(member))
       const message = `the server is in epoch ${epochOf(own)}, but the leader, ${memberName(view.leader!)}, is in epoch ${epochOf(ahead)}`
       yield {
-        severity: forMs > ERROR_AFTER_MS ? 'error' : 'warning',
+        severity: forMs > EPOCH_GRACE_MS ? 'error' : 'warning',
         message,
         evidence: { zxid: own, leaderZxid: ahead },
       }

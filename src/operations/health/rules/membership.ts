@@ -12,7 +12,7 @@ import { hostText } from '../../../support/host-port.ts'
 import { idsOf, memberRule, metric, namesOf, type Rule, rule } from '../rule.ts'
 import { votersAmong } from '../view.ts'
 
-const ERROR_AFTER_MS = 60_000
+const RECONFIG_GRACE_MS = 60_000
 
 export const MEMBERSHIP_REMEDY =
   'List all members in --connect, --config or zkops.yaml, or add conf to 4lw.commands.whitelist (3.5 and later).'
@@ -145,7 +145,7 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
       const divergent = others.flat()
       if (divergent.length === 0) return
       const versions = members.map(({ answer }) => answer?.membership?.version ?? null)
-      const severity = view.breach('health.config-differs', null).forMs > ERROR_AFTER_MS ? 'error' : 'warning'
+      const severity = view.breach('health.config-differs', null).forMs > RECONFIG_GRACE_MS ? 'error' : 'warning'
       const message =
         differingLists(members) ??
         `${namesOf(divergent)} ${divergent.length === 1 ? 'has' : 'have'} a different configuration version than ${namesOf(common!)}`

@@ -10,9 +10,9 @@ import { memberRule, namesOf, type Rule, rule } from '../rule.ts'
 /** The kernel reports the start time in whole seconds, and a startup script may write the file. */
 const SLACK_MS = 60_000
 
-const ADVICE = 'Run "zkops roll restart" off-peak, or restore the previous file.'
+const APPLY_FILE = 'Run "zkops roll restart" off-peak, or restore the previous file.'
 
-const ERROR_AFTER_MS = 5 * 60_000
+const PROPOSAL_GRACE_MS = 5 * 60_000
 
 /** If nothing is mounted on an image's VOLUME, Docker, Podman and containerd create a volume with a random name. */
 const ANONYMOUS = /\/[0-9a-f]{64}\/_data$|\/volumes\/[0-9a-f]{64}$/
@@ -92,7 +92,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
     summary: "A member's configuration file changed after the server started.",
     cause: 'A user or a tool changed the file without restarting the server.',
     evidence: 'The start time of the server and the modification time of the file.',
-    remedy: ADVICE,
+    remedy: APPLY_FILE,
     source:
       'the modification time of zoo.cfg and the process start time, with exec or --local; files that servers rewrite themselves are excluded',
     *check(member, { local }) {
@@ -106,7 +106,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
       yield {
         severity: 'warning',
         message,
-        remedy: diffRemedy(ADVICE, member, config.file),
+        remedy: diffRemedy(APPLY_FILE, member, config.file),
         evidence: { started, changed, file: config.file },
       }
     },
@@ -123,7 +123,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
       if (proposedAtMs === null) return
       const since = new Date(proposedAtMs).toISOString()
       const message = `a membership change was proposed at ${since} but is not committed`
-      const severity = at.getTime() - proposedAtMs > ERROR_AFTER_MS ? 'error' : 'warning'
+      const severity = at.getTime() - proposedAtMs > PROPOSAL_GRACE_MS ? 'error' : 'warning'
       yield { severity, message, evidence: { file: `${file}.dynamic.next`, since } }
     },
   }),

@@ -5,12 +5,12 @@ import type { ObservedMember } from '../../../net/observe/model.ts'
 import { memberRule, metric, type Rule, rounded } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
-const REJECTED_FREQUENT_PER_MINUTE = 3
+const REJECTIONS_PER_MINUTE = 3
 
 const BY_HANDSHAKE = ['auth_failed_count', 'unsuccessful_handshake']
 const COUNTERS = [...BY_HANDSHAKE, 'ensemble_auth_fail', 'tls_handshake_exceeded']
 const PLAINTEXT_CONNECTIONS = ['non_mtls_local_conn_count', 'non_mtls_remote_conn_count']
-const AUTH_FREQUENT_PER_MINUTE = 10
+const FAILED_LOGINS_PER_MINUTE = 10
 
 /** Probes and certificate checks leave a few handshakes unfinished, whereas a rejected client retries at once. */
 function probeCount(member: ObservedMember, view: HealthView): number {
@@ -19,7 +19,7 @@ function probeCount(member: ObservedMember, view: HealthView): number {
   const isMerged = lacksCertificate && metric(member, 'unsuccessful_handshake') === null
   const counter = isMerged ? 'auth_failed_count' : 'unsuccessful_handshake'
   const failed = view.delta(member, counter) ?? 0
-  if ((view.within(member, counter, 60_000) ?? 0) <= AUTH_FREQUENT_PER_MINUTE) return failed
+  if ((view.within(member, counter, 60_000) ?? 0) <= FAILED_LOGINS_PER_MINUTE) return failed
   // Other runs of zkops can be frequent too, but each also queries the plaintext port.
   const plaintext = PLAINTEXT_CONNECTIONS.reduce((sum, name) => sum + (view.delta(member, name) ?? 0), 0)
   return lacksCertificate && failed <= plaintext ? failed : 0
@@ -49,7 +49,7 @@ export const REJECTION_RULES: readonly Rule[] = [
       if (times === 0) return
       const perMinute = view.within(member, 'connection_rejected', 60_000) ?? 0
       const message = `the server rejected ${times === 1 ? 'one connection' : `${times} connections`} ${view.since(member)}`
-      const severity = perMinute > REJECTED_FREQUENT_PER_MINUTE ? 'error' : 'warning'
+      const severity = perMinute > REJECTIONS_PER_MINUTE ? 'error' : 'warning'
       yield { severity, message, evidence: { times, perMinute: rounded(perMinute) } }
     },
   }),
@@ -72,7 +72,7 @@ export const REJECTION_RULES: readonly Rule[] = [
       const perMinute = COUNTERS.reduce((sum, name) => sum + (view.within(member, name, 60_000) ?? 0), 0)
       const message = `authentication failed ${times === 1 ? 'once' : `${times} times`} ${view.since(member)}`
       const evidence = { ...Object.fromEntries(increases), perMinute: rounded(perMinute) }
-      yield { severity: perMinute > AUTH_FREQUENT_PER_MINUTE ? 'error' : 'warning', message, evidence }
+      yield { severity: perMinute > FAILED_LOGINS_PER_MINUTE ? 'error' : 'warning', message, evidence }
     },
   }),
 ]

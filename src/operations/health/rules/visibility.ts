@@ -6,11 +6,11 @@ import { groupBy } from '../../../support/group.ts'
 import { settingAdvice } from '../../../support/setup-gaps.ts'
 import { idsOf, isSustained, memberRule, namesOf, type Rule, rule } from '../rule.ts'
 
-const CODE = 'health.exec-failed'
+const EXEC_FAILED = 'health.exec-failed'
 const SLOW_REMEDY = 'Check the host for high load or a hung mount. If exec is always this slow, raise --timeout.'
 
 export const execFailed: Rule = memberRule({
-  code: CODE,
+  code: EXEC_FAILED,
   summary: "A member's host could not be checked, so a full disk would go unnoticed.",
   cause: 'The exec command fails, for example because cron has no ssh agent, or the host is overloaded.',
   evidence: 'The error of the command, and whether it timed out.',
@@ -21,7 +21,7 @@ export const execFailed: Rule = memberRule({
     const failure = view.hostFailures?.get(memberKey(member))
     if (failure === undefined) return
     const { why, timedOut, remedy } = failure
-    const isPassing = timedOut && !view.expected.stateless && !isSustained(view, CODE, member)
+    const isPassing = timedOut && !view.expected.stateless && !isSustained(view, EXEC_FAILED, member)
     yield {
       severity: isPassing ? 'info' : 'warning',
       message: `disks, memory and files were not checked: ${why}`,
