@@ -37,8 +37,10 @@ const hasStaticPeers = (layout: Layout): boolean => hasPeers(layout) && !layout.
 
 /** Starts a server, and waits until it has exited, serves or refuses its leader, or has had the time for that. */
 async function tryStart({ ensemble }: Testbed, id: number): Promise<void> {
-  await ensemble.start(id)
   const host = ensemble.host(id)
+  // A member that refuses its leader reconnects without a pause, and would take a whole core.
+  await host.must('nft add rule inet faults output tcp dport 2888 tcp flags syn limit rate over 1/second drop')
+  await ensemble.start(id)
   const pid = readFileSync(host.pathOf('/run/units/zookeeper.service.pid'), 'utf8').trim()
   const refuses = (): boolean =>
     readFileSync(host.pathOf('/var/log/journal/zookeeper.service.log')).includes('Leaders epoch')

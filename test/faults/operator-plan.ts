@@ -33,7 +33,6 @@ export function operatorPlanOf(seed: number): OperatorPlan {
     operatorTls: clientPorts !== 'plaintext',
     dataLogDir: dice.chance(0.6),
     withoutAdminServer: clientPorts !== 'TLS' && dice.chance(0.75),
-    snapCount: 200,
   }
   const names = (Object.keys(OPERATOR_FAULTS) as FaultName[]).filter((name) => faultOf(name).fits?.(layout) ?? true)
   const faults: PlacedFault[] = []
@@ -43,7 +42,9 @@ export function operatorPlanOf(seed: number): OperatorPlan {
     const fault: PlacedFault = { name, on: isEverywhere ? 'all members' : dice.pick(...POSITIONS) }
     if (faults.every((other) => canCombine(other, fault))) faults.push(fault)
   }
-  return { seed, ...layout, faults: faults.sort((a, b) => faultOf(a.name).phase - faultOf(b.name).phase) }
+  // An early snapshot would replace deleted files by itself.
+  const snapCount = faults.some(({ name }) => name.endsWith('deleted')) ? 2000 : 200
+  return { seed, ...layout, snapCount, faults: faults.sort((a, b) => faultOf(a.name).phase - faultOf(b.name).phase) }
 }
 
 function canCombine(...pair: readonly [PlacedFault, PlacedFault]): boolean {

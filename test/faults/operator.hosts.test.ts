@@ -11,7 +11,7 @@ function planOf(name: FaultName, on: PlacedFault['on'], layout: Partial<Layout> 
 }
 
 const TWO_LEADERS = planOf('a second leader', 'the leader')
-const DELETED = planOf('all data files deleted', 'all members', { topology: 'standalone' })
+const DELETED = planOf('all data files deleted', 'all members', { topology: 'standalone', snapCount: 2000 })
 const FOREIGN = planOf('a foreign snapshot', 'a follower')
 
 const PLANS: readonly (readonly [string, OperatorPlan])[] = [

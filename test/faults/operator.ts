@@ -140,8 +140,8 @@ class OperatorRun {
     const { ensemble, witness } = this.#testbed
     const leader = isSingle(this.#plan) ? 1 : await ensemble.leader()
     const ids = [leader, ...ensemble.ids.filter((id) => id !== leader)]
-    // Every member gets a snapshot, and a log after it.
-    await witness.burst(leader, (this.#plan.snapCount ?? 0) + 20)
+    // With a low snapCount, every member gets a snapshot and a log after it.
+    await witness.burst(leader, 220)
     await witness.writes(REJOIN_MS)
     for (const { name, on } of this.#plan.faults) {
       const { named, inject } = faultOf(name)

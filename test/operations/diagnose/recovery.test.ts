@@ -70,6 +70,8 @@ test.each([
     [fault('health.znodes-differ', undefined, { evidence: { divergent: ['2'] } })],
     ['2 --remedy data.resync'],
   ],
+  ['a corrected zoo.cfg', [DOWN, LEADER, FOLLOWER], [fault('data.config', 1, { source: 'log' })], ['1']],
+  ['a partition beside damage', [DOWN, LOOKING, LOOKING], [fault('log.crc', 1)], ['zkops health network', '1']],
   ['three stopped members', [DOWN, { ...DOWN, epoch: 1 }, DOWN], [fault('log.crc', 1)], ['3', '2', '1']],
   [
     'deleted files and an obstacle',

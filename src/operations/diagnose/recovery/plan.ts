@@ -14,6 +14,7 @@ import { ensembleStep, memberStep, readingStep, reasonOf, remedyStep, type Step 
 /** The faults of a host or a configuration, which only a person can remove. */
 const OBSTACLE =
   /^config\.(?!server-lists)|^data\.(?:config|disk-full|heap|missing|not-writable|other-id|owner-|read-only|unlistable|unreadable)|^diagnose\.(?:bind-|client-port|duplicate-id|host-dark|loopback|open-files|out-of-memory|port-in-use|start-failed|thread-limit)|^health\.(?:client-port|next-start)/
+const ACCESS = /^data\.(?:not-writable|unreadable|missing)/
 const NETWORK = /^diagnose\.(?:isolated|election-loop|peer-un|sync-timeout|tls|sasl|server-lists)/
 const BROKEN_PROCESS = /^diagnose\.fatal-error|^health\.unrecoverable-errors/
 const OTHER_HISTORY = /^health\.(?:two-leaders|standalone|znodes-differ|digest-mismatches)|leader-epoch-behind/
@@ -46,7 +47,7 @@ function stepsFor(faults: readonly DiagnosisFinding[], evidence: Evidence): read
     memberStep('set aside', member, `${member.name} may have accepted writes outside the quorum`, evidence),
   )
   const leader = members.find(({ state, outsider }) => state === 'leading' && !outsider)
-  const obstacles = members.flatMap(obstaclesOf)
+  const obstacles = [...members.flatMap(obstaclesOf), ...networkSteps(members, faults, evidence)]
   // A snapshot needs a serving member, and disks that can take it.
   const canSave = ({ condition }: MemberFacts): boolean =>
     /serving|standalone|unknown/.test(condition) && members.every(({ access }) => !access?.some(isError))
@@ -64,7 +65,7 @@ function stepsFor(faults: readonly DiagnosisFinding[], evidence: Evidence): read
     ...(leader === undefined ? setAside : []),
     ...outsiders.map((member) => memberStep('rejoin', member, `${member.name} has to rejoin`, evidence)),
   ]
-  return steps.length === 0 ? withoutRepair(faults, members, evidence) : [...steps, ...verify]
+  return steps.length === 0 ? withoutRepair(faults[0]!) : [...steps, ...verify]
 }
 
 const isError = ({ severity }: Pick<DiagnosisFinding, 'severity'>): boolean => severity === 'error'
@@ -95,7 +96,7 @@ function startOrder(a: MemberFacts, b: MemberFacts): number {
 }
 
 function obstaclesOf(member: MemberFacts): readonly Step[] {
-  const { name, faults, condition, listsNoPeer, outsider, container } = member
+  const { name, faults, condition, listsNoPeer, outsider, container, access, hasData } = member
   if (listsNoPeer ?? outsider) {
     const manual = 'Copy the server.N entries of the other members into its configuration, but do not restart it.'
     return [{ why: `${name} does not have the server list of the ensemble`, manual }]
@@ -105,9 +106,28 @@ function obstaclesOf(member: MemberFacts): readonly Step[] {
     if (one.code === 'diagnose.not-running') return needsPerson
     return OBSTACLE.test(one.code) && !forbidsStop(one) && !isDamage(one, member)
   })
-  // The logs, the host and the health check often report the same obstacle, and only the logs can be out of date.
-  const current = found.find(({ source, consequenceOf }) => source !== 'log' && !consequenceOf) ?? found[0]
-  return current === undefined ? [] : [remedyStep(current)]
+  const current = found.find(({ source, consequenceOf }) => source !== 'log' && !consequenceOf)
+  // A log shows a failed start until the next one, but the host shows whether these obstacles are still there.
+  const isGone = ({ code }: DiagnosisFinding): boolean =>
+    code === 'data.config' ? listsNoPeer !== undefined : ACCESS.test(code) && hasData === true && access?.length === 0
+  const obstacle = current ?? found.find((one) => one.source !== 'log' || condition !== 'down' || !isGone(one))
+  return obstacle === undefined ? [] : [remedyStep(obstacle)]
+}
+
+/** The network is suspect if members without a fault of their own do not join a quorum, or are enough to form one. */
+function networkSteps(
+  members: readonly MemberFacts[],
+  faults: readonly DiagnosisFinding[],
+  evidence: Evidence,
+): readonly Step[] {
+  const waiting = members.filter(
+    (one) => /cut-off|no-leader/.test(one.condition) && !repairOf(one, evidence) && obstaclesOf(one).length === 0,
+  )
+  const hasLeader = members.some(({ state, outsider }) => state === 'leading' && !outsider)
+  if (waiting.length <= (hasLeader ? 0 : members.length / 2)) return []
+  const cause = faults.find(({ code, consequenceOf }) => NETWORK.test(code) && !consequenceOf)
+  const why = `the evidence does not decide which path ${waiting[0]!.name} lacks`
+  return [...(cause === undefined ? [] : [remedyStep(cause)]), ensembleStep('health network', why, evidence)]
 }
 
 function repairOf(member: MemberFacts, evidence: Evidence): Step | undefined {
@@ -118,9 +138,9 @@ function repairOf(member: MemberFacts, evidence: Evidence): Step | undefined {
     const isLocal = evidence.bundleFlags === undefined && damage.next !== undefined
     return isLocal ? { ...readingStep(damage), why } : memberStep('repair', member, why, evidence)
   }
-  if (condition === 'down') return memberStep('repair', member, `${name} is not running`, evidence)
   const refusesLeader = faults.find(({ code }) => code === 'diagnose.leader-epoch-behind')
   if (refusesLeader !== undefined) return memberStep('resync', member, reasonOf(refusesLeader), evidence)
+  if (condition === 'down') return memberStep('repair', member, `${name} is not running`, evidence)
   const isStuck = /cut-off|no-leader|unreachable/.test(condition)
   const broken = faults.find(
     ({ code }) => BROKEN_PROCESS.test(code) || (isStuck && OBSTACLE.test(code) && !/^health|client-port/.test(code)),
@@ -137,8 +157,8 @@ function historyChoice(
   faults: readonly DiagnosisFinding[],
   evidence: Evidence,
 ): readonly Step[] | undefined {
-  const isEmptied = ({ condition, emptyTree, hasData }: MemberFacts): boolean =>
-    condition === 'serving' ? emptyTree === true : hasData === false
+  const isEmptied = ({ condition, emptyTree, hasData, faults }: MemberFacts): boolean =>
+    condition === 'serving' ? emptyTree === true : hasData === false && !faults.some(forbidsStop)
   const holders = members.filter((member) => !isEmptied(member))
   const isAhead = (one: MemberFacts): boolean =>
     one.condition !== 'serving' &&
@@ -168,19 +188,8 @@ function historyChoice(
   return [ensembleStep('data compare', why, evidence), { why: 'the writes of one side will be lost', manual }]
 }
 
-/** No file or process needs a change, so the cause is the network, the load or unknown. */
-function withoutRepair(
-  faults: readonly DiagnosisFinding[],
-  members: readonly MemberFacts[],
-  evidence: Evidence,
-): readonly Step[] {
-  const cutOff = members.find(({ condition }) => condition === 'cut-off' || condition === 'no-leader')
-  const cause = (cutOff && faults.find(({ code }) => NETWORK.test(code))) ?? faults[0]!
+/** No file or process is known to need a change. */
+function withoutRepair(cause: DiagnosisFinding): readonly Step[] {
   const remedy = cause.remedy?.includes('zkops diagnose') ? [] : [remedyStep(cause)]
-  if (cutOff !== undefined)
-    return [
-      ...remedy,
-      ensembleStep('health network', `the evidence does not decide which path ${cutOff.name} lacks`, evidence),
-    ]
   return remedy.length > 0 && /^zkops explain|^$/.test(cause.next ?? '') ? remedy : [...remedy, readingStep(cause)]
 }

@@ -68,7 +68,10 @@ export function reasonOf({ member, message }: DiagnosisFinding): string {
 }
 
 export function remedyStep(finding: DiagnosisFinding): Step {
-  return { why: reasonOf(finding), manual: finding.remedy ?? `See "zkops explain ${finding.code}".` }
+  const { code, source, excerpt, key = 'zoo.cfg', remedy = `See "zkops explain ${code}".` } = finding
+  const detail =
+    source === 'lint' ? ` (${key})` : /start-failed|data\.config/.test(code) && excerpt ? ` (${excerpt})` : ''
+  return { why: reasonOf(finding) + detail, manual: remedy }
 }
 
 export function readingStep(finding: DiagnosisFinding): Step {
