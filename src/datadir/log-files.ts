@@ -4,6 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { FIELD } from '../formats/txnlog/fields.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, readLogHeader } from '../formats/txnlog/header.ts'
 import { openSource } from '../io/byte-source.ts'
+import { readFully } from '../io/pieces.ts'
 import { ascending } from '../support/bigint.ts'
 import { fileError, systemErrorCode, throwFileError, ZkopsError } from '../support/errors.ts'
 import { isMemberFile, strayKind, zxidFromName } from './names.ts'
@@ -96,8 +97,7 @@ async function firstZxidIn(file: string): Promise<bigint | undefined> {
   const head = Buffer.alloc(LOG_HEADER_BYTES + FIELD.zxid + 8)
   const source = await openSource(file).catch(() => undefined)
   try {
-    let filled = 0
-    for (let n = 1; n > 0 && filled < head.length; filled += n) n = (await source?.read(head.subarray(filled))) ?? 0
+    const filled = source && (await readFully(source.read, head))
     const isLog = filled === head.length && readLogHeader(head).magic === LOG_MAGIC
     return isLog ? head.readBigInt64BE(LOG_HEADER_BYTES + FIELD.zxid) : undefined
   } catch {

@@ -3,9 +3,10 @@
  * staging directory that no server reads (staging.ts), synced, and then renamed.
  */
 
-import { type Stats, statSync, writeSync } from 'node:fs'
+import { type Stats, statSync } from 'node:fs'
 import { type FileHandle, lchown, mkdir, open, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { writeFully } from '../io/pieces.ts'
 import { syncDirectory } from '../io/replace-file.ts'
 import { isKind, systemErrorCode, writeFailure, ZkopsError } from '../support/errors.ts'
 import { warn } from '../support/warn.ts'
@@ -107,7 +108,7 @@ export async function newDirectory(directory: string, access?: Access): Promise<
         const backgroundSync = startBackgroundSync(handle)
         try {
           await fill(async (bytes) => {
-            for (let at = 0; at < bytes.length; ) at += writeSync(handle.fd, bytes, at)
+            writeFully(handle.fd, bytes)
             backgroundSync.wrote(bytes.length)
           })
         } catch (error) {

@@ -7,8 +7,8 @@ import { type CompressedLoss, snappySalvage } from '../formats/compression/snapp
 import { FormatError } from '../formats/errors.ts'
 import { SNAPSHOT_MAGIC } from '../formats/snapshot/header.ts'
 import { type ByteSource, openAt, openSource } from '../io/byte-source.ts'
-import type { Compression } from '../io/decompress.ts'
-import { fromChunks } from '../io/pieces.ts'
+import { type Compression, gunzipUntilError } from '../io/decompress.ts'
+import { fromChunks, type Read, readChunks, readFully } from '../io/pieces.ts'
 import { isCode } from '../support/errors.ts'
 
 export interface CompressionDamage extends CompressedLoss {
@@ -23,8 +23,6 @@ export interface SalvageSource extends Pick<ByteSource, 'compression' | 'sizeByt
   /** Random access, for uncompressed files only. */
   readonly readAt?: ByteSource['readAt']
 }
-
-type Read = SalvageSource['read']
 
 interface Damages {
   readonly breaks: number[]
@@ -50,14 +48,7 @@ export async function openSalvage(
   const hasMagic = source.compression !== 'none'
   if (!hasMagic && (named === null || named === 'none' || (await isSnapshot(source.read)))) {
     await source.close()
-    const plainSource = await openSource(file, signal)
-    return {
-      ...common,
-      compression: 'none',
-      read: plainSource.read,
-      readAt: plainSource.readAt,
-      close: () => plainSource.close(),
-    }
+    return { ...(await openSource(file, signal)), ...common }
   }
   const compression = hasMagic ? source.compression : named!
   if (hasMagic && compression === 'gzip') {
@@ -66,8 +57,9 @@ export async function openSalvage(
   }
   await source.close()
   const compressedSource = await openAt(file, 0, signal)
-  const pieces = readChunks(compressedSource.read)
-  const decompressedChunks = compression === 'gzip' ? gunzipIgnoringHeader(pieces) : decompressSnappy(pieces, found)
+  const pieces = readChunks(compressedSource.read, CHUNK_BYTES)
+  const decompressedChunks =
+    compression === 'gzip' ? gunzipUntilError(pieces, GZIP_HEADER) : decompressSnappy(pieces, found)
   const read = fromChunks(decompressedChunks)
   const readDecompressed = compression === 'gzip' ? readUntilDamage(read, found, sizeBytes ?? 0) : read
   return { ...common, compression, read: readDecompressed, close: () => compressedSource.close() }
@@ -75,7 +67,7 @@ export async function openSalvage(
 
 async function isSnapshot(read: Read): Promise<boolean> {
   const first = new Uint8Array(4)
-  for (let filled = 0, count = 1; count > 0 && filled < 4; filled += count) count = await read(first.subarray(filled))
+  await readFully(read, first)
   return new DataView(first.buffer).getInt32(0) === SNAPSHOT_MAGIC
 }
 
@@ -91,32 +83,6 @@ function readUntilDamage(read: Read, { damages }: Damages, size: number): Read {
       damages.push({ from: at, to: size, why: cause.message })
       return 0
     }
-  }
-}
-
-async function* readChunks(read: Read): AsyncGenerator<Uint8Array> {
-  for (;;) {
-    const piece = new Uint8Array(CHUNK_BYTES)
-    const count = await read(piece)
-    if (count === 0) return
-    yield piece.subarray(0, count)
-  }
-}
-
-async function* gunzipIgnoringHeader(pieces: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const { gunzip } = await import('../formats/compression/gunzip.ts')
-  const decompressor = gunzip()
-  let first = true
-  for (let step = decompressor.next(null); !step.done; ) {
-    if (step.value !== null) {
-      yield step.value
-      step = decompressor.next(null)
-      continue
-    }
-    const piece: Uint8Array | undefined = (await pieces.next()).value
-    if (first) piece?.set(GZIP_HEADER.subarray(0, piece.length))
-    first = false
-    step = decompressor.next(piece ?? null)
   }
 }
 

@@ -13,13 +13,16 @@ export async function serverCommand(pid: number): Promise<readonly string[] | un
   return commandLine.some(isServerMain) ? commandLine : undefined
 }
 
+/** Lists the JVMs with their command lines, but not wrappers such as sudo, which repeat the arguments. */
+function javaProcesses(): readonly { readonly pid: number; readonly words: readonly string[] }[] {
+  return processIds()
+    .map((pid) => ({ pid, words: textOrEmptySync(`/proc/${pid}/cmdline`).split('\0').filter(Boolean) }))
+    .filter(({ words }) => basename(words[0] ?? '') === 'java')
+}
+
 /** Lists the server JVMs with their last argument, which is normally the zoo.cfg. */
 export function serverProcesses(): readonly { readonly pid: number; readonly argument: string }[] {
-  return processIds().flatMap((pid) => {
-    const words = textOrEmptySync(`/proc/${pid}/cmdline`).split('\0').filter(Boolean)
-    // Wrappers such as sudo repeat the arguments.
-    return basename(words[0] ?? '') === 'java' && words.some(isServerMain) ? [{ pid, argument: words.at(-1)! }] : []
-  })
+  return javaProcesses().flatMap(({ pid, words }) => (words.some(isServerMain) ? { pid, argument: words.at(-1)! } : []))
 }
 
 interface EmbeddedCandidate {
@@ -31,20 +34,13 @@ interface EmbeddedCandidate {
 /** Lists the JVMs that may embed a server: they listen on a port, but do not run a ZooKeeper main class. */
 export async function embeddedCandidates(): Promise<readonly EmbeddedCandidate[]> {
   const candidates: EmbeddedCandidate[] = []
-  for (const pid of processIds()) {
-    const commandLine = textOrEmptySync(`/proc/${pid}/cmdline`)
-      .split('\0')
-      .filter((argument) => argument !== '')
-    if (basename(commandLine[0] ?? '') !== 'java' || commandLine.some(isServerMain)) continue
+  for (const { pid, words } of javaProcesses()) {
+    if (words.some(isServerMain)) continue
     const descriptors = await readdir(`/proc/${pid}/fd`).catch(() => [])
     const files = await Promise.all(descriptors.map((fd) => readlink(`/proc/${pid}/fd/${fd}`).catch(() => '')))
     const sockets = [...(await listeningSockets(`/proc/${pid}`)).values()]
     if (!sockets.some((socket) => files.includes(`socket:[${socket}]`))) continue
-    candidates.push({
-      pid,
-      words: commandLine,
-      hasZooKeeperJar: files.some((file) => /zookeeper[^/]*\.jar$/.test(file)),
-    })
+    candidates.push({ pid, words, hasZooKeeperJar: files.some((file) => /zookeeper[^/]*\.jar$/.test(file)) })
   }
   return candidates
 }

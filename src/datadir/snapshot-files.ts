@@ -19,6 +19,9 @@ export interface SnapshotFile {
   readonly stray: boolean
 }
 
+/** A snapshot whose name has a zxid. */
+export type NamedSnapshot = SnapshotFile & { readonly nameZxid: bigint }
+
 /**
  * Finds the snapshots at a path, newest first, as a server tries them. The path is a single file of any name, `-`, or a
  * directory: a `version-2`, backups, or a data directory, whose `version-2` is read. Throws `input.missing`,
@@ -39,7 +42,7 @@ export async function findSnapshots(path: string): Promise<readonly SnapshotFile
       hint: 'Pass a snapshot, a version-2 directory or a data directory.',
     })
   }
-  return files.sort(newestFirst)
+  return files.sort((a, b) => ascending(b.nameZxid!, a.nameZxid!))
 }
 
 /** Returns why an entry with a snapshot's name is not a file, so that a server skips it; undefined for a file. */
@@ -50,12 +53,6 @@ export function whyNotAFile(file: string): string | undefined {
     // Other errors are reported when the file is opened.
     return systemErrorCode(error) === 'ENOENT' ? 'the file is a broken symbolic link or was just removed' : undefined
   }
-}
-
-function newestFirst(a: SnapshotFile, b: SnapshotFile): number {
-  const left = a.nameZxid ?? -1n
-  const right = b.nameZxid ?? -1n
-  return ascending(right, left)
 }
 
 export function snapshotFile(file: string): SnapshotFile {

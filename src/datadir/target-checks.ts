@@ -6,7 +6,7 @@ import { lstat, readdir, realpath, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import type { Refusal } from '../support/change.ts'
 import { fileError, systemErrorCode } from '../support/errors.ts'
-import { zxidFromName } from './names.ts'
+import { isServerFileName } from './file-kind.ts'
 import { runningServer } from './running-server.ts'
 import { foreignEntries } from './staging.ts'
 
@@ -51,9 +51,7 @@ const SERVER_ENTRIES: ReadonlySet<string> = new Set(['version-2', 'myid', 'zooke
 /** True inside a version-2, for a data file name among other data files, and for a data directory's `version-2`. */
 function isServerDirectory(directory: string, name: string, entries: readonly string[]): boolean {
   if (basename(directory) === 'version-2') return true
-  const isData = (entry: string) =>
-    zxidFromName(entry, 'log') !== undefined || zxidFromName(entry, 'snapshot') !== undefined
-  if (entries.some((entry) => entry !== name && isData(entry)) && isData(name)) return true
+  if (entries.some((entry) => entry !== name && isServerFileName(entry)) && isServerFileName(name)) return true
   return name === 'version-2' && entries.some((entry) => entry === 'myid' || entry === 'zookeeper_server.pid')
 }
 

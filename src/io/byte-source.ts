@@ -2,9 +2,16 @@ import { constants, fstatSync, readSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { SNAPPY_MAGIC } from '../formats/compression/snappy.ts'
-import { fileError, interrupted, systemErrorCode, ZkopsError } from '../support/errors.ts'
+import {
+  fileError,
+  interrupted,
+  systemErrorCode,
+  throwFileError,
+  withFileErrors,
+  ZkopsError,
+} from '../support/errors.ts'
 import { type Compression, compressionOf, createDecompressor } from './decompress.ts'
-import { fromChunks, type Read } from './pieces.ts'
+import { fromChunks, type Read, readFully, readFullyAt } from './pieces.ts'
 import { openQuietly } from './quiet-open.ts'
 
 /** Sequential input from a file, a pipe or standard input. Gzip and snappy are decompressed transparently. */
@@ -67,27 +74,19 @@ export async function openSource(file: string, signal?: AbortSignal, keepCompres
         ? stdinReader(signal)
         : pipeReader(readNow, signal)
     const first = new Uint8Array(SNAPPY_MAGIC.length)
-    let filled = 0
-    for (let n = 1; n > 0 && filled < first.length; filled += n) n = await plain(first.subarray(filled))
+    const filled = await readFully(plain, first)
     const replayed = replay(first.subarray(0, filled), plain)
     const compression = keepCompressed ? 'none' : compressionOf(first.subarray(0, filled))
     const reopen = seekable && path !== '-' ? () => openAt(path, 0, signal) : undefined
     const decompressor = compression === 'none' ? undefined : createDecompressor(file, compression, replayed, reopen)
     const reader = decompressor?.read ?? replayed
-    const withFileErrors = async <T>(reading: () => Promise<T>): Promise<T> => {
-      try {
-        return await reading()
-      } catch (error) {
-        throw fileError(error, file)
-      }
-    }
     return {
       compression,
       sizeBytes: seekable ? stat.size : undefined,
-      read: (into) => withFileErrors(() => reader(into)),
+      read: (into) => reader(into).catch(throwFileError(file)),
       ...(seekable && compression === 'none'
         ? {
-            readAt: (offset, count) => withFileErrors(async () => bytesAt(fd, offset, count, signal)),
+            readAt: async (offset, count) => withFileErrors(file, () => bytesAt(fd, offset, count, signal)),
             seek: (offset) => void (position = offset),
           }
         : {}),
@@ -110,19 +109,15 @@ export async function openAt(
   signal: AbortSignal | undefined,
 ): Promise<Pick<ByteSource, 'read' | 'close'>> {
   let position = offset
-  try {
-    const handle = await openQuietly(resolveStdinPath(file))
-    return {
-      read: async (into) => {
-        if (signal?.aborted) throw interrupted()
-        const { bytesRead } = await handle.read(into, 0, into.length, position)
-        position += bytesRead
-        return bytesRead
-      },
-      close: () => handle.close(),
-    }
-  } catch (error) {
-    throw fileError(error, file)
+  const handle = await openQuietly(resolveStdinPath(file)).catch(throwFileError(file))
+  return {
+    read: async (into) => {
+      if (signal?.aborted) throw interrupted()
+      const { bytesRead } = await handle.read(into, 0, into.length, position)
+      position += bytesRead
+      return bytesRead
+    },
+    close: () => handle.close(),
   }
 }
 
@@ -150,11 +145,7 @@ function fileReader(readNow: ReadNow, signal: AbortSignal | undefined): Read {
 function bytesAt(fd: number, offset: number, count: number, signal: AbortSignal | undefined): Uint8Array {
   if (signal?.aborted) throw interrupted()
   const bytes = new Uint8Array(count)
-  let filled = 0
-  for (let n = 1; n > 0 && filled < count; filled += n) {
-    n = readSync(fd, bytes, filled, count - filled, offset + filled)
-  }
-  return bytes.subarray(0, filled)
+  return bytes.subarray(0, readFullyAt(fd, bytes, offset))
 }
 
 /** Reopens a pipe in non-blocking mode. A read blocked in another thread would prevent exit on an interrupt. */

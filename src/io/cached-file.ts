@@ -1,5 +1,5 @@
-import { readSync } from 'node:fs'
-import { fileError } from '../support/errors.ts'
+import { throwFileError, withFileErrors } from '../support/errors.ts'
+import { readFullyAt } from './pieces.ts'
 import { openQuietly } from './quiet-open.ts'
 
 /** Random access to a plain file through a small block cache, for readers that move mostly forward. */
@@ -26,15 +26,7 @@ export const CACHE_BYTES = SPILL_AT + SPILL_BYTES
 
 /** `memory` must be CACHE_BYTES long. Throws `input.missing`, `input.unreadable`. */
 export async function openCached(file: string, memory: Buffer = Buffer.alloc(CACHE_BYTES)): Promise<CachedFile> {
-  try {
-    const handle = await openQuietly(file)
-    return cachedFile(handle.fd, file, memory, () => handle.close())
-  } catch (error) {
-    throw fileError(error, file)
-  }
-}
-
-function cachedFile(fd: number, file: string, memory: Buffer, close: () => Promise<void>): CachedFile {
+  const handle = await openQuietly(file).catch(throwFileError(file))
   let end = 0
   const numbers = new Float64Array(BLOCKS).fill(-1)
   const filled = new Uint32Array(BLOCKS)
@@ -50,17 +42,8 @@ function cachedFile(fd: number, file: string, memory: Buffer, close: () => Promi
     numbers[slot] = number
     return at
   }
-  const read = (into: Buffer, at: number, length: number, position: number): number => {
-    try {
-      let count = 0
-      for (let n = 1; n > 0 && count < length; count += n) {
-        n = readSync(fd, into, at + count, length - count, position + count)
-      }
-      return count
-    } catch (error) {
-      throw fileError(error, file)
-    }
-  }
+  const read = (into: Buffer, at: number, length: number, position: number): number =>
+    withFileErrors(file, () => readFullyAt(handle.fd, into.subarray(at, at + length), position))
   return {
     bytes(offset, length) {
       const number = Math.floor(offset / BLOCK_BYTES)
@@ -84,6 +67,6 @@ function cachedFile(fd: number, file: string, memory: Buffer, close: () => Promi
       return at + from
     },
     end: () => end,
-    close,
+    close: () => handle.close(),
   }
 }

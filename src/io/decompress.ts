@@ -67,7 +67,7 @@ async function* gunzipWithRecovery(read: Read, reopen: Reopen | undefined): Asyn
     if (!isZlibError(error) || reopen === undefined) throw error
     const reopened = await reopen()
     try {
-      yield* skipBytes(yieldedBytes, gunzipUntilError(reopened.read))
+      yield* skipBytes(yieldedBytes, gunzipUntilError(readChunks(reopened.read)))
     } finally {
       await reopened.close()
     }
@@ -82,15 +82,18 @@ async function* skipBytes(skip: number, pieces: AsyncGenerator<Uint8Array>): Asy
   }
 }
 
-async function* gunzipUntilError(read: Read): AsyncGenerator<Uint8Array> {
+/** Yields every byte before the damage. If `header` is set, it replaces the first bytes of the input. */
+export async function* gunzipUntilError(
+  pieces: AsyncIterator<Uint8Array>,
+  header?: Uint8Array,
+): AsyncGenerator<Uint8Array> {
   const { gunzip } = await import('../formats/compression/gunzip.ts')
-  const pieces = readChunks(read)
   const decompressor = gunzip()
-  let step = decompressor.next(null)
-  while (!step.done) {
+  for (let step = decompressor.next(null), isFirst = true; !step.done; isFirst = false) {
     if (step.value !== null) yield step.value
-    const next = step.value === null ? await pieces.next() : undefined
-    step = decompressor.next(next?.value ?? null)
+    const piece: Uint8Array | undefined = step.value === null ? (await pieces.next()).value : undefined
+    if (isFirst && header !== undefined) piece?.set(header.subarray(0, piece.length))
+    step = decompressor.next(piece ?? null)
   }
 }
 

@@ -1,4 +1,5 @@
 import { readdirSync, readlinkSync, realpathSync } from 'node:fs'
+import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { attempt, systemErrorCode } from '../support/errors.ts'
 import { namesIn } from '../support/file-status.ts'
@@ -55,4 +56,12 @@ export function isOpenElsewhere(file: string): boolean | undefined {
   if (realPath === undefined) return undefined
   const { found, complete } = findOpenFile(({ file }) => file === realPath)
   return found !== undefined ? true : complete ? false : undefined
+}
+
+const RECENT_MS = 5000
+
+/** Whether the file changed in the last few seconds. */
+export async function isRecentlyModified(file: string): Promise<boolean> {
+  const found = await stat(file).catch(() => undefined)
+  return found?.isFile() === true && Math.abs(Date.now() - found.mtimeMs) < RECENT_MS
 }

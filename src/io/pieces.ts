@@ -1,3 +1,4 @@
+import { readSync, writeSync } from 'node:fs'
 import type { Writable } from 'node:stream'
 
 /** Fills the start of `into` and returns the byte count, or 0 at the end. */
@@ -22,8 +23,8 @@ export function fromChunks(pieces: AsyncIterator<Uint8Array>): Read {
 }
 
 /** Each chunk is valid until the next one is requested. */
-export async function* readChunks(read: Read): AsyncGenerator<Uint8Array> {
-  const piece = new Uint8Array(CHUNK_BYTES)
+export async function* readChunks(read: Read, chunkBytes = CHUNK_BYTES): AsyncGenerator<Uint8Array> {
+  const piece = new Uint8Array(chunkBytes)
   for (let count = await read(piece); count > 0; count = await read(piece)) yield piece.subarray(0, count)
 }
 
@@ -35,4 +36,24 @@ export async function feed(stream: Writable, pieces: AsyncIterable<Uint8Array>):
     })
   }
   stream.end()
+}
+
+/** Fills `into` unless the input ends first, and returns the byte count. */
+export async function readFully(read: Read, into: Uint8Array): Promise<number> {
+  let filled = 0
+  for (let n = 1; n > 0 && filled < into.length; filled += n) n = await read(into.subarray(filled))
+  return filled
+}
+
+/** Like `readFully`, for a file at `position`. */
+export function readFullyAt(fd: number, into: Uint8Array, position: number): number {
+  let filled = 0
+  for (let n = 1; n > 0 && filled < into.length; filled += n) {
+    n = readSync(fd, into, filled, into.length - filled, position + filled)
+  }
+  return filled
+}
+
+export function writeFully(fd: number, bytes: Uint8Array): void {
+  for (let at = 0; at < bytes.length; ) at += writeSync(fd, bytes, at)
 }

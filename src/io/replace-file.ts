@@ -57,14 +57,15 @@ export async function putFile(
     await syncDirectory(directory)
   } catch (error) {
     await rm(temporary, { force: true })
-    const code = systemErrorCode(error)
-    if (code === undefined || error instanceof ZkopsError) throw error
-    throw new ZkopsError('stopped.output', `cannot write ${target}: ${code}`, {
-      file: target,
-      cause: error,
-      hint: 'The file is unchanged. Fix the cause and run the command again.',
-    })
+    throw writeError(error, target, 'The file is unchanged. Fix the cause and run the command again.')
   }
+}
+
+/** Converts a system error to `stopped.output`. Other errors are returned unchanged. */
+export function writeError(error: unknown, file: string, hint: string): unknown {
+  const code = systemErrorCode(error)
+  if (code === undefined || error instanceof ZkopsError) return error
+  return new ZkopsError('stopped.output', `cannot write ${file}: ${code}`, { file, cause: error, hint })
 }
 
 /** Writes a file that the current user owns. Throws `stopped.*`. */

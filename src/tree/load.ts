@@ -15,6 +15,7 @@ import { FormatError } from '../formats/errors.ts'
 import { juteWriter } from '../formats/jute/writer.ts'
 import { FIRST_FREE } from '../formats/kernel/kernel.ts'
 import { CHUNK_BYTES, type ReadBytes, Window } from '../formats/kernel/window.ts'
+import { SNAPSHOT_MAGIC } from '../formats/snapshot/header.ts'
 import type { DigestBlock } from '../formats/snapshot/trailer.ts'
 import { encodeAcls } from '../formats/txnlog/txn/acl.ts'
 import type { AclList } from '../formats/txnlog/types.ts'
@@ -39,7 +40,6 @@ export interface LoadedSnapshot {
   readonly childCounts?: ReadonlyMap<number, number>
 }
 
-const SNAPSHOT_MAGIC = 0x5a4b534e
 /** A snapshot checksum and the "/" that follows it. */
 const CHECKSUM_BYTES = 13
 const DIGEST_BYTES = 20
@@ -66,9 +66,8 @@ export async function loadSnapshot(
   const currentOffset = () => window.base + window.head
   const invalid = (message: string): FormatError => new FormatError('value', message, currentOffset())
   const ensureBuffered = async (bytes: number): Promise<void> => {
-    while (window.fill - window.head < bytes) {
-      if (!(await window.more())) throw new FormatError('short', 'the snapshot is truncated', window.base + window.fill)
-    }
+    if (window.fill - window.head >= bytes || (await window.ensure(bytes))) return
+    throw new FormatError('short', 'the snapshot is truncated', window.base + window.fill)
   }
   /** Adds the consumed bytes to the checksum before the window discards them. */
   const advance = (bytes: number): void => {
@@ -118,8 +117,7 @@ export async function loadSnapshot(
     throw invalid(stop === LOAD.noParent ? 'a znode has no parent' : 'a znode has an invalid path')
   }
   if (acceptedTrailer !== undefined) {
-    while (window.fill - window.head < CHECKSUM_BYTES + DIGEST_BYTES && (await window.more()));
-    const hasDigest = acceptedTrailer.digest && window.fill - window.head >= CHECKSUM_BYTES + DIGEST_BYTES
+    const hasDigest = (await window.ensure(CHECKSUM_BYTES + DIGEST_BYTES)) && acceptedTrailer.digest
     window.head += Math.min(CHECKSUM_BYTES, window.fill - window.head)
     const digest = hasDigest ? { zxid: await long(), version: await int(), value: await long() } : null
     kernel.purgeAcls()

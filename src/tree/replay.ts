@@ -9,9 +9,9 @@
  */
 
 import type { DigestBlock } from '../formats/snapshot/trailer.ts'
-import { decodeTxn } from '../formats/txnlog/decode.ts'
+import { txnAt } from '../formats/txnlog/decode.ts'
 import { pathsOf, textOf } from '../formats/txnlog/filter.ts'
-import { type RecordBatch, zxidAt } from '../formats/txnlog/scan.ts'
+import { batchOf, type RecordBatch, zxidAt } from '../formats/txnlog/scan.ts'
 import { adoptCharset, explainMismatch, type MismatchCause } from './digest.ts'
 import { type Ignored, REPLAY } from './kernel/tree-kernel.ts'
 import type { Tree } from './tree.ts'
@@ -69,9 +69,8 @@ export interface Replay {
   proof(): ReplayProof
 }
 
-function pathAt({ bytes, table }: RecordBatch, i: number): string | null {
-  const payload = table[2 * i]! + 12
-  const path = pathsOf(decodeTxn(bytes, payload, payload + table[2 * i + 1]!).body).find((one) => one !== null)
+function pathAt(batch: RecordBatch, i: number): string | null {
+  const path = pathsOf(txnAt(batch, i).body).find((one) => one !== null)
   return path ? textOf(path) : null
 }
 
@@ -101,12 +100,6 @@ export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null
     return isComparedAtStart ? null : 'fuzzy-snapshot'
   }
 
-  /** Rebuilds the views of the batch, which are detached when the tree's memory grows. */
-  const refreshViews = (batch: RecordBatch): RecordBatch => {
-    const bytes = kernel.log.bytes()
-    return { ...batch, bytes, view: new DataView(bytes.buffer), table: kernel.log.table() }
-  }
-
   return {
     apply(batch, source, row = 0, end = batch.count) {
       let next = row
@@ -114,7 +107,8 @@ export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null
         const compared = kernel.state().compared
         next = kernel.replay(next, end, batch.base, source)
         const state = kernel.state()
-        const currentBatch = refreshViews(batch)
+        // The views of the batch are detached when the tree's memory grows.
+        const currentBatch = batchOf({ kernel: kernel.log, base: batch.base }, batch.header, batch.count)
         // The digests before the one that stopped the call matched, unless a run of mismatches is still open.
         const matchedCount = state.compared - compared - (state.stop === REPLAY.done ? 0 : 1)
         if (matchedCount > 0 && pending === null) everMatched = true

@@ -1,5 +1,6 @@
 /* Turns the occupants of a group before and after a transaction into events. */
-import type { SessionEnd } from '../../datadir/history/session-end.ts'
+
+import type { SessionEnd } from '../../datadir/history/znode-events.ts'
 import type { Count } from '../../support/json-types.ts'
 import { dateOf } from '../application.ts'
 import { type Occupant, ROLES, type Role } from './tracker.ts'

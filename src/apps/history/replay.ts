@@ -1,5 +1,6 @@
 /* Replays transactions on the few znodes that trackers select. Memory use depends on how many exist at a time. */
-import { sessionEnd } from '../../datadir/history/session-end.ts'
+
+import { sessionEnd } from '../../datadir/history/znode-events.ts'
 import { nodeKind } from '../../formats/snapshot/owner.ts'
 import { appliedOps } from '../../formats/txnlog/applied.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'

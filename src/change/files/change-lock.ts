@@ -7,9 +7,10 @@
 import { lchown, mkdir, readdir, rmdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDiskFull, withPurgeHint } from '../../datadir/disk-full.ts'
+import { writeError } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { withLock } from '../../support/lock.ts'
-import { LEFTOVER, listBundles, UNDO_DIRECTORY, unreadableBundles } from './undo-bundle.ts'
+import { LEFTOVER, listBundles, UNDO_DIRECTORY, UNWRITABLE_HINT, unreadableBundles } from './undo-bundle.ts'
 import { lstatOf } from './undo-state.ts'
 
 /** How long to wait for a lock holder that is about to exit. */
@@ -71,12 +72,7 @@ export async function changeLockFor(
       if (freesSpace && isDiskFull(error) && (await lstatOf(join(directory, '.lock'))) === undefined) {
         return (await begin()).done
       }
-      const failure = new ZkopsError('stopped.output', `cannot write ${directory}: ${code}`, {
-        file: directory,
-        cause: error,
-        hint: 'No changes were made. Make sure that the directory is writable and has free space, then retry.',
-      })
-      throw withPurgeHint(failure, root, directories)
+      throw withPurgeHint(writeError(error, directory, UNWRITABLE_HINT), root, directories)
     } finally {
       // This fails, as intended, if the directory contains a bundle.
       await rmdir(directory).catch(() => {})

@@ -25,7 +25,7 @@ import {
 import { basename, dirname, join, resolve } from 'node:path'
 import { type NewDirectory, newDirectory } from '../../datadir/new-directory.ts'
 import { resolveRealPath } from '../../datadir/target-checks.ts'
-import { copyAttributes, syncDirectory } from '../../io/replace-file.ts'
+import { copyAttributes, syncDirectory, writeError } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
 import {
@@ -39,6 +39,7 @@ import {
   PARTIAL_BUNDLE,
   rootOfBundle,
   UNDO_DIRECTORY,
+  UNWRITABLE_HINT,
   undoCommand,
 } from './undo-bundle.ts'
 import { mayBeChanged } from './undo-paths.ts'
@@ -88,13 +89,7 @@ export async function prepareSwap(
     await directory.commit(signal)
     return { ...bundle, id, directory: await resolveRealPath(join(root, UNDO_DIRECTORY, id)) }
   } catch (error) {
-    const code = systemErrorCode(error)
-    if (code === undefined || error instanceof ZkopsError) throw error
-    throw new ZkopsError('stopped.output', `cannot write ${join(root, UNDO_DIRECTORY)}: ${code}`, {
-      file: join(root, UNDO_DIRECTORY),
-      cause: error,
-      hint: 'No changes were made. Make sure that the directory is writable and has free space, then retry.',
-    })
+    throw writeError(error, join(root, UNDO_DIRECTORY), UNWRITABLE_HINT)
   } finally {
     await directory.dispose()
   }

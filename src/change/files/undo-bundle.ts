@@ -78,6 +78,8 @@ export const LEFTOVER = /^\.zkops-/
 export const PARTIAL_BUNDLE = /^\.\d{4}-\d\d-\d\dT.*\.(partial-|removed)/
 
 const FORMAT_VERSION = 3
+export const UNWRITABLE_HINT =
+  'No changes were made. Make sure that the directory is writable and has free space, then retry.'
 
 /** A bundle that this release cannot use. Whether its change was completed is unknown. */
 export interface UnreadableBundle {

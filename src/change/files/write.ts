@@ -7,7 +7,7 @@ import { readBytes } from '../../config/files/server-view.ts'
 import { redactConfigLines } from '../../config/shown-lines.ts'
 import { outputRefusal } from '../../datadir/output-refusal.ts'
 import { replaceFile } from '../../io/replace-file.ts'
-import { type Change, LOSES_NOTHING, makePlan, refusedPreview } from '../../support/change.ts'
+import { type Change, LOSES_NOTHING, makePlan, refusedPreview, reversibleStep } from '../../support/change.ts'
 import { isCode, systemErrorCode, writeFailure, ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { FileDiff } from './file-diff.ts'
@@ -100,12 +100,11 @@ export function createWriteChange(
   const plan = makePlan({
     kind,
     base,
-    steps: drafts.map(({ file, bytes, keep }) => ({
-      action: keep === null ? 'write' : 'replace',
-      target: file,
-      detail: keep === null ? `${bytes.length} bytes` : `the old file is kept as ${keep}`,
-      reversible: true,
-    })),
+    steps: drafts.map(({ file, bytes, keep }) =>
+      keep === null
+        ? reversibleStep('write', file, `${bytes.length} bytes`)
+        : reversibleStep('replace', file, `the old file is kept as ${keep}`),
+    ),
     loses: LOSES_NOTHING,
     undo,
   })

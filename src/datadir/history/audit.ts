@@ -35,6 +35,18 @@ type Actor = Pick<AuditRecord, 'user' | 'ip' | 'timeMs'>
 const NO_MATCH: AuditInfo = { user: null, ip: null, match: 'none', ambiguous: false }
 const EPHEMERAL_END = 'ephemeralZNodeDeletionOnSessionCloseOrExpire'
 const MAX_PER_SESSION = 16
+/** The names of the operations that have their own audit line. */
+const OPERATIONS: Readonly<Record<number, string>> = {
+  [OP.create]: 'create',
+  [OP.create2]: 'create',
+  [OP.createContainer]: 'create',
+  [OP.createTTL]: 'create',
+  [OP.delete]: 'delete',
+  [OP.deleteContainer]: 'delete',
+  [OP.setData]: 'setData',
+  [OP.setACL]: 'setAcl',
+  [OP.reconfig]: 'reconfig',
+}
 
 /** Throws `input.missing`, `input.unreadable`, and `input.no-audit` for a file without any audit line. */
 export async function readAudit(
@@ -69,9 +81,10 @@ export async function readAudit(
     }
   }
   return (event) => {
-    const operation = operationOf(event)
-    if (operation === undefined) return NO_MATCH
-    const lines = operation === '' ? undefined : operations.get(keyOf(event.session, operation, event.path))
+    // Session 0 marks a change made by the server.
+    if (event.session === 0n) return NO_MATCH
+    const operation = OPERATIONS[event.type]
+    const lines = operation === undefined ? undefined : operations.get(keyOf(event.session, operation, event.path))
     if (lines !== undefined) return pick(lines, event, 'operation')
     const others = sessions.get(event.session)
     return others === undefined ? NO_MATCH : pick(others, event, 'session')
@@ -100,29 +113,6 @@ const QUARTER_MS = 15 * 60_000
 function clockDistance(a: number, b: number): number {
   const remainderMs = Math.abs(a - b) % QUARTER_MS
   return Math.min(remainderMs, QUARTER_MS - remainderMs)
-}
-
-/** Returns undefined for a change made by the server, and "" for an operation without its own audit line. */
-function operationOf({ type, session }: ZnodeEvent): string | undefined {
-  if (session === 0n) return undefined
-  switch (type) {
-    case OP.create:
-    case OP.create2:
-    case OP.createContainer:
-    case OP.createTTL:
-      return 'create'
-    case OP.delete:
-    case OP.deleteContainer:
-      return 'delete'
-    case OP.setData:
-      return 'setData'
-    case OP.setACL:
-      return 'setAcl'
-    case OP.reconfig:
-      return 'reconfig'
-    default:
-      return ''
-  }
 }
 
 function keyOf(session: bigint, operation: string, znode: string): string {

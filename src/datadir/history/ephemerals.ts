@@ -6,7 +6,7 @@ import { type AppliedOp, appliedOps } from '../../formats/txnlog/applied.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 import type { Txn } from '../../formats/txnlog/types.ts'
-import { type SessionEnd, sessionEnd } from './session-end.ts'
+import { type SessionEnd, sessionEnd } from './znode-events.ts'
 
 export interface Ephemeral {
   readonly path: string

@@ -1,5 +1,5 @@
 /* Finds the point in time of `--at 'before delete PATH'`. A recursive delete counts as one event. */
-import { decodeTxn } from '../../formats/txnlog/decode.ts'
+import { txnAt } from '../../formats/txnlog/decode.ts'
 import { FIELD } from '../../formats/txnlog/fields.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
@@ -111,12 +111,12 @@ async function enclosingDelete({ event, run }: SubtreeDeletion, logs: ReadLogsOp
 async function* deletesOf(session: bigint, logs: ReadLogsOptions): AsyncGenerator<Txn> {
   for await (const part of readLogHistory(logs)) {
     if (part.kind === 'end') continue
-    const { view, table, bytes, count } = part
+    const { view, table, count } = part
     for (let row = 0; row < count; row++) {
       const at = table[2 * row]!
       const type = view.getInt32(at + FIELD.type)
       if ((type !== OP.delete && type !== OP.multi) || view.getBigInt64(at + FIELD.session) !== session) continue
-      yield decodeTxn(bytes, at + 12, at + 12 + table[2 * row + 1]!)
+      yield txnAt(part, row)
     }
   }
 }

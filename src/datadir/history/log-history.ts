@@ -7,7 +7,7 @@
  * 3. Events outside the window update the state, but are not returned.
  * 4. With audit logs, each event is joined with a user and an address (audit.ts).
  */
-import { decodeTxn, TXN_HEADER_BYTES } from '../../formats/txnlog/decode.ts'
+import { TXN_HEADER_BYTES, txnAt } from '../../formats/txnlog/decode.ts'
 import { FIELD } from '../../formats/txnlog/fields.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -91,7 +91,7 @@ export async function* logHistory(
     let events: HistoryEvent[] = []
     for (const row of rowsToRead(batch, findPathRows(batch), sessions, znodes)) {
       const at = batch.table[2 * row]!
-      const txn = decodeTxn(batch.bytes, at + 12, at + 12 + batch.table[2 * row + 1]!)
+      const txn = txnAt(batch, row)
       for (; gapRows.length > 0 && gapRows[0]! <= row; gapRows.shift()) znodes.recordGap()
       for (const event of znodes.apply(txn, { file: batch.log.file, offset: at + batch.base })) {
         if (!isInWindow(event.zxid, event.timeMs) || count++ >= limit) continue
@@ -131,7 +131,7 @@ function* rowsToRead(
   }
 }
 
-/** Whether a closeSession has no path list: its header is followed by nothing, or only a digest (txn/session.ts). */
+/** Whether a closeSession has no path list: its header is followed by nothing, or only a digest (decode.ts). */
 function lacksPathList(view: DataView, at: number, length: number): boolean {
   return length === TXN_HEADER_BYTES || (length === TXN_HEADER_BYTES + 12 && view.getInt32(at + FIELD.body) === 2)
 }

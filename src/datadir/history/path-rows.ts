@@ -13,7 +13,7 @@ export function pathRows(path: string, recursive: boolean): PathRows {
   const text = Buffer.from(path)
   // An exact match is preceded by the length of the path.
   const needle = recursive ? text : Buffer.concat([lengthField(text.length), text])
-  return ({ find, table, count }) => {
+  return ({ kernel: { find }, table, count }) => {
     const end = endOfRow(table, count - 1)
     const rows: number[] = []
     let row = 0

@@ -12,6 +12,7 @@
  * the least recently set values are evicted and counted.
  */
 
+import type { NodeKind } from '../../formats/snapshot/owner.ts'
 import { type AppliedOp, appliedOps } from '../../formats/txnlog/applied.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
@@ -19,8 +20,7 @@ import type { AclList, Text, Txn, TxnBody, TxnHeader } from '../../formats/txnlo
 import { getOrInsert } from '../../support/group.ts'
 import { parentPath } from '../../support/znode-path.ts'
 import { aclPool } from './acl-pool.ts'
-import { sessionEnd } from './session-end.ts'
-import type { Cause, ZnodeEvent, ZnodeKind, ZnodeState } from './znode-events.ts'
+import { type Cause, sessionEnd, type ZnodeEvent, type ZnodeState } from './znode-events.ts'
 
 export interface WatchOptions {
   readonly watched: (path: string) => boolean
@@ -41,7 +41,7 @@ const KEPT_BYTES = 64 << 20
 const OVERHEAD_BYTES = 128
 
 interface Node extends ZnodeState {
-  readonly kind?: ZnodeKind
+  readonly kind?: NodeKind
   readonly owner?: bigint
   readonly ttlMs?: bigint
   /** The number of gaps seen when this state was recorded. */
@@ -231,7 +231,7 @@ type Change = Pick<
   'path' | 'change' | 'cause' | 'unrecordedEnd' | 'kind' | 'owner' | 'ttlMs' | 'version' | 'before' | 'after'
 >
 
-function kindOf(body: TxnBody): ZnodeKind {
+function kindOf(body: TxnBody): NodeKind {
   if (body.kind === 'createContainer') return 'container'
   if (body.kind === 'createTTL') return 'ttl'
   return body.kind === 'create' && body.ephemeral ? 'ephemeral' : 'persistent'

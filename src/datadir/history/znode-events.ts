@@ -1,7 +1,7 @@
 /* Describes a change to a znode, with the state before and after it. */
-import type { AclList, TxnHeader } from '../../formats/txnlog/types.ts'
 
-export type ZnodeKind = 'persistent' | 'ephemeral' | 'container' | 'ttl'
+import type { NodeKind } from '../../formats/snapshot/owner.ts'
+import type { AclList, TxnHeader } from '../../formats/txnlog/types.ts'
 
 /**
  * Why a znode was deleted. session-closed: the client closed the owning session. session-expired: the servers closed
@@ -46,7 +46,7 @@ export interface ZnodeEvent extends TxnHeader {
    */
   readonly unrecordedEnd?: boolean
   /** Absent when the znode was created before these logs. */
-  readonly kind?: ZnodeKind
+  readonly kind?: NodeKind
   /** The session that owns an ephemeral. */
   readonly owner?: bigint
   readonly ttlMs?: bigint
@@ -56,4 +56,17 @@ export interface ZnodeEvent extends TxnHeader {
   readonly before: ZnodeState | null
   /** Null if the znode was deleted. */
   readonly after: ZnodeState | null
+}
+
+/** See sessionEnd. */
+export type SessionEnd = 'session-closed' | 'session-expired'
+
+/**
+ * Determines from a closeSession record how the session ended. A client's close request has a cxid, like all of its
+ * requests. The server's own request has cxid 0, and is issued when the session expires or when the connection is
+ * terminated over JMX.
+ * Source: ZooKeeperServer.close, in all releases from 3.4 to 3.9.
+ */
+export function sessionEnd(cxid: number): SessionEnd {
+  return cxid === 0 ? 'session-expired' : 'session-closed'
 }

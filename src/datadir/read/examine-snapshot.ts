@@ -21,7 +21,7 @@ import { textOf } from '../../formats/txnlog/filter.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import type { Compression } from '../../io/decompress.ts'
 import { ASK_DOCTOR } from '../../support/advice.ts'
-import { hex64 } from '../../support/bigint.ts'
+import { hex64, maxOf } from '../../support/bigint.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import type { Count, Int } from '../../support/json-types.ts'
 import { noProgress } from '../../support/progress.ts'
@@ -164,9 +164,7 @@ export function fuzzySpan(
   nameZxid: bigint | null,
 ): VerifySnapshotResult['fuzzy'] {
   if (nameZxid === null) return null
-  const zxids = [summary.maxZxid, trailer?.digest?.zxid ?? null]
-  let toZxid = nameZxid
-  for (const zxid of zxids) if (zxid !== null && zxid > toZxid) toZxid = zxid
+  const toZxid = [summary.maxZxid, trailer?.digest?.zxid].filter((zxid) => zxid != null).reduce(maxOf, nameZxid)
   return toZxid === nameZxid ? null : { fromZxid: nameZxid + 1n, toZxid }
 }
 

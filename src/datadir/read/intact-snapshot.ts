@@ -7,10 +7,13 @@ import type { SnapshotDone } from './read-snapshot.ts'
  * Throws `input.damaged-snapshot` with the first error unless the snapshot is intact. Commands use this if a partial
  * snapshot would give a wrong result.
  */
-export function requireIntact({ end, broken }: SnapshotDone, file: string): void {
-  const context = { file, nameZxid: null, lastPath: undefined, broken: broken === null ? null : broken.message }
-  const findings = snapshotEndFindings(end, context)
+export function requireIntact(done: SnapshotDone, file: string): void {
+  const findings = findingsAtEnd(done, file)
   if (hasError(findings)) throw damageError(file, findings)
+}
+
+export function findingsAtEnd({ end, broken }: SnapshotDone, file: string, nameZxid: bigint | null = null): Finding[] {
+  return snapshotEndFindings(end, { file, nameZxid, lastPath: undefined, broken: broken?.message ?? null })
 }
 
 export function damageError(file: string, findings: readonly Finding[]): ZkopsError {

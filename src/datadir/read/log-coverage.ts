@@ -130,18 +130,12 @@ function gapWatcher(
 
 function extendSpan(span: LogSpan | null, batch: RecordBatch): LogSpan {
   const last = batch.count - 1
-  const batchSpan = {
-    firstZxid: zxidAt(batch, 0),
-    lastZxid: zxidAt(batch, last),
-    firstMs: timeAt(batch, 0),
-    lastMs: timeAt(batch, last),
-  }
-  if (span === null) return batchSpan
+  const [firstZxid, lastZxid] = [zxidAt(batch, 0), zxidAt(batch, last)]
   return {
-    firstZxid: minOf(span.firstZxid, batchSpan.firstZxid),
-    lastZxid: maxOf(span.lastZxid, batchSpan.lastZxid),
-    firstMs: Math.min(span.firstMs, batchSpan.firstMs),
-    lastMs: Math.max(span.lastMs, batchSpan.lastMs),
+    firstZxid: minOf(span?.firstZxid ?? firstZxid, firstZxid),
+    lastZxid: maxOf(span?.lastZxid ?? lastZxid, lastZxid),
+    firstMs: Math.min(span?.firstMs ?? Infinity, timeAt(batch, 0)),
+    lastMs: Math.max(span?.lastMs ?? -Infinity, timeAt(batch, last)),
   }
 }
 

@@ -4,6 +4,7 @@ import { hex64 } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { checkAmbiguousId, type ParsedId } from '../../support/id64.ts'
 import { isoTime, type ParsedTime } from '../../support/time.ts'
+import type { HistoryWindow } from '../history/read-history.ts'
 import { logCoverage } from './log-coverage.ts'
 import type { ReadLogsOptions } from './read-logs.ts'
 
@@ -15,12 +16,7 @@ export interface SelectionFlags {
   readonly session?: ParsedId | undefined
 }
 
-/** The bounds are inclusive. */
-export interface LogSelection {
-  readonly fromZxid: bigint | undefined
-  readonly toZxid: bigint | undefined
-  readonly since: Date | undefined
-  readonly until: Date | undefined
+export interface LogSelection extends Required<HistoryWindow> {
   readonly session: bigint | undefined
 }
 

@@ -24,6 +24,7 @@ import { loadFile } from './load-file.ts'
 import { restoreVerified } from './proved-restore.ts'
 import type { Rejected, Restored } from './restore.ts'
 import type { RestorePoint } from './restore-point.ts'
+import { treeFinding } from './tree-findings.ts'
 import { loadFocus, type TreeFocus } from './tree-focus.ts'
 import { REACHED, type TreeReach, treeReach, treeTimeMs } from './tree-reach.ts'
 
@@ -160,61 +161,40 @@ function skippedSnapshotFinding({ file, reason, offset, damaged }: Rejected): Fi
 /** Reports transactions that are missing between the snapshot and the first replayed one. */
 function gapAfterSnapshot(snapshot: bigint | null, { fromZxid }: ReplayProof, log: string | undefined): Finding[] {
   if (fromZxid === null || follows(snapshot, fromZxid)) return []
-  return [
-    {
-      code: 'tree.hole',
-      severity: 'error',
-      message: `the logs continue at ${hex64(fromZxid)}: the transactions between ${hex64(snapshot ?? 0n)} and that zxid are missing`,
-      ...(log === undefined ? {} : { file: log }),
-      zxid: fromZxid,
-      remedy: 'Find the log that contains these transactions, or use another snapshot.',
-    },
-  ]
+  const message = `the logs continue at ${hex64(fromZxid)}: the transactions between ${hex64(snapshot ?? 0n)} and that zxid are missing`
+  const remedy = 'Find the log that contains these transactions, or use another snapshot.'
+  return [treeFinding('tree.hole', 'error', message, { file: log, zxid: fromZxid, remedy })]
 }
 
 /** Reports a point in time that falls into a gap in the logs, as after a SNAP sync. */
 function gapAtPoint({ zxid }: RestorePoint, { proof: { toZxid }, nextZxid, logs }: Restored): Finding[] {
   if (zxid === toZxid || follows(toZxid, nextZxid!)) return []
-  return [
-    {
-      code: 'tree.hole',
-      severity: 'error',
-      message: `transactions between ${hex64(toZxid)} and ${hex64(nextZxid!)} are missing: this is the tree at ${hex64(toZxid)}, not at the requested point`,
-      file: logs[0]!.file,
-      zxid: toZxid,
-      remedy: 'Use the files of a member that has these transactions, or pass its log directory with --log-dir.',
-    },
-  ]
+  const message = `transactions between ${hex64(toZxid)} and ${hex64(nextZxid!)} are missing: this is the tree at ${hex64(toZxid)}, not at the requested point`
+  const remedy = 'Use the files of a member that has these transactions, or pass its log directory with --log-dir.'
+  return [treeFinding('tree.hole', 'error', message, { file: logs[0]!.file, zxid: toZxid, remedy })]
 }
 
 /** Reports a tree whose digest differs from the one that the servers recorded. */
 function digestMismatchFindings({ firstMismatch, snapshotDigest }: ReplayProof, sources: readonly string[]): Finding[] {
   if (firstMismatch !== null) {
     const { zxid, path, source, offset, suspected, matchesAgainAt, expected, actual } = firstMismatch
+    const message = `the tree differs from what the servers had, starting at ${hex64(zxid)}: the digests do not match`
+    const remedy = "Start from an older snapshot, or use another member's files."
     return [
-      {
-        code: 'tree.digest',
-        severity: 'error',
-        message: `the tree differs from what the servers had, starting at ${hex64(zxid)}: the digests do not match`,
+      treeFinding('tree.digest', 'error', message, {
         file: sources[source]!,
         offset,
         zxid,
-        ...(path === null ? {} : { path: path === '' ? '/' : path }),
+        path: path === '' ? '/' : (path ?? undefined),
         evidence: { expected, actual, suspected, matchesAgainAt },
-        remedy: "Start from an older snapshot, or use another member's files.",
-      },
+        remedy,
+      }),
     ]
   }
   if (snapshotDigest !== 'wrong') return []
-  return [
-    {
-      code: 'tree.digest',
-      severity: 'error',
-      message: 'the tree differs from the one that the snapshot was taken of: the digest does not match',
-      file: sources[0]!,
-      remedy: "Use an older snapshot and the logs that follow it, or another member's files.",
-    },
-  ]
+  const message = 'the tree differs from the one that the snapshot was taken of: the digest does not match'
+  const remedy = "Use an older snapshot and the logs that follow it, or another member's files."
+  return [treeFinding('tree.digest', 'error', message, { file: sources[0]!, remedy })]
 }
 
 export function damagedSnapshot(file: string, why: string, offset: number | undefined): ZkopsError {

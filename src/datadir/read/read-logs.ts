@@ -21,21 +21,23 @@ import {
 } from '../../formats/txnlog/tail.ts'
 import { type ByteSource, openAt, openSource } from '../../io/byte-source.ts'
 import { deferredFiles } from '../../io/deferred-files.ts'
-import { isRecentlyModified } from '../../io/live-file.ts'
-import { isOpenElsewhere } from '../../io/open-files.ts'
+import { isOpenElsewhere, isRecentlyModified } from '../../io/open-files.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'
 import { type FoundLogs, findLogs, type LogFile } from '../log-files.ts'
 import { decompressedBytes, startReading } from './decompressed.ts'
 
-/** The options of every command that reads logs. */
-export interface ReadLogsOptions {
-  /** Files, directories or `-`. */
-  readonly logPaths: readonly string[]
+/** The options of every command that reads logs or snapshots. */
+export interface ReadOptions {
   /** The servers' `jute.maxbuffer` in bytes. */
   readonly juteMaxbuffer: number
   readonly signal: AbortSignal
   readonly progress: Progress
+}
+
+export interface ReadLogsOptions extends ReadOptions {
+  /** Files, directories or `-`. */
+  readonly logPaths: readonly string[]
 }
 
 /** A batch of records of one log. */
@@ -107,7 +109,7 @@ export async function* readLogFiles(
   kernel: Kernel,
   logs: readonly LogFile[],
   pass: PassOptions,
-  options: Omit<ReadLogsOptions, 'logPaths'>,
+  options: ReadOptions,
 ): AsyncGenerator<LogBatch | LogDone> {
   for (const [i, log] of logs.entries()) yield* readLog(kernel, log, i === logs.length - 1, pass, options)
   options.progress.finish()
@@ -122,7 +124,7 @@ export async function* readLog(
   log: LogFile,
   isLast: boolean,
   pass: PassOptions,
-  { juteMaxbuffer, signal, progress }: Omit<ReadLogsOptions, 'logPaths'>,
+  { juteMaxbuffer, signal, progress }: ReadOptions,
 ): AsyncGenerator<LogBatch | LogDone> {
   const opened = deferredFiles.get(log.file)?.arriving() ?? (await openSource(log.file, signal))
   let source: Pick<ByteSource, 'read' | 'close'> = opened

@@ -5,18 +5,14 @@ import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import { type ByteSource, openSource } from '../../io/byte-source.ts'
 import { type Compression, decompressionProblem } from '../../io/decompress.ts'
 import type { ZkopsError } from '../../support/errors.ts'
-import type { Progress } from '../../support/progress.ts'
 import type { SnapshotFile } from '../snapshot-files.ts'
 import { decompressedBytes, startReading } from './decompressed.ts'
+import type { ReadOptions } from './read-logs.ts'
 
 /** The options of every command that reads a snapshot. */
-export interface ReadSnapshotOptions {
-  /** The servers' `jute.maxbuffer` in bytes. */
-  readonly juteMaxbuffer: number
+export interface ReadSnapshotOptions extends ReadOptions {
   /** Compute the tree digest. */
   readonly digest?: boolean
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 /** A snapshot file, or a tree that is presented as one. */

@@ -1,7 +1,7 @@
 /* Resolves an ambiguous value of --at. The rules are the same for files and for backups. */
 
 import { hex64 } from '../../support/bigint.ts'
-import type { Refusal } from '../../support/change.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
 import { ignoreCodes, ZkopsError } from '../../support/errors.ts'
 import { checkAmbiguousId } from '../../support/id64.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
@@ -81,11 +81,8 @@ function checkAge(timeMs: number, zxid: bigint, spans: readonly LogSpan[]): void
 
 function zoneRefusal(timeMs: number, localMs: number, span: LogSpan): Refusal {
   const [utc, local] = [isoTime(timeMs), isoTime(localMs)]
-  return {
-    code: 'refused.time-zone',
-    why: `the time has no zone, and ${coverageText(span)}. That includes its local reading (${local}) but not its UTC reading (${utc}). Pass --time-zone local or --time-zone UTC`,
-    counterexample: { utc, local },
-  }
+  const why = `the time has no zone, and ${coverageText(span)}. That includes its local reading (${local}) but not its UTC reading (${utc}). Pass --time-zone local or --time-zone UTC`
+  return refusal('time-zone', why, { utc, local })
 }
 
 export async function snapshotZxids(snapshotPath: string | undefined): Promise<readonly bigint[]> {

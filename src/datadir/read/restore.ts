@@ -18,7 +18,6 @@ import { spoolStdin } from '../../io/stdin-copy.ts'
 import { ascending, hex64, maxOf } from '../../support/bigint.ts'
 import { ignoreCodes, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import type { Progress } from '../../support/progress.ts'
 import { type LoadedSnapshot, loadFresh, removeConfigZnode } from '../../tree/load.ts'
 import { type ReplayProof, startReplay } from '../../tree/replay.ts'
 import { createTree, type Tree, type TreeOptions } from '../../tree/tree.ts'
@@ -26,13 +25,13 @@ import { findLogs, type LogFile } from '../log-files.ts'
 import { findSnapshots, logsFrom, type SnapshotFile, whyNotAFile } from '../snapshot-files.ts'
 import { judgedInChain } from '../startup/replaced-damage.ts'
 import { loadFile } from './load-file.ts'
-import { type LogBatch, readLogFiles } from './read-logs.ts'
+import { type LogBatch, type ReadOptions, readLogFiles } from './read-logs.ts'
 import { hasLaterTxns, type RestorePoint, recordsUpTo } from './restore-point.ts'
 import { snapshotZxid } from './snapshot-zxid.ts'
 import { loadFocus, type TreeFocus } from './tree-focus.ts'
 import { orderCheck } from './zxid-order.ts'
 
-export interface RestoreOptions {
+export interface RestoreOptions extends ReadOptions {
   /** Snapshot files, `version-2` directories or data directories. */
   readonly snapshots: readonly string[]
   /** Log files, `version-2` directories or data directories. */
@@ -40,7 +39,6 @@ export interface RestoreOptions {
   readonly until?: RestorePoint
   /** Use only snapshots with a lower zxid than this. */
   readonly below?: bigint
-  readonly juteMaxbuffer: number
   readonly tree?: Pick<TreeOptions, 'rules' | 'extendedTypes' | 'kernel'>
   /** Accept a fuzzy snapshot even if it has changes from after the restore point. */
   readonly allowAhead?: boolean
@@ -55,8 +53,6 @@ export interface RestoreOptions {
   readonly focus?: TreeFocus | undefined
   /** Replaces the reader of the logs. It must place the records in the memory of `kernel`. */
   readonly read?: (kernel: Kernel, logs: readonly LogFile[]) => AsyncIterable<LogBatch>
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 /** A snapshot that could not be used. */

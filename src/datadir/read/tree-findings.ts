@@ -1,4 +1,4 @@
-import type { FindingCatalogue } from '../../support/finding.ts'
+import { type FindingCatalogue, findingFactory } from '../../support/finding.ts'
 
 /** Findings from opening the tree at a point in time. */
 export const TREE_FINDINGS = {
@@ -52,3 +52,5 @@ export const TREE_FINDINGS = {
     source: 'zkops',
   },
 } satisfies FindingCatalogue
+
+export const treeFinding = findingFactory(TREE_FINDINGS)

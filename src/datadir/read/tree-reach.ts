@@ -9,7 +9,7 @@ import { snapshotFile } from '../snapshot-files.ts'
 import { type PointReach, reachesPoint } from './reaches-point.ts'
 import type { Restored } from './restore.ts'
 import type { RestorePoint } from './restore-point.ts'
-import { TREE_FINDINGS } from './tree-findings.ts'
+import { treeFinding } from './tree-findings.ts'
 
 export type TreeReach = PointReach & {
   readonly findings: readonly Finding[]
@@ -57,13 +57,7 @@ export function treeReach(restored: Restored, until: RestorePoint, zxid: bigint,
   const { timeMs } = until
   if (!hasNoLogs || (until.zxid ?? timeMs) !== undefined) {
     const message = `${reach.why}: this is the tree at ${hex64(zxid)}`
-    findings.push({
-      code: 'tree.short',
-      severity: 'warning',
-      message,
-      zxid,
-      remedy: TREE_FINDINGS['tree.short'].remedy,
-    })
+    findings.push(treeFinding('tree.short', 'warning', message, { zxid }))
   }
   const refused = reach.answer === 'no' ? refusal('not-reached', reach.why, { lastZxid: zxid }) : unknownLogs
   return { ...reach, timeMs, findings, refusal: refused, loses }
@@ -71,12 +65,9 @@ export function treeReach(restored: Restored, until: RestorePoint, zxid: bigint,
 
 /** Missing logs are normal for an archived or built snapshot. With a separate log directory, the tree is outdated. */
 function noLogs({ location, logDir }: ReachInput, reached: bigint): Finding {
-  return {
-    code: 'tree.no-logs',
-    severity: logDir === undefined ? 'info' : 'warning',
-    message: `no logs found ${logDir === undefined ? 'next to the snapshots' : 'in the configured directory'}: this is the tree at ${hex64(reached)}, without any later transactions`,
+  const message = `no logs found ${logDir === undefined ? 'next to the snapshots' : 'in the configured directory'}: this is the tree at ${hex64(reached)}, without any later transactions`
+  return treeFinding('tree.no-logs', logDir === undefined ? 'info' : 'warning', message, {
     file: logDir ?? location!,
     zxid: reached,
-    remedy: TREE_FINDINGS['tree.no-logs'].remedy,
-  }
+  })
 }

@@ -2,11 +2,11 @@
 import type { Loss, Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
-import type { ReadLogsOptions } from '../read/read-logs.ts'
+import type { ReadOptions } from '../read/read-logs.ts'
 import type { Layout } from './layout.ts'
 
 /** The files of a tree. */
-export interface DataInput extends Omit<ReadLogsOptions, 'logPaths'> {
+export interface DataInput extends ReadOptions {
   readonly kind: 'file' | 'directory' | 'repository'
   /** A snapshot, `-`, or the directory of the snapshots. */
   readonly location: string

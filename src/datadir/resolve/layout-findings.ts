@@ -1,4 +1,4 @@
-import type { Refusal } from '../../support/change.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { Unknown } from './fact.ts'
@@ -16,11 +16,7 @@ export function layoutFindings(layout: Layout | undefined): readonly Finding[] {
 export function unknownRefusal([first]: readonly Unknown[] = []): Refusal | undefined {
   if (first === undefined) return undefined
   const { fact, why, flag, hint } = first
-  return {
-    code: 'refused.unknown-fact',
-    why: `the ${fact} is unknown: ${why}. ${hint.replace(/\.$/, '')}`,
-    counterexample: { fact, flag },
-  }
+  return refusal('unknown-fact', `the ${fact} is unknown: ${why}. ${hint.replace(/\.$/, '')}`, { fact, flag })
 }
 
 /** Warns if a directory that contains only logs was assumed to be the dataDir based on its name alone. */

@@ -17,30 +17,19 @@ export function directoryRefusal(
   { snapshots, logs }: Start['listings'],
   settings: LoaderSettings,
 ): Refusal | null {
-  for (const [listing, what] of [
-    [logs, 'data'],
-    [snapshots, 'snap'],
-  ] as const) {
-    const refused = unusableDirectoryRefusal(listing, what, settings)
-    if (refused !== null) return refused
-  }
+  const refused =
+    unusableDirectoryRefusal(logs, 'data', settings) ?? unusableDirectoryRefusal(snapshots, 'snap', settings)
+  if (refused !== null) return refused
   if (serverPaths.snapshots === serverPaths.logs || !settings.checksMixed) return null
-  const hint = 'Check if dataLogDir and dataDir configuration is correct.'
-  if ((logs.names ?? []).some((name) => name.startsWith('snapshot.'))) {
-    return {
-      code: 'data.mixed',
-      message: `${EXCEPTION_PREFIX}LogDirContentCheckException: Log directory has snapshot files. ${hint}`,
-      file: logs.path,
-    }
-  }
-  if ((snapshots.names ?? []).some((name) => name.startsWith('log.'))) {
-    return {
-      code: 'data.mixed',
-      message: `${EXCEPTION_PREFIX}SnapDirContentCheckException: Snapshot directory has log files. ${hint}`,
-      file: snapshots.path,
-    }
-  }
-  return null
+  return (
+    mixedRefusal(logs, 'snapshot', 'LogDirContentCheckException: Log') ??
+    mixedRefusal(snapshots, 'log', 'SnapDirContentCheckException: Snapshot')
+  )
+}
+
+function mixedRefusal({ path, names }: DirectoryListing, kind: string, subject: string): Refusal | null {
+  const message = `${EXCEPTION_PREFIX}${subject} directory has ${kind} files. Check if dataLogDir and dataDir configuration is correct.`
+  return names?.some((name) => name.startsWith(`${kind}.`)) ? { code: 'data.mixed', message, file: path } : null
 }
 
 function unusableDirectoryRefusal(

@@ -62,7 +62,9 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
   const leak: Leak = { sessions: new Map(), paths: new Map(), touched: false }
   const owned: OwnedZnode[] = []
   let invalid: OwnedZnode | undefined
-  let oversizedNodes: OversizedNodes | undefined
+  /** The offset of the first node with an oversized path or value. */
+  let oversizedAt: number | undefined
+  let longest = 0
   let done: SnapshotDone | undefined
   for await (const part of readSnapshot(snapshot, readOptions)) {
     if (part.kind === 'sessions') {
@@ -74,7 +76,12 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
         if (isInvalid(node.owner, settings)) invalid ??= node
         else if (isEphemeral(node.owner, settings)) owned.push(node)
       }
-      oversizedNodes = findOversizedNodes(part, settings.limit, oversizedNodes)
+      for (let row = 0; row < part.count; row++) {
+        const at = nodeIndex(part, row)
+        const dataAt = part.table[row * ROW_WORDS + ROW.dataAt]!
+        longest = Math.max(longest, part.view.getInt32(at), part.view.getInt32(dataAt))
+        if (longest > settings.limit) oversizedAt ??= at + part.base
+      }
     } else if (part.kind === 'end') done = part
   }
   const { end, compression, inputEnd } = done!
@@ -90,18 +97,16 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
     form: compression,
     namedForm: snapshot.namedForm,
     limit: settings.limit,
-    overLimit: oversizedNodes === undefined ? 0 : 1,
+    overLimit: oversizedAt === undefined ? 0 : 1,
     orphans: orphans.length,
     rootQuota: checks.rootQuota && !settings.ignoresRootQuota,
     reads: { digest: settings.digests, lastZxid: settings.lastZxidBlock, checksumTerminator: settings.longNames },
   }
   const verdict = serverVerdict(facts)
   const requiredLength =
-    oversizedNodes !== undefined && serverVerdict({ ...facts, overLimit: 0 }).accepts
-      ? oversizedNodes.longest
-      : undefined
+    oversizedAt !== undefined && serverVerdict({ ...facts, overLimit: 0 }).accepts ? longest : undefined
   const failureOffsets = [
-    oversizedNodes?.offset,
+    oversizedAt,
     orphans[0]?.offset,
     end.problem?.section === 'nodes' ? end.problem.offset : undefined,
   ]
@@ -129,32 +134,6 @@ function* ownedNodes(batch: NodeBatch): Generator<OwnedZnode> {
       path: textOf(pathAt(batch, row)),
     }
   }
-}
-
-interface OversizedNodes {
-  /** The offset of the first node with an oversized path or value. */
-  readonly offset: number
-  readonly longest: number
-}
-
-function findOversizedNodes(
-  batch: NodeBatch,
-  limit: number,
-  before: OversizedNodes | undefined,
-): OversizedNodes | undefined {
-  const { view, table, count, base } = batch
-  let oversizedNodes = before
-  for (let row = 0; row < count; row++) {
-    const at = table[row * ROW_WORDS + ROW.at]!
-    const dataAt = table[row * ROW_WORDS + ROW.dataAt]!
-    const longest = Math.max(view.getInt32(at), view.getInt32(dataAt))
-    if (longest > limit)
-      oversizedNodes = {
-        offset: oversizedNodes?.offset ?? at + base,
-        longest: Math.max(oversizedNodes?.longest ?? 0, longest),
-      }
-  }
-  return oversizedNodes
 }
 
 /** Whether EphemeralType.get throws for this owner. */

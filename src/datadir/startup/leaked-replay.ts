@@ -3,7 +3,7 @@
  * session, even if they now refer to other znodes. Deleting an ephemeral removes its path from the leaked state.
  */
 import { stringSetOrder } from '../../config/java/hash-order.ts'
-import { decodeTxn } from '../../formats/txnlog/decode.ts'
+import { txnAt } from '../../formats/txnlog/decode.ts'
 import { pathsOf, textOf } from '../../formats/txnlog/filter.ts'
 import type { RecordBatch } from '../../formats/txnlog/scan.ts'
 import type { Tree } from '../../tree/tree.ts'
@@ -17,8 +17,7 @@ export function leakedReplay(tree: Tree, leak: Leak): ApplyRows {
   if (leak.paths.size === 0) return (batch, row, end, source) => kernel.replay(row, end, batch.base, source)
   const statAt = (path: string) => tree.lookup(path)?.stat
   return (batch, row, _end, source) => {
-    const payload = batch.table[2 * row]! + 12
-    const { header, body } = decodeTxn(batch.bytes, payload, payload + batch.table[2 * row + 1]!)
+    const { header, body } = txnAt(batch, row)
     const { session, zxid } = header
     const paths = [...pathsOf(body)].flatMap((path) => (path === null ? [] : [textOf(path)]))
     const before = paths.map((path) => [path, statAt(path)] as const)

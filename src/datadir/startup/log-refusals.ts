@@ -2,7 +2,7 @@
 import { readSync } from 'node:fs'
 import { isSince } from '../../config/release.ts'
 import { STOP } from '../../formats/kernel/stop.ts'
-import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
+import { LOG_HEADER_BYTES, LOG_MAGIC } from '../../formats/txnlog/header.ts'
 import type { LogEnd } from '../../formats/txnlog/scan.ts'
 import { withQuietFile } from '../../io/quiet-open.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
@@ -47,10 +47,8 @@ export const DAMAGED_LOGS: ReadonlySet<string> = new Set(['log.checksum', 'log.l
 /** The codes of a log without a complete header. If it is the newest log, it cannot have held transactions. */
 export const SHORT_LOGS: ReadonlySet<string> = new Set(['log.empty', 'log.header-short'])
 
-const MAGIC_NUMBER = 1514884167
-
 function magicRefusal({ file }: NamedLog, magic: number): Refusal {
-  const message = `java.io.IOException: Transaction log: ${file} has invalid magic number ${magic} != ${MAGIC_NUMBER}`
+  const message = `java.io.IOException: Transaction log: ${file} has invalid magic number ${magic} != ${LOG_MAGIC}`
   return { code: 'log.magic', message, file, offset: 0 }
 }
 

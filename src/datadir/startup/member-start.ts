@@ -5,7 +5,7 @@ import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
-import type { ReadLogsOptions } from '../read/read-logs.ts'
+import type { ReadOptions } from '../read/read-logs.ts'
 import type { DataLocation } from '../resolve/input.ts'
 import { resolveLayout } from '../resolve/layout.ts'
 import { assumedReleaseLine } from '../resolve/releases.ts'
@@ -23,7 +23,7 @@ interface MemberStart {
 /** Like the doctor's prediction, but ignores faults that a copy or another release would explain. Throws `input.*`. */
 export async function predictMember(
   location: DataLocation,
-  { juteMaxbuffer, signal, progress }: Omit<ReadLogsOptions, 'logPaths'>,
+  { juteMaxbuffer, signal, progress }: ReadOptions,
 ): Promise<MemberStart> {
   const { directory: dir, snapshots, logs, layout = resolveLayout({ directory: snapshots, logDir: logs }) } = location
   const jvmFlags = juteMaxbuffer === DEFAULT_JUTE_MAXBUFFER ? [] : [`jute.maxbuffer=${juteMaxbuffer}`]
@@ -43,10 +43,7 @@ export interface MemberFaults {
 }
 
 /** Throws `input.*`. */
-export async function memberFaults(
-  location: DataLocation,
-  options: Omit<ReadLogsOptions, 'logPaths'>,
-): Promise<MemberFaults> {
+export async function memberFaults(location: DataLocation, options: ReadOptions): Promise<MemberFaults> {
   const { directory, snapshots, logs } = location
   const { start, settings } = await predictMember(location, options)
   const remedy = `Run: zkops data doctor ${quoted(directory)}${logs === snapshots ? '' : ` --log-dir ${quoted(logs)}`}`

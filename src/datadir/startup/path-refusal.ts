@@ -1,5 +1,5 @@
 /* Finds paths that make a replay throw, because DataTree.createNode and deleteNode search for the last slash. */
-import { decodeTxn } from '../../formats/txnlog/decode.ts'
+import { txnAt } from '../../formats/txnlog/decode.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 import type { RecordBatch } from '../../formats/txnlog/scan.ts'
 import type { Text, TxnBody } from '../../formats/txnlog/types.ts'
@@ -12,7 +12,7 @@ const SLASH = 0x2f
 export function pathRefusal(batch: RecordBatch, row: number, end: number, { file }: NamedLog): Refusal | undefined {
   for (let i = row; i < end; i++) {
     const at = batch.table[2 * i]!
-    const { header, body } = decodeTxn(batch.bytes, at + 12, at + 12 + batch.table[2 * i + 1]!)
+    const { header, body } = txnAt(batch, i)
     const exception = exceptionAt(body)
     if (exception === undefined) continue
     return {

@@ -11,16 +11,15 @@ import { basename } from 'node:path'
 import { FormatError } from '../../formats/errors.ts'
 import { decodeAcls } from '../../formats/txnlog/txn/acl.ts'
 import { openSource } from '../../io/byte-source.ts'
-import { isCode } from '../../support/errors.ts'
 import { type LoadedSnapshot, loadSnapshot } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
 import { DENIED, type SkipReason, snapshotSkipReason } from '../candidate-snapshot.ts'
-import { startReading } from '../read/decompressed.ts'
-import type { SnapshotFile } from '../snapshot-files.ts'
+import { decompressedBytes, startReading } from '../read/decompressed.ts'
+import type { NamedSnapshot, SnapshotFile } from '../snapshot-files.ts'
 import { isInvalid, type JudgeOptions, judgeSnapshot, type Leak } from './judge-snapshot.ts'
 import type { LoaderSettings } from './settings.ts'
 
-export type PickedSnapshot = SnapshotFile & { readonly nameZxid: bigint } & LoadedSnapshot
+export type PickedSnapshot = NamedSnapshot & LoadedSnapshot
 
 /** A snapshot that the server does not load. */
 export interface UnloadedSnapshot {
@@ -50,7 +49,7 @@ const UNREADABLE: SkipReason = { how: 'unreadable', why: DENIED, isLogged: false
 
 export async function pickSnapshot(
   tree: Tree,
-  snapshots: readonly (SnapshotFile & { readonly nameZxid: bigint })[],
+  snapshots: readonly NamedSnapshot[],
   options: JudgeOptions,
 ): Promise<Picked> {
   const unloaded: UnloadedSnapshot[] = []
@@ -105,21 +104,12 @@ async function tryLoad(
     // A server chooses the decompression by the file name.
     if (source.compression !== namedForm) return undefined
     startReading(progress, file, source)
-    let bytesRead = 0
-    const read = async (into: Uint8Array) => {
-      try {
-        const count = await source.read(into)
-        progress.update((bytesRead += count))
-        return count
-      } catch (error) {
-        // judgeSnapshot has already accepted the damaged end.
-        if (judged !== undefined && isCode(error, 'input.compression')) return 0
-        throw error
-      }
-    }
-    return await loadSnapshot(tree, read, 0, judged)
+    const { read, broken } = decompressedBytes(source, progress)
+    const loaded = await loadSnapshot(tree, read, 0, judged)
+    // A damaged end is allowed only if judgeSnapshot has accepted it.
+    return judged !== undefined || broken() === null ? loaded : undefined
   } catch (error) {
-    if (error instanceof FormatError || isCode(error, 'input.compression')) return
+    if (error instanceof FormatError) return
     throw error
   } finally {
     progress.finish()

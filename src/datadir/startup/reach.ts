@@ -16,13 +16,11 @@ import type { Finding } from '../../support/finding.ts'
 import { snapshotSkipReason } from '../candidate-snapshot.ts'
 import { logEnds } from '../log-ends.ts'
 import { type LogFile, listLogs } from '../log-files.ts'
-import { type ReadLogsOptions, readLog } from '../read/read-logs.ts'
+import { type ReadOptions, readLog } from '../read/read-logs.ts'
 import type { DataLocation } from '../resolve/input.ts'
-import { logsFrom, type SnapshotFile } from '../snapshot-files.ts'
+import { logsFrom, type NamedSnapshot } from '../snapshot-files.ts'
 import { listDirectory, snapshotsIn } from './listing.ts'
 import { judgedInChain } from './replaced-damage.ts'
-
-type NamedSnapshot = SnapshotFile & { readonly nameZxid: bigint }
 
 export interface Reach {
   readonly snapshot: NamedSnapshot | null
@@ -36,7 +34,7 @@ export interface Reach {
   readonly empty: boolean
 }
 
-export interface ReachOptions extends Omit<ReadLogsOptions, 'logPaths'> {
+export interface ReachOptions extends ReadOptions {
   readonly depth: 'quick' | 'whole'
 }
 

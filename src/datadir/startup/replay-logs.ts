@@ -11,8 +11,9 @@
  * paths, is inferred from the digests.
  */
 
+import { juteReader } from '../../formats/jute/reader.ts'
 import type { DigestBlock } from '../../formats/snapshot/trailer.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
+import { readTxnHeader } from '../../formats/txnlog/decode.ts'
 import { type RecordBatch, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
 import { endFindings, tailOf } from '../../formats/txnlog/tail.ts'
 import { openSource } from '../../io/byte-source.ts'
@@ -208,9 +209,6 @@ export async function replayLogs(
 }
 
 function mismatchAt(batch: RecordBatch, row: number): Replayed['digests']['firstMismatch'] {
-  const { view, table } = batch
-  const at = table[2 * row]!
-  const [session, zxid, timeMs] = [FIELD.session, FIELD.zxid, FIELD.timeMs].map((field) => view.getBigInt64(at + field))
-  const [cxid, type] = [FIELD.cxid, FIELD.type].map((field) => view.getInt32(at + field))
-  return { zxid: zxid!, header: [session, cxid, zxid, timeMs, type].join() }
+  const { session, cxid, zxid, timeMs, type } = readTxnHeader(juteReader(batch.bytes, batch.table[2 * row]! + 12))
+  return { zxid, header: [session, cxid, zxid, timeMs, type].join() }
 }

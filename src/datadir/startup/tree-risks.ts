@@ -1,13 +1,14 @@
 /* Faults in a loaded tree that take effect after the start: undefined ACLs, and sessions that are too large to close. */
+
+import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Tree } from '../../tree/tree.ts'
-import { DATA_FINDINGS } from './findings.ts'
+import { dataFinding } from './findings.ts'
 import type { Start } from './predict.ts'
 import { type LargeSession, SessionSizes, sessionFinding } from './session-sizes.ts'
 import type { LoaderSettings } from './settings.ts'
 
-const OPEN_ACL_ID = -1n
 const MAX_LISTED = 20
 
 export interface TreeRisks {
@@ -25,13 +26,13 @@ export function treeRisks({ kernel }: Tree, { closeLists, limit }: LoaderSetting
   const countsSessions = closeLists && kernel.counts().ephemerals > 0
   if (countsSessions) for (const session of kernel.sessions().keys()) sizes.register(session)
   const dangling: number[] = []
-  let lastDefinedAclId = OPEN_ACL_ID
+  let lastDefinedAclId = OPEN_ACL_REF
   const rows = kernel.rows()
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i]!
     const aclId = kernel.aclId(row)
     if (aclId !== lastDefinedAclId) {
-      if (aclId === OPEN_ACL_ID || acls.has(aclId)) lastDefinedAclId = aclId
+      if (aclId === OPEN_ACL_REF || acls.has(aclId)) lastDefinedAclId = aclId
       else dangling.push(row)
     }
     const owner = countsSessions ? kernel.ownerOf(row) : 0n
@@ -48,16 +49,14 @@ export function treeRisks({ kernel }: Tree, { closeLists, limit }: LoaderSetting
 export function riskFindings({ risks, picked, listings }: Start, { limit }: LoaderSettings): readonly Finding[] {
   const { danglingAcls, danglingCount, largeSessions } = risks
   const total = danglingCount > danglingAcls.length ? ` (${danglingCount} znodes are affected)` : ''
-  const acls = danglingAcls.map(
-    ({ path, aclId }): Finding => ({
-      code: 'data.acl-undefined',
-      severity: 'error',
-      message: `znode ${path} refers to the undefined ACL id ${aclId}: requests that need its ACL fail${total}`,
-      file: picked?.snapshot?.file ?? listings.snapshots.path,
+  const file = picked?.snapshot?.file ?? listings.snapshots.path
+  const acls = danglingAcls.map(({ path, aclId }) => {
+    const message = `znode ${path} refers to the undefined ACL id ${aclId}: requests that need its ACL fail${total}`
+    return dataFinding('data.acl-undefined', 'error', message, {
+      file,
       path,
       evidence: { aclId, znodes: danglingCount },
-      remedy: DATA_FINDINGS['data.acl-undefined'].remedy,
-    }),
-  )
+    })
+  })
   return [...acls, ...largeSessions.map((session) => sessionFinding(session, limit))]
 }

@@ -5,7 +5,7 @@ import { timeAt, zxidAt } from '../../formats/txnlog/scan.ts'
 import { epochOf } from '../../formats/zxid.ts'
 import { ascending } from '../../support/bigint.ts'
 import { type LogFile, listLogs } from '../log-files.ts'
-import { type LogBatch, type ReadLogsOptions, readLog } from '../read/read-logs.ts'
+import { type LogBatch, type ReadOptions, readLog } from '../read/read-logs.ts'
 
 export interface ZxidTime {
   readonly zxid: bigint
@@ -13,10 +13,7 @@ export interface ZxidTime {
 }
 
 /** Returns the samples in zxid order. Throws `input.*` if the directory or a log cannot be opened. */
-export async function zxidTimes(
-  directory: string,
-  options: Omit<ReadLogsOptions, 'logPaths'>,
-): Promise<readonly ZxidTime[]> {
+export async function zxidTimes(directory: string, options: ReadOptions): Promise<readonly ZxidTime[]> {
   const { logs } = await listLogs(directory)
   const kernel = createKernel()
   const samples: ZxidTime[] = []
@@ -48,7 +45,7 @@ function zxidTimeOf(batch: LogBatch, row: number): ZxidTime {
 export async function zxidAtTime(
   logs: readonly LogFile[],
   timeMs: number,
-  options: Omit<ReadLogsOptions, 'logPaths'>,
+  options: ReadOptions,
 ): Promise<bigint | null> {
   const kernel = createKernel()
   let zxid: bigint | null = null

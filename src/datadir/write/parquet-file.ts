@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs'
 import { open, rename, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import type { ParquetOutput, RowGroup } from '../../formats/parquet/types.ts'
-import { syncDirectory } from '../../io/replace-file.ts'
+import { syncDirectory, writeError } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { limitHeapGrowth } from '../../support/heap-growth.ts'
 import { readAndClose } from '../../support/limits.ts'
@@ -31,13 +31,8 @@ export async function writeParquetFile<T>(
   fill: (output: ParquetOutput) => Promise<T>,
 ): Promise<T> {
   const fail = (error: unknown): never => {
-    const code = systemErrorCode(error)
-    if (code === undefined || error instanceof ZkopsError) throw error
-    throw new ZkopsError('stopped.output', `cannot write ${file}: ${code}`, {
-      file,
-      cause: error,
-      hint: `No changes were made. Check that the directory ${dirname(file)} exists, is writable and has free space.`,
-    })
+    const hint = `No changes were made. Check that the directory ${dirname(file)} exists, is writable and has free space.`
+    throw writeError(error, file, hint)
   }
   const target = await resolveRealPath(file)
   await checkTarget(file, target).catch(fail)

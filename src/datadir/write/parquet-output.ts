@@ -3,8 +3,9 @@ import type { FileHandle } from 'node:fs/promises'
 import { groupEncoder, StreamWriter } from '../../formats/parquet/encoder.ts'
 import { MAGIC, parquetFooter } from '../../formats/parquet/footer.ts'
 import type { GroupMetadata, ParquetOutput, RowGroup } from '../../formats/parquet/types.ts'
+import { writeFully } from '../../io/pieces.ts'
 import { coreCount } from '../../support/thread.ts'
-import { type EncoderThread, startEncoderThread, writeAll } from './parquet-thread.ts'
+import { type EncoderThread, startEncoderThread } from './parquet-thread.ts'
 
 export interface OpenParquetOutput extends ParquetOutput {
   /** Resolves when all written data is on disk. */
@@ -18,7 +19,7 @@ const LARGE_PAGE_BYTES = 2 << 20
 
 /** The returned methods throw file system errors unchanged. */
 export async function parquetOutput(handle: FileHandle, createdBy: string): Promise<OpenParquetOutput> {
-  const write = (bytes: Uint8Array): void => writeAll(handle.fd, bytes)
+  const write = (bytes: Uint8Array): void => writeFully(handle.fd, bytes)
   const encode = await groupEncoder(write)
   const syncs = backgroundSyncs(handle)
   let footer: ReturnType<typeof parquetFooter> | undefined

@@ -2,10 +2,10 @@
  * A worker thread that encodes, compresses and writes one row group while the main thread collects the next. This module is also
  * the worker's entry point. The main thread waits synchronously, so one group is in flight however many a batch of input yields.
  */
-import { writeSync } from 'node:fs'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker, workerData } from 'node:worker_threads'
 import { groupEncoder } from '../../formats/parquet/encoder.ts'
 import type { GroupMetadata, Page, RowGroup } from '../../formats/parquet/types.ts'
+import { writeFully } from '../../io/pieces.ts'
 import { attempt, systemErrorCode } from '../../support/errors.ts'
 
 export interface EncoderThread {
@@ -38,10 +38,6 @@ type Reply = { readonly buffer: ArrayBuffer } & (
 )
 
 const STATE = { starting: 0, idle: 1, busy: 2 } as const
-
-export function writeAll(fd: number, bytes: Uint8Array): void {
-  for (let at = 0; at < bytes.length; ) at += writeSync(fd, bytes, at)
-}
 
 /** The thread appends to `fd`, which must stay open until `stop` has resolved. */
 export function startEncoderThread(fd: number): EncoderThread {
@@ -110,7 +106,7 @@ function copyInto(buffer: ArrayBuffer, group: RowGroup): RowGroup {
 }
 
 async function serve({ fd, port, state }: Setup): Promise<void> {
-  const encode = await groupEncoder((bytes) => writeAll(fd, bytes))
+  const encode = await groupEncoder((bytes) => writeFully(fd, bytes))
   port.on('message', ({ group, offset, buffer }: Request) => {
     try {
       port.postMessage({ buffer, metadata: encode(group, offset) } satisfies Reply, [buffer])

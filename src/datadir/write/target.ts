@@ -2,7 +2,7 @@
 
 import { KNOWN_RELEASES, releaseOf } from '../../config/release.ts'
 import type { Compression } from '../../io/decompress.ts'
-import type { Refusal } from '../../support/change.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { TreeCounts } from '../../tree/kernel/tree-kernel.ts'
 import type { LoadedSnapshot } from '../../tree/load.ts'
@@ -34,11 +34,8 @@ export function releaseRefusal(
   { containers, ttls }: Pick<TreeCounts, 'containers' | 'ttls'>,
 ): Refusal | null {
   if (zookeeper === undefined || minorOf(zookeeper) > 4 || containers + ttls === 0) return null
-  return {
-    code: 'refused.not-in-line',
-    why: `ZooKeeper ${zookeeper} would treat ${containers} containers and ${ttls} TTL znodes as ephemeral znodes of expired sessions and delete them at startup`,
-    counterexample: { containers, ttls },
-  }
+  const why = `ZooKeeper ${zookeeper} would treat ${containers} containers and ${ttls} TTL znodes as ephemeral znodes of expired sessions and delete them at startup`
+  return refusal('not-in-line', why, { containers, ttls })
 }
 
 /** Whether this release line creates /zookeeper/config in an empty tree; undefined if no release is specified. */

@@ -54,6 +54,12 @@ export class Window<K extends Memory = Kernel> {
     return !this.ended
   }
 
+  /** Reads until `bytes` are buffered. False if the input ends first. */
+  async ensure(bytes: number): Promise<boolean> {
+    while (this.fill - this.head < bytes) if (!(await this.more())) return false
+    return true
+  }
+
   /** Discards the buffered data. The input must continue at this offset. */
   restartAt(offset: number): void {
     this.head = this.fill = this.first

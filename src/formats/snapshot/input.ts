@@ -27,6 +27,7 @@ export interface PeekedBytes {
 
 /** A cursor in the input that tracks the Adler-32 of all preceding bytes. */
 export class SnapshotInput {
+  readonly kernel: SnapshotKernel
   private readonly window: Window<SnapshotKernel>
   private readonly readAt: ReadAt | undefined
   /** The read position in the kernel's memory. */
@@ -40,6 +41,7 @@ export class SnapshotInput {
 
   /** With `readAt`, `peek` can read far ahead without buffering the bytes in between. */
   constructor(kernel: SnapshotKernel, read: ReadBytes, chunkBytes: number, readAt?: ReadAt) {
+    this.kernel = kernel
     this.readAt = readAt
     const trackingRead: ReadBytes = async (into) => {
       const count = await read(into)
@@ -92,7 +94,7 @@ export class SnapshotInput {
       return { bytes, view: viewOf(bytes), at: 0, count: bytes.length }
     }
     await this.need(skip + count)
-    const bytes = this.window.kernel.bytes()
+    const bytes = this.kernel.bytes()
     return { bytes, view: viewOf(bytes), at: this.at + skip, count: Math.min(count, this.fill - this.at - skip) }
   }
 
@@ -108,7 +110,7 @@ export class SnapshotInput {
 
   take(count: number): Uint8Array {
     this.at += count
-    return this.window.kernel.bytes().subarray(this.at - count, this.at)
+    return this.kernel.bytes().subarray(this.at - count, this.at)
   }
 
   int(): number {
@@ -130,7 +132,7 @@ export class SnapshotInput {
   /** Reads one entry of the ACL table into `acl`. Returns the problem if that fails. */
   async aclEntry(maxLength: number): Promise<Pick<ReadProblem, 'kind' | 'value'> | undefined> {
     for (;;) {
-      const reader = juteReader(this.window.kernel.bytes(), this.at, this.fill)
+      const reader = juteReader(this.kernel.bytes(), this.at, this.fill)
       try {
         const ref = reader.long()
         const list = readAcls(reader)
@@ -153,7 +155,7 @@ export class SnapshotInput {
 
   walked(to: number, count: number): void {
     this.at = to
-    if (count > 0) this.before = this.window.kernel.table()[(count - 1) * ROW_WORDS + ROW.at]!
+    if (count > 0) this.before = this.kernel.table()[(count - 1) * ROW_WORDS + ROW.at]!
     this.sum()
   }
 
@@ -180,7 +182,7 @@ export class SnapshotInput {
   }
 
   private intAt(at: number): number {
-    return viewOf(this.window.kernel.bytes()).getInt32(at)
+    return viewOf(this.kernel.bytes()).getInt32(at)
   }
 
   /** Returns up to AFTER_BYTES of the remaining input. */
@@ -189,7 +191,7 @@ export class SnapshotInput {
     this.sum()
     const more = await this.need(AFTER_BYTES + 1)
     const to = Math.min(this.fill, this.at + AFTER_BYTES)
-    const bytes = this.window.kernel.bytes().slice(this.at, to)
+    const bytes = this.kernel.bytes().slice(this.at, to)
     return { bytes, adler: this.adler, more, offset: this.offset }
   }
 
@@ -208,7 +210,7 @@ export class SnapshotInput {
   private sum(): void {
     // The position may have moved back into bytes that the checksum already covers.
     if (this.at <= this.summed) return
-    this.adler = this.window.kernel.adler32(this.summed, this.at - this.summed, this.adler)
+    this.adler = this.kernel.adler32(this.summed, this.at - this.summed, this.adler)
     this.summed = this.at
   }
 }

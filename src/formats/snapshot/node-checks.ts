@@ -126,8 +126,8 @@ export class NodeChecks {
       occurrences.first === undefined
         ? []
         : [{ code, severity, message, file, ...occurrences.first, evidence: evidence(occurrences), remedy }]
-    const orphan = orphans[0]
-    const orphaned: Occurrences = { count: orphans.length, first: orphan && copyLocation(orphan), named: new Set() }
+    const [first] = orphans.slice(0, 1).map(({ parent: _, ...location }) => location)
+    const orphaned: Occurrences = { count: orphans.length, first, named: new Set() }
     const nodes = (count: number, one: string, many: string) =>
       count === 1 ? `a znode ${one}` : `${count} znodes ${many}`
     return [
@@ -210,10 +210,6 @@ function recordOccurrence(occurrences: Occurrences, batch: NodeBatch, row: numbe
 
 function evidence({ count, named }: Occurrences): Record<string, unknown> {
   return { nodes: count, ...(named.size === 0 ? {} : { named: [...named].map(hex64) }) }
-}
-
-function copyLocation({ offset, path, zxid }: NodeLocation): NodeLocation {
-  return { offset, path, zxid }
 }
 
 function locationOf(batch: NodeBatch, row: number): NodeLocation {

@@ -59,26 +59,22 @@ export interface ServerVerdict {
 }
 
 const ACCEPTS: ServerVerdict = { accepts: true, how: null, why: null, exception: null }
-/** The verdict on a compressed file that passes the server's check for a plain snapshot. */
-export const READ_AS_PLAIN: ServerVerdict = {
+const skips = (why: string): ServerVerdict => ({ accepts: false, how: 'skips', why, exception: null })
+const fails = (why: string): ServerVerdict => ({ accepts: false, how: 'fails', why, exception: null })
+const refuses = (why: string, exception: string): ServerVerdict => ({
   accepts: false,
-  how: 'fails',
-  why: 'the file is compressed, but its name has no compression suffix',
-  exception: null,
-}
+  how: 'refuses',
+  why,
+  exception: `java.lang.${exception}`,
+})
+
+/** The verdict on a compressed file that passes the server's check for a plain snapshot. */
+export const READ_AS_PLAIN: ServerVerdict = fails('the file is compressed, but its name has no compression suffix')
 const TAIL = [0, 0, 0, 1, 0x2f]
 const MIN_FILE_BYTES = 10
 
 export function serverVerdict(facts: ServerFacts): ServerVerdict {
   const { end, form, namedForm, limit } = facts
-  const skips = (why: string): ServerVerdict => ({ accepts: false, how: 'skips', why, exception: null })
-  const fails = (why: string): ServerVerdict => ({ accepts: false, how: 'fails', why, exception: null })
-  const refuses = (why: string, exception: string): ServerVerdict => ({
-    accepts: false,
-    how: 'refuses',
-    why,
-    exception: `java.lang.${exception}`,
-  })
 
   if (facts.passesAsPlain) return READ_AS_PLAIN
   if (namedForm !== null && namedForm !== form) return skips('the file extension does not match the compression')

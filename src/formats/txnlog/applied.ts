@@ -1,6 +1,6 @@
 /*
  * The effective operations of a transaction. A failed request has none, nor does a multi in which any operation failed
- * (DataTree.processTxn; formats/txnlog/txn/multi.ts).
+ * (DataTree.processTxn; decode.ts).
  */
 import { OP } from './ops.ts'
 import type { TxnBody } from './types.ts'

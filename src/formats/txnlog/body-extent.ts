@@ -1,7 +1,7 @@
 /*
  * Finds the end of ordinary bodies in place, for callers that copy fields without decoding. A body is ordinary if it is
- * a complete error, or a complete operation on a znode with a path that is not null. txn/ has the layouts, and
- * decode.ts reads all bodies.
+ * a complete error, or a complete operation on a znode with a path that is not null. decode.ts has the layouts, and
+ * reads all bodies.
  */
 import { OP } from './ops.ts'
 

@@ -14,6 +14,12 @@ export interface Damage {
   readonly remedy?: string
 }
 
+export const BAD_CHECKSUM: Damage = {
+  code: 'log.checksum',
+  message: 'the record checksum does not match: a server refuses to start (CRC check failed)',
+  remedy: `${COPY_FIRST} ${RESYNC} Never write a new checksum over these bytes: a server would apply the damage.`,
+}
+
 /** The finding for each stop kind, including how a server reacts. */
 export const DAMAGE: Readonly<Record<number, (rest: Rest) => Damage>> = {
   [STOP.needMore]: () => ({
@@ -47,11 +53,7 @@ export const DAMAGE: Readonly<Record<number, (rest: Rest) => Damage>> = {
     code: 'log.end-mark',
     message: `the end-of-record byte is 0x${(rest.endMark ?? 0).toString(16).padStart(2, '0')} instead of 0x42: a server silently drops this record and the rest of the file (Last transaction was partial)`,
   }),
-  [STOP.badChecksum]: () => ({
-    code: 'log.checksum',
-    message: 'the record checksum does not match: a server refuses to start (CRC check failed)',
-    remedy: `${COPY_FIRST} ${RESYNC} Never write a new checksum over these bytes: a server would apply the damage.`,
-  }),
+  [STOP.badChecksum]: () => BAD_CHECKSUM,
   [STOP.shortBody]: () => ({
     code: 'log.undecodable',
     message:

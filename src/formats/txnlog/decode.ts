@@ -7,22 +7,28 @@
  * setData, reconfig       => path:ustring data:buffer version:int   SetDataTxn; reconfig 3.5+ writes version -1
  * setACL                  => path:ustring acls version:int          SetACLTxn
  * check                   => path:ustring version:int               CheckVersionTxn, only inside multi
- *
- * txn/ has the other bodies.
+ * create, create2         => path:ustring data:buffer acls ephemeral:boolean [parentCVersion:int]
+ *                            CreateTxn; without the last field CreateTxnV0 (3.3, type create only)
+ * createContainer         => path data acls parentCVersion:int      CreateContainerTxn, 3.5.1+
+ * createTTL               => as createContainer, then ttl:long      CreateTTLTxn, 3.5.3+
+ * multi                   => count:int (type:int data:buffer)*      MultiTxn, Txn; 3.4+; count -1: null
+ * createSession           => timeOut:int                            CreateSessionTxn
+ * closeSession            => [paths2Delete:vector<ustring>]         CloseSessionTxn, 3.6+ (closeSessionTxn.enabled)
+ * error                   => err:int                                ErrorTxn
  */
+
+import { attemptUnless } from '../../support/errors.ts'
 import { FormatError } from '../errors.ts'
 import { type JuteReader, juteReader } from '../jute/reader.ts'
 import { FIELD } from './fields.ts'
 import { OP } from './ops.ts'
 import type { RecordBatch } from './scan.ts'
 import { readAcls } from './txn/acl.ts'
-import { readCreate, readCreateContainer, readCreateTtl } from './txn/create.ts'
-import { readMulti } from './txn/multi.ts'
-import { BARE_CLOSE_SESSION, readCloseSession } from './txn/session.ts'
-import type { CloseSessionTxn, Txn, TxnBody, TxnHeader } from './types.ts'
+import type { CloseSessionTxn, MultiTxn, Txn, TxnBody, TxnHeader } from './types.ts'
 
 export const TXN_HEADER_BYTES = 32
 export const DIGEST_BYTES = 12
+const BARE_CLOSE_SESSION: CloseSessionTxn = { kind: 'closeSession', paths: null, hasBody: false }
 
 /**
  * Decodes the payload in [from, to) of `input`. Byte fields are views into `input`. Throws FormatError if the body does
@@ -30,7 +36,7 @@ export const DIGEST_BYTES = 12
  */
 export function decodeTxn(input: Uint8Array, from = 0, to = input.length): Txn {
   const reader = juteReader(input, from, to)
-  const header = readHeader(reader)
+  const header = readTxnHeader(reader)
   const body = topLevelBody(header.type, input, reader, to)
   const digest = reader.remaining < DIGEST_BYTES ? null : { version: reader.int(), value: reader.long() }
   return { header, body, digest, trailing: reader.bytes(reader.remaining) }
@@ -42,20 +48,17 @@ export function txnAt({ bytes, table }: RecordBatch, row: number): Txn {
   return decodeTxn(bytes, payload, payload + table[2 * row + 1]!)
 }
 
-function readHeader(input: JuteReader): TxnHeader {
+export function readTxnHeader(input: JuteReader): TxnHeader {
   return { session: input.long(), cxid: input.int(), zxid: input.long(), timeMs: input.long(), type: input.int() }
 }
 
 function readBody(type: number, input: JuteReader): TxnBody {
   switch (type) {
     case OP.create:
-      return readCreate(input, true)
     case OP.create2:
-      return readCreate(input, false)
     case OP.createContainer:
-      return readCreateContainer(input)
     case OP.createTTL:
-      return readCreateTtl(input)
+      return readCreate(type, input)
     case OP.delete:
     case OP.deleteContainer:
       return { kind: 'delete', path: input.buffer() }
@@ -67,7 +70,7 @@ function readBody(type: number, input: JuteReader): TxnBody {
     case OP.check:
       return { kind: 'check', path: input.buffer(), version: input.int() }
     case OP.multi:
-      return readMulti(input, readBody)
+      return readMulti(input)
     case OP.createSession:
       return { kind: 'createSession', timeoutMs: input.int() }
     case OP.error:
@@ -77,6 +80,18 @@ function readBody(type: number, input: JuteReader): TxnBody {
   }
 }
 
+function readCreate(type: number, input: JuteReader): TxnBody {
+  const path = input.buffer()
+  const data = input.buffer()
+  const acl = readAcls(input)
+  if (type === OP.createContainer) return { kind: 'createContainer', path, data, acl, parentCversion: input.int() }
+  if (type === OP.createTTL)
+    return { kind: 'createTTL', path, data, acl, parentCversion: input.int(), ttlMs: input.long() }
+  const ephemeral = input.boolean()
+  const parentCversion = type === OP.create && input.remaining < 4 ? null : input.int()
+  return { kind: 'create', path, data, acl, ephemeral, parentCversion }
+}
+
 function topLevelBody(type: number, input: Uint8Array, reader: JuteReader, to: number): TxnBody {
   if (type === OP.closeSession) return closeSession(input, reader, to)
   // A check is valid only inside a multi. The server rejects it as a top-level record.
@@ -84,14 +99,19 @@ function topLevelBody(type: number, input: Uint8Array, reader: JuteReader, to: n
   return readBody(type, reader)
 }
 
-/** The remaining length determines the format; see txn/session.ts. */
+/**
+ * The server uses its own settings to decide whether a closeSession has a list. Here the remaining length decides: the
+ * rest of the payload is empty, a digest alone (12 bytes that start with version 2; two paths cannot fit in 12 bytes),
+ * or a list followed by an optional digest.
+ */
 function closeSession(input: Uint8Array, after: JuteReader, to: number): CloseSessionTxn {
   if (after.remaining === 0 || isBareDigest(input, after.at, to)) return BARE_CLOSE_SESSION
   const reader = juteReader(input, after.at, to)
   try {
-    const body = readCloseSession(reader)
+    const count = reader.count()
+    const paths = count === null ? null : Array.from({ length: count }, () => reader.buffer())
     after.bytes(reader.at - after.at)
-    return body
+    return { kind: 'closeSession', paths, hasBody: true }
   } catch (error) {
     if (!(error instanceof FormatError)) throw error
     // The server treats a truncated list as absent.
@@ -101,4 +121,27 @@ function closeSession(input: Uint8Array, after: JuteReader, to: number): CloseSe
 
 function isBareDigest(input: Uint8Array, from: number, to: number): boolean {
   return to - from === DIGEST_BYTES && juteReader(input, from, to).int() === 2
+}
+
+/**
+ * In a failed multi, the failing operation has type -1 and its error code, and later ones have type -1 and code -2. A
+ * member with a slower disk may store type -1 with the original body, which exceeds 4 bytes, for all operations.
+ */
+function readMulti(input: JuteReader): MultiTxn {
+  const count = input.count()
+  if (count === null) return { kind: 'multi', ops: null }
+  const ops = Array.from({ length: count }, () => {
+    const type = input.int()
+    const data = input.buffer()
+    return { type, data, body: subBody(type, data) }
+  })
+  return { kind: 'multi', ops }
+}
+
+function subBody(type: number, data: Uint8Array | null): TxnBody {
+  const bytes = data ?? new Uint8Array()
+  const raw = { kind: 'unknown', bytes } as const
+  // A failed operation with its original body cannot be decoded, and multis cannot be nested.
+  if ((type === OP.error && bytes.length !== 4) || type === OP.multi) return raw
+  return attemptUnless(FormatError, () => readBody(type, juteReader(bytes))) ?? raw
 }

@@ -55,19 +55,25 @@ export interface RestOptions {
 export async function examineRest(window: Window, { limit, after }: RestOptions): Promise<Rest> {
   const { kernel } = window
   const start = window.base + window.head
-  while (window.fill - window.head < FIELD.body && (await window.more()));
+  await window.ensure(FIELD.body)
   const head = headAt(window)
   const rejectedByOlderReleases = head !== null && hasOldBadLength(window, head.length, limit)
   const isEmbedded = embeddedRecordTest(window, limit, after)
-  const probe = head === null ? undefined : endMarkProbe(start, head.length)
-  const oversize = head === null ? undefined : oversizeProbe(start, head.length, head.checksum, limit)
+  const length = head?.length ?? 0
+  const markOffset = start + 12 + length
+  let endMark = null as number | null
+  /** The Adler-32 of a payload above the limit, which is computed incrementally. */
+  let sum = 1
   let endOfNonZero = start
   let seen = window.head
+  /** Sees each byte of the rest once, as it is read. */
   const observe = () => {
     const end = kernel.endOfNonZero(seen, window.fill)
     if (end > seen) endOfNonZero = window.base + end
-    probe?.observe(window, seen)
-    oversize?.observe(window, seen)
+    const mark = markOffset - window.base
+    if (length > 0 && mark >= seen && mark < window.fill) endMark = kernel.bytes()[mark]!
+    const [from, to] = [Math.max(seen, mark - length), Math.min(window.fill, mark)]
+    if (length > limit && from < to) sum = kernel.adler32(from, to - from, sum)
     seen = window.fill
   }
   const readMore = async (): Promise<boolean> => {
@@ -80,8 +86,10 @@ export async function examineRest(window: Window, { limit, after }: RestOptions)
   observe()
 
   const proof = (await verifyRecord(window, limit, after, readMore)) ?? null
-  const hidden = collector()
-  const stale = collector()
+  const found: Record<'hidden' | 'stale', { -readonly [K in keyof FoundRecords]: FoundRecords[K] } | null> = {
+    hidden: null,
+    stale: null,
+  }
   for (;;) {
     const count = await findRecords(window, limit, readMore)
     if (count === 0) break
@@ -91,23 +99,16 @@ export async function examineRest(window: Window, { limit, after }: RestOptions)
       const record = table[2 * i]!
       if (isEmbedded(window.base + record, view.getBigInt64(record + FIELD.timeMs))) continue
       const zxid = view.getBigInt64(record + 24)
-      const found = zxid > after ? hidden : stale
-      found.add(window.base + record, zxid)
+      const kind = zxid > after ? 'hidden' : 'stale'
+      const records = (found[kind] ??= { count: 0, offset: window.base + record, firstZxid: zxid, lastZxid: zxid })
+      records.count++
+      records.lastZxid = zxid
     }
     window.head = kernel.stopAt()
   }
   const bytes = window.base + window.fill - start
-  return {
-    bytes,
-    endOfNonZero,
-    head,
-    proof,
-    endMark: probe?.result() ?? null,
-    oversized: oversize?.result() ?? false,
-    rejectedByOlderReleases,
-    hidden: hidden.result(),
-    stale: stale.result(),
-  }
+  const oversized = length > limit && endMark === 0x42 && BigInt(sum) === head?.checksum
+  return { bytes, endOfNonZero, head, proof, endMark, oversized, rejectedByOlderReleases, ...found }
 }
 
 function headAt({ kernel, head, fill }: Window): Rest['head'] {
@@ -140,57 +141,4 @@ function hasOldBadLength({ kernel, head, fill }: Window, length: number, limit: 
   const view = new DataView(kernel.bytes().buffer)
   // The limit is twice jute.maxbuffer; see `payloadLimit`.
   return bodyStop(view, head + 12, length, limit / 2 + 1024) === STOP.badInnerLength
-}
-
-/** Observes each byte of the rest once, as it is read. */
-interface Probe<T> {
-  observe(window: Window, from: number): void
-  result(): T
-}
-
-function endMarkProbe(start: number, length: number): Probe<number | null> {
-  const offset = start + 12 + length
-  let found: number | null = null
-  return {
-    observe(window, from) {
-      const index = offset - window.base
-      if (length > 0 && index >= from && index < window.fill) found = window.kernel.bytes()[index]!
-    },
-    result: () => found,
-  }
-}
-
-/** Checks whether a record above the limit is intact, computing its Adler-32 incrementally. */
-function oversizeProbe(start: number, length: number, checksum: bigint, limit: number): Probe<boolean> | undefined {
-  if (length <= limit) return undefined
-  const first = start + 12
-  const end = first + length
-  let sum = 1
-  let checksummedTo = first
-  let marked = false
-  return {
-    observe(window, from) {
-      const begin = Math.max(from, first - window.base)
-      const stop = Math.min(window.fill, end - window.base)
-      if (begin < stop) {
-        sum = window.kernel.adler32(begin, stop - begin, sum)
-        checksummedTo += stop - begin
-      }
-      const mark = end - window.base
-      if (mark >= from && mark < window.fill) marked = window.kernel.bytes()[mark] === 0x42
-    },
-    result: () => marked && checksummedTo === end && BigInt(sum) === checksum,
-  }
-}
-
-function collector(): { add(offset: number, zxid: bigint): void; result(): FoundRecords | null } {
-  let found: { count: number; offset: number; firstZxid: bigint; lastZxid: bigint } | null = null
-  return {
-    add(offset, zxid) {
-      found ??= { count: 0, offset, firstZxid: zxid, lastZxid: zxid }
-      found.count++
-      found.lastZxid = zxid
-    },
-    result: () => found,
-  }
 }

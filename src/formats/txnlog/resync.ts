@@ -9,11 +9,7 @@ import type { Window } from '../kernel/window.ts'
  * Advances the window's head to the next valid record, and frames it and its successors into the kernel's table.
  * Returns their count, or 0 at the end of the input. `readMore` reads further input.
  */
-export async function findRecords(
-  window: Window,
-  limit: number,
-  readMore: () => Promise<boolean> = () => window.more(),
-): Promise<number> {
+export async function findRecords(window: Window, limit: number, readMore: () => Promise<boolean>): Promise<number> {
   const { kernel } = window
   for (;;) {
     const at = kernel.search(window.head, window.fill, limit)

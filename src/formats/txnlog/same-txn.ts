@@ -2,7 +2,7 @@
  * Decides whether two payloads with the same zxid are the same transaction. Members may encode one differently:
  *
  * - With or without a digest, which may be disabled or unsupported (3.5 and older).
- * - A failed multi may have type -1 and the original body for every operation (txn/multi.ts). It is never applied,
+ * - A failed multi may have type -1 and the original body for every operation (decode.ts). It is never applied,
  * regardless of the types.
  * - A closeSession with or without its path list (3.6 and later; closeSessionTxn.enabled).
  * - With trailing bytes, which all readers ignore.
@@ -11,6 +11,7 @@
  */
 import { attemptUnless } from '../../support/errors.ts'
 import { FormatError } from '../errors.ts'
+import { isFailedMulti } from './applied.ts'
 import { DIGEST_BYTES, decodeTxn } from './decode.ts'
 import { textOf } from './filter.ts'
 import { isRecordType, OP } from './ops.ts'
@@ -87,11 +88,10 @@ function compareBodies(a: Txn, b: Txn, forms: TxnForm[]): TxnComparison | undefi
 /** Whether both multis failed and have the same operations, ignoring types that were overwritten with -1. */
 function isSameFailedMulti(a: MultiTxn, b: MultiTxn): boolean {
   const [left, right] = [a.ops ?? [], b.ops ?? []]
-  const failed = (ops: typeof left) => ops.some(({ type }) => type === OP.error)
   return (
     left.length === right.length &&
-    failed(left) &&
-    failed(right) &&
+    isFailedMulti(a) &&
+    isFailedMulti(b) &&
     left.every((op, i) => {
       const other = right[i]!
       return (op.type === other.type || op.type === OP.error || other.type === OP.error) && equal(op.data, other.data)

@@ -35,8 +35,6 @@ export interface RecordBatch {
   readonly table: Uint32Array
   /** Add this to an index in `bytes` to get the file offset. */
   readonly base: number
-  /** Searches `bytes`; see Kernel.find. */
-  readonly find: Kernel['find']
   /** Formats the rows of this table as text. Undefined if SIMD is unavailable. */
   readonly lines: LineWriter | undefined
 }
@@ -165,12 +163,10 @@ function isCloseSession({ kernel, head }: Window): boolean {
   return viewOf(kernel).getInt32(head + FIELD.type) === OP.closeSession
 }
 
-async function nextHeader(window: Window): Promise<LogHeader | undefined> {
-  while (window.fill - window.head < LOG_HEADER_BYTES && (await window.more()));
-  const { kernel, head, fill } = window
-  return fill - head < LOG_HEADER_BYTES
-    ? undefined
-    : readLogHeader(kernel.bytes().subarray(head, head + LOG_HEADER_BYTES))
+/** Reads the header at the window's head without consuming it. Undefined if the input is too short. */
+export async function nextHeader(window: Window): Promise<LogHeader | undefined> {
+  if (!(await window.ensure(LOG_HEADER_BYTES))) return undefined
+  return readLogHeader(window.kernel.bytes().subarray(window.head))
 }
 
 /** Returns undefined if the record cannot be decoded. */
@@ -193,17 +189,8 @@ export function batchOf(
   header: LogHeader,
   count: number,
 ): RecordBatch {
-  return {
-    kernel,
-    header,
-    bytes: kernel.bytes(),
-    view: viewOf(kernel),
-    count,
-    table: kernel.table(),
-    base,
-    find: kernel.find,
-    lines: kernel.lines,
-  }
+  const { lines } = kernel
+  return { kernel, header, bytes: kernel.bytes(), view: viewOf(kernel), count, table: kernel.table(), base, lines }
 }
 
 function viewOf(kernel: Kernel): DataView {

@@ -11,10 +11,10 @@
 import { type Kernel, TABLE_ROWS } from '../kernel/kernel.ts'
 import { STOP } from '../kernel/stop.ts'
 import { CHUNK_BYTES, type ReadBytes, Window } from '../kernel/window.ts'
-import { LOG_HEADER_BYTES, LOG_MAGIC, type LogHeader, readLogHeader } from './header.ts'
+import { LOG_HEADER_BYTES, LOG_MAGIC, type LogHeader } from './header.ts'
 import { type FramingFault, verifyRecord } from './proof.ts'
 import { findRecords } from './resync.ts'
-import { batchOf, type RecordBatch, zxidAt } from './scan.ts'
+import { batchOf, nextHeader, type RecordBatch, zxidAt } from './scan.ts'
 
 /** Records that need no repair. */
 export interface IntactRecords extends RecordBatch {
@@ -66,9 +66,9 @@ export async function* surveyLog(
   limit: number,
 ): AsyncGenerator<IntactRecords | RepairedRecord | Damage, SurveyEnd> {
   const window = new Window(kernel, read, CHUNK_BYTES)
-  while (window.fill - window.head < LOG_HEADER_BYTES && (await window.more()));
+  const stored = await nextHeader(window)
   const early = await earlyRecord(window, limit)
-  const header = early === undefined ? headerOf(window) : null
+  const header = early === undefined && stored?.magic === LOG_MAGIC ? stored : null
   if (header !== null) window.head += LOG_HEADER_BYTES
   else {
     // A damaged header usually still occupies its 16 bytes.
@@ -102,11 +102,8 @@ export async function* surveyLog(
       continue
     }
     const from = window.base + window.head
-    const nonZero = new NonZeroTracker(window)
-    const found = await findRecords(window, limit, () => nonZero.more())
+    const { found, end } = await skipDamage(window, limit)
     const to = window.base + window.head
-    nonZero.observe()
-    const end = nonZero.endOfNonZero
     if (found === 0) {
       if (end > from) yield { kind: 'damage', offset: from, end, zero: false }
       return { header, bytes: to, paddingBytes: to - end }
@@ -126,10 +123,7 @@ async function earlyRecord(window: Window, limit: number): Promise<number | unde
 async function isRecord(window: Window, ahead: number, limit: number): Promise<boolean> {
   const { kernel } = window
   // Reading moves the window, so positions are relative to its head.
-  const ensureBuffered = async (bytes: number) => {
-    while (window.fill - window.head < ahead + bytes && (await window.more()));
-    return window.fill - window.head >= ahead + bytes
-  }
+  const ensureBuffered = (bytes: number): Promise<boolean> => window.ensure(ahead + bytes)
   if (!(await ensureBuffered(HEAD_BYTES))) return false
   const at = window.head + ahead
   const view = new DataView(kernel.bytes().buffer)
@@ -138,46 +132,27 @@ async function isRecord(window: Window, ahead: number, limit: number): Promise<b
   return kernel.frame(window.head + ahead, window.fill, limit, 1) === 1
 }
 
-function headerOf({ kernel, head, fill }: Window): LogHeader | null {
-  if (fill - head < LOG_HEADER_BYTES) return null
-  const header = readLogHeader(kernel.bytes().subarray(head, head + LOG_HEADER_BYTES))
-  return header.magic === LOG_MAGIC ? header : null
-}
-
 function damage(window: Window, from: number, to: number): Damage {
   const zero = window.kernel.endOfNonZero(from, to) === from
   return { kind: 'damage', offset: window.base + from, end: window.base + to, zero }
 }
 
-/** Tracks the last nonzero byte that the window's head has passed. */
-class NonZeroTracker {
-  private readonly window: Window
-  private seen: number
-  /** The file offset after the last nonzero byte, or the starting offset if all were zero. */
-  endOfNonZero: number
-
-  constructor(window: Window) {
-    this.window = window
-    this.seen = window.head
-    this.endOfNonZero = window.base + window.head
+/** Calls `findRecords`. `end` is the offset after the last nonzero byte that it skips, or else the starting offset. */
+async function skipDamage(window: Window, limit: number): Promise<{ found: number; end: number }> {
+  let seen = window.base + window.head
+  let end = seen
+  const observe = (): void => {
+    const { kernel, base, head } = window
+    const endOfNonZero = base + kernel.endOfNonZero(seen - base, head)
+    if (endOfNonZero > seen) end = endOfNonZero
+    seen = base + head
   }
-
-  /** Reads more input. */
-  async more(): Promise<boolean> {
-    this.observe()
-    const { window } = this
-    const base = window.base
-    const hasMore = await window.more()
-    this.seen -= window.base - base
-    return hasMore
-  }
-
-  observe(): void {
-    const { kernel, base, head } = this.window
-    const end = kernel.endOfNonZero(this.seen, head)
-    if (end > this.seen) this.endOfNonZero = base + end
-    this.seen = head
-  }
+  const found = await findRecords(window, limit, () => {
+    observe()
+    return window.more()
+  })
+  observe()
+  return { found, end }
 }
 
 /** Repairs the framing of the record at the window's head. Returns undefined if its payload is not verified. */

@@ -9,11 +9,11 @@ import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import { decompressHint } from '../compression/other-compressors.ts'
 import { STOP, type StopKind } from '../kernel/stop.ts'
-import { COPY_FIRST, DAMAGE, FRAMING_DAMAGE, RESYNC } from './damage.ts'
-import { endServers } from './end-servers.ts'
+import { BAD_CHECKSUM, COPY_FIRST, DAMAGE, FRAMING_DAMAGE, RESYNC } from './damage.ts'
+import { OP } from './ops.ts'
 import type { FoundRecords, Rest } from './rest.ts'
 import type { LogEnd } from './scan.ts'
-import { SERVERS } from './servers.ts'
+import { oldPayloadLimit, refusedByOlder, SERVERS, type Servers } from './servers.ts'
 
 export type Tail = 'end-of-file' | 'padding' | 'torn' | 'damaged'
 
@@ -66,10 +66,10 @@ const IN_PROGRESS_STOPS: ReadonlySet<StopKind> = new Set([
 /** The finding for a record that was read despite a checksum mismatch. */
 export function checksumFinding(at: Pick<Finding, 'file' | 'offset' | 'zxid'>): Finding {
   const servers = SERVERS.checksum
-  return { ...DAMAGE[STOP.badChecksum]!(NO_REST), severity: 'error', ...at, evidence: { servers } }
+  return { ...BAD_CHECKSUM, severity: 'error', ...at, evidence: { servers } }
 }
 
-export interface EndContext {
+interface EndContext {
   readonly file: string
   /** Whether this is the last log in zxid order, the only one in which a torn tail is normal. */
   readonly isLast: boolean
@@ -187,20 +187,44 @@ function damage(at: At, end: LogEnd & { kind: 'records' }): Finding {
   }
 }
 
-const NO_REST: Rest = {
-  bytes: 0,
-  endOfNonZero: 0,
-  head: null,
-  proof: null,
-  endMark: null,
-  oversized: false,
-  rejectedByOlderReleases: false,
-  hidden: null,
-  stale: null,
-}
-
 function foundEvidence(found: FoundRecords | null): Record<string, unknown> {
   if (found === null) return {}
   const { count, offset, firstZxid, lastZxid } = found
   return { validRecordsBehind: count, validFrom: offset, firstZxid, lastZxid }
+}
+
+/** Stop kinds at which a server has validated only the length field. */
+const BY_LENGTH: ReadonlySet<StopKind> = new Set([STOP.needMore, STOP.badEndMark])
+
+/** How each release reacts to this end of a log. */
+function endServers(end: LogEnd, tail: Tail, { isLast, juteMaxbuffer }: EndContext): Servers {
+  if (end.kind === 'bad-magic') return SERVERS.magic
+  if (end.kind === 'no-header') {
+    return end.bytes > 0 ? SERVERS['header-short'] : isLast ? SERVERS.empty : SERVERS['empty.before-others']
+  }
+  const servers = stopServers(end, tail, isLast)
+  const tooLong = (end.rest.head?.length ?? 0) > oldPayloadLimit(juteMaxbuffer)
+  const older =
+    (tooLong && BY_LENGTH.has(end.stop)) || (end.rest.rejectedByOlderReleases && end.stop === STOP.shortBody)
+  return older ? refusedByOlder(servers) : servers
+}
+
+function stopServers({ stop, rest }: LogEnd & { readonly kind: 'records' }, tail: Tail, isLast: boolean): Servers {
+  switch (stop) {
+    case STOP.badLength:
+      return rest.head?.length === -1 ? SERVERS['length.-1'] : SERVERS.length
+    case STOP.badChecksum:
+      return SERVERS.checksum
+    case STOP.badInnerLength:
+      return rest.head?.type === OP.closeSession ? SERVERS['inner-length.close-session'] : SERVERS['inner-length']
+    case STOP.unknownType:
+      return SERVERS['unknown-type']
+    default: {
+      if (stop === STOP.zeroLength && tail !== 'torn' && rest.hidden === null && rest.proof === null) {
+        return SERVERS['junk-behind-end']
+      }
+      if (tail === 'torn') return isLast ? SERVERS['torn-tail'] : SERVERS['torn-tail.before-others']
+      return isLast ? SERVERS.drops : SERVERS['drops.before-others']
+    }
+  }
 }

@@ -27,11 +27,8 @@ export interface Acl {
 /** A null vector differs from an empty one. */
 export type AclList = readonly Acl[] | null
 
-export interface CreateTxn {
+export interface CreateTxn extends Pick<CreateContainerTxn, 'path' | 'data' | 'acl'> {
   readonly kind: 'create'
-  readonly path: Text
-  readonly data: Uint8Array | null
-  readonly acl: AclList
   readonly ephemeral: boolean
   /** The parent's cversion after this create. Null in the 3.3 format (CreateTxnV0). */
   readonly parentCversion: number | null

@@ -1,7 +1,7 @@
 /* Finds a member's deletions. Its tree has no trace of them, so they are found by comparing with another member. */
 
 import { listLogs } from '../../datadir/log-files.ts'
-import { openLogs } from '../../datadir/read/read-logs.ts'
+import { openLogs, type ReadOptions } from '../../datadir/read/read-logs.ts'
 import { orderCheck } from '../../datadir/read/zxid-order.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { FIELD } from '../../formats/txnlog/fields.ts'
@@ -13,7 +13,7 @@ import { ignoreCodes } from '../../support/errors.ts'
 import { parentPath } from '../../support/znode-path.ts'
 import type { MissingWrite, ZnodeState } from '../../tree/verdict/history.ts'
 import { mayHaveDeleted } from '../../tree/verdict/znodes.ts'
-import { appliedWrites, type MemberTree, type ReadOptions, type Znodes } from './member-tree.ts'
+import { appliedWrites, type MemberTree, type Znodes } from './member-tree.ts'
 
 const DELETE_OPS: ReadonlySet<number> = new Set([OP.delete, OP.deleteContainer, OP.multi])
 

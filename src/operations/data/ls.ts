@@ -11,7 +11,7 @@ import { basename, join, resolve } from 'node:path'
 import { snapshotSkipReason } from '../../datadir/candidate-snapshot.ts'
 import { logEnds } from '../../datadir/log-ends.ts'
 import { examineSnapshot } from '../../datadir/read/examine-snapshot.ts'
-import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
+import type { ReadOptions } from '../../datadir/read/read-logs.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import type { LayoutOptions } from '../../datadir/resolve/layout.ts'
 import { layoutFindings } from '../../datadir/resolve/layout-findings.ts'
@@ -23,6 +23,7 @@ import type { Tail } from '../../formats/txnlog/tail.ts'
 import { openInput } from '../../input/open.ts'
 import { diskSize } from '../../io/disk-size.ts'
 import { ASK_DOCTOR } from '../../support/advice.ts'
+import { ascending } from '../../support/bigint.ts'
 import { isKind } from '../../support/errors.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
@@ -70,7 +71,7 @@ export interface DataLsResult {
   readonly findings: readonly Finding[]
 }
 
-export interface DataLsOptions extends Omit<ReadLogsOptions, 'logPaths'>, LayoutOptions {
+export interface DataLsOptions extends ReadOptions, LayoutOptions {
   readonly verify: boolean
 }
 
@@ -220,10 +221,8 @@ function filesLoadedAtStartup(files: readonly Omit<ListedFile, 'loaded'>[]): Dat
   const named = all.map(({ file, nameZxid }) => ({ file, nameZxid: nameZxid!, stray: false as const }))
   const logs = logsFrom(named, (snapshot?.nameZxid ?? 0n) + 1n).map(({ file }) => file)
   const zxids = all.filter(({ file }) => logs.includes(file)).map(({ lastZxid }) => lastZxid)
-  const lastZxid = [...zxids, snapshot?.nameZxid ?? null].reduce(
-    (highestSoFar, one) => (one !== null && (highestSoFar === null || one > highestSoFar) ? one : highestSoFar),
-    null,
-  )
+  const known = [...zxids, snapshot?.nameZxid].filter((zxid) => zxid != null)
+  const lastZxid = known.sort(ascending).at(-1) ?? null
   return { snapshot: snapshot?.file ?? null, logs, lastZxid }
 }
 

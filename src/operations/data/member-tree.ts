@@ -3,7 +3,7 @@
 import type { Acl } from '../../change/znodes/model.ts'
 import { type LogFile, listLogs } from '../../datadir/log-files.ts'
 import { restoreVerified } from '../../datadir/read/proved-restore.ts'
-import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
+import type { ReadOptions } from '../../datadir/read/read-logs.ts'
 import type { Restored } from '../../datadir/read/restore.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { logsFrom } from '../../datadir/snapshot-files.ts'
@@ -11,23 +11,22 @@ import { crc32 } from '../../formats/checksum/crc32.ts'
 import { juteReader } from '../../formats/jute/reader.ts'
 import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
 import { nodeKind } from '../../formats/snapshot/owner.ts'
+import { isFailedMulti } from '../../formats/txnlog/applied.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { textOf, writesOf } from '../../formats/txnlog/filter.ts'
-import { OP } from '../../formats/txnlog/ops.ts'
-import { readAcls } from '../../formats/txnlog/txn/acl.ts'
 import type { Txn, TxnBody } from '../../formats/txnlog/types.ts'
+import { readAcl, readList } from '../../formats/wire/records.ts'
 import { follows } from '../../formats/zxid.ts'
 import { maxOf, minOf } from '../../support/bigint.ts'
-import { isCode } from '../../support/errors.ts'
+import { ignoreCodes } from '../../support/errors.ts'
 import { hasError } from '../../support/finding.ts'
 import { parentPath } from '../../support/znode-path.ts'
 import { statBytesOf } from '../../tree/kernel/plain-nodes.ts'
 import { rowOf } from '../../tree/tree.ts'
 import type { ZnodeState } from '../../tree/verdict/history.ts'
-import { readRun } from '../log/repair/run-paths.ts'
+import { readRun } from '../log/repair/runs.ts'
 import { salvageWithRaisedLimit } from '../log/repair/salvaged.ts'
 
-export type ReadOptions = Omit<ReadLogsOptions, 'logPaths'>
 type MemberDirectories = Pick<DataLocation, 'snapshots' | 'logs'>
 
 export interface Znodes {
@@ -91,14 +90,7 @@ export function aclFingerprint(acl: readonly Acl[]): string {
   return [...new Set(acl.map(({ perms, scheme, id }) => `${perms} ${scheme} ${id}`))].sort().join('\n')
 }
 
-function storedAcl(bytes: Uint8Array): readonly Acl[] {
-  const text = (field: Uint8Array | null): string => (field === null ? '' : textOf(field))
-  return (readAcls(juteReader(bytes)) ?? []).map(({ perms, scheme, id }) => ({
-    perms,
-    scheme: text(scheme),
-    id: text(id),
-  }))
-}
+const storedAcl = (bytes: Uint8Array): readonly Acl[] => readList(juteReader(Buffer.from(bytes)), readAcl)
 
 /** Throws `input.*` if a log cannot be opened. */
 export async function readMemberTree(location: MemberDirectories, options: ReadOptions): Promise<MemberTree> {
@@ -117,24 +109,13 @@ export async function restoreTree(
   const { juteMaxbuffer, signal, progress } = options
   const logs = (await logsOf(location)).length === 0 ? [] : [location.logs]
   const until = zxid === undefined ? {} : { zxid }
-  try {
-    return treeOf(
-      await restoreVerified({ snapshots: [location.snapshots], logs, until, juteMaxbuffer, signal, progress }),
-    )
-  } catch (error) {
-    if (isCode(error, 'input.no-snapshots')) return null
-    throw error
-  }
+  const request = { snapshots: [location.snapshots], logs, until, juteMaxbuffer, signal, progress }
+  return (await restoreVerified(request).then(treeOf, ignoreCodes('input.no-snapshots'))) ?? null
 }
 
 /** A new log disk has no version-2 until a server starts on it. */
 async function logsOf({ logs }: MemberDirectories): Promise<readonly LogFile[]> {
-  try {
-    return (await listLogs(logs)).logs
-  } catch (error) {
-    if (isCode(error, 'input.missing')) return []
-    throw error
-  }
+  return (await listLogs(logs).catch(ignoreCodes('input.missing')))?.logs ?? []
 }
 
 function treeOf({ tree: { kernel }, snapshot, proof, findings }: Restored): RestoredTree {
@@ -217,7 +198,7 @@ async function withLaterWrites(base: Znodes, location: MemberDirectories, given:
 
 /** A failed multi is logged with the operations before the failure, but none of them is applied. */
 export function appliedWrites(body: TxnBody): readonly TxnBody[] {
-  return body.kind === 'multi' && body.ops?.some(({ type }) => type === OP.error) ? [] : writesOf(body)
+  return isFailedMulti(body) ? [] : writesOf(body)
 }
 
 function applyWrites(

@@ -22,7 +22,7 @@ import type { OfflineChange } from '../../change/files/guard.ts'
 import { directoryArguments } from '../../datadir/disk-full.ts'
 import { type LogFile, listLogs, rootOf } from '../../datadir/log-files.ts'
 import { openFileCheck } from '../../datadir/open-file-check.ts'
-import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
+import type { ReadOptions } from '../../datadir/read/read-logs.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import type { LayoutOptions } from '../../datadir/resolve/layout.ts'
 import { unknownRefusal } from '../../datadir/resolve/layout-findings.ts'
@@ -52,7 +52,7 @@ import { type VerifyLogResult, verifyLogs } from '../log/verify.ts'
 import { unfinishedRefusal } from './doctor/unfinished.ts'
 import { anchorOf, damageRefusal, gapsAfter, snapshotsAfter } from './purge-window.ts'
 
-export interface PurgeOptions extends Omit<ReadLogsOptions, 'logPaths'>, LayoutOptions {
+export interface PurgeOptions extends ReadOptions, LayoutOptions {
   /** The number of valid snapshots to keep. Either this or `keepForMs` is set. */
   readonly keep?: number | undefined
   readonly keepForMs?: number | undefined

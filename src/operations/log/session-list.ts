@@ -12,9 +12,9 @@ import {
   omittedFinding,
   readLogHistory,
 } from '../../datadir/history/read-history.ts'
-import { type SessionEnd, sessionEnd } from '../../datadir/history/session-end.ts'
 import { NUMBER, SessionTable, WORD } from '../../datadir/history/session-table.ts'
 import { ephemeralCreates } from '../../datadir/history/walk-ops.ts'
+import { type SessionEnd, sessionEnd } from '../../datadir/history/znode-events.ts'
 import type { LogBatch, ReadLogsOptions } from '../../datadir/read/read-logs.ts'
 import { FIELD } from '../../formats/txnlog/fields.ts'
 import { OP } from '../../formats/txnlog/ops.ts'

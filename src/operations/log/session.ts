@@ -18,8 +18,8 @@ import {
   omittedFinding,
   readLogHistory,
 } from '../../datadir/history/read-history.ts'
-import { type SessionEnd, sessionEnd } from '../../datadir/history/session-end.ts'
 import { mayDelete } from '../../datadir/history/walk-ops.ts'
+import { type SessionEnd, sessionEnd } from '../../datadir/history/znode-events.ts'
 import type { LogBatch, ReadLogsOptions } from '../../datadir/read/read-logs.ts'
 import { isFailedMulti } from '../../formats/txnlog/applied.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'

@@ -4,7 +4,7 @@
  * 1. No survivor may be running. The authoritative one is chosen as in `data compare` (survivors.ts).
  * 2. Its tree is restored as in `snapshot build`, verifying every digest. Its /zookeeper/config lists the old members,
  *    which shows which were lost and whether writes may have been lost with them.
- * 3. The epoch is raised above any that a lost member can have had (raised-epoch.ts), and the new members get a
+ * 3. The epoch is raised above any that a lost member can have had (member-texts.ts), and the new members get a
  *    survivor's settings (members.ts).
  * 4. The output is written atomically to one new directory, and checked as servers will load it (check-files.ts).
  *
@@ -20,8 +20,7 @@ import type { Release } from '../../config/release.ts'
 import { directoryChange, removalOf } from '../../datadir/directory-change.ts'
 import { isConfigName } from '../../datadir/names.ts'
 import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
-import { epochTextFiles } from '../../datadir/write/member-texts.ts'
-import { raisedEpoch } from '../../datadir/write/raised-epoch.ts'
+import { epochTextFiles, raisedEpoch } from '../../datadir/write/member-texts.ts'
 import { plannedRestore, writeRestored } from '../../datadir/write/restored.ts'
 import { requirementNotes } from '../../datadir/write/server-needs.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'

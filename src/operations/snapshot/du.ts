@@ -1,16 +1,15 @@
 /* snapshot du: streams a single snapshot file if possible, and otherwise loads the tree into memory. */
 
+import { findingsAtEnd } from '../../datadir/read/intact-snapshot.ts'
 import { damagedSnapshot } from '../../datadir/read/open-tree.ts'
 import { readSnapshot } from '../../datadir/read/read-snapshot.ts'
 import { findSnapshots } from '../../datadir/snapshot-files.ts'
-import { snapshotEndFindings } from '../../formats/snapshot/end-findings.ts'
 import { openInput, type TreeOptions } from '../../input/open.ts'
 import type { Finding } from '../../support/finding.ts'
 import { isLatest } from '../../support/point-in-time.ts'
 import { type DiskUsage, type DiskUsageOptions, diskUsage } from '../../znodes/disk-usage.ts'
 import { openOfflineTree } from '../../znodes/offline.ts'
-import { type NcduStream, ncduStream, writeNcdu } from './browse/ncdu.ts'
-import { type NcduOptions, ncduFile } from './browse/ncdu-file.ts'
+import { type NcduOptions, type NcduStream, ncduFile, ncduStream, writeNcdu } from './browse/ncdu-file.ts'
 import { usageStream } from './browse/usage-stream.ts'
 
 export interface DuSnapshotOptions extends TreeOptions, DiskUsageOptions {
@@ -64,9 +63,7 @@ async function scanUsage(
       items?.add(part)
     }
     if (part.kind !== 'end') continue
-    const broken = part.broken === null ? null : part.broken.message
-    const context = { file: inputPath, nameZxid: snapshot!.nameZxid, lastPath: undefined, broken }
-    const damage = snapshotEndFindings(part.end, context).find(({ severity }) => severity === 'error')
+    const damage = findingsAtEnd(part, inputPath, snapshot!.nameZxid).find(({ severity }) => severity === 'error')
     if (damage !== undefined) throw damagedSnapshot(inputPath, damage.message, damage.offset)
     const usage = counter.result()
     items?.end()

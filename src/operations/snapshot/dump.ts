@@ -4,9 +4,9 @@
  */
 
 import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
+import { findingsAtEnd } from '../../datadir/read/intact-snapshot.ts'
 import { type ReadSnapshotOptions, readSnapshot, type SnapshotDone } from '../../datadir/read/read-snapshot.ts'
 import { usableSnapshot } from '../../datadir/read/usable-snapshot.ts'
-import { snapshotEndFindings } from '../../formats/snapshot/end-findings.ts'
 import { aclPattern, type NodeFilter, nodeFilter } from '../../formats/snapshot/filter.ts'
 import { ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { NODE_KINDS, type NodeKind } from '../../formats/snapshot/owner.ts'
@@ -95,13 +95,10 @@ async function* checkingOwner(
 }
 
 function* endParts(done: SnapshotDone, file: string, wanted: ReadonlySet<DumpKind>): Generator<SnapshotDumpPart> {
-  const { end, broken } = done
-  const digest = end.trailer?.digest ?? null
-  const lastZxid = end.trailer?.lastZxid ?? null
+  const { digest = null, lastZxid = null } = done.end.trailer ?? {}
   if (digest !== null && wanted.has('digest')) yield { kind: 'digest', digest }
   if (lastZxid !== null && wanted.has('lastZxid')) yield { kind: 'lastZxid', lastZxid }
-  const context = { file, nameZxid: null, lastPath: undefined, broken: broken === null ? null : broken.message }
-  const findings = snapshotEndFindings(end, context)
+  const findings = findingsAtEnd(done, file)
   yield { kind: 'end', findings, readable: !hasError(findings) }
 }
 

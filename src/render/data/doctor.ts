@@ -1,14 +1,16 @@
 import { basename } from 'node:path'
-import type { DoctorResult } from '../../operations/data/doctor/doctor.ts'
+import type { Fact } from '../../datadir/resolve/fact.ts'
+import type { DoctorFacts, DoctorResult } from '../../operations/data/doctor/doctor.ts'
 import type { ChainLink } from '../../operations/data/doctor/prediction.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { type Finding, forbidsStop, hasError } from '../../support/finding.ts'
 import { runsOf } from '../../support/group.ts'
+import { plural } from '../../support/plural.ts'
 import { countText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columnsText } from '../common/table.ts'
-import { evidenceText } from './evidence.ts'
+import { hiddenText } from '../common/verbose.ts'
 
 /** Prints the recovery chain and the verdict first, then data loss, findings and remedies. */
 export function doctorText(result: DoctorResult, style: Style): string {
@@ -133,4 +135,32 @@ function remedyText(heading: string, remedies: DoctorResult['remedies'], { color
     return `  ${rank}. ${color.bold(printable(command))}\n     loses: ${loses}\n     ${printable(why)}\n`
   })
   return entries.length === 0 ? '' : `\n${color.bold(heading)}\n${entries.join('')}`
+}
+
+type Row = readonly [name: string, fact: Fact<unknown>, value: string | number | null]
+
+/** One line per fact, with its source. Without --verbose, known facts other than the directories and the user are only counted. */
+export function evidenceText(facts: DoctorFacts, style: Style): string {
+  const { dataDir, dataLogDir, user, config, myid, role, releases, jvmFlags } = facts
+  const rows: readonly Row[] = [
+    ['dataDir', dataDir, dataDir.value],
+    ['dataLogDir', dataLogDir, dataLogDir.value],
+    ['user', user, user.value === null ? null : `uid ${user.value}`],
+    ['config', config, config.value],
+    ['myid', myid, myid.value],
+    ['role', role, role.value],
+    ['release', releases, releases.value.toReversed().join(', ')],
+    ['JVM flags', jvmFlags, jvmFlags.value.join(', ') || 'defaults'],
+  ]
+  const shown = rows.filter(
+    ([, fact]) => style.verbose || fact.status === 'unknown' || [dataDir, dataLogDir, user].some((one) => one === fact),
+  )
+  const hidden = rows.length - shown.length
+  return shown.map(line).join('') + (hidden === 0 ? '' : hiddenText(`  ${plural(hidden, 'more fact')}`, style))
+}
+
+function line([name, { status, source }, value]: Row): string {
+  const assumed = value === null ? '' : `; assuming ${value}`
+  const text = status === 'unknown' ? `unknown (${source}${assumed})` : `${value} (${status}: ${source})`
+  return `  ${name.padEnd(12)}${printable(text)}\n`
 }

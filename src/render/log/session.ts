@@ -4,7 +4,7 @@
 
 import type { Ephemeral, TxnPoint } from '../../datadir/history/ephemerals.ts'
 import type { HistoryLogEnd } from '../../datadir/history/read-history.ts'
-import type { SessionEnd } from '../../datadir/history/session-end.ts'
+import type { SessionEnd } from '../../datadir/history/znode-events.ts'
 import type { DumpBatch } from '../../operations/log/dump.ts'
 import type { SessionSummary } from '../../operations/log/session.ts'
 import type { ListedSession, SessionList } from '../../operations/log/session-list.ts'

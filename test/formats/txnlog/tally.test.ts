@@ -16,8 +16,8 @@ import {
   type Tally,
   type TallyOptions,
   type TallyResult,
+  topKeys,
 } from '../../../src/formats/txnlog/tally/tally.ts'
-import { topKeys } from '../../../src/formats/txnlog/tally/top.ts'
 import { wasmTally } from '../../../src/formats/txnlog/tally/wasm.ts'
 import type { SubTxn, Txn } from '../../../src/formats/txnlog/types.ts'
 import { encodeBody } from '../../helpers/builders/encode.ts'

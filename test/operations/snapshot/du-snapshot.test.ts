@@ -2,7 +2,7 @@ import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFile
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { writeNcdu } from '../../../src/operations/snapshot/browse/ncdu.ts'
+import { writeNcdu } from '../../../src/operations/snapshot/browse/ncdu-file.ts'
 import { type DuSnapshotOptions, duSnapshot } from '../../../src/operations/snapshot/du.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { type DiskUsage, diskUsage, type Usage } from '../../../src/znodes/disk-usage.ts'

@@ -30,7 +30,7 @@ export interface EpochFiles {
 /** Only ensemble members have these files; a standalone server has none. */
 export const EPOCH_FILES = ['currentEpoch', 'acceptedEpoch'] as const
 
-const LEFTOVERS = ['acceptedEpoch.tmp', 'currentEpoch.tmp', 'updatingEpoch']
+export const EPOCH_LEFTOVERS = ['acceptedEpoch.tmp', 'currentEpoch.tmp', 'updatingEpoch']
 
 export async function readEpochFiles(directory: string): Promise<EpochFiles> {
   // A server opens these files without listing the directory, so a failed listing is not an error.
@@ -40,26 +40,21 @@ export async function readEpochFiles(directory: string): Promise<EpochFiles> {
     accepted: await readEpoch(join(directory, 'acceptedEpoch')),
     currentTmp: await readEpoch(join(directory, 'currentEpoch.tmp')),
     updating: names.includes('updatingEpoch'),
-    leftovers: names.filter((name) => LEFTOVERS.includes(name)),
+    leftovers: names.filter((name) => EPOCH_LEFTOVERS.includes(name)),
   }
 }
 
 async function readEpoch(file: string): Promise<EpochValue> {
-  let bytes: Uint8Array
+  let bytes: Buffer
   try {
-    bytes = await readPrefix(file)
+    bytes = await readAndClose(await openQuietly(file), MAX_BYTES, 0)
   } catch (error) {
     const code = systemErrorCode(error)
     if (code === undefined) throw error
     const why = REASONS[code]
     return why === undefined ? { state: 'missing' } : { state: 'hidden', why }
   }
-  const text =
-    bytes.length === 0
-      ? null
-      : Buffer.from(bytes)
-          .toString('utf8')
-          .split(/\r\n|\r|\n/, 1)[0]!
+  const text = bytes.length === 0 ? null : bytes.toString('utf8').split(/\r\n|\r|\n/, 1)[0]!
   const value = attemptUnless(JavaError, () => parseInt64(text ?? ''))
   return value === undefined ? { state: 'bad', text } : { state: 'value', value }
 }
@@ -68,10 +63,6 @@ const REASONS: Readonly<Record<string, string>> = { EACCES: 'Permission denied',
 
 /** Longer than any valid number. */
 const MAX_BYTES = 4096
-
-async function readPrefix(file: string): Promise<Uint8Array> {
-  return readAndClose(await openQuietly(file), MAX_BYTES, 0)
-}
 
 export function numberIn(epoch: EpochValue): bigint | null {
   return epoch.state === 'value' ? epoch.value : null

@@ -38,12 +38,7 @@ export function plainSnapshotKernel(): SnapshotKernel {
 
   const addToDigest = (path: Uint8Array, data: Uint8Array, statAt: number): void => {
     const stat = memory.bytes.subarray(statAt, statAt + 60)
-    const ordered = Buffer.concat([
-      stat.subarray(0, 16),
-      stat.subarray(52),
-      stat.subarray(16, 44),
-      stat.subarray(44, 52),
-    ])
+    const ordered = Buffer.concat([stat.subarray(0, 16), stat.subarray(52), stat.subarray(16, 52)])
     const checksumWith = (name: Uint8Array) => BigInt(crc32(ordered, crc32(data, crc32(name))))
     const ascii = Uint8Array.from(path, (byte) => (byte < 0x80 ? byte : 0x3f)).filter(
       (_, i) => (path[i]! & 0xc0) !== 0x80,

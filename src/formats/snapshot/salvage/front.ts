@@ -12,7 +12,6 @@ import { copyAcls, readAcls } from '../../txnlog/txn/acl.ts'
 import type { AclList } from '../../txnlog/types.ts'
 import { readSnapshotHeader, SNAPSHOT_HEADER_BYTES, SNAPSHOT_MAGIC } from '../header.ts'
 import type { PeekedBytes, SnapshotInput } from '../input.ts'
-import type { SnapshotKernel } from '../kernel/kernel.ts'
 import { peekNode } from '../large-node.ts'
 import { AFTER_DATA_BYTES, STAT } from '../node.ts'
 import { nodeEnd, plausiblePath, plausibleStat } from '../plausible.ts'
@@ -49,13 +48,8 @@ const MIN_ROOT_BYTES = 8 + AFTER_DATA_BYTES
 type Lists = Front['lists']
 
 /** Leaves the input at the presumed start of the znodes. `trusted` means that every byte is verified. */
-export async function readFront(
-  kernel: SnapshotKernel,
-  input: SnapshotInput,
-  maxLength: number,
-  trusted: boolean,
-): Promise<Front> {
-  const front = new FrontReader(kernel, input, maxLength)
+export async function readFront(input: SnapshotInput, maxLength: number, trusted: boolean): Promise<Front> {
+  const front = new FrontReader(input, maxLength)
   const header = await front.header()
   const storedParts = await front.readAsStored()
   const leadsToRoot = storedParts !== undefined && (trusted || (await front.isRoot(storedParts.end)))
@@ -79,19 +73,17 @@ interface Parts {
 
 /** Uses file offsets. The input does not advance until `done`. */
 class FrontReader {
-  private readonly kernel: SnapshotKernel
   private readonly input: SnapshotInput
   private readonly maxLength: number
 
-  constructor(kernel: SnapshotKernel, input: SnapshotInput, maxLength: number) {
-    this.kernel = kernel
+  constructor(input: SnapshotInput, maxLength: number) {
     this.input = input
     this.maxLength = maxLength
   }
 
   async header(): Promise<Front['header']> {
     if (!(await this.input.need(SNAPSHOT_HEADER_BYTES))) return 'mended'
-    const { magic, version, dbId } = readSnapshotHeader(this.kernel.bytes().subarray(this.input.at))
+    const { magic, version, dbId } = readSnapshotHeader(this.input.kernel.bytes().subarray(this.input.at))
     return magic === SNAPSHOT_MAGIC && version === 2 && dbId === -1n ? 'whole' : 'mended'
   }
 
@@ -227,7 +219,7 @@ class FrontReader {
   ): Promise<Front> {
     await this.has(end)
     const from = this.index(SESSIONS_AT)
-    const sessionBytes = this.kernel.bytes().slice(from, from + sessions * SESSION_BYTES)
+    const sessionBytes = this.input.kernel.bytes().slice(from, from + sessions * SESSION_BYTES)
     this.input.at = Math.min(this.index(end), this.input.fill)
     return { header, sessions: sessionsState, sessionBytes, acls, lists }
   }

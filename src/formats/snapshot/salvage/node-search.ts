@@ -4,7 +4,6 @@
  */
 import { textOf } from '../../txnlog/filter.ts'
 import type { SnapshotInput } from '../input.ts'
-import type { SnapshotKernel } from '../kernel/kernel.ts'
 import { pathLength, peekNode, plausibleEnd } from '../large-node.ts'
 import { type NodeBounds, plausiblePath } from '../plausible.ts'
 import { SNAPSHOT_CHECKSUM_BYTES, TRAILER_BYTES } from '../trailer.ts'
@@ -22,19 +21,17 @@ export const END_BYTES = 5
 const SLASH = 0x2f
 
 export class NodeSearch {
-  private readonly kernel: SnapshotKernel
   private readonly input: SnapshotInput
   private readonly options: NodeSearchOptions
 
-  constructor(kernel: SnapshotKernel, input: SnapshotInput, options: NodeSearchOptions) {
-    this.kernel = kernel
+  constructor(input: SnapshotInput, options: NodeSearchOptions) {
     this.input = input
     this.options = options
   }
 
   /** Advances to the next match, trying the damaged znode's declared size first. Returns undefined at the end. */
   async findNext(frameBytes: number | undefined): Promise<MatchKind | undefined> {
-    const { input, kernel } = this
+    const { input } = this
     if (frameBytes !== undefined) {
       const found = await this.foundAt(frameBytes)
       if (found !== undefined) {
@@ -44,7 +41,7 @@ export class NodeSearch {
     }
     // A znode starts four bytes before the leading slash of its path.
     for (input.at = Math.min(input.at + 1, input.fill); ; ) {
-      const bytes = kernel.bytes()
+      const bytes = input.kernel.bytes()
       const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, input.fill)
       const slash = buffer.indexOf(SLASH, input.at + 4)
       if (slash < 0) {
@@ -100,10 +97,5 @@ export class NodeSearch {
   spansBreak(from: number, to: number): boolean {
     const { breaks } = this.options
     return breaks.some((at) => at > from && at < to)
-  }
-
-  view(): DataView {
-    const bytes = this.kernel.bytes()
-    return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   }
 }

@@ -76,7 +76,7 @@ export class NodeSurvey {
     this.kernel = kernel
     this.input = input
     this.options = options
-    this.search = new NodeSearch(kernel, input, options)
+    this.search = new NodeSearch(input, options)
   }
 
   /** Reads through the end marker of the znodes. Returns false if there is none. */
@@ -248,7 +248,7 @@ export class NodeSurvey {
   /** Two znodes may share a run of zeros. The pzxid shows whether the first one is still intact. */
   private isLastIntact(): boolean {
     const { lastZxid } = this.options
-    const pzxid = this.search.view().getBigInt64(this.input.at - 8)
+    const pzxid = new DataView(this.kernel.bytes().buffer).getBigInt64(this.input.at - 8)
     return lastZxid !== null && pzxid <= lastZxid
   }
 

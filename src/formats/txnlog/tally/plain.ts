@@ -1,4 +1,6 @@
 /* The tally in plain JavaScript, for runtimes without SIMD and as the reference in tests. */
+
+import { getOrInsert } from '../../../support/group.ts'
 import { decodeTxn } from '../decode.ts'
 import { FIELD } from '../fields.ts'
 import { writtenPaths } from '../filter.ts'
@@ -16,11 +18,7 @@ export function plainTally({ bounds, depth }: TallyOptions): Tally {
   let stamps = 0
   let dataBytes = 0
 
-  const typeOf = (type: number | null) => {
-    const found = types.get(type) ?? { count: 0, bytes: 0, ops: 0 }
-    types.set(type, found)
-    return found
-  }
+  const typeOf = (type: number | null) => getOrInsert(types, type, () => ({ count: 0, bytes: 0, ops: 0 }))
 
   return {
     add({ bytes, view, table, count }) {

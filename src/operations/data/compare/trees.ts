@@ -1,5 +1,6 @@
 /* Compares the znode trees in the members' data directories, as evidence for the data verdict. */
 
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { type HistoryComparison, historyTally, type MissingWrite } from '../../../tree/verdict/history.ts'
@@ -8,7 +9,7 @@ import type { TreeEvidence } from '../../../tree/verdict/znodes.ts'
 import type { ComparedMember } from '../compare.ts'
 import { deletionsOf } from '../deletions.ts'
 import { compareFinding } from '../findings.ts'
-import { type MemberTree, type ReadOptions, readMemberTree, restoreTree, type Znodes } from '../member-tree.ts'
+import { type MemberTree, readMemberTree, restoreTree, type Znodes } from '../member-tree.ts'
 
 export interface ComparedTree {
   readonly directory: string

@@ -3,6 +3,7 @@
  * older files still show the loss. They are read in zxid order and compared with the tree that the server loads now.
  */
 
+import type { NamedSnapshot } from '../../../datadir/snapshot-files.ts'
 import { dataFinding } from '../../../datadir/startup/findings.ts'
 import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { type NamedLog, snapshotFilesIn } from '../../../datadir/startup/listing.ts'
@@ -21,8 +22,6 @@ import { createTree, type Tree } from '../../../tree/tree.ts'
 import { readOptions } from './repairable.ts'
 
 const MAX_LISTED = 20
-
-type Snapshot = ReturnType<typeof snapshotFilesIn>[number]
 
 /** Unless `requested`, the check runs only if the file names suggest an empty snapshot.0 beside purged logs. */
 export async function historyFindings(
@@ -53,7 +52,7 @@ export async function historyFindings(
 }
 
 /** A purge deletes snapshot.0 together with the first log, and a resync leaves a snapshot that the logs continue. */
-function isSuspicious(snapshots: readonly Snapshot[], [first]: readonly NamedLog[]): boolean {
+function isSuspicious(snapshots: readonly NamedSnapshot[], [first]: readonly NamedLog[]): boolean {
   if (first === undefined || snapshots.length < 2 || snapshots[0]!.nameZxid !== 0n) return false
   return !snapshots.some(({ nameZxid }) => nameZxid < first.nameZxid && continues(nameZxid, first.nameZxid))
 }
@@ -67,7 +66,7 @@ class History {
   readonly findings: Finding[] = []
   readonly gaps: string[] = []
   transactions = 0
-  private readonly snapshots: readonly Snapshot[]
+  private readonly snapshots: readonly NamedSnapshot[]
   private readonly options: JudgeOptions
   private readonly scratch: Tree
   private nextSnapshot = 0
@@ -79,7 +78,7 @@ class History {
   /** Intact records after the damage in the previous log. */
   private hidden: (FoundRecords & { readonly file: string }) | undefined
 
-  constructor(start: Start, snapshots: readonly Snapshot[], options: JudgeOptions) {
+  constructor(start: Start, snapshots: readonly NamedSnapshot[], options: JudgeOptions) {
     this.audit = new WriteAudit(start, 'ordered')
     this.snapshots = snapshots
     this.options = options
@@ -138,7 +137,7 @@ class History {
   }
 
   /** Only the first snapshot after a gap contains data that is not in the logs. */
-  private async readSnapshot(candidate: Snapshot): Promise<void> {
+  private async readSnapshot(candidate: NamedSnapshot): Promise<void> {
     const { file, nameZxid } = candidate
     if (nameZxid > this.position) {
       this.openGap = this.gap(nameZxid)

@@ -1,6 +1,6 @@
 /* Checks whether damaged logs can be repaired without loss, from their own records or from other members. */
 import { logFile } from '../../../datadir/log-files.ts'
-import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'
 import { payloadLimit } from '../../../formats/txnlog/scan.ts'
@@ -9,7 +9,7 @@ import { isTornRecord } from '../../log/repair/open-end.ts'
 import { planPatch } from '../../log/repair/patch.ts'
 import { type SalvagedLog, salvageAll } from '../../log/repair/salvaged.ts'
 
-type Options = Omit<ReadLogsOptions, 'logPaths'>
+type Options = ReadOptions
 
 /** True if every record is verified, and the only remainder is an incomplete record at the end. */
 export async function isRepairable(files: readonly string[], options: Options): Promise<boolean> {

@@ -2,6 +2,7 @@
 
 import { isMasked } from '../../../change/znodes/acl.ts'
 import type { Acl } from '../../../change/znodes/model.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { clientAddress } from '../../../ensemble/client-address.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import { memberName } from '../../../ensemble/overview.ts'
@@ -23,14 +24,7 @@ import {
 import { checkMemberData } from '../../../znodes/members/gate.ts'
 import { saveCommands, znodesText } from '../compare/exclusive.ts'
 import { deletionsOf } from '../deletions.ts'
-import {
-  aclFingerprint,
-  applicationPaths,
-  isShared,
-  type MemberTree,
-  type ReadOptions,
-  valueFingerprint,
-} from '../member-tree.ts'
+import { aclFingerprint, applicationPaths, isShared, type MemberTree, valueFingerprint } from '../member-tree.ts'
 import type { RepairContext } from './plan.ts'
 
 type Stat = Omit<ZnodeStat, 'dataLength'>

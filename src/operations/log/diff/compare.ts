@@ -17,7 +17,7 @@
  * Memory use is constant: two read buffers.
  */
 
-import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import type { Tail } from '../../../formats/txnlog/tail.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
@@ -93,7 +93,7 @@ export interface CompareLogsResult {
 /** Throws `input.*` if a side cannot be opened or decompressed, or has no logs. */
 export async function compareLogs(
   inputs: readonly [ComparedInput, ComparedInput],
-  options: Omit<ReadLogsOptions, 'logPaths'>,
+  options: ReadOptions,
 ): Promise<CompareLogsResult> {
   const a = await Side.open(inputs[0], options)
   // The sides advance together, so only the first one reports progress.

@@ -4,7 +4,7 @@ import {
   type LogDone,
   type OpenLogs,
   openLogs,
-  type ReadLogsOptions,
+  type ReadOptions,
 } from '../../../datadir/read/read-logs.ts'
 import { GAP_CODES } from '../../../datadir/read/zxid-findings.ts'
 import { type Gap, orderCheck } from '../../../datadir/read/zxid-order.ts'
@@ -72,10 +72,7 @@ export class Side {
   }
 
   /** Throws `input.*`. */
-  static async open(
-    { where, data, opened, sameAt = -1n }: ComparedInput,
-    options: Omit<ReadLogsOptions, 'logPaths'>,
-  ): Promise<Side> {
+  static async open({ where, data, opened, sameAt = -1n }: ComparedInput, options: ReadOptions): Promise<Side> {
     const input = await openInput({ ...options, opened, logPaths: [where] }, 'logs')
     const open = await openLogs(input)
     const separateSnapshots = data === undefined ? [] : (await listLogs(await versionDirectoryIn(data))).snapshots

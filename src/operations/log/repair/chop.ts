@@ -17,8 +17,6 @@ import { type LogBatch, type LogDone, openLogs, type ReadLogsOptions } from '../
 import { GAP_CODES } from '../../../datadir/read/zxid-findings.ts'
 import { orderCheck } from '../../../datadir/read/zxid-order.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
-import { txnAt } from '../../../formats/txnlog/decode.ts'
-import { textOf, writtenPaths } from '../../../formats/txnlog/filter.ts'
 import { LOG_HEADER_BYTES, type LogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
@@ -26,15 +24,13 @@ import { hex64 } from '../../../support/bigint.ts'
 import { type Change, makePlan, type Refusal, refusal, refusedChange } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { draftsChange, type LogDraft } from './drafts.ts'
+import { addWrittenPaths } from './omitted.ts'
 import { stepsOf } from './salvage-drafts.ts'
 
 export interface ChopOptions extends ReadLogsOptions {
   readonly toZxid: bigint
   readonly output: string
 }
-
-/** The maximum number of paths listed for dropped transactions. */
-const MAX_ZNODES = 1000
 
 /** Throws `input.*` if a file cannot be opened or decompressed. */
 export async function planChop(options: ChopOptions): Promise<Change> {
@@ -135,11 +131,7 @@ function droppedTxns() {
     add(batch: LogBatch, from: number) {
       for (let i = from; i < batch.count; i++) {
         bytes += batch.table[2 * i + 1]! + 13
-        if (znodes.size < MAX_ZNODES) {
-          for (const path of writtenPaths(txnAt(batch, i).body)) {
-            if (path !== null && znodes.size < MAX_ZNODES) znodes.add(textOf(path))
-          }
-        }
+        addWrittenPaths(znodes, batch, i)
       }
       if (from >= batch.count) return
       txns += batch.count - from

@@ -6,7 +6,7 @@
 import { join } from 'node:path'
 import { directoryChange } from '../../../datadir/directory-change.ts'
 import { accessOf, fillDirectory, type NewDirectory } from '../../../datadir/new-directory.ts'
-import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { GAP_CODES } from '../../../datadir/read/zxid-findings.ts'
 import { openRanges, type RangeReader } from '../../../io/range-reader.ts'
 import { hex64 } from '../../../support/bigint.ts'
@@ -33,7 +33,7 @@ export interface FileDraft {
   readonly pieces: readonly Piece[]
 }
 
-export interface WriteOptions extends Omit<ReadLogsOptions, 'logPaths'> {
+export interface WriteOptions extends ReadOptions {
   readonly output: string
 }
 

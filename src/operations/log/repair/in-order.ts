@@ -7,7 +7,7 @@
  *    decide which history is correct.
  */
 
-import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -24,10 +24,7 @@ export interface OrderedLogs {
 }
 
 /** Throws `input.*`. */
-export async function orderLogs(
-  all: readonly SalvagedLog[],
-  options: Omit<ReadLogsOptions, 'logPaths'>,
-): Promise<OrderedLogs> {
+export async function orderLogs(all: readonly SalvagedLog[], options: ReadOptions): Promise<OrderedLogs> {
   const salvaged: SalvagedLog[] = []
   const findings: Finding[] = []
   let skippedAny = false
@@ -68,11 +65,7 @@ function overlaps(a: SalvagedLog, b: SalvagedLog): boolean {
   return a.chain.length > 0 && b.chain.length > 0 && firstZxidOf(b) <= lastZxidOf(a) && firstZxidOf(a) <= lastZxidOf(b)
 }
 
-async function divergenceRefusal(
-  a: string,
-  b: string,
-  options: Omit<ReadLogsOptions, 'logPaths'>,
-): Promise<Refusal | undefined> {
+async function divergenceRefusal(a: string, b: string, options: ReadOptions): Promise<Refusal | undefined> {
   const compared = await compareLogs([{ where: a }, { where: b }], { ...options, progress: noProgress })
   if (compared.compared.different === 0) return undefined
   const { zxid } = compared.firstDifference!

@@ -1,11 +1,13 @@
 /* Finds the records that are lost by truncating at a zxid, including oversized records and those after damage. */
 import type { LogFile } from '../../../datadir/log-files.ts'
-import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
+import { txnAt } from '../../../formats/txnlog/decode.ts'
+import { textOf, writtenPaths } from '../../../formats/txnlog/filter.ts'
+import { type RecordBatch, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { maxOf, minOf } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, type Loss } from '../../../support/change.ts'
-import { addPaths } from './run-paths.ts'
-import type { Run } from './runs.ts'
+import { type Run, readRun } from './runs.ts'
 import { salvageWithRaisedLimit } from './salvaged.ts'
 
 const MAX_ZNODES = 1000
@@ -19,7 +21,7 @@ export interface OmittedRecords extends Pick<Loss, 'znodes' | 'bytes'> {
 export async function omittedRecords(
   logs: readonly LogFile[],
   cut: bigint,
-  baseOptions: Omit<ReadLogsOptions, 'logPaths'>,
+  baseOptions: ReadOptions,
 ): Promise<OmittedRecords> {
   const { all, options } = await salvageWithRaisedLimit(logs, baseOptions)
   const znodes = new Set<string>()
@@ -32,11 +34,25 @@ export async function omittedRecords(
       runs.push(run)
       bytes += run.to - run.from
       if (znodes.size >= MAX_ZNODES && run.firstZxid > counted) continue
-      bytes -= await addPaths(znodes, { maxPaths: MAX_ZNODES, cut: counted }, survey.log.file, run, options)
+      for await (const batch of readRun(survey.log.file, run, options)) {
+        for (let i = 0; i < batch.count; i++) {
+          if (zxidAt(batch, i) <= counted) bytes -= batch.table[2 * i + 1]! + 13
+          else addWrittenPaths(znodes, batch, i)
+        }
+        if (znodes.size >= MAX_ZNODES) break
+      }
     }
   }
   baseOptions.progress.finish()
   return { runs, znodes: [...znodes], bytes }
+}
+
+/** Adds the paths that a record writes, until the list of a loss is full. */
+export function addWrittenPaths(znodes: Set<string>, batch: RecordBatch, row: number): void {
+  if (znodes.size >= MAX_ZNODES) return
+  for (const path of writtenPaths(txnAt(batch, row).body)) {
+    if (path !== null && znodes.size < MAX_ZNODES) znodes.add(textOf(path))
+  }
 }
 
 /**

@@ -4,7 +4,7 @@
  * 1. The logs are read as in `log salvage`, and their gaps are listed.
  * 2. A peer fills a gap only if it has identical records on both sides and consecutive zxids between them. Anything
  *    else would mix two histories.
- * 3. Damaged records before the first valid record and after the last are handled by fill-damaged.ts.
+ * 3. Damaged records before the first valid record and after the last are handled by peer-records.ts.
  * 4. The logs are written with the peer's records in the gaps. A gap between two logs becomes a separate log.
  */
 
@@ -22,11 +22,19 @@ import { type Change, makePlan, type Refusal, refusedChange } from '../../../sup
 import type { Finding } from '../../../support/finding.ts'
 import { gapBetween } from './chain.ts'
 import { draftsChange } from './drafts.ts'
-import { fillEnd, fillStart, type PeerFill } from './fill-damaged.ts'
 import { findGaps, isLost, type LocatedGap, type LostStart, lossOf, lostStart } from './gaps.ts'
 import { orderLogs } from './in-order.ts'
 import { type DamagedTail, findDamagedTail, lostEndFinding, mayHaveLostTxns, withTailLoss } from './open-end.ts'
-import { addRecord, type Fill, isSamePayload, payloadAt, type RangePiece } from './peer-records.ts'
+import {
+  addRecord,
+  type Fill,
+  fillEnd,
+  fillStart,
+  isSamePayload,
+  type PeerFill,
+  payloadAt,
+  type RangePiece,
+} from './peer-records.ts'
 import { draftsOf, quarantineDrafts, stepsOf } from './salvage-drafts.ts'
 import { lostGapFinding, salvageFindings } from './salvage-findings.ts'
 import { type SalvagedLog, salvageWithRaisedLimit } from './salvaged.ts'

@@ -5,11 +5,12 @@
 
 import type { LogFile } from '../../../datadir/log-files.ts'
 import { decompressedBytes, startReading } from '../../../datadir/read/decompressed.ts'
-import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
+import type { ReadLogsOptions, ReadOptions } from '../../../datadir/read/read-logs.ts'
+import { createKernel } from '../../../formats/kernel/create.ts'
 import type { Kernel } from '../../../formats/kernel/kernel.ts'
 import { FIELD } from '../../../formats/txnlog/fields.ts'
-import type { LogHeader } from '../../../formats/txnlog/header.ts'
-import { payloadLimit, type RecordBatch, zxidAt } from '../../../formats/txnlog/scan.ts'
+import { LOG_HEADER_BYTES, type LogHeader, readLogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
+import { payloadLimit, type RecordBatch, scanLog, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { type Damage, type RepairedRecord, type SurveyEnd, surveyLog } from '../../../formats/txnlog/survey.ts'
 import { openSource } from '../../../io/byte-source.ts'
 import { ZkopsError } from '../../../support/errors.ts'
@@ -50,7 +51,7 @@ export interface Survey extends SurveyEnd {
 export async function surveyFile(
   kernel: Kernel,
   log: LogFile,
-  { juteMaxbuffer, signal, progress }: Omit<ReadLogsOptions, 'logPaths'>,
+  { juteMaxbuffer, signal, progress }: ReadOptions,
 ): Promise<Survey> {
   const source = await openSource(log.file, signal)
   try {
@@ -161,4 +162,31 @@ export function isStandardHeader(header: LogHeader | null): boolean {
 /** Whether the log needs no repair. Trailing padding is allowed. */
 export function isIntactLog({ header, runs, damages, broken }: Survey): boolean {
   return header !== null && broken === null && damages.length === 0 && runs.every(({ repairs }) => repairs.length === 0)
+}
+
+/** The records of a run, even after damage, which normal readers cannot reach. Throws `input.*`. */
+export async function* readRun(
+  file: string,
+  run: Run,
+  { juteMaxbuffer, signal }: Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>,
+): AsyncGenerator<RecordBatch> {
+  const header = readLogHeader(writeLogHeader().subarray(0, LOG_HEADER_BYTES))
+  const source = await openSource(file, signal)
+  try {
+    let at = 0
+    const read = async (into: Uint8Array): Promise<number> => {
+      while (at < run.from) {
+        const skipped = await source.read(into.subarray(0, Math.min(into.length, run.from - at)))
+        if (skipped === 0) return 0
+        at += skipped
+      }
+      const count = await source.read(into.subarray(0, Math.min(into.length, run.to - at)))
+      at += count
+      return count
+    }
+    const from = { header, offset: run.from, lastZxid: run.firstZxid - 1n }
+    yield* scanLog(createKernel(), read, { limit: payloadLimit(juteMaxbuffer), from })
+  } finally {
+    await source.close()
+  }
 }

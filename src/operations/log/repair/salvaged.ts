@@ -3,7 +3,7 @@
  * between two runs form a gap (gaps.ts).
  */
 import type { LogFile } from '../../../datadir/log-files.ts'
-import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { ascendingChain } from './chain.ts'
@@ -24,10 +24,7 @@ export interface SalvagedLog {
 }
 
 /** Scans each log and selects its usable runs. */
-export async function salvageAll(
-  logs: readonly LogFile[],
-  options: Omit<ReadLogsOptions, 'logPaths'>,
-): Promise<readonly SalvagedLog[]> {
+export async function salvageAll(logs: readonly LogFile[], options: ReadOptions): Promise<readonly SalvagedLog[]> {
   const kernel = createKernel()
   const salvaged: SalvagedLog[] = []
   for (const log of logs) {
@@ -42,7 +39,7 @@ export async function salvageAll(
  * Like `salvageAll`, but raises jute.maxbuffer if intact records show that the servers used a larger one. The returned
  * `options` contain the raised limit, and a finding reports it.
  */
-export async function salvageWithRaisedLimit<T extends Omit<ReadLogsOptions, 'logPaths'>>(
+export async function salvageWithRaisedLimit<T extends ReadOptions>(
   logs: readonly LogFile[],
   baseOptions: T,
 ): Promise<{ readonly all: readonly SalvagedLog[]; readonly options: T; readonly findings: readonly Finding[] }> {

@@ -1,7 +1,13 @@
 import { textOf } from '../../../formats/txnlog/filter.ts'
 import { errorName, opName } from '../../../formats/txnlog/ops.ts'
-import type { KeyCounts, TallyResult, TypeCount } from '../../../formats/txnlog/tally/tally.ts'
-import { type KeyCount, topKeys } from '../../../formats/txnlog/tally/top.ts'
+import { plainTally } from '../../../formats/txnlog/tally/plain.ts'
+import {
+  type KeyCount,
+  type KeyCounts,
+  type TallyResult,
+  type TypeCount,
+  topKeys,
+} from '../../../formats/txnlog/tally/tally.ts'
 import type { ErrorCount, Estimated, StatLogResult } from './result.ts'
 
 type Lists = Pick<
@@ -11,7 +17,8 @@ type Lists = Pick<
 
 /** Builds the result's lists, limiting the long ones to `top` rows. `tally` is undefined if there are no records. */
 export function listsOf(tally: TallyResult | undefined, top: number): Lists {
-  const { types, dataBytes, paths, prefixes, sessions, errors, failedOps } = tally ?? EMPTY_TALLY
+  const { types, dataBytes, paths, prefixes, sessions, errors, failedOps } =
+    tally ?? plainTally({ bounds: null, depth: 1 }).result()
   const known = ({ keys, missed }: KeyCounts) => (missed === 0 ? keys : null)
   return {
     bytes: types.reduce((sum, { bytes }) => sum + bytes, 0),
@@ -33,17 +40,6 @@ export function listsOf(tally: TallyResult | undefined, top: number): Lists {
     maxMissed: { paths: paths.missed, prefixes: prefixes.missed, sessions: sessions.missed },
     exact: [paths, prefixes, sessions, errors, failedOps].every(({ missed }) => missed === 0),
   }
-}
-
-const NO_KEYS: KeyCounts = { keys: 0, missed: 0, each() {}, keyAt: () => new Uint8Array(), missedAt: () => 0 }
-const EMPTY_TALLY: TallyResult = {
-  types: [],
-  dataBytes: 0,
-  paths: NO_KEYS,
-  prefixes: NO_KEYS,
-  sessions: NO_KEYS,
-  errors: NO_KEYS,
-  failedOps: NO_KEYS,
 }
 
 function nameOf(type: TypeCount['type']): string {

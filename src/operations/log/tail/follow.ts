@@ -17,7 +17,7 @@ import { type LogBatch, openLogs } from '../../../datadir/read/read-logs.ts'
 import { orderCheck } from '../../../datadir/read/zxid-order.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import { openSource } from '../../../io/byte-source.ts'
-import { isCode, ZkopsError } from '../../../support/errors.ts'
+import { ignoreCodes, isCode, ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { type DumpBatch, recordSelector, withDecoder } from '../dump.ts'
 import { createRecordBuffer, lastRecords } from './last-records.ts'
@@ -201,14 +201,10 @@ async function readLastRecords(
   options: TailLogOptions,
 ): Promise<readonly LogBatch[]> {
   if (logs.length === 0 || maxRecords <= 0) return []
-  try {
-    const open = await openLogs({ ...options, logPaths: logs.map(({ file }) => file) })
-    return (await lastRecords(open, maxRecords, options)).records
-  } catch (error) {
-    // A log was purged after the listing.
-    if (isCode(error, 'input.missing')) return []
-    throw error
-  }
+  const opened = openLogs({ ...options, logPaths: logs.map(({ file }) => file) })
+  // A log may have been purged after the listing.
+  const last = await opened.then((open) => lastRecords(open, maxRecords, options)).catch(ignoreCodes('input.missing'))
+  return last?.records ?? []
 }
 
 async function* endNotes(log: LiveLog, isLast: boolean): AsyncGenerator<TailNote> {

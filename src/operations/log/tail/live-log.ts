@@ -13,7 +13,7 @@ import { STOP, type StopKind } from '../../../formats/kernel/stop.ts'
 import { Window } from '../../../formats/kernel/window.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, type LogHeader, readLogHeader } from '../../../formats/txnlog/header.ts'
 import { examineRest } from '../../../formats/txnlog/rest.ts'
-import { batchOf, type LogEnd, payloadLimit, zxidAt } from '../../../formats/txnlog/scan.ts'
+import { batchOf, type LogEnd, nextHeader, payloadLimit, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { endFindings, tailOf } from '../../../formats/txnlog/tail.ts'
 import { type GrowingFile, openGrowing } from '../../../io/growing-file.ts'
 import { interrupted, ZkopsError } from '../../../support/errors.ts'
@@ -158,9 +158,8 @@ export class LiveLog {
     const { header, stop, offset } = this
     const bytes = () => window.base + window.fill
     if (header === undefined) {
-      while (window.fill - window.head < LOG_HEADER_BYTES && (await window.more()));
-      if (window.fill - window.head < LOG_HEADER_BYTES) return { kind: 'no-header', bytes: bytes() }
-      const { magic } = readLogHeader(kernel.bytes().subarray(window.head, window.head + LOG_HEADER_BYTES))
+      const magic = (await nextHeader(window))?.magic
+      if (magic === undefined) return { kind: 'no-header', bytes: bytes() }
       const rest = await examineRest(window, { limit, after: -1n })
       return { kind: 'bad-magic', bytes: bytes(), magic, rest }
     }

@@ -2,6 +2,7 @@
 
 import { snapshotZxids } from '../../../datadir/read/resolve-point-in-time.ts'
 import type { Restored } from '../../../datadir/read/restore.ts'
+import { treeFinding } from '../../../datadir/read/tree-findings.ts'
 import { logsFrom } from '../../../datadir/snapshot-files.ts'
 import { DAMAGED_LOGS } from '../../../datadir/startup/log-refusals.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
@@ -57,13 +58,7 @@ function maybeUncommitted(zxid: bigint, runs: readonly Run[], snapshots: readonl
   // A snapshot of the same epoch shows that the server applied the transaction.
   const applied = snapshots.some((one) => epochOf(one) === epoch && one >= zxid)
   if (epoch === 0n || !synced || applied || end - zxid >= MAX_IN_FLIGHT) return []
-  return [
-    {
-      code: 'tree.maybe-uncommitted',
-      severity: 'warning',
-      message: `${hex64(zxid)} may never have been committed: this member logged epoch ${epoch} up to ${hex64(end)}, then continued from a snapshot of a later epoch`,
-      zxid,
-      remedy: "Check that another member's logs contain this transaction, or build from that member's files.",
-    },
-  ]
+  const message = `${hex64(zxid)} may never have been committed: this member logged epoch ${epoch} up to ${hex64(end)}, then continued from a snapshot of a later epoch`
+  const remedy = "Check that another member's logs contain this transaction, or build from that member's files."
+  return [treeFinding('tree.maybe-uncommitted', 'warning', message, { zxid, remedy })]
 }

@@ -7,7 +7,7 @@
 import { makeSnapshotName } from '../../../datadir/names.ts'
 import { skippedSnapshots } from '../../../datadir/read/open-tree.ts'
 import { restoreVerified } from '../../../datadir/read/proved-restore.ts'
-import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import type { Restored } from '../../../datadir/read/restore.ts'
 import type { RestorePoint } from '../../../datadir/read/restore-point.ts'
 import { type ReachInput, type TreeReach, treeReach, treeTimeMs } from '../../../datadir/read/tree-reach.ts'
@@ -30,10 +30,7 @@ import { afterPoint } from './after-point.ts'
 import { editTree, hasEdits, type TreeEdits } from './edits.ts'
 import { type BuildProof, missingTxns, proofOf, type RestoreRisk, restoreRisks } from './proof.ts'
 
-export interface DraftOptions
-  extends TreeEdits,
-    Pick<ReachInput, 'kind' | 'logDir' | 'layout' | 'point'>,
-    Omit<ReadLogsOptions, 'logPaths'> {
+export interface DraftOptions extends TreeEdits, Pick<ReachInput, 'kind' | 'logDir' | 'layout' | 'point'>, ReadOptions {
   /** A data directory, its version-2 or a snapshot. */
   readonly location: string
   /** The log files or directories. */

@@ -3,8 +3,12 @@
  * members reused them, zxids would repeat and clients that have seen a higher zxid would be rejected.
  */
 import { readMemberFiles } from '../../../datadir/member-files.ts'
-import { epochTextFiles, type MemberTextFile, memberTextFiles } from '../../../datadir/write/member-texts.ts'
-import { raisedEpoch } from '../../../datadir/write/raised-epoch.ts'
+import {
+  epochTextFiles,
+  type MemberTextFile,
+  memberTextFiles,
+  raisedEpoch,
+} from '../../../datadir/write/member-texts.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { hex64, maxOf } from '../../../support/bigint.ts'
 import type { Refusal } from '../../../support/change.ts'

@@ -42,8 +42,7 @@ import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
 import { type BlockPlan, blockPlan, blocksOf } from './blocks.ts'
-import { countSelection, type SelectionCounts } from './census.ts'
-import { type Selection, selector } from './selection.ts'
+import { countSelection, type Selection, type SelectionCounts, selector } from './selection.ts'
 import { convertedBytes } from './written.ts'
 
 /** For a directory, the latest tree is used unless a point in time is specified. */

@@ -2,7 +2,6 @@
  * The left snapshot of a diff: an index of znode offsets, with random access to their bytes. A plain file is reread in
  * place. The znodes of a compressed file, standard input or a replayed tree are copied to a temporary file.
  */
-import { writeSync } from 'node:fs'
 import { open, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { requireIntact } from '../../../datadir/read/intact-snapshot.ts'
@@ -15,6 +14,7 @@ import { AFTER_DATA_BYTES, nodeIn, nodeIndex, type SnapshotNode } from '../../..
 import { NodeIndex } from '../../../formats/snapshot/node-index.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { CACHE_BYTES, type CachedFile, openCached } from '../../../io/cached-file.ts'
+import { writeFully } from '../../../io/pieces.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
 import { throwFileError, withFileErrors, ZkopsError } from '../../../support/errors.ts'
 
@@ -136,9 +136,7 @@ async function temporaryCopy(): Promise<Copy> {
       const from = nodeIndex(batch, 0)
       const to = batch.table[(batch.count - 1) * ROW_WORDS + ROW.aclAt]! + AFTER_DATA_BYTES
       begins ??= from + batch.base
-      withFileErrors(file, () => {
-        for (let at = from; at < to; ) at += writeSync(handle.fd, batch.bytes, at, to - at)
-      })
+      withFileErrors(file, () => writeFully(handle.fd, batch.bytes.subarray(from, to)))
     },
     begins: () => begins ?? 0,
     async remove() {

@@ -4,9 +4,9 @@ import { pathAt, STAT } from '../../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
 import { permsText } from '../../../formats/txnlog/perms.ts'
+import type { AclList } from '../../../formats/txnlog/types.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
-import { worldPerms } from './anyone.ts'
 import type { FindingCollector } from './collector.ts'
 
 /** The overhead of a value in a response: xid, zxid, error, length and stat. */
@@ -202,4 +202,13 @@ export class NodeLint {
 
 function shareText(part: number, total: number): string {
   return `${((100 * part) / total).toFixed(1)} %`
+}
+
+/** The permission bits that an ACL grants to world:anyone. */
+export function worldPerms(acl: AclList | undefined): number {
+  let granted = 0
+  for (const { perms, scheme, id } of acl ?? []) {
+    if (scheme !== null && id !== null && textOf(scheme) === 'world' && textOf(id) === 'anyone') granted |= perms
+  }
+  return granted
 }

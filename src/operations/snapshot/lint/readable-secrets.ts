@@ -4,8 +4,8 @@ import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { nodeAt } from '../../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
-import { worldPerms } from './anyone.ts'
 import type { FindingCollector } from './collector.ts'
+import { worldPerms } from './node-lint.ts'
 
 const CODE = 'tree.secret-readable'
 const READ = 1

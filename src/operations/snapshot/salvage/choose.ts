@@ -14,19 +14,18 @@ import type { LostRange } from '../../../formats/snapshot/salvage/node-survey.ts
 import { iterateSessions, sessionTable } from '../../../formats/snapshot/sessions.ts'
 import type { SnapshotBlocks } from '../../../formats/snapshot/writer.ts'
 import { hex64 } from '../../../support/bigint.ts'
-import type { SalvagedContent } from './content.ts'
+import { filledParts, runParts, type SalvagedContent } from './content.ts'
 import type { Intact } from './intact.ts'
 import { type LogDigest, logDigest } from './log-digest.ts'
 import {
-  aclMatcher,
   type Comparison,
   compareWith,
   missingRows,
   type OlderOptions,
   type OlderReplay,
+  olderContent,
   olderTree,
 } from './older.ts'
-import { filledParts, runParts } from './parts.ts'
 import { type Preview, previewOf } from './preview.ts'
 
 export interface Proof {
@@ -106,13 +105,11 @@ async function fill(
     if (comparison.other > 0 && !trusted) {
       return `${comparison.other} intact znodes differ from the replayed tree, starting with ${comparison.firstOther}`
     }
-    const { lists, aclOf } = aclMatcher(older, [])
     const content: SalvagedContent = {
       ...intactOnly,
       sessions: [...restored.tree.sessions()].map(([id, timeoutMs]) => ({ id, timeoutMs })),
-      lists,
+      ...olderContent(older, []),
       parts: [{ kind: 'rows', rows: 'all' }],
-      older: { tree: restored.tree, sources: restored.sources, aclOf },
     }
     const preview = await previewOf(content, options)
     const digestMatch = digestProof(intact, preview, zxid, loggedDigest)
@@ -126,12 +123,10 @@ async function fill(
   const rows = missingRows(older, intact, comparison.seen)
   const root = intact.survey.hasRoot ? null : restored.tree.kernel.find(new Uint8Array())
   const defined = new Map([...comparison.lists, ...intactOnly.lists])
-  const { lists, aclOf } = aclMatcher(older, [...defined])
   const content: SalvagedContent = {
     ...intactOnly,
-    lists,
+    ...olderContent(older, [...defined]),
     parts: filledParts(intact.survey.runs, intact.survey.lost, { rows, replaced: comparison.changed, root }),
-    older: { tree: restored.tree, sources: restored.sources, aclOf },
   }
   const preview = await previewOf(content, options)
   const proof = digestProof(intact, preview, zxid, loggedDigest)

@@ -1,6 +1,6 @@
 /* Finds the intact parts of a damaged snapshot and what its checksums verify. */
 
-import { startReading } from '../../../datadir/read/decompressed.ts'
+import { decompressedBytes, startReading } from '../../../datadir/read/decompressed.ts'
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import { type CompressionDamage, openSalvage } from '../../../datadir/salvage-source.ts'
 import type { SnapshotFile } from '../../../datadir/snapshot-files.ts'
@@ -66,12 +66,7 @@ async function runSurvey(snapshot: SnapshotFile, options: ReadSnapshotOptions, t
   const kernel = acquireKernel()
   try {
     startReading(progress, snapshot.file, source)
-    let bytesRead = 0
-    const read = async (into: Uint8Array): Promise<number> => {
-      const count = await source.read(into)
-      progress.update((bytesRead += count))
-      return count
-    }
+    const { read } = decompressedBytes(source, progress)
     const epoch = snapshot.nameZxid === null ? MAX_EPOCH : BigInt.asUintN(64, snapshot.nameZxid) >> 32n
     const maxEpoch = Number(epoch + LATER_EPOCHS < MAX_EPOCH ? epoch + LATER_EPOCHS : MAX_EPOCH)
     const { breaks } = source

@@ -19,7 +19,7 @@ import { isCode } from '../../../support/errors.ts'
 import { getOrInsert } from '../../../support/group.ts'
 import { rowOf } from '../../../tree/tree.ts'
 import { type BuildProof, proofOf, restoreRisks } from '../build/proof.ts'
-import { endOfNode, openRuns } from './content.ts'
+import { endOfNode, openRuns, type SalvagedContent } from './content.ts'
 import type { Intact } from './intact.ts'
 
 export interface OlderReplay {
@@ -176,11 +176,11 @@ export function missingRows({ restored }: OlderReplay, { survey }: Intact, seen:
 }
 
 /** Maps the older tree's ACLs to the references of the damaged snapshot, appending those that it lacks. */
-export function aclMatcher(
-  { restored }: OlderReplay,
-  lists: readonly (readonly [ref: bigint, list: AclList])[],
-): { readonly lists: (readonly [ref: bigint, list: AclList])[]; aclOf(row: number): bigint } {
-  const { kernel } = restored.tree
+export function olderContent(
+  { restored: { tree, sources } }: OlderReplay,
+  lists: SalvagedContent['lists'],
+): Pick<SalvagedContent, 'lists' | 'older'> {
+  const { kernel } = tree
   const older = kernel.acls()
   const all = [...lists]
   const byText = new Map(all.map(([ref, list]) => [keyOf(list), ref]))
@@ -196,7 +196,7 @@ export function aclMatcher(
     }
     known.set(id, ref)
   }
-  return { lists: all, aclOf: (row) => known.get(kernel.aclId(row)) ?? kernel.aclId(row) }
+  return { lists: all, older: { tree, sources, aclOf: (row) => known.get(kernel.aclId(row)) ?? kernel.aclId(row) } }
 }
 
 function keyOf(list: AclList): string {

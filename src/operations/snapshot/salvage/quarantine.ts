@@ -3,6 +3,7 @@
  * ranges that cannot be decompressed, which are copied from the compressed file.
  */
 import { basename, join } from 'node:path'
+import type { NewDirectory } from '../../../datadir/new-directory.ts'
 import { openSalvage } from '../../../datadir/salvage-source.ts'
 import { openAt } from '../../../io/byte-source.ts'
 import { type RangeReader, rangesOf } from '../../../io/range-reader.ts'
@@ -49,25 +50,25 @@ function fileName(kind: string, from: number, to: number, snapshotName: string):
   return join('quarantine', `${kind}-${from}-${to}.${snapshotName}`)
 }
 
-/** The ranges must be copied in order. Throws `input.*`. */
-export async function openQuarantined(
+/** The ranges must be in order. Throws `input.*` and `stopped.*`. */
+export async function writeQuarantined(
+  ranges: readonly Quarantined[],
   { file, namedForm }: Intact['snapshot'],
+  directory: NewDirectory,
   signal: AbortSignal,
-): Promise<{
-  copy(one: Quarantined, write: (bytes: Uint8Array) => Promise<void>): Promise<void>
-  close(): Promise<void>
-}> {
+): Promise<void> {
   let decompressed: RangeReader | undefined
   let raw: RangeReader | undefined
-  return {
-    async copy({ from, to, compressed }, write) {
-      if (compressed) raw ??= rangesOf(file, await openAt(file, 0, signal))
-      else decompressed ??= rangesOf(file, await openSalvage(file, namedForm, signal))
-      await (compressed ? raw! : decompressed!).copy(from, to, write)
-    },
-    close: async () => {
-      await decompressed?.close()
-      await raw?.close()
-    },
+  try {
+    for (const { name, from, to, compressed } of ranges) {
+      await directory.write(name, async (write) => {
+        if (compressed) raw ??= rangesOf(file, await openAt(file, 0, signal))
+        else decompressed ??= rangesOf(file, await openSalvage(file, namedForm, signal))
+        await (compressed ? raw! : decompressed!).copy(from, to, write)
+      })
+    }
+  } finally {
+    await decompressed?.close()
+    await raw?.close()
   }
 }

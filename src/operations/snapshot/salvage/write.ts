@@ -6,7 +6,7 @@ import type { MemberTextFile } from '../../../datadir/write/member-texts.ts'
 import { verifyWritten } from '../../../datadir/write/verify-written.ts'
 import type { Check } from '../../../support/change.ts'
 import { contentBytes, type SalvagedContent } from './content.ts'
-import { openQuarantined, type Quarantined } from './quarantine.ts'
+import { type Quarantined, writeQuarantined } from './quarantine.ts'
 
 /** A data directory to be written. */
 export interface SalvageDraft {
@@ -44,12 +44,7 @@ export async function writeSalvaged(draft: SalvageDraft, options: WriteOptions):
     if (orphans !== null) await writeContent(orphans.name, orphans.content)
     progress.finish()
     for (const { name: file, text } of texts) await directory.write(file, (write) => write(Buffer.from(text)))
-    const source = await openQuarantined(content.snapshot, signal)
-    try {
-      for (const one of quarantined) await directory.write(one.name, (write) => source.copy(one, write))
-    } finally {
-      await source.close()
-    }
+    await writeQuarantined(quarantined, content.snapshot, directory, signal)
     const isAsPlanned = ({ digest, nodes, nameZxid }: VerifySnapshotResult) =>
       nodes === draft.nodes && nameZxid === draft.zxid && digest?.match !== false
     return verifyWritten(join(directory.temporary, snapshot), isAsPlanned, options)
