@@ -10,11 +10,10 @@ import { groupBy } from '../support/group.ts'
 import { hostPort } from '../support/host-port.ts'
 import type { Count, Int } from '../support/json-types.ts'
 import { plural } from '../support/plural.ts'
-import { ageOf, type Context, filterAsync, type Module, readParsed } from './application.ts'
+import { ageOf, bytesOf, type Context, filterAsync, type Module, readParsed } from './application.ts'
 import { type Coverage, covered, partsOfRoot } from './coverage.ts'
 import type { TreeNode } from './node.ts'
 import type { Survey } from './survey.ts'
-import { bytesOf } from './values.ts'
 
 export interface HbaseServer {
   readonly host: string

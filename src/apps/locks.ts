@@ -3,7 +3,7 @@ import { textOf } from '../formats/txnlog/filter.ts'
 import type { Count } from '../support/json-types.ts'
 import { plural } from '../support/plural.ts'
 import { parentPath } from '../support/znode-path.ts'
-import type { Context, Inspectable, Module } from './application.ts'
+import { bytesOf, type Context, type Inspectable, type Module } from './application.ts'
 import type { TreeNode } from './node.ts'
 import {
   type Confidence,
@@ -20,7 +20,6 @@ import {
 import { KAZOO_LOCK_SUFFIX, type Mode } from './recipes/names.ts'
 import { type Sequence, sequenceOf } from './recipes/sequence.ts'
 import { lockWaitQueue, semaphoreWaitQueue } from './recipes/wait-queue.ts'
-import { bytesOf } from './values.ts'
 
 export interface LockContender extends Participant {
   readonly mode: Mode

@@ -1,8 +1,7 @@
 import { nodeKind } from '../formats/snapshot/owner.ts'
 import { distinctBy } from '../support/group.ts'
 import { childPath } from '../support/znode-path.ts'
-import { levelsOf } from '../znodes/sizes.ts'
-import type { TreeShape, Znode } from '../znodes/source.ts'
+import { levelsOf, type TreeShape, type Znode } from '../znodes/source.ts'
 
 export interface Size {
   readonly nodes: number

@@ -7,18 +7,19 @@ import { baseName, parentPath } from '../support/znode-path.ts'
 import {
   type Age,
   ageOf,
+  bytesOf,
   type Context,
   dateOf,
   filterAsync,
   type Inspectable,
   type Module,
   redactedData,
+  type Value,
 } from './application.ts'
 import { compareText, type TreeNode } from './node.ts'
 import { type ItemKind, type ItemName, parseItem } from './recipes/names.ts'
 import { isAssigned, type Sequence, sequenceOf } from './recipes/sequence.ts'
 import type { Survey } from './survey.ts'
-import { bytesOf, type Value } from './values.ts'
 
 export interface Queue {
   readonly path: string

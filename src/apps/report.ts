@@ -1,7 +1,10 @@
+/* Collects the findings of an application, and quotes the untrusted names in their commands. */
+
 import { CLIENT_FINDINGS } from '../ensemble/clients/findings.ts'
 import { type Finding, findingFactory } from '../support/finding.ts'
 import { groupBy } from '../support/group.ts'
 import { plural } from '../support/plural.ts'
+import { quoted } from '../support/shell-words.ts'
 import { ZNODE_FINDINGS } from '../znodes/live/findings.ts'
 import { CLICKHOUSE_FINDINGS } from './clickhouse/findings.ts'
 import { APP_FINDINGS } from './findings.ts'
@@ -9,6 +12,20 @@ import { compareText } from './node.ts'
 import { PATRONI_FINDINGS } from './patroni/findings.ts'
 import { PULSAR_FINDINGS } from './pulsar/findings.ts'
 import { SOLR_FINDINGS } from './solr/findings.ts'
+
+/* Znode names and values are untrusted, so printed commands must interpolate them through these templates. */
+
+type Template = (parts: TemplateStringsArray, ...values: readonly string[]) => string
+
+function template(quote: (value: string) => string): Template {
+  return (parts, ...values) => parts.reduce((text, part, index) => text + quote(values[index - 1]!) + part)
+}
+
+/** Each value becomes one word of a POSIX shell. */
+export const shell: Template = template(quoted)
+
+/** Each value becomes a string literal of ClickHouse's SQL. */
+export const sql: Template = template((text) => `'${text.replaceAll(/['\\]/g, '\\$&')}'`)
 
 const finding = findingFactory({
   ...APP_FINDINGS,

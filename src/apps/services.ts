@@ -12,13 +12,13 @@ import {
   type Inspectable,
   type Module,
   parseValue,
+  type Value,
   wholeSubtree,
 } from './application.ts'
 import { covered, partsOfRoot } from './coverage.ts'
 import { CURATOR_INSTANCE, decodeName, isDubboUrl, parseProvider, type Registration } from './instances.ts'
 import { distinctNodes, type TreeNode } from './node.ts'
 import { MIN_INSTANCE_BYTES, type Survey } from './survey.ts'
-import type { Value } from './values.ts'
 
 export interface Instance extends Registration, Age {
   /** @description Null for a persistent registration. */

@@ -4,12 +4,11 @@
  */
 import { nodeKind } from '../formats/snapshot/owner.ts'
 import { baseName, childPath, parentPath } from '../support/znode-path.ts'
-import { levelsOf } from '../znodes/sizes.ts'
-import type { Skip, TreeShape, TreeSource } from '../znodes/source.ts'
+import { levelsOf, type Skip, type TreeShape, type TreeSource } from '../znodes/source.ts'
+import { type ValueReader, valueReader } from './application.ts'
 import { largeSubtreesOf, type TableLayout, tableAt } from './clickhouse/layout.ts'
 import { type Subtree, TreeNode } from './node.ts'
 import { relatedSiblingsOf } from './recipes/names.ts'
-import { type ValueReader, valueReader } from './values.ts'
 
 /** The names that an application's layout is recognized by. */
 const MARKERS = [

@@ -1,7 +1,8 @@
 /* Opens or creates a repository, and reads and writes its documents. */
+
 import { randomBytes } from 'node:crypto'
 import type { InventoryBackup } from '../config/inventory/inventory.ts'
-import { ZkopsError } from '../support/errors.ts'
+import { ignoreCodes, ZkopsError } from '../support/errors.ts'
 import { quoted } from '../support/shell-words.ts'
 import { warn } from '../support/warn.ts'
 import {
@@ -12,10 +13,35 @@ import {
   type Transform,
   UNKNOWN_RECIPIENT,
 } from './encryption.ts'
-import { encodeDocument, type RepositoryDocument, readDocument } from './format.ts'
-import { recoverRootDocument } from './rebuild-root.ts'
+import { encodeDocument, type Manifest, type RepositoryDocument, readDocument } from './format.ts'
 import { listAll, type ObjectStore } from './store/object-store.ts'
 import { openStore } from './store/open.ts'
+
+export interface RecoveredRoot extends Partial<RepositoryDocument> {
+  readonly createdMs: number
+  readonly isEncrypted: boolean
+}
+
+type StoredManifest = Manifest & { readonly createdMs: number; readonly repository?: RepositoryDocument }
+
+/**
+ * Returns undefined unless the location has an intact manifest. Manifests include a copy of repository.json, except
+ * for those of earlier releases, for which the id and the recipients are unknown.
+ */
+async function recoverRootDocument(store: ObjectStore): Promise<RecoveredRoot | undefined> {
+  let recovered: RecoveredRoot | undefined
+  const keys = (await listAll(store, 'manifests/')).map(({ key }) => key).filter((key) => key.endsWith('.json'))
+  for (const key of keys.reverse()) {
+    const manifest = await readDocument<StoredManifest>(store, key).catch(ignoreCodes('input.damaged-object'))
+    if (manifest?.logs === undefined) continue
+    const { repository, createdMs, logs, snapshots } = manifest
+    if (repository !== undefined) return { ...repository, isEncrypted: repository.recipients.length > 0 }
+    const [object] = [...logs, ...snapshots]
+    recovered = { createdMs, isEncrypted: object?.key.endsWith('.age') ?? false }
+    if (object !== undefined) break
+  }
+  return recovered
+}
 
 const ROOT_KEY = 'repository.json'
 

@@ -5,7 +5,7 @@ import { ipv4, ipv6, isLoopback } from './java/inet.ts'
 import { isTrue } from './java/values.ts'
 import { type Member, memberId, settingOf } from './member.ts'
 import { isSince, type Release } from './release.ts'
-import type { Facts } from './rules/facts.ts'
+import type { Facts } from './rules/rule.ts'
 
 export type HostKind = 'wildcard' | 'loopback' | 'other'
 

@@ -24,8 +24,7 @@ import { accessOf } from './access.ts'
 import { orAtPlainPort } from './client-ports/plain-fallback.ts'
 import type { FoundTarget, Target } from './inventory/target.ts'
 import { type FoundOptions, type ObservedTarget, observeFound } from './observe-target.ts'
-import { isFormerMember, type Overview, overviewOf } from './overview.ts'
-import { votesOf, votingMembers } from './quorum.ts'
+import { isFormerMember, type Overview, overviewOf, votesOf, votingMembers } from './overview.ts'
 import { isStalled, markCutOff, markUnreachable, quorumWitness } from './reachability.ts'
 
 export interface AssessOptions extends FoundOptions {

@@ -5,8 +5,7 @@
 import { type Ensemble, isQuorum } from '../config/ensemble.ts'
 import { idOf, type ObservedMember, platformOf } from '../net/observe/model.ts'
 import { type ErrorCode, ZkopsError } from '../support/errors.ts'
-import { memberName } from './overview.ts'
-import { isServingVoter, votingMembers } from './quorum.ts'
+import { isServingVoter, memberName, votingMembers } from './overview.ts'
 
 interface Observed {
   readonly members: readonly ObservedMember[]

@@ -1,12 +1,156 @@
-/* Derives the state of the whole ensemble from the observed members. */
+/* Derives the quorum and the state of the whole ensemble from the observed members. */
 
+import { type Ensemble, spareVoters, votersOf } from '../config/ensemble.ts'
 import { epochOf } from '../formats/zxid.ts'
 import type { ObservedEnsemble } from '../net/observe/ensemble.ts'
+import { isKeeper } from '../net/observe/keeper.ts'
 import type { Membership } from '../net/observe/membership.ts'
-import { idOf, type ObservedMember, stateOf } from '../net/observe/model.ts'
+import { idOf, type MemberState, type ObservedMember, stateOf } from '../net/observe/model.ts'
 import { listDifferences, listGroups } from '../net/observe/server-lists.ts'
 import { hostText } from '../support/host-port.ts'
-import { type Votes, votesOf } from './quorum.ts'
+import type { Count } from '../support/json-types.ts'
+
+export interface QuorumView {
+  readonly voters: Count
+  /** The number of voters that a quorum needs. With groups and weights, it depends on which voters are serving. */
+  readonly needed: Count
+  /** The leader and the voters that follow it. */
+  readonly serving: Count
+  /** The number of further failures that the quorum tolerates. */
+  readonly canLose: Count
+  /**
+   * @description Serving voters with weight 0, if any. Both serving and needed include them.
+   * @optional
+   */
+  readonly weightless?: Count
+}
+
+const SERVING: readonly MemberState[] = ['leading', 'following', 'serving']
+
+interface Votes {
+  readonly quorum: QuorumView
+  /** Voters that may be serving: they cannot be queried, and no leader reports a count of its followers. */
+  readonly unseenVoters: number
+  /** There are further, unknown voters. `quorum` describes only the known ones. */
+  readonly moreVoters: boolean
+}
+
+/** A response is attributed to the id that it reports, not to the id that the inventory expects at that address. */
+function voterId(member: ObservedMember): number | null {
+  const { answer } = member
+  return answer?.id && answer.state !== 'standalone' ? answer.id : idOf(member)
+}
+
+/** The voters among the members, each id once. Unresponsive members without an id count as the missing voters. */
+export function votingMembers(
+  members: readonly ObservedMember[],
+  membership: Ensemble | null,
+): readonly ObservedMember[] {
+  const unique = [...members.filter(isServingVoter), ...members.filter((member) => !isServingVoter(member))].filter(
+    (member, i, all) => !voterId(member) || all.findIndex((other) => voterId(other) === voterId(member)) === i,
+  )
+  if (membership === null) {
+    return unique.filter((member) => member.address.role !== 'observer' && stateOf(member) !== 'observing')
+  }
+  const ids = votersOf(membership).map(({ id }) => Number(id))
+  const named = unique.filter((member) => ids.includes(voterId(member) ?? -1))
+  const unnamed = unique.filter((member) => idOf(member) === null && member.answer === null)
+  return [...named, ...unnamed.slice(0, Math.max(0, ids.length - named.length))]
+}
+
+/** A standalone server has its own data and no vote, even if the other members list it. */
+export const isServingVoter = (member: ObservedMember): boolean => SERVING.includes(stateOf(member))
+
+/** The number of synced voters that the leader reports, including itself; null if no leader reports it. */
+export function syncedVoters(members: readonly ObservedMember[], membership: Ensemble | null): number | null {
+  if (members.some(isKeeper)) return null
+  const leader = leaderMetrics(members)
+  const followers = leader?.get('synced_followers')
+  if (followers === undefined) return null
+  return 1 + followers - (leader!.get('synced_non_voting_followers') ?? nonVotingFollowers(members, membership))
+}
+
+/** An upper bound: ClickHouse Keeper counts a dead follower as synced until it is stale_log_gap entries behind. */
+function keeperLimit(members: readonly ObservedMember[]): number {
+  return members.some(isKeeper) ? 1 + (leaderMetrics(members)?.get('synced_followers') ?? Infinity) : Infinity
+}
+
+function leaderMetrics(members: readonly ObservedMember[]): ReadonlyMap<string, number> | undefined {
+  return members.find((member) => stateOf(member) === 'leading')?.answer?.metrics
+}
+
+/** The number of synced observers of the leader and of the observer masters; null if the leader does not report it. */
+export function syncedObservers(members: readonly ObservedMember[]): number | null {
+  if (leaderMetrics(members)?.get('synced_observers') === undefined) return null
+  return members
+    .filter(isServingVoter)
+    .reduce((sum, { answer }) => sum + (answer?.metrics.get('synced_observers') ?? 0), 0)
+}
+
+/** Before 3.6, the leader's follower count includes joiners and removed servers, which are not reported separately. */
+function nonVotingFollowers(members: readonly ObservedMember[], membership: Ensemble | null): number {
+  if (membership === null) return 0
+  const voters = votersOf(membership).map(({ id }) => Number(id))
+  const following = members.filter((member) => stateOf(member) === 'following').map(voterId)
+  return new Set(following.filter((id) => id !== null && !voters.includes(id))).size
+}
+
+/** `unlisted` is the number of voters that are known to exist but are not among `members`. */
+export function votesOf(members: readonly ObservedMember[], membership: Ensemble | null, unlisted = 0): Votes {
+  const voting = votingMembers(members, membership)
+  const leader = leaderMetrics(members)
+  // From 3.6 on, the leader reports the number of voters. Some specified members that are down may be observers.
+  const voters = membership === null ? (leader?.get('quorum_size') ?? voting.length) : votersOf(membership).length
+  const isAlone = members.length === 1 && voters === 1 && stateOf(members[0]!) === 'standalone'
+  const servingVoters = isAlone ? voting : voting.filter(isServingVoter).slice(0, keeperLimit(members))
+  const sid = (member: ObservedMember) => BigInt(voterId(member) ?? -1)
+  const weight = (member: ObservedMember) => Number(membership?.weights.get(sid(member)) ?? 1)
+  // The leader does not report which voters are synced, so those with the lowest weights are assumed.
+  const hidden = voting.filter((member) => stateOf(member) === 'unknown').sort((a, b) => weight(a) - weight(b))
+  const [seen, unseen] = [servingVoters.length, hidden.length + unlisted]
+  const syncedCount = syncedVoters(members, membership)
+  // The members' own responses are more recent than the leader's count of them.
+  const serving = unseen === 0 || syncedCount === null ? seen : Math.min(Math.max(seen, syncedCount), seen + unseen)
+  const activeVoters = [...servingVoters, ...hidden.slice(0, serving - seen)]
+  const required =
+    membership === null || membership.groups.size === 0
+      ? Math.floor(voters / 2) + 1
+      : serving - spareVoters(membership, new Set(activeVoters.map(sid)))
+  // Each member uses its own server list in elections, so a failure is tolerated only if every list tolerates it.
+  const groups = listGroups(servingVoters)
+  const spareCounts =
+    groups.length < 2 ? [] : groups.map(({ list }) => spareVoters(list, new Set(activeVoters.map(sid))))
+  const needed = Math.max(required, ...spareCounts.map((spare) => serving - Math.max(0, spare)))
+  const weightless = membership?.groups.size ? activeVoters.filter((member) => weight(member) === 0).length : 0
+  return {
+    quorum: {
+      voters,
+      needed,
+      serving,
+      canLose: Math.max(0, serving - needed),
+      ...(weightless === 0 ? {} : { weightless }),
+    },
+    unseenVoters: syncedCount === null ? unseen : 0,
+    moreVoters: membership === null && leader?.get('quorum_size') === undefined && isIncomplete(members),
+  }
+}
+
+/** Returns text such as `2 are needed`, to follow the number of serving voters in a message. */
+export function neededText({ needed, weightless = 0 }: QuorumView): string {
+  const text = `${needed - weightless} ${needed - weightless === 1 ? 'is' : 'are'} needed`
+  return weightless === 0 ? text : `${text}, not counting the ${weightless} with weight 0`
+}
+
+/** Whether members are missing from the list: learners of the leader, or the leader of the followers. */
+function isIncomplete(members: readonly ObservedMember[]): boolean {
+  const states = members.map(stateOf)
+  const alone = members.length === 1 && ['leading', 'following', 'observing', 'looking'].includes(states[0]!)
+  const leader = members[states.indexOf('leading')]
+  const learners = leader?.answer?.metrics.get('learners')
+  if (learners !== undefined) return learners >= members.length
+  const hasOnlyLearners = states.every((state) => ['following', 'observing', 'looking'].includes(state))
+  return alone || (hasOnlyLearners && states.some((state) => state !== 'looking'))
+}
 
 export interface Overview extends Votes {
   readonly at: Date

@@ -3,8 +3,7 @@
 import type { Ensemble } from '../config/ensemble.ts'
 import { type ObservedMember, platformOf, routeFailureOf, stateOf } from '../net/observe/model.ts'
 import { isCutOff, isUnreached } from './outage.ts'
-import type { Overview } from './overview.ts'
-import { isServingVoter, syncedObservers, syncedVoters, votesOf, votingMembers } from './quorum.ts'
+import { isServingVoter, type Overview, syncedObservers, syncedVoters, votesOf, votingMembers } from './overview.ts'
 
 const isSilent = ({ answer }: ObservedMember): boolean => answer === null
 const isStopped = (member: ObservedMember): boolean => platformOf(member)?.state === 'down'

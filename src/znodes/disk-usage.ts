@@ -1,8 +1,7 @@
 /* The disk usage of a tree: bytes and znodes by prefix and by depth, and the largest and widest znodes. */
 import { textOf } from '../formats/txnlog/filter.ts'
 import type { Count } from '../support/json-types.ts'
-import { levelsOf, type SubtreeSizes } from './sizes.ts'
-import { requireFound, type TreeSource } from './source.ts'
+import { levelsOf, requireFound, type SubtreeSizes, type TreeSource } from './source.ts'
 
 export interface Usage {
   readonly path: string

@@ -1,6 +1,5 @@
 import { textOf } from '../formats/txnlog/filter.ts'
-import { childrenOf, type SubtreeSizes } from './sizes.ts'
-import { requireFound, type TreeSource, type Znode } from './source.ts'
+import { childrenOf, requireFound, type SubtreeSizes, type TreeSource, type Znode } from './source.ts'
 
 export interface Listing<Children extends Iterable<Znode> = readonly Znode[]> {
   readonly path: string

@@ -10,8 +10,7 @@ import { ZkopsError } from '../support/errors.ts'
 import { checkStoredPath, parentPath } from '../support/znode-path.ts'
 import { rowOf } from '../tree/tree.ts'
 import { type SubtreeTotals, subtreeTotals, treeIndexOf } from '../tree/tree-index.ts'
-import { childrenOf, levelsOf, type SubtreeSizes } from './sizes.ts'
-import { type Scan, type TreeSource, type Znode, znodeOf } from './source.ts'
+import { childrenOf, levelsOf, type Scan, type SubtreeSizes, type TreeSource, type Znode, znodeOf } from './source.ts'
 import { readValue, readValues } from './values.ts'
 
 export interface OfflineTree extends TreeSource, OpenTree {

@@ -1,4 +1,4 @@
-import { type Facts, NO_FACTS } from '../../src/config/rules/facts.ts'
+import { type Facts, NO_FACTS } from '../../src/config/rules/rule.ts'
 
 /** What differs from a clean ensemble of three; nothing else may be found than `code` and `also`. */
 export interface RuleCase {

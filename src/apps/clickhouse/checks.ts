@@ -1,8 +1,7 @@
 /* Checks a replicated table and reports its problems. */
 import { spanText } from '../../support/duration.ts'
 import { plural } from '../../support/plural.ts'
-import { shell, sql } from '../quote.ts'
-import { abbreviateList, type Report } from '../report.ts'
+import { abbreviateList, type Report, shell, sql } from '../report.ts'
 import { entriesText } from './formats.ts'
 import { MAX_DELAY_MS, MAX_LAG, MAX_MERGE_MS, MAX_QUEUE_SIZE, MUTATION_STALL_MS } from './limits.ts'
 import type { Replica, ReplicaFacts } from './replica.ts'

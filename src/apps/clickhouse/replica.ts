@@ -1,10 +1,9 @@
 /* Reads one replica of a table, and computes the metrics that system.replicas reports. */
 import { hostPort } from '../../support/host-port.ts'
 import type { Count } from '../../support/json-types.ts'
-import { ageAt, type Context, dateOf, parseValue } from '../application.ts'
+import { ageAt, bytesOf, type Context, dateOf, parseValue, type Value } from '../application.ts'
 import type { TreeNode } from '../node.ts'
 import type { Report } from '../report.ts'
-import { bytesOf, type Value } from '../values.ts'
 import {
   addressIn,
   FLAG,

@@ -2,7 +2,7 @@
 import type { Severity } from '../../support/finding.ts'
 import type { Context } from '../application.ts'
 import type { TreeNode } from '../node.ts'
-import { shell } from '../quote.ts'
+import { shell } from '../report.ts'
 import type { PatroniCluster, PatroniMember } from './cluster.ts'
 import type { PATRONI_FINDINGS } from './findings.ts'
 import { DEFAULT_SETTINGS, type MemberRecord, type Settings, type SyncState } from './formats.ts'

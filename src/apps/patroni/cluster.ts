@@ -5,17 +5,18 @@ import { baseName, parentPath } from '../../support/znode-path.ts'
 import {
   type Age,
   ageOf,
+  bytesOf,
   type Context,
   type Format,
   filterAsync,
   jsonObject,
   type Module,
   readParsed,
+  type ValueReader,
   wholeSubtree,
 } from '../application.ts'
 import { covered, uncoveredIn } from '../coverage.ts'
 import { distinctNodes, type TreeNode } from '../node.ts'
-import { bytesOf, type ValueReader } from '../values.ts'
 import { checkCluster, type ObservedMember } from './checks.ts'
 import {
   CONFIG,

@@ -1,11 +1,44 @@
 /* The collections of a Solr cluster, from their own state.json or from the shared clusterstate.json of Solr 8 and older. */
-import { type Context, jsonObject, readParsed, stringOrNull } from '../application.ts'
+import { bytesOf, type Context, jsonObject, readParsed, stringOrNull } from '../application.ts'
 import { compareText, type TreeNode } from '../node.ts'
-import { bytesOf } from '../values.ts'
-import { currentShards, type Request, STATE, type StoredCollection, type StoredShard } from './formats.ts'
+import { ALIASES, currentShards, type Request, STATE, type StoredCollection, type StoredShard } from './formats.ts'
 import { descendant, type LiveNodes } from './layout.ts'
-import { checkAliases, configSetProblem, missingTargets } from './references.ts'
 import { HEALTHS, type Health, readShard, type SolrShard } from './shard.ts'
+
+/* Checks references from and to a collection: config sets, routing rules and aliases. */
+
+/** Describes what a config set lacks. The schema file can have any name, but the usual ones contain "schema". */
+function configSetProblem(root: TreeNode, name: string): string | undefined {
+  const configSet = descendant(root, 'configs', name)
+  if (configSet === undefined) return 'does not exist'
+  if (configSet === null || configSet.someChild((file) => /schema/i.test(file.name))) return undefined
+  return 'has no schema file'
+}
+
+/** Reports the aliases of missing collections, and returns the names of all aliases. */
+async function checkAliases(
+  root: TreeNode,
+  collections: ReadonlySet<string>,
+  context: Context,
+): Promise<readonly string[]> {
+  const file = descendant(root, 'aliases.json')
+  const aliases = file && file.dataBytes > 0 ? await readParsed(context, file.path, ALIASES) : undefined
+  for (const [alias, targets] of aliases ?? []) {
+    // An alias can name another alias.
+    const missing = targets.filter((name) => !collections.has(name) && (name === alias || !aliases!.has(name)))
+    if (missing.length === 0) continue
+    const message = `alias ${alias} refers to the collection ${missing.join(', ')}, which does not exist: its requests fail`
+    context.report.add('solr.missing-target', 'warning', message, { path: root.path, evidence: { alias } })
+  }
+  return [...(aliases?.keys() ?? [])]
+}
+
+/** The missing collections to which the active shards still forward updates after a MIGRATE. */
+function missingTargets(shards: readonly StoredShard[], names: ReadonlySet<string>, { nowMs }: Context): string[] {
+  const rules = shards.flatMap(({ state, routingRules }) => (state === 'active' ? routingRules : []))
+  const broken = rules.filter(({ target, expiresMs }) => expiresMs >= (nowMs ?? 0) && !names.has(target))
+  return [...new Set(broken.map(({ target }) => target))]
+}
 
 export interface SolrCollection {
   readonly name: string

@@ -2,9 +2,8 @@
 import { hex64 } from '../../support/bigint.ts'
 import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
-import { type Age, ageOf, type Context, jsonObject, parseValue, readParsed } from '../application.ts'
+import { type Age, ageOf, bytesOf, type Context, jsonObject, parseValue, readParsed } from '../application.ts'
 import type { TreeNode } from '../node.ts'
-import { bytesOf } from '../values.ts'
 import { OVERSEER, REQUEST, type Request } from './formats.ts'
 import { blockerOf, type Candidate, candidatesOf, descendant, type LiveNodes } from './layout.ts'
 

@@ -1,4 +1,4 @@
-import type { Nameservice } from '../../apps/hdfs.ts'
+import type { Nameservice } from '../../apps/hadoop.ts'
 import { example } from '../../cli/example.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'

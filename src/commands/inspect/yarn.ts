@@ -1,4 +1,4 @@
-import type { YarnCluster } from '../../apps/yarn.ts'
+import type { YarnCluster } from '../../apps/hadoop.ts'
 import { example } from '../../cli/example.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'

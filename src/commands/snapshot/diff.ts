@@ -11,8 +11,7 @@ import { valueOptions } from '../../cli/flags/value.ts'
 import type { TreeLocation } from '../../input/open.ts'
 import { openSides, type Side } from '../../input/sides.ts'
 import { type DiffSnapshotsResult, diffSnapshots } from '../../operations/snapshot/diff/diff.ts'
-import { diffSummaryText } from '../../render/snapshot/diff.ts'
-import { changeWriter } from '../../render/snapshot/diff-writer.ts'
+import { changeWriter, diffSummaryText } from '../../render/snapshot/diff.ts'
 import type { ChangeLine } from '../../render/snapshot/json-types.ts'
 
 export type JsonLine = ChangeLine

@@ -4,7 +4,7 @@ import { existsSync, statSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { fileSystemOf } from '../../support/free-space.ts'
 import { textOrEmptySync } from '../../support/text-or-empty.ts'
-import type { DirectoryFacts } from '../rules/facts.ts'
+import type { DirectoryFacts } from '../rules/rule.ts'
 import { backingDisks, isRotational } from './disks.ts'
 
 export interface Mount {

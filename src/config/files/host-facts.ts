@@ -5,7 +5,7 @@ import { totalmem } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { javaMajor } from '../../support/java-version.ts'
 import { textOrEmptySync } from '../../support/text-or-empty.ts'
-import type { HostFacts } from '../rules/facts.ts'
+import type { HostFacts } from '../rules/rule.ts'
 import { cgroupLimits } from './cgroup.ts'
 
 export function hostFacts(): HostFacts {

@@ -1,8 +1,7 @@
 /* Opens a key store as a TLS client identity. The private key exists only in memory. */
 import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto'
+import { decryptKey, type StoredKey, UnknownCipher } from '../../formats/keystore/decrypt.ts'
 import { readJks } from '../../formats/keystore/jks.ts'
-import { UnknownCipher } from '../../formats/keystore/pkcs12-cipher.ts'
-import { decryptKey, type StoredKey } from '../../formats/keystore/private-key.ts'
 import { issuerChain, type OpenedStore, openStore } from './open-store.ts'
 
 interface Identity {

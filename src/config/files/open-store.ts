@@ -1,10 +1,10 @@
 /* Opens a PEM, PKCS12 or JKS key store or trust store. Private keys are not extracted. */
 import { createPrivateKey, type X509Certificate } from 'node:crypto'
 import { readCertificate } from '../../formats/keystore/certificate.ts'
+import type { StoredKey } from '../../formats/keystore/decrypt.ts'
 import { isJks, readJks } from '../../formats/keystore/jks.ts'
 import { legacyCipherOf } from '../../formats/keystore/legacy-cipher.ts'
 import { readPkcs12 } from '../../formats/keystore/pkcs12.ts'
-import type { StoredKey } from '../../formats/keystore/private-key.ts'
 import { getOrInsert } from '../../support/group.ts'
 
 type StoreKind = 'PEM' | 'PKCS12' | 'JKS'

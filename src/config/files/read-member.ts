@@ -1,6 +1,54 @@
-import { ZkopsError } from '../../support/errors.ts'
-import { configsAt } from './find-configs.ts'
+/* Finds and reads the configuration of a member. */
+
+import { readdirSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { attempt, ZkopsError } from '../../support/errors.ts'
+import { statOf } from '../../support/file-status.ts'
 import { type LoadedMember, loadMember } from './load.ts'
+
+/** The search depth, which is enough for `DIR/zk1/conf/zoo.cfg`. */
+const MAX_DEPTH = 3
+/** In order of preference. Kafka and NiFi use the second name, and Pulsar the third. */
+const CONFIG_NAMES = ['zoo.cfg', 'zookeeper.properties', 'zookeeper.conf']
+
+/** A configuration file and its display name. */
+export interface ConfigLocation {
+  readonly file: string
+  /** A name relative to the given path, so that the members of two ensembles can be matched. */
+  readonly name: string
+}
+
+/** Returns every configuration file under a directory, or the path itself if it is a file or contains none. */
+export function configsAt(inputPath: string): readonly ConfigLocation[] {
+  if (inputPath === '-' || !isDirectory(inputPath)) return [{ file: inputPath, name: '' }]
+  // An inaccessible directory may contain a zoo.cfg, and the attempt to read it reports the cause.
+  if (!isDirectory(`${inputPath}/.`)) return [{ file: join(inputPath, 'zoo.cfg'), name: '' }]
+  const all = [...walkConfigFiles(inputPath, '', MAX_DEPTH)]
+  const preferred = CONFIG_NAMES.find((name) => all.some((file) => basename(file) === name))
+  const found = all.filter((file) => basename(file) === preferred)
+  if (found.length > 1) found.sort(new Intl.Collator('en', { numeric: true }).compare)
+  return found.length === 0
+    ? [{ file: inputPath, name: '' }]
+    : found.map((name) => ({ file: join(inputPath, name), name: found.length === 1 ? '' : name }))
+}
+
+function* walkConfigFiles(root: string, directory: string, depth: number): Generator<string> {
+  // A directory that cannot be listed is treated as empty.
+  const entries = attempt(() => readdirSync(join(root, directory), { withFileTypes: true })) ?? []
+  for (const entry of entries)
+    if (CONFIG_NAMES.includes(entry.name) && !entry.isDirectory()) yield join(directory, entry.name)
+  if (depth === 0) return
+  for (const entry of entries) {
+    // A mounted ConfigMap keeps a second copy of its files in a directory whose name starts with "..".
+    if (entry.name.startsWith('..')) continue
+    // Symbolic links to directories are not followed, because they could form a cycle.
+    if (entry.isDirectory()) yield* walkConfigFiles(root, join(directory, entry.name), depth - 1)
+  }
+}
+
+function isDirectory(inputPath: string): boolean {
+  return statOf(inputPath)?.isDirectory() === true
+}
 
 const PROBLEM_MESSAGES = {
   missing: 'does not exist',

@@ -7,9 +7,8 @@ import { normalizeSettingValue } from '../keys/meaning.ts'
 import { effectiveOf, type Member, memberId } from '../member.ts'
 import { unreachableLoopback, wildcardEntries } from '../peer-hosts.ts'
 import type { Release } from '../release.ts'
-import { NO_FACTS } from '../rules/facts.ts'
 import { RULES } from '../rules/index.ts'
-import type { Rule } from '../rules/rule.ts'
+import { NO_FACTS, type Rule } from '../rules/rule.ts'
 import type { Joiner, JoinerInputs } from './joiner.ts'
 
 const SHARED_SETTING_RULES: readonly Rule[] = [

@@ -2,8 +2,7 @@
 
 import { effectiveOf, numberOf } from '../member.ts'
 import { HOUR_MS, purgeIntervalOf } from '../purge-interval.ts'
-import type { DirectoryFacts } from './facts.ts'
-import { type Level, memberRule, type Rule } from './rule.ts'
+import { type DirectoryFacts, type Level, memberRule, type Rule } from './rule.ts'
 
 type Device = Pick<DirectoryFacts, 'device' | 'disks'>
 

@@ -1,10 +1,16 @@
+/* Parses and checks the membership as each release does. */
+import { longMapOrder } from '../java/hash-order.ts'
+import type { Resolved } from '../java/inet.ts'
+import { configError, illegalArgument, JavaError, javaPath, javaSplit, javaTrim, parseInt64 } from '../java/values.ts'
+import type { Release } from '../release.ts'
+import { readMyId } from './identity.ts'
+import { type LineContext, parseServerLine, type ServerSpec } from './server-line.ts'
+import type { Problem } from './verdict.ts'
+
 /*
  * The quorum verifiers that 3.5 and later build from server, group, weight and version entries (QuorumMaj,
  * QuorumHierarchical, QuorumOracleMaj), and the checks of parseDynamicConfig. Keys and values are not trimmed here.
  */
-import { longMapOrder } from '../java/hash-order.ts'
-import { configError, illegalArgument, JavaError, javaSplit, javaTrim, parseInt64 } from '../java/values.ts'
-import { type LineContext, parseServerLine, type ServerSpec } from './server-line.ts'
 
 export type Pairs = readonly (readonly [key: string, value: string])[]
 
@@ -69,17 +75,12 @@ export function readVerifier(pairs: Pairs, hierarchical: boolean, context: LineC
   return { servers, voters, observers: servers.size - voters }
 }
 
-export function numberAfterDot(key: string): bigint {
+function numberAfterDot(key: string): bigint {
   return parseInt64(key.slice(key.indexOf('.') + 1))
 }
 
 /** Parses one `group.N` or `weight.N` entry. */
-export function readGrouping(
-  key: string,
-  value: string,
-  groups: Map<bigint, bigint>,
-  weights: Map<bigint, bigint>,
-): void {
+function readGrouping(key: string, value: string, groups: Map<bigint, bigint>, weights: Map<bigint, bigint>): void {
   const id = numberAfterDot(key)
   if (key.startsWith('weight')) {
     weights.set(id, parseInt64(value))
@@ -106,7 +107,7 @@ function checkGroups(
 }
 
 /** computeGroupWeight: an id that is in a group but has no weight causes a NullPointerException. */
-export function computeGroupWeights(groups: ReadonlyMap<bigint, bigint>, weights: ReadonlyMap<bigint, bigint>): void {
+function computeGroupWeights(groups: ReadonlyMap<bigint, bigint>, weights: ReadonlyMap<bigint, bigint>): void {
   const sums = new Map<bigint, bigint | undefined>()
   const nullLong = (method: string) =>
     new JavaError(
@@ -125,4 +126,53 @@ export function computeGroupWeights(groups: ReadonlyMap<bigint, bigint>, weights
     sums.set(group, BigInt.asIntN(64, weight + sum))
   }
   if ([...sums.values()].includes(undefined)) throw nullLong('java.util.Iterator.next()')
+}
+
+/** 3.4 reads servers, groups and weights with the other keys, checks them last, and reads myid only in an ensemble. */
+export class OldMembership {
+  private readonly voters = new Map<bigint, ServerSpec>()
+  private readonly observers = new Map<bigint, ServerSpec>()
+  private readonly groups = new Map<bigint, bigint>()
+  private readonly weights = new Map<bigint, bigint>()
+
+  line(key: string, value: string, context: { release: Release; lookup: (host: string) => Resolved }): void {
+    if (isGrouping(key)) {
+      readGrouping(key, value, this.groups, this.weights)
+      return
+    }
+    const id = numberAfterDot(key)
+    const server = parseServerLine(id, value, { ...context, multiAddress: false, canonicalize: false })
+    const members = server.role === 'observer' ? this.observers : this.voters
+    members.set(id, server)
+  }
+
+  check(
+    values: ReadonlyMap<string, unknown>,
+    myid: (dataDir: string) => { readonly line: string | null } | Problem,
+  ): void {
+    if (this.voters.size < 2) {
+      if (this.observers.size === 0) return
+      const subject = this.voters.size === 0 ? 'participants' : 'quorum'
+      throw illegalArgument(`Observers w/o ${subject} is an invalid configuration`)
+    }
+    for (const key of ['initLimit', 'syncLimit']) {
+      if ((values.get(key) ?? 0) === 0) throw illegalArgument(`${key} is not set`)
+    }
+    if ((values.get('electionAlg') ?? 3) !== 0) {
+      for (const id of longMapOrder(this.voters.keys())) {
+        if (this.voters.get(id)!.addresses[0]!.electionPort !== null) continue
+        throw illegalArgument(`Missing election port for server: ${id}`)
+      }
+    }
+    if (this.groups.size > 0) {
+      if (this.voters.size !== this.groups.size) throw configError('Every server must be in exactly one group')
+      for (const id of this.voters.keys()) if (!this.weights.has(id)) this.weights.set(id, 1n)
+      computeGroupWeights(this.groups, this.weights)
+    }
+    const dataDir = values.get('dataDir') as string
+    const state = myid(dataDir)
+    if (state === 'missing' || state === 'hidden')
+      throw illegalArgument(`${javaPath(`${dataDir}/myid`)} file is missing`)
+    readMyId(state, dataDir)
+  }
 }

@@ -12,8 +12,7 @@ import { configError, illegalArgument, isTrue, JavaError, javaPath, javaTrim, pa
 import { lacksPrometheusPort, NO_PROMETHEUS_PORT } from '../prometheus.ts'
 import type { Release } from '../release.ts'
 import { checkOwnClientAddress, readMyId } from './identity.ts'
-import { isGrouping, isHierarchical, type Pairs, readMembership, readVerifier } from './membership.ts'
-import { OldMembership } from './old-membership.ts'
+import { isGrouping, isHierarchical, OldMembership, type Pairs, readMembership, readVerifier } from './membership.ts'
 import type { LineContext } from './server-line.ts'
 import { consumedAs, readStatic } from './static-keys.ts'
 

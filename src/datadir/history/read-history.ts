@@ -9,8 +9,7 @@ import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import { isReadable, type LogBatch, openLogs, type ReadLogsOptions } from '../read/read-logs.ts'
-import { gapWarning } from '../read/zxid-findings.ts'
-import { type Gap, orderCheck } from '../read/zxid-order.ts'
+import { type Gap, gapWarning, orderCheck } from '../read/zxid-order.ts'
 
 /** The range to show, with inclusive bounds. Earlier records still update the state. */
 export interface HistoryWindow {

@@ -9,8 +9,7 @@ import { isCode } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { isoTime } from '../../support/time.ts'
 import { copyRecord, type LogBatch, type LogDone, openLogs, type ReadLogsOptions } from './read-logs.ts'
-import { gapWarning } from './zxid-findings.ts'
-import { orderCheck } from './zxid-order.ts'
+import { gapWarning, orderCheck } from './zxid-order.ts'
 
 /** The bounds are inclusive. */
 export interface LogSpan {

@@ -1,12 +1,117 @@
 /* Serializes a tree as a snapshot. The rows go to formats/snapshot/writer.ts without an object per znode. */
+import { setImmediate } from 'node:timers/promises'
 import { CLOSED_ACL } from '../../formats/snapshot/acls.ts'
 import { createSnapshotKernel } from '../../formats/snapshot/kernel/create.ts'
 import { AFTER_DATA_BYTES } from '../../formats/snapshot/node.ts'
 import { snapshotWriter } from '../../formats/snapshot/writer.ts'
 import { decodeAcls } from '../../formats/txnlog/txn/acl.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { interrupted, ZkopsError } from '../../support/errors.ts'
+import { coreCount } from '../../support/thread.ts'
+import type { TreeKernel } from '../../tree/kernel/tree-kernel.ts'
 import type { Tree } from '../../tree/tree.ts'
-import { nodePieces } from './node-pieces.ts'
+import { isUncompressed, startValueThread, ValueBatch } from './values.ts'
+
+/*
+ * Serializes tree rows as the node stream of a snapshot. A batch of nodes is laid out with space for the values, which
+ * are then read from their files into that space: each row is visited once, and each value copied once. For a large
+ * tree, a second thread reads the values of the next batches while the caller writes.
+ */
+
+/** The size of the nodes held in memory at a time. Every batch is another pass over the files. */
+const BATCH_BYTES = 40 << 20
+const BATCHES_WITH_THREAD = 3
+const PIECE_BYTES = 1 << 20
+
+interface Layout {
+  /** The offset in the batch after each piece. */
+  readonly ends: readonly number[]
+  /** The first row that did not fit, and its size. */
+  readonly next: number
+  readonly nextBytes: number
+}
+
+/**
+ * Yields the rows in snapshot format, in pieces of complete nodes. A piece is valid until the next one is requested.
+ * `aclOf` gives the ACL reference of a row (default: the tree's). Throws `input.*` or `stopped.input-changed`.
+ */
+export async function* nodePieces(
+  { kernel }: Tree,
+  rows: ArrayLike<number>,
+  sources: readonly string[],
+  signal: AbortSignal,
+  aclOf: (row: number) => bigint = kernel.aclId,
+  batchBytes = BATCH_BYTES,
+): AsyncGenerator<Uint8Array> {
+  const counts = kernel.counts()
+  // A small tree needs only a small batch. A UTF-16 unit takes at most three bytes.
+  const upperBoundBytes = counts.valueBytes + 3 * counts.pathUnits + counts.nodes * (8 + AFTER_DATA_BYTES)
+  const isLarge = (upperBoundBytes * rows.length) / counts.nodes > 2 * batchBytes
+  // Compressed files are decompressed from the start for each batch, so they need the largest batches.
+  const isParallel = isLarge && coreCount() > 1 && !sources.some((file) => /\.(gz|snappy)$/.test(file))
+  const thread = isParallel ? startValueThread() : undefined
+  const sizeBytes = isParallel ? Math.ceil(batchBytes / 2) : Math.min(batchBytes, upperBoundBytes)
+  const idle = Array.from({ length: isParallel ? BATCHES_WITH_THREAD : 1 }, () => new ValueBatch(sizeBytes))
+  const pendingBatches: { batch: ValueBatch; ends: readonly number[]; filled: Promise<void> }[] = []
+  const isPlain = new Map<number, boolean>()
+  try {
+    for (let from = 0, neededBytes = 0; from < rows.length || pendingBatches.length > 0; ) {
+      while (from < rows.length && idle.length > 0) {
+        let batch = idle.pop()!
+        if (neededBytes > batch.sizeBytes) batch = new ValueBatch(neededBytes)
+        const { ends, next, nextBytes } = layOut(kernel, rows, from, batch, aclOf)
+        ;[from, neededBytes] = [next, nextBytes]
+        const used = [...batch.usedSources()].sort((a, b) => a - b)
+        for (const one of used) if (!isPlain.has(one)) isPlain.set(one, await isUncompressed(sources[one]!, signal))
+        const filled = batch.fill(sources, new Map(used.map((one) => [one, isPlain.get(one)!])), signal, thread)
+        // The failure is reported when this batch is awaited.
+        filled.catch(() => {})
+        pendingBatches.push({ batch, ends, filled })
+      }
+      const { batch, ends, filled } = pendingBatches.shift()!
+      await filled
+      await setImmediate()
+      if (signal.aborted) throw interrupted()
+      for (const [i, end] of ends.entries()) yield batch.memory.subarray(ends[i - 1] ?? 0, end)
+      idle.push(batch)
+    }
+  } finally {
+    await thread?.close()
+    await Promise.allSettled(pendingBatches.map(({ filled }) => filled))
+  }
+}
+
+/** Writes the rows from index `from` on into the batch, as many as fit, without their values. */
+function layOut(
+  kernel: TreeKernel,
+  rows: ArrayLike<number>,
+  from: number,
+  batch: ValueBatch,
+  aclOf: (row: number) => bigint,
+): Layout {
+  const view = new DataView(batch.memory.buffer, 0, batch.sizeBytes)
+  const ends: number[] = []
+  let [next, nextBytes, at, pieceAt] = [from, 0, 0, 0]
+  for (; next < rows.length && !batch.isFull(); next++) {
+    const row = rows[next]!
+    const pathBytes = kernel.copyPath(row, view, at + 4)
+    const valueLocation = kernel.value(row)
+    const valueAt = at + 8 + pathBytes
+    const restAt = valueAt + Math.max(0, valueLocation.length)
+    if (restAt + AFTER_DATA_BYTES > batch.sizeBytes) {
+      nextBytes = restAt + AFTER_DATA_BYTES - at
+      break
+    }
+    view.setInt32(at, pathBytes)
+    view.setInt32(valueAt - 4, valueLocation.length)
+    batch.request(valueLocation, valueAt)
+    view.setBigInt64(restAt, aclOf(row))
+    kernel.copyStat(row, view, restAt + 8)
+    at = restAt + AFTER_DATA_BYTES
+    if (at - pieceAt >= PIECE_BYTES) ends.push((pieceAt = at))
+  }
+  if (at > pieceAt) ends.push(at)
+  return { ends, next, nextBytes }
+}
 
 export interface SnapshotContent {
   readonly tree: Tree

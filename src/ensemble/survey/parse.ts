@@ -1,5 +1,5 @@
 /*
- * Parses the sections that templates/exec/survey.sh prints. See also directories.ts and permissions.ts.
+ * Parses the sections that templates/exec/survey.sh prints. See also permissions.ts.
  *
  *   clock NANOSECONDS, host NAME, zone OFFSET    the host's identity and the zone's possible names follow
  *   source inventory|matched|guessed             how the configuration was found
@@ -13,20 +13,106 @@
  *   absent                                       the files of a start that certainly do not exist
  *   listing DIRECTORY                            the output of ls
  */
-import { READ } from '../../datadir/access/permissions.ts'
+import type { DataFile } from '../../datadir/access/obstacles.ts'
+import { READ, SEARCH, UNKNOWN, WRITE } from '../../datadir/access/permissions.ts'
+import { reservedBytesFor } from '../../datadir/access/space.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 import type { ScriptResult } from '../../net/remote/script.ts'
-import { directoriesOf } from './directories.ts'
 import { flagsIn, flagsOfCommand, variablesOf, withEnvironment } from './flags.ts'
 import {
   type ClockReading,
+  type Directory,
+  type DiskUsage,
   type ProcessState,
   type RemoteFile,
   type ServerProcess,
   SURVEYED_FILES,
   type Survey,
 } from './model.ts'
-import { permissionsOf } from './permissions.ts'
+import { inodeOf, type Permissions, permissionsOf } from './permissions.ts'
+
+/**
+ * The directories in a survey. Each is a series of sections:
+ *
+ *   directory present|missing|denied PATH    its real path follows, and that of version-2 if that exists
+ *   disk INODES FREE STATFS...               a line of df -Pk follows
+ *   id                                       the content of myid follows
+ *   files                                    "SIZE MODIFIED UID:GID:MODE:USER:NAME" for each file of version-2
+ */
+function directoriesOf(sections: readonly Section[], permissions: Permissions): readonly Directory[] {
+  const starts = sections.flatMap(({ kind }, i) => (kind === 'directory' ? [i] : []))
+  return starts.map((start, i): Directory => {
+    const own = sections.slice(start, starts[i + 1])
+    const part = (kind: string): Section | undefined => own.find((section) => section.kind === kind)
+    const [, status, path = ''] = /^(\w+) (.*)/.exec(own[0]!.detail) ?? []
+    const [realPath, realStore] = utf8(own[0]!.body).split('\n').filter(Boolean)
+    const writable = realPath === undefined ? UNKNOWN : permissions.check(path, WRITE | SEARCH, { realPath })
+    const versioned = `${path}/version-2`
+    const mount = realPath === undefined ? undefined : permissions.mountOf(realStore ?? realPath)
+    const dataFiles = dataFilesOf(part('files'), versioned, mount?.isView ? realStore : undefined, permissions)
+    const myid = /^\s*\+?(\d+)(\s|$)/.exec(part('id')?.body ?? '')?.[1]
+    return {
+      path,
+      status: status === 'present' || status === 'missing' ? status : 'denied',
+      owner: permissions.inodes.get(path),
+      writable,
+      store:
+        realStore === undefined
+          ? // Without a listing, version-2 may exist and be hidden from the user of exec.
+            { path: versioned, ...(dataFiles === undefined ? { writable: UNKNOWN } : { isMissing: true, writable }) }
+          : {
+              path: versioned,
+              writable: permissions.check(versioned, WRITE | SEARCH, { realPath: realStore }),
+              listable: permissions.check(versioned, READ),
+            },
+      disk: diskOf(part('disk'), permissions.user?.uid),
+      realPath: realStore ?? realPath,
+      mountRoot: mount?.root,
+      isReadOnlyView: mount?.isView,
+      myid: myid === undefined ? undefined : Number(myid),
+      dataFiles,
+    }
+  })
+}
+
+function diskOf(section: Section | undefined, uid: number | undefined): DiskUsage | undefined {
+  const [, total, used, free] = /.*\s(\d{1,13})\s+(\d{1,13})\s+(\d{1,13})\s+\d+%\s/.exec(section?.body ?? '') ?? []
+  if (section === undefined || !(Number(total) > 0)) return undefined
+  const [inodes = 0, freeInodes, type = 0, bsize = 0, blocks = 0, bfree = 0, bavail = 0] = section.detail
+    .split(' ')
+    .map(Number)
+  return {
+    totalBytes: 1024 * Number(total),
+    usedBytes: 1024 * Number(used),
+    freeBytes: 1024 * Number(free),
+    reservedBytes: reservedBytesFor(uid, { type, bsize, blocks, bfree, bavail }),
+    freeInodes: inodes > 0 ? freeInodes : undefined,
+  }
+}
+
+/** If stat fails, as it does for a file that was just purged, every name is repeated without size and time. */
+function dataFilesOf(
+  section: Section | undefined,
+  directory: string,
+  realPath: string | undefined,
+  permissions: Permissions,
+): DataFile[] | undefined {
+  if (section === undefined || section.error !== undefined) return undefined
+  // ACLs on files are inherited from the directory, or set at the same time as the directory's.
+  const hasAcl = permissions.inodes.get(directory)?.hasAcl ?? true
+  const files = new Map<string, DataFile>()
+  const lines = utf8(section.body).matchAll(/^(\d+) (\d+) (\d*):(\d*):([0-7]*):([^:\n]*):(.+)$/gm)
+  for (const [, bytes, seconds, uid = '', gid = '', mode = '', user = '', name = ''] of lines) {
+    if (files.has(name)) continue
+    const inode = inodeOf([uid, gid, mode, user], hasAcl)
+    const may = (rights: number) =>
+      mode ? permissions.check(`${directory}/${name}`, rights, { inode, realPath }) : UNKNOWN
+    const modifiedMs = 1000 * Number(seconds)
+    files.set(name, { name, bytes: Number(bytes), modifiedMs, readable: may(READ), writable: may(WRITE) })
+  }
+  // Unparsable output does not mean that the directory is empty.
+  return files.size === 0 && section.body.trim() !== '' ? undefined : [...files.values()]
+}
 
 /** The kernel counts a process's start in hundredths of a second since the boot. */
 const TICK_MS = 10

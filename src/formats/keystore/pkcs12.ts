@@ -9,9 +9,8 @@
  * openssl does not (PKCS12KeyStore.loadSafeContents).
  */
 import { createHmac } from 'node:crypto'
+import { decrypt, iterations, pkcs12Key, type StoredKey, UnknownCipher } from './decrypt.ts'
 import { contentOf, type Der, FIRST, OCTETS, octetsOf, oidOf, partsOf, readAll, SEQUENCE } from './der.ts'
-import { decrypt, iterations, pkcs12Key, UnknownCipher } from './pkcs12-cipher.ts'
-import type { StoredKey } from './private-key.ts'
 
 export interface Pkcs12Certificate {
   /** DER. */

@@ -1,8 +1,97 @@
 /* Encodes row groups as a stream of bytes. Import this module on first use: it loads the library. */
-import { ByteWriter } from 'hyparquet-writer'
+import { ByteWriter, type SchemaElement, type Writer } from 'hyparquet-writer'
+import { writeDataPageV2 } from 'hyparquet-writer/src/datapage.js'
+import { writeDictionaryPage } from 'hyparquet-writer/src/dictionary.js'
 import { snappyCompress } from 'hyparquet-writer/src/snappy.js'
-import { type Compress, writeChunk } from './chunk.ts'
-import type { GroupMetadata, RowGroup } from './types.ts'
+import type { ChunkMetadata, GroupMetadata, Page, RowGroup } from './types.ts'
+
+type PageOptions = Parameters<typeof writeDataPageV2>[0]
+
+type Compress = (bytes: Uint8Array) => Uint8Array
+
+/**
+ * Writes a column chunk through the library's page writer. The library's row-level interface takes each cell as a
+ * JavaScript value, which is several times slower. The page writer is not part of its documented interface, so
+ * package.json pins the version.
+ */
+function writeChunk(writer: Writer, chunk: RowGroup['chunks'][number], compress: Compress): ChunkMetadata {
+  const { schemaPath, pages, statistics } = chunk
+  // If no value repeats, the dictionary equals the list of values, so indexes would only waste space.
+  const strings = chunk.dictionary?.length === pages[0]!.values.length ? chunk.dictionary : undefined
+  const dictionary = strings ? undefined : chunk.dictionary
+  const names = schemaPath.slice(1).map(({ name }) => name)
+  const element = schemaPath.at(-1)!
+  const column: PageOptions['column'] = {
+    columnName: names.join('.'),
+    element,
+    schemaPath,
+    codec: 'SNAPPY',
+    compressors: { SNAPPY: compress },
+    stats: false,
+    pageSize: 0,
+    columnIndex: false,
+    offsetIndex: false,
+  }
+  const encoding = dictionary ? 'RLE_DICTIONARY' : 'PLAIN'
+  const start = writer.offset
+  let uncompressed = dictionary ? writeDictionaryPage(writer, column, dictionary) : 0
+  const dataStart = writer.offset
+  for (const page of pages) uncompressed += writePage({ writer, column, encoding }, page, strings)
+  return {
+    file_offset: BigInt(start),
+    meta_data: {
+      type: element.type!,
+      encodings: dictionary ? ['PLAIN', encoding] : [encoding],
+      path_in_schema: names,
+      codec: column.codec,
+      num_values: BigInt(pages.reduce((sum, page) => sum + page.definitionLevels.length, 0)),
+      total_compressed_size: BigInt(writer.offset - start),
+      total_uncompressed_size: BigInt(uncompressed),
+      data_page_offset: BigInt(dataStart),
+      ...(dictionary && { dictionary_page_offset: BigInt(start) }),
+      ...(statistics && { statistics }),
+      encoding_stats: [
+        ...(dictionary ? [{ page_type: 'DICTIONARY_PAGE', encoding: 'PLAIN', count: 1 } as const] : []),
+        { page_type: 'DATA_PAGE_V2', encoding, count: pages.length },
+      ],
+    },
+  }
+}
+
+let zeros: number[] = []
+
+/** Returns the uncompressed size of the page. If `strings` is given, it is written instead of the page's values. */
+function writePage(options: Omit<PageOptions, 'pageData'>, page: Page, strings: string[] | undefined): number {
+  const { column } = options
+  const { values, definitionLevels } = page
+  if (zeros.length !== definitionLevels.length) zeros = new Array<number>(definitionLevels.length).fill(0)
+  // Given repetition levels, the library uses them to count rows, so the values need not include nulls. It writes the
+  // levels only for lists.
+  const repetitionLevels = page.repetitionLevels ?? zeros
+  const write = (cells: unknown[], element: SchemaElement = column.element): number =>
+    writeDataPageV2({
+      ...options,
+      column: { ...column, element },
+      pageData: {
+        values: cells,
+        definitionLevels: definitionLevels as unknown as number[],
+        repetitionLevels: repetitionLevels as unknown as number[],
+        maxDefinitionLevel: column.schemaPath.length - 1,
+      },
+    })
+  if (strings || values.length === 0) return write(strings ?? [])
+  if (values instanceof Int32Array || column.element.type === 'BOOLEAN') return write(cellsOf(values))
+  // The library copies a fixed-length value verbatim, and a page does not record its type.
+  return write([values], { ...column.element, type: 'FIXED_LEN_BYTE_ARRAY', type_length: values.length })
+}
+
+/** Indexes or booleans in a plain array, which the library reads faster. */
+function cellsOf(values: Page['values']): unknown[] {
+  const cells = new Array<number | boolean>(values.length)
+  if (values instanceof Int32Array) for (let i = 0; i < values.length; i++) cells[i] = values[i]!
+  else for (let i = 0; i < values.length; i++) cells[i] = values[i] === 1
+  return cells
+}
 
 /** The callback must not use the bytes after it returns. */
 export type WriteBytes = (bytes: Uint8Array) => void

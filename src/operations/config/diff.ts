@@ -1,9 +1,8 @@
 /* config diff: semantically compares two configurations, two directories of members, or a file and a running member. */
 
 import { compareMembers, type Difference, type Side } from '../../config/compare.ts'
-import { type ConfigLocation, configsAt } from '../../config/files/find-configs.ts'
 import { loadMember } from '../../config/files/load.ts'
-import { readMember, requireReadable } from '../../config/files/read-member.ts'
+import { type ConfigLocation, configsAt, readMember, requireReadable } from '../../config/files/read-member.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
 import type { Release } from '../../config/release.ts'
 import { releaseFor } from './lint.ts'

@@ -10,9 +10,9 @@
  */
 
 import { asDynamicFile, isDynamicFile, isMembershipFinding } from '../../config/files/dynamic-file.ts'
-import { configsAt } from '../../config/files/find-configs.ts'
 import { type LoadedMember, loadMember, readPipe } from '../../config/files/load.ts'
 import { resolveForServer } from '../../config/files/names.ts'
+import { configsAt } from '../../config/files/read-member.ts'
 import { OTHER_FINDINGS } from '../../config/findings.ts'
 import type { Member } from '../../config/member.ts'
 import { assumeRelease, inferRelease, patchFindings } from '../../config/newer-release.ts'
@@ -24,10 +24,8 @@ import {
   type Release,
   releaseOf,
 } from '../../config/release.ts'
-import type { Facts } from '../../config/rules/facts.ts'
-import { NO_FACTS, zonesOf } from '../../config/rules/facts.ts'
 import { RULES } from '../../config/rules/index.ts'
-import { type Issue, lintFinding, type Rule } from '../../config/rules/rule.ts'
+import { type Facts, type Issue, lintFinding, NO_FACTS, type Rule, zonesOf } from '../../config/rules/rule.ts'
 import { predictVerdict, type Verdict } from '../../config/verdict/verdict.ts'
 import type { MemberSelection } from '../../input/open.ts'
 import { ZkopsError } from '../../support/errors.ts'

@@ -1,7 +1,7 @@
 /* Finds the oldest snapshot that a purge keeps, and checks the logs that follow it. */
 
 import { examineSnapshot } from '../../datadir/read/examine-snapshot.ts'
-import { GAP_CODES } from '../../datadir/read/zxid-findings.ts'
+import { GAP_CODES } from '../../datadir/read/zxid-order.ts'
 import type { SnapshotFile } from '../../datadir/snapshot-files.ts'
 import { maxOf } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'

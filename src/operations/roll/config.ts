@@ -10,9 +10,8 @@
 
 import { resolve } from 'node:path'
 import type { RollMember } from '../../change/restart/view.ts'
-import { configsAt } from '../../config/files/find-configs.ts'
 import { loadMember } from '../../config/files/load.ts'
-import { requireReadable } from '../../config/files/read-member.ts'
+import { configsAt, requireReadable } from '../../config/files/read-member.ts'
 import { parseProperties } from '../../config/java/properties.ts'
 import { type Member, memberId } from '../../config/member.ts'
 import { rewriteProperties } from '../../config/rewrite.ts'

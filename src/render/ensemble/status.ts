@@ -1,6 +1,6 @@
 import type { MemberHealth } from '../../ensemble/member-status.ts'
 import { CUT_OFF, SINGLE_SERVER_UNRESPONSIVE } from '../../ensemble/outage.ts'
-import { neededText, type QuorumView } from '../../ensemble/quorum.ts'
+import { neededText, type QuorumView } from '../../ensemble/overview.ts'
 import type { EnsembleStatus } from '../../operations/ensemble/status.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hostText } from '../../support/host-port.ts'

@@ -1,7 +1,6 @@
+import type { ElectorState, Nameservice, YarnCluster } from '../../apps/hadoop.ts'
 import { type HbaseCluster, serverText } from '../../apps/hbase.ts'
-import type { ElectorState, Nameservice } from '../../apps/hdfs.ts'
 import { type KafkaCluster, type Migration, partitionName } from '../../apps/kafka/cluster.ts'
-import type { YarnCluster } from '../../apps/yarn.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { plural } from '../../support/plural.ts'
 import { countText } from '../common/amounts.ts'

@@ -12,12 +12,11 @@ import { errorName, OP, opName } from '../../formats/txnlog/ops.ts'
 import type { TxnBody } from '../../formats/txnlog/types.ts'
 import type { DumpBatch } from '../../operations/log/dump.ts'
 import { withArchivePaths } from '../../support/extracted-archives.ts'
-import { aclColumn, flatAcl, serializedAcls } from '../parquet/acl-column.ts'
 import { BytesColumn } from '../parquet/bytes-column.ts'
 import { BooleanColumn, Int32Column, Int64Column, timestampColumn } from '../parquet/columns.ts'
 import { LabelColumn, ListColumn } from '../parquet/string-columns.ts'
 import { type ParquetRenderer, parquetTable } from '../parquet/table.ts'
-import { type ValueOptions, valueColumns } from '../parquet/value-columns.ts'
+import { aclColumn, flatAcl, serializedAcls, type ValueOptions, valueColumns } from '../parquet/value-columns.ts'
 
 /** The checksum and length before a record's payload. One more byte follows it. */
 const FRAME_BYTES = 12

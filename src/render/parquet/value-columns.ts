@@ -1,10 +1,80 @@
-/* The columns for a znode's path and value, which logs and snapshots share. */
+/* The columns for a znode's path, value and ACL, which logs and snapshots share. */
+
 import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
+import { juteReader } from '../../formats/jute/reader.ts'
 import { isSecretPath, publicFields } from '../../formats/payload/secrets.ts'
+import type { AclTable } from '../../formats/snapshot/acls.ts'
+import { readAcls } from '../../formats/txnlog/txn/acl.ts'
+import type { AclList } from '../../formats/txnlog/types.ts'
 import { jsonLine } from '../common/json.ts'
 import { isRedacted, isRedactedBody, type Redaction } from '../common/redaction.ts'
+import { aclJson } from '../log/txn-json.ts'
 import { BytesColumn, type Source } from './bytes-column.ts'
 import { BooleanColumn, type Column, type GroupSize, Int32Column } from './columns.ts'
+import { type FlatList, ListColumn } from './string-columns.ts'
+
+/* The ACL column. Most rows share a few ACLs, so each one is converted to strings only once. */
+
+/** The cache is cleared when it reaches this size. */
+const MAX_CACHED_ACLS = 1024
+const MAX_CACHED_ACL_BYTES = 2048
+
+export function aclColumn(size: GroupSize): ListColumn {
+  return new ListColumn(size, ['perms', 'scheme', 'id'])
+}
+
+/** Permissions with an unknown bit are a number, as in JSON. */
+export function flatAcl(acl: AclList): FlatList | null {
+  return aclJson(acl)?.flatMap(({ perms, scheme, id }) => [String(perms), scheme, id]) ?? null
+}
+
+/** Returns a function that converts the complete, serialized ACL in [from, to). */
+export function serializedAcls(): (source: Source, from: number, to: number) => FlatList | null {
+  const cache = new Map<number, { readonly serialized: DataView; readonly list: FlatList | null }>()
+  return ({ bytes, view }, from, to) => {
+    const key = hash(view, from, to)
+    const cached = cache.get(key)
+    if (cached !== undefined && isSame(cached.serialized, view, from, to)) return cached.list
+    const list = flatAcl(readAcls(juteReader(bytes, from, to)))
+    if (cache.size === MAX_CACHED_ACLS) cache.clear()
+    if (to - from <= MAX_CACHED_ACL_BYTES) {
+      cache.set(key, { serialized: new DataView(new Uint8Array(bytes.subarray(from, to)).buffer), list })
+    }
+    return list
+  }
+}
+
+/** Hashes 32-bit words. An ACL has at least 4 bytes, and its last word may overlap the previous one. */
+function hash(view: DataView, from: number, to: number): number {
+  let sum = view.getInt32(to - 4, true)
+  for (let at = from; at + 4 < to; at += 4) sum = Math.imul(sum ^ (sum >>> 15) ^ view.getInt32(at, true), 0x1e3779b1)
+  return sum >> 2
+}
+
+function isSame(cachedAcl: DataView, view: DataView, from: number, to: number): boolean {
+  const length = to - from
+  if (cachedAcl.byteLength !== length) return false
+  for (let i = 0; i + 4 < length; i += 4)
+    if (cachedAcl.getInt32(i, true) !== view.getInt32(from + i, true)) return false
+  return cachedAcl.getInt32(length - 4, true) === view.getInt32(to - 4, true)
+}
+
+/** Returns a function that converts the ACL of the reference at `at`; undefined if the table does not define it. */
+export function referencedAcls(table: AclTable): (view: DataView, at: number) => FlatList | null | undefined {
+  const cache = new Map<number | bigint, FlatList | null>()
+  return (view, at) => {
+    const low = view.getInt32(at + 4)
+    const key = view.getInt32(at) === low >> 31 ? low : view.getBigInt64(at)
+    const cached = cache.get(key)
+    if (cached !== undefined) return cached
+    const acl = table.list(BigInt(key))
+    if (acl === undefined) return undefined
+    const list = flatAcl(acl)
+    if (cache.size === MAX_CACHED_ACLS) cache.clear()
+    cache.set(key, list)
+    return list
+  }
+}
 
 export interface ValueOptions extends Redaction {
   /** If false, the `data` column is null. */

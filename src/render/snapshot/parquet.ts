@@ -5,12 +5,11 @@ import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { nodeIndex, STAT } from '../../formats/snapshot/node.ts'
 import { nodeKind, ttlMs } from '../../formats/snapshot/owner.ts'
 import type { NodeDumpBatch, SnapshotDumpPart } from '../../operations/snapshot/dump.ts'
-import { aclColumn, referencedAcls } from '../parquet/acl-column.ts'
 import { BytesColumn } from '../parquet/bytes-column.ts'
 import { Int32Column, Int64Column, timestampColumn } from '../parquet/columns.ts'
 import { LabelColumn } from '../parquet/string-columns.ts'
 import { type ParquetRenderer, parquetTable } from '../parquet/table.ts'
-import { type ValueOptions, valueColumns } from '../parquet/value-columns.ts'
+import { aclColumn, referencedAcls, type ValueOptions, valueColumns } from '../parquet/value-columns.ts'
 
 const ROOT = Buffer.from('/')
 

@@ -2,7 +2,7 @@
 
 import { childPath } from '../../support/znode-path.ts'
 import { subtreeTotals } from '../../tree/tree-index.ts'
-import type { SubtreeSizes } from '../sizes.ts'
+import type { SubtreeSizes } from '../source.ts'
 import type { VisitedZnode } from './sorted-walk.ts'
 
 const PAGE_BITS = 12

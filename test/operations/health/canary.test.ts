@@ -3,8 +3,13 @@ import { once } from 'node:events'
 import { readFileSync, readlinkSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import type { ObservedMember } from '../../../src/net/observe/model.ts'
-import { failureFinding, statusOf, timesOf } from '../../../src/operations/health/canary/judge.ts'
-import { CANARY_LIMITS, canaryLimits } from '../../../src/operations/health/canary/limits.ts'
+import {
+  CANARY_LIMITS,
+  canaryLimits,
+  failureFinding,
+  statusOf,
+  timesOf,
+} from '../../../src/operations/health/canary/judge.ts'
 import { canaryPayload, isFromDeadCanary, PARENT_MARK } from '../../../src/operations/health/canary/note.ts'
 import { type CanaryParent, removeLeftOvers, removeParent } from '../../../src/operations/health/canary/parent.ts'
 import type { CanaryResult } from '../../../src/operations/health/canary/run.ts'

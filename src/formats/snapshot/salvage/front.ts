@@ -12,9 +12,8 @@ import { copyAcls, readAcls } from '../../txnlog/txn/acl.ts'
 import type { AclList } from '../../txnlog/types.ts'
 import { readSnapshotHeader, SNAPSHOT_HEADER_BYTES, SNAPSHOT_MAGIC } from '../header.ts'
 import type { PeekedBytes, SnapshotInput } from '../input.ts'
-import { peekNode } from '../large-node.ts'
 import { AFTER_DATA_BYTES, STAT } from '../node.ts'
-import { nodeEnd, plausiblePath, plausibleStat } from '../plausible.ts'
+import { nodeEnd, peekNode, plausiblePath, plausibleStat } from '../plausible.ts'
 import { SESSION_BYTES } from '../sessions.ts'
 
 /** How a section was read: as stored, with a repaired count, in part, or not at all. */

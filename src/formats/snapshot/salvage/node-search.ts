@@ -4,8 +4,7 @@
  */
 import { textOf } from '../../txnlog/filter.ts'
 import type { SnapshotInput } from '../input.ts'
-import { pathLength, peekNode, plausibleEnd } from '../large-node.ts'
-import { type NodeBounds, plausiblePath } from '../plausible.ts'
+import { type NodeBounds, pathLength, peekNode, plausibleEnd, plausiblePath } from '../plausible.ts'
 import { SNAPSHOT_CHECKSUM_BYTES, TRAILER_BYTES } from '../trailer.ts'
 
 export type MatchKind = 'node' | 'end'

@@ -14,9 +14,8 @@
 import { textOf } from '../../txnlog/filter.ts'
 import type { SnapshotInput } from '../input.ts'
 import { NODE_FLAG, NODE_STOP, ROW, ROW_WORDS, type SnapshotKernel } from '../kernel/kernel.ts'
-import { frameBytes, isPlausibleNode, UNCHECKED_BYTES } from '../large-node.ts'
 import { AFTER_DATA_BYTES } from '../node.ts'
-import { plausiblePath, plausibleStat } from '../plausible.ts'
+import { frameBytes, isPlausibleNode, plausiblePath, plausibleStat, UNCHECKED_BYTES } from '../plausible.ts'
 import { Siblings } from '../siblings.ts'
 import { END_BYTES, type MatchKind, NodeSearch, type NodeSearchOptions } from './node-search.ts'
 

@@ -15,8 +15,7 @@ import type { LiveLog } from '../../log/tail/live-log.ts'
 import { isStandalone, type Listing, type Source } from '../source/source.ts'
 import type { Records } from './chains.ts'
 import { type Claim, type EpochStart, idleLink, linkAt } from './epoch-link.ts'
-import { markAt, openLog, type Run, runsOf } from './records.ts'
-import { Segment } from './segment.ts'
+import { markAt, openLog, type Run, runsOf, Segment } from './records.ts'
 
 /** How long to wait for a running server to finish writing a record that looks damaged. */
 const WRITE_MS = 200

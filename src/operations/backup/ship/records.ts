@@ -1,11 +1,14 @@
-/* Reads the log records of a source as runs of consecutive zxids. */
+/* Reads the log records of a source as runs of consecutive zxids, and collects them into stored logs. */
 
-import { type Mark, treeTag } from '../../../backup/format.ts'
+import { RECORD_OVERHEAD } from '../../../backup/download.ts'
+import { type LogEntry, type Mark, treeTag } from '../../../backup/format.ts'
 import type { Span } from '../../../backup/history.ts'
+import { Upload, type UploadTarget } from '../../../backup/upload.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import type { Kernel } from '../../../formats/kernel/kernel.ts'
 import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { FIELD } from '../../../formats/txnlog/fields.ts'
+import { writeLogHeader } from '../../../formats/txnlog/header.ts'
 import { ANY_JUTE_MAXBUFFER, type RecordBatch, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { isCode } from '../../../support/errors.ts'
 import { sha256 } from '../../../support/sha256.ts'
@@ -69,4 +72,54 @@ export function markAt(batch: RecordBatch, row: number): Mark {
   // Members may encode a body differently, but the leader assigns the session, cxid, zxid, time and type.
   const hash = sha256(bytes.subarray(payload, payload + HASHED_BYTES)).slice(0, 8)
   return { zxid: header.zxid, timeMs: Number(header.timeMs), ...(digest ? { tree: treeTag(digest.value) } : {}), hash }
+}
+
+/** Limits the unneeded data that a restore fetches, and the data that is lost with one damaged object. */
+const MAX_SEGMENT_BYTES = 32 << 20
+
+/** Collects consecutive records into one stored log. */
+export class Segment {
+  readonly #upload: Upload
+  readonly #first: Mark
+  #last: Mark
+  #minMs: number
+  #maxMs: number
+  #largest = 0
+
+  constructor(target: UploadTarget, first: Mark) {
+    this.#upload = new Upload(target, 'log', first.zxid)
+    this.#first = this.#last = first
+    this.#minMs = this.#maxMs = first.timeMs
+  }
+
+  accepts(zxid: bigint): boolean {
+    return zxid === this.#last.zxid + 1n && this.#upload.rawBytes < MAX_SEGMENT_BYTES
+  }
+
+  /** Appends the rows from `from` to `to`, inclusive. */
+  async append(batch: RecordBatch, from: number, to: number): Promise<void> {
+    const { bytes, view, table } = batch
+    let [minMs, maxMs, largest] = [this.#minMs, this.#maxMs, this.#largest]
+    for (let row = from; row <= to; row++) {
+      const at = table[2 * row]! + FIELD.timeMs
+      const timeMs = view.getInt32(at) * 2 ** 32 + view.getUint32(at + 4)
+      minMs = Math.min(minMs, timeMs)
+      maxMs = Math.max(maxMs, timeMs)
+      largest = Math.max(largest, table[2 * row + 1]!)
+    }
+    ;[this.#minMs, this.#maxMs, this.#largest] = [minMs, maxMs, largest]
+    this.#last = markAt(batch, to)
+    if (this.#upload.rawBytes === 0) await this.#upload.write(writeLogHeader())
+    await this.#upload.write(bytes.subarray(table[2 * from], table[2 * to]! + table[2 * to + 1]! + RECORD_OVERHEAD))
+  }
+
+  async end(committed: boolean): Promise<LogEntry> {
+    const object = await this.#upload.end()
+    const times = { minMs: this.#minMs, maxMs: this.#maxMs }
+    return { ...object, largest: this.#largest, first: this.#first, last: this.#last, ...times, committed }
+  }
+
+  abort(): Promise<void> {
+    return this.#upload.abort()
+  }
 }

@@ -14,9 +14,9 @@ import { readEnsemble } from '../../../config/ensemble.ts'
 import { memberDefaults, serversOf } from '../../../config/inventory/from-config.ts'
 import { clientAddresses } from '../../../config/inventory/target.ts'
 import { JOINER_FINDINGS } from '../../../config/joiner/findings.ts'
-import { hostFindings } from '../../../config/joiner/host-settings.ts'
 import {
   completeJoiner,
+  hostFindings,
   type Joiner,
   type JoinerInputs,
   type JoinerPaths,
@@ -39,8 +39,7 @@ import { releaseFor } from '../lint.ts'
 import type { Listing } from './listing.ts'
 import { type GeneratedJoiner, ownFiles, parserRefusal } from './member-files.ts'
 import { DEFAULT_UNIT, homeText, installerOf, nextSteps, serviceFindings, unitOf } from './service.ts'
-import type { Source } from './source.ts'
-import { localSource } from './source.ts'
+import { localSource, type Source } from './source.ts'
 
 export interface JoinerOptions {
   readonly ids: readonly number[]

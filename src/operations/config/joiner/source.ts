@@ -2,10 +2,9 @@
 
 import { dirname, join, resolve } from 'node:path'
 import { readEnsemble } from '../../../config/ensemble.ts'
-import { configsAt } from '../../../config/files/find-configs.ts'
 import { flagSettings, loadMember } from '../../../config/files/load.ts'
 import { modeForCopies } from '../../../config/files/read-by-others.ts'
-import { requireReadable } from '../../../config/files/read-member.ts'
+import { configsAt, requireReadable } from '../../../config/files/read-member.ts'
 import { readBytes } from '../../../config/files/server-view.ts'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { parseProperties } from '../../../config/java/properties.ts'

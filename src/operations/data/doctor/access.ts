@@ -20,8 +20,8 @@ import { ZkopsError } from '../../../support/errors.ts'
 import { extractedArchiveOf } from '../../../support/extracted-archives.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { snapshotBytes } from '../../../tree/needs.ts'
-import type { Trial } from './alternatives.ts'
 import { type DoctorArguments, doctorCommand, SUDO_ZKOPS } from './remedy.ts'
+import type { Trial } from './uncertainty.ts'
 
 export interface AccessOptions {
   /** The name or uid of the server's user. */

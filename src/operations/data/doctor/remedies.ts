@@ -24,6 +24,8 @@ import {
   backupProposal,
   coveredLogProposals,
   createDirectoryCommand,
+  damagedLogs,
+  isShort,
   lowerLimitProposal,
   oversizedRecordProposals,
   quarantineDirectories,
@@ -36,10 +38,10 @@ import {
   repairProposal,
   resyncProposals,
   shellProposal,
+  trailingShortLogs,
   truncateProposals,
 } from './proposals.ts'
 import { withQuarantineLosses } from './quarantine-loss.ts'
-import { damagedLogs, isShort, trailingShortLogs } from './reached.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
 import { isPatchable, isRepairable, readOptions } from './repairable.ts'
 import { forDigestMismatch, forRisks, fromOlderSnapshot } from './risk-remedies.ts'

@@ -10,14 +10,15 @@ import { quoted } from '../../../support/shell-words.ts'
 import { verifyLogs } from '../../log/verify.ts'
 import { restoreTree } from '../member-tree.ts'
 import {
+  isShort,
   quarantineDirectories,
   quarantineShortLogs,
   quarantineSnapshots,
   type RemedyContext,
   resyncProposals,
   shellProposal,
+  trailingShortLogs,
 } from './proposals.ts'
-import { isShort, trailingShortLogs } from './reached.ts'
 import { NOTHING, type Proposal, seedCommand } from './remedy.ts'
 import { isRepairable, readOptions } from './repairable.ts'
 

@@ -2,23 +2,89 @@
  * Applies a repair. New files are written outside version-2, checked by a simulated start, and then swapped in
  * together (change/files/swap-files.ts).
  */
-import { rm, rmdir } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { mkdir, rm, rmdir, symlink, writeFile } from 'node:fs/promises'
+import { basename, dirname, join, resolve } from 'node:path'
 import type { AssertUnchanged } from '../../../change/files/change-lock.ts'
 import { runningServerRefusal } from '../../../change/files/guard.ts'
-import { applySwap, prepareSwap, removeLeftovers } from '../../../change/files/swap-files.ts'
+import { applySwap, type FileChange, prepareSwap, removeLeftovers } from '../../../change/files/swap-files.ts'
 import { type Bundle, UNDO_DIRECTORY, undoCommand } from '../../../change/files/undo-bundle.ts'
 import { removeBundle } from '../../../change/files/undo-files.ts'
+import { listDirectory } from '../../../datadir/startup/listing.ts'
 import { SHORT_LOGS } from '../../../datadir/startup/log-refusals.ts'
+import { type Loss, lossesOf } from '../../../datadir/startup/loss.ts'
+import { predictStart } from '../../../datadir/startup/predict.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
+import { temporaryDirectory, temporaryError } from '../../../io/temporary-directory.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Applied, type Check, LOSES_NOTHING, throwIfRefused } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { warningChecks } from '../access-check.ts'
 import { type DoctorOptions, type Examination, examine, remainingError } from '../doctor/doctor.ts'
-import { highestIntactZxid } from '../doctor/reached.ts'
+import { highestIntactZxid } from '../doctor/proposals.ts'
 import type { RepairContext, RepairPlan } from './plan.ts'
-import { simulate } from './simulate.ts'
+
+export interface SimulationResult {
+  readonly serves: boolean
+  /** The finding code and the file that prevent the start. */
+  readonly reason: string | null
+  readonly file: string | null
+  /** The file name of the loaded snapshot. */
+  readonly snapshot: string | null
+  readonly lastZxid: bigint | null
+  readonly nodes: number
+  readonly losses: readonly Loss[]
+}
+
+/** Simulates a start on the repaired directory, which is staged as a temporary directory of symbolic links. */
+export async function simulate(
+  { serverPaths, settings }: Pick<Examination, 'serverPaths' | 'settings'>,
+  changes: readonly FileChange[],
+  { signal, progress }: RepairContext,
+): Promise<SimulationResult> {
+  const stage = await temporaryDirectory('zkops-repair-')
+  try {
+    const snapshots = join(stage.directory, 'data/version-2')
+    const hasSeparateLogDir = serverPaths.logs !== serverPaths.snapshots
+    const logs = hasSeparateLogDir ? join(stage.directory, 'logs/version-2') : snapshots
+    try {
+      await stageDirectory(serverPaths.snapshots, snapshots, changes)
+      if (hasSeparateLogDir) await stageDirectory(serverPaths.logs, logs, changes)
+    } catch (error) {
+      throw temporaryError(error)
+    }
+    const judgeOptions = { settings, signal, progress }
+    const start = await predictStart({ ...serverPaths, dataDir: dirname(snapshots), snapshots, logs }, judgeOptions)
+    const losses = await lossesOf(start, judgeOptions)
+    return {
+      serves: start.refusal === null,
+      reason: start.refusal?.code ?? null,
+      file: start.refusal?.file === undefined ? null : basename(start.refusal.file),
+      snapshot: start.picked?.snapshot ? basename(start.picked.snapshot.file) : null,
+      lastZxid: start.lastZxid,
+      nodes: start.tree.counts().nodes + 1,
+      losses,
+    }
+  } finally {
+    await stage.remove()
+  }
+}
+
+async function stageDirectory(directory: string, stage: string, changes: readonly FileChange[]): Promise<void> {
+  const { names, state } = listDirectory(directory)
+  // A missing directory stays missing in the staged copy, and an unlistable one appears empty, as it would to a server.
+  if (state === 'there') await mkdir(stage, { recursive: true })
+  else await mkdir(dirname(stage), { recursive: true })
+  const own = changes.filter(({ target }) => dirname(resolve(target)) === resolve(directory))
+  const changed = new Set(own.map(({ target }) => basename(target)))
+  for (const name of names ?? []) {
+    if (!changed.has(name)) await symlink(resolve(directory, name), join(stage, name))
+  }
+  for (const change of own) {
+    const to = join(stage, basename(change.target))
+    if (change.kind === 'put') await symlink(resolve(change.source), to)
+    if (change.kind === 'write') await writeFile(to, change.bytes)
+  }
+}
 
 export interface ApplyOptions extends DoctorOptions {
   /** Receives the examinations before and after the repair, so that the caller need not repeat them. */

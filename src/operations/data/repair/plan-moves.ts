@@ -7,11 +7,11 @@ import type { Loss } from '../../../datadir/startup/loss.ts'
 import { ascending, maxOf } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, refusal, reversibleStep } from '../../../support/change.ts'
 import type { Examination } from '../doctor/doctor.ts'
-import { isShort } from '../doctor/reached.ts'
+import { isShort } from '../doctor/proposals.ts'
 import type { RepairOperation } from '../doctor/remedy.ts'
+import { type SimulationResult, simulate } from './apply.ts'
 import { quarantinedZxids } from './named-zxids.ts'
 import { lossOf, quarantineStep, type RepairContext, type RepairPlan, refusedPlan, type Step } from './plan.ts'
-import { type SimulationResult, simulate } from './simulate.ts'
 
 type MoveOperation = RepairOperation & { readonly kind: 'quarantine' | 'rename' }
 

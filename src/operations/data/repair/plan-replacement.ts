@@ -12,7 +12,7 @@ import { isKind } from '../../../support/errors.ts'
 import { lossAfter, omittedRecords } from '../../log/repair/omitted.ts'
 import { planBuild } from '../../snapshot/build/build.ts'
 import type { Examination } from '../doctor/doctor.ts'
-import { highestIntactZxid } from '../doctor/reached.ts'
+import { highestIntactZxid } from '../doctor/proposals.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
 import { namedZxids } from './named-zxids.ts'
 import {

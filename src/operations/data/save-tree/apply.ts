@@ -1,7 +1,9 @@
 /* Causes snapshots until a simulated start shows that each member's files have what it serves. */
 
+import { randomUUID } from 'node:crypto'
 import { basename } from 'node:path'
 import { filesOf } from '../../../datadir/access/obstacles.ts'
+import { accessOf } from '../../../ensemble/access.ts'
 import type { SessionAccess } from '../../../ensemble/session.ts'
 import {
   isServing,
@@ -12,13 +14,69 @@ import {
 } from '../../../ensemble/stop/forced-snapshot.ts'
 import type { RunningMember } from '../../../ensemble/stop/observe.ts'
 import { judgeStop } from '../../../ensemble/stop/verdict.ts'
+import { overHttpOrHttps } from '../../../net/admin/admin-access.ts'
+import { adminSnapshot } from '../../../net/admin/admin-snapshot.ts'
+import { withSession } from '../../../net/client/session.ts'
+import { noClientPort, sessionEndpoint } from '../../../net/observe/source.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Check } from '../../../support/change.ts'
 import { clock } from '../../../support/clock.ts'
-import { isCode, ZkopsError } from '../../../support/errors.ts'
+import { isCode, isKind, ZkopsError } from '../../../support/errors.ts'
+import { hostPort } from '../../../support/host-port.ts'
 import { loadedBy } from '../doctor/running.ts'
 import { observeMembers, type SaveContext, simulateStart } from './members.ts'
-import { sendFailingWrites } from './trigger.ts'
+
+export const WRITES_PER_SECOND = 10_000
+/** Stays below a follower's share of the default globalOutstandingLimit, at which other clients are throttled. */
+const WINDOW = 200
+const IMPOSSIBLE_VERSION = -2
+const SNAPSHOT_TIMEOUT_MS = 600_000
+
+/** The command needs a login. It does not roll the log, so it cannot replace a deleted one that is still in use. */
+export function allowsAdminSnapshot({ answer, release, survey }: RunningMember, { found }: SaveContext): boolean {
+  const openLogs = survey?.process?.openLogs ?? []
+  const hasLog = openLogs.length > 0 && openLogs.every(({ isDeleted }) => !isDeleted)
+  return hasLog && release.minor >= 9 && answer?.via === 'admin' && found.target.admin?.auth != null
+}
+
+/** A refusal is no failure, because the failing writes remain. */
+export async function requestSnapshot(
+  { observed }: RunningMember,
+  { found, signal, progress }: SaveContext,
+): Promise<void> {
+  const access = await accessOf(found.target)
+  const deadline = performance.now() + SNAPSHOT_TIMEOUT_MS
+  const options = { auth: access.admin?.auth ?? null, routes: access.routes, deadline, signal }
+  try {
+    await overHttpOrHttps(access, (tls) => adminSnapshot({ ...observed.address.admin!, tls }, () => {}, options))
+  } catch (error) {
+    if (!isKind(error, 'server')) throw error
+    progress.step(error.message)
+  }
+}
+
+/** Deletes a znode that does not exist, `count` times. Throws `server.*`. */
+async function sendFailingWrites(
+  { observed }: RunningMember,
+  count: number,
+  access: SessionAccess,
+  signal: AbortSignal,
+): Promise<void> {
+  const at = sessionEndpoint(observed, access.tls)
+  if (at === null) throw noClientPort(observed)
+  const connect = hostPort({ host: observed.address.host, port: at.port })
+  const path = `/zkops-save-tree-${randomUUID().slice(0, 8)}/none`
+  await withSession({ ...access, connect, signal }, async (session) => {
+    const fail = (): Promise<void> =>
+      session.delete(path, IMPOSSIBLE_VERSION).catch((error) => {
+        if (!isCode(error, 'server.no-node')) throw error
+      })
+    for (let sent = 0; sent < count; sent += WINDOW) {
+      const writes = Array.from({ length: Math.min(WINDOW, count - sent) }, fail)
+      await Promise.all([...writes, clock.sleep((1000 * WINDOW) / WRITES_PER_SECOND, signal)])
+    }
+  })
+}
 
 const SETTLE_MS = 1000
 /** The directories and the space are checked again after each batch. */

@@ -8,9 +8,10 @@
 import { localServerOf } from '../../../datadir/local-server.ts'
 import { findTarget, type LiveOptions, type SecretPrompt } from '../../../ensemble/inventory/target.ts'
 import { sessionAccess } from '../../../ensemble/session.ts'
-import { isServing, maxFailedWrites, snapshotRefusal } from '../../../ensemble/stop/forced-snapshot.ts'
+import { isServing, maxFailedWrites, missingStores, snapshotRefusal } from '../../../ensemble/stop/forced-snapshot.ts'
 import type { RunningMember } from '../../../ensemble/stop/observe.ts'
 import { judgeStop, SAVE_TREE, type StopVerdict, stopWarning } from '../../../ensemble/stop/verdict.ts'
+import { isInQuorum } from '../../../net/observe/model.ts'
 import {
   type Applied,
   type Change,
@@ -27,13 +28,56 @@ import {
 } from '../../../support/change.ts'
 import { isCode, isKind, ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { quoted } from '../../../support/shell-words.ts'
 import { warn } from '../../../support/warn.ts'
 import { loadedBy } from '../doctor/running.ts'
-import { forceSnapshots } from './apply.ts'
-import { callerUidOn, createMissing, creationRefusal, missingPaths } from './directories.ts'
+import { allowsAdminSnapshot, forceSnapshots, requestSnapshot, WRITES_PER_SECOND } from './apply.ts'
 import { saveFinding } from './findings.ts'
-import { observeMembers, type SaveContext, simulateStart } from './members.ts'
-import { allowsAdminSnapshot, requestSnapshot, WRITES_PER_SECOND } from './trigger.ts'
+import { hostOf, observeMembers, type SaveContext, simulateStart } from './members.ts'
+
+/* Creates again the directories and the myid that were deleted under a running server. Nothing is overwritten. */
+
+interface MissingPath {
+  readonly path: string
+  readonly command: string
+}
+
+function missingPaths(member: RunningMember): readonly MissingPath[] {
+  const { id, survey, used } = member
+  const directories = missingStores(member).flatMap(({ path, status, store }) => [
+    ...(status === 'missing' ? [{ path, command: `mkdir -p -m 750 ${quoted(path)}` }] : []),
+    { path: store.path, command: `mkdir ${quoted(store.path)}` },
+  ])
+  const myid = survey?.files.myid
+  // Only a member that the user or the server has named gets an id.
+  const isNamed = member.observed.address.id !== null || member.answer?.id === id
+  if (used === undefined || myid?.status !== 'missing' || !isInQuorum(member) || !isNamed) return directories
+  return [...directories, { path: myid.path, command: `echo ${id} >${quoted(myid.path)}` }]
+}
+
+/** Only root and the server's user can create a directory that the server may write to. */
+export function creationRefusal(member: RunningMember, callerUid: number): Refusal | undefined {
+  const uid = member.survey?.process?.uid
+  if (uid !== undefined && (callerUid === uid || callerUid === 0)) return undefined
+  const commands = missingPaths(member).map(({ command }) => command)
+  return refusal(
+    'other-user',
+    `cannot create files for server ${member.id} as uid ${callerUid}. Run "${commands.join(' && ')}" as the server's user on its host, and retry`,
+  )
+}
+
+async function callerUidOn(member: RunningMember, signal: AbortSignal): Promise<number> {
+  return Number.parseInt((await hostOf(member, signal).run('id -u')).stdout.toString(), 10)
+}
+
+/** Throws `stopped.command`. */
+async function createMissing(member: RunningMember, signal: AbortSignal): Promise<void> {
+  const uid = member.survey!.process!.uid!
+  const commands = missingPaths(member).flatMap(({ path, command }) => [command, `chown -h ${uid} ${quoted(path)}`])
+  const { exitCode, problem } = await hostOf(member, signal).run(`(umask 022 && set -C && ${commands.join(' && ')})`)
+  if (exitCode === 0) return
+  throw new ZkopsError('stopped.command', `cannot create the directories of server ${member.id}: ${problem}`)
+}
 
 export interface SaveOptions extends Omit<SaveContext, 'found'> {
   /** The data directory or zoo.cfg of a server on this machine. */

@@ -1,5 +1,6 @@
 /* Turns canary results into findings and an overall status. */
 
+import type { Threshold } from '../../../config/inventory/inventory.ts'
 import { areAllMembersKnown, membersUnknown } from '../../../ensemble/clients/query-all.ts'
 import type { ObservedTarget } from '../../../ensemble/observe-target.ts'
 import { cutOffHint } from '../../../ensemble/outage.ts'
@@ -9,14 +10,49 @@ import type { ObservedMember } from '../../../net/observe/model.ts'
 import { RelayError } from '../../../net/transport.ts'
 import { type Finding, hasError } from '../../../support/finding.ts'
 import type { HealthStatus } from '../judge.ts'
+import { CANARY_THRESHOLDS, type LimitFlags, readLimits } from '../limits.ts'
 import { type Issue, type Limits, severityOf } from '../rule.ts'
 import { MEMBERSHIP_REMEDY, unlistedVotersMessage } from '../rules/membership.ts'
 import { tlsIssues, unreachableIssues } from '../rules/reachability.ts'
 import { type CANARY_FINDINGS, canaryFinding } from './findings.ts'
-import { PERCENTILES } from './limits.ts'
 import type { ParentCleanup } from './parent.ts'
 import { STEPS } from './round.ts'
 import type { CanaryMember, TrialFailure, TrialResult } from './trial.ts'
+
+/*
+ * Canary latency thresholds in milliseconds: `create`, `read`, `watch` and `delete` for a single round, and
+ * `create-p99` etc. with --performance. In the inventory, their names have the prefix `canary-`.
+ */
+
+export const PERCENTILES = ['p50', 'p95', 'p99'] as const
+
+export type Percentile = (typeof PERCENTILES)[number]
+
+const SINGLE_ROUND_LIMITS: Limits = { warn: 500, critical: null }
+
+const PERCENTILE_LIMITS: Readonly<Record<Percentile, Limits>> = {
+  p50: { warn: 50, critical: 200 },
+  p95: { warn: null, critical: null },
+  p99: { warn: 100, critical: 1000 },
+}
+
+export const CANARY_LIMITS: ReadonlyMap<string, Limits> = new Map<string, Limits>([
+  ...STEPS.map((step) => [step, SINGLE_ROUND_LIMITS] as const),
+  ...STEPS.flatMap((step) =>
+    PERCENTILES.map((percentile) => [`${step}-${percentile}`, PERCENTILE_LIMITS[percentile]] as const),
+  ),
+])
+
+/** Throws `usage` as readLimits does. */
+export function canaryLimits(
+  inventory: Readonly<Record<string, Threshold>>,
+  flags: LimitFlags,
+): ReadonlyMap<string, Limits> {
+  const own = Object.entries(inventory).flatMap(([key, threshold]) =>
+    key.startsWith(CANARY_THRESHOLDS) ? [[key.slice(CANARY_THRESHOLDS.length), threshold] as const] : [],
+  )
+  return readLimits(CANARY_LIMITS, own, flags)
+}
 
 type Code = keyof typeof CANARY_FINDINGS
 

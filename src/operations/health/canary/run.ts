@@ -28,6 +28,7 @@ import type { LimitFlags } from '../limits.ts'
 import type { HealthMetric } from '../metrics.ts'
 import type { Limits } from '../rule.ts'
 import {
+  canaryLimits,
   cleanupFindings,
   coverageFindings,
   failureFinding,
@@ -36,7 +37,6 @@ import {
   testedMembers,
   timesOf,
 } from './judge.ts'
-import { canaryLimits } from './limits.ts'
 import { canaryName, canaryParent, type ParentCleanup, removeLeftOvers, removeParent } from './parent.ts'
 import {
   type CanaryMember,

@@ -13,7 +13,7 @@ import { noClientPort, sessionEndpoint } from '../../../net/observe/source.ts'
 import { isKind, ZkopsError } from '../../../support/errors.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import type { Count, NonNegative } from '../../../support/json-types.ts'
-import { PERCENTILES, type Percentile } from './limits.ts'
+import { PERCENTILES, type Percentile } from './judge.ts'
 import { isFailure, type Round, runRound, STEPS, type Step, type Times } from './round.ts'
 
 /** The step `state` means that the member's state ruled out a test. */

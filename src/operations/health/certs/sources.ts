@@ -5,9 +5,8 @@
  * portUnification, any member's file sets sslQuorum (which requires all others to accept TLS), or --quorum-tls is set.
  */
 import { existsSync } from 'node:fs'
-import { configsAt } from '../../../config/files/find-configs.ts'
 import { loadMember } from '../../../config/files/load.ts'
-import { requireReadable } from '../../../config/files/read-member.ts'
+import { configsAt, requireReadable } from '../../../config/files/read-member.ts'
 import type { TargetServer } from '../../../config/inventory/target.ts'
 import { type Member, memberId } from '../../../config/member.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'

@@ -22,12 +22,13 @@ import {
   certificateInput,
   type ForecastInput,
   type ForecastInputs,
+  type Point,
   type SkippedForecast,
   syncForecastInput,
+  trendOf,
   zxidInput,
 } from './forecast.ts'
 import { type SnapshotFigures, snapshotFigures } from './snapshot-figures.ts'
-import { type Point, trendOf } from './trend.ts'
 
 export interface DirectoryOptions extends LayoutOptions, ReadSnapshotOptions {}
 

@@ -4,8 +4,7 @@ import { isStandalone, memberKey, type Overview } from '../../../ensemble/overvi
 import type { TrendPoint } from '../../../ensemble/state/state.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import { HEAP_SHARE, snapshotBytes, syncMs, type TreeSize, treeHeapBytes } from '../../../tree/needs.ts'
-import { type ForecastInput, type SkippedForecast, syncForecastInput } from './forecast.ts'
-import { type Trend, trendOf } from './trend.ts'
+import { type ForecastInput, type SkippedForecast, syncForecastInput, type Trend, trendOf } from './forecast.ts'
 
 export function treeForecasts(overview: Overview, points: readonly TrendPoint[]) {
   const { leader, members, membership } = overview

@@ -11,8 +11,7 @@ import {
   SINGLE_SERVER_UNRESPONSIVE,
   unreachedVoters,
 } from '../../../ensemble/outage.ts'
-import { memberKey } from '../../../ensemble/overview.ts'
-import { neededText } from '../../../ensemble/quorum.ts'
+import { memberKey, neededText } from '../../../ensemble/overview.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { stateOf } from '../../../net/observe/model.ts'
 import { ASK_DIAGNOSE, SET_ASIDE } from '../../../support/advice.ts'

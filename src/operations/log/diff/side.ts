@@ -6,8 +6,7 @@ import {
   openLogs,
   type ReadOptions,
 } from '../../../datadir/read/read-logs.ts'
-import { GAP_CODES } from '../../../datadir/read/zxid-findings.ts'
-import { type Gap, orderCheck } from '../../../datadir/read/zxid-order.ts'
+import { GAP_CODES, type Gap, orderCheck } from '../../../datadir/read/zxid-order.ts'
 import { FIELD } from '../../../formats/txnlog/fields.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import type { Tail } from '../../../formats/txnlog/tail.ts'

@@ -7,18 +7,72 @@
  * is constant unless exact counts are requested.
  */
 
-import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
-import type { TxnFilter } from '../../../formats/txnlog/filter.ts'
+import type { LogBatch, ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
+import { txnAt } from '../../../formats/txnlog/decode.ts'
+import { mainPath, type TxnFilter, textOf } from '../../../formats/txnlog/filter.ts'
+import { isRecordType, opName } from '../../../formats/txnlog/ops.ts'
 import { payloadLimit, timeAt, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { createTally } from '../../../formats/txnlog/tally/create.ts'
 import { BOUNDS, type Tally } from '../../../formats/txnlog/tally/tally.ts'
 import { diskSize } from '../../../io/disk-size.ts'
 import type { Finding } from '../../../support/finding.ts'
+import type { Count } from '../../../support/json-types.ts'
 import { type DumpBatch, type DumpEnd, dumpLogs } from '../dump.ts'
-import { largestRecords } from './largest.ts'
 import { listsOf } from './lists.ts'
 import { isoTime, rateMeter } from './rates.ts'
 import type { StatFile, StatLogResult } from './result.ts'
+
+export interface LargeRecord {
+  readonly file: string
+  readonly offset: Count
+  readonly bytes: Count
+  readonly zxid: bigint
+  readonly type: string
+  /** @description The path of the transaction; for a multi, that of its largest write. */
+  readonly path: string | null
+}
+
+/** Lower than the limit of the other lists, because each record is kept as an object. */
+const MAX_LARGEST = 1000
+
+/** Tracks the `limit` largest records, up to MAX_LARGEST. Earlier records win ties. */
+function largestRecords(limit: number): { add(batch: LogBatch): void; result(): readonly LargeRecord[] } {
+  const wanted = Math.min(limit, MAX_LARGEST)
+  let records: LargeRecord[] = []
+  let minBytes = 0
+  const cut = () => {
+    // The sort is stable, so earlier records stay first.
+    records = records.sort((a, b) => b.bytes - a.bytes).slice(0, wanted)
+    minBytes = records[wanted - 1]?.bytes ?? 0
+  }
+  return {
+    add(batch) {
+      const { table, count } = batch
+      for (let row = 0; row < count; row++) {
+        if (table[2 * row + 1]! + 13 <= minBytes) continue
+        records.push(largeRecord(batch, row))
+        if (records.length >= 2 * wanted + 64) cut()
+      }
+    },
+    result() {
+      cut()
+      return records
+    },
+  }
+}
+
+function largeRecord(batch: LogBatch, row: number): LargeRecord {
+  const { header, body } = txnAt(batch, row)
+  const path = mainPath(body)
+  return {
+    file: batch.log.file,
+    offset: batch.table[2 * row]! + batch.base,
+    bytes: batch.table[2 * row + 1]! + 13,
+    zxid: zxidAt(batch, row),
+    type: isRecordType(header.type) ? opName(header.type)! : 'unknown',
+    path: path === null ? null : textOf(path),
+  }
+}
 
 export interface StatLogOptions extends ReadLogsOptions {
   readonly filter: TxnFilter

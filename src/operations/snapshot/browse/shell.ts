@@ -8,8 +8,7 @@ import { type DiskUsage, diskUsage, TOP } from '../../../znodes/disk-usage.ts'
 import { findZnodes } from '../../../znodes/find.ts'
 import { type Listing, listChildren, type TreeBranch, treeBelow, znodeAt } from '../../../znodes/listing.ts'
 import type { OfflineTree } from '../../../znodes/offline.ts'
-import { childrenOf } from '../../../znodes/sizes.ts'
-import type { Znode } from '../../../znodes/source.ts'
+import { childrenOf, type Znode } from '../../../znodes/source.ts'
 import { type ValueAt, valueAt } from '../../../znodes/value.ts'
 
 export type ShellResult =

@@ -5,7 +5,7 @@
 
 import { openSalvage } from '../../../datadir/salvage-source.ts'
 import type { SnapshotFile } from '../../../datadir/snapshot-files.ts'
-import { nodePieces } from '../../../datadir/write/node-pieces.ts'
+import { nodePieces } from '../../../datadir/write/tree-bytes.ts'
 import { acquireKernel, releaseKernel } from '../../../formats/snapshot/kernel/pool.ts'
 import { AFTER_DATA_BYTES } from '../../../formats/snapshot/node.ts'
 import type { LostRange, NodeRun } from '../../../formats/snapshot/salvage/node-survey.ts'

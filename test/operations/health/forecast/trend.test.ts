@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
-import { forecastOf } from '../../../../src/operations/health/forecast/forecast.ts'
-import { cumulativeTransactions, trendOf } from '../../../../src/operations/health/forecast/trend.ts'
+import { cumulativeTransactions, forecastOf, trendOf } from '../../../../src/operations/health/forecast/forecast.ts'
 import { snapshotBytes, syncMs, treeHeapBytes } from '../../../../src/tree/needs.ts'
 
 const DAY = 86_400_000
