@@ -77,7 +77,7 @@ export async function replaceData(members: Members, replacement: Replacement, wo
     phase(
       'put',
       name,
-      `move the snapshots and logs into ${UNDO_DIRECTORY} on their disks, and put ${stage ? 'the staged tree' : replacement.detail} there`,
+      `${stage ? 'the staged tree' : replacement.detail}; the old files go into ${UNDO_DIRECTORY} on their disks`,
       put,
     ),
   ]

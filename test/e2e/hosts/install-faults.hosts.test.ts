@@ -68,11 +68,11 @@ describeInFull('--install', () => {
     await type(`grep -rlF -e hunter2 -e '${digest}' ssh.log .local/state`, 1)
   })
 
-  test('a killed restore continues or aborts, and a killed recovery continues and is undone', LIMIT, async () => {
+  test('a killed restore continues or aborts', LIMIT, async () => {
     await using ensemble = await deployEnsemble({ inventory: { backup: { repo: 'backups' } } })
-    const { operator, network, host, starts } = ensemble
+    const { operator, host, starts } = ensemble
     await shareSshConnections(ensemble)
-    const { type, killedAfter, undo, servers } = operatorShell(operator)
+    const { type, killedAfter, undo } = operatorShell(operator)
     const value = async () => (await type('zkops znode get /app')).trim()
     await type('zkops znode create /app good --execute && zkops backup create --ensemble prod')
     await type('zkops znode set /app bad --execute')
@@ -80,7 +80,7 @@ describeInFull('--install', () => {
 
     const restore = 'backup restore --ensemble prod --install --confirm prod'
     const abort = 'data undo --ensemble prod --confirm prod'
-    await type('zkops backup restore --ensemble prod --install --execute', 5)
+    await type('zkops backup restore --ensemble prod --install --execute', 2)
     await host(3).must('chmod -x /usr/bin/sudo')
     expect(await type(`zkops ${restore} --execute`, 5)).toMatch(/every voter .* server 3 \(zk3\)/)
     await host(3).must('chmod 4755 /usr/bin/sudo')
@@ -95,7 +95,14 @@ describeInFull('--install', () => {
     expect(await value()).toBe('good')
     await undo(restored, '--execute')
     expect(await value()).toBe('bad')
+  })
 
+  test('a killed recovery continues, and is undone', LIMIT, async () => {
+    await using ensemble = await deployEnsemble()
+    const { operator, network, host } = ensemble
+    await shareSshConnections(ensemble)
+    const { type, killedAfter, undo, servers } = operatorShell(operator)
+    await type('zkops znode create /app kept --execute')
     const recover = 'recover apply --member 1 --server 11=zk1 14=zk4 15=zk5 --install --confirm prod'
     expect(await type(`zkops ${recover} --execute`, 5)).toContain('the quorum is not lost')
     await type('ssh -O exit zk2; ssh -O exit zk3')
@@ -106,7 +113,7 @@ describeInFull('--install', () => {
     const before = await files()
     for (const text of [STOP, SCRIPT, START]) await killedAfter(recover, text)
     const recovered = await type(`zkops ${recover} --execute`)
-    expect([await value(), await servers()]).toEqual(['bad', ['11=zk1', '14=zk4', '15=zk5']])
+    expect([await type('zkops znode get /app'), await servers()]).toEqual(['kept', ['11=zk1', '14=zk4', '15=zk5']])
     await undo(recovered)
     expect([await files(), await servers()]).toEqual([before, ['1=zk1', '2=zk2', '3=zk3']])
   })

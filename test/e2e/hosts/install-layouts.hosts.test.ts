@@ -1,10 +1,11 @@
-/* --install and the install scripts on ensembles that zkops did not create. systemd and Docker are stand-ins. */
+/* --install and the install scripts on other layouts than the generated one. systemd and Docker are stand-ins. */
 import { expect, test } from 'vitest'
 import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
 import { CLIENT_STORES, INVENTORY_TLS, installClientStores, SECURE_PORT } from '../../helpers/hosts/client-tls.ts'
 import { deployDocker, shareSshConnections } from '../../helpers/hosts/containers.ts'
 import { emptyHost, operatorShell } from '../../helpers/hosts/empty-hosts.ts'
 import { deployEnsemble } from '../../helpers/hosts/ensemble.ts'
+import { startNetwork } from '../../helpers/hosts/network.ts'
 import { serving } from '../../helpers/hosts/server.ts'
 import { describeInFull } from '../../helpers/hosts/suite.ts'
 
@@ -19,6 +20,22 @@ async function withMistake(ensemble) {
   await shell.type('zkops znode set /app bad --execute')
   return { ...shell, value: async (flags = '') => (await shell.type(`zkops znode get /app ${flags}`)).trim() }
 }
+
+describeInFull('members that share a host', () => {
+  test('get their own directories and units', LIMIT, async () => {
+    await using network = await startNetwork()
+    const [operator, zk1] = [await network.start('operator'), await emptyHost(network, 1)]
+    const { type } = operatorShell(operator)
+    const portsOf = (id) => ({ quorum: 2880 + id, election: 3880 + id, client: 2180 + id })
+    const servers = [1, 2, 3].map((id) => ({ id, host: 'zk1', ports: portsOf(id) }))
+    const prod = { exec: 'ssh {host} sudo -n sh -c {command}', servers }
+    await operator.write('zkops.yaml', JSON.stringify({ ensembles: { prod } }), 'admin')
+    await type('umask 077; echo secret >password')
+    await type('zkops config generate --profile dev --inventory zkops.yaml --password-file password --install --execute')
+    await type("zkops reconfig add 'server.4=zk1:2884:3884;2184' --install --execute")
+    expect(await zk1.must('systemctl is-enabled zookeeper-4; pgrep -c java')).toBe('enabled\n4\n')
+  })
+})
 
 describeInFull('an adopted ensemble', () => {
   test('is restored in running and stopped containers, but gets no new one', LIMIT, async () => {

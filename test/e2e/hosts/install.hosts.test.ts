@@ -67,9 +67,8 @@ describeOnHosts.each(Object.entries(LAYOUTS).slice(FULL ? 0 : 1))('--install on 
     expect(await valueOn(5)).toBe('good')
     await undo(restored, '--execute')
     expect(await valueOn(4)).toBe('bad')
-    expect(
-      await type('zkops backup create --ensemble prod >/dev/null && zkops snapshot cat --repo backups /app'),
-    ).toContain('bad')
+    await type('zkops backup create --ensemble prod && zkops backup restore --repo backups --output latest --execute')
+    expect(await type('zkops snapshot cat latest /app')).toContain('bad')
 
     await type('ssh -O exit zk4; ssh -O exit zk5')
     for (const id of [4, 5]) await network.destroy(zk[id])

@@ -5,7 +5,7 @@ import { absentRefusal, siteRefusal, unheldRefusal } from '../../../src/operatio
 import { fenceRefusal } from '../../../src/operations/recover/install.ts'
 import { LOSES_NOTHING } from '../../../src/support/change.ts'
 import { NEEDS, newHost } from '../../helpers/builders/new-host.ts'
-import { list, surveyedMember } from '../../helpers/builders/preflight-member.ts'
+import { list, listing, surveyedMember } from '../../helpers/builders/preflight-member.ts'
 
 const executor = (id, exec = 'ssh {host}') => ({ id, host: `zk${id}`, exec })
 
@@ -67,14 +67,14 @@ test('a restore needs every voter, and held pods', () => {
 })
 
 test.each([
-  [undefined, site(2), [1, 2, 3]],
-  ['refused.wrong-member', site(2, { identity: 'host 1' }), [1, 2, 3]],
-  ['refused.wrong-member', site(2), [7, 8, 9]],
-  ['refused.executor', site(2, {}, { problem: 'stat is missing' }), [1, 2, 3]],
-  ['refused.busy', site(2, {}, { lockedBy: 7 }), [1, 2, 3]],
-  ['refused.no-executor', { ...site(2), service: undefined }, [1, 2, 3]],
-])('replacing the data of a member gives %s', (code, member, ids) => {
-  expect(siteRefusal(member, [site(1), member], list(ids))?.code).toBe(code)
+  [undefined, site(2)],
+  ['refused.wrong-member', site(2, { identity: 'host 1' })],
+  ['refused.wrong-member', site(2, surveyedMember(2, listing(1, 2, 3).replaceAll(':2888', 'x:2999')).survey)],
+  ['refused.executor', site(2, {}, { problem: 'stat is missing' })],
+  ['refused.busy', site(2, {}, { lockedBy: 7 })],
+  ['refused.no-executor', { ...site(2), service: undefined }],
+])('replacing the data of a member gives %s', (code, member) => {
+  expect(siteRefusal(member, [site(1), member], list([1, 2, 3]))?.code).toBe(code)
 })
 
 test('a member needs the space and the settings for the restored tree', () => {
