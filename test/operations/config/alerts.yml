@@ -314,7 +314,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: "critical", ensemble: "orders", member: "1" }
             exp_annotations:
-              description: "Restart the member while the others are serving."
+              description: "Run zkops diagnose --collect for the cause and the steps."
               summary: "A thread of member 1 of orders died; the server may accept connections without serving them."
       - eval_time: 30m
         alertname: ZooKeeperDigestsDiffer

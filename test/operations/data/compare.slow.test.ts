@@ -308,7 +308,7 @@ test.each([
     { code, severity: 'info', message: expect.stringContaining('different times') },
   ])
   expect(result.truth).toBe(directories.at(-1))
-  expect(dataCompareText(result, PLAIN)).not.toMatch(/wipe|never committed|save/)
+  expect(dataCompareText(result, PLAIN)).not.toMatch(/wipe|resync it|never committed|save/)
 })
 
 test('no wipe is advised for a wrong winner with the same tree, and no observer is proposed as leader', async () => {
@@ -317,7 +317,7 @@ test('no wipe is advised for a wrong winner with the same tree, and no observer 
   for (const count of [3, 4]) {
     const { findings } = await compareData({ ...options, directories: directories.slice(0, count), trees: false })
     const { remedy } = findings.find(({ code }) => code === 'compare.wrong-winner')!
-    expect([/wipe/.test(remedy!), /is the leader/.test(remedy!)]).toEqual([false, count === 3])
+    expect([/wipe|resync it/.test(remedy!), /is the leader/.test(remedy!)]).toEqual([false, count === 3])
   }
 })
 
