@@ -1,4 +1,4 @@
-import { nodeKind } from '../formats/snapshot/owner.ts'
+import { nodeKind } from '../formats/snapshot/node.ts'
 import { distinctBy } from '../support/group.ts'
 import { childPath } from '../support/znode-path.ts'
 import { levelsOf, type TreeShape, type Znode } from '../znodes/source.ts'

@@ -2,7 +2,7 @@
  * Collects the directories that may contain an application, in one pass over a subtree. It compares raw bytes and
  * allocates nothing for other znodes, so that a large tree without applications costs little more than loading it.
  */
-import { nodeKind } from '../formats/snapshot/owner.ts'
+import { nodeKind } from '../formats/snapshot/node.ts'
 import { baseName, childPath, parentPath } from '../support/znode-path.ts'
 import { levelsOf, type Skip, type TreeShape, type TreeSource } from '../znodes/source.ts'
 import { type ValueReader, valueReader } from './application.ts'

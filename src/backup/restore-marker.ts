@@ -1,6 +1,6 @@
 /* The file that `backup restore` and `snapshot build` leave next to `myid`, so that later backups of the directory start a new timeline. */
 
-import { MARKER_NAME } from '../datadir/resolve/unused-restore.ts'
+import { MARKER_NAME } from '../datadir/resolve/stores.ts'
 import { isCode } from '../support/errors.ts'
 import { sha256 } from '../support/sha256.ts'
 import { decodeDocument, encodeDocument } from './format.ts'

@@ -1,6 +1,6 @@
 /* Turns a point in time into a zxid of the committed history, or explains why it cannot be restored. */
 import type { DeletionSearch } from '../datadir/history/last-deletion.ts'
-import { disambiguate, type ResolvedPointInTime } from '../datadir/read/resolve-point-in-time.ts'
+import { disambiguate, type ResolvedPointInTime } from '../datadir/read/find-point-in-time.ts'
 import { counterOf } from '../formats/zxid.ts'
 import { hex64 } from '../support/bigint.ts'
 import { ZkopsError } from '../support/errors.ts'

@@ -1,5 +1,5 @@
 /* Finds the last transaction at or before a time. */
-import { FIELD } from '../formats/txnlog/fields.ts'
+import { FIELD } from '../formats/txnlog/ops.ts'
 import { counterOf, epochOf } from '../formats/zxid.ts'
 import { ascending, maxOf } from '../support/bigint.ts'
 import { isKind } from '../support/errors.ts'

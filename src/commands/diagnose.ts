@@ -10,7 +10,7 @@ import type { CollectedBundle } from '../operations/diagnose/collect/collect.ts'
 import { diagnoseIncident } from '../operations/diagnose/diagnose.ts'
 import type { DiagnoseResult } from '../operations/diagnose/result.ts'
 import { diagnoseText } from '../render/diagnose/text.ts'
-import { parseTimeZone } from '../support/time-zone.ts'
+import { parseTimeZone } from '../support/time.ts'
 
 const { config: _, ...CONNECTION } = LIVE
 

@@ -5,7 +5,7 @@
 import { fstatSync, readSync } from 'node:fs'
 import { withQuietFile } from '../io/quiet-open.ts'
 import { systemErrorCode } from '../support/errors.ts'
-import type { SnapshotFile } from './snapshot-files.ts'
+import type { SnapshotFile } from './data-files.ts'
 
 /** Why a server skips a snapshot without reading it: the check fails, or the file cannot be opened. */
 export interface SkipReason {

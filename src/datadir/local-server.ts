@@ -2,7 +2,7 @@
 import { readlinkSync } from 'node:fs'
 import { isAbsolute, resolve } from 'node:path'
 import { attempt, attemptUnless, ZkopsError } from '../support/errors.ts'
-import { rootOf } from './log-files.ts'
+import { rootOf } from './data-files.ts'
 import { configuredPaths } from './resolve/configs.ts'
 import { isSamePath } from './resolve/stores.ts'
 import { serverProcesses } from './server-process.ts'

@@ -4,8 +4,8 @@
  */
 import type { FileHandle } from 'node:fs/promises'
 import { adler32 } from '../formats/checksum/adler32.ts'
-import { FIELD } from '../formats/txnlog/fields.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, readLogHeader } from '../formats/txnlog/header.ts'
+import { FIELD } from '../formats/txnlog/ops.ts'
 import { openQuietly } from '../io/quiet-open.ts'
 import { fileError, throwFileError } from '../support/errors.ts'
 

@@ -2,7 +2,7 @@
 
 import { join, resolve } from 'node:path'
 import { textOrEmpty } from '../support/text-or-empty.ts'
-import { isDirectory, rootOf, versionDirectoryIn } from './log-files.ts'
+import { isDirectory, rootOf, versionDirectoryIn } from './data-files.ts'
 
 export interface MemberFiles {
   /** Null if the file is missing or is not a number. */

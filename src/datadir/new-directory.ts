@@ -10,7 +10,7 @@ import { writeFully } from '../io/pieces.ts'
 import { syncDirectory } from '../io/replace-file.ts'
 import { isKind, systemErrorCode, writeFailure, ZkopsError } from '../support/errors.ts'
 import { warn } from '../support/warn.ts'
-import { rootOf } from './log-files.ts'
+import { rootOf } from './data-files.ts'
 import { abandonedStaging, discardStaging, foreignEntries, moveUp, newStagingPath } from './staging.ts'
 import { obstacle, resolveRealPath } from './target-checks.ts'
 

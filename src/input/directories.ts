@@ -1,8 +1,8 @@
 /* The part of `openInput` that needs the resolver. */
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
+import { isDirectory, rootOf, versionDirectoryIn } from '../datadir/data-files.ts'
 import { isRepository } from '../datadir/file-kind.ts'
-import { isDirectory, rootOf, versionDirectoryIn } from '../datadir/log-files.ts'
 import type { ReadLogsOptions } from '../datadir/read/read-logs.ts'
 import type { DataInput, DataLocation } from '../datadir/resolve/input.ts'
 import { type Layout, type LayoutOptions, namedConfig, resolveLayout } from '../datadir/resolve/layout.ts'

@@ -1,6 +1,6 @@
 /* Reads a log in overlapping windows of constant size. */
 import type { Read } from '../io/pieces.ts'
-import type { TimeZone } from '../support/time-zone.ts'
+import type { TimeZone } from '../support/time.ts'
 import type { EventStore, Stream } from './events.ts'
 import { Prefixes } from './prefixes.ts'
 import { Scanner } from './scanner.ts'

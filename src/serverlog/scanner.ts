@@ -4,7 +4,7 @@
  * Lines that contain neither a rule's literal nor a warning, error or exception keyword are only counted. For all
  * others, the scanner finds the enclosing record and passes its first matching rule to the tracker of its origin.
  */
-import { instantsAt, type TimeZone } from '../support/time-zone.ts'
+import { instantsAt, type TimeZone } from '../support/time.ts'
 import type { EventStore, Stream } from './events.ts'
 import { detachedCopy, type Match, recordLines } from './evidence.ts'
 import { isContinuation, type LogLine } from './layout.ts'

@@ -14,7 +14,7 @@
  * 6. undigested-history: the transactions before the first digest had none (an upgrade from 3.5, digests disabled).
  */
 
-import { nodeKind } from '../formats/snapshot/owner.ts'
+import { nodeKind } from '../formats/snapshot/node.ts'
 import { CHARSET, type Charset, type TreeKernel } from './kernel/tree-kernel.ts'
 
 export type MismatchCause =

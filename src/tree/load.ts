@@ -13,8 +13,7 @@
  */
 import { FormatError } from '../formats/errors.ts'
 import { juteWriter } from '../formats/jute/writer.ts'
-import { FIRST_FREE } from '../formats/kernel/kernel.ts'
-import { CHUNK_BYTES, type ReadBytes, Window } from '../formats/kernel/window.ts'
+import { CHUNK_BYTES, FIRST_FREE, type ReadBytes, Window } from '../formats/kernel/kernel.ts'
 import { SNAPSHOT_MAGIC } from '../formats/snapshot/header.ts'
 import type { DigestBlock } from '../formats/snapshot/trailer.ts'
 import { encodeAcls } from '../formats/txnlog/txn/acl.ts'

@@ -4,7 +4,7 @@
  */
 import { createContext, Script } from 'node:vm'
 import { aclPattern, byReference } from '../formats/snapshot/filter.ts'
-import { NODE_KINDS, type NodeKind, nodeKind } from '../formats/snapshot/owner.ts'
+import { NODE_KINDS, type NodeKind, nodeKind } from '../formats/snapshot/node.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
 import { checkAmbiguousId } from '../support/id64.ts'

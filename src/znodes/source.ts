@@ -1,7 +1,7 @@
 /* A tree of znodes that is read by path: offline from a snapshot and logs, or live from a server. */
 
 import type { AclTable } from '../formats/snapshot/acls.ts'
-import { type NodeKind, nodeKind, ttlMs } from '../formats/snapshot/owner.ts'
+import { type NodeKind, nodeKind, ttlMs } from '../formats/snapshot/node.ts'
 import type { ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
 import type { Stat } from '../tree/kernel/tree-kernel.ts'

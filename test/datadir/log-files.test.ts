@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { findLogs } from '../../src/datadir/log-files.ts'
+import { findLogs } from '../../src/datadir/data-files.ts'
 import { strayKind, zxidFromName } from '../../src/datadir/names.ts'
 import { create, log } from '../helpers/builders/log.ts'
 

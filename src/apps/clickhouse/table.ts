@@ -5,12 +5,11 @@ import type { Count } from '../../support/json-types.ts'
 import { ageAt, bytesOf, type Context, type Value } from '../application.ts'
 import type { TreeNode } from '../node.ts'
 import { Report } from '../report.ts'
-import { checkTable } from './checks.ts'
+import { checkRejections, checkTable } from './checks.ts'
 import { type CounterBehind, confirmCounters, suspectCounters } from './counters.ts'
 import { sequenceName, sequenceNumbers } from './formats.ts'
 import { TABLE_CHILDREN, type TableLayout, type TableNodes } from './layout.ts'
 import { MAX_CLEANUP_DELAY_MS, MAX_CONSUMED_ENTRIES, MUTATION_STALL_MS } from './limits.ts'
-import { checkRejections } from './rejections.ts'
 import {
   hasBacklog,
   type Logs,

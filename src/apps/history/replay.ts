@@ -1,9 +1,9 @@
 /* Replays transactions on the few znodes that trackers select. Memory use depends on how many exist at a time. */
 
 import { sessionEnd } from '../../datadir/history/znode-events.ts'
-import { nodeKind } from '../../formats/snapshot/owner.ts'
-import { appliedOps } from '../../formats/txnlog/applied.ts'
+import { nodeKind } from '../../formats/snapshot/node.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
+import { appliedOps } from '../../formats/txnlog/ops.ts'
 import type { Txn, TxnBody } from '../../formats/txnlog/types.ts'
 import { getOrInsert } from '../../support/group.ts'
 import type { TreeSource } from '../../znodes/source.ts'

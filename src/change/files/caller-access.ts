@@ -1,8 +1,8 @@
 /* Refuses, while it is planned, a change to a data directory that the user of zkops could not apply. */
 
 import { dirname, join } from 'node:path'
+import { rootOf } from '../../datadir/data-files.ts'
 import { purgeAdvice } from '../../datadir/disk-full.ts'
-import { rootOf } from '../../datadir/log-files.ts'
 import { outputRefusal } from '../../datadir/output-refusal.ts'
 import { statOf } from '../../datadir/resolve/stores.ts'
 import { allocatedBytesOf } from '../../io/disk-size.ts'

@@ -36,13 +36,13 @@ import {
   bundleId,
   bundleText,
   LEFTOVER,
+  mayBeChanged,
   PARTIAL_BUNDLE,
   rootOfBundle,
   UNDO_DIRECTORY,
   UNWRITABLE_HINT,
   undoCommand,
 } from './undo-bundle.ts'
-import { mayBeChanged } from './undo-paths.ts'
 import { contentOf, entryState, listOtherFiles, lstatOf, sameContent } from './undo-state.ts'
 
 export type FileChange =

@@ -6,7 +6,7 @@
 import { readdir, realpath, stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { rootOf } from '../../datadir/log-files.ts'
+import { rootOf } from '../../datadir/data-files.ts'
 import { visibilityLimit } from '../../datadir/process-visibility.ts'
 import { namedConfig } from '../../datadir/resolve/layout.ts'
 import { CONFIGS_NEARBY, clientPorts, isAnotherServer } from '../../datadir/running-server.ts'

@@ -1,15 +1,41 @@
 /* Runs the commands that stop and start a member, and waits for their effect. */
-import { CutShortError, type MemberAction } from '../../ensemble/member-actions.ts'
+import type { TargetServer } from '../../config/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
+import { CutShortError, type MemberAction, type MemberActions } from '../../ensemble/member-actions.ts'
 import { routesOf } from '../../ensemble/routes.ts'
 import { isListening } from '../../net/listening.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
+import type { Finding } from '../../support/finding.ts'
 import { isRunning } from '../../support/process-identity.ts'
-import type { RestartEnv, RestartWork } from './env.ts'
+import type { Progress } from '../../support/progress.ts'
 import { watchStart } from './failed-start.ts'
 import { waitForRejoin } from './rejoin.ts'
 import { hasRestarted, type Trace, traceOf } from './trace.ts'
-import { actionMember, type RollMember, type RollView } from './view.ts'
+import { actionMember, type Observer, type RollMember, type RollView } from './view.ts'
+
+/* What a change needs to stop and start members. Rolls and the changes to a member's files share it. */
+
+export type LoggedCause = Finding & { readonly excerpt?: string | undefined }
+
+export interface RestartEnv {
+  readonly found: FoundTarget
+  readonly observer: Observer
+  readonly actions: MemberActions
+  readonly waitMs: number
+  readonly accept: readonly string[]
+  readonly signal: AbortSignal
+  /** Diagnoses what the server has logged since a failed start. */
+  loggedCause(server: TargetServer, sinceMs: number, signal: AbortSignal): Promise<LoggedCause | undefined>
+}
+
+export interface RestartWork extends RestartEnv {
+  readonly progress: Progress
+  /** Replaces `waitMs` for a member whose host reboots. */
+  readonly bootMs: number
+  /** Restarted members may be unable to rejoin until a quorum of them has been restarted. */
+  readonly outage: boolean
+}
 
 const PORT_MS = 100
 

@@ -2,7 +2,7 @@
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { clock } from '../../support/clock.ts'
 import { nullOnFailure } from '../../support/errors.ts'
-import type { LoggedCause, RestartEnv } from './env.ts'
+import type { LoggedCause, RestartEnv } from './commands.ts'
 import { surveyOf } from './survey.ts'
 import type { RollMember } from './view.ts'
 

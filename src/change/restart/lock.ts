@@ -8,7 +8,7 @@ import { type HeldSession, holdSession } from '../../ensemble/held-session.ts'
 import { type Check, type Refusal, refusal } from '../../support/change.ts'
 import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { type HeldLock, holderText, isStaleHolder, LOCK_PATH, lockHolder } from '../ensemble/lock-znode.ts'
-import type { RestartEnv } from './env.ts'
+import type { RestartEnv } from './commands.ts'
 import { rollAccess } from './login.ts'
 
 /** Long enough for an election, and for the restart of the member that the session is connected to. */

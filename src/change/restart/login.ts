@@ -5,7 +5,7 @@ import { type Session, withSession } from '../../net/client/session.ts'
 import { noClientPort, sessionEndpoint } from '../../net/observe/source.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
-import type { RestartEnv } from './env.ts'
+import type { RestartEnv } from './commands.ts'
 import type { RollMember } from './view.ts'
 
 /** The credentials of the target. A roll does not prompt for a password. */

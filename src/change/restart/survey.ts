@@ -3,7 +3,7 @@ import { isLocalHost } from '../../ensemble/member-host.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { type SurveyOptions, surveyHost, surveyOrFailure } from '../../ensemble/survey/survey.ts'
 import { serverFiles } from '../../sandbox/files.ts'
-import type { RestartEnv } from './env.ts'
+import type { RestartEnv } from './commands.ts'
 import { actionMember, type RollMember } from './view.ts'
 
 /** Returns undefined if the member's host is inaccessible. If the survey fails partway, the result is partial. */

@@ -13,11 +13,11 @@ import type { RateLimiter } from '../../support/rate-limit.ts'
 import { childPath } from '../../support/znode-path.ts'
 import { OPEN } from './acl.ts'
 import type { Connection } from './connection.ts'
-import type { Advance, CounterPlan } from './counter-plan.ts'
+import type { Advance, CounterPlan } from './edits.ts'
 import { type Conflict, pathsOf, record, type Tally, tally, tallyCheck, tallyText } from './model.ts'
 import { batchesOf, readStats } from './read.ts'
 import { counterOf } from './sequence.ts'
-import { MAX_CONNECTION_FAILURES, PACKET_SHARE } from './write-batches.ts'
+import { MAX_CONNECTION_FAILURES, PACKET_SHARE } from './writer.ts'
 
 /** The size of a pair in a request or a transaction, without the two copies of the parent's path. */
 export const PAIR_BYTES = 96

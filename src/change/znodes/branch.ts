@@ -3,7 +3,6 @@ import { isWithin, parentPath } from '../../support/znode-path.ts'
 import type { Access } from './access.ts'
 import { isMasked, PERM } from './acl.ts'
 import type { Connection } from './connection.ts'
-import { MAX_INFERRED_SEQUENCE } from './counter-plan.ts'
 import {
   dataToBase64,
   type Edit,
@@ -11,6 +10,7 @@ import {
   type ExpectedState,
   expectedStateOf,
   expectedStateOfNew,
+  MAX_INFERRED_SEQUENCE,
   requestBytes,
 } from './edits.ts'
 import { type Acl, type Content, type FoundZnode, isEphemeral, isFound, type LiveZnode, record } from './model.ts'

@@ -2,9 +2,98 @@
 
 import { createHash } from 'node:crypto'
 import { hex64 } from '../../support/bigint.ts'
-import { CounterPlan } from './counter-plan.ts'
 import { type Acl, type Content, type FoundZnode, record, type Tally, tally } from './model.ts'
+import type { SavedCounter } from './sequence.ts'
 import { createSpool, jsonItems, type Spool } from './spool.ts'
+
+/** The maximum number of create-and-delete pairs that one change sends. */
+export const MAX_PAIRS = 2_000_000
+
+/** A counter is not inferred from a child's name alone if the sequence number is higher than this. */
+export const MAX_INFERRED_SEQUENCE = 1_000_000
+
+export interface CounterGap {
+  readonly path: string
+  /** The counter after the other writes of the change. */
+  readonly counter: number
+  /** The value that the counter must reach. */
+  readonly wanted: number
+}
+
+export interface Advance extends CounterGap {
+  /** The change creates the znode. */
+  readonly isNew: boolean
+  /** A container or TTL znode, which a server may remove at any time while it has no children. */
+  readonly expires: boolean
+}
+
+export interface Parent extends Omit<Advance, 'wanted'> {
+  /** Undefined if the change does not restore the znode itself. */
+  readonly saved: SavedCounter | undefined
+  /** The highest sequence number in the names of its created or restored children, or -1. */
+  readonly highest: number
+  /** The highest such number of a restored child that is below `MAX_INFERRED_SEQUENCE`, or -1. */
+  readonly trusted: number
+}
+
+export class CounterPlan {
+  readonly advances: Tally<Advance> = tally()
+  /** Counters that are left too low with the user's consent. */
+  readonly accepted: Tally<CounterGap> = tally()
+  /** Counters that are too low, under an ACL that does not let the caller advance them. */
+  readonly denied: Tally<CounterGap> = tally()
+  /** Restored znodes whose counter the source does not record. */
+  readonly unknown: Tally<string> = tally()
+  /** Parents whose counter ends at or below the number in the name of a restored child. */
+  readonly collisions: Tally<{ readonly path: string; readonly counter: number; readonly highest: number }> = tally()
+  pairs = 0
+  /** The total length of the parent paths over all pairs. */
+  pathBytes = 0
+  largest: Advance | undefined
+  /** Whether a counter of an existing znode is advanced, which no undo can revert. */
+  isPermanent = false
+  private readonly spool = createSpool()
+  private readonly isAccepted: boolean
+
+  constructor(isAccepted: boolean) {
+    this.isAccepted = isAccepted
+  }
+
+  /** Examines a znode after its last child. If this returns an advance, the caller passes it to `add` or `denied`. */
+  examine({ saved, highest, trusted, ...parent }: Parent): Advance | undefined {
+    const { path, counter } = parent
+    const known = saved?.value ?? undefined
+    const wanted = known ?? trusted + 1
+    // A parent outside the restored subtree has lost its counter if it is new or a child's name has a higher number.
+    const isLost = saved === undefined && trusted >= 0 && (parent.isNew || wanted > counter)
+    if (saved?.value === null || isLost) record(this.unknown, path)
+    if (wanted > counter && !this.isAccepted) {
+      if (highest >= wanted) record(this.collisions, { path, counter: wanted, highest })
+      return { ...parent, wanted }
+    }
+    if (wanted > counter) record(this.accepted, { path, counter, wanted })
+    if (highest >= counter) record(this.collisions, { path, counter, highest })
+    return undefined
+  }
+
+  add(advance: Advance): void {
+    const pairs = advance.wanted - advance.counter
+    record(this.advances, advance)
+    this.pairs += pairs
+    this.pathBytes += pairs * Buffer.byteLength(advance.path)
+    this.isPermanent ||= !advance.isNew
+    if (this.largest === undefined || pairs > this.largest.wanted - this.largest.counter) this.largest = advance
+    this.spool.append(`${JSON.stringify(advance)},`)
+  }
+
+  read(): Generator<Advance> {
+    return jsonItems(this.spool)
+  }
+
+  close(): void {
+    this.spool.close()
+  }
+}
 
 /** The state of a znode in the plan. The write is conditional on it. */
 export interface ExpectedState {

@@ -1,5 +1,5 @@
 /* The znode types that changes read and write. Paths are relative to the chroot, and streams are in tree order. */
-import type { NodeKind } from '../../formats/snapshot/owner.ts'
+import type { NodeKind } from '../../formats/snapshot/node.ts'
 import type { Acl, ZnodeStat } from '../../net/client/types.ts'
 import type { Check } from '../../support/change.ts'
 import type { SavedCounter } from './sequence.ts'

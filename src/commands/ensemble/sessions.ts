@@ -5,7 +5,7 @@ import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
 import { sessionId, znodePath } from '../../cli/flags/common.ts'
 import { CLIENTS, heavyFlag, liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { type EnsembleSessions, ensembleSessions } from '../../operations/ensemble/clients/sessions.ts'
-import { sessionsText } from '../../render/ensemble/sessions.ts'
+import { sessionsText } from '../../render/ensemble/clients.ts'
 
 export default class EnsembleSessionsCommand extends ZkopsCommand {
   static override summary = 'List sessions with their clients and ephemeral znodes.'

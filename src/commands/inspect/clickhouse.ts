@@ -1,5 +1,5 @@
-import type { Database } from '../../apps/clickhouse/database.ts'
 import type { DdlQueue } from '../../apps/clickhouse/ddl.ts'
+import type { Database } from '../../apps/clickhouse/module.ts'
 import type { Table } from '../../apps/clickhouse/table.ts'
 import { example } from '../../cli/example.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'

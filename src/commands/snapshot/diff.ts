@@ -12,7 +12,7 @@ import type { TreeLocation } from '../../input/open.ts'
 import { openSides, type Side } from '../../input/sides.ts'
 import { type DiffSnapshotsResult, diffSnapshots } from '../../operations/snapshot/diff/diff.ts'
 import { changeWriter, diffSummaryText } from '../../render/snapshot/diff.ts'
-import type { ChangeLine } from '../../render/snapshot/json-types.ts'
+import type { ChangeLine } from '../../render/snapshot/json.ts'
 
 export type JsonLine = ChangeLine
 

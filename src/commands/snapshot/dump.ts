@@ -14,7 +14,7 @@ import { DECODE, parquetOutputOf, valueOptions } from '../../cli/flags/value.ts'
 import { DUMP_KINDS, type DumpKind, dumpSnapshot } from '../../operations/snapshot/dump.ts'
 import { parquetSummary } from '../../render/parquet/summary.ts'
 import { type SnapshotRenderer, snapshotRenderer } from '../../render/snapshot/dump.ts'
-import type { SnapshotLine } from '../../render/snapshot/json-types.ts'
+import type { SnapshotLine } from '../../render/snapshot/json.ts'
 
 export type JsonLine = SnapshotLine
 

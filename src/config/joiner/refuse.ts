@@ -5,10 +5,10 @@ import { quoted } from '../../support/shell-words.ts'
 import { canonicalServer, readEnsemble, type ServerLine } from '../ensemble.ts'
 import { normalizeSettingValue } from '../keys/meaning.ts'
 import { effectiveOf, type Member, memberId } from '../member.ts'
-import { unreachableLoopback, wildcardEntries } from '../peer-hosts.ts'
 import type { Release } from '../release.ts'
 import { RULES } from '../rules/index.ts'
 import { NO_FACTS, type Rule } from '../rules/rule.ts'
+import { unreachableLoopback, wildcardEntries } from '../topology.ts'
 import type { Joiner, JoinerInputs } from './joiner.ts'
 
 const SHARED_SETTING_RULES: readonly Rule[] = [

@@ -1,6 +1,8 @@
 /* The types and helpers of lint rules. The rules of one subject share a file, which is listed in index.ts. */
 import type { Finding, FindingDetails, FindingExplanation } from '../../support/finding.ts'
-import type { Member, Setting } from '../member.ts'
+import { groupBy } from '../../support/group.ts'
+import { normalizeSettingValue } from '../keys/meaning.ts'
+import { displaySettingValue, effectiveOf, type Member, type Setting, settingOf } from '../member.ts'
 import type { Release } from '../release.ts'
 import type { Verdict } from '../verdict/verdict.ts'
 
@@ -143,4 +145,24 @@ export function minorities(groups: ReadonlyMap<string, readonly Member[]>): read
 /** Returns the most common value. */
 export function majority(groups: ReadonlyMap<string, readonly Member[]>): string {
   return [...groups].sort(([, a], [, b]) => b.length - a.length)[0]?.[0] ?? ''
+}
+
+const NOT_SET = 'not set'
+
+/** Reports the members whose effective value for a key differs from the most common one. */
+export function* findMismatches(members: readonly Member[], key: string, release: Release): Generator<Issue> {
+  const groups = groupBy(members, (member) => {
+    const value = effectiveOf(member, key, release)
+    return value === null ? NOT_SET : normalizeSettingValue(key, value)
+  })
+  if (groups.size < 2) return
+  const majorityValue = displaySettingValue(key, majority(groups))
+  for (const [normalizedValue, member] of minorities(groups)) {
+    const value = displaySettingValue(key, normalizedValue)
+    const message =
+      value === majorityValue
+        ? `${key} differs from most members`
+        : `${key} is ${value} here and ${majorityValue} on most members`
+    yield { member, setting: settingOf(member, key), key, message, evidence: { value, others: majorityValue } }
+  }
 }

@@ -7,8 +7,7 @@ import { defaultOf, keySpec } from '../keys/table.ts'
 import { isOn, numberOf, settingOf } from '../member.ts'
 import { isSince } from '../release.ts'
 import { isAdminOptIn } from '../topology.ts'
-import { findMismatches } from './differing.ts'
-import { ensembleRule, filesRule, memberRule, type Rule } from './rule.ts'
+import { ensembleRule, filesRule, findMismatches, memberRule, type Rule } from './rule.ts'
 
 const LITERALS: Readonly<Record<string, { readonly words: readonly string[]; readonly effect: string }>> = {
   leaderServes: { words: ['yes', 'no'], effect: 'the leader serves clients' },

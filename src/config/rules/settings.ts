@@ -5,8 +5,7 @@ import { isReadBy, keySpec } from '../keys/table.ts'
 import type { KeySpec } from '../keys/types.ts'
 import { displaySettingValue, type Setting } from '../member.ts'
 import { isSince } from '../release.ts'
-import { findMismatches } from './differing.ts'
-import { ensembleRule, memberRule, type Rule } from './rule.ts'
+import { ensembleRule, findMismatches, memberRule, type Rule } from './rule.ts'
 
 /** tickTime, reconfigEnabled and jute.maxbuffer have separate rules. */
 const SHARED_KEYS = [

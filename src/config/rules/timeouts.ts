@@ -2,8 +2,7 @@
 
 import { numberOf, settingOf } from '../member.ts'
 import { domainsOf, isEnsembleMember } from '../topology.ts'
-import { findMismatches } from './differing.ts'
-import { ensembleRule, memberRule, type Rule } from './rule.ts'
+import { ensembleRule, findMismatches, memberRule, type Rule } from './rule.ts'
 
 export const TIMEOUT_RULES: readonly Rule[] = [
   memberRule({

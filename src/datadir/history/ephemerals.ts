@@ -2,9 +2,9 @@
  * Tracks the ephemerals of one session from creation until they are deleted or the session ends. All live ephemerals
  * and a limited number of removed ones are kept in memory.
  */
-import { type AppliedOp, appliedOps } from '../../formats/txnlog/applied.ts'
+
 import { textOf } from '../../formats/txnlog/filter.ts'
-import { OP } from '../../formats/txnlog/ops.ts'
+import { type AppliedOp, appliedOps, OP } from '../../formats/txnlog/ops.ts'
 import type { Txn } from '../../formats/txnlog/types.ts'
 import { type SessionEnd, sessionEnd } from './znode-events.ts'
 

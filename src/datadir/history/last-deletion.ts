@@ -1,8 +1,7 @@
 /* Finds the point in time of `--at 'before delete PATH'`. A recursive delete counts as one event. */
 import { txnAt } from '../../formats/txnlog/decode.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
-import { OP } from '../../formats/txnlog/ops.ts'
+import { FIELD, OP } from '../../formats/txnlog/ops.ts'
 import type { Txn } from '../../formats/txnlog/types.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { type Finding, findingFactory } from '../../support/finding.ts'

@@ -8,8 +8,7 @@
  * 4. With audit logs, each event is joined with a user and an address (audit.ts).
  */
 import { TXN_HEADER_BYTES, txnAt } from '../../formats/txnlog/decode.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
-import { OP } from '../../formats/txnlog/ops.ts'
+import { FIELD, OP } from '../../formats/txnlog/ops.ts'
 import type { Finding } from '../../support/finding.ts'
 import { checkStoredPath } from '../../support/znode-path.ts'
 import type { PayloadDecoder } from '../read/decode-payloads.ts'

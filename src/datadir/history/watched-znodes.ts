@@ -12,10 +12,9 @@
  * the least recently set values are evicted and counted.
  */
 
-import type { NodeKind } from '../../formats/snapshot/owner.ts'
-import { type AppliedOp, appliedOps } from '../../formats/txnlog/applied.ts'
+import type { NodeKind } from '../../formats/snapshot/node.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
-import { OP } from '../../formats/txnlog/ops.ts'
+import { type AppliedOp, appliedOps, OP } from '../../formats/txnlog/ops.ts'
 import type { AclList, Text, Txn, TxnBody, TxnHeader } from '../../formats/txnlog/types.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { parentPath } from '../../support/znode-path.ts'

@@ -1,6 +1,6 @@
 /* Describes a change to a znode, with the state before and after it. */
 
-import type { NodeKind } from '../../formats/snapshot/owner.ts'
+import type { NodeKind } from '../../formats/snapshot/node.ts'
 import type { AclList, TxnHeader } from '../../formats/txnlog/types.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { ReadBytes } from '../../formats/kernel/window.ts'
+import type { ReadBytes } from '../../formats/kernel/kernel.ts'
 import type { ByteSource } from '../../io/byte-source.ts'
 import { isCode, type ZkopsError } from '../../support/errors.ts'
 import type { Progress } from '../../support/progress.ts'

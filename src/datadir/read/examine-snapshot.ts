@@ -26,7 +26,7 @@ import { type Finding, hasError } from '../../support/finding.ts'
 import type { Count, Int } from '../../support/json-types.ts'
 import { noProgress } from '../../support/progress.ts'
 import { snapshotSkipReason } from '../candidate-snapshot.ts'
-import type { SnapshotFile } from '../snapshot-files.ts'
+import type { SnapshotFile } from '../data-files.ts'
 import { type ReadableSnapshot, type ReadSnapshotOptions, readSnapshot, type SnapshotDone } from './read-snapshot.ts'
 import type { TreeProof } from './tree-proof.ts'
 

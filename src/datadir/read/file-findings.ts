@@ -5,7 +5,7 @@ import { SERVERS } from '../../formats/txnlog/servers.ts'
 import { ASK_DOCTOR } from '../../support/advice.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import type { LogFile } from '../log-files.ts'
+import type { LogFile } from '../data-files.ts'
 import { isLiveLogName, makeLogName } from '../names.ts'
 
 /** Reports a log whose name differs from its first zxid. */

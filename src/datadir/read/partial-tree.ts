@@ -17,7 +17,7 @@ import { maxOf } from '../../support/bigint.ts'
 import { noProgress } from '../../support/progress.ts'
 import type { LoadedSnapshot } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
-import type { SnapshotFile } from '../snapshot-files.ts'
+import type { SnapshotFile } from '../data-files.ts'
 import { type ReadSnapshotOptions, readSnapshot } from './read-snapshot.ts'
 import type { TreeFocus } from './tree-focus.ts'
 

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createKernel } from '../../formats/kernel/create.ts'
-import type { Kernel } from '../../formats/kernel/kernel.ts'
-import { CHUNK_BYTES } from '../../formats/kernel/window.ts'
+import { CHUNK_BYTES, type Kernel } from '../../formats/kernel/kernel.ts'
 import {
   type LogEnd,
   payloadLimit,
@@ -24,7 +23,7 @@ import { deferredFiles } from '../../io/deferred-files.ts'
 import { isOpenElsewhere, isRecentlyModified } from '../../io/open-files.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'
-import { type FoundLogs, findLogs, type LogFile } from '../log-files.ts'
+import { type FoundLogs, findLogs, type LogFile } from '../data-files.ts'
 import { decompressedBytes, startReading } from './decompressed.ts'
 
 /** The options of every command that reads logs or snapshots. */

@@ -5,7 +5,7 @@ import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import { type ByteSource, openSource } from '../../io/byte-source.ts'
 import { type Compression, decompressionProblem } from '../../io/decompress.ts'
 import type { ZkopsError } from '../../support/errors.ts'
-import type { SnapshotFile } from '../snapshot-files.ts'
+import type { SnapshotFile } from '../data-files.ts'
 import { decompressedBytes, startReading } from './decompressed.ts'
 import type { ReadOptions } from './read-logs.ts'
 

@@ -1,10 +1,9 @@
 /* The point in the logs at which a restore ends. */
 import type { Kernel } from '../../formats/kernel/kernel.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
+import { FIELD } from '../../formats/txnlog/ops.ts'
 import { type RecordBatch, zxidAt } from '../../formats/txnlog/scan.ts'
 import { noProgress } from '../../support/progress.ts'
-import type { LogFile } from '../log-files.ts'
-import { logsFrom } from '../snapshot-files.ts'
+import { type LogFile, logsFrom } from '../data-files.ts'
 import { readLogFiles } from './read-logs.ts'
 import { rereadableSize } from './tree-focus.ts'
 

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises'
 import { resolveStdinPath } from '../../io/byte-source.ts'
 import type { LoadedSnapshot } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
-import type { SnapshotFile } from '../snapshot-files.ts'
+import type { SnapshotFile } from '../data-files.ts'
 
 /** A part of a tree: a znode and its ancestors. */
 export interface TreeFocus {

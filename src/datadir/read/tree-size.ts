@@ -4,7 +4,7 @@ import type { NodeBatch } from '../../formats/snapshot/scan.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { noProgress } from '../../support/progress.ts'
 import { MAX_TREE_BYTES, rowBytes, tableBytes, treeTooLarge } from '../../tree/capacity.ts'
-import { snapshotFile } from '../snapshot-files.ts'
+import { snapshotFile } from '../data-files.ts'
 import { readSnapshot } from './read-snapshot.ts'
 
 const SLASH = 0x2f

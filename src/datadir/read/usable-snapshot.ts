@@ -1,7 +1,7 @@
 import { chunkSource } from '../../io/byte-source.ts'
 import type { Finding } from '../../support/finding.ts'
+import { findSnapshots, snapshotFile } from '../data-files.ts'
 import type { DataInput } from '../resolve/input.ts'
-import { findSnapshots, snapshotFile } from '../snapshot-files.ts'
 import { openAnySize } from './open-tree.ts'
 import type { ReadableSnapshot } from './read-snapshot.ts'
 import { REACHED, type TreeReach } from './tree-reach.ts'

@@ -26,8 +26,7 @@ import {
 import { type Located, locateDataDir } from './data-dir.ts'
 import { type Fact, given, inferred, type Unknown, unknown } from './fact.ts'
 import { isSeparateLogDir } from './pairs.ts'
-import { isSamePath, type Store, statOrThrow, storeAt, VERSION_DIR } from './stores.ts'
-import { isUnusedRestore } from './unused-restore.ts'
+import { isSamePath, isUnusedRestore, type Store, statOrThrow, storeAt, VERSION_DIR } from './stores.ts'
 
 export interface LayoutOptions {
   /** A volume, a data directory, its version-2, a file in it, or a configuration. */

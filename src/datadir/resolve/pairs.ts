@@ -14,6 +14,7 @@ import { groupBy } from '../../support/group.ts'
 import {
   canonical,
   hasData,
+  isUnusedRestore,
   looksRestored,
   type Store,
   statOf,
@@ -21,7 +22,6 @@ import {
   subdirectories,
   VERSION_DIR,
 } from './stores.ts'
-import { isUnusedRestore } from './unused-restore.ts'
 
 /** The directories of one server. */
 export interface Pair {

@@ -1,6 +1,6 @@
 /* Finds directories that may be a dataDir or a dataLogDir. Only file names are read. */
 
-import { type Dirent, existsSync, readdirSync, realpathSync, type Stats, statSync } from 'node:fs'
+import { type Dirent, existsSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { attempt, fileError, isCode, systemErrorCode, withFileErrors, ZkopsError } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
@@ -132,3 +132,34 @@ export function statOrThrow(path: string): Stats {
 }
 
 export { statOf }
+
+/* Recognises the output of `backup restore` on which no server has run. Such a directory needs no transaction logs. */
+
+export const MARKER_NAME = 'zkops-restore.json'
+/** The maximum delay between writing the marker and writing the snapshot, in a restore or a copy of one. */
+const WRITE_MS = 1000
+
+/** `log` is a possible dataLogDir, which may show that a server has run. */
+export function isUnusedRestore(data: Store, log?: Store): boolean {
+  const [zxid, ...others] = data.snapshots
+  if (zxid === undefined || others.length > 0 || data.logs.length > 0) return false
+  const file = join(data.root, MARKER_NAME)
+  const marker = jsonIn(file) as { zxid?: unknown; acceptedEpoch?: unknown } | undefined
+  if (marker?.zxid !== `0x${zxid.toString(16)}`) return false
+  // A member accepts a new epoch before it logs anything.
+  if (data.hasEpochs) return jsonIn(join(data.path, 'acceptedEpoch')) === marker.acceptedEpoch
+  // A standalone server writes the snapshot again when it starts, and begins its first log after that zxid.
+  const restoredMs = statOf(file)?.mtimeMs ?? 0
+  if (modifiedMs(data, 'snapshot', zxid) > restoredMs + WRITE_MS) return false
+  return !(log?.logs.every((first) => first > zxid) && modifiedMs(log, 'log', zxid + 1n) >= restoredMs)
+}
+
+function modifiedMs({ path, names }: Store, kind: 'log' | 'snapshot', zxid: bigint): number {
+  const name = names.find((one) => zxidFromName(one, kind) === zxid)
+  return (name === undefined ? undefined : statOf(join(path, name))?.mtimeMs) ?? -Infinity
+}
+
+/** Undefined for a file that is missing or damaged. */
+function jsonIn(file: string): unknown {
+  return statOf(file)?.isFile() ? attempt(() => JSON.parse(readFileSync(file, 'utf8'))) : undefined
+}

@@ -12,9 +12,9 @@ import { READ_AS_PLAIN, type ServerVerdict, serverVerdict } from '../../formats/
 import { textOf } from '../../formats/txnlog/filter.ts'
 import type { ByteFix } from '../../formats/txnlog/wrong-byte.ts'
 import type { Progress } from '../../support/progress.ts'
+import type { SnapshotFile } from '../data-files.ts'
 import { trueOrphans } from '../read/examine-snapshot.ts'
 import { readSnapshot, type SnapshotDone } from '../read/read-snapshot.ts'
-import type { SnapshotFile } from '../snapshot-files.ts'
 import type { LoaderSettings } from './settings.ts'
 
 /** The state that earlier failed snapshot loads left in memory. */

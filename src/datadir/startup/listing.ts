@@ -3,14 +3,66 @@
  * to 3.5, and two or more since 3.6. As in a server, the directory order decides between equal zxids.
  */
 
-import { lstatSync, opendirSync, statSync } from 'node:fs'
+import { type Dirent, lstatSync, opendirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { ascending } from '../../support/bigint.ts'
 import { attempt } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
-import { type LogFile, logFile } from '../log-files.ts'
-import { nameParts } from '../names.ts'
-import { type NamedSnapshot, snapshotFile } from '../snapshot-files.ts'
+import { type LogFile, logFile, type NamedSnapshot, readEntries, snapshotFile } from '../data-files.ts'
+import { isStrayName, nameParts, zxidFromName } from '../names.ts'
+import type { DataLocation } from '../resolve/input.ts'
+import { EPOCH_FILES, EPOCH_LEFTOVERS } from './epoch/files.ts'
+
+/* Classifies the entries of a data directory by name: data files, a server's other files, and foreign files. */
+
+export type EntryKind = 'log' | 'snapshot' | 'epoch' | 'leftover' | 'folder' | 'foreign'
+
+export interface DataEntry {
+  readonly file: string
+  readonly kind: EntryKind
+  /** The zxid in its name. */
+  readonly nameZxid: bigint | null
+  /** A log in the snapshot directory, or the reverse. A server then refuses to start or ignores the file. */
+  readonly misplaced: boolean
+  /** @description A copy with more than two parts in its name. Servers read it from 3.6 on. */
+  readonly stray: boolean
+}
+
+/** Sorted by kind and zxid: snapshots, logs, the rest. Throws `input.*`. */
+export async function dataEntries(location: DataLocation): Promise<readonly DataEntry[]> {
+  const hasSeparateLogDir = location.logs !== location.snapshots
+  const directories = hasSeparateLogDir ? [location.snapshots, location.logs] : [location.snapshots]
+  const found: DataEntry[] = []
+  for (const directory of directories) {
+    for (const entry of await readEntries(directory)) {
+      const logZxid = zxidFromName(entry.name, 'log')
+      const nameZxid = entry.isDirectory() ? null : (logZxid ?? snapshotFile(entry.name).nameZxid)
+      const kind = nameZxid === null ? otherKindOf(entry) : logZxid === undefined ? 'snapshot' : 'log'
+      const own = kind === 'log' ? location.logs : location.snapshots
+      found.push({
+        file: join(directory, entry.name),
+        kind,
+        nameZxid,
+        misplaced: nameZxid !== null && directory !== own,
+        stray: nameZxid !== null && isStrayName(entry.name),
+      })
+    }
+  }
+  return found.sort(byKind)
+}
+
+function otherKindOf(entry: Dirent): EntryKind {
+  if (entry.isDirectory()) return 'folder'
+  if (EPOCH_FILES.some((name) => name === entry.name)) return 'epoch'
+  return EPOCH_LEFTOVERS.includes(entry.name) ? 'leftover' : 'foreign'
+}
+
+const ORDER: readonly EntryKind[] = ['snapshot', 'log', 'epoch', 'leftover', 'folder', 'foreign']
+
+function byKind(a: DataEntry, b: DataEntry): number {
+  if (a.kind !== b.kind) return ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind)
+  return ascending(a.nameZxid ?? 0n, b.nameZxid ?? 0n) || (a.file < b.file ? -1 : 1)
+}
 
 /** A directory listing, read with the current user's permissions. */
 export interface DirectoryListing {

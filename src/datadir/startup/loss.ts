@@ -8,6 +8,7 @@
  * 5. Transactions that are replayed without taking effect.
  */
 
+import { txnAt } from '../../formats/txnlog/decode.ts'
 import { counterOf, epochOf } from '../../formats/zxid.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Count } from '../../support/json-types.ts'
@@ -16,8 +17,8 @@ import type { JudgeOptions } from './judge-snapshot.ts'
 import { type DirectoryListing, snapshotFilesIn } from './listing.ts'
 import type { Start } from './predict.ts'
 import type { ReadLog } from './replay-logs.ts'
-import { unappliedLosses } from './unapplied.ts'
-import { unreadLogLosses } from './unread-logs.ts'
+import { batchesOf, unreadLogLosses } from './unread-logs.ts'
+import { type LostWrite, WriteAudit } from './write-audit.ts'
 
 export interface Loss {
   readonly file: string
@@ -162,4 +163,45 @@ function unreachedSnapshotLosses(start: Start, reached: bigint): readonly Loss[]
     const why = `a snapshot was taken at ${hex64(nameZxid)}, but startup reaches only ${hex64(reached)}`
     return [{ file, ...NO_LOCATION, ...span(reached + 1n, nameZxid), silent: true, why }]
   })
+}
+
+/* Finds transactions that are replayed at startup but have no effect, because they fail or an older one undoes them. */
+
+const MAX_RANGES = 1000
+
+/** `known` lists the losses already found. The logs are read again only if the replay suggests further losses. */
+async function unappliedLosses(start: Start, known: readonly Loss[], options: JudgeOptions): Promise<readonly Loss[]> {
+  const { replayed, picked } = start
+  if (replayed === null) return []
+  const isUnordered = replayed.repeated > 0
+  // After a gap, failed transactions are a consequence of the loss that is already reported.
+  if (!isUnordered && (known.length > 0 || !replayed.hasUnexplainedFailures)) return []
+  const audit = new WriteAudit(start, isUnordered ? 'unordered' : 'ordered')
+  for (const { log } of replayed.logs) {
+    for await (const batch of batchesOf(log, options)) {
+      for (let row = 0; row < batch.count; row++)
+        audit.add(txnAt(batch, row), log.file, batch.base + batch.table[2 * row]!)
+    }
+  }
+  const from = picked?.snapshot?.nameZxid ?? 0n
+  const isKnown = ({ zxid }: LostWrite): boolean =>
+    known.some(({ firstZxid, lastZxid }) => firstZxid !== null && firstZxid <= zxid && zxid <= lastZxid!)
+  const lost = audit.lost(from).filter((write) => (isUnordered || write.zxid > from) && !isKnown(write))
+  return ranges(lost, isUnordered ? 'the records are replayed out of order' : 'a znode or its parent is missing')
+}
+
+/** Joins consecutive zxids. The last range absorbs everything beyond the limit. */
+function ranges(writes: readonly LostWrite[], cause: string): readonly Loss[] {
+  const losses: Loss[] = []
+  for (const { path, zxid, file, offset } of writes) {
+    const last = losses.at(-1)
+    if (last?.lastZxid === zxid) continue
+    if (last !== undefined && (losses.length === MAX_RANGES || (last.file === file && last.lastZxid === zxid - 1n))) {
+      losses[losses.length - 1] = { ...last, lastZxid: zxid, records: last.records! + 1 }
+    } else {
+      const why = `${cause}, so these transactions do not take effect`
+      losses.push({ file, offset, bytes: null, records: 1, firstZxid: zxid, lastZxid: zxid, silent: true, why, path })
+    }
+  }
+  return losses
 }

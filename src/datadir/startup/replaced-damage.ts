@@ -6,14 +6,14 @@
 
 import { createKernel } from '../../formats/kernel/create.ts'
 import { STOP, type StopKind } from '../../formats/kernel/stop.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
+import { FIELD } from '../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { epochOf, follows } from '../../formats/zxid.ts'
 import { openQuietly } from '../../io/quiet-open.ts'
 import type { Finding } from '../../support/finding.ts'
 import { readAndClose } from '../../support/limits.ts'
 import { noProgress } from '../../support/progress.ts'
-import type { LogFile } from '../log-files.ts'
+import type { LogFile } from '../data-files.ts'
 import { type LogDone, type ReadLogsOptions, readLogFiles } from '../read/read-logs.ts'
 import { type IntactRecords, intactRecordsAfter } from './intact-records.ts'
 

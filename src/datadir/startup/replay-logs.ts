@@ -11,9 +11,11 @@
  * paths, is inferred from the digests.
  */
 
+import { stringSetOrder } from '../../config/java/hash-order.ts'
 import { juteReader } from '../../formats/jute/reader.ts'
 import type { DigestBlock } from '../../formats/snapshot/trailer.ts'
-import { readTxnHeader } from '../../formats/txnlog/decode.ts'
+import { readTxnHeader, txnAt } from '../../formats/txnlog/decode.ts'
+import { pathsOf, textOf } from '../../formats/txnlog/filter.ts'
 import { type RecordBatch, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
 import { endFindings, tailOf } from '../../formats/txnlog/tail.ts'
 import { openSource } from '../../io/byte-source.ts'
@@ -21,11 +23,10 @@ import { maxOf } from '../../support/bigint.ts'
 import { adoptCharset } from '../../tree/digest.ts'
 import { REPLAY } from '../../tree/kernel/tree-kernel.ts'
 import type { Tree } from '../../tree/tree.ts'
+import { logsFrom } from '../data-files.ts'
 import { startReading } from '../read/decompressed.ts'
 import type { LogDone } from '../read/read-logs.ts'
-import { logsFrom } from '../snapshot-files.ts'
 import type { JudgeOptions, Leak } from './judge-snapshot.ts'
-import { leakedReplay } from './leaked-replay.ts'
 import type { NamedLog } from './listing.ts'
 import {
   aclRefusal,
@@ -39,6 +40,47 @@ import { pathRefusal } from './path-refusal.ts'
 import { judgedInChain } from './replaced-damage.ts'
 import { rootQuotaRefusal } from './root-quota.ts'
 import { type ZxidGap, zxidCheck } from './zxid-check.ts'
+
+/*
+ * Replays on top of the state that failed snapshots leaked. A closeSession also deletes the leaked paths of its
+ * session, even if they now refer to other znodes. Deleting an ephemeral removes its path from the leaked state.
+ */
+
+/** Applies rows [row, end) of a batch; returns the next one, as TreeKernel.replay does. */
+export type ApplyRows = (batch: RecordBatch, row: number, end: number, source: number) => number
+
+function leakedReplay(tree: Tree, leak: Leak): ApplyRows {
+  const { kernel } = tree
+  if (leak.paths.size === 0) return (batch, row, end, source) => kernel.replay(row, end, batch.base, source)
+  const statAt = (path: string) => tree.lookup(path)?.stat
+  return (batch, row, _end, source) => {
+    const { header, body } = txnAt(batch, row)
+    const { session, zxid } = header
+    const paths = [...pathsOf(body)].flatMap((path) => (path === null ? [] : [textOf(path)]))
+    const before = paths.map((path) => [path, statAt(path)] as const)
+    const next = kernel.replay(row, row + 1, batch.base, source)
+    for (const [path, stat] of before) {
+      const wasDeleted = stat !== undefined && statAt(path)?.czxid !== stat.czxid
+      if (wasDeleted) leak.paths.get(stat.ephemeralOwner)?.delete(path)
+    }
+    if (body.kind === 'closeSession') deleteLeaked(tree, leak, session, zxid)
+    return next
+  }
+}
+
+/** When a session ends, a server deletes every path that it has recorded for that session. */
+function deleteLeaked(tree: Tree, leak: Leak, session: bigint, zxid: bigint): void {
+  for (const path of stringSetOrder(leak.paths.get(session) ?? [])) deletePath(tree, leak, path, zxid)
+  leak.paths.delete(session)
+}
+
+/** Returns whether the znode existed. */
+export function deletePath({ kernel }: Tree, leak: Leak, path: string, zxid: bigint): boolean {
+  const row = kernel.find(new Uint8Array(Buffer.from(path)))
+  if (row === 0) leak.touched = true
+  else kernel.deleteRow(row, zxid)
+  return row !== 0
+}
 
 /** A log that was opened. */
 export interface ReadLog extends Omit<LogDone, 'kind'> {

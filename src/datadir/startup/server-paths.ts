@@ -3,7 +3,7 @@
 import type { LoadedMember } from '../../config/files/load.ts'
 import { parseJvmFlags } from '../../config/jvm-env.ts'
 import type { Release } from '../../config/release.ts'
-import { rootOf } from '../log-files.ts'
+import { rootOf } from '../data-files.ts'
 import type { Layout, LayoutOptions } from '../resolve/layout.ts'
 import { loadConfig, resolveRole, systemProperties } from '../resolve/server.ts'
 import { directoriesByUse, type Role } from './settings.ts'

@@ -1,7 +1,6 @@
 /* Checks the sequence of zxids in a replay for gaps, duplicates, and jumps that a release rejects. */
 
-import { FIELD } from '../../formats/txnlog/fields.ts'
-import { OP } from '../../formats/txnlog/ops.ts'
+import { FIELD, OP } from '../../formats/txnlog/ops.ts'
 import { type RecordBatch, zxidAt } from '../../formats/txnlog/scan.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { NamedLog } from './listing.ts'

@@ -4,7 +4,7 @@ import { createKernel } from '../../formats/kernel/create.ts'
 import { timeAt, zxidAt } from '../../formats/txnlog/scan.ts'
 import { epochOf } from '../../formats/zxid.ts'
 import { ascending } from '../../support/bigint.ts'
-import { type LogFile, listLogs } from '../log-files.ts'
+import { type LogFile, listLogs } from '../data-files.ts'
 import { type LogBatch, type ReadOptions, readLog } from '../read/read-logs.ts'
 
 export interface ZxidTime {

@@ -1,4 +1,4 @@
-import { nodeKind } from '../../formats/snapshot/owner.ts'
+import { nodeKind } from '../../formats/snapshot/node.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import type { Tree } from '../../tree/tree.ts'
 

@@ -1,7 +1,6 @@
 /* The system properties that a server needs in order to load a tree unchanged. */
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
-import { type NodeRows, STAT } from '../../formats/snapshot/node.ts'
-import { nodeKind } from '../../formats/snapshot/owner.ts'
+import { type NodeRows, nodeKind, STAT } from '../../formats/snapshot/node.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { plural } from '../../support/plural.ts'
 import type { Tree } from '../../tree/tree.ts'

@@ -1,8 +1,8 @@
 import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { findSnapshots } from '../data-files.ts'
 import { examineSnapshot, type VerifySnapshotResult } from '../read/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../read/read-snapshot.ts'
-import { findSnapshots } from '../snapshot-files.ts'
 import { addRowRequirements, flagOf, NO_REQUIREMENTS, requiredProperties } from './server-needs.ts'
 
 /** Reads a snapshot that was just written. Throws `input.*`, `stopped.verify`. */

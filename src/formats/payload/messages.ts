@@ -1,24 +1,173 @@
 /*
  * Selects the protobuf message of a value by its path. Root paths are configurable, so only the suffix is matched.
  */
+
 import { decodeActiveNodeInfo, decodeActiveRmInfo, decodeEpoch, decodeStoreVersion } from './hadoop.ts'
-import {
-  decodeClusterId,
-  decodeClusterUp,
-  decodeMaster,
-  decodeMetaRegionServer,
-  decodeNamespace,
-  decodePeerState,
-  decodeRegionServerInfo,
-  decodeReplicationPeer,
-  decodeSplitLogTask,
-  decodeSwitch,
-  decodeTableState,
-  decodeWalPosition,
-} from './hbase.ts'
 import { readHbaseFrame } from './hbase-frame.ts'
-import { numberedFields } from './protobuf.ts'
-import type { Decoded, MessageFields } from './types.ts'
+import { exactInteger } from './integer.ts'
+import { messageDecoder, numberedFields } from './protobuf.ts'
+import type { Decoded, ExactInteger, MessageFields } from './types.ts'
+
+/*
+ * The messages that HBase stores in znodes, with the fields that operators need.    HBase: ZooKeeper.proto, HBase.proto
+ * Each decoder takes a whole znode value, including its frame, and returns null if the value is not that message.
+ */
+
+const SCHEMA = `
+  message ServerName { required string host = 1; optional uint32 port = 2; optional uint64 startCode = 3; }
+  message Master { required ServerName server = 1; optional int32 infoPort = 3; }
+  message MetaRegionServer { required ServerName server = 1; optional uint32 state = 3; }
+  message ClusterId { required string clusterId = 1; }
+  message ClusterUp { required string startDate = 1; }
+  message VersionInfo { required string version = 1; }
+  message RegionServerInfo { optional int32 infoPort = 1; optional VersionInfo versionInfo = 2; }
+  message State { optional uint32 state = 1; }
+  message Switch { optional bool enabled = 1; }
+  message SplitLogTask { required uint32 state = 1; required ServerName server = 2; }
+  message Namespace { required string name = 1; }
+  message ReplicationPeer { optional string clusterKey = 1; optional string endpoint = 2; }
+  message WalPosition { required int64 position = 1; }`
+
+interface RawServerName {
+  readonly host: string
+  readonly port?: number
+  readonly startCode?: string
+}
+
+interface Messages {
+  readonly Master: { readonly server: RawServerName; readonly infoPort?: number }
+  readonly MetaRegionServer: { readonly server: RawServerName; readonly state?: number }
+  readonly ClusterId: { readonly clusterId: string }
+  readonly ClusterUp: { readonly startDate: string }
+  readonly RegionServerInfo: { readonly infoPort?: number; readonly versionInfo?: { readonly version: string } }
+  readonly State: { readonly state?: number }
+  readonly Switch: { readonly enabled?: boolean }
+  readonly SplitLogTask: { readonly state: number; readonly server: RawServerName }
+  readonly Namespace: { readonly name: string }
+  readonly ReplicationPeer: { readonly clusterKey?: string; readonly endpoint?: string }
+  readonly WalPosition: { readonly position: string }
+}
+
+const REGION_STATES = [
+  'offline',
+  'pending-open',
+  'opening',
+  'open',
+  'pending-close',
+  'closing',
+  'closed',
+  'splitting',
+  'split',
+  'failed-open',
+  'failed-close',
+  'merging',
+  'merged',
+  'splitting-new',
+  'merging-new',
+  'abnormally-closed',
+]
+const TABLE_STATES = ['enabled', 'disabled', 'disabling', 'enabling']
+const PEER_STATES = ['enabled', 'disabled']
+const TASK_STATES = ['unassigned', 'owned', 'resigned', 'done', 'error']
+
+const decodeMessage = messageDecoder<Messages>(SCHEMA)
+
+export interface ServerName {
+  readonly host: string
+  readonly port: number
+  /** The start time of the process, in milliseconds since 1970. */
+  readonly startCode: number
+}
+
+/** `master` and `backup-masters/SERVER`. The info port is null if the web UI is off. */
+export function decodeMaster(data: Uint8Array): { server: ServerName; infoPort: number | null } | null {
+  const message = decode('Master', data)
+  return message && { server: serverName(message.server), infoPort: infoPort(message.infoPort) }
+}
+
+/** `meta-region-server`. The state is in lower case, such as `open`, which HBase also assumes if there is none. */
+export function decodeMetaRegionServer(data: Uint8Array): { state: string; server: ServerName } | null {
+  const message = decode('MetaRegionServer', data)
+  if (message === null) return null
+  const state = message.state === undefined ? 'open' : stateName(REGION_STATES, message.state)
+  return { state, server: serverName(message.server) }
+}
+
+/** `hbaseid`. */
+export function decodeClusterId(data: Uint8Array): { clusterId: string } | null {
+  return decode('ClusterId', data)
+}
+
+/** `running`. */
+function decodeClusterUp(data: Uint8Array): { startDate: string } | null {
+  return decode('ClusterUp', data)
+}
+
+/** `rs/SERVER`. */
+function decodeRegionServerInfo(data: Uint8Array): { version: string | null; infoPort: number | null } | null {
+  const message = decode('RegionServerInfo', data)
+  return message && { version: message.versionInfo?.version ?? null, infoPort: infoPort(message.infoPort) }
+}
+
+/** `table/TABLE`. */
+function decodeTableState(data: Uint8Array): { state: string } | null {
+  const message = decode('State', data)
+  return message && { state: stateName(TABLE_STATES, message.state ?? 0) }
+}
+
+/** `balancer`, `normalizer`, `snapshot-cleanup`, `switch/split` and `switch/merge`. */
+function decodeSwitch(data: Uint8Array): { enabled: boolean } | null {
+  const message = decode('Switch', data)
+  return message && { enabled: message.enabled ?? false }
+}
+
+/** `splitWAL/TASK`. */
+function decodeSplitLogTask(data: Uint8Array): { state: string; server: ServerName } | null {
+  const message = decode('SplitLogTask', data)
+  return message && { state: stateName(TASK_STATES, message.state), server: serverName(message.server) }
+}
+
+/** `namespace/NAME`, which has the frame but no `PBUF`. */
+function decodeNamespace(data: Uint8Array): { name: string } | null {
+  const frame = readHbaseFrame(data)
+  return frame && decodeMessage('Namespace', frame.body)
+}
+
+/** `replication/peers/ID`. The peer's configuration is not decoded, because it can contain credentials. */
+function decodeReplicationPeer(data: Uint8Array): { clusterKey: string | null; endpoint: string | null } | null {
+  const message = decode('ReplicationPeer', data)
+  return message && { clusterKey: message.clusterKey ?? null, endpoint: message.endpoint ?? null }
+}
+
+/** `replication/peers/ID/peer-state`. */
+export function decodePeerState(data: Uint8Array): { state: string } | null {
+  const message = decode('State', data)
+  return message && { state: stateName(PEER_STATES, message.state ?? 0) }
+}
+
+/** `replication/rs/SERVER/QUEUE/WAL`. */
+function decodeWalPosition(data: Uint8Array): { position: ExactInteger } | null {
+  const message = decode('WalPosition', data)
+  return message && { position: exactInteger(BigInt(message.position)) }
+}
+
+function decode<Name extends keyof Messages>(name: Name, data: Uint8Array): Messages[Name] | null {
+  const frame = readHbaseFrame(data)
+  return frame?.magic ? decodeMessage(name, frame.body) : null
+}
+
+/** HBase uses -1 for a missing port or start code. */
+function serverName({ host, port, startCode }: RawServerName): ServerName {
+  return { host, port: (port ?? -1) | 0, startCode: Number(BigInt.asIntN(64, BigInt(startCode ?? -1))) }
+}
+
+function infoPort(port: number | undefined): number | null {
+  return port === undefined || port <= 0 ? null : port
+}
+
+function stateName(names: readonly string[], state: number): string {
+  return names[state] ?? `unknown-${state}`
+}
 
 type KnownMessage = readonly [path: RegExp, message: string, decode: (data: Uint8Array) => MessageFields | null]
 

@@ -5,8 +5,7 @@ import { permsText } from '../txnlog/perms.ts'
 import type { AclList } from '../txnlog/types.ts'
 import type { AclTable } from './acls.ts'
 import { ROW, ROW_WORDS } from './kernel/kernel.ts'
-import { pathAt, STAT } from './node.ts'
-import { type NodeKind, nodeKind } from './owner.ts'
+import { type NodeKind, nodeKind, pathAt, STAT } from './node.ts'
 import type { NodeBatch } from './scan.ts'
 
 /** All specified conditions must match. */

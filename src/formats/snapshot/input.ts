@@ -1,6 +1,6 @@
 import { FormatError } from '../errors.ts'
 import { juteReader } from '../jute/reader.ts'
-import { type ReadBytes, Window } from '../kernel/window.ts'
+import { type ReadBytes, Window } from '../kernel/kernel.ts'
 import { copyAcls, readAcls } from '../txnlog/txn/acl.ts'
 import type { AclList } from '../txnlog/types.ts'
 import type { AclTable } from './acls.ts'

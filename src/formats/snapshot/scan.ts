@@ -11,7 +11,7 @@
  * Memory use is constant apart from sessions and ACLs, nothing is allocated per znode, and every input results in a
  * SnapshotEnd.
  */
-import { CHUNK_BYTES, type ReadBytes } from '../kernel/window.ts'
+import { CHUNK_BYTES, type ReadBytes } from '../kernel/kernel.ts'
 import type { AclList } from '../txnlog/types.ts'
 import { type AclTable, aclTable } from './acls.ts'
 import { readSnapshotHeader, SNAPSHOT_HEADER_BYTES, SNAPSHOT_MAGIC, type SnapshotHeader } from './header.ts'

@@ -3,8 +3,7 @@
  * operations.
  */
 import { decodeTxn } from './decode.ts'
-import { FIELD } from './fields.ts'
-import { isRecordType, OP } from './ops.ts'
+import { FIELD, isRecordType, OP } from './ops.ts'
 import type { RecordBatch } from './scan.ts'
 import type { Text, TxnBody } from './types.ts'
 

@@ -3,8 +3,8 @@
  * wrong length field, end marker or upper checksum half (which is always zero).
  */
 import { bodyStop } from '../kernel/body.ts'
-import type { Window } from '../kernel/window.ts'
-import { FIELD } from './fields.ts'
+import type { Window } from '../kernel/kernel.ts'
+import { FIELD } from './ops.ts'
 
 /** The damaged part of the framing around a verified payload. */
 export type FramingFault = 'checksum-field' | 'length' | 'end-mark'

@@ -4,10 +4,10 @@
  */
 
 import { bodyStop } from '../kernel/body.ts'
+import type { Window } from '../kernel/kernel.ts'
 import { STOP } from '../kernel/stop.ts'
-import type { Window } from '../kernel/window.ts'
 import { counterOf } from '../zxid.ts'
-import { FIELD } from './fields.ts'
+import { FIELD } from './ops.ts'
 import { type Proof, verifyRecord } from './proof.ts'
 import { findRecords } from './resync.ts'
 

@@ -2,8 +2,7 @@
  * Finds a record without relying on the preceding framing. A match has four zero bytes (the upper half of the
  * checksum), a plausible length, the end marker 'B', a correct checksum and a valid body.
  */
-import { TABLE_ROWS } from '../kernel/kernel.ts'
-import type { Window } from '../kernel/window.ts'
+import { TABLE_ROWS, type Window } from '../kernel/kernel.ts'
 
 /**
  * Advances the window's head to the next valid record, and frames it and its successors into the kernel's table.

@@ -11,10 +11,9 @@
  */
 import { attemptUnless } from '../../support/errors.ts'
 import { FormatError } from '../errors.ts'
-import { isFailedMulti } from './applied.ts'
 import { DIGEST_BYTES, decodeTxn } from './decode.ts'
 import { textOf } from './filter.ts'
-import { isRecordType, OP } from './ops.ts'
+import { isFailedMulti, isRecordType, OP } from './ops.ts'
 import type { MultiTxn, Txn } from './types.ts'
 
 /** How two encodings of the same transaction differ. */

@@ -12,13 +12,11 @@
  */
 
 import { bodyStop } from '../kernel/body.ts'
-import { type Kernel, TABLE_ROWS } from '../kernel/kernel.ts'
+import { CHUNK_BYTES, type Kernel, type ReadBytes, TABLE_ROWS, Window } from '../kernel/kernel.ts'
 import type { LineWriter } from '../kernel/lines.ts'
 import { STOP, type StopKind } from '../kernel/stop.ts'
-import { CHUNK_BYTES, type ReadBytes, Window } from '../kernel/window.ts'
-import { FIELD } from './fields.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, type LogHeader, readLogHeader } from './header.ts'
-import { OP } from './ops.ts'
+import { FIELD, OP } from './ops.ts'
 import { examineRest, type Rest } from './rest.ts'
 
 /** Records in the kernel's memory, valid until the next batch is requested. */

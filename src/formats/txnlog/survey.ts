@@ -8,9 +8,8 @@
  *
  * Every record keeps its stored checksum; none is recomputed. Memory use is constant.
  */
-import { type Kernel, TABLE_ROWS } from '../kernel/kernel.ts'
+import { CHUNK_BYTES, type Kernel, type ReadBytes, TABLE_ROWS, Window } from '../kernel/kernel.ts'
 import { STOP } from '../kernel/stop.ts'
-import { CHUNK_BYTES, type ReadBytes, Window } from '../kernel/window.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, type LogHeader } from './header.ts'
 import { type FramingFault, verifyRecord } from './proof.ts'
 import { findRecords } from './resync.ts'

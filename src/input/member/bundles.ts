@@ -1,8 +1,7 @@
 /* Completes a member's copy with its undo bundles and broken links, so that the local code finds what it would find there. */
 import { existsSync, realpathSync, rmSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { BUNDLE_FILE, type Bundle, listBundles } from '../../change/files/undo-bundle.ts'
-import { mapPaths, resolveBundlePath } from '../../change/files/undo-paths.ts'
+import { BUNDLE_FILE, type Bundle, listBundles, mapPaths, resolveBundlePath } from '../../change/files/undo-bundle.ts'
 import { changedName, findChangedSibling, listOtherFiles } from '../../change/files/undo-state.ts'
 import type { MemberCopy } from '../../change/member/edits.ts'
 import { type HostFiles, inspectHost, otherFiles } from '../../change/member/host.ts'

@@ -6,8 +6,8 @@
 
 import * as fs from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { logFile } from '../../datadir/data-files.ts'
 import { logEnds } from '../../datadir/log-ends.ts'
-import { logFile } from '../../datadir/log-files.ts'
 import { isLiveLogName, zxidFromName } from '../../datadir/names.ts'
 import { type ReadLogsOptions, readLog } from '../../datadir/read/read-logs.ts'
 import { createKernel } from '../../formats/kernel/create.ts'

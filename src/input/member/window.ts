@@ -1,7 +1,7 @@
 /* Selects the logs that can have transactions in a range of zxids or times. Pure. */
 import type { SelectionFlags } from '../../datadir/read/log-selection.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
 import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
+import { FIELD } from '../../formats/txnlog/ops.ts'
 
 export interface LogStart {
   /** The zxid in the file name. */

@@ -1,8 +1,7 @@
 /* Finds and queries the members that the membership lists but the user did not name. */
 
 import type { ServerLine } from '../../config/ensemble.ts'
-import { numberedHost } from '../../config/peer-hosts.ts'
-import { hostKind } from '../../config/topology.ts'
+import { hostKind, numberedHost } from '../../config/topology.ts'
 import { ownNames } from '../../support/own-names.ts'
 import { warn } from '../../support/warn.ts'
 import { sameHost } from './identify.ts'

@@ -1,7 +1,6 @@
 /* Judges a member by the objects that kubectl prints. The functions are pure. */
 import { plural } from '../../support/plural.ts'
-import type { Container } from './container.ts'
-import { logsCommand } from './logs.ts'
+import { type Container, logsCommand } from './container.ts'
 import { detailsText, type PlatformState, POD_PERMISSIONS, REPAIR_A_POD } from './model.ts'
 
 interface Cause {

@@ -1,6 +1,6 @@
 /* A replay that runs concurrently with a backup. The logs may still grow, and it never passes the last stored zxid. */
 
-import type { LogFile } from '../../datadir/log-files.ts'
+import type { LogFile } from '../../datadir/data-files.ts'
 import type { LogBatch } from '../../datadir/read/read-logs.ts'
 import { recordsUpTo } from '../../datadir/read/restore-point.ts'
 import type { Kernel } from '../../formats/kernel/kernel.ts'

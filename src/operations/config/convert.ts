@@ -7,8 +7,7 @@
  * 4. The plan writes the files, either in place with backups of the old ones, or to a separate directory.
  */
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import type { FileDiff } from '../../change/files/file-diff.ts'
-import { createWriteChange, type Draft, diffOf, draftOf } from '../../change/files/write.ts'
+import { createWriteChange, type Draft, diffOf, draftOf, type FileDiff } from '../../change/files/write.ts'
 import type { ConfigChange } from '../../config/convert/changes.ts'
 import { type ConvertedMember, convertMember } from '../../config/convert/convert.ts'
 import { convertFinding } from '../../config/convert/findings.ts'

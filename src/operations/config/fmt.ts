@@ -1,8 +1,7 @@
 /* config fmt: formats configuration files (config/format.ts), and keeps a backup next to each changed file. */
 
 import { isUtf8 } from 'node:buffer'
-import type { FileDiff } from '../../change/files/file-diff.ts'
-import { backupFileName, hasContent, restoreCommand } from '../../change/files/kept-file.ts'
+import { backupFileName, type FileDiff, hasContent, restoreCommand } from '../../change/files/write.ts'
 import { loadMember, readPipe } from '../../config/files/load.ts'
 import { configsAt, requireReadable } from '../../config/files/read-member.ts'
 import { readBytes } from '../../config/files/server-view.ts'

@@ -11,7 +11,7 @@
 
 import type { Ensemble, ServerLine } from '../../config/ensemble.ts'
 import { loadMember } from '../../config/files/load.ts'
-import { isDirectory, listLogs } from '../../datadir/log-files.ts'
+import { isDirectory, listLogs } from '../../datadir/data-files.ts'
 import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { resolveMyid } from '../../datadir/resolve/server.ts'

@@ -1,12 +1,11 @@
 /* Finds a member's deletions. Its tree has no trace of them, so they are found by comparing with another member. */
 
-import { listLogs } from '../../datadir/log-files.ts'
+import { listLogs } from '../../datadir/data-files.ts'
 import { openLogs, type ReadOptions } from '../../datadir/read/read-logs.ts'
 import { orderCheck } from '../../datadir/read/zxid-order.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
-import { OP } from '../../formats/txnlog/ops.ts'
+import { FIELD, OP } from '../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { maxOf, minOf } from '../../support/bigint.ts'
 import { ignoreCodes } from '../../support/errors.ts'

@@ -1,8 +1,8 @@
 /* Finds the oldest snapshot that a purge keeps, and checks the logs that follow it. */
 
+import type { SnapshotFile } from '../../datadir/data-files.ts'
 import { examineSnapshot } from '../../datadir/read/examine-snapshot.ts'
 import { GAP_CODES } from '../../datadir/read/zxid-order.ts'
-import type { SnapshotFile } from '../../datadir/snapshot-files.ts'
 import { maxOf } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'

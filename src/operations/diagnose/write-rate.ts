@@ -1,7 +1,7 @@
 /* Counts the transactions of a member over the time that the server logs cover. */
 import { openLogs } from '../../datadir/read/read-logs.ts'
 import { storeAt } from '../../datadir/resolve/stores.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
+import { FIELD } from '../../formats/txnlog/ops.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { isKind } from '../../support/errors.ts'
 import type { Progress } from '../../support/progress.ts'

@@ -6,7 +6,7 @@ import { isBundleId, isEnsembleBundle, UNDO_DIRECTORY } from '../../change/files
 import { unfinishedJob } from '../../change/install/job.ts'
 import { holdsOnAll, onEach, sitesName } from '../../change/install/site.ts'
 import { isQuorum } from '../../config/ensemble.ts'
-import { MARKER_NAME } from '../../datadir/resolve/unused-restore.ts'
+import { MARKER_NAME } from '../../datadir/resolve/stores.ts'
 import { emptyPlan, idleChange, LOSES_NOTHING, refusal, refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { JobChange } from '../member/rehearse.ts'

@@ -3,7 +3,7 @@
 import type { ServerWork } from '../../change/install/servers.ts'
 import type { Site } from '../../change/install/site.ts'
 import { compareWith } from '../../change/restart/baseline.ts'
-import type { RestartEnv } from '../../change/restart/env.ts'
+import type { RestartEnv } from '../../change/restart/commands.ts'
 import { observerOf } from '../../change/restart/view.ts'
 import type { SnapshotContent } from '../../datadir/write/tree-bytes.ts'
 import { nameList } from '../../ensemble/network/text.ts'

@@ -8,8 +8,9 @@
  * The renderer decodes payloads with the decoder attached to each batch. The output of a decoder program is awaited in
  * advance, so its batches have one record each.
  */
+
+import type { LogFile } from '../../datadir/data-files.ts'
 import type { HistoryWindow } from '../../datadir/history/read-history.ts'
-import type { LogFile } from '../../datadir/log-files.ts'
 import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
 import { coverageTracker } from '../../datadir/read/log-coverage.ts'
 import {
@@ -19,9 +20,8 @@ import {
   openLogs,
   type ReadLogsOptions,
 } from '../../datadir/read/read-logs.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
 import { recordFilter, type TxnFilter } from '../../formats/txnlog/filter.ts'
-import { isRecordType, OP } from '../../formats/txnlog/ops.ts'
+import { FIELD, isRecordType, OP } from '../../formats/txnlog/ops.ts'
 import { type LogEnd, zxidAt } from '../../formats/txnlog/scan.ts'
 import { checksumFinding } from '../../formats/txnlog/tail.ts'
 import { didYouMean } from '../../support/did-you-mean.ts'

@@ -16,8 +16,7 @@ import { NUMBER, SessionTable, WORD } from '../../datadir/history/session-table.
 import { ephemeralCreates } from '../../datadir/history/walk-ops.ts'
 import { type SessionEnd, sessionEnd } from '../../datadir/history/znode-events.ts'
 import type { LogBatch, ReadLogsOptions } from '../../datadir/read/read-logs.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
-import { OP } from '../../formats/txnlog/ops.ts'
+import { FIELD, OP } from '../../formats/txnlog/ops.ts'
 import type { Finding } from '../../support/finding.ts'
 
 export interface ListedSession {

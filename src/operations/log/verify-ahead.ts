@@ -3,13 +3,12 @@
  * reports only runs of records that cause no finding. The main thread skips such a run when it reaches the run's first
  * record, so it still checks every irregular record itself.
  */
-import type { LogFile } from '../../datadir/log-files.ts'
+import type { LogFile } from '../../datadir/data-files.ts'
 import type { LogBatch } from '../../datadir/read/read-logs.ts'
-import { FIRST_FREE, TABLE_AT, TABLE_ROWS } from '../../formats/kernel/kernel.ts'
+import { CHUNK_BYTES, FIRST_FREE, TABLE_AT, TABLE_ROWS } from '../../formats/kernel/kernel.ts'
 import { WASM_BASE64 } from '../../formats/kernel/wasm.ts'
 import { compile } from '../../formats/kernel/webassembly.ts'
-import { CHUNK_BYTES } from '../../formats/kernel/window.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
+import { FIELD } from '../../formats/txnlog/ops.ts'
 import { openQuietly } from '../../io/quiet-open.ts'
 import { statOf } from '../../support/file-status.ts'
 import { coreCount, Thread } from '../../support/thread.ts'

@@ -8,7 +8,7 @@
  *    damage is an incomplete end of the last log, and otherwise `clean`.
  */
 
-import type { LogFile } from '../../datadir/log-files.ts'
+import type { LogFile } from '../../datadir/data-files.ts'
 import { headerFindings, logDirectoryFindings, nameFindings, strayFindings } from '../../datadir/read/file-findings.ts'
 import { type LogBatch, type LogDone, openLogs, type ReadLogsOptions } from '../../datadir/read/read-logs.ts'
 import { type Gap, orderCheck } from '../../datadir/read/zxid-order.ts'

@@ -9,8 +9,7 @@ import {
   stopRefusal,
   unsavedRefusal,
 } from '../../change/member/gates.ts'
-import { isPortOpen } from '../../change/restart/commands.ts'
-import type { RestartEnv } from '../../change/restart/env.ts'
+import { isPortOpen, type RestartEnv } from '../../change/restart/commands.ts'
 import { surveyOf } from '../../change/restart/survey.ts'
 import { actionMember, type RollMember, type RollView } from '../../change/restart/view.ts'
 import { nextStartOf } from '../../ensemble/preflight/next-start.ts'

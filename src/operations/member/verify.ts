@@ -1,7 +1,7 @@
 /* The checks of a member that was started on changed files. */
 
 import { compareWith } from '../../change/restart/baseline.ts'
-import type { RestartEnv } from '../../change/restart/env.ts'
+import type { RestartEnv } from '../../change/restart/commands.ts'
 import type { RollView } from '../../change/restart/view.ts'
 import { nearestRelease } from '../../config/release.ts'
 import type { Baseline, Comparison } from '../../ensemble/restart/compare.ts'

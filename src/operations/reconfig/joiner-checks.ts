@@ -4,8 +4,7 @@
  */
 
 import type { ServerLine } from '../../config/ensemble.ts'
-import { unreachableLoopback } from '../../config/peer-hosts.ts'
-import { hostKind } from '../../config/topology.ts'
+import { hostKind, unreachableLoopback } from '../../config/topology.ts'
 import type { Access } from '../../ensemble/access.ts'
 import { queryAdmin } from '../../net/admin/admin-access.ts'
 import { GUESSED_ADMIN_PORT, stateOf } from '../../net/observe/model.ts'

@@ -4,7 +4,7 @@
  */
 
 import { canonicalServer, normalizeHost, type ServerLine } from '../../config/ensemble.ts'
-import { unreachableLoopback } from '../../config/peer-hosts.ts'
+import { unreachableLoopback } from '../../config/topology.ts'
 import type { ParsedMembership } from '../../quorum/membership.ts'
 import { membersOf, quorumSystem, universeOf, votersOf } from '../../quorum/quorum.ts'
 import { type Refusal, refusal as refuse } from '../../support/change.ts'

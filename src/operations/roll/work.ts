@@ -1,7 +1,7 @@
 /* The types that describe a roll: its members, its steps, and what each kind of roll adds to a restart. */
 
 import type { Journal } from '../../change/ensemble/journal.ts'
-import type { RestartEnv, RestartWork } from '../../change/restart/env.ts'
+import type { RestartEnv, RestartWork } from '../../change/restart/commands.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
 import type { Release } from '../../config/release.ts'
 import type { LiveOptions } from '../../ensemble/inventory/target.ts'

@@ -1,9 +1,9 @@
 /* snapshot du: streams a single snapshot file if possible, and otherwise loads the tree into memory. */
 
+import { findSnapshots } from '../../datadir/data-files.ts'
 import { findingsAtEnd } from '../../datadir/read/intact-snapshot.ts'
 import { damagedSnapshot } from '../../datadir/read/open-tree.ts'
 import { readSnapshot } from '../../datadir/read/read-snapshot.ts'
-import { findSnapshots } from '../../datadir/snapshot-files.ts'
 import { openInput, type TreeOptions } from '../../input/open.ts'
 import type { Finding } from '../../support/finding.ts'
 import { isLatest } from '../../support/point-in-time.ts'

@@ -9,7 +9,7 @@ import { type ReadSnapshotOptions, readSnapshot, type SnapshotDone } from '../..
 import { usableSnapshot } from '../../datadir/read/usable-snapshot.ts'
 import { aclPattern, type NodeFilter, nodeFilter } from '../../formats/snapshot/filter.ts'
 import { ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
-import { NODE_KINDS, type NodeKind } from '../../formats/snapshot/owner.ts'
+import { NODE_KINDS, type NodeKind } from '../../formats/snapshot/node.ts'
 import type { NodeBatch, SnapshotPart } from '../../formats/snapshot/scan.ts'
 import type { DigestBlock } from '../../formats/snapshot/trailer.ts'
 import { openInput, type TreeLocation } from '../../input/open.ts'

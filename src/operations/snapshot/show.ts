@@ -3,7 +3,7 @@
 import { basename } from 'node:path'
 import type { OpenTree } from '../../datadir/read/open-tree.ts'
 import { type TreeProof, treeProof } from '../../datadir/read/tree-proof.ts'
-import type { NodeKind } from '../../formats/snapshot/owner.ts'
+import type { NodeKind } from '../../formats/snapshot/node.ts'
 import { openInput, type TreeOptions } from '../../input/open.ts'
 import { openSource } from '../../io/byte-source.ts'
 import type { Compression } from '../../io/decompress.ts'

@@ -3,10 +3,10 @@
  * base snapshot of that tree and replays the later logs, whose digests and gaps then affect the verdict.
  */
 
+import { findSnapshots, type SnapshotFile, snapshotFile } from '../../datadir/data-files.ts'
 import { examineSnapshot, type VerifySnapshotResult } from '../../datadir/read/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../../datadir/read/read-snapshot.ts'
 import type { DataInput } from '../../datadir/resolve/input.ts'
-import { findSnapshots, type SnapshotFile, snapshotFile } from '../../datadir/snapshot-files.ts'
 import { openInput, type TreeLocation } from '../../input/open.ts'
 import { isCode, isKind, ZkopsError } from '../../support/errors.ts'
 import { hasError } from '../../support/finding.ts'

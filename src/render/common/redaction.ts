@@ -3,8 +3,7 @@
  * not redact, so they are given only the rows before the next one that may hold a secret.
  */
 import { isSecretPath, secretIn } from '../../formats/payload/secrets.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
-import { OP } from '../../formats/txnlog/ops.ts'
+import { FIELD, OP } from '../../formats/txnlog/ops.ts'
 import type { RecordBatch } from '../../formats/txnlog/scan.ts'
 
 export interface Redaction {

@@ -1,4 +1,4 @@
-import type { FileDiff } from '../../change/files/file-diff.ts'
+import type { FileDiff } from '../../change/files/write.ts'
 import type { ConvertedFile } from '../../operations/config/convert.ts'
 import { printable, type Style } from '../common/style.ts'
 import { fmtText } from './fmt.ts'

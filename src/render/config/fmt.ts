@@ -1,4 +1,4 @@
-import type { FileDiff } from '../../change/files/file-diff.ts'
+import type { FileDiff } from '../../change/files/write.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { printable, type Style } from '../common/style.ts'
 

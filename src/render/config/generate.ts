@@ -1,5 +1,5 @@
 import { basename, dirname, join, relative, sep } from 'node:path'
-import type { FileDiff } from '../../change/files/file-diff.ts'
+import type { FileDiff } from '../../change/files/write.ts'
 import type { ExplainedMember } from '../../operations/config/generate/generate.ts'
 import type { PlanResult } from '../../support/change.ts'
 import { groupBy } from '../../support/group.ts'

@@ -1,7 +1,11 @@
+/* The text of an ensemble's connections and sessions. */
+
 import type { ClientMember } from '../../ensemble/clients/query-all.ts'
 import type { Client, EnsembleConnections } from '../../operations/ensemble/clients/connections.ts'
+import type { EnsembleSessions, SessionInfo } from '../../operations/ensemble/clients/sessions.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { hostText } from '../../support/host-port.ts'
-import { countOf, countOrDash, countText } from '../common/amounts.ts'
+import { countOf, countOrDash, countText, spanText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columnsText } from '../common/table.ts'
@@ -51,4 +55,51 @@ function connectionsByMemberText({ at }: Client): string {
       return `${member}: ${countText(connections)}${secure ? ' tls' : ''}${share}`
     })
     .join(', ')
+}
+
+export function sessionsText(result: EnsembleSessions, style: Style): string {
+  const { color } = style
+  const { members, sessions } = result
+  const memberRows = members.map((member) => [...memberHead(member), countOrDash(member.sessions)])
+  const rows = sessions.map((session) => rowOf(session, Date.parse(result.at)))
+  return [
+    `${color.bold(printable(result.ensemble))}: ${sentence(result)}\n`,
+    findingsText(result.findings, style),
+    columnsText([[...MEMBER_COLUMNS, 'sessions'], ...memberRows], [3]),
+    rows.length === 0 ? '' : `\n${columnsText([SESSION_COLUMNS, ...rows], [3, 5, 6])}`,
+    sessions.length === 1 ? pathsText(sessions[0]!) : '',
+    omittedText(result.omittedSessions, style),
+    result.heavy ? '' : `${color.dim('Pass --heavy to list the ephemeral znodes of each session.')}\n`,
+  ].join('')
+}
+
+function sentence({ path, members, sessionCount, ephemeralsFrom }: EnsembleSessions): string {
+  if (path !== null) {
+    const name = printable(path.path)
+    if (path.owner !== null) return `${name} is an ephemeral znode owned by session ${hex64(path.owner)}`
+    return `${name} is not an ephemeral znode: no session owns it`
+  }
+  if (sessionCount === 0 && members.every(({ sessions }) => sessions === null)) return 'no member lists its sessions'
+  const sourceNote = ephemeralsFrom === null ? '' : `; ephemerals reported by server ${ephemeralsFrom}`
+  return `${countOf(sessionCount, 'session')}${sourceNote}`
+}
+
+const SESSION_COLUMNS = ['session', 'client', 'server', 'timeout', 'op', 'age', 'ephemerals'] as const
+
+function rowOf(session: SessionInfo, atMs: number): readonly string[] {
+  const { id, client, member, secure, timeoutMs, lastOperation, connectedSince, ephemerals } = session
+  return [
+    hex64(id),
+    printable(client ?? 'not connected'),
+    `${member ?? '-'}${secure ? ' tls' : ''}`,
+    timeoutMs === null ? '-' : spanText(timeoutMs),
+    lastOperation ?? '-',
+    connectedSince === null ? '-' : spanText(Math.max(0, atMs - Date.parse(connectedSince))),
+    countOrDash(ephemerals),
+  ]
+}
+
+function pathsText({ paths, ephemerals }: SessionInfo): string {
+  const rest = (ephemerals ?? 0) - paths.length
+  return [...paths.map((path) => `  ${printable(path)}\n`), rest > 0 ? `  and ${countText(rest)} more\n` : ''].join('')
 }

@@ -10,7 +10,7 @@
 import { isSecretPath } from '../../formats/payload/secrets.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { DIFFERS, type NodePair } from '../../formats/snapshot/kernel/node-pair.ts'
-import { nodeKind, ttlMs } from '../../formats/snapshot/owner.ts'
+import { nodeKind, ttlMs } from '../../formats/snapshot/node.ts'
 import {
   CHANGE_FIELDS,
   type ChangeField,
@@ -26,9 +26,8 @@ import { jsonLine } from '../common/json.ts'
 import { printable, type Style } from '../common/style.ts'
 import type { WriteBytes } from '../log/fast-lines.ts'
 import { dataText, MAX_WIDTH, minShownBytes, type TxnTextOptions } from '../log/txn-text.ts'
-import { nodeAclFields, nodeFields, pathText } from './json.ts'
-import type { ChangeLine } from './json-types.ts'
-import { nodeAclText } from './text.ts'
+import { nodeAclText } from './dump.ts'
+import { type ChangeLine, nodeAclFields, nodeFields, pathText } from './json.ts'
 
 interface SnapshotDiffOptions extends TxnTextOptions {
   readonly format: 'text' | 'jsonl'

@@ -2,8 +2,7 @@
 
 import type { ParquetOutput } from '../../formats/parquet/types.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
-import { nodeIndex, STAT } from '../../formats/snapshot/node.ts'
-import { nodeKind, ttlMs } from '../../formats/snapshot/owner.ts'
+import { nodeIndex, nodeKind, STAT, ttlMs } from '../../formats/snapshot/node.ts'
 import type { NodeDumpBatch, SnapshotDumpPart } from '../../operations/snapshot/dump.ts'
 import { BytesColumn } from '../parquet/bytes-column.ts'
 import { Int32Column, Int64Column, timestampColumn } from '../parquet/columns.ts'

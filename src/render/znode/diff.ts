@@ -11,7 +11,7 @@ import type { AclJson, DataValue, OmittedDataJson } from '../log/json-types.ts'
 import { dataValue, permsText } from '../log/txn-json.ts'
 import { dataText, type TxnTextOptions } from '../log/txn-text.ts'
 import { SIGNS } from '../snapshot/diff.ts'
-import type { NodeType } from '../snapshot/json-types.ts'
+import type { NodeType } from '../snapshot/json.ts'
 
 export interface ContentJson extends OmittedDataJson {
   type: NodeType

@@ -5,7 +5,7 @@ import type { Finding } from '../../support/finding.ts'
 import type { Count, Hex64, Int, IsoTime } from '../../support/json-types.ts'
 import type { DiskUsage } from '../../znodes/disk-usage.ts'
 import type { DataJson, DataValue, OmittedDataJson } from '../log/json-types.ts'
-import type { NodeAclJson, NodeType, StatJson } from '../snapshot/json-types.ts'
+import type { NodeAclJson, NodeType, StatJson } from '../snapshot/json.ts'
 
 export interface TreeStateJson {
   /** @description The last transaction in the tree. */

@@ -9,7 +9,7 @@
 
 import { aclSummary, isMasked, PERM, sameAcl } from '../../change/znodes/acl.ts'
 import { type FoundZnode, isFound, type LiveZnode, SYSTEM_PATH, sameData } from '../../change/znodes/model.ts'
-import { nodeKind } from '../../formats/snapshot/owner.ts'
+import { nodeKind } from '../../formats/snapshot/node.ts'
 import { sha256 } from '../../support/sha256.ts'
 import type { ZnodeCopy, ZnodeVersion } from '../../tree/verdict/znodes.ts'
 

@@ -9,7 +9,7 @@
  */
 import { decodeAcl, decodeData, encodeAcl, encodeData } from '../../change/znodes/json.ts'
 import { counterOf, DerivedCounter, type SavedCounter } from '../../change/znodes/sequence.ts'
-import { NODE_KINDS, type NodeKind } from '../../formats/snapshot/owner.ts'
+import { NODE_KINDS, type NodeKind } from '../../formats/snapshot/node.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { isRecord } from '../../support/is-record.ts'

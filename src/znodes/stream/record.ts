@@ -2,7 +2,7 @@
 
 import { type Acl, comparePaths } from '../../change/znodes/model.ts'
 import type { SavedCounter } from '../../change/znodes/sequence.ts'
-import type { NodeKind } from '../../formats/snapshot/owner.ts'
+import type { NodeKind } from '../../formats/snapshot/node.ts'
 import type { Stat } from '../../tree/kernel/tree-kernel.ts'
 
 /** The stat as clients see it. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { createKernel } from '../../../src/formats/kernel/create.ts'
-import { Window } from '../../../src/formats/kernel/window.ts'
+import { Window } from '../../../src/formats/kernel/kernel.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import { examineRest } from '../../../src/formats/txnlog/rest.ts'
 import { create, readBytes, record } from '../../helpers/builders/log.ts'

@@ -1,5 +1,5 @@
 import { utimesSync, writeFileSync } from 'node:fs'
-import type { ReadBytes } from '../../../src/formats/kernel/window.ts'
+import type { ReadBytes } from '../../../src/formats/kernel/kernel.ts'
 import { writeLogHeader } from '../../../src/formats/txnlog/header.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { AclList, Txn, TxnBody, TxnDigest } from '../../../src/formats/txnlog/types.ts'

@@ -4,8 +4,7 @@ import { clientsOf, type EnsembleConnections } from '../../../src/operations/ens
 import { type EnsembleSessions, sessionsOf } from '../../../src/operations/ensemble/clients/sessions.ts'
 import type { EnsembleWatches } from '../../../src/operations/ensemble/clients/watches.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
-import { connectionsText } from '../../../src/render/ensemble/clients.ts'
-import { sessionsText } from '../../../src/render/ensemble/sessions.ts'
+import { connectionsText, sessionsText } from '../../../src/render/ensemble/clients.ts'
 import { watchesText } from '../../../src/render/ensemble/watches.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 

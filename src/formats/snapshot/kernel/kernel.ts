@@ -1,4 +1,4 @@
-import type { Memory } from '../../kernel/window.ts'
+import type { Memory } from '../../kernel/kernel.ts'
 import type { NodeLines } from './lines.ts'
 import type { UsageCounter } from './usage.ts'
 

@@ -2,7 +2,7 @@
  * Finds the intact parts of a damaged snapshot: the leading sections (front.ts), the znodes (node-survey.ts) and the
  * trailer.
  */
-import { CHUNK_BYTES, type ReadBytes } from '../../kernel/window.ts'
+import { CHUNK_BYTES, type ReadBytes } from '../../kernel/kernel.ts'
 import { SnapshotInput } from '../input.ts'
 import type { SnapshotKernel } from '../kernel/kernel.ts'
 import type { SnapshotEnd, SnapshotScanOptions } from '../scan.ts'

@@ -2,9 +2,8 @@
 
 import { getOrInsert } from '../../../support/group.ts'
 import { decodeTxn } from '../decode.ts'
-import { FIELD } from '../fields.ts'
 import { writtenPaths } from '../filter.ts'
-import { isRecordType, OP } from '../ops.ts'
+import { FIELD, isRecordType, OP } from '../ops.ts'
 import type { TxnBody } from '../types.ts'
 import type { KeyCounts, Tally, TallyOptions } from './tally.ts'
 

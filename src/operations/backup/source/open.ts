@@ -2,6 +2,7 @@
 
 import { type Address, parseConnect } from '../../../config/inventory/connect.ts'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
+import { makeSnapshotName } from '../../../datadir/names.ts'
 import { accessOf } from '../../../ensemble/access.ts'
 import {
   type FoundTarget,
@@ -16,14 +17,42 @@ import { authOf, type LiveContext } from '../../../ensemble/session.ts'
 import { locateDirectories } from '../../../ensemble/survey/locate.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { type MemberLocation, openLocated } from '../../../input/member/open.ts'
+import { type AdminSettings, overHttpOrHttps } from '../../../net/admin/admin-access.ts'
+import { type AdminSnapshotOptions, adminSnapshot } from '../../../net/admin/admin-snapshot.ts'
+import type { Endpoint } from '../../../net/exchange.ts'
 import { idOf, stateOf } from '../../../net/observe/model.ts'
 import { isCode, ZkopsError } from '../../../support/errors.ts'
+import { hostPort } from '../../../support/host-port.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { warn } from '../../../support/warn.ts'
-import { adminSource } from './admin.ts'
 import { listDirectories, localSource, pathOf } from './local.ts'
 import { Scratch } from './scratch.ts'
-import type { Source } from './source.ts'
+import type { Listing, Source } from './source.ts'
+
+/** Downloads the snapshot immediately. Throws `server.*`. */
+async function adminSource(address: Endpoint, access: AdminSettings, options: AdminSnapshotOptions): Promise<Source> {
+  const scratch = new Scratch()
+  let zxid = 0n
+  const file = await scratch.write('snapshot', async (write) => {
+    zxid = await overHttpOrHttps(access, (tls) => adminSnapshot({ ...address, tls }, write, options))
+  })
+  const listing: Listing = {
+    logs: [],
+    snapshots: [{ kind: 'snapshot', name: makeSnapshotName(zxid), zxid }],
+    currentEpoch: null,
+    acceptedEpoch: null,
+    marker: undefined,
+    findings: [],
+  }
+  return {
+    label: hostPort(address),
+    isServing: true,
+    list: async () => listing,
+    open: async () => file,
+    isRunning: async () => true,
+    close: () => scratch.remove(),
+  }
+}
 
 /* A member whose files are read through its `exec`. Every listing is a new mirror, so the files in use never change. */
 

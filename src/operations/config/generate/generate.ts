@@ -13,8 +13,7 @@
  */
 
 import { join } from 'node:path'
-import type { FileDiff } from '../../../change/files/file-diff.ts'
-import { createWriteChange, diffOf, draftOf } from '../../../change/files/write.ts'
+import { createWriteChange, diffOf, draftOf, type FileDiff } from '../../../change/files/write.ts'
 import { DEBIAN_HOME } from '../../../config/jvm-env.ts'
 import { displaySettingValue, type Member } from '../../../config/member.ts'
 import { NO_FACTS, type SizingFacts } from '../../../config/profiles/facts.ts'

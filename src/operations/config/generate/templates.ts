@@ -2,8 +2,7 @@
 
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { FileDiff } from '../../../change/files/file-diff.ts'
-import { createWriteChange, diffOf, draftOf } from '../../../change/files/write.ts'
+import { createWriteChange, diffOf, draftOf, type FileDiff } from '../../../change/files/write.ts'
 import type { Change } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { LIMITS, readTextFile, type SizeLimit } from '../../../support/limits.ts'

@@ -1,7 +1,6 @@
 /* Resolves the wildcard host that a running member may report for itself, from the other members' server lists. */
 
-import { wildcardEntries, withPeerHosts } from '../../../config/peer-hosts.ts'
-import { hostKind } from '../../../config/topology.ts'
+import { hostKind, wildcardEntries, withPeerHosts } from '../../../config/topology.ts'
 import { accessOf } from '../../../ensemble/access.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import type { RunningConfig } from '../../../ensemble/running-config.ts'

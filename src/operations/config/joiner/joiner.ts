@@ -8,8 +8,7 @@
  * 4. The plan writes the files and lists the next steps.
  */
 import { dirname, join } from 'node:path'
-import type { FileDiff } from '../../../change/files/file-diff.ts'
-import { createWriteChange, diffOf, draftOf } from '../../../change/files/write.ts'
+import { createWriteChange, diffOf, draftOf, type FileDiff } from '../../../change/files/write.ts'
 import { readEnsemble } from '../../../config/ensemble.ts'
 import { memberDefaults, serversOf } from '../../../config/inventory/from-config.ts'
 import { clientAddresses } from '../../../config/inventory/target.ts'

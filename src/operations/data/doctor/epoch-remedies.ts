@@ -1,5 +1,5 @@
 /* Remedies for epoch files that contradict the data. Either the files or the data can be the wrong side. */
-import { rootOf } from '../../../datadir/log-files.ts'
+import { rootOf } from '../../../datadir/data-files.ts'
 import { readEpochFiles } from '../../../datadir/startup/epoch/files.ts'
 import { epochAcceptance } from '../../../datadir/startup/epoch/foreign.ts'
 import { signedEpochOf } from '../../../datadir/startup/epoch/start.ts'

@@ -3,7 +3,7 @@
  * older files still show the loss. They are read in zxid order and compared with the tree that the server loads now.
  */
 
-import type { NamedSnapshot } from '../../../datadir/snapshot-files.ts'
+import type { NamedSnapshot } from '../../../datadir/data-files.ts'
 import { dataFinding } from '../../../datadir/startup/findings.ts'
 import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { type NamedLog, snapshotFilesIn } from '../../../datadir/startup/listing.ts'

@@ -6,7 +6,7 @@
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { rootOf } from '../../../datadir/log-files.ts'
+import { rootOf } from '../../../datadir/data-files.ts'
 import { storesBelow } from '../../../datadir/resolve/stores.ts'
 import { DATA_FINDINGS } from '../../../datadir/startup/findings.ts'
 import { type DirectoryListing, listDirectory, logsIn, snapshotFilesIn } from '../../../datadir/startup/listing.ts'

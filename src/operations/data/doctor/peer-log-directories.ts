@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
-import { findLogs, rootOf } from '../../../datadir/log-files.ts'
+import { findLogs, rootOf } from '../../../datadir/data-files.ts'
 import { zxidFromName } from '../../../datadir/names.ts'
 import { DATA_FINDINGS } from '../../../datadir/startup/findings.ts'
 import { openInput } from '../../../input/open.ts'

@@ -7,8 +7,8 @@ import { intactRecordsAfter } from '../../../datadir/startup/intact-records.ts'
 import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { overflowFlag } from '../../../datadir/startup/length-limit.ts'
 import type { NamedLog } from '../../../datadir/startup/listing.ts'
-import type { Loss } from '../../../datadir/startup/loss.ts'
-import type { Start } from '../../../datadir/startup/predict.ts'
+import { type Loss, lossesOf } from '../../../datadir/startup/loss.ts'
+import { predictStart, type Start } from '../../../datadir/startup/predict.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'
 import { hex64, maxOf, minOf } from '../../../support/bigint.ts'
@@ -214,4 +214,35 @@ export function backupProposal({ dataDir, snapshots, logs }: ServerPaths): Propo
   while (existsSync(file)) file += '.1'
   const command = `tar -cf ${quoted(file)} ${sources.map(quoted).join(' ')}`
   return shellProposal(command, NOTHING, 'a backup, not a repair: the next start overwrites the evidence')
+}
+
+export async function forRisks(one: RemedyContext): Promise<readonly Proposal[]> {
+  const { risks } = one.start
+  const bytes = risks.largeSessions[0]?.bytes ?? 0
+  return [
+    ...(bytes > one.options.settings.limit ? [raiseLimitProposal(one, bytes, 'closeSession record')] : []),
+    ...(risks.danglingCount === 0
+      ? []
+      : [...(await fromOlderSnapshot(one, 'data.acl-missing')), ...resyncProposals(one)]),
+  ]
+}
+
+/** A mismatch does not show which member is right, so the resync is never the default. */
+export function forDigestMismatch(one: RemedyContext): readonly Proposal[] {
+  const { start, serverPaths, members } = one
+  const { replayed } = start
+  if (replayed === null || (replayed.digests.firstMismatch === null && replayed.snapshotDigest !== 'wrong')) return []
+  const compare = ['zkops data compare', ...[serverPaths.dir, ...members].map(quoted), '--trees'].join(' ')
+  const comparison = members.length === 0 ? [] : [shellProposal(compare, NOTHING, 'shows which member has other data')]
+  return [backupProposal(serverPaths), ...comparison, ...resyncProposals(one)]
+}
+
+/** Proposed only if the older files lead to the same zxid without loss and with every ACL defined. */
+export async function fromOlderSnapshot(one: RemedyContext, code: string): Promise<readonly Proposal[]> {
+  const { start, serverPaths, options } = one
+  const file = start.picked?.snapshot?.file
+  if (file === undefined) return []
+  const older = await predictStart(serverPaths, options, file)
+  if (older.lastZxid !== start.lastZxid || older.risks.danglingCount > 0) return []
+  return (await lossesOf(older, options)).length > 0 ? [] : [quarantineSnapshots(one, code, [file])]
 }

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { UNDO_DIRECTORY } from '../../../change/files/undo-bundle.ts'
 import { DEFAULT_RELEASE_LINE, isSince } from '../../../config/release.ts'
 import { DENIED } from '../../../datadir/candidate-snapshot.ts'
+import { logsFrom } from '../../../datadir/data-files.ts'
 import { myidFile } from '../../../datadir/resolve/configs.ts'
 import { statOf } from '../../../datadir/resolve/stores.ts'
-import { logsFrom } from '../../../datadir/snapshot-files.ts'
 import { mixedDirectories } from '../../../datadir/startup/directory-checks.ts'
 import { isDirectorySync } from '../../../datadir/startup/listing.ts'
 import { DAMAGED_LOGS, type Refusal, SHORT_LOGS } from '../../../datadir/startup/log-refusals.ts'
@@ -25,6 +25,9 @@ import {
   coveredLogProposals,
   createDirectoryCommand,
   damagedLogs,
+  forDigestMismatch,
+  forRisks,
+  fromOlderSnapshot,
   isShort,
   lowerLimitProposal,
   oversizedRecordProposals,
@@ -43,9 +46,7 @@ import {
 } from './proposals.ts'
 import { withQuarantineLosses } from './quarantine-loss.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
-import { isPatchable, isRepairable, readOptions } from './repairable.ts'
-import { forDigestMismatch, forRisks, fromOlderSnapshot } from './risk-remedies.ts'
-import { trimProposals } from './trim-log.ts'
+import { isPatchable, isRepairable, readOptions, trimProposals } from './repairable.ts'
 import { buildCommand, withoutSnapshot } from './without-snapshot.ts'
 
 /** Throws `input.*` for an unreadable peer. */

@@ -14,7 +14,7 @@ import { changeLockFor, type RunLocked } from '../../../change/files/change-lock
 import { type OfflineChange, runningServerRefusal } from '../../../change/files/guard.ts'
 import { applySwap, type FileChange, prepareSwap } from '../../../change/files/swap-files.ts'
 import { type Bundle, undoCommand } from '../../../change/files/undo-bundle.ts'
-import { rootOf } from '../../../datadir/log-files.ts'
+import { rootOf } from '../../../datadir/data-files.ts'
 import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import { isFreshRestore, unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
 import { readEpochFiles } from '../../../datadir/startup/epoch/files.ts'

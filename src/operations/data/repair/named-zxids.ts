@@ -6,7 +6,7 @@
 import { basename } from 'node:path'
 import { type Bundle, listBundles } from '../../../change/files/undo-bundle.ts'
 import { lstatOf } from '../../../change/files/undo-state.ts'
-import { snapshotFile } from '../../../datadir/snapshot-files.ts'
+import { snapshotFile } from '../../../datadir/data-files.ts'
 import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import type { Examination } from '../doctor/doctor.ts'
 

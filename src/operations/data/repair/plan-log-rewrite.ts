@@ -2,7 +2,7 @@
 import { existsSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { FileChange } from '../../../change/files/swap-files.ts'
-import { logFile } from '../../../datadir/log-files.ts'
+import { logFile } from '../../../datadir/data-files.ts'
 import { makeLogName } from '../../../datadir/names.ts'
 import { fillDirectory } from '../../../datadir/new-directory.ts'
 import type { ByteFix } from '../../../formats/txnlog/wrong-byte.ts'

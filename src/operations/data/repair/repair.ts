@@ -41,8 +41,7 @@ import type { EnsembleProof } from './ensemble-proof.ts'
 import { type RepairContext, type RepairPlan, recheckProof } from './plan.ts'
 import { planByteFixes, planFraming, planLogPatch, planTrim } from './plan-log-rewrite.ts'
 import { planMoves } from './plan-moves.ts'
-import { planRebuild, planResync } from './plan-replacement.ts'
-import { planTruncation } from './plan-truncation.ts'
+import { planRebuild, planResync, planTruncation } from './plan-replacement.ts'
 import { planSeed } from './seed.ts'
 
 export interface RepairOptions extends ApplyOptions {

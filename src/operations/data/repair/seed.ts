@@ -15,7 +15,7 @@ import { type AssertUnchanged, changeLockFor } from '../../../change/files/chang
 import { type OfflineChange, runningServerRefusal } from '../../../change/files/guard.ts'
 import { applySwap, type FileChange, prepareSwap, removeLeftovers } from '../../../change/files/swap-files.ts'
 import { undoCommand } from '../../../change/files/undo-bundle.ts'
-import { rootOf } from '../../../datadir/log-files.ts'
+import { rootOf } from '../../../datadir/data-files.ts'
 import { examineSnapshot } from '../../../datadir/read/examine-snapshot.ts'
 import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import { logOnlyFindings, unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'

@@ -21,7 +21,7 @@ import {
 } from '../../../change/files/undo-bundle.ts'
 import { removeBundle, undoObstacle, undoSwap } from '../../../change/files/undo-files.ts'
 import { bundleState, findChangedSibling } from '../../../change/files/undo-state.ts'
-import { rootOf } from '../../../datadir/log-files.ts'
+import { rootOf } from '../../../datadir/data-files.ts'
 import { serverLayout, singleLayout } from '../../../input/directories.ts'
 import {
   emptyPlan,

@@ -1,6 +1,6 @@
 /* Trims a member's logs to the requested period. */
 import { type LogLine, parseLine } from '../../../serverlog/layout.ts'
-import { instantsAt, offsetName, timeZoneOf } from '../../../support/time-zone.ts'
+import { instantsAt, offsetName, timeZoneOf } from '../../../support/time.ts'
 import type { RawLog } from './read-logs.ts'
 
 export interface Excerpt extends Pick<RawLog, 'source' | 'name' | 'text' | 'isTruncated'> {

@@ -1,4 +1,4 @@
-import { listLogs, versionDirectoryIn } from '../../../datadir/log-files.ts'
+import { listLogs, versionDirectoryIn } from '../../../datadir/data-files.ts'
 import {
   type LogBatch,
   type LogDone,
@@ -7,7 +7,7 @@ import {
   type ReadOptions,
 } from '../../../datadir/read/read-logs.ts'
 import { GAP_CODES, type Gap, orderCheck } from '../../../datadir/read/zxid-order.ts'
-import { FIELD } from '../../../formats/txnlog/fields.ts'
+import { FIELD } from '../../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import type { Tail } from '../../../formats/txnlog/tail.ts'
 import type { MemberLocation } from '../../../input/member/open.ts'

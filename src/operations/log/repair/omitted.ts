@@ -1,5 +1,5 @@
 /* Finds the records that are lost by truncating at a zxid, including oversized records and those after damage. */
-import type { LogFile } from '../../../datadir/log-files.ts'
+import type { LogFile } from '../../../datadir/data-files.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { textOf, writtenPaths } from '../../../formats/txnlog/filter.ts'

@@ -8,8 +8,8 @@
  * 4. The logs are written with the peer's records in the gaps. A gap between two logs becomes a separate log.
  */
 
+import { findLogs } from '../../../datadir/data-files.ts'
 import { removalOf } from '../../../datadir/directory-change.ts'
-import { findLogs } from '../../../datadir/log-files.ts'
 import { type LogBatch, openLogs, type ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { TXN_HEADER_BYTES } from '../../../formats/txnlog/decode.ts'

@@ -3,13 +3,13 @@
  * damage, a zxid gap, or both.
  */
 
-import type { LogFile } from '../../../datadir/log-files.ts'
+import type { LogFile } from '../../../datadir/data-files.ts'
 import { decompressedBytes, startReading } from '../../../datadir/read/decompressed.ts'
 import type { ReadLogsOptions, ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import type { Kernel } from '../../../formats/kernel/kernel.ts'
-import { FIELD } from '../../../formats/txnlog/fields.ts'
 import { LOG_HEADER_BYTES, type LogHeader, readLogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
+import { FIELD } from '../../../formats/txnlog/ops.ts'
 import { payloadLimit, type RecordBatch, scanLog, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { type Damage, type RepairedRecord, type SurveyEnd, surveyLog } from '../../../formats/txnlog/survey.ts'
 import { openSource } from '../../../io/byte-source.ts'

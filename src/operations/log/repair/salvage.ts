@@ -11,8 +11,9 @@
  *
  * Every written record has the checksum that was stored for its bytes. No checksum is recomputed.
  */
+
+import { findLogs } from '../../../datadir/data-files.ts'
 import { removalOf } from '../../../datadir/directory-change.ts'
-import { findLogs } from '../../../datadir/log-files.ts'
 import { nameFindings } from '../../../datadir/read/file-findings.ts'
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'

@@ -2,7 +2,7 @@
  * Selects the usable part of each log: the ascending chain of valid runs. The rest is quarantined, and zxids missing
  * between two runs form a gap (gaps.ts).
  */
-import type { LogFile } from '../../../datadir/log-files.ts'
+import type { LogFile } from '../../../datadir/data-files.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import type { Finding } from '../../../support/finding.ts'

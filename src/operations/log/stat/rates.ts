@@ -6,7 +6,7 @@
  * resolution. Outliers are excluded from the series and counted separately.
  */
 
-import { FIELD } from '../../../formats/txnlog/fields.ts'
+import { FIELD } from '../../../formats/txnlog/ops.ts'
 import type { RecordBatch } from '../../../formats/txnlog/scan.ts'
 import type { Count, IsoTime, NonNegative } from '../../../support/json-types.ts'
 

@@ -10,17 +10,80 @@
 import type { LogBatch, ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { mainPath, type TxnFilter, textOf } from '../../../formats/txnlog/filter.ts'
-import { isRecordType, opName } from '../../../formats/txnlog/ops.ts'
+import { errorName, isRecordType, opName } from '../../../formats/txnlog/ops.ts'
 import { payloadLimit, timeAt, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { createTally } from '../../../formats/txnlog/tally/create.ts'
-import { BOUNDS, type Tally } from '../../../formats/txnlog/tally/tally.ts'
+import { plainTally } from '../../../formats/txnlog/tally/plain.ts'
+import {
+  BOUNDS,
+  type KeyCount,
+  type KeyCounts,
+  type Tally,
+  type TallyResult,
+  type TypeCount,
+  topKeys,
+} from '../../../formats/txnlog/tally/tally.ts'
 import { diskSize } from '../../../io/disk-size.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { type DumpBatch, type DumpEnd, dumpLogs } from '../dump.ts'
-import { listsOf } from './lists.ts'
 import { isoTime, rateMeter } from './rates.ts'
-import type { StatFile, StatLogResult } from './result.ts'
+import type { ErrorCount, Estimated, StatFile, StatLogResult } from './result.ts'
+
+type Lists = Pick<
+  StatLogResult,
+  'byType' | 'byOp' | 'byPrefix' | 'paths' | 'sessions' | 'errors' | 'failedOps' | 'distinct' | 'maxMissed' | 'exact'
+> & { readonly bytes: number; readonly dataBytes: number }
+
+/** Builds the result's lists, limiting the long ones to `top` rows. `tally` is undefined if there are no records. */
+function listsOf(tally: TallyResult | undefined, top: number): Lists {
+  const { types, dataBytes, paths, prefixes, sessions, errors, failedOps } =
+    tally ?? plainTally({ bounds: null, depth: 1 }).result()
+  const known = ({ keys, missed }: KeyCounts) => (missed === 0 ? keys : null)
+  return {
+    bytes: types.reduce((sum, { bytes }) => sum + bytes, 0),
+    dataBytes,
+    byType: types
+      .filter(({ count }) => count > 0)
+      .map(({ type, count, bytes }) => ({ type: nameOf(type), count, bytes }))
+      .sort(byCount),
+    byOp: types
+      .filter(({ ops }) => ops > 0)
+      .map(({ type, ops }) => ({ type: nameOf(type), count: ops }))
+      .sort(byCount),
+    byPrefix: topKeys(prefixes, top).map((row) => ({ prefix: textOf(row.key), ...estimated(row) })),
+    paths: topKeys(paths, top).map((row) => ({ path: textOf(row.key), ...estimated(row) })),
+    sessions: topKeys(sessions, top).map((row) => ({ session: longOf(row.key), ...estimated(row) })),
+    errors: errorCounts(errors),
+    failedOps: errorCounts(failedOps),
+    distinct: { paths: known(paths), prefixes: known(prefixes), sessions: known(sessions) },
+    maxMissed: { paths: paths.missed, prefixes: prefixes.missed, sessions: sessions.missed },
+    exact: [paths, prefixes, sessions, errors, failedOps].every(({ missed }) => missed === 0),
+  }
+}
+
+function nameOf(type: TypeCount['type']): string {
+  return (type === null ? undefined : opName(type)) ?? 'unknown'
+}
+
+function byCount(a: { type: string; count: number }, b: { type: string; count: number }): number {
+  return b.count - a.count || (a.type < b.type ? -1 : 1)
+}
+
+function estimated({ count, bytes, missed }: KeyCount): Estimated {
+  return missed === 0 ? { count, bytes } : { count, bytes, maxMissed: missed }
+}
+
+function errorCounts(counts: KeyCounts): ErrorCount[] {
+  return topKeys(counts, counts.keys).map(({ key, count }) => {
+    const code = key.length === 4 ? new DataView(key.buffer, key.byteOffset).getInt32(0) : null
+    return { code, name: code === null ? null : errorName(code), count }
+  })
+}
+
+function longOf(key: Uint8Array): bigint {
+  return new DataView(key.buffer, key.byteOffset).getBigInt64(0)
+}
 
 export interface LargeRecord {
   readonly file: string

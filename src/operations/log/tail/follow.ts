@@ -12,7 +12,7 @@
  * Every complete record is yielded once, in file order, and no incomplete one. Memory use is constant.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isDirectory, type LogFile } from '../../../datadir/log-files.ts'
+import { isDirectory, type LogFile } from '../../../datadir/data-files.ts'
 import { type LogBatch, openLogs } from '../../../datadir/read/read-logs.ts'
 import { orderCheck } from '../../../datadir/read/zxid-order.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'

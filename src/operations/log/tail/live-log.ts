@@ -6,11 +6,10 @@
  * checksum and body are all valid.
  */
 import { setImmediate } from 'node:timers/promises'
-import type { LogFile } from '../../../datadir/log-files.ts'
+import type { LogFile } from '../../../datadir/data-files.ts'
 import type { LogBatch, LogDone } from '../../../datadir/read/read-logs.ts'
-import { FIRST_FREE, type Kernel, TABLE_ROWS } from '../../../formats/kernel/kernel.ts'
+import { FIRST_FREE, type Kernel, TABLE_ROWS, Window } from '../../../formats/kernel/kernel.ts'
 import { STOP, type StopKind } from '../../../formats/kernel/stop.ts'
-import { Window } from '../../../formats/kernel/window.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, type LogHeader, readLogHeader } from '../../../formats/txnlog/header.ts'
 import { examineRest } from '../../../formats/txnlog/rest.ts'
 import { batchOf, type LogEnd, nextHeader, payloadLimit, zxidAt } from '../../../formats/txnlog/scan.ts'

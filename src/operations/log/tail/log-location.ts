@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path'
-import { isDirectory, type LogFile, listLogs, versionDirectoryIn } from '../../../datadir/log-files.ts'
+import { isDirectory, type LogFile, listLogs, versionDirectoryIn } from '../../../datadir/data-files.ts'
 import { isLiveLogName, zxidFromName } from '../../../datadir/names.ts'
 import { fileIdentity } from '../../../io/growing-file.ts'
 

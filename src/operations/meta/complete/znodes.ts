@@ -3,8 +3,8 @@
  * without logs, and the search ends after READ_MS with the paths found so far.
  */
 
+import { findSnapshots } from '../../../datadir/data-files.ts'
 import { readSnapshot } from '../../../datadir/read/read-snapshot.ts'
-import { findSnapshots } from '../../../datadir/snapshot-files.ts'
 import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { type NodeRows, pathAt } from '../../../formats/snapshot/node.ts'
 import { noProgress } from '../../../support/progress.ts'

@@ -1,9 +1,9 @@
 /* Examines the source after the restore point, to determine what is lost and whether that point can be trusted. */
 
-import { snapshotZxids } from '../../../datadir/read/resolve-point-in-time.ts'
+import { logsFrom } from '../../../datadir/data-files.ts'
+import { snapshotZxids } from '../../../datadir/read/find-point-in-time.ts'
 import type { Restored } from '../../../datadir/read/restore.ts'
 import { treeFinding } from '../../../datadir/read/tree-findings.ts'
-import { logsFrom } from '../../../datadir/snapshot-files.ts'
 import { DAMAGED_LOGS } from '../../../datadir/startup/log-refusals.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { hex64 } from '../../../support/bigint.ts'

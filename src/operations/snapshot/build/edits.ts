@@ -1,6 +1,6 @@
 /* Offline changes to a restored tree: emptying a parent, and resetting the ACLs of a subtree. */
 import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
-import { nodeKind } from '../../../formats/snapshot/owner.ts'
+import { nodeKind } from '../../../formats/snapshot/node.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { ZkopsError } from '../../../support/errors.ts'

@@ -10,20 +10,26 @@
  */
 
 import { join } from 'node:path'
+import { snapshotFile } from '../../../datadir/data-files.ts'
 import { directoryChange, removalOf } from '../../../datadir/directory-change.ts'
 import { makeSnapshotName } from '../../../datadir/names.ts'
 import { accessOf, fillDirectory } from '../../../datadir/new-directory.ts'
 import { examineSnapshot, type VerifySnapshotResult } from '../../../datadir/read/examine-snapshot.ts'
-import { damageError } from '../../../datadir/read/intact-snapshot.ts'
-import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
+import { damageError, requireIntact } from '../../../datadir/read/intact-snapshot.ts'
+import { type ReadableSnapshot, type ReadSnapshotOptions, readSnapshot } from '../../../datadir/read/read-snapshot.ts'
 import { snapshotZxid } from '../../../datadir/read/snapshot-zxid.ts'
 import { usableSnapshot } from '../../../datadir/read/usable-snapshot.ts'
-import { snapshotFile } from '../../../datadir/snapshot-files.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { compressPieces, SUFFIX } from '../../../datadir/write/compress.ts'
 import { minorOf, releaseRefusal } from '../../../datadir/write/target.ts'
 import { verifyWritten } from '../../../datadir/write/verify-written.ts'
-import { SESSION_BYTES } from '../../../formats/snapshot/sessions.ts'
+import type { SnapshotHeader } from '../../../formats/snapshot/header.ts'
+import { createSnapshotKernel } from '../../../formats/snapshot/kernel/create.ts'
+import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
+import { AFTER_DATA_BYTES, nodeIndex } from '../../../formats/snapshot/node.ts'
+import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
+import { iterateSessions, SESSION_BYTES, sessionTable } from '../../../formats/snapshot/sessions.ts'
+import { type SnapshotBlocks, snapshotWriter } from '../../../formats/snapshot/writer.ts'
 import { openInput, type TreeLocation } from '../../../input/open.ts'
 import type { Compression } from '../../../io/decompress.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
@@ -42,8 +48,66 @@ import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
 import { type BlockPlan, blockPlan, blocksOf } from './blocks.ts'
-import { countSelection, type Selection, type SelectionCounts, selector } from './selection.ts'
-import { convertedBytes } from './written.ts'
+import { countSelection, type Selection, type SelectionCounts, type Selector, selector } from './selection.ts'
+
+export interface ConvertedContent {
+  readonly snapshot: ReadableSnapshot
+  readonly selector: Selector
+  readonly dropSessions: boolean
+  /** Returns the trailer blocks, given the digest of the written znodes. */
+  blocks(digest: bigint): SnapshotBlocks
+}
+
+/** Each chunk is valid until the next one is requested. Throws `input.*`. */
+async function* convertedBytes(
+  { snapshot, selector, dropSessions, blocks }: ConvertedContent,
+  options: ReadSnapshotOptions,
+): AsyncGenerator<Uint8Array> {
+  const pieces: Uint8Array[] = []
+  const writer = snapshotWriter(createSnapshotKernel(), (piece) => pieces.push(piece))
+  const gather = keptNodeCollector(selector)
+  let header: SnapshotHeader | undefined
+  let sessions = sessionTable(new Uint8Array())
+  for await (const part of readSnapshot(snapshot, options)) {
+    if (part.kind === 'header') header = part.header
+    else if (part.kind === 'sessions') sessions = dropSessions ? sessions : part.sessions
+    else if (part.kind === 'acls') {
+      const acls = [...part.acls.refs()].map((ref) => [ref, part.acls.list(ref)!] as const)
+      const start = { sessions: iterateSessions(sessions), sessionCount: sessions.count, acls }
+      writer.begin({ ...start, ...(header === undefined ? {} : { header }) })
+    } else if (part.kind === 'nodes') {
+      const kept = gather(part)
+      if (kept.length > 0) writer.rawNodes(kept)
+    } else {
+      requireIntact(part, snapshot.file)
+      writer.end(blocks(writer.digest()))
+    }
+    yield* pieces.splice(0)
+  }
+}
+
+/** Returns a function that concatenates the kept znodes of a batch. Its result is valid until the next call. */
+function keptNodeCollector(selector: Selector): (batch: NodeBatch) => Uint8Array {
+  let gathered = new Uint8Array()
+  return (batch) => {
+    const { bytes, table, count } = batch
+    const end = (row: number) => table[row * ROW_WORDS + ROW.aclAt]! + AFTER_DATA_BYTES
+    const all = bytes.subarray(nodeIndex(batch, 0), end(count - 1))
+    if (!selector.selects) return all
+    // Batch sizes vary slightly, so spare capacity avoids frequent reallocation.
+    if (gathered.length < all.length) gathered = new Uint8Array(2 * all.length)
+    let used = 0
+    for (let row = 0; row < count; row++) {
+      const first = row
+      while (row < count && selector.keeps(batch, row)) row++
+      if (row === first) continue
+      const run = bytes.subarray(nodeIndex(batch, first), end(row - 1))
+      gathered.set(run, used)
+      used += run.length
+    }
+    return gathered.subarray(0, used)
+  }
+}
 
 /** For a directory, the latest tree is used unless a point in time is specified. */
 export interface ConvertOptions extends ReadSnapshotOptions, TreeLocation {

@@ -5,8 +5,7 @@
 
 import { type ReadableSnapshot, type ReadSnapshotOptions, readSnapshot } from '../../../datadir/read/read-snapshot.ts'
 import { NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
-import { AFTER_DATA_BYTES, pathAt, STAT } from '../../../formats/snapshot/node.ts'
-import { type NodeKind, nodeKind } from '../../../formats/snapshot/owner.ts'
+import { AFTER_DATA_BYTES, type NodeKind, nodeKind, pathAt, STAT } from '../../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import type { DigestBlock } from '../../../formats/snapshot/trailer.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'

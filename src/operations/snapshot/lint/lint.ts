@@ -17,9 +17,8 @@ import type { Count } from '../../../support/json-types.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { FindingCollector, type Omitted } from './collector.ts'
-import { NodeLint } from './node-lint.ts'
+import { NodeLint, readableSecrets } from './node-lint.ts'
 import { Quotas } from './quotas.ts'
-import { readableSecrets } from './readable-secrets.ts'
 
 /** The path is a file, `-` or a directory. For a directory, the latest tree is used. */
 export interface LintSnapshotOptions extends ReadSnapshotOptions, TreeLocation {}

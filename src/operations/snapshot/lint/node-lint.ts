@@ -1,6 +1,7 @@
 /* Checks znodes as they are read. Servers write them in depth-first order, so one entry per level is enough. */
+import { isSecretPath, secretIn } from '../../../formats/payload/secrets.ts'
 import { NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
-import { pathAt, STAT } from '../../../formats/snapshot/node.ts'
+import { nodeAt, pathAt, STAT } from '../../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
 import { permsText } from '../../../formats/txnlog/perms.ts'
@@ -8,6 +9,41 @@ import type { AclList } from '../../../formats/txnlog/types.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
 import type { FindingCollector } from './collector.ts'
+
+const CODE = 'tree.secret-readable'
+const READ = 1
+/** Thousands of ledgers or jobs must not crowd out the other kinds of secrets. */
+const MAX_PER_KIND = 10
+
+/** Returns a function that reports the readable secrets of each batch. */
+export function readableSecrets(found: FindingCollector, file: string): (batch: NodeBatch) => void {
+  const counts = new Map<string, number>()
+  return (batch) => {
+    const { bytes, table, acls } = batch
+    for (let row = 0; row < batch.count; row++) {
+      const at = table[row * ROW_WORDS + ROW.at]!
+      if (!isSecretPath(bytes, at + 4, table[row * ROW_WORDS + ROW.dataAt]!)) continue
+      const { path, data, aclRef } = nodeAt(batch, row)
+      const secret = (worldPerms(acls.list(aclRef)) & READ) !== 0 ? secretIn(path, data) : undefined
+      if (secret === undefined) continue
+      const count = (counts.get(secret) ?? 0) + 1
+      counts.set(secret, count)
+      if (count > MAX_PER_KIND) {
+        found.omit(CODE)
+        continue
+      }
+      found.add(CODE, () => ({
+        severity: 'warning',
+        message: `the znode is world-readable and contains ${secret}`,
+        file,
+        path: textOf(path),
+        offset: at + batch.base,
+        evidence: { secret },
+        remedy: "Enable ZooKeeper authentication in the application, restrict the znode's ACL, and replace the secret.",
+      }))
+    }
+  }
+}
 
 /** The overhead of a value in a response: xid, zxid, error, length and stat. */
 const REPLY_BYTES = 16 + 4 + 68
@@ -205,7 +241,7 @@ function shareText(part: number, total: number): string {
 }
 
 /** The permission bits that an ACL grants to world:anyone. */
-export function worldPerms(acl: AclList | undefined): number {
+function worldPerms(acl: AclList | undefined): number {
   let granted = 0
   for (const { perms, scheme, id } of acl ?? []) {
     if (scheme !== null && id !== null && textOf(scheme) === 'world' && textOf(id) === 'anyone') granted |= perms

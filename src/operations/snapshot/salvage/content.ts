@@ -3,8 +3,8 @@
  * older snapshot and logs.
  */
 
+import type { SnapshotFile } from '../../../datadir/data-files.ts'
 import { openSalvage } from '../../../datadir/salvage-source.ts'
-import type { SnapshotFile } from '../../../datadir/snapshot-files.ts'
 import { nodePieces } from '../../../datadir/write/tree-bytes.ts'
 import { acquireKernel, releaseKernel } from '../../../formats/snapshot/kernel/pool.ts'
 import { AFTER_DATA_BYTES } from '../../../formats/snapshot/node.ts'

@@ -1,9 +1,9 @@
 /* Finds the intact parts of a damaged snapshot and what its checksums verify. */
 
+import type { SnapshotFile } from '../../../datadir/data-files.ts'
 import { decompressedBytes, startReading } from '../../../datadir/read/decompressed.ts'
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import { type CompressionDamage, openSalvage } from '../../../datadir/salvage-source.ts'
-import type { SnapshotFile } from '../../../datadir/snapshot-files.ts'
 import { adler32 } from '../../../formats/checksum/adler32.ts'
 import { acquireKernel, releaseKernel } from '../../../formats/snapshot/kernel/pool.ts'
 import { type SnapshotSurvey, surveySnapshot } from '../../../formats/snapshot/salvage/survey.ts'

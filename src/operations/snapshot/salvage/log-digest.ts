@@ -1,6 +1,5 @@
-import { findLogs } from '../../../datadir/log-files.ts'
+import { findLogs, logsFrom } from '../../../datadir/data-files.ts'
 import { type ReadLogsOptions, readLogFiles } from '../../../datadir/read/read-logs.ts'
-import { logsFrom } from '../../../datadir/snapshot-files.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'

@@ -6,10 +6,10 @@
  * references are specific to each file, so ACLs are matched by content.
  */
 
+import { findSnapshots } from '../../../datadir/data-files.ts'
 import { restoreVerified } from '../../../datadir/read/proved-restore.ts'
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import type { Restored } from '../../../datadir/read/restore.ts'
-import { findSnapshots } from '../../../datadir/snapshot-files.ts'
 import { crc32 } from '../../../formats/checksum/crc32.ts'
 import { AFTER_DATA_BYTES, STAT } from '../../../formats/snapshot/node.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'

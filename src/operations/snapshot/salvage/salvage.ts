@@ -11,12 +11,11 @@
  */
 
 import { basename, dirname, join } from 'node:path'
+import { isDirectory, snapshotFile } from '../../../datadir/data-files.ts'
 import { directoryChange, removalOf } from '../../../datadir/directory-change.ts'
-import { isDirectory } from '../../../datadir/log-files.ts'
 import { makeSnapshotName } from '../../../datadir/names.ts'
 import { examineSnapshot } from '../../../datadir/read/examine-snapshot.ts'
 import { snapshotZxid } from '../../../datadir/read/snapshot-zxid.ts'
-import { snapshotFile } from '../../../datadir/snapshot-files.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { memberTextFiles } from '../../../datadir/write/member-texts.ts'
 import { serializedSize } from '../../../datadir/write/tree-bytes.ts'
@@ -41,8 +40,7 @@ import { runParts } from './content.ts'
 import { salvageFindings } from './findings.ts'
 import { findIntactParts, type Intact } from './intact.ts'
 import type { OlderOptions } from './older.ts'
-import { quarantineOf } from './quarantine.ts'
-import { type SalvageDraft, writeSalvaged } from './write.ts'
+import { quarantineOf, type SalvageDraft, writeSalvaged } from './write.ts'
 
 export interface SalvageSnapshotOptions extends OlderOptions {
   /** A snapshot, or `-`. */

@@ -1,6 +1,6 @@
 /* Plan output for sequence counters: the cost of advancing them, and the counters that are not restored. */
 import { PAIR_BYTES } from '../../../change/znodes/advance.ts'
-import { type CounterGap, MAX_PAIRS } from '../../../change/znodes/counter-plan.ts'
+import { type CounterGap, MAX_PAIRS } from '../../../change/znodes/edits.ts'
 import { znodeFinding } from '../../../change/znodes/findings.ts'
 import { type Tally, tallyCheck, tallyText } from '../../../change/znodes/model.ts'
 import { type Check, type PlanStep, type Refusal, refusal } from '../../../support/change.ts'
