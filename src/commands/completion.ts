@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
-import { StreamCommand } from '../cli/base-command.ts'
-import { example } from '../cli/example.ts'
+import { example, StreamCommand } from '../cli/base-command.ts'
 import { complete, completionScript, SHELLS } from '../operations/meta/complete/complete.ts'
 import { completionText } from '../render/meta/completion.ts'
 

@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { ZkopsCommand } from '../cli/base-command.ts'
-import { example } from '../cli/example.ts'
+import { example, ZkopsCommand } from '../cli/base-command.ts'
 import { exitCodeOfFindings } from '../cli/exit-codes.ts'
 import { html, time } from '../cli/flags/common.ts'
 import { LIVE, liveOptions, RUNNING, stateFile } from '../cli/flags/live.ts'

@@ -9,7 +9,7 @@ import type { Finding } from '../support/finding.ts'
 import { executorFinding } from './executor-findings.ts'
 import { type Probe, probeExecutor } from './executor-probe.ts'
 import type { ActionMember, MemberActions } from './member-actions.ts'
-import { nameList } from './network/text.ts'
+import { nameList } from './network/model.ts'
 
 export interface ExecutorOptions {
   readonly actions: MemberActions

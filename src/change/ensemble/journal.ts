@@ -25,7 +25,7 @@ import { putOwnFile } from '../../io/replace-file.ts'
 import { createAppDirectory } from '../../support/app-directory.ts'
 import { bigintAsHex } from '../../support/bigint.ts'
 import type { Plan, PlanBase } from '../../support/change.ts'
-import { attempt, fileError, systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { attempt, systemErrorCode, ZkopsError, throwFileError } from '../../support/errors.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
 import { isRunning, processIdentity } from '../../support/process-identity.ts'
 import { stateDirectory } from '../../support/state-directory.ts'
@@ -125,9 +125,7 @@ export async function createJournal(head: NewJournal<Journal>, directory = journ
 
 /** Opens a journal for a resume, and truncates a torn last line. Throws `input.*`, `stopped.journal`. */
 export async function resumeJournal({ file }: Journal): Promise<OpenJournal> {
-  const bytes = await readFile(file).catch((error) => {
-    throw fileError(error, file)
-  })
+  const bytes = await readFile(file).catch(throwFileError(file))
   const intactBytes = bytes.lastIndexOf(0x0a) + 1
   if (intactBytes < bytes.length) await truncate(file, intactBytes)
   await append(file, { at: now(), event: 'resume', by: journalAuthor() })
@@ -174,10 +172,7 @@ function lineOf(value: unknown): string {
 /** Throws `input.missing`, or `input.journal` if the file is not a valid journal. */
 export async function readJournal(file: string): Promise<Journal> {
   const text = readBounded(file, LIMITS.journal).toString()
-  const lines = text
-    .slice(0, text.lastIndexOf('\n') + 1)
-    .split('\n')
-    .slice(0, -1)
+  const lines = text.split('\n').slice(0, -1)
   const [first, ...entries] = lines.map(parseFields)
   const { zkopsJournal: formatVersion, ...head } = first ?? {}
   if (formatVersion !== FORMAT_VERSION) {

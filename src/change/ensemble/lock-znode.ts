@@ -61,7 +61,7 @@ export async function takeLock(session: Session, kind: string): Promise<void> {
   const data = Buffer.from(JSON.stringify(ownHolder(kind)))
   for (let i = 1; ; i++) {
     try {
-      await createLockParent(session)
+      await session.create(LOCK_PARENT, null, 'container').catch(ignoreCodes('server.node-exists'))
       await session.create(LOCK_PATH, data, 'ephemeral')
       return
     } catch (thrown) {
@@ -76,10 +76,6 @@ export async function takeLock(session: Session, kind: string): Promise<void> {
       await clock.sleep(100)
     }
   }
-}
-
-async function createLockParent(session: Session): Promise<void> {
-  await session.create(LOCK_PARENT, null, 'container').catch(ignoreCodes('server.node-exists'))
 }
 
 /** Whether the server of `session` shows the lock as belonging to `owner`. */

@@ -1,10 +1,10 @@
 /* Checks ensemble changes against the owner and end time of a maintenance window (`zkops maintenance start`). */
 
 import { type FoundTarget, findTarget, type LiveOptions, type Target } from '../../ensemble/inventory/target.ts'
-import { maintenanceOf } from '../../ensemble/state/maintenance.ts'
-import type { Silence } from '../../ensemble/state/silence.ts'
+import { maintenanceOf, type Silence } from '../../ensemble/state/silence.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import type { Finding, FindingCatalogue } from '../../support/finding.ts'
+import type { FindingCatalogue } from '../../support/finding.ts'
+import { findingFactory } from '../../support/finding.ts'
 import { userName } from '../../support/user.ts'
 
 export const MAINTENANCE_FINDINGS = {
@@ -21,15 +21,11 @@ export const MAINTENANCE_FINDINGS = {
 export async function findTargetToChange(live: LiveOptions): Promise<FoundTarget> {
   const found = await findTarget(live)
   const activeWindow = await maintenanceOf(found.target)
-  return activeWindow === null || activeWindow.by === userName()
-    ? found
-    : { ...found, findings: [...found.findings, otherUserFinding(activeWindow)] }
-}
-
-function otherUserFinding({ by, until, why }: Silence): Finding {
-  const code = 'maintenance.others'
+  if (activeWindow === null || activeWindow.by === userName()) return found
+  const { by, until, why } = activeWindow
   const message = `${by} has a maintenance window on this ensemble until ${until}: ${why}`
-  return { code, severity: 'warning', message, remedy: MAINTENANCE_FINDINGS[code].remedy }
+  const finding = findingFactory(MAINTENANCE_FINDINGS)('maintenance.others', 'warning', message)
+  return { ...found, findings: [...found.findings, finding] }
 }
 
 /**

@@ -5,13 +5,19 @@
  * A failure before anything has changed is a refusal: the journal ends and the error is thrown. A later failure halts
  * the change and leaves the journal open for a resume, as a crash or an interrupt does.
  */
+
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { createAppDirectory } from '../../support/app-directory.ts'
 import { errorKind, isKind, ZkopsError } from '../../support/errors.ts'
+import { withLock } from '../../support/lock.ts'
+import { sha256 } from '../../support/sha256.ts'
 import { warn } from '../../support/warn.ts'
-import { withEnsembleLock } from './ensemble-lock.ts'
 import {
   createJournal,
   type Evidence,
   type Journal,
+  journalsDirectory,
   type NewJournal,
   type OpenJournal,
   progressOf,
@@ -142,4 +148,28 @@ function createRun({ resumed, signal }: OnlineChange<Journal>, lock: HeldLock, j
   }
 
   return { journal, lock, steps }
+}
+
+/** How long to wait for a lock holder that is about to exit. */
+const LOCK_WAIT_MS = 200
+
+/**
+ * The local lock, which lets one process at a time change an ensemble. The lock znode blocks other machines.
+ * `name` is the ensemble's name in `inventory`. Throws `refused.locked` if another process is changing it.
+ */
+export async function withEnsembleLock<T>(name: string, work: () => Promise<T>, inventory: string = ''): Promise<T> {
+  const directory = journalsDirectory()
+  await createAppDirectory(directory)
+  const lock = join(directory, `.lock-${sha256(name + inventory).slice(0, 16)}`)
+  const result = await withLock(lock, async () => ({ given: await work() }), LOCK_WAIT_MS)
+  if (result !== 'busy') return result.given
+  const [holder = ''] = await readdir(lock).catch(() => [])
+  const holderPid = /^\d+/.exec(holder)?.[0]
+  throw new ZkopsError(
+    'refused.locked',
+    `${name} is being changed${holderPid === undefined ? '' : ` by process ${holderPid}`}`,
+    {
+      hint: 'Wait until that change has finished, then run the command again.',
+    },
+  )
 }

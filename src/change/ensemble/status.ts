@@ -5,7 +5,7 @@ import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { journalName, journalsOf, unreadableJournalFindings } from './find.ts'
 import { isInProgress, type Journal, type JournalOutcome, progressOf } from './journal.ts'
-import { flagsOf } from './resume-flags.ts'
+import { flagsOf } from './unfinished.ts'
 
 export interface StepStatus {
   readonly n: Count

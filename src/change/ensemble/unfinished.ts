@@ -1,5 +1,6 @@
-/* Refusals and plan parts that every kind of change uses when it finds an unfinished journal. */
+/* Refusals, flags and plan parts that every kind of change uses when it finds an unfinished journal. */
 
+import { resolve } from 'node:path'
 import {
   LOSES_NOTHING,
   makePlan,
@@ -8,9 +9,10 @@ import {
   type PlanStep,
   type Refusal,
   refusal,
+  reversibleStep,
 } from '../../support/change.ts'
+import { quoted, shellWords } from '../../support/shell-words.ts'
 import { isInProgress, type Journal, lastAuthor } from './journal.ts'
-import { flagsOf } from './resume-flags.ts'
 
 /** Refuses a new change. `flags` select the ensemble; a resume also needs the login flags of the unfinished change. */
 export function unfinishedRefusal(journal: Journal, flags: string): Refusal {
@@ -30,25 +32,27 @@ export function runningRefusal(journal: Journal): Refusal | null {
 
 type Steps = readonly Omit<PlanStep, 'n'>[]
 
-const VERIFY_STEP = {
-  action: 'verify',
-  target: 'all members',
-  detail: 'all steps are done: only the final checks remain',
-  reversible: true,
-}
+const VERIFY_STEP = reversibleStep('verify', 'all members', 'all steps are done: only the final checks remain')
 
 /** If no step is left, the plan has one step that runs the final checks. */
-export function resumePlan<Base extends PlanBase>(
-  kind: string,
-  base: Base,
-  remainingSteps: Steps,
-  undo: string,
-): Plan<Base> {
-  return makePlan({
-    kind,
-    base,
-    steps: remainingSteps.length === 0 ? [VERIFY_STEP] : remainingSteps,
-    loses: LOSES_NOTHING,
-    undo,
-  })
+export function resumePlan<Base extends PlanBase>(kind: string, base: Base, left: Steps, undo: string): Plan<Base> {
+  return makePlan({ kind, base, steps: left.length === 0 ? [VERIFY_STEP] : left, loses: LOSES_NOTHING, undo })
+}
+
+const FILE_FLAG = /^--(inventory|config|jaas|(admin-)?(password-file|client-config|tls-(ca|cert|key)))$/
+
+/** Makes file names absolute, so that the flags work in any directory. */
+export function portableFlags(flags: string): string {
+  const { words } = shellWords(flags)
+  return words
+    .map((word, i) => ` ${quoted(i % 2 === 1 && FILE_FLAG.test(words[i - 1]!) ? resolve(word) : word)}`)
+    .join('')
+}
+
+/** Journals of earlier releases have the flags only in the undo command of a reconfig. Otherwise `fallback` is used. */
+export function flagsOf({ flags, kind, plan }: Journal, fallback: string): string {
+  if (typeof flags === 'string') return flags
+  return (
+    (kind === 'reconfig' ? / --(inventory|ensemble|connect|config) .*/.exec(plan.undo)?.[0] : undefined) ?? fallback
+  )
 }

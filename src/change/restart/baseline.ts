@@ -1,17 +1,9 @@
 /* Records what works on a member before its restart, and requires it afterwards. ensemble/restart/ judges the samples. */
 import { checkClientPorts, type PortAnswer } from '../../ensemble/client-ports/check.ts'
 import type { ClientPortKind } from '../../ensemble/client-ports/configured.ts'
-import { nameList } from '../../ensemble/network/text.ts'
+import { nameList } from '../../ensemble/network/model.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
-import {
-  type Baseline,
-  type Comparison,
-  compareData,
-  compareLogin,
-  comparePorts,
-  type DataSample,
-  unknown,
-} from '../../ensemble/restart/compare.ts'
+import { type Baseline, type Comparison, compareData, compareLogin, comparePorts, type DataSample, unknown } from '../../ensemble/restart/compare.ts'
 import { dataSample, keepsPort, readParents } from '../../ensemble/restart/sample.ts'
 import { mustAvoidWrites } from '../../ensemble/stop/write-guard.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
@@ -20,7 +12,7 @@ import { clock } from '../../support/clock.ts'
 import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { groupBy } from '../../support/group.ts'
 import type { RestartEnv } from './commands.ts'
-import { loginFailure, withMemberSession } from './login.ts'
+import { loginFailure, withMemberSession } from './sessions.ts'
 import { surveyOf } from './survey.ts'
 import { type RollMember, type RollView, votersIn } from './view.ts'
 

@@ -7,20 +7,11 @@ import { CUT_OFF, isCutOff, noQuorumHint } from '../../ensemble/outage.ts'
 import { memberName } from '../../ensemble/overview.ts'
 import { addressKey, idOf, stateOf } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
-import type { Refusal } from '../../support/change.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
 import { plural } from '../../support/plural.ts'
 import { ACCEPT_DOWNTIME, isLeaving, listMismatch, runningList, stepProblem, votesIn } from './rollout.ts'
-import {
-  configText,
-  hasQuorumWithout,
-  listsDiffer,
-  type RollMember,
-  type RollView,
-  sameConfig,
-  syncCountMismatch,
-  votersIn,
-} from './view.ts'
+import { configText, hasQuorumWithout, listsDiffer, type RollMember, type RollView, sameConfig, syncCountMismatch, votersIn } from './view.ts'
 
 /** The order is: members that are not ready, observers, followers, the leader. Undefined if none is left. */
 export function nextToRestart({ members, rollout }: RollView, left: ReadonlySet<number>): RollMember | undefined {
@@ -82,11 +73,8 @@ const requiresSameList = ({ rollout, allowDifferentLists }: RollView): boolean =
 /** Returns why the roll may not begin, if anything prevents it. `ids` are the members to restart. */
 export function refusalOf(view: RollView, ids: readonly number[], downtime = false): Refusal | null {
   const { members, leaders, membership, overview } = view
-  const refuse = (code: CodeName<'refused'>, why: string, seen: readonly RollMember[] = members): Refusal => ({
-    code: `refused.${code}`,
-    why,
-    counterexample: Object.fromEntries(seen.map((member) => [member.name, stateText(member)])),
-  })
+  const refuse = (code: CodeName<'refused'>, why: string, seen: readonly RollMember[] = members): Refusal =>
+    refusal(code, why, Object.fromEntries(seen.map((member) => [member.name, stateText(member)])))
   if (downtime && isOnlyMissingVoter(view, ids[0]) && ids.length === 1) return null
   const answering = overview.members.filter(({ answer }) => answer !== null)
   const standalone = answering.find((member) => stateOf(member) === 'standalone')

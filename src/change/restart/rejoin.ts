@@ -64,7 +64,10 @@ export async function waitForRejoin(
     // A member that has only just returned may not have been recognized as a new process yet.
     if (rejoinProblem !== undefined) undecidedUntil = waited + PROCESS_VISIBLE_MS
     else if (waited > Math.max(patienceMs, Math.min(undecidedUntil, limitMs)))
-      throw cutShort ?? notRestartedError(name, why)
+      throw (
+        cutShort ??
+        new ZkopsError('stopped.not-restarted', `${name} was not restarted: ${why}`, { hint: CHECK_COMMAND })
+      )
     const lost = lostSince(before, view, id)
     if (waited > limitMs && now?.ready === true && lost.length > 0) {
       throw otherMembersLostError(name, lost, (await unverified(now)) === undefined, work)
@@ -124,11 +127,5 @@ function standaloneError(member: RollMember, { actions }: RestartWork): ZkopsErr
   const message = `${member.name} came back as a standalone server, and accepts writes that the ensemble does not see`
   return new ZkopsError('stopped.standalone', message, {
     hint: `Stop ${member.name} now${stop === undefined ? '' : ` (${stop.text})`}. ${AFTER_STANDALONE}`,
-  })
-}
-
-function notRestartedError(name: string, why: string): ZkopsError {
-  return new ZkopsError('stopped.not-restarted', `${name} was not restarted: ${why}`, {
-    hint: CHECK_COMMAND,
   })
 }

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
+import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { example } from '../../cli/example.ts'
 import { IDENTITY, repositoryOptions } from '../../cli/flags/backup.ts'
 import { REPOSITORY } from '../../cli/flags/backup-commands.ts'
 import { duration } from '../../cli/flags/common.ts'

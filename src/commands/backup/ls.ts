@@ -1,5 +1,4 @@
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { IDENTITY, repositoryOptions } from '../../cli/flags/backup.ts'
 import { REPOSITORY } from '../../cli/flags/backup-commands.ts'

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
+import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { example } from '../../cli/example.ts'
 import { ACCEPT_LOSS, checkConfirmed } from '../../cli/flags/accept-loss.ts'
 import { IDENTITY, repositoryOptions, TIMELINE } from '../../cli/flags/backup.ts'
 import { REPOSITORY } from '../../cli/flags/backup-commands.ts'

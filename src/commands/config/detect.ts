@@ -1,5 +1,4 @@
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { exitCodeOfFindings } from '../../cli/exit-codes.ts'
 import { directoryFlag } from '../../cli/flags/common.ts'
 import { type DetectResult, detect } from '../../operations/config/generate/detect.ts'

@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
 import { type ExplainResult, explainConfig } from '../../operations/config/explain.ts'

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
+import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { example } from '../../cli/example.ts'
 import { type FormattedText, formatStdin, planFmt } from '../../operations/config/fmt.ts'
 import { fmtText } from '../../render/config/fmt.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'

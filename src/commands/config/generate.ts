@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
+import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { example } from '../../cli/example.ts'
 import { REPO } from '../../cli/flags/backup.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
 import { LOAD, MACHINE, MEMBER_DIRECTORIES, MEMBERS, OUTPUT, RECONFIG } from '../../cli/flags/generate.ts'

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
+import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { example } from '../../cli/example.ts'
 import { configFlag, directoryFlag } from '../../cli/flags/common.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
 import { RUNNING, runningOptions } from '../../cli/flags/live.ts'

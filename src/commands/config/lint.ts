@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { formatFlag } from '../../cli/flags/common.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'

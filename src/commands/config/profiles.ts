@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { listProfiles, type ProfilesResult } from '../../operations/config/generate/profiles.ts'
 import { profilesText, profileText } from '../../render/config/profiles.ts'
 import { ZkopsError } from '../../support/errors.ts'

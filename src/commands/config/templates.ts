@@ -1,5 +1,5 @@
+import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { example } from '../../cli/example.ts'
 import { directoryFlag } from '../../cli/flags/common.ts'
 import { listTemplates, planEject, type TemplatesResult } from '../../operations/config/generate/templates.ts'
 import { fmtText } from '../../render/config/fmt.ts'

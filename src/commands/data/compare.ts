@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { html, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIRECTORIES, MEMBERS, MULTI_DATA_DIR_FLAGS, membersOf } from '../../cli/flags/input.ts'

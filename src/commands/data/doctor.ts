@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { DOCTOR, DOCTOR_INPUT_ARG, doctorOptions, expandJvmFlags } from '../../cli/flags/doctor.ts'
 import { MEMBER } from '../../cli/flags/input.ts'
@@ -46,8 +45,7 @@ export default class DataDoctor extends ZkopsCommand {
       checkHistory: flags['check-history'],
       ...this.context,
     })
-    this.print(doctorText(result, this.stdoutTerminal.style))
     process.exitCode = isHealthyResult(result) ? ExitCode.Ok : ExitCode.Findings
-    return result
+    return this.present(result, doctorText)
   }
 }

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
+import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { example } from '../../cli/example.ts'
 import { DATA_DIR_FLAGS } from '../../cli/flags/input.ts'
 import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
 import { planInit } from '../../operations/data/init.ts'

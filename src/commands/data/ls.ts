@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { exitCodeOfFindings } from '../../cli/exit-codes.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY, MEMBER } from '../../cli/flags/input.ts'
@@ -29,8 +28,7 @@ export default class DataLs extends ZkopsCommand {
   async run(): Promise<DataLsResult> {
     const { args, flags } = await this.parse(DataLs)
     const result = await listData({ directory: args.directory, verify: flags.verify, ...this.input(flags) })
-    this.print(dataLsText(result, this.stdoutTerminal.style))
     process.exitCode = exitCodeOfFindings(result.findings)
-    return result
+    return this.present(result, dataLsText)
   }
 }

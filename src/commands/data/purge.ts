@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { checkCaller } from '../../change/files/caller-access.ts'
+import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { duration, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/input.ts'

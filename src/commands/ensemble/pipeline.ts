@@ -1,5 +1,4 @@
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
 import { defaultDuration, duration } from '../../cli/flags/common.ts'
 import { LIVE, liveOptions } from '../../cli/flags/live.ts'

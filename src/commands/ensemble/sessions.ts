@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
 import { sessionId, znodePath } from '../../cli/flags/common.ts'
 import { CLIENTS, heavyFlag, liveContext, liveOptions } from '../../cli/flags/live.ts'

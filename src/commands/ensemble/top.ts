@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { StreamCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, StreamCommand } from '../../cli/base-command.ts'
 import { ExitCode, noMemberResponds } from '../../cli/exit-codes.ts'
 import { defaultDuration, interval, textOrJsonl } from '../../cli/flags/common.ts'
 import { LIVE, liveOptions } from '../../cli/flags/live.ts'

@@ -1,4 +1,4 @@
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import type { EpochResult } from '../../operations/data/epoch/inspect.ts'
 import EpochShow from './show.ts'

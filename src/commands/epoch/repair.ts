@@ -1,7 +1,7 @@
 import { checkCaller } from '../../change/files/caller-access.ts'
 import { checkHiddenServer } from '../../change/files/unseen-server.ts'
+import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { example } from '../../cli/example.ts'
 import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIRECTORIES, MULTI_DATA_DIR_FLAGS } from '../../cli/flags/input.ts'

@@ -1,5 +1,4 @@
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIRECTORIES, MEMBERS, MULTI_DATA_DIR_FLAGS, membersOf } from '../../cli/flags/input.ts'
 import { type EpochResult, showEpochs } from '../../operations/data/epoch/inspect.ts'
@@ -30,7 +29,6 @@ export default class EpochShow extends ZkopsCommand {
       juteMaxbuffer: flags['jute-maxbuffer'],
       ...this.context,
     })
-    this.print(epochText(result, this.stdoutTerminal.style))
-    return result
+    return this.present(result, epochText)
   }
 }

@@ -1,4 +1,4 @@
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { CANARY } from '../../cli/flags/health.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { exitCodeOfStatus, NagiosCommand } from '../../cli/nagios-command.ts'

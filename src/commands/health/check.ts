@@ -1,5 +1,5 @@
+import { example } from '../../cli/base-command.ts'
 import { NARROW_CRONTAB } from '../../cli/crontab.ts'
-import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { HEALTH } from '../../cli/flags/health.ts'
 import { liveOptions } from '../../cli/flags/live.ts'

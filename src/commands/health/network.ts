@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { LIVE, liveOptions } from '../../cli/flags/live.ts'
 import { checkNetwork, type NetworkCheck } from '../../operations/health/network/check.ts'

@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { duration } from '../../cli/flags/common.ts'
 import { LIVE, liveOptions, WINDOW_SCOPE } from '../../cli/flags/live.ts'
 import { type SilenceResult, silenceHealth } from '../../ensemble/state/silence.ts'

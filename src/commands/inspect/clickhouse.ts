@@ -1,7 +1,7 @@
 import type { DdlQueue } from '../../apps/clickhouse/ddl.ts'
 import type { Database } from '../../apps/clickhouse/module.ts'
 import type { Table } from '../../apps/clickhouse/table.ts'
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
 import { CLICKHOUSE_VIEW } from '../../render/inspect/clickhouse.ts'

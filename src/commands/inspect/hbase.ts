@@ -1,5 +1,5 @@
 import type { HbaseCluster } from '../../apps/hbase.ts'
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
 import { HBASE_VIEW } from '../../render/inspect/products.ts'

@@ -1,5 +1,5 @@
 import type { PatroniCluster } from '../../apps/patroni/cluster.ts'
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
 import { PATRONI_VIEW } from '../../render/inspect/patroni.ts'

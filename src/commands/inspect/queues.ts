@@ -1,5 +1,5 @@
 import type { Queue } from '../../apps/queues.ts'
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { INSPECT } from '../../cli/flags/inspect.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'

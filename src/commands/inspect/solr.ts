@@ -1,5 +1,5 @@
 import type { SolrCluster } from '../../apps/solr/cluster.ts'
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { type Inspection, withList } from '../../operations/inspect/inspect.ts'
 import { inspectSolr } from '../../operations/inspect/solr.ts'

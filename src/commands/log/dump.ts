@@ -1,5 +1,4 @@
-import { StreamCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, StreamCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { BACKUP_SOURCE } from '../../cli/flags/backup.ts'
 import { LOG_DUMP, LOG_INPUTS_ARG } from '../../cli/flags/log.ts'

@@ -1,5 +1,5 @@
+import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { example } from '../../cli/example.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS } from '../../cli/flags/input.ts'
 import { LOG_INPUTS_ARG, output } from '../../cli/flags/log.ts'

@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { DATA_DIR_FLAGS, MEMBER } from '../../cli/flags/input.ts'
 import { DEFAULT_JSON_LIMIT, LOG_HISTORY_FLAGS, LOG_INPUTS_ARG } from '../../cli/flags/log.ts'

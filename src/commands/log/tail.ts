@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { StreamCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, StreamCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { formatFlag, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, MEMBER } from '../../cli/flags/input.ts'

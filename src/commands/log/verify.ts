@@ -1,5 +1,4 @@
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, MEMBER } from '../../cli/flags/input.ts'

@@ -1,7 +1,6 @@
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { LIVE, liveOptions, WINDOW_SCOPE } from '../../cli/flags/live.ts'
-import { endMaintenance, type MaintenanceResult } from '../../ensemble/state/maintenance.ts'
+import { endMaintenance, type MaintenanceResult } from '../../ensemble/state/silence.ts'
 import { maintenanceText } from '../../render/health/maintenance.ts'
 
 export default class MaintenanceEnd extends ZkopsCommand {

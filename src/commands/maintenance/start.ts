@@ -1,9 +1,8 @@
 import * as Flags from '@oclif/core/flags'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { duration } from '../../cli/flags/common.ts'
 import { LIVE, liveOptions, WINDOW_SCOPE } from '../../cli/flags/live.ts'
-import { type MaintenanceResult, startMaintenance } from '../../ensemble/state/maintenance.ts'
+import { type MaintenanceResult, startMaintenance } from '../../ensemble/state/silence.ts'
 import { maintenanceText, scopeText } from '../../render/health/maintenance.ts'
 
 export default class MaintenanceStart extends ZkopsCommand {

@@ -1,5 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { liveContext } from '../../cli/flags/live.ts'
 import { ROLL, ROLLBACK, rollOptions } from '../../cli/flags/roll.ts'
 import { OnlineChangeCommand } from '../../cli/online-change-command.ts'

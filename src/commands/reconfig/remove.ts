@@ -1,5 +1,5 @@
 import * as Args from '@oclif/core/args'
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { liveContext } from '../../cli/flags/live.ts'
 import { REMOVAL_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'

@@ -1,4 +1,4 @@
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { INSTALL } from '../../cli/flags/install.ts'
 import { liveContext } from '../../cli/flags/live.ts'
 import { JOURNAL, RECONFIG, reconfigOptions } from '../../cli/flags/reconfig.ts'

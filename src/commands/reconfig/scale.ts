@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { liveContext } from '../../cli/flags/live.ts'
 import { installOf, JOINER_FLAGS, REMOVAL_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'

@@ -1,5 +1,4 @@
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode, exitCodeOfFindings } from '../../cli/exit-codes.ts'
 import { LIVE, liveOptions } from '../../cli/flags/live.ts'
 import { type ReconfigShowResult, showReconfig } from '../../operations/reconfig/show.ts'

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
+import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { example } from '../../cli/example.ts'
 import { requireConfirmation } from '../../cli/flags/accept-loss.ts'
 import { DATA_DIRECTORIES } from '../../cli/flags/input.ts'
 import { installOptions } from '../../cli/flags/install.ts'

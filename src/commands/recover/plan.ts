@@ -1,5 +1,4 @@
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { DATA_DIRECTORIES } from '../../cli/flags/input.ts'
 import { installOptions } from '../../cli/flags/install.ts'

@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
 import { LIVE, liveContext, liveOptions, runningOptions } from '../../cli/flags/live.ts'

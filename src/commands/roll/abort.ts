@@ -1,6 +1,5 @@
 import { abortChange, type ChangeAborted } from '../../change/ensemble/abort.ts'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { liveOptions } from '../../cli/flags/live.ts'
 import { ABORT } from '../../cli/flags/reconfig.ts'
 import { abortedText } from '../../render/reconfig/change.ts'

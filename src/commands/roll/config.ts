@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { ROLL, ROLLBACK, rollOptions } from '../../cli/flags/roll.ts'
 import { OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { configBuilder, configKind } from '../../operations/roll/config.ts'
@@ -21,7 +21,6 @@ export default class RollConfig extends OnlineChangeCommand {
   ]
   static override related = ['config lint', 'config diff', 'roll status', 'roll resume', 'maintenance start']
   static override completion = { file: 'config' } as const
-  static override needsServer = true
   static override args = {
     file: Args.string({ description: 'zoo.cfg for all members, or a directory with one per member' }),
   }

@@ -1,4 +1,4 @@
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { ROLL, rollOptions } from '../../cli/flags/roll.ts'
 import { OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { prepareRoll } from '../../operations/roll/prepare.ts'

@@ -1,4 +1,4 @@
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { LIVE, liveOptions } from '../../cli/flags/live.ts'
 import { JOURNAL } from '../../cli/flags/reconfig.ts'
 import { acceptedRisks, ROLL, ROLLBACK } from '../../cli/flags/roll.ts'

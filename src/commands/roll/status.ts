@@ -1,7 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { type Changes, changesOf, isUnfinished } from '../../change/ensemble/status.ts'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { LIVE, liveOptions } from '../../cli/flags/live.ts'
 import { rollStatusText } from '../../render/roll/roll.ts'

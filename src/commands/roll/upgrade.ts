@@ -1,4 +1,4 @@
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
 import { ROLL, ROLLBACK, rollOptions } from '../../cli/flags/roll.ts'
 import { OnlineChangeCommand } from '../../cli/online-change-command.ts'
@@ -18,7 +18,6 @@ export default class RollUpgrade extends OnlineChangeCommand {
     ),
   ]
   static override related = ['config lint', 'config convert', 'roll status', 'roll resume', 'maintenance start']
-  static override needsServer = true
   static override flags = {
     ...ROLL,
     ...ROLLBACK,

@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { type SandboxDownResult, sandboxDown } from '../../operations/sandbox/sandbox.ts'
 import { sandboxDownText } from '../../render/sandbox/sandbox.ts'
 

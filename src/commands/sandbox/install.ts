@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { installVersions, type VersionsResult } from '../../operations/sandbox/sandbox.ts'
 import { versionsText } from '../../render/sandbox/sandbox.ts'
 

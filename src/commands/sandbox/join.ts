@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ServerCommand } from '../../cli/server-command.ts'
 import { type SandboxStatus, sandboxJoin } from '../../operations/sandbox/sandbox.ts'
 import { sandboxText } from '../../render/sandbox/sandbox.ts'

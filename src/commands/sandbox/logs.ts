@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { StreamCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, StreamCommand } from '../../cli/base-command.ts'
 import { sandboxLogs } from '../../operations/sandbox/sandbox.ts'
 
 export default class SandboxLogs extends StreamCommand {

@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { type SandboxStatus, sandboxStatus } from '../../operations/sandbox/sandbox.ts'
 import { sandboxText } from '../../render/sandbox/sandbox.ts'
 

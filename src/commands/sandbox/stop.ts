@@ -1,4 +1,4 @@
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { ServerCommand } from '../../cli/server-command.ts'
 import { type SandboxStatus, sandboxAct } from '../../operations/sandbox/sandbox.ts'
 

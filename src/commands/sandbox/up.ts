@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { BACKUP_SOURCE } from '../../cli/flags/backup.ts'
 import { directoryFlag, REPEATABLE, TIME_ZONE } from '../../cli/flags/common.ts'
 import { inputOf } from '../../cli/flags/input.ts'

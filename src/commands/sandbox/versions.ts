@@ -1,5 +1,4 @@
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { listVersions, type VersionsResult } from '../../operations/sandbox/sandbox.ts'
 import { versionsText } from '../../render/sandbox/sandbox.ts'
 

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
+import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { example } from '../../cli/example.ts'
 import { ACCEPT_LOSS, checkConfirmed } from '../../cli/flags/accept-loss.ts'
 import { REPEATABLE, znodePath } from '../../cli/flags/common.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'

@@ -1,5 +1,4 @@
-import { StreamCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, StreamCommand } from '../../cli/base-command.ts'
 import { criteriaOf, FIND } from '../../cli/flags/find.ts'
 import { TREE, TREE_INPUT_ARG, TREE_PATH, treeArguments, treeExitCode } from '../../cli/flags/tree.ts'
 import { openInput } from '../../input/open.ts'

@@ -1,5 +1,4 @@
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { exitCodeOfFindings } from '../../cli/exit-codes.ts'
 import { TREE, TREE_INPUT_ARG } from '../../cli/flags/tree.ts'
 import { type LintSnapshotResult, lintSnapshot } from '../../operations/snapshot/lint/lint.ts'

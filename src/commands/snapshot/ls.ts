@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { TREE, TREE_INPUT_ARG, TREE_PATH, treeArguments, treeExitCode } from '../../cli/flags/tree.ts'
 import { openInput } from '../../input/open.ts'
 import { listingJson } from '../../render/znode/json.ts'

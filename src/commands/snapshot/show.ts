@@ -1,5 +1,4 @@
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { TREE, TREE_INPUT_ARG, treeExitCode } from '../../cli/flags/tree.ts'
 import { showSnapshot } from '../../operations/snapshot/show.ts'
 import { snapshotShowText } from '../../render/snapshot/show.ts'

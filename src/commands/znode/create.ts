@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { parseAcl } from '../../change/znodes/acl.ts'
 import { withConnection } from '../../change/znodes/connection.ts'
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { accept, changeOptions, VALUE, VALUE_ARG, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'

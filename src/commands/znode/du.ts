@@ -1,5 +1,4 @@
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { usageFlags } from '../../cli/flags/browse.ts'
 import { liveContext, liveOptions, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { diskUsageText } from '../../render/snapshot/du.ts'

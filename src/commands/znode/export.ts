@@ -1,6 +1,5 @@
 import { withConnection } from '../../change/znodes/connection.ts'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { IDENTITY, REPO } from '../../cli/flags/backup.ts'
 import { fileFlag } from '../../cli/flags/common.ts'
 import { LIVE, liveContext, liveOptions, RATE } from '../../cli/flags/live.ts'
@@ -67,8 +66,7 @@ export default class ZnodeExport extends ZkopsCommand {
           )
         : await exportOffline(await openInput({ ...this.input(flags), ...source }, 'tree'), from, options)
     if (output === '-') this.reportAfterOutput(result.findings)
-    else this.print(exportText(result, this.stdoutTerminal.style))
-    process.exitCode = treeExitCode(result.findings)
-    return result
+    else process.exitCode = treeExitCode(result.findings)
+    return this.present(result, exportText)
   }
 }

@@ -1,5 +1,4 @@
-import { StreamCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, StreamCommand } from '../../cli/base-command.ts'
 import { criteriaOf, FIND } from '../../cli/flags/find.ts'
 import { liveContext, liveOptions, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import type { ZnodeJson } from '../../render/znode/json-types.ts'

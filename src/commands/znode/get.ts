@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { liveContext, liveOptions, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
 import type { ValueJson } from '../../render/znode/json-types.ts'

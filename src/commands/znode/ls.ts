@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { liveContext, liveOptions, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { descendants, listNames, listZnode } from '../../operations/znode/list.ts'
 import { listingJson } from '../../render/znode/json.ts'

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { withConnection } from '../../change/znodes/connection.ts'
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { BACKUP_SOURCE } from '../../cli/flags/backup.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
@@ -37,7 +37,6 @@ export default class ZnodeRestore extends ZnodeChangeCommand {
   ]
   static override related = ['log history', 'znode diff', 'znode undo', 'snapshot build']
   static override archiveInputs = ['--from', '--log-dir']
-  static override needsServer = true
   static override args = { znode: ZNODE_PATH }
   static override flags = {
     ...FROM,

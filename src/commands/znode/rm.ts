@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { withConnection } from '../../change/znodes/connection.ts'
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { SELECTION } from '../../cli/flags/common.ts'
 import { criteriaOf, FIND } from '../../cli/flags/find.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { parseAcl } from '../../change/znodes/acl.ts'
 import { withConnection } from '../../change/znodes/connection.ts'
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { fileFlag } from '../../cli/flags/common.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import {

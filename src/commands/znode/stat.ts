@@ -1,5 +1,4 @@
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { liveContext, liveOptions, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { treeStateJson, znodeJson } from '../../render/znode/json.ts'
 import type { ZnodeStatJson } from '../../render/znode/json-types.ts'

@@ -1,5 +1,4 @@
-import { ZkopsCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { TREE_LIMITS } from '../../cli/flags/browse.ts'
 import { liveContext, liveOptions, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { branchJson, treeStateJson } from '../../render/znode/json.ts'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { withConnection } from '../../change/znodes/connection.ts'
-import { example } from '../../cli/example.ts'
+import { example } from '../../cli/base-command.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { accept, changeOptions, ZNODE_CHANGE } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
@@ -39,8 +39,7 @@ export default class ZnodeUndo extends ZnodeChangeCommand {
     return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) => {
       if (!flags.list) return this.applyPrepared(await planUndo(connection, options), flags)
       const list = await listChanges(connection)
-      this.print(changeListText(list, this.stdoutTerminal.style))
-      return list
+      return this.present(list, changeListText)
     })
   }
 }

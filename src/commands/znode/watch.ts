@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { StreamCommand } from '../../cli/base-command.ts'
-import { example } from '../../cli/example.ts'
+import { example, StreamCommand } from '../../cli/base-command.ts'
 import { textOrJsonl } from '../../cli/flags/common.ts'
 import { LIVE, liveContext, liveOptions, ZNODE } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'

@@ -5,8 +5,8 @@
 import type { X509Certificate } from 'node:crypto'
 import { groupBy } from '../../support/group.ts'
 import { certificationPath, dateProblem, isTrusted, isValidForRole, oneLine } from '../certificate.ts'
+import { nameList } from './model.ts'
 import type { QuorumTls } from './quorum-tls.ts'
-import { nameList } from './text.ts'
 
 export interface HandshakeFault {
   /** The member whose certificate, store or setting is at fault. */

@@ -2,7 +2,11 @@
 import { normalizeHost } from '../../config/ensemble.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { hostKind } from '../../config/topology.ts'
-import type { MemberProbe, PathFault } from './path-model.ts'
+import { groupBy } from '../../support/group.ts'
+import { hostPort } from '../../support/host-port.ts'
+import type { MemberProbe, PathFault, ProbedLink } from './model.ts'
+import { traceConnection } from './probe.ts'
+import type { Socket } from './script.ts'
 
 export async function nameFaults(probes: readonly MemberProbe[]): Promise<readonly PathFault[]> {
   const binds = await Promise.all(probes.map((probe) => bindFault(probe, probes)))
@@ -61,4 +65,73 @@ function sharedAddresses({ member, links, preferred, listeners }: MemberProbe): 
     const where = duplicate === undefined ? 'its own address' : `the same address as ${duplicate.host},`
     return [{ from: member.id, to: Number(to), problem: `resolves ${host} to ${where} ${address}`, unbound: false }]
   })
+}
+
+interface Doubt {
+  readonly from: MemberProbe
+  readonly to: MemberProbe
+  readonly link: ProbedLink
+  readonly address: string
+}
+
+/**
+ * Decides whether the host in a member's entry for server N leads to server N. Any ensemble's election port accepts a
+ * probe, and an address that N does not have may still be translated to it. So a connection is traced: while it is
+ * open, it must appear among the sockets of N.
+ * Links with one of the `known` faults are left out. Throws `interrupted`.
+ */
+export async function misdirectedLinks(
+  probes: readonly MemberProbe[],
+  known: readonly PathFault[],
+  signal: AbortSignal,
+): Promise<readonly PathFault[]> {
+  const doubts = probes
+    .flatMap((from) => doubtsOf(from, probes))
+    .filter(({ from, to }) => !known.some((fault) => fault.from === from.member.id && fault.to === to.member.id))
+  const seen = new Map(probes.map((probe) => [probe, probe.sockets]))
+  const faults: PathFault[] = []
+  // Traces run one at a time, so that one connection is not taken for another.
+  for (const same of groupBy(doubts, ({ link, address }) => `${link.to} ${address}`).values()) {
+    const { from, to, link, address } = same[0]!
+    const sockets = await traceConnection(
+      from.member.executor!,
+      { host: address, port: link.number },
+      to.member.executor!,
+      signal,
+    )
+    if (sockets === undefined) continue
+    if (!hasNewConnection(seen.get(to)!, sockets, link.number)) faults.push(...same.map(faultOf))
+    seen.set(to, [...seen.get(to)!, ...sockets])
+  }
+  return faults
+}
+
+/**
+ * An address that the server does not have is doubted if the entry has changed, or if the two members are connected
+ * without translation. Otherwise it is taken for a proxy, which may forward nothing until it has received data.
+ */
+function doubtsOf(from: MemberProbe, probes: readonly MemberProbe[]): readonly Doubt[] {
+  return from.links.flatMap((link) => {
+    const to = probes.find(({ member }) => String(member.id) === link.to)
+    if (link.outcome !== 'open' || to?.listeners == null || link.number !== to.member.electionPort) return []
+    // The host of a container listens on a published port, but has no sockets for the connections that it forwards.
+    if (to.sockets.length === 0 && to.listeners.some((one) => hostKind(one) === 'wildcard')) return []
+    const own = [...to.listeners, ...to.sockets.map(({ local }) => local.host)]
+    const address = normalizeHost(from.preferred.get(link.host) ?? link.host)
+    const isDirect = from.sockets.some(({ remote }) => hostKind(remote.host) === 'other' && own.includes(remote.host))
+    return !own.includes(address) && (isDirect || from.member.hasChanged(to.member.id))
+      ? [{ from, to, link, address }]
+      : []
+  })
+}
+
+function hasNewConnection(before: readonly Socket[], now: readonly Socket[], port: number): boolean {
+  const earlier = new Set(before.map(({ remote }) => hostPort(remote)))
+  return now.some(({ local, remote }) => local.port === port && !earlier.has(hostPort(remote)))
+}
+
+function faultOf({ from, to, link: { host, number }, address }: Doubt): PathFault {
+  const resolved = address === normalizeHost(host) ? '' : ` (${address})`
+  const problem = `would use ${hostPort({ host, port: number })}${resolved} for server ${to.member.id}, but that address leads to another server`
+  return { from: from.member.id, to: to.member.id, problem, unbound: false }
 }

@@ -11,13 +11,19 @@ import { groupBy } from '../../support/group.ts'
 import { hostPort, unbracketed } from '../../support/host-port.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { isLocalHost } from '../member-host.ts'
-import { misdirectedLinks } from './identity.ts'
 import { observerMasterPortOf } from './member-config.ts'
-import type { Link, ProbedLink } from './model.ts'
-import type { MemberProbe, PathFault, PathMember, PathReport } from './path-model.ts'
-import { nameFaults } from './path-names.ts'
+import {
+  type Link,
+  type MemberProbe,
+  nameList,
+  OUTCOME_TEXT,
+  type PathFault,
+  type PathMember,
+  type PathReport,
+  type ProbedLink,
+} from './model.ts'
+import { misdirectedLinks, nameFaults } from './path-names.ts'
 import { probeFrom } from './probe.ts'
-import { nameList, OUTCOME_TEXT } from './text.ts'
 
 /** The value of --accept that overrides a refusal. */
 export const BLOCKED_PATH = 'blocked-path'

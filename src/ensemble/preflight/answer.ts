@@ -2,7 +2,7 @@
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
 import { groupBy } from '../../support/group.ts'
-import { nameList } from '../network/text.ts'
+import { nameList } from '../network/model.ts'
 import type { UnsafeStop } from '../stop/verdict.ts'
 
 /** The preflight checks, each worded as the statement that holds if the check passes. */

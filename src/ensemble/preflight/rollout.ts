@@ -5,7 +5,7 @@
 import { votersOf } from '../../config/ensemble.ts'
 import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { judgeRollingChange, listText, type RollingVerdict } from '../../quorum/rolling-change.ts'
-import { nameList } from '../network/text.ts'
+import { nameList } from '../network/model.ts'
 import type { Survey } from '../survey/model.ts'
 import { no, type Outcome } from './answer.ts'
 import { predatesConfig, SLACK_MS } from './next-start.ts'

@@ -23,7 +23,7 @@ import {
 
 export type { Silence } from './window-files.ts'
 
-export interface SilenceOptions extends LiveOptions {
+interface SilenceOptions extends LiveOptions {
   readonly state: string | undefined
   readonly forMs: number | undefined
   readonly why: string | undefined
@@ -173,4 +173,44 @@ async function windowsOf(
 function latest(windows: readonly StoredWindow[]): StoredWindow | undefined {
   const active = windows.filter(({ silence }) => silence !== null)
   return active.sort((a, b) => Date.parse(b.silence!.until) - Date.parse(a.silence!.until))[0]
+}
+
+export type MaintenanceOptions = Omit<SilenceOptions, 'forMs' | 'why' | 'end'>
+
+export interface MaintenanceResult {
+  readonly ensemble: string
+  readonly file: string
+  /** @description The current window; null if there is none. */
+  readonly maintenance: Silence | null
+  /** @description The window that this command ended. */
+  readonly ended: Silence | null
+  /**
+   * @description The checks that the window applies to; null if there is no window.
+   * @optional
+   */
+  readonly scope: WindowScope | null
+}
+
+/** Throws `usage`, `stopped.output`. */
+export const startMaintenance = (
+  options: MaintenanceOptions & { readonly forMs: number; readonly why: string },
+): Promise<MaintenanceResult> => changeWindow({ ...options, end: false })
+
+/** Throws `usage`, `stopped.output`. */
+export const endMaintenance = (options: MaintenanceOptions): Promise<MaintenanceResult> =>
+  changeWindow({ ...options, forMs: undefined, why: undefined, end: true })
+
+/**
+ * Starts and ends maintenance windows. A window is stored as the silence of the ensemble's health checks, so the two
+ * cannot disagree. The result also includes the window that was active before.
+ */
+async function changeWindow(options: SilenceOptions): Promise<MaintenanceResult> {
+  const ended = await maintenanceOf((await findTarget(options)).target, options.state)
+  const { ensemble, file, silence, scope } = await silenceHealth(options)
+  return { ensemble, file, maintenance: silence, ended, scope }
+}
+
+/** Returns the ensemble's active maintenance window, private or shared. */
+export async function maintenanceOf(target: Target, given?: string): Promise<Silence | null> {
+  return (await findSilence(target, stateFileFor(target, given))).silence
 }

@@ -7,12 +7,15 @@
 
 import { mkdir, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { counterOf, epochOf } from '../../formats/zxid.ts'
 import { putFile } from '../../io/replace-file.ts'
 import { attempt, systemErrorCode } from '../../support/errors.ts'
+import type { ObservedMember } from '../../net/observe/model.ts'
 import type { Finding } from '../../support/finding.ts'
 import { LIMITS, readTextFile } from '../../support/limits.ts'
 import { stateDirectory } from '../../support/state-directory.ts'
 import type { EnsembleName } from '../identity.ts'
+import { memberKey, type Overview } from '../overview.ts'
 
 const FORMAT_VERSION = 1
 
@@ -176,4 +179,35 @@ export async function writeHealthState(file: string, state: Omit<HealthState, 'f
 /** The state file of an inventory's ensemble, in `zkops/health` under XDG_STATE_HOME. */
 export function stateFileOf(ensemble: string, env = process.env): string {
   return join(stateDirectory('health', env), `${ensemble}.json`)
+}
+
+const TREND_METRICS = ['approximate_data_size', 'znode_count', 'ephemerals_count', 'watch_count'] as const
+
+const SAMPLE_INTERVAL_MS = 3_600_000
+const MAX_POINTS = 168
+
+/** A sample of the members' sizes, for forecasts. */
+export function trendPoint({ at, members }: Overview): TrendPoint {
+  return { at: at.toISOString(), members: Object.fromEntries(members.flatMap(metricsOf)) }
+}
+
+function metricsOf(member: ObservedMember): readonly (readonly [string, Readonly<Record<string, number>>])[] {
+  const { answer } = member
+  if (answer === null) return []
+  const numbers = TREND_METRICS.flatMap((name) => {
+    const value = answer.metrics.get(name)
+    return value === undefined ? [] : [[name, value] as const]
+  })
+  const { zxid } = answer
+  const position = zxid === null ? {} : { counter: Number(counterOf(zxid)), epoch: Number(epochOf(zxid)) }
+  return [[memberKey(member), { ...Object.fromEntries(numbers), ...position }]]
+}
+
+/** Appends the current sample if an hour has passed since the last one. */
+export function nextTrend(overview: Overview, before: HealthState | null): readonly TrendPoint[] {
+  const now = overview.at.getTime()
+  const points = before?.trend ?? []
+  const last = points.at(-1)
+  if (last !== undefined && now - Date.parse(last.at) < SAMPLE_INTERVAL_MS) return points
+  return [...points, trendPoint(overview)].slice(-MAX_POINTS)
 }

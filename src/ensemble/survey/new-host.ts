@@ -5,7 +5,7 @@ import type { Executor } from '../../net/remote/command.ts'
 import type { Section } from '../../net/remote/frame.ts'
 import { packagedScript, runScript } from '../../net/remote/script.ts'
 import { javaMajor } from '../../support/java-version.ts'
-import { readSockets } from '../network/listeners.ts'
+import { readSockets } from '../network/script.ts'
 
 /** What the installation will use. */
 export interface HostRequest {

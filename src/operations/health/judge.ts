@@ -4,8 +4,13 @@ import { lagOf } from '../../ensemble/member-status.ts'
 import { isCutOff } from '../../ensemble/outage.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import type { Silence } from '../../ensemble/state/silence.ts'
-import type { Growth, HealthState, StoredIdentity, StoredSample } from '../../ensemble/state/state.ts'
-import { nextTrend } from '../../ensemble/state/trend.ts'
+import {
+  type Growth,
+  type HealthState,
+  nextTrend,
+  type StoredIdentity,
+  type StoredSample,
+} from '../../ensemble/state/state.ts'
 import { counterOf, epochOf } from '../../formats/zxid.ts'
 import { addressKey, idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { hex64, maxOf } from '../../support/bigint.ts'

@@ -13,8 +13,8 @@
 
 import { type Journal, progressOf } from '../../change/ensemble/journal.ts'
 import { hasLock, LOCK_PATH, requireLock } from '../../change/ensemble/lock-znode.ts'
-import { portableFlags } from '../../change/ensemble/resume-flags.ts'
 import { type ChangeStep, type Halt, type OnlineChange, type Run, runChange } from '../../change/ensemble/runner.ts'
+import { portableFlags } from '../../change/ensemble/unfinished.ts'
 import { changeStepOf, type Phase } from '../../change/install/job.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
 import { cutOffError, isCutOff } from '../../ensemble/outage.ts'

@@ -7,7 +7,7 @@ import { DEFAULT_RELEASE_LINE, nearestRelease, releaseOf } from '../../config/re
 import { versionOfName } from '../../config/verdict/verdict.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { isLocalHost } from '../../ensemble/member-host.ts'
-import { nameList } from '../../ensemble/network/text.ts'
+import { nameList } from '../../ensemble/network/model.ts'
 import {
   type Answer,
   examinedIfPassed,

@@ -44,7 +44,9 @@ export function movedChecks(id: number, line: ServerLine, currentState: CurrentS
 function identity(check: string, { id, line, member }: JoinerObservation, committed: CommittedConfig): PreCheck {
   const about = 'correct id and ensemble'
   const { answer } = member
-  if (answer === null) return refused(check, about, downReason(member.failures), 'refused.joiner-down')
+  // The AdminServer port is often a guess, so its failure is the least informative.
+  const failure = member.failures.find(({ source }) => source !== 'admin')?.message ?? 'the client port does not answer'
+  if (answer === null) return refused(check, about, failure, 'refused.joiner-down')
   if (answer.id !== null && answer.id !== id) {
     return refused(check, about, `the server at that address has id ${answer.id}, not ${id}`, 'refused.wrong-id')
   }
@@ -68,11 +70,6 @@ function identity(check: string, { id, line, member }: JoinerObservation, commit
   if (ports !== null) return refused(check, about, `server ${id} has ${ports}`, 'refused.joiner-differs')
   if (own === null) return notChecked(check, about, `server ${id} does not report its configuration`)
   return passed(check, about, `server ${id} has adopted version ${hex64(own.version ?? committed.version)}`)
-}
-
-function downReason(failures: JoinerObservation['member']['failures']): string {
-  // The AdminServer port is often a guess, so its failure is the least informative.
-  return failures.find(({ source }) => source !== 'admin')?.message ?? 'the client port does not answer'
 }
 
 /** Compares the ports that `conf` reports with the server's entry. Null if no reported port differs. */

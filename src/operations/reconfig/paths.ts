@@ -2,8 +2,15 @@
 import { normalizeHost, type ServerLine } from '../../config/ensemble.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberHost } from '../../ensemble/member-host.ts'
-import type { Link, PortKind } from '../../ensemble/network/model.ts'
-import type { PathFault, PathMember, PathReport } from '../../ensemble/network/path-model.ts'
+import {
+  type Link,
+  nameList,
+  OUTCOME_TEXT,
+  type PathFault,
+  type PathMember,
+  type PathReport,
+  type PortKind,
+} from '../../ensemble/network/model.ts'
 import {
   BLOCKED_PATH,
   executorOf,
@@ -13,7 +20,6 @@ import {
   probePaths,
   uncheckedText,
 } from '../../ensemble/network/paths.ts'
-import { nameList, OUTCOME_TEXT } from '../../ensemble/network/text.ts'
 import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { reach } from '../../net/reach.ts'
 import type { Executor } from '../../net/remote/command.ts'
@@ -191,10 +197,7 @@ async function joinerPortsFromHere(
 }
 
 /** A server that responds at an address other than its entry's may be on a network that this machine cannot reach. */
-function isForwarded(
-  { address, answer }: JoinerObservation['member'],
-  { addresses, client }: JoinerObservation['line'],
-): boolean {
+function isForwarded({ address, answer }: ObservedMember, { addresses, client }: ServerLine): boolean {
   if (answer === null) return false
   const otherPort = client !== null && address.clientPort !== null && client.port !== address.clientPort
   return otherPort || addresses.every(({ host }) => normalizeHost(host) !== normalizeHost(address.host))

@@ -14,13 +14,19 @@ import { checkPlan } from '../../quorum/check-plan.ts'
 import { counterexampleText } from '../../quorum/counterexample.ts'
 import { memberNames, type ParsedMembership } from '../../quorum/membership.ts'
 import { votersOf } from '../../quorum/quorum.ts'
-import { LOSES_NOTHING, makePlan, type Plan, type PlanBase, type Refusal } from '../../support/change.ts'
+import {
+  LOSES_NOTHING,
+  makePlan,
+  type Plan,
+  type PlanBase,
+  type Refusal,
+  reversibleStep,
+} from '../../support/change.ts'
 import { ACCEPTABLE_RISKS } from '../../support/reconfig-risks.ts'
 import { type CurrentState, entriesOf, isHierarchical, lineOf, type MemberObservation } from './current-state.ts'
 import type { InstallRecord } from './install.ts'
 import { type Acceptable, refusedPath, refusedRequest } from './refusals.ts'
-import { commandOf, type UndoRequest, undoRequestOf } from './undo.ts'
-import { type DesiredChange, type Path, pathsOf } from './wanted.ts'
+import { commandOf, type DesiredChange, type Path, pathsOf, type UndoRequest, undoRequestOf } from './wanted.ts'
 
 export type { Acceptable } from './refusals.ts'
 
@@ -155,10 +161,8 @@ function membersDown(path: Path, { membership, seen }: CurrentState) {
 }
 
 function requestsOf(path: Path, from: ParsedMembership): readonly ReconfigStep[] {
-  let now = from
-  return path.flatMap((to): readonly ReconfigStep[] => {
-    const before = now
-    now = to
+  return path.flatMap((to, i): readonly ReconfigStep[] => {
+    const before = path[i - 1] ?? from
     const leaving = [...before.servers.keys()].filter((id) => !to.servers.has(id))
     const joining = [...to.servers.keys()].filter(
       (id) => !before.servers.has(id) || lineOf(before, id) !== lineOf(to, id),
@@ -170,14 +174,8 @@ function requestsOf(path: Path, from: ParsedMembership): readonly ReconfigStep[]
       return members === entriesOf(before).join(',') ? [] : [{ joining: null, leaving: null, members, to }]
     }
     if (joining.length + leaving.length === 0) return []
-    return [
-      {
-        joining: joining.length === 0 ? null : joining.map((id) => lineOf(to, id)).join(','),
-        leaving: leaving.length === 0 ? null : leaving.join(','),
-        members: null,
-        to,
-      },
-    ]
+    const entries = joining.map((id) => lineOf(to, id))
+    return [{ joining: entries.join(',') || null, leaving: leaving.join(',') || null, members: null, to }]
   })
 }
 
@@ -193,16 +191,10 @@ function planOf(
   return makePlan({
     kind: `reconfig ${wanted.kind}`,
     base: { ensemble, version, memberships: [membership, ...path].map(entriesOf), down, behind },
-    steps: requests.map(({ joining, leaving, members }) => ({
-      action: 'reconfig',
-      target: ensemble,
-      detail: [
-        ...(members === null ? [] : [`all members: ${members}`]),
-        ...(leaving === null ? [] : [`leaving: ${leaving}`]),
-        ...(joining === null ? [] : [`joining: ${joining}`]),
-      ].join('; '),
-      reversible: true,
-    })),
+    steps: requests.map(({ joining, leaving, members }) => {
+      const parts = Object.entries({ 'all members': members, leaving, joining }).filter(([, value]) => value !== null)
+      return reversibleStep('reconfig', ensemble, parts.map((part) => part.join(': ')).join('; '))
+    }),
     loses: LOSES_NOTHING,
     undo,
   })

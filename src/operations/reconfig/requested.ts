@@ -29,10 +29,7 @@ export function resolveRequest(
 ): DesiredChange {
   switch (request.kind) {
     case 'add':
-      return {
-        kind: 'add',
-        servers: entriesToAdd(splitValues(request.servers), splitValues(request.specs), membership, target),
-      }
+      return { kind: 'add', servers: entriesToAdd(request, membership, target) }
     case 'remove':
       return { kind: 'remove', ids: splitValues(request.ids).map(idOf) }
     case 'replace':
@@ -44,11 +41,7 @@ export function resolveRequest(
     case 'apply':
       return { kind: 'apply', entries: splitValues(request.entries).map((entry) => entryOf(entry, membership, target)) }
     case 'scale':
-      return {
-        kind: 'scale',
-        voters: request.voters,
-        joiners: joinersOf(splitValues(request.joiners), membership, target),
-      }
+      return { ...request, joiners: joinersOf(splitValues(request.joiners), membership, target) }
   }
 }
 
@@ -67,11 +60,11 @@ const splitValues = (rawValues: readonly string[]): readonly string[] =>
   rawValues.flatMap((one) => one.split(',').map(normalizeEntry)).filter((one) => one !== '')
 
 function entriesToAdd(
-  servers: readonly string[],
-  specs: readonly string[],
+  request: Extract<Request, { kind: 'add' }>,
   membership: ParsedMembership,
   target: InventoryServers,
 ): readonly string[] {
+  const [servers, specs] = [splitValues(request.servers), splitValues(request.specs)]
   const named = specs.filter((spec) => ID_OF_ENTRY.test(spec))
   const bare = specs.filter((spec) => !ID_OF_ENTRY.test(spec))
   if (bare.length > 0 && (specs.length > 1 || servers.length !== 1)) {

@@ -2,20 +2,10 @@
 
 import type { LiveContext } from '../../ensemble/session.ts'
 import { PLAN_FORMAT } from '../../quorum/plan-format.ts'
-import type { Refusal } from '../../support/change.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
 import { attempt, ZkopsError } from '../../support/errors.ts'
 import { LIMITS, readTextInput } from '../../support/limits.ts'
-import {
-  changeOf,
-  noDynamicConfigRefusal,
-  observeForChange,
-  type PreparedReconfig,
-  planAndCheck,
-  type ReconfigOptions,
-  refuseIfUnfinished,
-  unsavableReconfig,
-  workOf,
-} from './change.ts'
+import { changeOf, noDynamicConfigRefusal, observeForChange, type PreparedReconfig, planAndCheck, type ReconfigOptions, refuseIfUnfinished, unsavableReconfig, workOf } from './change.ts'
 import { hashOf, plainText, type SavedPlan } from './save-plan.ts'
 
 /** Throws `input.*` if the file is not a saved plan, or was modified after it was saved. */
@@ -56,9 +46,10 @@ export async function prepareSaved(
   const { plan } = planned.plan
   const changed = changesIn(reviewed.base, plan.base)
   const why = `the ensemble has changed since the plan was saved: ${changed.join('; ')}. Plan again`
-  const baseChangedRefusal = { code: 'refused.base-changed', why, counterexample: null }
   const refused =
-    changed.length > 0 ? baseChangedRefusal : (savedRefusal(planned.refused) ?? (await refuseIfUnfinished(seen)))
+    changed.length > 0
+      ? refusal('base-changed', why)
+      : (savedRefusal(planned.refused) ?? (await refuseIfUnfinished(seen)))
   const work = await workOf(seen, committed, planned, { accept, stop }, context.signal)
   return unsavableReconfig(changeOf(work, refused, planned.findings), planned.prechecks)
 }
@@ -88,13 +79,8 @@ function changesIn(before: Base, after: Base): readonly string[] {
 const plain = (version: unknown): string => JSON.parse(plainText(version))
 
 function membershipDiffText(before: readonly string[], after: readonly string[]): string {
-  const [added, removed] = [
-    after.filter((entry) => !before.includes(entry)),
-    before.filter((entry) => !after.includes(entry)),
-  ]
-  const descriptions = [
-    ...(added.length === 0 ? [] : [`added: ${added.join(' ')}`]),
-    ...(removed.length === 0 ? [] : [`removed: ${removed.join(' ')}`]),
-  ]
-  return descriptions.join(', ') || 'the planned steps differ'
+  const added = after.filter((entry) => !before.includes(entry))
+  const removed = before.filter((entry) => !after.includes(entry))
+  const changes = Object.entries({ added, removed }).filter(([, entries]) => entries.length > 0)
+  return changes.map(([verb, entries]) => `${verb}: ${entries.join(' ')}`).join(', ') || 'the planned steps differ'
 }

@@ -9,7 +9,7 @@ import { epochOf } from '../../formats/zxid.ts'
 import { observeEnsemble } from '../../net/observe/ensemble.ts'
 import { idOf, isReplaced, type MemberAddress, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { votersOf } from '../../quorum/quorum.ts'
-import { hex64 } from '../../support/bigint.ts'
+import { hex64, maxOf, minOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
@@ -52,11 +52,8 @@ export async function verifyReconfig(committed: CommittedConfig, context: Verify
   const write = await quorumWrite(settled, context)
   if (write.ok === false) {
     const { addresses, sessions, signal } = context
-    requireContact(
-      await observeEnsemble(addresses, { ...sessions.access, discover: false, signal }),
-      committed,
-      context,
-    )
+    const observed = await observeEnsemble(addresses, { ...sessions.access, discover: false, signal })
+    requireContact(observed, committed, context)
   }
   const checks = [
     post1(settled, committed, context),
@@ -202,8 +199,7 @@ function post5({ overview }: Settled): Check {
   const check = 'POST5 one epoch'
   const zxids = overview.members.flatMap(({ answer }) => answer?.zxid ?? [])
   if (zxids.length === 0) return { check, ok: null, detail: 'no member reports its zxid' }
-  const sorted = zxids.toSorted((a, b) => (a < b ? -1 : 1))
-  const [low, high] = [sorted[0]!, sorted.at(-1)!]
+  const [low, high] = [zxids.reduce(minOf), zxids.reduce(maxOf)]
   // A follower reports the old epoch until the first transaction of the new one, which the POST2 write provided.
   const ok = epochOf(low) === epochOf(high)
   return { check, ok: ok ? true : null, detail: `zxids from ${hex64(low)} to ${hex64(high)}` }
@@ -235,7 +231,6 @@ export const safeToStop = (id: number): string => `safe to stop server ${id}`
 
 /** A removed server is safe to stop only if the checks show that the ensemble works without it. */
 function removedChecks(checks: readonly Check[], { removed, stopping }: VerifyContext): readonly Check[] {
-  if (removed.length === 0) return []
   const unverified = checks.filter(({ ok }, i) => (i < 4 ? ok !== true : ok === false))
   return removed.map((member) => {
     const check = safeToStop(idOf(member)!)

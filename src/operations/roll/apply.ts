@@ -17,8 +17,8 @@ import { journalName, unfinishedJournals } from '../../change/ensemble/find.ts'
 import { isInProgress, resumeJournal } from '../../change/ensemble/journal.ts'
 import { withOptionalLock } from '../../change/ensemble/lock-znode.ts'
 import { requireWindowOpen } from '../../change/ensemble/maintenance.ts'
-import { portableFlags } from '../../change/ensemble/resume-flags.ts'
 import { type OnlineChange, type Run, runChange, type StepAction } from '../../change/ensemble/runner.ts'
+import { portableFlags } from '../../change/ensemble/unfinished.ts'
 import {
   type Comparisons,
   compareWith,
@@ -27,12 +27,12 @@ import {
   takeBaseline,
 } from '../../change/restart/baseline.ts'
 import { blockedBy, blockedInOutage, nextToRestart } from '../../change/restart/gates.ts'
-import { lockCheck, lockSession } from '../../change/restart/lock.ts'
 import { DOWNTIME } from '../../change/restart/rollout.ts'
+import { lockCheck, lockSession } from '../../change/restart/sessions.ts'
 import { traceOf } from '../../change/restart/trace.ts'
 import { hasQuorumWithout, type RollMember, type RollView } from '../../change/restart/view.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
-import { maintenanceOf } from '../../ensemble/state/maintenance.ts'
+import { maintenanceOf } from '../../ensemble/state/silence.ts'
 import { undoCommand } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { secondsText } from '../../support/duration.ts'
@@ -49,21 +49,9 @@ const GATE_WAIT_MS = 5000
 const POLL_MS = 500
 
 export function applyRoll(work: RollWork): Promise<RollApplied> {
-  const {
-    plan,
-    kind,
-    steps,
-    settleMs,
-    waitMs,
-    bootMs,
-    exec = null,
-    to = null,
-    accept,
-    rollback,
-    resumed,
-    signal,
-  } = work
+  const { plan, kind, resumed, signal } = work
   const name = journalName(work.found.target)
+  const { steps, settleMs, waitMs, bootMs, exec = null, to = null, accept, rollback } = work
   const data = { steps, settleMs, waitMs, bootMs, exec, to, accept, rollback, kind: kind.data ?? null }
   const change: OnlineChange<RollJournal> = {
     head: { kind: 'roll', ...name, flags: portableFlags(work.found.target.flags), plan, data },

@@ -1,8 +1,8 @@
 /* Decides whether a new or resumed roll may begin: the state of the ensemble, then the preflight and the network paths. */
 
 import { allVotersAnswer } from '../../change/restart/gates.ts'
-import { lockRefusal } from '../../change/restart/lock.ts'
 import { ACCEPT_DOWNTIME, DOWNTIME, rolloutNotes, rolloutRefusal } from '../../change/restart/rollout.ts'
+import { lockRefusal } from '../../change/restart/sessions.ts'
 import { downtimeNotes, type RollView, votersIn } from '../../change/restart/view.ts'
 import { type Answer, firstRefusal } from '../../ensemble/preflight/answer.ts'
 import type { RolloutVerdict } from '../../ensemble/preflight/rollout.ts'

@@ -16,6 +16,8 @@ export const DYNAMIC_FILE = 'dynamicConfigFile'
 export const keysOf = (bytes: Uint8Array): ReadonlyMap<string, string> =>
   new Map(settingsOf('', parseProperties(bytes)).map(({ key, value }) => [key, value]))
 
+export const enables = (bytes: Uint8Array, key: string): boolean => keysOf(bytes).get(key)?.toLowerCase() === 'true'
+
 export const isMembershipKey = (key: string): boolean => key === DYNAMIC_FILE || /^(server\.|group|weight)/.test(key)
 
 /** Whether the server may drop this key when it rewrites zoo.cfg. */

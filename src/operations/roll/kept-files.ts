@@ -42,13 +42,13 @@ export async function saveFiles(directory: string, drafts: readonly MemberDraft[
 /** Reads the saved files of the members that have any. Throws `input.*`. */
 export async function readSavedDrafts(directory: string, env: RollEnv): Promise<readonly MemberDraft[]> {
   const ids = (await readdir(join(directory, 'new')).catch(throwFileError(directory))).map(Number)
-  const read = async (kind: string, id: number) =>
+  const read = (kind: string, id: number) =>
     readBounded(join(directory, kind, String(id), 'zoo.cfg'), LIMITS.configuration)
   return Promise.all(
     env.members
       .filter(({ id }) => ids.includes(id))
       .map(async (member) => {
-        const [before, after] = await Promise.all([read('old', member.id), read('new', member.id)])
+        const [before, after] = [read('old', member.id), read('new', member.id)]
         return { id: member.id, file: (await configOf(member, env)).file, before, after }
       }),
   )

@@ -3,8 +3,7 @@
 import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { hostKind } from '../../config/topology.ts'
 import { networkMembers } from '../../ensemble/network/members.ts'
-import type { PeerAddress } from '../../ensemble/network/model.ts'
-import type { PathMember, PathReport } from '../../ensemble/network/path-model.ts'
+import type { PathMember, PathReport, PeerAddress } from '../../ensemble/network/model.ts'
 import {
   BLOCKED_PATH,
   executorOf,
@@ -23,10 +22,7 @@ import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { plural } from '../../support/plural.ts'
 import { rollFinding } from './findings.ts'
 import { readConfig } from './member-config.ts'
-import { deployedList, type Surveys } from './preflight.ts'
-import type { RollEnv, RollKind } from './work.ts'
-
-type Roll = RollEnv & { readonly kind: RollKind }
+import { deployedList, type Roll, type Surveys } from './preflight.ts'
 
 export interface PathJudgement extends Judgement {
   /** Notes for the plan on which paths were checked. */

@@ -7,17 +7,17 @@ import type { Release } from '../../config/release.ts'
 import { compareRunning } from '../../config/running.ts'
 import { consumedAs } from '../../config/verdict/static-keys.ts'
 import { accessOf } from '../../ensemble/access.ts'
-import { nameList } from '../../ensemble/network/text.ts'
+import { nameList } from '../../ensemble/network/model.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
 import { predatesConfig } from '../../ensemble/preflight/next-start.ts'
 import { addressChanges } from '../../ensemble/preflight/server-lists.ts'
-import { queryAdmin } from '../../net/admin/admin-access.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { isMembershipKey } from './file-membership.ts'
 import { rollFinding } from './findings.ts'
 import { releaseFor, type Surveys } from './preflight.ts'
+import { reportedProperties } from './runtime.ts'
 import type { RollEnv } from './work.ts'
 
 interface PendingSetting {
@@ -72,7 +72,7 @@ function reportedSettings({ id, name, answer }: RollMember, config: Member, rele
 
 /** A server turns each key that its parser does not consume into a system property, which the AdminServer reports. */
 async function systemSettings(
-  { address, answer }: RollMember,
+  member: RollMember,
   config: Member,
   release: Release,
   { found, signal }: RollEnv,
@@ -80,13 +80,12 @@ async function systemSettings(
   const passed = [...config.settings.values()].filter(
     ({ key }) => consumedAs(key, release) === undefined && !isMembershipKey(key) && isPublicSetting(key),
   )
-  // An AdminServer is queried only if it has already answered as this member.
-  if (address.admin === null || answer?.via !== 'admin' || passed.length === 0) return []
+  if (passed.length === 0) return []
   const access = { ...(await accessOf(found.target)), signal }
-  const reply = await queryAdmin(address.admin, 'system_properties', access).catch(nullOnFailure)
-  if (reply === null || reply.error !== null) return []
+  const reported = await reportedProperties(member, access).catch(nullOnFailure)
+  if (reported === null) return []
   return passed.flatMap(({ key, value }) => {
-    const running = reply.body[`zookeeper.${key}`]?.toString() ?? null
+    const running = reported[`zookeeper.${key}`]?.toString() ?? null
     return running === value || /^\*+$/.test(running ?? '') ? [] : [{ key, running, deployed: value }]
   })
 }

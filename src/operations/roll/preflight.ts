@@ -1,7 +1,7 @@
 /* Runs the preflight for a roll: on all remaining restarts for the plan, and on the next one before each step. */
 
-import { rollAccess } from '../../change/restart/login.ts'
 import { knownServers, nextList, runningList, votesIn } from '../../change/restart/rollout.ts'
+import { rollAccess } from '../../change/restart/sessions.ts'
 import { surveyOf } from '../../change/restart/survey.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease, type Release } from '../../config/release.ts'
@@ -33,7 +33,7 @@ import type { RollEnv, RollKind, RollStep } from './work.ts'
 
 export type Surveys = ReadonlyMap<number, Survey | undefined>
 
-type Roll = RollEnv & { readonly kind: RollKind }
+export type Roll = RollEnv & { readonly kind: RollKind }
 
 /** Surveys the members in `ids` and all that respond, because their certificates and server lists affect a restart. */
 export async function surveyMembers(view: RollView, ids: readonly number[], env: RollEnv): Promise<Surveys> {

@@ -28,6 +28,7 @@ import {
   makePlan,
   type PlanStep,
   type Refusal,
+  refusal,
   refusedChange,
 } from '../../support/change.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
@@ -69,8 +70,7 @@ export async function prepareRoll(options: RollOptions, context: RollContext, ki
   const kind = await kindOf(env).catch((error): RollKind => {
     if (!isCode(error, 'refused.executor', 'stopped.command')) throw error
     const why = [error.message, error.hint ?? []].flat().join('. ')
-    const refused = { code: 'refused.executor', why, counterexample: null }
-    return { kind: options.kind ?? 'roll config', phases: [], refused }
+    return { kind: options.kind ?? 'roll config', phases: [], refused: refusal('executor', why) }
   })
   const roll = { ...env, settleMs, bootMs, rollback, kind }
   const pending = pendingRollout(view, surveys, env)

@@ -5,7 +5,7 @@ import { isSince, type Release } from '../../config/release.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { type MemberDraft, memberOf, refusal } from './draft.ts'
-import { keysOf } from './file-membership.ts'
+import { enables } from './file-membership.ts'
 import { rollFinding } from './findings.ts'
 import { releaseFor } from './preflight.ts'
 import { REFUSES_DIGEST } from './requirements.ts'
@@ -13,8 +13,7 @@ import type { RollEnv } from './work.ts'
 
 const PHASES = ['quorum.auth.enableSasl', 'quorum.auth.learnerRequireSasl', 'quorum.auth.serverRequireSasl']
 
-const phaseOf = (file: Uint8Array): number =>
-  PHASES.findLastIndex((key) => keysOf(file).get(key)?.toLowerCase() === 'true')
+const phaseOf = (file: Uint8Array): number => PHASES.findLastIndex((key) => enables(file, key))
 
 /** A member that does not serve may need the whole step to match the others. */
 export function saslSwitchRefusal(drafts: readonly MemberDraft[], env: RollEnv): Refusal | null {
@@ -44,5 +43,5 @@ export function digestLoginFindings(drafts: readonly MemberDraft[], env: RollEnv
   const message =
     'members cannot log in to each other with DIGEST-MD5 unless fips-mode=false, which zoo.cfg does not set'
   const remedy = `If the JAAS file uses DigestLoginModule, first run: zkops roll config --set fips-mode=false${env.flags}`
-  return [{ ...rollFinding('roll.upgrade-sasl', 'warning', message), remedy }]
+  return [rollFinding('roll.upgrade-sasl', 'warning', message, { remedy })]
 }

@@ -3,7 +3,7 @@
 import { actionMember } from '../../change/restart/view.ts'
 import { factOf, factsScript, regeneratedFrom } from '../../ensemble/config-source.ts'
 import { readMyId } from '../../ensemble/member-host.ts'
-import { nameList } from '../../ensemble/network/text.ts'
+import { nameList } from '../../ensemble/network/model.ts'
 import { entersContainer, type Judgement } from '../../ensemble/verify-executors.ts'
 import type { Refusal } from '../../support/change.ts'
 import { type MemberDraft, memberOf, refusal } from './draft.ts'

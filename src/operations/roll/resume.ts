@@ -27,14 +27,18 @@ import { isCutOff } from '../../ensemble/outage.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { type Change, emptyPlan, idleChange, type Refusal, refusedChange } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
+import { ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { applyRoll } from './apply.ts'
 import { checkedPlan, checkRoll, type RollEvidence, type RollJudgement, refusedRoll } from './check.ts'
+import { resumedConfig } from './config.ts'
 import { envOf } from './env.ts'
-import { kindOf, type OtherKinds } from './kinds.ts'
 import { pendingRollout, surveyMembers } from './preflight.ts'
 import { checkExecutors, planStep, withRollout } from './prepare.ts'
-import type { KindName, RollContext, RollJournal, RollStep, RollWork, Unplanned } from './work.ts'
+import { restartKind } from './restart.ts'
+import { resumedTls } from './tls.ts'
+import { resumedUpgrade } from './upgrade.ts'
+import type { KindData, KindName, RollContext, RollJournal, RollKindOf, RollStep, RollWork, Unplanned } from './work.ts'
 
 export interface ResumeRollOptions extends JournalOptions {
   readonly otherKinds?: OtherKinds
@@ -218,4 +222,21 @@ async function checkRemaining(
   // The refusals specific to this kind of roll apply only to the state before the roll began.
   const checked = await checkRoll(left, { ...evidence, unhealthy }, { ...roll, kind: { ...roll.kind, refused: null } })
   return { ...checked, findings: [...executors.findings, ...checked.findings] }
+}
+
+/** The kinds of roll that other command groups define, keyed by the name recorded in the journal. */
+type OtherKinds = { readonly [K in KindName]?: (data: KindData[K]) => RollKindOf }
+
+const OWN_KINDS: OtherKinds = {
+  'roll restart': () => restartKind,
+  'roll config': resumedConfig,
+  'roll upgrade': resumedUpgrade,
+  'roll tls': resumedTls,
+}
+
+/** `data` is what the kind stored in the journal. Throws `input.journal` for an unknown kind. */
+function kindOf<K extends KindName>(kind: K, data: KindData[K], others: OtherKinds = {}): RollKindOf {
+  const kinds: OtherKinds = { ...OWN_KINDS, ...others }
+  if (Object.hasOwn(kinds, kind)) return kinds[kind]!(data)
+  throw new ZkopsError('input.journal', `this version of zkops cannot resume "${kind}"`)
 }

@@ -41,14 +41,11 @@ export async function runtimesOf(members: readonly RollMember[], env: RollEnv): 
     const { address, answer } = member
     const [host, reported, environment] = await Promise.all([
       surveyOf(member, env).catch(nullOnFailure),
-      // An AdminServer is queried only if it has already answered as this member.
-      address.admin === null || answer?.via !== 'admin'
-        ? null
-        : queryAdmin(address.admin, 'system_properties', access).catch(nullOnFailure),
+      reportedProperties(member, access).catch(nullOnFailure),
       queryMember({ command: 'environment', fourLetterWord: 'envi' }, { address, answer, failures: [] }, access),
     ])
     const file = host?.files.config?.status === 'read' ? Buffer.from(host.files.config.content, 'latin1') : null
-    const live = reported?.error === null ? Object.entries(reported.body) : null
+    const live = reported && Object.entries(reported)
     const reportedEnv = environment.answer
     const version =
       (reportedEnv?.via === 'admin'
@@ -68,4 +65,14 @@ export async function runtimesOf(members: readonly RollMember[], env: RollEnv): 
     return { member, java: java ?? null, properties, propertiesSeen, compresses }
   }
   return Promise.all(members.map(runtimeOf))
+}
+
+/** An AdminServer is queried only if it has already answered as this member. Throws `server.*`. */
+export async function reportedProperties(
+  { address, answer }: RollMember,
+  access: Parameters<typeof queryAdmin>[2],
+): Promise<Readonly<Record<string, unknown>> | null> {
+  if (address.admin === null || answer?.via !== 'admin') return null
+  const reply = await queryAdmin(address.admin, 'system_properties', access)
+  return reply.error === null ? reply.body : null
 }

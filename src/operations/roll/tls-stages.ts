@@ -1,26 +1,16 @@
 /* The stages between plaintext and quorum TLS, and the stage that a member is in. */
-import { keysOf } from './file-membership.ts'
-import type { MemberPort } from './tls-ports.ts'
+import type { RollMember, RollView } from '../../change/restart/view.ts'
+import { type ElectionPort, probeElectionPort } from '../../ensemble/network/election-port.ts'
+import type { ReachOptions } from '../../net/reach.ts'
+import { enables } from './file-membership.ts'
 
 export type Stage = 0 | 1 | 2 | 3
 
-export const SETTINGS: Readonly<Record<Stage, readonly (readonly [string, string | null])[]>> = {
-  0: [
-    ['sslQuorum', null],
-    ['portUnification', null],
-  ],
-  1: [
-    ['sslQuorum', 'false'],
-    ['portUnification', 'true'],
-  ],
-  2: [
-    ['sslQuorum', 'true'],
-    ['portUnification', 'true'],
-  ],
-  3: [
-    ['sslQuorum', 'true'],
-    ['portUnification', 'false'],
-  ],
+export const SETTINGS: Readonly<Record<Stage, Readonly<Record<string, string | null>>>> = {
+  0: { sslQuorum: null, portUnification: null },
+  1: { sslQuorum: 'false', portUnification: 'true' },
+  2: { sslQuorum: 'true', portUnification: 'true' },
+  3: { sslQuorum: 'true', portUnification: 'false' },
 }
 
 export const STAGE_NAMES: Readonly<Record<Stage, string>> = {
@@ -33,15 +23,12 @@ export const STAGE_NAMES: Readonly<Record<Stage, string>> = {
 export const targetStage = ({ off }: { readonly off: boolean }): Stage => (off ? 0 : 3)
 
 export function acceptsTls(file: Uint8Array): boolean {
-  const keys = keysOf(file)
-  return ['sslQuorum', 'portUnification'].some((key) => keys.get(key)?.toLowerCase() === 'true')
+  return fileStage(file) > 0
 }
 
 function fileStage(file: Uint8Array): Stage {
-  const keys = keysOf(file)
-  const usesTls = keys.get('sslQuorum')?.toLowerCase() === 'true'
-  const both = keys.get('portUnification')?.toLowerCase() === 'true'
-  return usesTls ? (both ? 2 : 3) : both ? 1 : 0
+  const both = enables(file, 'portUnification')
+  return enables(file, 'sslQuorum') ? (both ? 2 : 3) : both ? 1 : 0
 }
 
 /** If the probe is inconclusive, assumes the stage with more steps left, because the file may not be in effect yet. */
@@ -59,3 +46,40 @@ export function stagesFrom(present: readonly Stage[], off: boolean): readonly St
 }
 
 export const isBefore = (one: Stage, stage: Stage, off: boolean): boolean => (off ? one > stage : one < stage)
+
+export interface MemberPort extends ElectionPort {
+  readonly member: RollMember
+  /** Null if no member reports the address. */
+  readonly host: string | null
+  readonly port: number | null
+}
+
+export interface PortProbeOptions extends ReachOptions {
+  /** Whether the member's file enables TLS on the port. */
+  readonly acceptsTls: (id: number) => boolean
+  /** A port that keeps the connection open for this long accepts plaintext. If null, only TLS is probed. */
+  readonly silenceMs: number | null
+}
+
+/**
+ * Determines from the election ports whether members use TLS. A TLS handshake is sent only if the member's file enables
+ * TLS, because a plaintext port would read the handshake as a server id.
+ */
+export function memberPorts(
+  { membership, members }: RollView,
+  options: PortProbeOptions,
+): Promise<readonly MemberPort[]> {
+  return Promise.all(
+    members.map(async (member): Promise<MemberPort> => {
+      const address = membership?.servers.get(BigInt(member.id))?.addresses[0]
+      if (address?.electionPort == null) {
+        return { member, host: null, port: null, protocol: 'unseen', served: null }
+      }
+      // The member's own entry may have a wildcard address.
+      const host = /^(0\.0\.0\.0|\[?::\]?)$/.test(address.host) ? member.address.host : address.host
+      const endpoint = { host, port: address.electionPort }
+      const probed = await probeElectionPort(endpoint, { ...options, expectsTls: options.acceptsTls(member.id) })
+      return { member, ...endpoint, ...probed }
+    }),
+  )
+}

@@ -127,11 +127,8 @@ async function isForHost(certificate: X509Certificate, host: string, usesReverse
   for (const { address } of addresses) {
     if (matchesHost(certificate, address)) return true
     if (!usesReverseDns) continue
-    const name = await lookupService(address, 0).then(
-      ({ hostname }) => hostname,
-      () => null,
-    )
-    if (name !== null && matchesHost(certificate, name)) return true
+    const found = await lookupService(address, 0).catch(() => null)
+    if (found !== null && matchesHost(certificate, found.hostname)) return true
   }
   return false
 }

@@ -20,7 +20,7 @@ import { rewriteProperties } from '../../config/rewrite.ts'
 import { passwordIn } from '../../ensemble/inventory/target.ts'
 import { routesOf } from '../../ensemble/routes.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
-import type { Check, Refusal } from '../../support/change.ts'
+import { type Check, type Refusal, refusal } from '../../support/change.ts'
 import type { Count } from '../../support/json-types.ts'
 import { type ConfigDiff, diffOf } from './config-diff.ts'
 import { draftPhase, type MemberDraft, memberOf } from './draft.ts'
@@ -29,11 +29,12 @@ import { lintDrafts } from './lint-drafts.ts'
 import { configOf, readConfig } from './member-config.ts'
 import { releaseFor } from './preflight.ts'
 import { checkReplaceable } from './replaceable.ts'
-import { type MemberPort, memberPorts } from './tls-ports.ts'
 import {
   acceptsTls,
   currentStage,
   isBefore,
+  type MemberPort,
+  memberPorts,
   SETTINGS,
   STAGE_NAMES,
   type Stage,
@@ -72,7 +73,7 @@ export function tlsKind(options: TlsOptions, onDiffs: (diffs: readonly PhaseDiff
     const { members, observer } = env
     if (members.every(({ state }) => state === 'standalone')) {
       const why = 'a standalone server has no quorum connections. For client TLS, use "zkops roll config"'
-      return { kind: 'roll tls', phases: [], refused: { code: 'refused.standalone', why, counterexample: null } }
+      return { kind: 'roll tls', phases: [], refused: refusal('standalone', why) }
     }
     const files = new Map(
       await Promise.all(members.map(async (member) => [member.id, await readConfig(member, env)] as const)),
@@ -155,13 +156,7 @@ function portsOf(
 ): Promise<readonly MemberPort[]> {
   const { timeoutMs } = found.target
   const routes = routesOf(found.target)
-  return memberPorts(view, view.members, {
-    timeoutMs,
-    routes,
-    signal,
-    silenceMs,
-    acceptsTls: ({ id }) => acceptsTls(id),
-  })
+  return memberPorts(view, { timeoutMs, routes, signal, silenceMs, acceptsTls })
 }
 
 async function phasesOf(
@@ -178,10 +173,8 @@ async function phasesOf(
     const due = env.members.filter(({ id }) => isBefore(from.get(id)!, to, options.off))
     const drafts = due.map((member): MemberDraft => {
       const before = present.get(member.id)!
-      const after = rewriteProperties(
-        parseProperties(before),
-        new Map([...storeKeys(member, options), ...SETTINGS[to]]),
-      )
+      const changes = new Map([...storeKeys(member, options), ...Object.entries(SETTINGS[to])])
+      const after = rewriteProperties(parseProperties(before), changes)
       present.set(member.id, after)
       return { id: member.id, file: paths.get(member)!, before, after }
     })

@@ -1,11 +1,13 @@
 /*
- * Known problems in upgrades between releases (see docs/roll.md). No I/O.
+ * Known problems in upgrades and downgrades between releases (see docs/roll.md). No I/O.
  *
  * `path` and `release` block an upgrade. All others are reported before it begins.
  */
 
-import { isSince, type Release, releaseRanges, releasesIn } from '../../config/release.ts'
+import { isNewerLine, isSince, nearestRelease, type Release, releaseRanges, releasesIn } from '../../config/release.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
 import type { Severity } from '../../support/finding.ts'
+import { compareVersions, versionOf } from '../../support/version.ts'
 import type { ROLL_FINDINGS } from './findings.ts'
 
 export interface Trap {
@@ -14,16 +16,14 @@ export interface Trap {
   readonly message: string
 }
 
-interface Rule {
-  readonly code: keyof typeof ROLL_FINDINGS
-  readonly severity: Severity
+interface Rule extends Omit<Trap, 'message'> {
   readonly applies: (from: Release, to: Release) => boolean
   /** `to` names the affected target releases. */
   readonly message: (from: Release, to: string) => string
 }
 
 /** The first releases that accept create2 inside a multi. */
-export const MULTI_CREATE2 = '3.7.2 3.8.2 3.9.0'
+const MULTI_CREATE2 = '3.7.2 3.8.2 3.9.0'
 
 const crosses = (first: number) => (from: Release, to: Release) => from.minor < first && to.minor >= first
 const gains = (since: string) => (from: Release, to: Release) => isSince(to, since) && !isSince(from, since)
@@ -154,4 +154,61 @@ export function trapsBetween(from: Release, to: Release): readonly Trap[] {
       { code, severity: severity === 'error' ? 'warning' : severity, message: message(from, releaseRanges(affected)) },
     ]
   })
+}
+
+/** The value of --accept for a downgrade that is not known to fail. */
+export const DOWNGRADE = 'downgrade'
+
+export interface RunningRelease {
+  readonly id: number
+  readonly version: string | null
+  /** The member compresses its snapshots, or its newest one is compressed. */
+  readonly compresses?: boolean
+}
+
+/**
+ * Decides whether members may go back to an older release.
+ *
+ * Every release line from 3.5 on reads the files of the later ones: it ignores digests and the body of closeSession.
+ * test/e2e/roll/downgrade-live.server.test.ts shows that, and the two exceptions, on real servers.
+ * `to` is a release or a release line.
+ */
+export function downgradeRefusal(
+  members: readonly RunningRelease[],
+  to: string,
+  accept: readonly string[],
+): Refusal | null {
+  const target = nearestRelease(to)!
+  const wanted = versionOf(to)!
+  const newer = members.filter(({ version }) => compareVersions(versionOf(version ?? '') ?? wanted, wanted) > 0)
+  const refuse = (reasonOf: (member: RunningRelease, to: Release) => string | undefined): Refusal | undefined => {
+    const member = newer.find((one) => reasonOf(one, target) !== undefined)
+    if (member === undefined) return undefined
+    const { id, version } = member
+    return refusal('downgrade', `server ${id} runs ${version}, and ${reasonOf(member, target)}`, {
+      server: id,
+      runs: version,
+    })
+  }
+  return refuse(unreadable) ?? (accept.includes(DOWNGRADE) ? null : (refuse(risk) ?? null))
+}
+
+function unreadable({ version, compresses }: RunningRelease, to: Release): string | undefined {
+  if (to.minor === 4 && nearestRelease(version!)!.minor > 4) {
+    return `${to.name} does not start on transaction types that 3.5 added, such as those of container znodes. Export the znodes and import them into a new ensemble instead: zkops help znodes`
+  }
+  if (to.minor > 5 || compresses !== true) return undefined
+  return `${to.name} cannot read its compressed snapshots. Remove snapshot.compression.method, and wait until every member has written a new snapshot`
+}
+
+function risk({ version }: RunningRelease, to: Release): string | undefined {
+  const from = nearestRelease(version!)!
+  const proceed = `Take a backup, then pass --accept ${DOWNGRADE}`
+  if (isSince(from, MULTI_CREATE2) && !isSince(to, MULTI_CREATE2)) {
+    return `${to.name} loses part of every multi that contains a create2 (ZOOKEEPER-4026). Make sure that no client sends one. ${proceed}`
+  }
+  if (isNewerLine(version!)) return `no test shows that an older release reads its files. ${proceed}`
+  return from.line === to.line
+    ? undefined
+    : `${to.name} reads its files, but lacks the features of ${from.line}. ${proceed}`
 }

@@ -2,9 +2,10 @@
 
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
 import type { Release } from '../../config/release.ts'
-import { nameList } from '../../ensemble/network/text.ts'
+import { nameList } from '../../ensemble/network/model.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
 import { serverFiles } from '../../sandbox/files.ts'
+import { refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import type { Progress } from '../../support/progress.ts'
@@ -34,10 +35,7 @@ export async function checkDirectories(
       findings.push(rollFinding('roll.upgrade-patch', 'warning', message, { member: String(member.id) }))
     } else if (prediction.outcome === 'refuses') {
       const why = `${member.name} would not start with ${to.name}: ${prediction.message}. For details, run: ${doctorCommand(dataPaths, to)}`
-      return {
-        refused: { code: 'refused.data', why, counterexample: { server: member.id, reason: prediction.reason } },
-        findings,
-      }
+      return { refused: refusal('data', why, { server: member.id, reason: prediction.reason }), findings }
     }
     for (const { file, why, records } of loss) {
       const message = `${member.name} would discard ${records} records of ${file} at startup: ${why}`
@@ -59,22 +57,15 @@ function remoteDataFinding(
     return doctorCommand({ dir: dataDir, logDir: dataLogDir, config }, to)
   })
   const message = `not checked whether ${to.name} can load the content of the data files of ${namesOf(members)}: they are not on this machine`
-  const finding = rollFinding(
-    'roll.data-not-seen',
-    'info',
-    message,
-    members[1] ? {} : { member: String(members[0]!.id) },
-  )
+  const member = members[1] ? undefined : String(members[0]!.id)
+  const finding = (remedy?: string): Finding => rollFinding('roll.data-not-seen', 'info', message, { member, remedy })
   // A container has no zkops, and the doctor can read the files through exec.
   if (target.source.kind === 'inventory' && target.servers.every(({ exec }) => exec !== null)) {
     const flags = `--server ${to.name} --inventory ${quoted(target.source.file)} --ensemble ${target.ensemble}`
-    return {
-      ...finding,
-      remedy: `Run ${members.map(({ id }) => `zkops data doctor --member ${id} ${flags}`).join('; ')}`,
-    }
+    return finding(`Run ${members.map(({ id }) => `zkops data doctor --member ${id} ${flags}`).join('; ')}`)
   }
   const runs = [...commands].map(([command, same]) => `on ${namesOf(same)}: ${command}`)
-  return runs.length === 0 ? finding : { ...finding, remedy: `Run ${runs.join(' ; ')}` }
+  return finding(runs.length === 0 ? undefined : `Run ${runs.join(' ; ')}`)
 }
 
 function doctorCommand(

@@ -1,5 +1,4 @@
-import type { MaintenanceResult } from '../../ensemble/state/maintenance.ts'
-import type { Silence, WindowScope } from '../../ensemble/state/silence.ts'
+import type { MaintenanceResult, Silence, WindowScope } from '../../ensemble/state/silence.ts'
 import { printable } from '../common/style.ts'
 
 export function maintenanceText({ ensemble, maintenance, ended }: MaintenanceResult): string {

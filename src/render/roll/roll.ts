@@ -1,5 +1,5 @@
 import type { Changes, StepStatus } from '../../change/ensemble/status.ts'
-import { nameList } from '../../ensemble/network/text.ts'
+import { nameList } from '../../ensemble/network/model.ts'
 import type { ConfigDiff } from '../../operations/roll/config-diff.ts'
 import type { PhaseDiff } from '../../operations/roll/tls.ts'
 import type { RollApplied } from '../../operations/roll/work.ts'

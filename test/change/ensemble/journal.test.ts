@@ -14,7 +14,6 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeEach, expect, test, vi } from 'vitest'
-import { withEnsembleLock } from '../../../src/change/ensemble/ensemble-lock.ts'
 import {
   findJournal,
   journalsOf,
@@ -30,6 +29,7 @@ import {
   readJournal,
   resumeJournal,
 } from '../../../src/change/ensemble/journal.ts'
+import { withEnsembleLock } from '../../../src/change/ensemble/runner.ts'
 import { changesOf, isUnfinished } from '../../../src/change/ensemble/status.ts'
 import { stateFileOf } from '../../../src/ensemble/state/state.ts'
 import { forgetEnsemble } from '../../../src/operations/sandbox/forget.ts'

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
 import { type Journal, journalAuthor } from '../../../src/change/ensemble/journal.ts'
-import { portableFlags } from '../../../src/change/ensemble/resume-flags.ts'
 import { changeStatus } from '../../../src/change/ensemble/status.ts'
+import { portableFlags } from '../../../src/change/ensemble/unfinished.ts'
 import { emptyPlan } from '../../../src/support/change.ts'
 import { quoted } from '../../../src/support/shell-words.ts'
 

@@ -1,5 +1,6 @@
+import { withEnsembleLock } from '../../../src/change/ensemble/runner.ts'
+
 // Takes the lock of an ensemble, prints "locked", and holds the lock until the process is killed.
-import { withEnsembleLock } from '../../../src/change/ensemble/ensemble-lock.ts'
 
 await withEnsembleLock(process.argv[2]!, () => {
   console.log('locked')

@@ -7,7 +7,7 @@ import { progressOf, readJournal } from '../../../src/change/ensemble/journal.ts
 import { changesOf } from '../../../src/change/ensemble/status.ts'
 import { findTarget } from '../../../src/ensemble/inventory/target.ts'
 import { CutShortError } from '../../../src/ensemble/member-actions.ts'
-import { endMaintenance, startMaintenance } from '../../../src/ensemble/state/maintenance.ts'
+import { endMaintenance, startMaintenance } from '../../../src/ensemble/state/silence.ts'
 import { refuseIfUnfinished } from '../../../src/operations/reconfig/change.ts'
 import { configBuilder, configKind } from '../../../src/operations/roll/config.ts'
 import { prepareRoll } from '../../../src/operations/roll/prepare.ts'

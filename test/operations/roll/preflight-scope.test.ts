@@ -10,7 +10,7 @@ vi.mock('../../../src/operations/ensemble/preflight.ts', () => ({
     ),
   }),
 }))
-vi.mock('../../../src/change/restart/login.ts', () => ({ rollAccess: async () => ({ auth: null }) }))
+vi.mock('../../../src/change/restart/sessions.ts', () => ({ rollAccess: async () => ({ auth: null }) }))
 
 async function faultsOfOthers(id: number) {
   const view = rollView({ states: 'FFLO', observers: [4] })

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { TLSSocket } from 'node:tls'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
-import { memberPorts } from '../../../src/operations/roll/tls-ports.ts'
+import { memberPorts } from '../../../src/operations/roll/tls-stages.ts'
 import { createCertificates } from '../../helpers/certificates/client-tls.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-tls-ports-'))
@@ -26,5 +26,5 @@ test.each([
   const addresses = [{ host: '127.0.0.1', electionPort: server.address().port }]
   const view = { membership: { servers: new Map([[1n, { addresses }]]) } }
   const asking = { timeoutMs: 10_000, silenceMs: 1000, acceptsTls: () => true, signal: new AbortController().signal }
-  expect(await memberPorts(view, [{ id: 1 }], asking)).toMatchObject([{ protocol }])
+  expect(await memberPorts({ ...view, members: [{ id: 1 }] }, asking)).toMatchObject([{ protocol }])
 })

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
+import { example } from '../../../cli/base-command.ts'
 import { ChangeCommand } from '../../../cli/change-command.ts'
-import { example } from '../../../cli/example.ts'
 import { configFlag } from '../../../cli/flags/common.ts'
 import { CREDENTIAL_FILES, credentialFileOptions, LIVE } from '../../../cli/flags/live.ts'
 import { planInit } from '../../../operations/config/inventory/init.ts'

@@ -16,9 +16,10 @@ import {
   type JudgedLink,
   type LinkVerdict,
   type NetworkMember,
+  nameList,
+  OUTCOME_TEXT,
   type ProbedLink,
 } from '../../../ensemble/network/model.ts'
-import { nameList, OUTCOME_TEXT } from '../../../ensemble/network/text.ts'
 import type { Finding, Severity } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
 import { networkFinding } from './findings.ts'

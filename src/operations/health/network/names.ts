@@ -1,7 +1,6 @@
 /* Checks whether host names resolve identically on all hosts. */
 
-import { HERE, type NetworkMember, type ResolvedNames } from '../../../ensemble/network/model.ts'
-import { nameList } from '../../../ensemble/network/text.ts'
+import { HERE, type NetworkMember, nameList, type ResolvedNames } from '../../../ensemble/network/model.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { networkFinding } from './findings.ts'
 

@@ -2,7 +2,7 @@
 
 import { MAX_LISTED } from '../../../ensemble/clients/clients.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
-import { trendPoint } from '../../../ensemble/state/trend.ts'
+import { trendPoint } from '../../../ensemble/state/state.ts'
 import { SYNC_SAFETY_FACTOR, treeHeapBytes } from '../../../tree/needs.ts'
 import { findingsOf, forecastOf } from '../forecast/forecast.ts'
 import { treeForecasts } from '../forecast/of-tree.ts'

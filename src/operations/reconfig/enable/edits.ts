@@ -1,10 +1,15 @@
 /* Derives from a survey which members must restart, and with which new settings. */
-import type { InventoryServer } from '../../../config/inventory/inventory.ts'
-import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
-import type { Refusal } from '../../../support/change.ts'
+
+import type { RollMember } from '../../../change/restart/view.ts'
+import { canonicalServer, type Ensemble, peerAddress } from '../../../config/ensemble.ts'
+import { DEFAULT_PORTS, type InventoryServer } from '../../../config/inventory/inventory.ts'
+import { wildcardEntries, withPeerHosts } from '../../../config/peer-hosts.ts'
+import { isSince, releaseOf } from '../../../config/release.ts'
+import { SUPER_DIGEST_KEY, superDigest } from '../../../config/super-digest.ts'
+import { type Refusal, refusal } from '../../../support/change.ts'
+import { type CodeName, ZkopsError } from '../../../support/errors.ts'
 import { quoted } from '../../../support/shell-words.ts'
-import { planServerList } from './server-list.ts'
-import { type Login, planSuperuser } from './superuser.ts'
+import { DYNAMIC_FILE } from '../../roll/file-membership.ts'
 import type { MemberSurvey, Survey } from './survey.ts'
 
 export interface Restart extends MemberSurvey {
@@ -38,7 +43,7 @@ export function planEdits(survey: Survey, { login, listed, assumeNoSuperuser }: 
     if (refused !== null) return { restarts: [], refused }
     if (own.file === null && survey.enabled === true && superuser.digest === undefined) continue
     const missing = Object.entries(REQUIRED).filter(([key, value]) => own.file?.get(key)?.toLowerCase() !== value)
-    const edits = new Map([...list.edits, ...missing])
+    const edits = new Map([...(list.edits ?? []), ...missing])
     if (superuser.digest !== undefined) edits.set(SUPER_DIGEST_KEY, superuser.digest)
     if (edits.size > 0 || stale || superuser.stale === true) restarts.push({ ...own, edits })
   }
@@ -61,4 +66,140 @@ export function undoOf(restarts: readonly Restart[], memberCount: number, flags:
       `zkops roll config${settings}${ids.length === memberCount ? '' : ` --servers ${ids.join(',')}`}${flags}`,
   )
   return commands.join(' && ') || undefined
+}
+
+function refuse({ id }: RollMember, code: CodeName<'refused'>, why: string): { readonly refused: Refusal } {
+  return { refused: refusal(code, why, { server: id }) }
+}
+
+export interface Login {
+  readonly user: string
+  readonly password: string
+}
+
+interface SuperuserPlan {
+  /** The digest to add to zoo.cfg. */
+  readonly digest?: string
+  /** The digest is configured, but the server was started without it. */
+  readonly stale?: boolean
+  readonly refused?: Refusal
+}
+
+const settingOf = ({ file, properties }: MemberSurvey, key: string): string | undefined =>
+  (file?.get(key) ?? properties.get(key)) || undefined
+
+/**
+ * Decides whether a member needs a superuser digest. A digest in zoo.cfg overrides a JVM flag, so both must be known.
+ * Throws `usage` if a superuser is needed and `login` cannot define one.
+ */
+function planSuperuser(survey: MemberSurvey, login: Login | null, assumeNone: boolean): SuperuserPlan {
+  const { member, file, propertiesSeen, writable } = survey
+  const existing = settingOf(survey, SUPER_DIGEST_KEY)
+  // Access that depends on skipACL does not replace a superuser, but access through an ACL or a certificate does.
+  const onlySkipsAcl = file?.get('skipACL') === 'yes' && existing === undefined && propertiesSeen && login !== null
+  if (writable === true && !onlySkipsAcl) return {}
+  if (login === null) {
+    if (existing !== undefined) return {}
+    throw new ZkopsError('usage', `no superuser was found on ${member.name}, and no digest login was given`, {
+      hint: 'Write the password to a file, and pass --auth-user super --password-file FILE.',
+    })
+  }
+  if (settingOf(survey, 'DigestAuthenticationProvider.enabled')?.toLowerCase() === 'false') {
+    const why = `${member.name} has DigestAuthenticationProvider.enabled=false, so a digest superuser cannot log in. Use a client certificate that may write /zookeeper/config`
+    return refuse(member, 'not-authorised', why)
+  }
+  const digest = digestOf(login, survey)
+  if (existing === digest) return { stale: writable === false }
+  if (existing !== undefined) {
+    const where = file?.has(SUPER_DIGEST_KEY) ? 'zoo.cfg' : 'its system properties'
+    const why = `${member.name} already has a superuser in ${where}, and the given user or password does not match. An existing superuser is never replaced: pass its credentials, or no login to change only the other settings`
+    return refuse(member, 'superuser-exists', why)
+  }
+  if (propertiesSeen || assumeNone || file === null) return { digest }
+  const why = `cannot see the JVM flags of ${member.name}, which may define a superuser that zoo.cfg would override. Check that it runs without -Dzookeeper.${SUPER_DIGEST_KEY}, then pass --assume-no-superuser`
+  return refuse(member, 'superuser-unknown', why)
+}
+
+function digestOf({ user, password }: Login, survey: MemberSurvey): string {
+  if (password === '') throw new ZkopsError('usage', 'the superuser password is empty')
+  if (!/^[^:\s]+$/.test(user))
+    throw new ZkopsError('usage', `invalid user "${user}": expected a name without colons or spaces`)
+  const release = releaseOf(survey.member.version ?? '')
+  const configurable = release === undefined || isSince(release, '3.7.0')
+  const algorithm = configurable ? settingOf(survey, 'DigestAuthenticationProvider.digestAlg') : undefined
+  try {
+    return superDigest(user, password, algorithm?.replace(/^SHA$/i, 'SHA1'))
+  } catch (cause) {
+    throw new ZkopsError('usage', `${survey.member.name} uses the unsupported digestAlg "${algorithm}"`, { cause })
+  }
+}
+
+interface ServerListPlan {
+  readonly edits?: readonly (readonly [key: string, value: string])[]
+  readonly refused?: Refusal
+}
+
+/** Only an ensemble requires these. The values are those of zoo_sample.cfg. */
+const LIMITS = { initLimit: '10', syncLimit: '5' }
+
+/**
+ * The first leader with reconfigEnabled sends its own server list to all members, which store it in place of theirs.
+ * The lists must therefore be equal, and no entry may have a host that is valid on only one machine.
+ */
+function planServerList(own: MemberSurvey, survey: Survey, listed: readonly InventoryServer[]): ServerListPlan {
+  const { member, membership, file } = own
+  if (membership === null) {
+    const needsEntry = member.state === 'standalone' && !file?.has(DYNAMIC_FILE)
+    const limits = file === null ? [] : Object.entries(LIMITS).filter(([key]) => !file.has(key))
+    return { edits: needsEntry ? [[`server.${member.id}`, firstEntry(member, listed)], ...limits] : [] }
+  }
+  if (!membership.servers.has(BigInt(member.id))) {
+    return refuse(
+      member,
+      'wrong-id',
+      `the server list of ${member.name} has no server.${member.id}: correct its id in zkops.yaml`,
+    )
+  }
+  if (survey.enabled === true) return { edits: [] }
+
+  const known = survey.members.filter((other) => other.membership !== null)
+  const lists = known.map((other) => other.membership!)
+  const resolved = withPeerHosts(membership, lists, listed)
+  const wildcards = wildcardEntries(membership)
+  const fixable = wildcardEntries(resolved).length === 0 && !file?.has(DYNAMIC_FILE) && known.every(keepsListPrivate)
+  if (wildcards.length > 0 && !fixable) {
+    const { key, value } = wildcards[0]!.setting
+    const why = `${member.name} has ${key}=${value}, and with reconfigEnabled it would send that wildcard host to all members. Replace it with the real host, set quorumListenOnAllIPs=true and run zkops roll restart first`
+    return refuse(member, 'wildcard-host', why)
+  }
+  for (const other of known) {
+    const otherEntries = entriesOf(withPeerHosts(other.membership!, lists, listed))
+    const extra = entriesOf(resolved).find((entry) => !otherEntries.includes(entry))
+    if (extra === undefined) continue
+    const why = `${member.name} has ${extra}, but ${other.member.name} does not. With reconfigEnabled the leader's list replaces the others, so make the lists equal first`
+    return refuse(member, 'members-differ', why)
+  }
+  const entries = wildcards.map(({ id, setting }) => [setting.key, resolved.servers.get(id)!.setting.value] as const)
+  return { edits: entries.length === 0 ? [] : [...entries, ['quorumListenOnAllIPs', 'true']] }
+}
+
+/** The entry has no client address, so clientPort and secureClientPort stay in effect. */
+function firstEntry({ id, address }: RollMember, listed: readonly InventoryServer[]): string {
+  const { host, ports } = listed.find((server) => server.id === id) ?? { host: address.host, ports: DEFAULT_PORTS }
+  return peerAddress({ host, quorumPort: ports.quorum, electionPort: ports.election })
+}
+
+/** Older leaders may publish their list even with reconfig disabled, before their own entry has been corrected. */
+function keepsListPrivate({ member: { version, state } }: MemberSurvey): boolean {
+  const release = releaseOf(version ?? '')
+  if (release === undefined || state === 'standalone') return true
+  return isSince(release, release.minor === 5 ? '3.5.10' : '3.6.4')
+}
+
+function entriesOf({ servers, groups, weights }: Ensemble): readonly string[] {
+  return [
+    ...[...servers].map(([id, line]) => `server.${id}=${canonicalServer(line)}`),
+    ...[...groups].map(([id, ids]) => `group.${id}=${ids.toSorted().join(':')}`),
+    ...[...weights].flatMap(([id, weight]) => (weight === 1n ? [] : [`weight.${id}=${weight}`])),
+  ]
 }

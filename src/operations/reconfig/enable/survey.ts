@@ -2,12 +2,11 @@
 
 import { surveyOf } from '../../../change/restart/survey.ts'
 import type { RollMember } from '../../../change/restart/view.ts'
-import type { Access } from '../../../ensemble/access.ts'
-import { queryAdmin } from '../../../net/admin/admin-access.ts'
 import { type Membership, membershipOf } from '../../../net/observe/membership.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import { keysOf } from '../../roll/file-membership.ts'
 import { readConfig } from '../../roll/member-config.ts'
+import { reportedProperties } from '../../roll/runtime.ts'
 import type { RollEnv } from '../../roll/work.ts'
 import { inconclusive, probeReconfigEnabled, probeWriteAccess } from '../access-probes.ts'
 import { readCommittedConfig } from '../observe.ts'
@@ -47,8 +46,9 @@ export async function surveyMembers(
     const file = env === null ? null : keysOf(await readConfig(member, env))
     const host = env === null ? undefined : await surveyOf(member, env)
     const running = host?.process === undefined ? undefined : host.flags
-    const reported = await reportedFlags(member, sessions.access)
-    const flags = [...(reported ?? []), ...(host?.launcherFlags ?? []), ...(running ?? [])].filter((line) =>
+    const reported = await reportedProperties(member, sessions.access).catch(inconclusive)
+    const reportedFlags = Object.entries(reported ?? {}).map(([key, value]) => `-D${key}=${value}`)
+    const flags = [...reportedFlags, ...(host?.launcherFlags ?? []), ...(running ?? [])].filter((line) =>
       line.startsWith(`-D${PREFIX}`),
     )
     const properties = keysOf(Buffer.from(flags.map((flag) => flag.slice('-Dzookeeper.'.length)).join('\n')))
@@ -81,12 +81,4 @@ export async function leaderAccepts(members: readonly RollMember[], sessions: Se
       probeReconfigEnabled(session, (await readCommittedConfig(session))?.version ?? 0n),
     )
     .catch(inconclusive)
-}
-
-/** An AdminServer is queried only if it has already answered as this member. */
-async function reportedFlags({ address, answer }: RollMember, access: Access): Promise<readonly string[] | null> {
-  if (address.admin === null || answer?.via !== 'admin') return null
-  const reply = await queryAdmin(address.admin, 'system_properties', access).catch(inconclusive)
-  if (reply === null || reply.error !== null) return null
-  return Object.entries(reply.body).map(([key, value]) => `-D${key}=${value}`)
 }

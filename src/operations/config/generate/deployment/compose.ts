@@ -1,7 +1,7 @@
 /* The steps for Compose. A plain "up" recreates all changed services at once, so each later step names one service. */
 import { join } from 'node:path'
 import { INVENTORY_NAME } from '../../../../ensemble/inventory/read.ts'
-import { COMPOSE_FILE, servicesIn } from '../extras/compose-services.ts'
+import { COMPOSE_FILE, servicesIn } from '../extras/compose.ts'
 import { confFileNames } from '../files.ts'
 import { canJoin } from '../membership/check.ts'
 import { serverLists } from '../membership/server-lists.ts'

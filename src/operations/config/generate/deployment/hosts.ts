@@ -6,8 +6,7 @@ import { commandOn, copyAndRun, installCommand, scriptCommand } from '../../inst
 import type { GeneratedMember } from '../extras/extra.ts'
 import { confFileNames, unitName } from '../files.ts'
 import { serverFlags } from '../membership/check.ts'
-import { hostOf, movedIds, renumbering } from '../membership/host-changes.ts'
-import { type ServerList, serverLists } from '../membership/server-lists.ts'
+import { hostOf, movedIds, renumbering, type ServerList, serverLists } from '../membership/server-lists.ts'
 import { isChanged } from '../output.ts'
 import {
   type Deployment,

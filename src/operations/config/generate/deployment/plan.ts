@@ -1,23 +1,26 @@
 /* Compares the new files with the ones that they replace, and returns the steps for each requested deployment. */
 
 import { join } from 'node:path'
+import { canonicalServer } from '../../../../config/ensemble.ts'
+import type { RolloutStep } from '../../../../quorum/rolling-change.ts'
 import { type Refusal, refusal } from '../../../../support/change.ts'
 import type { Finding } from '../../../../support/finding.ts'
+import { hostPort } from '../../../../support/host-port.ts'
 import { persistentInitializeFindings } from '../extras/compose.ts'
 import { jobSteps, repositoryStep } from '../extras/jobs.ts'
-import { firstStartFindings } from '../extras/kubernetes-bootstrap.ts'
-import { nagiosSteps } from '../extras/nagios.ts'
+import { firstStartFindings } from '../extras/kubernetes.ts'
+import { nagiosSteps } from '../extras/monitoring.ts'
 import type { NewFile } from '../files.ts'
 import type { GenerateOptions } from '../generate.ts'
-import { checkMembership, OVERRIDE, REINSTALL } from '../membership/check.ts'
+import { checkMembership, OVERRIDE, REINSTALL, type Rollout } from '../membership/check.ts'
+import type { ServerList } from '../membership/server-lists.ts'
 import { isChanged } from '../output.ts'
+import type { Superuser } from '../superuser.ts'
 import { composeDeployment } from './compose.ts'
-import type { Deployment, DeploymentInputs } from './deployment.ts'
-import { shell } from './deployment.ts'
+import { type Deployment, type DeploymentInputs, type ListChange, shell, stepIf } from './deployment.ts'
 import { hostDeployment } from './hosts.ts'
 import { containerInventory } from './inventory.ts'
 import { kubernetesDeployment } from './kubernetes.ts'
-import { deploymentSteps } from './steps.ts'
 
 const ALERTS = 'prometheus/alerts.yml'
 const ALERTS_STEP = `Load ${ALERTS} only once the members run with these files and the job reaches their client ports. For other ensembles, see "Prometheus" in zkops help monitoring.`
@@ -117,5 +120,62 @@ function pendingJobSteps(
       output.directory,
       ensemble,
     ),
+  ]
+}
+
+/**
+ * Chooses the deployment steps based on the differences between the old and the new files.
+ * `rollout` is undefined if the voters and observers stay the same.
+ */
+function deploymentSteps(
+  deployment: Deployment,
+  rollout: Rollout | undefined,
+  superuser: Superuser | undefined,
+): string[] {
+  const { from, to } = deployment
+  if (from === undefined) return deployment.install()
+  const change = listChange(from, to, rollout?.by === 'restarts' ? rollout.order : [])
+  if (rollout?.by === 'reinstall') return deployment.redeploy(change)
+  if (rollout?.by === 'restarts') return deployment.replaceList(change)
+  const commands = to.reconfig && (from.reconfig || rollout) ? reconfigSteps(change, deployment.target, superuser) : []
+  return commands.length === 0 ? deployment.update(change) : deployment.reconfigure(change, commands)
+}
+
+function listChange(from: ServerList, to: ServerList, order: readonly RolloutStep[]): ListChange {
+  const position = (id: number): number => order.findIndex((step) => step.id === id)
+  const ids = [...to.servers.keys()]
+  return {
+    from,
+    to,
+    joining: ids.filter((id) => !from.servers.has(id)),
+    staying: ids.filter((id) => from.servers.has(id)).sort((a, b) => position(a) - position(b)),
+    leaving: [...from.servers.keys()].filter((id) => !to.servers.has(id)),
+  }
+}
+
+function reconfigSteps(
+  { from, to, joining, staying, leaving }: ListChange,
+  target: readonly string[],
+  superuser: Superuser | undefined,
+): string[] {
+  const { addresses, client } = from.lines.get(staying[0] ?? leaving[0]!)!
+  const connect = ['--connect', hostPort({ host: addresses[0]!.host, port: client?.port ?? 2181 })]
+  const password = superuser?.file === undefined ? [] : ['--password-file', superuser.file]
+  const flags = [...(target.length > 0 ? target : connect), '--auth-user', superuser?.user ?? 'super', ...password]
+  const reconfig = (...words: readonly (string | number)[]): string => shell('zkops', 'reconfig', ...words, ...flags)
+  const value = (id: number): string => to.lines.get(id)!.setting.value
+  // With an inventory, the id is enough, because the inventory has the entries of the new members.
+  const entries = joining.map((id) => (target.length > 0 ? `server.${id}` : `server.${id}=${value(id)}`))
+  const address = (list: ServerList, id: number): string =>
+    canonicalServer({ ...list.lines.get(id)!, role: 'participant' })
+  return [
+    ...stepIf(joining, `Add the members: ${reconfig('add', ...entries)}`),
+    ...staying
+      .filter((id) => from.servers.get(id) !== to.servers.get(id))
+      .map((id) => `Change the role of server.${id}: ${reconfig('role', id, to.servers.get(id)!)}`),
+    ...staying
+      .filter((id) => address(from, id) !== address(to, id))
+      .map((id) => `Change the address of server.${id}: ${reconfig('address', id, '--spec', value(id))}`),
+    ...stepIf(leaving, `Remove the members, unless you already have: ${reconfig('remove', ...leaving)}`),
   ]
 }

@@ -4,8 +4,7 @@ import { ZkopsError } from '../../../../support/errors.ts'
 import type { NewFile } from '../files.ts'
 import { checkedPath } from '../options.ts'
 import { rendered } from '../templates.ts'
-import { file } from './containers.ts'
-import { connectString, type Extra, type ExtraInputs, jobName } from './extra.ts'
+import { connectString, type Extra, type ExtraInputs, file, jobName } from './extra.ts'
 import { podHost } from './kubernetes.ts'
 
 export interface BackupTarget {

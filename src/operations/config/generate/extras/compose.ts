@@ -1,14 +1,26 @@
 /* Docker Compose: one container per member, configured from that member's directory. */
 
 import { isIP } from 'node:net'
+import { readYaml } from '../../../../config/inventory/yaml.ts'
 import { finding } from '../../../../config/profiles/findings.ts'
 import { openFiles } from '../../../../config/profiles/sizing.ts'
 import type { Finding } from '../../../../support/finding.ts'
 import type { ReadFile } from '../output.ts'
 import { rendered, templateFile } from '../templates.ts'
-import { COMPOSE_FILE, servicesIn } from './compose-services.ts'
-import { block, file, imageOf, memoryMib, probeScript, startScript, startSeconds, volumesIn } from './containers.ts'
-import { type ExtraInputs, type GeneratedMember, type MakeExtra, rejectExtra } from './extra.ts'
+import {
+  block,
+  type ExtraInputs,
+  file,
+  type GeneratedMember,
+  imageOf,
+  type MakeExtra,
+  memoryMib,
+  probeScript,
+  rejectExtra,
+  startScript,
+  startSeconds,
+  volumesIn,
+} from './extra.ts'
 
 /** Member 1 is published on 2181. */
 const PORT_BASE = 2180
@@ -83,4 +95,54 @@ function service(one: GeneratedMember, publishedPort: number, inputs: ExtraInput
 
 function hostOf({ line }: GeneratedMember['member']): string {
   return line.addresses[0]!.host
+}
+
+export const COMPOSE_FILE = 'compose/compose.yaml'
+
+export interface Service {
+  readonly project: string
+  readonly name: string
+  readonly container: string
+  /** `name` and `container` with zkops.yaml placeholders, so that they apply to every member. */
+  readonly namePattern: string
+  readonly containerPattern: string
+  readonly publishedPort: number | undefined
+  /** Compose recreates the container if this changes. */
+  readonly definition: string
+}
+
+interface ComposeFile {
+  readonly name?: unknown
+  readonly services?: Readonly<Record<string, { readonly container_name?: unknown; readonly hostname?: unknown }>>
+}
+
+/**
+ * Reads the members' services from compose.yaml, whose names may come from an ejected template or an earlier release.
+ * Returns the services by member id. The map is empty if the file is missing or invalid.
+ */
+export function servicesIn(read: ReadFile): ReadonlyMap<number, Service> {
+  const yaml = readYaml(read(COMPOSE_FILE) ?? '')
+  const file = ('value' in yaml ? yaml.value : null) as ComposeFile | null
+  // Without a name, the project is named after its directory.
+  const project = String(file?.name ?? 'compose')
+  const services = Object.entries(file?.services ?? {}).flatMap(([name, service]): [number, Service][] => {
+    const definition = JSON.stringify(service)
+    const id = /"MEMBER_ID\W+(\d+)/.exec(definition)?.[1]
+    if (id === undefined) return []
+    const pattern = (text: string): string =>
+      text === service.hostname ? '{host}' : text.replace(new RegExp(`${id}(?=\\D*$)`), '{id}')
+    const containerOf = (formatName: (text: string) => string): string =>
+      service.container_name === undefined
+        ? `${project}-${formatName(name)}-1`
+        : formatName(String(service.container_name))
+    const port = /"ports":\["(?:[^"]*:)?(\d+):\d+"/.exec(definition)?.[1]
+    const names = {
+      name,
+      namePattern: pattern(name),
+      container: containerOf(String),
+      containerPattern: containerOf(pattern),
+    }
+    return [[Number(id), { ...names, project, definition, publishedPort: port === undefined ? port : Number(port) }]]
+  })
+  return new Map(services)
 }

@@ -4,8 +4,7 @@ import { type BackupTarget, backupFiles } from './backup.ts'
 import { compose } from './compose.ts'
 import type { Extra, ExtraInputs, MakeExtra } from './extra.ts'
 import { kubernetes } from './kubernetes.ts'
-import { nagios } from './nagios.ts'
-import { prometheus } from './prometheus.ts'
+import { nagios, prometheus } from './monitoring.ts'
 import { cron, timer } from './schedules.ts'
 
 const GENERATORS: Readonly<Record<Extra, MakeExtra>> = { compose, kubernetes, prometheus, nagios, cron, timer }

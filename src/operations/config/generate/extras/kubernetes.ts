@@ -3,15 +3,31 @@
  * pods, and keep their ports, roles and ids.
  */
 
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { finding } from '../../../../config/profiles/findings.ts'
 import { memberLine, newMembers } from '../../../../config/profiles/members.ts'
 import { volumesOf } from '../../../../config/profiles/space.ts'
 import { type GeneratedValue, valuesFor } from '../../../../config/profiles/values.ts'
+import type { Finding } from '../../../../support/finding.ts'
 import { sha256 } from '../../../../support/sha256.ts'
+import { quoted } from '../../../../support/shell-words.ts'
 import { confFiles, type NewFile } from '../files.ts'
-import { rendered } from '../templates.ts'
-import { block, file, imageOf, memoryMib, probeScript, startScript, startSeconds, volumesIn } from './containers.ts'
-import { type ExtraInputs, type MakeExtra, metricsPort, rejectExtra } from './extra.ts'
-import { firstStartPath } from './kubernetes-bootstrap.ts'
+import { readText, rendered, templateFile } from '../templates.ts'
+import {
+  block,
+  type ExtraInputs,
+  file,
+  imageOf,
+  type MakeExtra,
+  memoryMib,
+  metricsPort,
+  probeScript,
+  rejectExtra,
+  startScript,
+  startSeconds,
+  volumesIn,
+} from './extra.ts'
 
 /** The manifests that `kubectl apply` reads from the directory. */
 export const MANIFESTS = ['configmap', 'services', 'disruption-budget', 'network-policy', 'statefulset'] as const
@@ -121,4 +137,29 @@ function claimsOf(inputs: ExtraInputs): string {
       rendered('kubernetes/claim.yaml', { volume, sizeGib: Math.ceil(bytes / 2 ** 30) }),
     ),
   )
+}
+
+const LEGACY_PATH = 'kubernetes/first-start.yaml'
+
+/**
+ * The manifest that lets empty members vote is kept out of the directory that `kubectl apply -f` reads.
+ * An ejected StatefulSet template may give instructions that depend on the manifest being next to it.
+ */
+export function firstStartPath(): string {
+  const isLegacy = readText(templateFile('kubernetes/statefulset.yaml')!).includes('-f first-start.yaml')
+  return isLegacy ? LEGACY_PATH : 'kubernetes/bootstrap/first-start.yaml'
+}
+
+/** The advice to apply the manifest is given only for a new ensemble. */
+export function firstStartFindings(output: string, isNew: boolean): Finding[] {
+  const manifest = join(output, firstStartPath())
+  const legacy = join(output, LEGACY_PATH)
+  if (manifest === legacy || existsSync(legacy)) {
+    const message = `every "kubectl apply" of the directory that contains ${legacy} lets members without data vote`
+    const remedy = `Once the ensemble serves, run: kubectl delete --ignore-not-found -f ${quoted(legacy)} && rm ${quoted(legacy)}`
+    return [finding('generate.first-start', 'warning', message, { evidence: { manifest: legacy }, remedy })]
+  }
+  if (!isNew) return []
+  const message = `a new ensemble on Kubernetes needs ${manifest} for its first start`
+  return [finding('generate.first-start', 'info', message, { evidence: { manifest } })]
 }

@@ -1,15 +1,20 @@
 /*
- * Holds the ensemble lock during a roll, to block changes from other machines. Membership changes take the same lock.
- * If no session can be opened, the roll proceeds without the lock and reports that.
+ * The sessions of a roll. One holds the ensemble lock, to block changes from other machines. Membership changes take
+ * the same lock. If no session can be opened, the roll proceeds without the lock and reports that.
  */
 
+import { accessOf } from '../../ensemble/access.ts'
 import { answeringAddresses } from '../../ensemble/client-address.ts'
 import { type HeldSession, holdSession } from '../../ensemble/held-session.ts'
 import { type Check, type Refusal, refusal } from '../../support/change.ts'
-import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { nullOnFailure, ZkopsError, isCode } from '../../support/errors.ts'
+import { authOf, type SessionAccess } from '../../ensemble/session.ts'
+import { type Session, withSession } from '../../net/client/session.ts'
+import { noClientPort, sessionEndpoint } from '../../net/observe/source.ts'
+import { hostPort } from '../../support/host-port.ts'
 import { type HeldLock, holderText, isStaleHolder, LOCK_PATH, lockHolder } from '../ensemble/lock-znode.ts'
 import type { RestartEnv } from './commands.ts'
-import { rollAccess } from './login.ts'
+import type { RollMember } from './view.ts'
 
 /** Long enough for an election, and for the restart of the member that the session is connected to. */
 const SESSION_MS = 30_000
@@ -44,5 +49,36 @@ export async function lockRefusal(env: RestartEnv): Promise<Refusal | null> {
     return refusal('locked', `the ensemble is locked by ${holderText(holder)}. Wait until that change has finished`)
   } catch (error) {
     return nullOnFailure(error)
+  }
+}
+
+/** The credentials of the target. A roll does not prompt for a password. */
+export async function rollAccess({ found: { target } }: Pick<RestartEnv, 'found'>): Promise<SessionAccess> {
+  const { timeoutMs, tls, sasl, routes } = await accessOf(target)
+  const auth = await authOf(target, () => Promise.reject(new ZkopsError('usage', 'no prompt'))).catch(() => null)
+  return { timeoutMs, tls, sasl, routes, auth }
+}
+
+export async function withMemberSession<T>(
+  member: RollMember,
+  env: RestartEnv,
+  work: (session: Session) => Promise<T>,
+): Promise<T> {
+  const access = await rollAccess(env)
+  const at = sessionEndpoint(member, access.tls)
+  if (at === null) throw noClientPort(member)
+  const connect = hostPort({ host: member.address.host, port: at.port })
+  return withSession({ connect, ...access, signal: env.signal }, work)
+}
+
+export async function loginFailure(member: RollMember, env: RestartEnv): Promise<ZkopsError | undefined> {
+  try {
+    // A server that requires a login grants the session, and closes it at the first request.
+    await withMemberSession(member, env, (session) => session.exists('/'))
+    return undefined
+  } catch (error) {
+    env.signal.throwIfAborted()
+    if (!(error instanceof ZkopsError)) throw error
+    return isCode(error, 'server.no-auth') ? undefined : error
   }
 }

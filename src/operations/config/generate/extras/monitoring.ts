@@ -1,0 +1,57 @@
+/* The files for monitoring systems. */
+
+import { join } from 'node:path'
+import { hostPort } from '../../../../support/host-port.ts'
+import { quoted } from '../../../../support/shell-words.ts'
+import type { NewFile } from '../files.ts'
+import { rendered } from '../templates.ts'
+import { block, connectString, file, type MakeExtra, metricsPort, rejectExtra } from './extra.ts'
+
+/** The scrape configuration, alert rules, and a job for ensemble-wide metrics. */
+export const prometheus: MakeExtra = (inputs) => {
+  const { name, members, generated, release } = inputs
+  if (release.minor < 6) {
+    rejectExtra(
+      'prometheus',
+      'Prometheus metrics require ZooKeeper 3.6 or later',
+      'For older releases, use zkops health check --format prometheus.',
+    )
+  }
+  const targets = generated.map((one) =>
+    rendered('prometheus/target.yaml', {
+      name,
+      id: String(one.member.id),
+      role: one.member.line.role,
+      address: hostPort({ host: one.member.line.addresses[0]!.host, port: metricsPort(one) }),
+    }),
+  )
+  const voters = members.filter(({ line }) => line.role === 'participant').length
+  const connect = connectString(inputs)
+  const alerts = { name, connect, voters, majority: Math.floor(voters / 2) + 1 }
+  return [
+    file('prometheus/prometheus.yml', rendered('prometheus/prometheus.yml', { name, targets: block(targets) })),
+    file('prometheus/alerts.yml', rendered('prometheus/alerts.yml', alerts)),
+    file(`prometheus/zkops-metrics-${name}`, rendered('prometheus/zkops-metrics', { name, connect })),
+  ]
+}
+
+/** Nagios and Icinga: one service for the whole ensemble. */
+export const nagios: MakeExtra = (inputs) => {
+  const { name, members } = inputs
+  const templateValues = { name, connect: connectString(inputs), address: members[0]!.line.addresses[0]!.host }
+  return ['zkops.cfg', 'icinga2.conf'].map((one) => file(`nagios/${one}`, rendered(`nagios/${one}`, templateValues)))
+}
+
+/** The directories and service names are those of Debian's packages. */
+const MONITORS = [
+  { lead: 'Load the service into Nagios', source: 'nagios/zkops.cfg', service: 'nagios4', extension: 'cfg' },
+  { lead: 'Or load it into Icinga 2', source: 'nagios/icinga2.conf', service: 'icinga2', extension: 'conf' },
+] as const
+
+/** Returns a step for each of the pending files that is for Nagios or Icinga. */
+export function nagiosSteps(pending: readonly NewFile[], output: string, name: string): readonly string[] {
+  return MONITORS.filter(({ source }) => pending.some((one) => one.name === source)).map(
+    ({ lead, source, service, extension }) =>
+      `${lead}, on a host with zkops: sudo install -m 644 -- ${quoted(join(output, source))} /etc/${service}/conf.d/zkops-${name}.${extension} && sudo systemctl reload ${service}`,
+  )
+}
