@@ -6,7 +6,7 @@ import { printable, type Style } from '../render/common/style.ts'
 import { interrupted, ZkopsError } from '../support/errors.ts'
 import { temporaryNameNotes, withArchivePaths } from '../support/extracted-archives.ts'
 import type { Finding, Severity } from '../support/finding.ts'
-import { noProgress, type Progress } from '../support/progress.ts'
+import { noProgress, type Progress, type TaskContext } from '../support/progress.ts'
 import { shutDown } from '../support/shutdown.ts'
 import type { ParsedTime } from '../support/time.ts'
 import type { ValueKinds } from '../support/value-kinds.ts'
@@ -123,12 +123,12 @@ export abstract class ZkopsCommand extends Command {
   }
 
   /** Converts the flags to options for `openInput` and the readers. */
-  protected input(flags: InputFlags): ReturnType<typeof inputOf> & { signal: AbortSignal; progress: Progress } {
+  protected input(flags: InputFlags): ReturnType<typeof inputOf> & TaskContext {
     return { ...inputOf(flags), signal: this.signal, progress: this.progress }
   }
 
   /** The progress and cancellation options of an operation. */
-  protected get context(): { readonly progress: Progress; readonly signal: AbortSignal } {
+  protected get context(): TaskContext {
     return { progress: this.progress, signal: this.signal }
   }
 

@@ -1,14 +1,12 @@
 import { inspectionText, type View } from '../render/inspect/common.ts'
-import type { Progress } from '../support/progress.ts'
+import type { TaskContext } from '../support/progress.ts'
 import { ZkopsCommand } from './base-command.ts'
 import { exitCodeOfFindings } from './exit-codes.ts'
 import { HISTORY, INSPECT, INSPECT_INPUT_ARG, type InspectFlags, inspectInput } from './flags/inspect.ts'
 
-interface Options {
+interface Options extends TaskContext {
   readonly input: ReturnType<typeof inspectInput>
   readonly root: string | undefined
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 /** A command that reads applications from a live or an offline tree. */

@@ -1,5 +1,5 @@
 /* Selects the rules for a release newer than the known releases or the default. Used only by read-only commands. */
-import type { Finding } from '../support/finding.ts'
+import { type Finding, makeFinding } from '../support/finding.ts'
 import { versionOf } from '../support/version.ts'
 import { isReadBy, keySpec } from './keys/table.ts'
 import type { Member } from './member.ts'
@@ -25,13 +25,10 @@ export interface AssumedRelease {
 export function assumeRelease(given: string | undefined): AssumedRelease {
   if (given === undefined || !isNewerLine(given)) return { zookeeper: given, findings: [] }
   const { name } = versionOf(given)!
-  const finding: Finding = {
-    code: 'config.newer-release',
-    severity: 'info',
-    message: `ZooKeeper ${name} is newer than the releases that zkops knows, and was treated as ${NEWEST_RELEASE_LINE}`,
-    evidence: { release: name, assumed: NEWEST_RELEASE_LINE },
-    remedy: 'Use a version of zkops that supports this release before you change files or settings.',
-  }
+  const message = `ZooKeeper ${name} is newer than the releases that zkops knows, and was treated as ${NEWEST_RELEASE_LINE}`
+  const remedy = 'Use a version of zkops that supports this release before you change files or settings.'
+  const evidence = { release: name, assumed: NEWEST_RELEASE_LINE }
+  const finding = makeFinding('config.newer-release', 'info', message, { evidence, remedy })
   return { zookeeper: NEWEST_RELEASE_LINE, findings: [finding] }
 }
 

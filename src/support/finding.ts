@@ -68,13 +68,16 @@ export type FindingDetails = {
   readonly [Key in Exclude<keyof Finding, 'code' | 'severity' | 'message'>]?: Finding[Key] | undefined
 }
 
+/** A finding without a default remedy. The code must be declared in a catalogue. */
+export function makeFinding(code: string, severity: Severity, message: string, details: FindingDetails = {}): Finding {
+  const defined = Object.entries(details).filter(([, value]) => value !== undefined)
+  return { code, severity, message, ...Object.fromEntries(defined) }
+}
+
 /** Returns a constructor that accepts only the codes of `catalogue`, and takes the default remedy from it. */
 export function findingFactory<Code extends string>(catalogue: Readonly<Record<Code, FindingExplanation>>) {
   return (code: Code, severity: Severity, message: string, details: FindingDetails = {}): Finding => ({
-    code,
-    severity,
-    message,
-    ...Object.fromEntries(Object.entries(details).filter(([, value]) => value !== undefined)),
+    ...makeFinding(code, severity, message, details),
     remedy: details.remedy ?? catalogue[code].remedy,
   })
 }

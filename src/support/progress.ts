@@ -11,6 +11,12 @@ export interface Progress {
   finish(): void
 }
 
+/** How a long operation reports its progress, and how it is cancelled. */
+export interface TaskContext {
+  readonly progress: Progress
+  readonly signal: AbortSignal
+}
+
 export const noProgress: Progress = {
   start() {},
   update() {},

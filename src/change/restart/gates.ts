@@ -11,7 +11,16 @@ import { type Refusal, refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
 import { plural } from '../../support/plural.ts'
 import { ACCEPT_DOWNTIME, isLeaving, listMismatch, runningList, stepProblem, votesIn } from './rollout.ts'
-import { configText, hasQuorumWithout, listsDiffer, type RollMember, type RollView, sameConfig, syncCountMismatch, votersIn } from './view.ts'
+import {
+  configText,
+  hasQuorumWithout,
+  listsDiffer,
+  type RollMember,
+  type RollView,
+  sameConfig,
+  syncCountMismatch,
+  votersIn,
+} from './view.ts'
 
 /** The order is: members that are not ready, observers, followers, the leader. Undefined if none is left. */
 export function nextToRestart({ members, rollout }: RollView, left: ReadonlySet<number>): RollMember | undefined {

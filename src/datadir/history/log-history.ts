@@ -9,21 +9,13 @@
  */
 import { TXN_HEADER_BYTES, txnAt } from '../../formats/txnlog/decode.ts'
 import { FIELD, OP } from '../../formats/txnlog/ops.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import { checkStoredPath } from '../../support/znode-path.ts'
 import type { PayloadDecoder } from '../read/decode-payloads.ts'
 import type { LogBatch, ReadLogsOptions } from '../read/read-logs.ts'
 import type { AuditInfo, AuditJoin } from './audit.ts'
 import { pathRows } from './path-rows.ts'
-import {
-  emptyResultFinding,
-  type HistoryLogEnd,
-  type HistoryRange,
-  type HistoryWindow,
-  inWindow,
-  omittedFinding,
-  readLogHistory,
-} from './read-history.ts'
+import { emptyResultFinding, type HistoryLogEnd, type HistoryRange, type HistoryWindow, inWindow, omittedFinding, readLogHistory } from './read-history.ts'
 import { type WatchedZnodes, watchZnodes } from './watched-znodes.ts'
 import type { ZnodeEvent } from './znode-events.ts'
 
@@ -176,34 +168,24 @@ function endFindings(
       path,
     })
   if (unlisted > 0) {
-    findings.push({
-      code: 'story.unlisted-ephemerals',
-      severity: 'info',
-      message: `${unlisted} sessions that started before these logs ended without a list of their ephemeral znodes: deletions of znodes that they created earlier are not shown`,
-      path,
-      evidence: { sessions: unlisted },
-    })
+    const message = `${unlisted} sessions that started before these logs ended without a list of their ephemeral znodes: deletions of znodes that they created earlier are not shown`
+    findings.push(makeFinding('story.unlisted-ephemerals', 'info', message, { path, evidence: { sessions: unlisted } }))
   }
   const regression = znodes.versionRegression()
   if (regression !== null) {
-    findings.push({
-      code: 'story.taken-back',
-      severity: 'warning',
-      message: `the version goes back from ${regression.from} to ${regression.to}: the preceding changes were discarded`,
-      path: regression.path,
-      zxid: regression.zxid,
-      remedy: 'Run zkops log diff on the logs of two members to find the transactions that were never committed.',
-    })
+    const message = `the version goes back from ${regression.from} to ${regression.to}: the preceding changes were discarded`
+    findings.push(
+      makeFinding('story.taken-back', 'warning', message, {
+        path: regression.path,
+        zxid: regression.zxid,
+        remedy: 'Run zkops log diff on the logs of two members to find the transactions that were never committed.',
+      }),
+    )
   }
   const evictedCount = znodes.evictedCount()
   if (evictedCount > 0) {
-    findings.push({
-      code: 'story.values-forgotten',
-      severity: 'info',
-      message: `${evictedCount} values were not kept in memory, so later changes to them are shown without the old data`,
-      path,
-      evidence: { values: evictedCount },
-    })
+    const message = `${evictedCount} values were not kept in memory, so later changes to them are shown without the old data`
+    findings.push(makeFinding('story.values-forgotten', 'info', message, { path, evidence: { values: evictedCount } }))
   }
   return findings
 }

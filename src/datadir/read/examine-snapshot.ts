@@ -22,7 +22,7 @@ import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import type { Compression } from '../../io/decompress.ts'
 import { ASK_DOCTOR } from '../../support/advice.ts'
 import { hex64, maxOf } from '../../support/bigint.ts'
-import { type Finding, hasError } from '../../support/finding.ts'
+import { type Finding, hasError, makeFinding } from '../../support/finding.ts'
 import type { Count, Int } from '../../support/json-types.ts'
 import { noProgress } from '../../support/progress.ts'
 import { snapshotSkipReason } from '../candidate-snapshot.ts'
@@ -191,17 +191,10 @@ function digestFindings(file: string, digest: VerifiedDigest | null, utf8Digest:
     return [{ code: 'snapshot.digest-mismatch', severity: 'info', message, file, zxid }]
   }
   if (match === false) {
-    return [
-      {
-        code: 'snapshot.digest-mismatch',
-        severity: 'error',
-        message: `the tree digest does not match the stored digest: computed ${hex64(computed!)}, stored ${hex64(stored)}`,
-        file,
-        zxid,
-        remedy:
-          'Verify the whole directory: the logs may show that znodes were only deleted at startup. Otherwise run zkops data compare on the directories of all members before you resync any of them.',
-      },
-    ]
+    const message = `the tree digest does not match the stored digest: computed ${hex64(computed!)}, stored ${hex64(stored)}`
+    const remedy =
+      'Verify the whole directory: the logs may show that znodes were only deleted at startup. Otherwise run zkops data compare on the directories of all members before you resync any of them.'
+    return [makeFinding('snapshot.digest-mismatch', 'error', message, { file, zxid, remedy })]
   }
   if (match !== true || computed === utf8Digest) return []
   return [
@@ -221,22 +214,13 @@ function nameFindings({ file, namedForm, stray }: SnapshotFile, compression: Com
   const findings: Finding[] = []
   if (namedForm !== null && namedForm !== compression) {
     const actualFormat = compression === 'none' ? 'not compressed' : compression
-    findings.push({
-      code: 'snapshot.name-form',
-      severity: 'warning',
-      message: `the file is ${actualFormat}, but its extension does not match: servers silently skip it`,
-      file,
-      remedy: `The extensions .gz and .snappy are for compressed snapshots only. ${ASK_DOCTOR}`,
-    })
+    const message = `the file is ${actualFormat}, but its extension does not match: servers silently skip it`
+    const remedy = `The extensions .gz and .snappy are for compressed snapshots only. ${ASK_DOCTOR}`
+    findings.push(makeFinding('snapshot.name-form', 'warning', message, { file, remedy }))
   }
   if (stray) {
-    findings.push({
-      code: 'snapshot.stray-copy',
-      severity: 'warning',
-      message: 'ZooKeeper 3.6 and later reads this copy as a separate snapshot',
-      file,
-      remedy: ASK_DOCTOR,
-    })
+    const message = 'ZooKeeper 3.6 and later reads this copy as a separate snapshot'
+    findings.push(makeFinding('snapshot.stray-copy', 'warning', message, { file, remedy: ASK_DOCTOR }))
   }
   return findings
 }
@@ -250,26 +234,14 @@ const OUTCOME_MESSAGES = {
 function serverFindings(file: string, verdict: 'valid' | 'damaged', { accepts, how, why }: ServerVerdict): Finding[] {
   if (accepts && verdict === 'valid') return []
   if (accepts) {
-    return [
-      {
-        code: 'snapshot.damage-accepted',
-        severity: 'warning',
-        message: 'a server loads this snapshot without a warning, despite the damage',
-        file,
-        remedy: ASK_DOCTOR,
-      },
-    ]
+    const message = 'a server loads this snapshot without a warning, despite the damage'
+    return [makeFinding('snapshot.damage-accepted', 'warning', message, { file, remedy: ASK_DOCTOR })]
   }
-  return [
-    {
-      code: 'snapshot.not-loaded',
-      severity: verdict === 'valid' ? 'warning' : 'info',
-      message: `${OUTCOME_MESSAGES[how!]}: ${why}`,
-      file,
-      evidence: { server: how },
-      remedy: `Do not start the server yet. ${ASK_DOCTOR}`,
-    },
-  ]
+  const message = `${OUTCOME_MESSAGES[how!]}: ${why}`
+  const remedy = `Do not start the server yet. ${ASK_DOCTOR}`
+  const evidence = { server: how }
+  const severity = verdict === 'valid' ? 'warning' : 'info'
+  return [makeFinding('snapshot.not-loaded', severity, message, { file, evidence, remedy })]
 }
 
 /** A pipe is not opened again, because that would block. */

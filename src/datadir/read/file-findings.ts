@@ -4,24 +4,22 @@ import { LOG_HEADER_BYTES, type LogHeader } from '../../formats/txnlog/header.ts
 import { SERVERS } from '../../formats/txnlog/servers.ts'
 import { ASK_DOCTOR } from '../../support/advice.ts'
 import { hex64 } from '../../support/bigint.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import type { LogFile } from '../data-files.ts'
 import { isLiveLogName, makeLogName } from '../names.ts'
 
 /** Reports a log whose name differs from its first zxid. */
 export function nameFindings({ file, nameZxid, stray }: LogFile, firstZxid: bigint | null): Finding[] {
   if (nameZxid === undefined || firstZxid === null || nameZxid === firstZxid || stray !== false) return []
+  const message = `the file name says ${hex64(nameZxid)}, but the first record is ${hex64(firstZxid)}: servers order logs by name`
   return [
-    {
-      code: 'log.name-mismatch',
-      severity: 'error',
-      message: `the file name says ${hex64(nameZxid)}, but the first record is ${hex64(firstZxid)}: servers order logs by name`,
+    makeFinding('log.name-mismatch', 'error', message, {
       file,
       offset: LOG_HEADER_BYTES,
       zxid: firstZxid,
       evidence: { nameZxid, servers: SERVERS['name-mismatch'] },
       remedy: `Rename the file to ${makeLogName(firstZxid)} with zkops data repair, which checks that the zxids are then continuous.`,
-    },
+    }),
   ]
 }
 
@@ -36,30 +34,21 @@ export function strayFindings(logs: readonly LogFile[]): Finding[] {
     const servers = stray === 'copy' ? SERVERS['stray-copy'] : SERVERS['stray-copy.compressed']
     const serverBehavior =
       stray === 'copy' ? 'read this copy as a separate log' : 'treat this file as a log and refuse to start'
-    return [
-      {
-        code: 'log.stray-copy',
-        severity: stray === 'copy' ? 'warning' : 'error',
-        message: `servers of 3.6 and later ${serverBehavior}; 3.4 and 3.5 ignore it${isOnlyCopy ? ', which leaves a silent gap if no other log has its records' : ''}`,
-        file,
-        evidence: { onlyCopy: isOnlyCopy, servers },
-        remedy: isOnlyCopy
-          ? `Servers expect the name ${makeLogName(nameZxid ?? 0n)}${stray === 'compressed' ? ', and no compression' : ''}. ${ASK_DOCTOR}`
-          : ASK_DOCTOR,
-      },
-    ]
+    const message = `servers of 3.6 and later ${serverBehavior}; 3.4 and 3.5 ignore it${isOnlyCopy ? ', which leaves a silent gap if no other log has its records' : ''}`
+    const remedy = isOnlyCopy
+      ? `Servers expect the name ${makeLogName(nameZxid ?? 0n)}${stray === 'compressed' ? ', and no compression' : ''}. ${ASK_DOCTOR}`
+      : ASK_DOCTOR
+    const evidence = { onlyCopy: isOnlyCopy, servers }
+    return [makeFinding('log.stray-copy', stray === 'copy' ? 'warning' : 'error', message, { file, evidence, remedy })]
   })
 }
 
 export function logDirectoryFindings(directories: readonly string[]): Finding[] {
-  return directories.map((file) => ({
-    code: 'log.directory',
-    severity: 'error',
-    message: 'a directory has the name of a log: servers refuse to start (FileNotFoundException)',
-    file,
-    evidence: { servers: SERVERS.directory },
-    remedy: 'Quarantine the directory with zkops data repair.',
-  }))
+  return directories.map((file) => {
+    const message = 'a directory has the name of a log: servers refuse to start (FileNotFoundException)'
+    const remedy = 'Quarantine the directory with zkops data repair.'
+    return makeFinding('log.directory', 'error', message, { file, evidence: { servers: SERVERS.directory }, remedy })
+  })
 }
 
 interface LogWithHeader {
@@ -73,31 +62,22 @@ export function headerFindings(logs: readonly LogWithHeader[]): Finding[] {
   return logs.flatMap(({ file, header: { version, dbId } }) => {
     const findings: Finding[] = []
     if (version !== 2) {
-      findings.push({
-        code: 'log.header-version',
-        severity: 'warning',
-        message: `the header version is ${version}; all releases write 2 and ignore this field`,
-        file,
-        offset: 4,
-        evidence: { version, servers: SERVERS['header-field'] },
-        remedy: 'None needed for the records. Find out what wrote the header.',
-      })
+      const message = `the header version is ${version}; all releases write 2 and ignore this field`
+      const remedy = 'None needed for the records. Find out what wrote the header.'
+      const evidence = { version, servers: SERVERS['header-field'] }
+      findings.push(makeFinding('log.header-version', 'warning', message, { file, offset: 4, evidence, remedy }))
     }
     if (dbId !== 0n || dbId !== majorityId) {
       const foreign = dbId !== majorityId
-      findings.push({
-        code: 'log.foreign-dbid',
-        severity: foreign ? 'error' : 'warning',
-        message: foreign
-          ? `the database id is ${hex64(dbId)}, but the other logs have ${hex64(majorityId)}: servers replay the log anyway`
-          : `the database id is ${hex64(dbId)}; all servers write 0 and ignore this field`,
-        file,
-        offset: 8,
-        evidence: { dbId, others: foreign ? majorityId : null, servers: SERVERS['header-field'] },
-        remedy: foreign
-          ? 'Before starting a server, check that the log belongs to this history (zkops log diff with another member). If it does not, run zkops data doctor.'
-          : 'None needed if all logs have the same origin.',
-      })
+      const message = foreign
+        ? `the database id is ${hex64(dbId)}, but the other logs have ${hex64(majorityId)}: servers replay the log anyway`
+        : `the database id is ${hex64(dbId)}; all servers write 0 and ignore this field`
+      const remedy = foreign
+        ? 'Before starting a server, check that the log belongs to this history (zkops log diff with another member). If it does not, run zkops data doctor.'
+        : 'None needed if all logs have the same origin.'
+      const evidence = { dbId, others: foreign ? majorityId : null, servers: SERVERS['header-field'] }
+      const severity = foreign ? 'error' : 'warning'
+      findings.push(makeFinding('log.foreign-dbid', severity, message, { file, offset: 8, evidence, remedy }))
     }
     return findings
   })

@@ -12,7 +12,7 @@ import { spoolStdin } from '../../io/stdin-copy.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import { isLatest } from '../../support/point-in-time.ts'
 import type { LoadedSnapshot } from '../../tree/load.ts'
 import { type ReplayProof, startReplay } from '../../tree/replay.ts'
@@ -148,14 +148,12 @@ export function skippedSnapshots({ rejected }: { readonly rejected: readonly Rej
 }
 
 function skippedSnapshotFinding({ file, reason, offset, damaged }: Rejected): Finding {
-  return {
-    code: 'snapshot.passed-over',
-    severity: damaged ? 'warning' : 'info',
-    message: `this snapshot ${damaged ? 'cannot be read' : 'is too new'}, so an older snapshot is used: ${reason}`,
+  const message = `this snapshot ${damaged ? 'cannot be read' : 'is too new'}, so an older snapshot is used: ${reason}`
+  return makeFinding('snapshot.passed-over', damaged ? 'warning' : 'info', message, {
     file,
-    ...(offset === null ? {} : { offset }),
+    offset: offset ?? undefined,
     ...(damaged ? { remedy: `For details, run: zkops snapshot verify ${file}` } : {}),
-  }
+  })
 }
 
 /** Reports transactions that are missing between the snapshot and the first replayed one. */

@@ -11,8 +11,8 @@ import type { NodeBatch } from '../../formats/snapshot/scan.ts'
 import { READ_AS_PLAIN, type ServerVerdict, serverVerdict } from '../../formats/snapshot/server.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import type { ByteFix } from '../../formats/txnlog/wrong-byte.ts'
-import type { Progress } from '../../support/progress.ts'
 import type { SnapshotFile } from '../data-files.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import { trueOrphans } from '../read/examine-snapshot.ts'
 import { readSnapshot, type SnapshotDone } from '../read/read-snapshot.ts'
 import type { LoaderSettings } from './settings.ts'
@@ -42,10 +42,8 @@ interface OwnedZnode {
   readonly path: string
 }
 
-export interface JudgeOptions {
+export interface JudgeOptions extends TaskContext {
   readonly settings: LoaderSettings
-  readonly signal: AbortSignal
-  readonly progress: Progress
   /** Byte corrections to apply while reading, by log file. */
   readonly fixes?: ReadonlyMap<string, readonly ByteFix[]>
   /** Files to treat as absent, as after a repair that quarantines them. */

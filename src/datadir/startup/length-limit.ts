@@ -5,7 +5,7 @@ import { mainPath, textOf } from '../../formats/txnlog/filter.ts'
 import { opName } from '../../formats/txnlog/ops.ts'
 import type { LogEnd, RecordBatch } from '../../formats/txnlog/scan.ts'
 import { hex64 } from '../../support/bigint.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import type { JudgeOptions } from './judge-snapshot.ts'
 import type { NamedLog } from './listing.ts'
 import type { Start } from './predict.ts'
@@ -100,15 +100,12 @@ export function raiseLimitRemedy(bytes: number): string {
 
 export function oversizedFindings(oversized: Oversized | null, { limit }: LoaderSettings): readonly Finding[] {
   if (oversized === null) return []
-  return oversized.records.map(({ bytes, type, session, path, ...position }) => ({
-    code: 'data.record-oversized',
-    severity: 'error',
-    message: `the ${type} record of session ${hex64(session)} is intact, but its ${bytes} bytes exceed the limit of ${limit}`,
-    ...position,
-    ...(path === undefined ? {} : { path }),
-    evidence: { type, session, bytes, limit, longest: oversized.longest },
-    remedy: raiseLimitRemedy(oversized.longest),
-  }))
+  return oversized.records.map(({ bytes, type, session, path, ...position }) => {
+    const message = `the ${type} record of session ${hex64(session)} is intact, but its ${bytes} bytes exceed the limit of ${limit}`
+    const remedy = raiseLimitRemedy(oversized.longest)
+    const evidence = { type, session, bytes, limit, longest: oversized.longest }
+    return makeFinding('data.record-oversized', 'error', message, { ...position, path, evidence, remedy })
+  })
 }
 
 /** The JVM flag that lowers the property that causes the overflow. */
@@ -138,13 +135,9 @@ export function limitFindings(properties: ReadonlyMap<string, string>, settings:
     }
   }
   if (settings.limitOverflows) {
-    findings.push({
-      code: 'data.limit-overflow',
-      severity: 'error',
-      message: `jute.maxbuffer plus its extra size is negative as a 32-bit integer, so ZooKeeper ${settings.release.name} rejects every snapshot, log record and request ("Unreasonable length")`,
-      key: MAXBUFFER,
-      remedy: `Start the server with ${overflowFlag(properties)} or less. Do not change the data files.`,
-    })
+    const message = `jute.maxbuffer plus its extra size is negative as a 32-bit integer, so ZooKeeper ${settings.release.name} rejects every snapshot, log record and request ("Unreasonable length")`
+    const remedy = `Start the server with ${overflowFlag(properties)} or less. Do not change the data files.`
+    findings.push(makeFinding('data.limit-overflow', 'error', message, { key: MAXBUFFER, remedy }))
   }
   return findings
 }

@@ -12,7 +12,7 @@ import { FIELD } from '../../formats/txnlog/ops.ts'
 import { payloadLimit, type RecordBatch } from '../../formats/txnlog/scan.ts'
 import { diskSize } from '../../io/disk-size.ts'
 import { maxOf } from '../../support/bigint.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import { snapshotSkipReason } from '../candidate-snapshot.ts'
 import { type LogFile, listLogs, logsFrom, type NamedSnapshot } from '../data-files.ts'
 import { logEnds } from '../log-ends.ts'
@@ -81,13 +81,8 @@ async function snapshotOf(
     const { accepts, why } = await judgeSnapshot(snapshot, { settings, signal, progress })
     if (accepts) return snapshot
     const { file, nameZxid: zxid } = snapshot
-    findings.push({
-      code: 'data.snapshot-failed',
-      severity: 'error',
-      message: `a server fails to load this snapshot: ${why}`,
-      file,
-      zxid,
-    })
+    const message = `a server fails to load this snapshot: ${why}`
+    findings.push(makeFinding('data.snapshot-failed', 'error', message, { file, zxid }))
   }
   return null
 }

@@ -7,7 +7,7 @@ import { pathAt, STAT } from '../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../formats/snapshot/scan.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { hex64 } from '../../support/bigint.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 
 /** The transaction header, the number of paths and the digest. */
 const FIXED_BYTES = 32 + 4 + 12
@@ -62,12 +62,9 @@ export class SessionSizes {
 export function sessionFinding({ session, ephemerals, bytes, path }: LargeSession, limit: number): Finding {
   const effect =
     bytes > limit ? `above the limit of ${limit}: the next start then fails` : `close to the limit of ${limit}`
-  return {
-    code: 'tree.session-near-limit',
-    severity: bytes > limit ? 'error' : 'warning',
-    message: `session ${hex64(session)} owns ${ephemerals} ephemeral znodes; when it ends, ZooKeeper 3.6 and later log a closeSession record of ${bytes} bytes, ${effect}`,
-    path,
-    evidence: { session, ephemerals, bytes, limit },
-    remedy: `Start all members with -Djute.maxbuffer=${bytes} or more, or delete ephemeral znodes before the session ends.`,
-  }
+  const message = `session ${hex64(session)} owns ${ephemerals} ephemeral znodes; when it ends, ZooKeeper 3.6 and later log a closeSession record of ${bytes} bytes, ${effect}`
+  const remedy = `Start all members with -Djute.maxbuffer=${bytes} or more, or delete ephemeral znodes before the session ends.`
+  const evidence = { session, ephemerals, bytes, limit }
+  const severity = bytes > limit ? 'error' : 'warning'
+  return makeFinding('tree.session-near-limit', severity, message, { path, evidence, remedy })
 }

@@ -2,7 +2,7 @@
 
 import { ASK_DOCTOR } from '../../support/advice.ts'
 import { hex64 } from '../../support/bigint.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import { decompressHint } from '../compression/other-compressors.ts'
 import { counterOf } from '../zxid.ts'
 import type { ReadProblem, SnapshotEnd } from './scan.ts'
@@ -103,17 +103,10 @@ function problemFinding(problem: ReadProblem, end: SnapshotEnd, { file, lastPath
 function nullAclFindings({ nullAcl, nullAclText }: SnapshotEnd, file: string): Finding[] {
   const where = nullAcl ?? nullAclText
   if (where === null) return []
-  return [
-    {
-      code: 'snapshot.acl-null',
-      severity: 'error',
-      message: `ACL ${where.ref} ${nullAcl === null ? 'has a null scheme or id' : 'is null'}: servers refuse to start`,
-      file,
-      offset: where.offset,
-      remedy:
-        'Quarantine the snapshot with zkops data repair before starting the server, which does not fall back to an older one.',
-    },
-  ]
+  const message = `ACL ${where.ref} ${nullAcl === null ? 'has a null scheme or id' : 'is null'}: servers refuse to start`
+  const remedy =
+    'Quarantine the snapshot with zkops data repair before starting the server, which does not fall back to an older one.'
+  return [makeFinding('snapshot.acl-null', 'error', message, { file, offset: where.offset, remedy })]
 }
 
 function trailerFindings(end: SnapshotEnd, { file, nameZxid, broken }: EndContext): Finding[] {
@@ -122,63 +115,48 @@ function trailerFindings(end: SnapshotEnd, { file, nameZxid, broken }: EndContex
   const findings: Finding[] = []
   for (const [i, checksum] of trailer.checksums.entries()) {
     if (isValidChecksum(checksum)) continue
-    findings.push({
-      code: 'snapshot.seal',
-      severity: 'error',
-      message: `snapshot checksum ${i + 1} of ${trailer.checksums.length} does not match: the checksum or the data before it is damaged`,
-      file,
-      offset: trailer.offset + checksum.at,
-      evidence: { stored: hex64(checksum.stored), computed: hex64(BigInt(checksum.computed)), ended: checksum.ended },
-      remedy: FALLBACK_REMEDY,
-    })
+    const message = `snapshot checksum ${i + 1} of ${trailer.checksums.length} does not match: the checksum or the data before it is damaged`
+    findings.push(
+      makeFinding('snapshot.seal', 'error', message, {
+        file,
+        offset: trailer.offset + checksum.at,
+        evidence: { stored: hex64(checksum.stored), computed: hex64(BigInt(checksum.computed)), ended: checksum.ended },
+        remedy: FALLBACK_REMEDY,
+      }),
+    )
     // Later checksums cover this one, so they add no information.
     break
   }
   if (trailer.cut && broken === null) {
-    findings.push({
-      code: 'snapshot.truncated',
-      severity: 'error',
-      message: `the snapshot ends inside ${trailer.checksums.length === 0 ? 'its checksum' : 'the blocks after its znodes'}`,
-      file,
-      offset: end.bytes,
-      evidence: { readNodes: end.nodes, bytes: end.bytes },
-      remedy: FALLBACK_REMEDY,
-    })
+    const message = `the snapshot ends inside ${trailer.checksums.length === 0 ? 'its checksum' : 'the blocks after its znodes'}`
+    findings.push(
+      makeFinding('snapshot.truncated', 'error', message, {
+        file,
+        offset: end.bytes,
+        evidence: { readNodes: end.nodes, bytes: end.bytes },
+        remedy: FALLBACK_REMEDY,
+      }),
+    )
   }
   const trailerEnd = trailer.offset + trailer.bytes
   if (end.bytes > trailerEnd) {
-    findings.push({
-      code: 'snapshot.junk-behind-end',
-      severity: 'error',
-      message: `${end.bytes - trailerEnd} extra bytes follow the end of the snapshot`,
-      file,
-      offset: trailerEnd,
-      remedy: 'Find out what wrote the extra bytes. The snapshot is intact up to its last checksum.',
-    })
+    const message = `${end.bytes - trailerEnd} extra bytes follow the end of the snapshot`
+    const remedy = 'Find out what wrote the extra bytes. The snapshot is intact up to its last checksum.'
+    findings.push(makeFinding('snapshot.junk-behind-end', 'error', message, { file, offset: trailerEnd, remedy }))
   }
   if (trailer.lastZxid !== null && trailer.digest === null) {
-    findings.push({
-      code: 'snapshot.flags',
-      severity: 'warning',
-      message:
-        'the snapshot has a last zxid but no digest: servers with digests enabled (the default since 3.6) cannot read it',
-      file,
-      offset: trailer.offset,
-      remedy: 'Start servers with zookeeper.digest.enabled=false, the setting that the snapshot was written with.',
-    })
+    const message =
+      'the snapshot has a last zxid but no digest: servers with digests enabled (the default since 3.6) cannot read it'
+    const remedy = 'Start servers with zookeeper.digest.enabled=false, the setting that the snapshot was written with.'
+    findings.push(makeFinding('snapshot.flags', 'warning', message, { file, offset: trailer.offset, remedy }))
   }
   const { digest } = trailer
   const snapshotZxid = digest === null || digest.zxid <= 0n ? trailer.lastZxid : digest.zxid
   // A new leader starts at counter 0 of its epoch, which is not the zxid of a transaction.
   if (nameZxid !== null && snapshotZxid !== null && snapshotZxid < nameZxid && counterOf(nameZxid) !== 0n) {
-    findings.push({
-      code: 'snapshot.name-mismatch',
-      severity: 'warning',
-      message: `the file name says ${hex64(nameZxid)}, but the snapshot was taken at ${hex64(snapshotZxid)}: servers trust the name and skip the transactions in between`,
-      file,
-      zxid: snapshotZxid,
-      remedy: `Rename the file to snapshot.${snapshotZxid.toString(16)} with zkops data repair.`,
-    })
+    const message = `the file name says ${hex64(nameZxid)}, but the snapshot was taken at ${hex64(snapshotZxid)}: servers trust the name and skip the transactions in between`
+    const remedy = `Rename the file to snapshot.${snapshotZxid.toString(16)} with zkops data repair.`
+    findings.push(makeFinding('snapshot.name-mismatch', 'warning', message, { file, zxid: snapshotZxid, remedy }))
   }
   return findings
 }

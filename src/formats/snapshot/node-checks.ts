@@ -5,7 +5,7 @@
 
 import { ASK_DOCTOR } from '../../support/advice.ts'
 import { hex64 } from '../../support/bigint.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import { textOf } from '../txnlog/filter.ts'
 import { NODE_FLAG, ROW, ROW_WORDS } from './kernel/kernel.ts'
 import { nodeAt, nodeIndex, nodeKind, pathAt, STAT } from './node.ts'
@@ -187,14 +187,9 @@ function nextFlagged(table: Uint32Array, row: number, count: number, flags: numb
 }
 
 function rootQuota(file: string, where: NodeLocation): Finding {
-  return {
-    code: 'snapshot.root-quota',
-    severity: 'warning',
-    message: 'a quota is set on the root znode: servers before 3.9.7 refuse to start',
-    file,
-    ...where,
-    remedy: `A snapshot from before the quota was set does not have this fault. ${ASK_DOCTOR}`,
-  }
+  const message = 'a quota is set on the root znode: servers before 3.9.7 refuse to start'
+  const remedy = `A snapshot from before the quota was set does not have this fault. ${ASK_DOCTOR}`
+  return makeFinding('snapshot.root-quota', 'warning', message, { file, ...where, remedy })
 }
 
 function emptyOccurrences(): Occurrences {

@@ -6,7 +6,7 @@
  */
 
 import { hex64 } from '../../support/bigint.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import { decompressHint } from '../compression/other-compressors.ts'
 import { STOP, type StopKind } from '../kernel/stop.ts'
 import { BAD_CHECKSUM, COPY_FIRST, DAMAGE, FRAMING_DAMAGE, RESYNC } from './damage.ts'
@@ -108,60 +108,40 @@ function endFinding(end: LogEnd, tail: Tail, { file, isLast, lastZxid }: EndCont
 type At = Pick<Finding, 'file' | 'offset' | 'zxid'>
 
 function emptyLog(file: string, isLast: boolean): Finding {
-  return {
-    code: 'log.empty',
-    severity: isLast ? 'info' : 'error',
-    message: isLast
-      ? 'the log is empty: it was created and never written'
-      : 'the log is empty, but later logs exist: a server refuses to start',
-    file,
-    offset: 0,
-    remedy: isLast
-      ? 'Quarantine the file with zkops data repair; it cannot have held a transaction. 3.9.3 and later delete it automatically; older servers refuse to start.'
-      : `Do not just delete the file: its transactions would still be missing. ${RESYNC}`,
-  }
+  const message = isLast
+    ? 'the log is empty: it was created and never written'
+    : 'the log is empty, but later logs exist: a server refuses to start'
+  const remedy = isLast
+    ? 'Quarantine the file with zkops data repair; it cannot have held a transaction. 3.9.3 and later delete it automatically; older servers refuse to start.'
+    : `Do not just delete the file: its transactions would still be missing. ${RESYNC}`
+  return makeFinding('log.empty', isLast ? 'info' : 'error', message, { file, offset: 0, remedy })
 }
 
 function shortHeader(file: string, bytes: number): Finding {
-  return {
-    code: 'log.header-short',
-    severity: 'error',
-    message: `the file ends inside its 16-byte header: a server refuses to start (EOFException)`,
-    file,
-    offset: 0,
-    evidence: { bytes },
-    remedy: 'If this is the newest log, quarantine it with zkops data repair: it cannot have held a transaction.',
-  }
+  const message = `the file ends inside its 16-byte header: a server refuses to start (EOFException)`
+  const remedy = 'If this is the newest log, quarantine it with zkops data repair: it cannot have held a transaction.'
+  return makeFinding('log.header-short', 'error', message, { file, offset: 0, evidence: { bytes }, remedy })
 }
 
 function badMagic(file: string, magic: number, rest: Rest): Finding {
   const { hidden } = rest
-  return {
-    code: 'log.magic',
-    severity: 'error',
-    message: `the file does not start with ZKLG: a server refuses to start (invalid magic number ${magic})`,
-    file,
-    offset: 0,
-    evidence: { magic, ...foundEvidence(rest.hidden) },
-    remedy:
-      hidden === null
-        ? (decompressHint(magic) ?? 'Check that the file is a transaction log.')
-        : `${hidden.count} valid records begin at offset ${hidden.offset}, each with its own checksum. Run zkops log salvage to write them to a log with a header.`,
-  }
+  const message = `the file does not start with ZKLG: a server refuses to start (invalid magic number ${magic})`
+  const remedy =
+    hidden === null
+      ? (decompressHint(magic) ?? 'Check that the file is a transaction log.')
+      : `${hidden.count} valid records begin at offset ${hidden.offset}, each with its own checksum. Run zkops log salvage to write them to a log with a header.`
+  const evidence = { magic, ...foundEvidence(rest.hidden) }
+  return makeFinding('log.magic', 'error', message, { file, offset: 0, evidence, remedy })
 }
 
 function tornTail(at: At, isLast: boolean): Finding {
-  return {
-    code: 'log.torn-tail',
-    severity: isLast ? 'info' : 'warning',
-    message: isLast
-      ? 'the last record is incomplete, which is normal after a crash; a server ignores it'
-      : 'the log ends in an incomplete record although later logs exist; a server skips to the next log',
-    ...at,
-    remedy: isLast
-      ? 'None needed: the transaction was never acknowledged.'
-      : 'None needed if the next log starts with the next zxid; otherwise transactions are missing.',
-  }
+  const message = isLast
+    ? 'the last record is incomplete, which is normal after a crash; a server ignores it'
+    : 'the log ends in an incomplete record although later logs exist; a server skips to the next log'
+  const remedy = isLast
+    ? 'None needed: the transaction was never acknowledged.'
+    : 'None needed if the next log starts with the next zxid; otherwise transactions are missing.'
+  return makeFinding('log.torn-tail', isLast ? 'info' : 'warning', message, { ...at, remedy })
 }
 
 function damage(at: At, end: LogEnd & { kind: 'records' }): Finding {
@@ -172,19 +152,16 @@ function damage(at: At, end: LogEnd & { kind: 'records' }): Finding {
     hiddenRecords === null
       ? ''
       : `; ${hiddenRecords.count} valid records follow from offset ${hiddenRecords.offset} (${hex64(hiddenRecords.firstZxid)} to ${hex64(hiddenRecords.lastZxid)})`
-  return {
-    code: description.code,
-    severity: description.code === 'log.junk-behind-end' ? 'warning' : 'error',
-    message: description.message + hiddenNote,
-    ...at,
-    evidence: {
-      ...(rest.head === null ? {} : { storedChecksum: rest.head.checksum, length: rest.head.length }),
-      ...(rest.proof === null ? {} : { provenLength: rest.proof.length }),
-      ...foundEvidence(hiddenRecords),
-      ...(rest.stale === null ? {} : { staleRecords: rest.stale.count }),
-    },
-    remedy: description.remedy ?? `${COPY_FIRST} ${RESYNC}`,
+  const message = description.message + hiddenNote
+  const remedy = description.remedy ?? `${COPY_FIRST} ${RESYNC}`
+  const evidence = {
+    ...(rest.head === null ? {} : { storedChecksum: rest.head.checksum, length: rest.head.length }),
+    ...(rest.proof === null ? {} : { provenLength: rest.proof.length }),
+    ...foundEvidence(hiddenRecords),
+    ...(rest.stale === null ? {} : { staleRecords: rest.stale.count }),
   }
+  const severity = description.code === 'log.junk-behind-end' ? 'warning' : 'error'
+  return makeFinding(description.code, severity, message, { ...at, evidence, remedy })
 }
 
 function foundEvidence(found: FoundRecords | null): Record<string, unknown> {

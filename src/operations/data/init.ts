@@ -34,7 +34,7 @@ import {
   refusedPreview,
 } from '../../support/change.ts'
 import { ignoreMissing, systemErrorCode, ZkopsError } from '../../support/errors.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 
 export interface InitOptions {
@@ -109,13 +109,10 @@ async function ownerFor(roots: readonly string[]): Promise<Owner> {
 }
 
 function rootOwnedFinding(roots: readonly string[]): Finding {
-  return {
-    code: 'data.root-owned',
-    severity: 'warning',
-    message: 'the directory is owned by root, like its parents: a server that runs as another user cannot write to it',
-    file: roots[0]!,
-    remedy: `Unless the server runs as root, change the owner to the service user before starting it: chown -R zookeeper: ${roots.map(quoted).join(' ')}`,
-  }
+  const message =
+    'the directory is owned by root, like its parents: a server that runs as another user cannot write to it'
+  const remedy = `Unless the server runs as root, change the owner to the service user before starting it: chown -R zookeeper: ${roots.map(quoted).join(' ')}`
+  return makeFinding('data.root-owned', 'warning', message, { file: roots[0]!, remedy })
 }
 
 /** Lists the missing directories on the path, outermost first. */

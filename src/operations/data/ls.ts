@@ -25,7 +25,7 @@ import { diskSize } from '../../io/disk-size.ts'
 import { ASK_DOCTOR } from '../../support/advice.ts'
 import { ascending } from '../../support/bigint.ts'
 import { isKind } from '../../support/errors.ts'
-import { type Finding, hasError } from '../../support/finding.ts'
+import { type Finding, hasError, makeFinding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { gapBetween } from '../log/repair/chain.ts'
 import { verifyLogs } from '../log/verify.ts'
@@ -181,35 +181,24 @@ function ignoredDataFindings(
   const isNextToVersionDir = isDataDir && hasDataFiles && basename(resolve(snapshots)) !== 'version-2'
   const misplaced = hasDataFiles ? /^version-2$/ : /^version-2/
   const inside = entries.filter(({ kind, file }) => kind === 'folder' && misplaced.test(basename(file)))
-  return [...(isNextToVersionDir ? [snapshots] : []), ...inside.map(({ file }) => file)].map((file) => ({
-    code: 'data.elsewhere',
-    severity: 'error',
-    message: 'a server does not read this directory: it reads only version-2 in dataDir and dataLogDir',
-    file,
-    remedy: 'Run zkops data doctor to predict the next start and get a repair that moves the files.',
-  }))
+  return [...(isNextToVersionDir ? [snapshots] : []), ...inside.map(({ file }) => file)].map((file) => {
+    const message = 'a server does not read this directory: it reads only version-2 in dataDir and dataLogDir'
+    const remedy = 'Run zkops data doctor to predict the next start and get a repair that moves the files.'
+    return makeFinding('data.elsewhere', 'error', message, { file, remedy })
+  })
 }
 
 function locationFindings({ file, kind, misplaced, stray }: DataEntry, location: DataLocation): Finding[] {
   const findings: Finding[] = []
   if (misplaced) {
     const [kindName, expectedDirectory] = kind === 'log' ? ['log', location.logs] : ['snapshot', location.snapshots]
-    findings.push({
-      code: 'data.misplaced',
-      severity: 'error',
-      message: `a ${kindName} is in the wrong directory: servers refuse to start ("… directory has ${kindName === 'log' ? 'log' : 'snapshot'} files")`,
-      file,
-      remedy: `Servers expect such a file in ${expectedDirectory}. ${ASK_DOCTOR}`,
-    })
+    const message = `a ${kindName} is in the wrong directory: servers refuse to start ("… directory has ${kindName === 'log' ? 'log' : 'snapshot'} files")`
+    const remedy = `Servers expect such a file in ${expectedDirectory}. ${ASK_DOCTOR}`
+    findings.push(makeFinding('data.misplaced', 'error', message, { file, remedy }))
   }
   if (stray) {
-    findings.push({
-      code: 'data.stray-copy',
-      severity: 'warning',
-      message: `ZooKeeper 3.6 and later read this copy as a separate ${kind}; 3.4 and 3.5 ignore it`,
-      file,
-      remedy: ASK_DOCTOR,
-    })
+    const message = `ZooKeeper 3.6 and later read this copy as a separate ${kind}; 3.4 and 3.5 ignore it`
+    findings.push(makeFinding('data.stray-copy', 'warning', message, { file, remedy: ASK_DOCTOR }))
   }
   return findings
 }
@@ -255,26 +244,17 @@ function chainFindings(
     const gap = run.fromZxid <= after ? undefined : gapBetween(after, run.fromZxid)
     if (gap === undefined) return []
     const what = i === 0 ? 'after the loaded snapshot' : 'between the logs'
-    return [
-      {
-        code: 'data.hole',
-        severity: 'error',
-        message: `transactions are missing ${what}`,
-        zxid: after,
-        evidence: { after, before: run.fromZxid, txns: gap.txns === null ? null : Number(gap.txns) },
-        remedy: 'Run zkops log verify for details, and zkops data compare to find a member that has the transactions.',
-      },
-    ]
+    const message = `transactions are missing ${what}`
+    const remedy =
+      'Run zkops log verify for details, and zkops data compare to find a member that has the transactions.'
+    const evidence = { after, before: run.fromZxid, txns: gap.txns === null ? null : Number(gap.txns) }
+    return [makeFinding('data.hole', 'error', message, { zxid: after, evidence, remedy })]
   })
 }
 
 function noSnapshot({ fromZxid }: ChainRun): Finding {
-  return {
-    code: 'data.no-snapshot',
-    severity: 'error',
-    message:
-      'there are logs, but no usable snapshot: ZooKeeper 3.5 and later refuse to start ("No snapshot found, but there are log entries")',
-    zxid: fromZxid,
-    remedy: 'Find the snapshots: check for another directory, an unmounted disk or missing permissions.',
-  }
+  const message =
+    'there are logs, but no usable snapshot: ZooKeeper 3.5 and later refuse to start ("No snapshot found, but there are log entries")'
+  const remedy = 'Find the snapshots: check for another directory, an unmounted disk or missing permissions.'
+  return makeFinding('data.no-snapshot', 'error', message, { zxid: fromZxid, remedy })
 }

@@ -8,7 +8,7 @@ import { canonical, hasData, isSamePath, storeAt } from '../../datadir/resolve/s
 import type { Member } from '../../serverlog/members.ts'
 import { isKind } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
-import type { Progress } from '../../support/progress.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { type DoctorResult, diagnose, isHealthyResult } from '../data/doctor/doctor.ts'
 import { type Inputs, incomplete } from './inputs.ts'
@@ -32,12 +32,10 @@ interface Candidate {
   readonly member?: Member
 }
 
-export interface DirectoryOptions {
+export interface DirectoryOptions extends TaskContext {
   readonly members: readonly Member[]
   /** The members whose logs end with a fault in their data. */
   readonly suspects: readonly Member[]
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 export async function examineDirectories(

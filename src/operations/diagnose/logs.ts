@@ -8,17 +8,15 @@ import { correctIds } from '../../serverlog/other-id.ts'
 import { asUtf8, type ScannedLog, scanLog } from '../../serverlog/read.ts'
 import { isKind } from '../../support/errors.ts'
 import { groupBy } from '../../support/group.ts'
-import type { Progress } from '../../support/progress.ts'
 import { offsetName, type TimeZone, timeZoneOf } from '../../support/time.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import { type Inputs, incomplete } from './inputs.ts'
 import { markProbes } from './probes.ts'
 import type { DiagnosedLog, DiagnosisFinding, RoutineRecords } from './result.ts'
 
-export interface LogOptions {
+export interface LogOptions extends TaskContext {
   /** The time zone for timestamps that do not specify one (default: UTC). */
   readonly timeZone: { readonly name: string; readonly zone: TimeZone } | undefined
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 /** The collected information about the member that wrote a log. */

@@ -1,10 +1,10 @@
 /* The health rules that apply to ClickHouse Keeper. All others depend on Zab, the JVM, zoo.cfg or metrics that it lacks. */
 import type { Overview } from '../../ensemble/overview.ts'
 import { isKeeper, KEEPER } from '../../net/observe/keeper.ts'
-import type { Finding } from '../../support/finding.ts'
+import { ASK_DIAGNOSE } from '../../support/advice.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'
 import type { Rule } from './rule.ts'
-import { ASK_DIAGNOSE } from '../../support/advice.ts'
 
 interface Applicable {
   /** Replaces a remedy that names ZooKeeper's settings or a command that does not apply. */
@@ -102,12 +102,10 @@ export function forKeeper(findings: readonly Finding[], rules: readonly Rule[], 
   if (unchecked.length === 0) return reworded
   const examples =
     unchecked.length > 5 ? ', such as those for disks, fsync times, memory and snapshots' : `: ${unchecked.join(', ')}`
-  const notChecked: Finding = {
-    code: 'health.keeper',
-    severity: 'info',
-    message: `${plural(unchecked.length, 'rule')} could not be checked on ${KEEPER}${examples}`,
+  const message = `${plural(unchecked.length, 'rule')} could not be checked on ${KEEPER}${examples}`
+  const notChecked = makeFinding('health.keeper', 'info', message, {
     evidence: { unchecked },
     remedy: "Monitor these with Keeper's own Prometheus endpoint.",
-  }
+  })
   return [...reworded, notChecked]
 }

@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { type HealthState, writeHealthState } from '../../ensemble/state/state.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import { withLock } from '../../support/lock.ts'
 
 /** Serializes runs for the same target. If the lock cannot be created (a full disk), the check runs without it. */
@@ -41,12 +41,9 @@ export async function writeState(file: string, state: Omit<HealthState, 'form'>)
 
 export function ignoredState(problem: string, unsupported: boolean): Finding {
   if (!unsupported) return stateFinding('health.state-ignored', `treated as a first run: ${problem}`)
-  return {
-    code: 'health.state-ignored',
-    severity: 'warning',
-    message: `${problem}: the file was left unchanged, and changes between runs are not detected`,
-    remedy: 'Use the version of zkops that wrote the file, pass another --state, or delete the file.',
-  }
+  const message = `${problem}: the file was left unchanged, and changes between runs are not detected`
+  const remedy = 'Use the version of zkops that wrote the file, pass another --state, or delete the file.'
+  return makeFinding('health.state-ignored', 'warning', message, { remedy })
 }
 
 export function stateFinding(

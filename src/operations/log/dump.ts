@@ -26,7 +26,7 @@ import { type LogEnd, zxidAt } from '../../formats/txnlog/scan.ts'
 import { checksumFinding } from '../../formats/txnlog/tail.ts'
 import { didYouMean } from '../../support/did-you-mean.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import { pathGlob } from '../../support/path-glob.ts'
 
 export interface DumpLogOptions extends ReadLogsOptions {
@@ -139,14 +139,11 @@ function noteUnknown({ view, table }: LogBatch, unknown: Set<number>): void {
 }
 
 function unknownTypes({ file }: LogFile, types: ReadonlySet<number>): Finding[] {
-  return [...types].map((type) => ({
-    code: 'log.unknown-type',
-    severity: 'error',
-    message: `record type ${type} is unknown to releases up to 3.10: those servers refuse to start`,
-    file,
-    evidence: { type },
-    remedy: 'Start the newer ZooKeeper version that wrote these records.',
-  }))
+  return [...types].map((type) => {
+    const message = `record type ${type} is unknown to releases up to 3.10: those servers refuse to start`
+    const remedy = 'Start the newer ZooKeeper version that wrote these records.'
+    return makeFinding('log.unknown-type', 'error', message, { file, evidence: { type }, remedy })
+  })
 }
 
 const MAX_FLAWS = 20

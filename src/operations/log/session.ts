@@ -25,7 +25,7 @@ import { txnAt } from '../../formats/txnlog/decode.ts'
 import { FIELD, isFailedMulti, OP, opName } from '../../formats/txnlog/ops.ts'
 import type { Txn } from '../../formats/txnlog/types.ts'
 import { hex64 } from '../../support/bigint.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import type { DumpBatch } from './dump.ts'
 
 export interface LogSessionOptions extends ReadLogsOptions {
@@ -190,9 +190,6 @@ function byCount(a: readonly [number, number], b: readonly [number, number]): nu
 }
 
 function unlistedFinding(session: bigint): Finding {
-  return {
-    code: 'story.unlisted-ephemerals',
-    severity: 'info',
-    message: `session ${hex64(session)} started before these logs and ended without a list of its ephemeral znodes: any that it created earlier are unknown`,
-  }
+  const message = `session ${hex64(session)} started before these logs and ended without a list of its ephemeral znodes: any that it created earlier are unknown`
+  return makeFinding('story.unlisted-ephemerals', 'info', message)
 }

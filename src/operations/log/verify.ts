@@ -18,7 +18,7 @@ import type { LogHeader } from '../../formats/txnlog/header.ts'
 import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { oldPayloadLimit, refusedByOlder, withLaterReleases } from '../../formats/txnlog/servers.ts'
 import type { Tail } from '../../formats/txnlog/tail.ts'
-import { type Finding, hasError } from '../../support/finding.ts'
+import { type Finding, hasError, makeFinding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { VerifyAhead } from './verify-ahead.ts'
 
@@ -111,16 +111,14 @@ function longRecord(batch: LogBatch, limit: number): Finding | undefined {
   for (let i = 0; i < count; i++) {
     const payloadBytes = table[2 * i + 1]!
     if (payloadBytes <= limit) continue
-    return {
-      code: 'log.length',
-      severity: 'info',
-      message: `the record is ${payloadBytes} bytes long: ZooKeeper 3.4 to 3.5.6 accepts at most ${limit} and refuses to start (Unreasonable length)`,
+    const message = `the record is ${payloadBytes} bytes long: ZooKeeper 3.4 to 3.5.6 accepts at most ${limit} and refuses to start (Unreasonable length)`
+    return makeFinding('log.length', 'info', message, {
       file: log.file,
       offset: table[2 * i]! + base,
       zxid: zxidAt(batch, i),
       evidence: { payloadBytes, servers: refusedByOlder(withLaterReleases({ '3.4-3.9': 'serves' })) },
       remedy: 'None needed for newer releases. For older releases, raise jute.maxbuffer.',
-    }
+    })
   }
   return undefined
 }

@@ -12,7 +12,7 @@ import { completeCopy } from '../../input/member/bundles.ts'
 import { type MemberLocation, openMembers, type RemoteCopy } from '../../input/member/open.ts'
 import { ACCESS_HINT, unreadable } from '../../input/member/remote-files.ts'
 import { type Change, type Check, emptyPlan, idleChange } from '../../support/change.ts'
-import type { Progress } from '../../support/progress.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import { type Examination, examine } from '../data/doctor/doctor.ts'
 import { copyOptions } from '../data/doctor/member.ts'
 import type { Prediction } from '../data/doctor/prediction.ts'
@@ -23,7 +23,7 @@ import { startChecks } from '../data/repair/apply.ts'
 import type { RepairContext } from '../data/repair/plan.ts'
 import type { RepairOptions } from '../data/repair/repair.ts'
 
-export interface MemberRequest {
+export interface MemberRequest extends TaskContext {
   readonly id: number
   readonly live: LiveOptions
   /** False leaves the member stopped. */
@@ -32,8 +32,6 @@ export interface MemberRequest {
   readonly keeper?: number
   readonly waitMs: number | undefined
   readonly accept: readonly string[]
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 export interface OpenedMember extends MemberCopy {

@@ -5,7 +5,17 @@ import { PLAN_FORMAT } from '../../quorum/plan-format.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { attempt, ZkopsError } from '../../support/errors.ts'
 import { LIMITS, readTextInput } from '../../support/limits.ts'
-import { changeOf, noDynamicConfigRefusal, observeForChange, type PreparedReconfig, planAndCheck, type ReconfigOptions, refuseIfUnfinished, unsavableReconfig, workOf } from './change.ts'
+import {
+  changeOf,
+  noDynamicConfigRefusal,
+  observeForChange,
+  type PreparedReconfig,
+  planAndCheck,
+  type ReconfigOptions,
+  refuseIfUnfinished,
+  unsavableReconfig,
+  workOf,
+} from './change.ts'
 import { hashOf, plainText, type SavedPlan } from './save-plan.ts'
 
 /** Throws `input.*` if the file is not a saved plan, or was modified after it was saved. */

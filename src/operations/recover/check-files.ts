@@ -9,18 +9,16 @@ import { sameBytes } from '../../io/same-bytes.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
-import type { Progress } from '../../support/progress.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import { launcherOf, parserRefusal } from '../config/joiner/member-files.ts'
 import { releaseFor } from '../config/lint.ts'
 import { diagnose } from '../data/doctor/doctor.ts'
 import { type MemberDirectory, readMemberDirectories } from './member-directories.ts'
 
-export interface CheckFilesOptions {
+export interface CheckFilesOptions extends TaskContext {
   readonly directory: string
   /** The servers' release or release line (default: the newest). */
   readonly zookeeper: string | undefined
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 export interface VerifyRecovery {

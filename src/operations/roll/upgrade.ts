@@ -26,7 +26,7 @@ import { releaseFor } from '../config/lint.ts'
 import { rollFinding } from './findings.ts'
 import { checkRequirements, hasRequirements } from './requirements.ts'
 import { type MemberRuntime, runtimesOf } from './runtime.ts'
-import { trapsBetween, DOWNGRADE, downgradeRefusal } from './traps.ts'
+import { DOWNGRADE, downgradeRefusal, trapsBetween } from './traps.ts'
 import { checkDirectories } from './upgrade-data.ts'
 import type { KindData, Reversal, RollEnv, RollKindOf, RollWork } from './work.ts'
 

@@ -4,7 +4,7 @@ import type { AclTable } from '../../formats/snapshot/acls.ts'
 import type { AclList } from '../../formats/txnlog/types.ts'
 import type { Acl } from '../../net/client/session.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { ZNODE_FINDINGS } from './findings.ts'
 
@@ -85,12 +85,7 @@ export function wideFinding(path: string, numChildren: number): Finding | undefi
   if (numChildren * LIKELY_NAME_BYTES <= PACKET_BYTES) return undefined
   const code = 'znode.wide'
   const message = `${path} has ${numChildren} children: the child list may exceed the packet limit of clients (jute.maxbuffer)`
-  return {
-    code,
-    severity: 'warning',
-    message,
-    path,
-    remedy: ZNODE_FINDINGS[code].remedy,
-    evidence: { children: numChildren, jutemaxbuffer: PACKET_BYTES },
-  }
+  const remedy = ZNODE_FINDINGS[code].remedy
+  const evidence = { children: numChildren, jutemaxbuffer: PACKET_BYTES }
+  return makeFinding(code, 'warning', message, { path, remedy, evidence })
 }

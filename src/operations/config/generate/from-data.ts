@@ -11,18 +11,16 @@ import { openInput } from '../../../input/open.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
-import type { Progress } from '../../../support/progress.ts'
+import type { TaskContext } from '../../../support/progress.ts'
 import { statLogs } from '../../log/stat/stat.ts'
 
-export interface FromDataOptions {
+export interface FromDataOptions extends TaskContext {
   /** A data directory or its version-2 subdirectory. */
   readonly location: string
   /** The transaction log directory, if separate. */
   readonly logDir: string | undefined
   /** The servers' `jute.maxbuffer` in bytes. */
   readonly juteMaxbuffer: number
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 export interface DataFacts {

@@ -2,7 +2,7 @@
 
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { ascending, hex64, maxOf, minOf } from '../../../support/bigint.ts'
-import { type Finding, hasError } from '../../../support/finding.ts'
+import { type Finding, hasError, makeFinding } from '../../../support/finding.ts'
 import type { ComparedDirectory, ComparedMember, MemberPair } from '../compare.ts'
 
 const LAST_STANDALONE_ZXID = 0xffff_ffffn
@@ -125,16 +125,9 @@ function tailFindings(rows: readonly ComparedDirectory[], majority: number, vote
       role === 'observer'
         ? 'committed anyway, because observers receive only committed transactions: the voters have lost them, or other voters have them'
         : 'never committed, if these are all of the members, all were stopped, and none was restored from a copy'
-    return [
-      {
-        code: 'compare.tail',
-        severity: 'warning',
-        message: `${hex64(tail.fromZxid)} to ${hex64(tail.toZxid)} are in fewer than ${majority} of the ${voters} ${all}: ${meaning}`,
-        file: directory,
-        zxid: tail.fromZxid,
-        evidence: { ...tail },
-      },
-    ]
+    const message = `${hex64(tail.fromZxid)} to ${hex64(tail.toZxid)} are in fewer than ${majority} of the ${voters} ${all}: ${meaning}`
+    const evidence = { ...tail }
+    return [makeFinding('compare.tail', 'warning', message, { file: directory, zxid: tail.fromZxid, evidence })]
   })
 }
 
@@ -171,17 +164,11 @@ export function wrongWinner(winner: ComparedDirectory, chosen: ComparedDirectory
   const chosenDirectory = chosen.directory
   const hasAll = electionOrder(winner, chosen) === 0 || (winner.tail === null && winner.lastZxid >= chosen.lastZxid)
   if (winner === chosen || (winner.sound && hasAll && !differs)) return []
-  return [
-    {
-      code: 'compare.wrong-winner',
-      severity: 'error',
-      message: `this member would win an election although ${chosenDirectory} has the data to continue with, and the others would follow it`,
-      file: winner.directory,
-      evidence: { sound: winner.sound, currentEpoch: winner.currentEpoch, lastZxid: winner.lastZxid },
-      remedy:
-        chosen.role === 'observer'
-          ? `Keep this member stopped. ${chosenDirectory} is an observer and cannot lead: to continue with its data, see "zkops help recover".`
-          : `Keep this member stopped until ${chosenDirectory} is the leader, then ${differs ? 'resync it with "zkops data repair --remedy data.resync"' : 'run "zkops data doctor" on it'}.`,
-    },
-  ]
+  const message = `this member would win an election although ${chosenDirectory} has the data to continue with, and the others would follow it`
+  const remedy =
+    chosen.role === 'observer'
+      ? `Keep this member stopped. ${chosenDirectory} is an observer and cannot lead: to continue with its data, see "zkops help recover".`
+      : `Keep this member stopped until ${chosenDirectory} is the leader, then ${differs ? 'resync it with "zkops data repair --remedy data.resync"' : 'run "zkops data doctor" on it'}.`
+  const evidence = { sound: winner.sound, currentEpoch: winner.currentEpoch, lastZxid: winner.lastZxid }
+  return [makeFinding('compare.wrong-winner', 'error', message, { file: winner.directory, evidence, remedy })]
 }

@@ -10,7 +10,7 @@ import { myidFile } from '../../../datadir/resolve/configs.ts'
 import { resolveMyid } from '../../../datadir/resolve/server.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { openInput } from '../../../input/open.ts'
-import type { Finding } from '../../../support/finding.ts'
+import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { ownNames } from '../../../support/own-names.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { shellProposal } from './proposals.ts'
@@ -28,16 +28,8 @@ export async function myidFindings(serverPaths: ServerPaths, peers: readonly str
   if (localMember !== undefined && localMember !== BigInt(myid)) {
     const message = `myid is ${myid}, but this host has the address of server ${localMember}: the server cannot listen on the address of server ${myid}`
     const remedy = `echo ${localMember} > ${quoted(file)}`
-    return [
-      {
-        code: 'data.other-id',
-        severity: 'error',
-        message,
-        file,
-        evidence: { myid, here: Number(localMember) },
-        remedy,
-      },
-    ]
+    const evidence = { myid, here: Number(localMember) }
+    return [makeFinding('data.other-id', 'error', message, { file, evidence, remedy })]
   }
   const same: Finding[] = []
   for (const peer of peers) {

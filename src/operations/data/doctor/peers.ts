@@ -7,7 +7,7 @@ import type { Loss } from '../../../datadir/startup/loss.ts'
 import { batchesOf } from '../../../datadir/startup/unread-logs.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import { hex64 } from '../../../support/bigint.ts'
-import type { Finding } from '../../../support/finding.ts'
+import { type Finding, makeFinding } from '../../../support/finding.ts'
 
 /** A contiguous range of zxids. */
 interface Span {
@@ -50,15 +50,10 @@ const MAX_RANGES = 20
 function partialCoverageFinding({ file, firstZxid }: Loss, peer: string, ranges: readonly Span[]): Finding {
   const shown = ranges.slice(0, MAX_RANGES)
   const text = shown.map(({ firstZxid: first, lastZxid: last }) => `${hex64(first)}..${hex64(last)}`).join(', ')
-  return {
-    code: 'data.peer-part',
-    severity: 'info',
-    message: `${peer} has records with some of the lost zxids: ${text}${ranges.length > shown.length ? ', …' : ''}`,
-    file,
-    zxid: firstZxid!,
-    evidence: { peer, ranges: shown, omitted: ranges.length - shown.length },
-    remedy: DATA_FINDINGS['data.peer-part'].remedy,
-  }
+  const message = `${peer} has records with some of the lost zxids: ${text}${ranges.length > shown.length ? ', …' : ''}`
+  const remedy = DATA_FINDINGS['data.peer-part'].remedy
+  const evidence = { peer, ranges: shown, omitted: ranges.length - shown.length }
+  return makeFinding('data.peer-part', 'info', message, { file, zxid: firstZxid!, evidence, remedy })
 }
 
 /** Returns, for each loss, the zxid ranges that the peer's logs contain. */

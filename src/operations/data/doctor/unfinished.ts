@@ -5,7 +5,7 @@ import { currentBundles } from '../../../change/files/undo-state.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'
 import type { Refusal } from '../../../support/change.ts'
-import type { Finding } from '../../../support/finding.ts'
+import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { type DoctorArguments, NOTHING, type Proposal, repairCommand } from './remedy.ts'
 
@@ -35,13 +35,9 @@ export async function unfinishedRepairs(
 ): Promise<{ findings: readonly Finding[]; proposals: readonly Proposal[] }> {
   const bundles = await unfinishedBundles(dataDir)
   const findings = bundles.map((bundle): Finding => {
-    return {
-      code: UNFINISHED,
-      severity: 'error',
-      message: `an earlier ${bundle.kind} was interrupted: only some of its ${bundle.entries.length} files may have been changed`,
-      file: bundle.directory,
-      remedy: `Run zkops data repair ${quoted(given.dir)} to resume the change, or ${undoCommand(bundle)} to undo it.`,
-    }
+    const message = `an earlier ${bundle.kind} was interrupted: only some of its ${bundle.entries.length} files may have been changed`
+    const remedy = `Run zkops data repair ${quoted(given.dir)} to resume the change, or ${undoCommand(bundle)} to undo it.`
+    return makeFinding(UNFINISHED, 'error', message, { file: bundle.directory, remedy })
   })
   for (const { why, directory, hint } of await unreadableBundles(dataDir).catch(() => [])) {
     findings.push({ code: 'data.undo-unreadable', severity: 'warning', message: why, file: directory, remedy: hint })

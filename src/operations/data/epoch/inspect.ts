@@ -14,7 +14,7 @@ import { signedEpochOf, simulateEpochCheck } from '../../../datadir/startup/epoc
 import { type Reach, type ReachOptions, reachOf } from '../../../datadir/startup/reach.ts'
 import { resolveAllServerDirectories, type ServersOptions } from '../../../input/directories.ts'
 import { hex64, maxOf } from '../../../support/bigint.ts'
-import { type Finding, hasError } from '../../../support/finding.ts'
+import { type Finding, hasError, makeFinding } from '../../../support/finding.ts'
 import type { Int } from '../../../support/json-types.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { epochAccessFindings } from '../access-check.ts'
@@ -172,39 +172,26 @@ export function suspiciousEpochs(member: JudgedEpochs, others: readonly MemberEp
   // If no other member has reached this epoch, they would all discard what this member lacks.
   const newer = known ? undefined : others.find((other) => other.reach.lastZxid > reach.lastZxid)
   if (current != null && current > own + 1n && newer !== undefined && !reach.empty) {
-    findings.push({
-      code: 'epoch.current-ahead',
-      severity: 'error',
-      message: `currentEpoch ${current} outranks ${newer.location.directory}, which has newer data, up to ${hex64(newer.reach.lastZxid)}: this member would win an election, and the others would discard what it lacks`,
-      file,
-      zxid: reach.lastZxid,
-      remedy:
-        'Do not start this member with its current data. Run zkops data compare on all directories to see whether it has writes that the others lack.',
-    })
+    const message = `currentEpoch ${current} outranks ${newer.location.directory}, which has newer data, up to ${hex64(newer.reach.lastZxid)}: this member would win an election, and the others would discard what it lacks`
+    const remedy =
+      'Do not start this member with its current data. Run zkops data compare on all directories to see whether it has writes that the others lack.'
+    findings.push(makeFinding('epoch.current-ahead', 'error', message, { file, zxid: reach.lastZxid, remedy }))
   } else if (current != null && current > own + 1n && !known) {
-    findings.push({
-      code: reach.empty ? 'epoch.without-data' : 'epoch.current-ahead',
-      severity: 'warning',
-      message: reach.empty
-        ? `currentEpoch is ${current}, but there is no data: this member would win an election against members with lower epochs, which would then discard their data`
-        : `currentEpoch ${current} is ${current - own} higher than epoch ${own} of the last zxid ${hex64(reach.lastZxid)}: an election prefers this member to one with newer data`,
-      file,
-      zxid: reach.lastZxid,
-      remedy:
-        'Before starting this member, compare it with the others: run zkops epoch show with all data directories.',
-    })
+    const message = reach.empty
+      ? `currentEpoch is ${current}, but there is no data: this member would win an election against members with lower epochs, which would then discard their data`
+      : `currentEpoch ${current} is ${current - own} higher than epoch ${own} of the last zxid ${hex64(reach.lastZxid)}: an election prefers this member to one with newer data`
+    const remedy =
+      'Before starting this member, compare it with the others: run zkops epoch show with all data directories.'
+    const code = reach.empty ? 'epoch.without-data' : 'epoch.current-ahead'
+    findings.push(makeFinding(code, 'warning', message, { file, zxid: reach.lastZxid, remedy }))
   }
   const highest = others.reduce((highestSoFar, other) => maxOf(highestSoFar, numberIn(other.files.accepted) ?? 0n), 0n)
   if (others.length > 0 && accepted != null && accepted > highest + 1n) {
-    findings.push({
-      code: 'epoch.accepted-ahead',
-      severity: 'warning',
-      message: `acceptedEpoch ${accepted} is higher than that of all other members (${highest}): this member cannot join a leader elected without it ("Leaders epoch, … is less than accepted epoch, ${accepted}")`,
-      file,
-      remedy: others.every((other) => outranks(member, other))
-        ? 'Do not restart the leader: this member would win the election and replace the data of the others. Run zkops data compare on all directories.'
-        : "If the other members were wiped or restored, keep this member's data. Otherwise restart the leader with zkops roll restart while this member is running, so that the next epoch is higher.",
-    })
+    const message = `acceptedEpoch ${accepted} is higher than that of all other members (${highest}): this member cannot join a leader elected without it ("Leaders epoch, … is less than accepted epoch, ${accepted}")`
+    const remedy = others.every((other) => outranks(member, other))
+      ? 'Do not restart the leader: this member would win the election and replace the data of the others. Run zkops data compare on all directories.'
+      : "If the other members were wiped or restored, keep this member's data. Otherwise restart the leader with zkops roll restart while this member is running, so that the next epoch is higher."
+    findings.push(makeFinding('epoch.accepted-ahead', 'warning', message, { file, remedy }))
   }
   return findings
 }

@@ -28,7 +28,7 @@ import {
   withNotes,
 } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import type { Finding } from '../../../support/finding.ts'
+import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { releaseFor } from '../../config/lint.ts'
 import { type Examination, examine, remainingError, withLogDir } from '../doctor/doctor.ts'
 import type { Proposal, RepairOperation } from '../doctor/remedy.ts'
@@ -253,12 +253,8 @@ async function planFinish(examination: Examination, options: RepairOptions): Pro
     loses: { ...LOSES_NOTHING, uncounted: `what the plan of the interrupted ${bundle.kind} listed` },
     undo: undoCommand(bundle),
   })
-  const finding: Finding = {
-    code: UNFINISHED,
-    severity: 'warning',
-    message: `resuming an interrupted ${bundle.kind}; run ${undoCommand(bundle)} to undo it instead`,
-    file: bundle.directory,
-  }
+  const message = `resuming an interrupted ${bundle.kind}; run ${undoCommand(bundle)} to undo it instead`
+  const finding = makeFinding(UNFINISHED, 'warning', message, { file: bundle.directory })
   const staleFile = await staleOutsideTarget(bundle)
   const refused =
     staleFile === undefined

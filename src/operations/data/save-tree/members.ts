@@ -5,14 +5,12 @@ import { observeFound } from '../../../ensemble/observe-target.ts'
 import { type RunningMember, surveyRunning } from '../../../ensemble/stop/observe.ts'
 import { writeHazard } from '../../../ensemble/stop/write-guard.ts'
 import { isCode } from '../../../support/errors.ts'
-import type { Progress } from '../../../support/progress.ts'
+import type { TaskContext } from '../../../support/progress.ts'
 import { type Examination, examine } from '../doctor/doctor.ts'
 import { copyToExamine } from '../doctor/member.ts'
 
-export interface SaveContext {
+export interface SaveContext extends TaskContext {
   readonly found: FoundTarget
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 export async function observeMembers({ found, signal }: SaveContext): Promise<readonly RunningMember[]> {

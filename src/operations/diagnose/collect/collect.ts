@@ -14,7 +14,7 @@ import { temporaryDirectory } from '../../../io/temporary-directory.ts'
 import { DAY_MS } from '../../../support/duration.ts'
 import { fileError, ZkopsError } from '../../../support/errors.ts'
 import { registerTemporaryName } from '../../../support/extracted-archives.ts'
-import type { Progress } from '../../../support/progress.ts'
+import type { TaskContext } from '../../../support/progress.ts'
 import { ensureWatchdog } from '../../../support/watchdog.ts'
 import { BUNDLE_MANIFEST } from '../inputs.ts'
 import { checkLive, type LiveCheck, type LiveTarget } from '../live.ts'
@@ -24,14 +24,12 @@ import { clockOffsets } from './clocks.ts'
 import { canCollect, collectMember, type SurveyedMember, secretsOf, surveyMember } from './member.ts'
 import { bundleWriter } from './writer.ts'
 
-export interface CollectOptions {
+export interface CollectOptions extends TaskContext {
   readonly live: LiveTarget
   /** Defaults to the last 24 hours. */
   readonly sinceMs: number | undefined
   /** The archive to write. */
   readonly save: string | undefined
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 export interface CollectedBundle {

@@ -1,7 +1,7 @@
 import type { TxnForm } from '../../../formats/txnlog/same-txn.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { hex64 } from '../../../support/bigint.ts'
-import type { Finding } from '../../../support/finding.ts'
+import { type Finding, makeFinding } from '../../../support/finding.ts'
 import type { DIFF_FINDINGS } from './findings.ts'
 import type { DifferentTxn, DiffSummary, OneSidedRun } from './ledger.ts'
 import type { Side } from './side.ts'
@@ -44,19 +44,17 @@ const FORMS: Readonly<Record<TxnForm, string>> = {
 function differentFinding({ zxid, path, field, how, a, b }: DifferentTxn, records: number): Finding {
   const digest = field === 'digest'
   const more = records > 1 ? `; ${records} zxids differ in total` : ''
-  return {
-    code: digest ? 'diff.digest-differs' : 'diff.different-txn',
-    severity: 'error',
-    message: digest
-      ? `the same transaction has different digests (${how}): the data trees already differed before it${more}`
-      : `the same zxid has two different transactions (${how})${more}: the histories diverged`,
+  const message = digest
+    ? `the same transaction has different digests (${how}): the data trees already differed before it${more}`
+    : `the same zxid has two different transactions (${how})${more}: the histories diverged`
+  return makeFinding(digest ? 'diff.digest-differs' : 'diff.different-txn', 'error', message, {
     file: a.file,
     offset: a.offset,
     zxid,
-    ...(path === null ? {} : { path }),
+    path: path ?? undefined,
     evidence: { field, records, otherFile: b.file, otherOffset: b.offset },
     remedy: 'Wipe no member until zkops data compare, with the directories of all members, names one to continue with.',
-  }
+  })
 }
 
 function runFinding(run: OneSidedRun, other: Side): Finding {
@@ -100,22 +98,16 @@ function commonGaps(a: Side, b: Side): Finding[] {
     .filter(({ after, before, expectedNormal }) => !expectedNormal && otherGaps.has(`${after} ${before}`))
     .filter(({ after, before }) => [a, b].some((side) => side.syncSnapshot(after, before) === undefined))
     .slice(0, MAX_PER_KIND)
-    .map(({ after, before }) => ({
-      code: 'diff.common-gap',
-      severity: 'warning',
-      message: `neither side has transactions between ${hex64(after)} and ${hex64(before)}`,
-      zxid: after,
-      evidence: { after, before },
-      remedy: 'Compare with a third member or a backup, unless both sides received a snapshot there.',
-    }))
+    .map(({ after, before }) => {
+      const message = `neither side has transactions between ${hex64(after)} and ${hex64(before)}`
+      const remedy = 'Compare with a third member or a backup, unless both sides received a snapshot there.'
+      return makeFinding('diff.common-gap', 'warning', message, { zxid: after, evidence: { after, before }, remedy })
+    })
 }
 
 function noOverlapFinding(a: Side, b: Side): Finding {
   const range = ({ where, firstZxid, lastZxid }: Side) => `${where} ${hex64(firstZxid!)} to ${hex64(lastZxid!)}`
-  return {
-    code: 'diff.nothing-common',
-    severity: 'warning',
-    message: `the two sides have no zxid in common (${range(a)}; ${range(b)}), so nothing was compared`,
-    remedy: 'Compare snapshots, or use older logs from a backup.',
-  }
+  const message = `the two sides have no zxid in common (${range(a)}; ${range(b)}), so nothing was compared`
+  const remedy = 'Compare snapshots, or use older logs from a backup.'
+  return makeFinding('diff.nothing-common', 'warning', message, { remedy })
 }

@@ -10,7 +10,7 @@
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
-import type { Finding } from '../../../support/finding.ts'
+import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { compareLogs } from '../diff/compare.ts'
 import type { SalvagedLog } from './salvaged.ts'
@@ -81,13 +81,8 @@ function overlapRefusal(before: SalvagedLog, one: SalvagedLog): Refusal {
 
 function skippedLogFinding(before: SalvagedLog, one: SalvagedLog): Finding {
   const { file } = one.survey.log
-  return {
-    code: 'log.overlap',
-    severity: 'warning',
-    message: `zxids ${hex64(firstZxidOf(one))} to ${hex64(lastZxidOf(one))} overlap ${before.survey.log.file}: this log is skipped`,
-    file,
-    zxid: firstZxidOf(one),
-    evidence: { other: before.survey.log.file, records: recordsOf(one) },
-    remedy: `None needed. If the other log has lost transactions, try this one: zkops log patch with --from ${file}.`,
-  }
+  const message = `zxids ${hex64(firstZxidOf(one))} to ${hex64(lastZxidOf(one))} overlap ${before.survey.log.file}: this log is skipped`
+  const remedy = `None needed. If the other log has lost transactions, try this one: zkops log patch with --from ${file}.`
+  const evidence = { other: before.survey.log.file, records: recordsOf(one) }
+  return makeFinding('log.overlap', 'warning', message, { file, zxid: firstZxidOf(one), evidence, remedy })
 }

@@ -5,7 +5,7 @@ import { TXN_HEADER_BYTES } from '../../../formats/txnlog/decode.ts'
 import { payloadLimit } from '../../../formats/txnlog/scan.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Loss } from '../../../support/change.ts'
-import type { Finding } from '../../../support/finding.ts'
+import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { readRange } from './peer-records.ts'
 import type { RecordLocation } from './runs.ts'
 import type { RejectedRange, SalvagedLog } from './salvaged.ts'
@@ -65,16 +65,10 @@ export function withTailLoss(known: Loss, open: DamagedTail | undefined): Loss {
 }
 
 export function lostEndFinding({ file, after, from, to }: DamagedTail): Finding {
-  return {
-    code: 'log.lost',
-    severity: 'warning',
-    message: `the transactions after ${hex64(after)} are unknown: the next ${to - from} bytes contain no valid later transaction`,
-    file,
-    offset: from,
-    zxid: after,
-    evidence: { after, before: null, txns: null },
-    remedy: "Copy them from another member's logs, if possible: zkops log patch.",
-  }
+  const message = `the transactions after ${hex64(after)} are unknown: the next ${to - from} bytes contain no valid later transaction`
+  const remedy = "Copy them from another member's logs, if possible: zkops log patch."
+  const evidence = { after, before: null, txns: null }
+  return makeFinding('log.lost', 'warning', message, { file, offset: from, zxid: after, evidence, remedy })
 }
 
 /**

@@ -19,7 +19,7 @@ import { openInput } from '../../../input/open.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Change, makePlan, type Refusal, refusedChange } from '../../../support/change.ts'
-import type { Finding } from '../../../support/finding.ts'
+import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { gapBetween } from './chain.ts'
 import { draftsChange } from './drafts.ts'
 import { findGaps, isLost, type LocatedGap, type LostStart, lossOf, lostStart } from './gaps.ts'
@@ -125,15 +125,8 @@ async function findStartFill(start: LostStart, options: PatchOptions): Promise<P
 }
 
 function damagedFinding(file: string, offset: number, { peer, records, firstZxid, lastZxid }: PeerFill): Finding {
-  return {
-    code: 'log.patched',
-    severity: 'info',
-    message: `the damaged records ${hex64(firstZxid)} to ${hex64(lastZxid)} are copied from ${peer}: the copies match the remaining lengths and checksums`,
-    file,
-    offset,
-    zxid: firstZxid,
-    evidence: { records, peer },
-  }
+  const message = `the damaged records ${hex64(firstZxid)} to ${hex64(lastZxid)} are copied from ${peer}: the copies match the remaining lengths and checksums`
+  return makeFinding('log.patched', 'info', message, { file, offset, zxid: firstZxid, evidence: { records, peer } })
 }
 
 /** The refusal for the first range that no peer could fill. */
@@ -218,13 +211,11 @@ function gapMatcher(peer: string, gap: LocatedGap, left: Buffer, right: Buffer) 
 }
 
 function filledFinding({ after, before, right }: LocatedGap, { peer, records }: PeerMatch & { kind: 'fill' }): Finding {
-  return {
-    code: 'log.patched',
-    severity: 'info',
-    message: `the gap between ${hex64(after)} and ${hex64(before)} is filled with ${records} records from ${peer}, which has the same records on both sides`,
+  const message = `the gap between ${hex64(after)} and ${hex64(before)} is filled with ${records} records from ${peer}, which has the same records on both sides`
+  return makeFinding('log.patched', 'info', message, {
     file: right.file,
     offset: right.record.offset,
     zxid: before,
     evidence: { after, before, records, peer },
-  }
+  })
 }

@@ -5,7 +5,7 @@
 import type { LogFile } from '../../../datadir/data-files.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
-import type { Finding } from '../../../support/finding.ts'
+import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { ascendingChain } from './chain.ts'
 import { type Run, type Survey, surveyFile } from './runs.ts'
 
@@ -55,13 +55,9 @@ export async function salvageWithRaisedLimit<T extends ReadOptions>(
 }
 
 function oversized(bytes: number): Finding {
-  return {
-    code: 'log.length',
-    severity: 'warning',
-    message: `intact records of up to ${bytes} bytes exceed the size limit; they are kept`,
-    evidence: { payloadBytes: bytes },
-    remedy: `To read them, run servers with -Djute.maxbuffer=${bytes} and pass --jute-maxbuffer ${bytes} to zkops.`,
-  }
+  const message = `intact records of up to ${bytes} bytes exceed the size limit; they are kept`
+  const remedy = `To read them, run servers with -Djute.maxbuffer=${bytes} and pass --jute-maxbuffer ${bytes} to zkops.`
+  return makeFinding('log.length', 'warning', message, { evidence: { payloadBytes: bytes }, remedy })
 }
 
 /** Merges adjacent damage and unselected runs. Zeros after the last selected record are padding. */

@@ -21,7 +21,7 @@ import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
 import type { Compression } from '../../../io/decompress.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Check, LOSES_NOTHING, type Loss, type Refusal } from '../../../support/change.ts'
-import type { Finding } from '../../../support/finding.ts'
+import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
 import { isoTime } from '../../../support/time.ts'
 import type { Tree } from '../../../tree/tree.ts'
@@ -170,11 +170,8 @@ function detailOf(
 }
 
 function acceptedFinding({ why }: RestoreRisk): Finding {
-  return {
-    code: 'tree.loss-accepted',
-    severity: 'warning',
-    message: `${why}: the loss was accepted, so the result is not the exact tree at the restore point`,
-  }
+  const message = `${why}: the loss was accepted, so the result is not the exact tree at the restore point`
+  return makeFinding('tree.loss-accepted', 'warning', message)
 }
 
 /** Maps each ACL reference that no file defines to the number of znodes that use it. */

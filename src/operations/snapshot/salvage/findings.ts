@@ -1,7 +1,7 @@
 /* The findings of a salvage: lost data, repairs, and how far the result is verified. */
 import type { SnapshotSurvey } from '../../../formats/snapshot/salvage/survey.ts'
 import { hex64 } from '../../../support/bigint.ts'
-import type { Finding } from '../../../support/finding.ts'
+import { type Finding, makeFinding } from '../../../support/finding.ts'
 import type { Choice } from './choose.ts'
 import type { Intact } from './intact.ts'
 
@@ -45,15 +45,15 @@ const REMEDY =
 
 function decompressionFindings({ compressionDamage, snapshot, compression }: Intact): Finding[] {
   const restNote = compression === 'gzip' ? ', and the rest of the file is unreadable' : ''
-  return compressionDamage.slice(0, MAX_REPORTED).map(({ from, to, why }) => ({
-    code: 'snapshot.packed-lost',
-    severity: 'error',
-    message: `cannot decompress bytes ${from} to ${to} of the file: ${why}${restNote}`,
-    file: snapshot.file,
-    offset: from,
-    evidence: { from, to },
-    remedy: REMEDY,
-  }))
+  return compressionDamage.slice(0, MAX_REPORTED).map(({ from, to, why }) => {
+    const message = `cannot decompress bytes ${from} to ${to} of the file: ${why}${restNote}`
+    return makeFinding('snapshot.packed-lost', 'error', message, {
+      file: snapshot.file,
+      offset: from,
+      evidence: { from, to },
+      remedy: REMEDY,
+    })
+  })
 }
 
 const PARTS = { sessions: 'the session list', acls: 'the ACL table' } as const
@@ -105,48 +105,28 @@ function orphanFindings({ runs, lostParents }: SnapshotSurvey, { filled }: Choic
   if (nodes === 0) return []
   const names = [...lostParents].slice(0, 10)
   const where = filled === null ? '; they are saved in a separate file that zkops snapshot dump can read' : ''
-  return [
-    {
-      code: 'snapshot.lost-parent',
-      severity: filled === null ? 'error' : 'info',
-      message: `${nodes} intact ${nodes === 1 ? 'znode is' : 'znodes are'} under lost znodes: ${names.join(' ')}${where}`,
-      file,
-      ...(names[0] === undefined ? {} : { path: names[0] }),
-      evidence: { nodes, lost: names },
-      remedy: REMEDY,
-    },
-  ]
+  const message = `${nodes} intact ${nodes === 1 ? 'znode is' : 'znodes are'} under lost znodes: ${names.join(' ')}${where}`
+  const evidence = { nodes, lost: names }
+  const severity = filled === null ? 'error' : 'info'
+  return [makeFinding('snapshot.lost-parent', severity, message, { file, path: names[0], evidence, remedy: REMEDY })]
 }
 
 function aclFindings(lostAcls: ReadonlyMap<bigint, number>, file: string): Finding[] {
   if (lostAcls.size === 0) return []
   const nodes = [...lostAcls.values()].reduce((sum, count) => sum + count, 0)
   const refs = [...lostAcls.keys()].slice(0, 10).map(hex64)
-  return [
-    {
-      code: 'snapshot.acl-lost',
-      severity: 'error',
-      message: `${lostAcls.size} ACLs are lost: ${nodes} znodes get an ACL that admits only the superuser`,
-      file,
-      evidence: { lists: refs, nodes },
-      remedy: 'Set their ACLs again as the superuser, or pass an older snapshot and the logs that follow it.',
-    },
-  ]
+  const message = `${lostAcls.size} ACLs are lost: ${nodes} znodes get an ACL that admits only the superuser`
+  const remedy = 'Set their ACLs again as the superuser, or pass an older snapshot and the logs that follow it.'
+  return [makeFinding('snapshot.acl-lost', 'error', message, { file, evidence: { lists: refs, nodes }, remedy })]
 }
 
 function sessionFindings({ front }: SnapshotSurvey, { preview, filled }: Choice, file: string): Finding[] {
   const { unknownSessions } = preview
   if (front.sessions !== 'lost' || filled?.replayed === true || unknownSessions.size === 0) return []
   const nodes = [...unknownSessions.values()].reduce((sum, count) => sum + count, 0)
-  return [
-    {
-      code: 'snapshot.ephemeral-without-session',
-      severity: 'warning',
-      message: `sessions are lost: ${nodes} ephemeral znodes of ${unknownSessions.size} sessions are deleted when a standalone server or a leader starts`,
-      file,
-      evidence: { sessions: [...unknownSessions.keys()].slice(0, 10).map(hex64), nodes },
-    },
-  ]
+  const message = `sessions are lost: ${nodes} ephemeral znodes of ${unknownSessions.size} sessions are deleted when a standalone server or a leader starts`
+  const evidence = { sessions: [...unknownSessions.keys()].slice(0, 10).map(hex64), nodes }
+  return [makeFinding('snapshot.ephemeral-without-session', 'warning', message, { file, evidence })]
 }
 
 function repairFindings({ checksums, survey, snapshot: { file } }: Intact): Finding[] {
@@ -166,14 +146,8 @@ function repairFindings({ checksums, survey, snapshot: { file } }: Intact): Find
 function filledFindings({ filled, notFilled }: Choice): Finding[] {
   if (notFilled !== null) {
     const message = `the older snapshot is not used: ${notFilled}`
-    return [
-      {
-        code: 'snapshot.not-filled',
-        severity: 'warning',
-        message,
-        remedy: 'Check that the logs cover all transactions from the older snapshot to this one.',
-      },
-    ]
+    const remedy = 'Check that the logs cover all transactions from the older snapshot to this one.'
+    return [makeFinding('snapshot.not-filled', 'warning', message, { remedy })]
   }
   if (filled === null) return []
   const { comparison, added, replaced, replayed, older } = filled
@@ -193,13 +167,9 @@ function filledFindings({ filled, notFilled }: Choice): Finding[] {
   ]
   const changed = comparison.changed.values().next().value?.path ?? firstOther
   if (replaced > 0 && changed != null) {
-    findings.push({
-      code: 'snapshot.altered',
-      severity: 'warning',
-      message: `${replaced} znodes appear intact but are corrupted, starting with ${changed}`,
-      path: changed,
-      evidence: { values: comparison.changed.size, others: replayed ? other : 0 },
-    })
+    const message = `${replaced} znodes appear intact but are corrupted, starting with ${changed}`
+    const evidence = { values: comparison.changed.size, others: replayed ? other : 0 }
+    findings.push(makeFinding('snapshot.altered', 'warning', message, { path: changed, evidence }))
   }
   return findings
 }
