@@ -1,7 +1,7 @@
 /* The file that `backup restore` and `snapshot build` leave next to `myid`, so that later backups of the directory start a new timeline. */
 
 import { MARKER_NAME } from '../datadir/resolve/stores.ts'
-import { isCode } from '../support/errors.ts'
+import { unlessError } from '../support/errors.ts'
 import { sha256 } from '../support/sha256.ts'
 import { decodeDocument, encodeDocument } from './format.ts'
 
@@ -27,10 +27,5 @@ export function editMarker(zxid: bigint, edits: readonly string[]): { readonly n
 
 /** A missing or damaged marker is ignored, and the timeline is then identified from the data alone. */
 export function parseMarker(text: string, file: string): RestoreMarker | undefined {
-  try {
-    return decodeDocument<RestoreMarker>(Buffer.from(text), file)
-  } catch (error) {
-    if (isCode(error, 'input.damaged-object')) return undefined
-    throw error
-  }
+  return unlessError('input.damaged-object', () => decodeDocument<RestoreMarker>(Buffer.from(text), file))
 }

@@ -162,6 +162,16 @@ export function attemptUnless<T>(expected: new (...args: never[]) => Error, acti
   }
 }
 
+/** The result of `action`, or undefined if it throws an error of this kind or with this code. */
+export function unlessError<T>(expected: ErrorKind | ErrorCode, action: () => T): T | undefined {
+  try {
+    return action()
+  } catch (error) {
+    if (error instanceof ZkopsError && [error.code, errorKind(error.code)].includes(expected)) return undefined
+    throw error
+  }
+}
+
 /** Runs `action`, and converts its file system errors with `fileError`. */
 export function withFileErrors<T>(file: string, action: () => T): T {
   try {

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path'
 import { type EnsembleName, isSameEnsemble } from '../../ensemble/identity.ts'
 import type { LiveOptions } from '../../ensemble/inventory/target.ts'
 import { appDirectoryError } from '../../support/app-directory.ts'
-import { isKind, systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { isKind, systemErrorCode, unlessError, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
 import { JOURNAL_FINDINGS } from './findings.ts'
@@ -104,19 +104,11 @@ export async function unreadableJournalFindings(name: EnsembleName): Promise<rea
 }
 
 function mayBeUnfinished(file: string, name: EnsembleName): boolean {
-  const lines = textOf(file).trimEnd().split('\n')
+  const text = unlessError('input', () => readBounded(file, LIMITS.journal).toString()) ?? ''
+  const lines = text.trimEnd().split('\n')
   const { zkopsJournal: version, ...head } = parseFields(lines[0]!)
   if (version === undefined && !JOURNAL_NAME.test(basename(file))) return false
   if (version === FORMAT_VERSION && parseFields(lines.at(-1)!).event === 'end') return false
   if (typeof head.ensemble !== 'string' || !Array.isArray(head.members)) return true
   return isSameEnsemble({ ...head, ensemble: head.ensemble, members: head.members }, name)
-}
-
-function textOf(file: string): string {
-  try {
-    return readBounded(file, LIMITS.journal).toString()
-  } catch (error) {
-    if (!isKind(error, 'input')) throw error
-    return ''
-  }
 }

@@ -3,7 +3,7 @@ import { existsSync, readlinkSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
 import { lastEntries, parseProperties } from '../../config/java/properties.ts'
 import { javaTrim } from '../../config/java/values.ts'
-import { attempt, isKind, ZkopsError } from '../../support/errors.ts'
+import { attempt, unlessError, ZkopsError } from '../../support/errors.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
 import { ancestors, hasData, isSamePath, type Store, statOf, storeAt, storesBelow } from './stores.ts'
 
@@ -127,14 +127,7 @@ function configsIn(root: string): readonly ConfiguredPaths[] {
     .map((path) => [resolveInRoot(root, path), join(root, path)].find(existsSync))
     .flatMap((directory) => (directory === undefined ? [] : CONFIG_NAMES.map((name) => join(directory, name))))
     .filter((file) => existsSync(file) && statOf(file)?.isFile())
-    .flatMap((file) => {
-      try {
-        return [configuredPaths(file)]
-      } catch (error) {
-        if (isKind(error, 'input')) return []
-        throw error
-      }
-    })
+    .flatMap((file) => unlessError('input', () => configuredPaths(file)) ?? [])
 }
 
 /** Follows symbolic links as if `root` were the root of the file system. */

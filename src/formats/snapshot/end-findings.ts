@@ -2,7 +2,7 @@
 
 import { ASK_DOCTOR } from '../../support/advice.ts'
 import { hex64 } from '../../support/bigint.ts'
-import { type Finding, makeFinding } from '../../support/finding.ts'
+import { type Finding, type FindingDetails, makeFinding } from '../../support/finding.ts'
 import { decompressHint } from '../compression/other-compressors.ts'
 import { counterOf } from '../zxid.ts'
 import type { ReadProblem, SnapshotEnd } from './scan.ts'
@@ -17,25 +17,16 @@ export interface EndContext {
   readonly broken: string | null
 }
 
+const QUARANTINE =
+  'Quarantine the snapshot with zkops data repair before starting the server, which does not fall back to an older one.'
 const FALLBACK_REMEDY = `Do not start a server on this snapshot. ${ASK_DOCTOR}`
 
 export function snapshotEndFindings(end: SnapshotEnd, context: EndContext): Finding[] {
   const { file, broken } = context
-  const decompressionFindings: Finding[] =
-    broken === null
-      ? []
-      : [
-          {
-            code: 'snapshot.compression',
-            severity: 'error',
-            message: `cannot decompress the entire file: ${broken}`,
-            file,
-            offset: end.bytes,
-            remedy: FALLBACK_REMEDY,
-          },
-        ]
+  const message = `cannot decompress the entire file: ${broken}`
+  const details = { file, offset: end.bytes, remedy: FALLBACK_REMEDY }
   return [
-    ...decompressionFindings,
+    ...(broken === null ? [] : [makeFinding('snapshot.compression', 'error', message, details)]),
     ...(end.problem === null ? [] : [problemFinding(end.problem, end, context)]),
     ...nullAclFindings(end, file),
     ...trailerFindings(end, context),
@@ -57,46 +48,23 @@ const SECTIONS = {
 
 function problemFinding(problem: ReadProblem, end: SnapshotEnd, { file, lastPath }: EndContext): Finding {
   const { kind, section, offset, value } = problem
-  const at = { file, offset, ...(section === 'nodes' && lastPath !== undefined ? { path: lastPath } : {}) }
-  const evidence = { readNodes: end.nodes, bytes: end.bytes }
+  const path = section === 'nodes' ? lastPath : undefined
+  const shared = { file, offset, path, evidence: { readNodes: end.nodes, bytes: end.bytes }, remedy: FALLBACK_REMEDY }
+  const fault = (code: string, message: string, details?: FindingDetails): Finding =>
+    makeFinding(code, 'error', message, { ...shared, ...details })
+  const after = lastPath === undefined ? '' : `, after ${end.nodes} znodes`
   switch (kind) {
     case 'truncated':
-      return {
-        code: 'snapshot.truncated',
-        severity: 'error',
-        message: `the snapshot ends inside ${SECTIONS[section]}${lastPath === undefined ? '' : `, after ${end.nodes} znodes`}`,
-        ...at,
-        evidence,
-        remedy: FALLBACK_REMEDY,
-      }
+      return fault('snapshot.truncated', `the snapshot ends inside ${SECTIONS[section]}${after}`)
     case 'magic':
-      return {
-        code: 'snapshot.magic',
-        severity: 'error',
-        message: 'the file does not begin with a snapshot header (ZKSN)',
-        ...at,
+      return fault('snapshot.magic', 'the file does not begin with a snapshot header (ZKSN)', {
         evidence: { magic: (value! >>> 0).toString(16).padStart(8, '0') },
         remedy: decompressHint(value!) ?? FALLBACK_REMEDY,
-      }
+      })
     case 'length':
-      return {
-        code: 'snapshot.length',
-        severity: 'error',
-        message: `invalid length or count ${value}: the rest of the snapshot is unreadable`,
-        ...at,
-        evidence,
-        remedy: FALLBACK_REMEDY,
-      }
+      return fault('snapshot.length', `invalid length or count ${value}: the rest of the snapshot is unreadable`)
     case 'null-path':
-      return {
-        code: 'snapshot.null-path',
-        severity: 'error',
-        message: 'a znode has a null path: servers refuse to start',
-        ...at,
-        evidence,
-        remedy:
-          'Quarantine the snapshot with zkops data repair before starting the server, which does not fall back to an older one.',
-      }
+      return fault('snapshot.null-path', 'a znode has a null path: servers refuse to start', { remedy: QUARANTINE })
   }
 }
 
@@ -104,9 +72,7 @@ function nullAclFindings({ nullAcl, nullAclText }: SnapshotEnd, file: string): F
   const where = nullAcl ?? nullAclText
   if (where === null) return []
   const message = `ACL ${where.ref} ${nullAcl === null ? 'has a null scheme or id' : 'is null'}: servers refuse to start`
-  const remedy =
-    'Quarantine the snapshot with zkops data repair before starting the server, which does not fall back to an older one.'
-  return [makeFinding('snapshot.acl-null', 'error', message, { file, offset: where.offset, remedy })]
+  return [makeFinding('snapshot.acl-null', 'error', message, { file, offset: where.offset, remedy: QUARANTINE })]
 }
 
 function trailerFindings(end: SnapshotEnd, { file, nameZxid, broken }: EndContext): Finding[] {

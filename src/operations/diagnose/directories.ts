@@ -6,7 +6,7 @@ import { type Layout, resolveLayout } from '../../datadir/resolve/layout.ts'
 import { resolveMyid } from '../../datadir/resolve/server.ts'
 import { canonical, hasData, isSamePath, storeAt } from '../../datadir/resolve/stores.ts'
 import type { Member } from '../../serverlog/members.ts'
-import { isKind } from '../../support/errors.ts'
+import { isKind, unlessError } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -112,13 +112,8 @@ function isLogsOnly(directory: string): boolean {
 }
 
 function dataDirOf(config: string): string | undefined {
-  try {
-    return configuredPaths(config).dataDir
-  } catch (error) {
-    // Lint reports what is wrong with the file.
-    if (isKind(error, 'input')) return undefined
-    throw error
-  }
+  // Lint reports what is wrong with the file.
+  return unlessError('input', () => configuredPaths(config).dataDir)
 }
 
 function configOf(directory: string, configs: readonly string[]): string | undefined {

@@ -33,6 +33,7 @@ import {
 } from '../../support/change.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
 import { applyRoll } from './apply.ts'
 import { checkedPlan, checkRoll, refusedRoll, rootCause } from './check.ts'
@@ -40,7 +41,7 @@ import { defaultWaitMs, envOf } from './env.ts'
 import { rollFinding } from './findings.ts'
 import { pendingSettings } from './pending-settings.ts'
 import { pendingRollout, type Surveys, surveyMembers } from './preflight.ts'
-import type { RollContext, RollEnv, RollKind, RollKindOf, RollOptions, RollStep, RollWork, Unplanned } from './work.ts'
+import type { RollEnv, RollKind, RollKindOf, RollOptions, RollStep, RollWork, Unplanned } from './work.ts'
 
 /** Added for a host that reboots, because the firmware of a physical server alone can take minutes. */
 const BOOT_MARGIN_MS = 600_000
@@ -49,7 +50,7 @@ const BOOT_MARGIN_MS = 600_000
  * Throws the errors of `findTarget`, `server.refused` if no member responds, and `usage` for an unknown member or a
  * missing restart command.
  */
-export async function prepareRoll(options: RollOptions, context: RollContext, kindOf: RollKindOf): Promise<Change> {
+export async function prepareRoll(options: RollOptions, context: TaskContext, kindOf: RollKindOf): Promise<Change> {
   const found = await findTargetToChange(options.live)
   const observer = await observerOf(found, context.signal, options.accept)
   const view = observer.first

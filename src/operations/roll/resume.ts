@@ -28,6 +28,7 @@ import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { type Change, emptyPlan, idleChange, type Refusal, refusedChange } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { applyRoll } from './apply.ts'
 import { checkedPlan, checkRoll, type RollEvidence, type RollJudgement, refusedRoll } from './check.ts'
@@ -38,7 +39,7 @@ import { checkExecutors, planStep, withRollout } from './prepare.ts'
 import { restartKind } from './restart.ts'
 import { resumedTls } from './tls.ts'
 import { resumedUpgrade } from './upgrade.ts'
-import type { KindData, KindName, RollContext, RollJournal, RollKindOf, RollStep, RollWork, Unplanned } from './work.ts'
+import type { KindData, KindName, RollJournal, RollKindOf, RollStep, RollWork, Unplanned } from './work.ts'
 
 export interface ResumeRollOptions extends JournalOptions {
   readonly otherKinds?: OtherKinds
@@ -50,7 +51,7 @@ export interface ResumeRollOptions extends JournalOptions {
 }
 
 /** Throws the errors of `prepareRoll`, and `usage` for a journal that is not from a roll. */
-export async function prepareResume(options: ResumeRollOptions, context: RollContext): Promise<Change> {
+export async function prepareResume(options: ResumeRollOptions, context: TaskContext): Promise<Change> {
   const found = await findTargetToChange(options.live)
   const name = journalName(found.target)
   const { ensemble } = name

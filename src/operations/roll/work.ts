@@ -10,7 +10,6 @@ import type { Baseline } from '../../ensemble/restart/compare.ts'
 import type { Applied, Check, Plan, PlanBase, Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count, NonNegative } from '../../support/json-types.ts'
-import type { Progress } from '../../support/progress.ts'
 import type { Stage } from './tls-stages.ts'
 
 export interface RollOptions {
@@ -31,11 +30,6 @@ export interface RollOptions {
   readonly rollback?: boolean | undefined
   /** The kind to show in the plan if the executor check fails before the `RollKind` can be built. */
   readonly kind?: RollKind['kind']
-}
-
-export interface RollContext {
-  readonly progress: Progress
-  readonly signal: AbortSignal
 }
 
 /** The context from which a kind of roll is built. */

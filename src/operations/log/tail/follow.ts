@@ -17,7 +17,7 @@ import { type LogBatch, openLogs } from '../../../datadir/read/read-logs.ts'
 import { orderCheck } from '../../../datadir/read/zxid-order.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import { openSource } from '../../../io/byte-source.ts'
-import { ignoreCodes, isCode, ZkopsError } from '../../../support/errors.ts'
+import { ignoreCodes, unlessError, ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { type DumpBatch, recordSelector, withDecoder } from '../dump.ts'
 import { createRecordBuffer, lastRecords } from './last-records.ts'
@@ -187,12 +187,7 @@ async function requireFollowable({ location, signal }: TailLogOptions): Promise<
 
 /** Returns undefined if the file no longer exists. */
 function openLive(log: LogFile, options: LiveLogOptions): LiveLog | undefined {
-  try {
-    return new LiveLog(log, options)
-  } catch (error) {
-    if (isCode(error, 'input.missing')) return undefined
-    throw error
-  }
+  return unlessError('input.missing', () => new LiveLog(log, options))
 }
 
 async function readLastRecords(

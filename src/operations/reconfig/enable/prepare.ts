@@ -12,13 +12,14 @@ import { memberActions } from '../../../ensemble/member-actions.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import { noAnswerError } from '../../../ensemble/outage.ts'
 import { configPathOf } from '../../../ensemble/survey/locate.ts'
-import { type Change, emptyPlan, idleChange, type Refusal, refusedChange } from '../../../support/change.ts'
+import { type Change, emptyPlan, idleChange, type Refusal, refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Int } from '../../../support/json-types.ts'
+import type { TaskContext } from '../../../support/progress.ts'
 import type { ConfigDiff } from '../../roll/config-diff.ts'
 import { prepareRoll } from '../../roll/prepare.ts'
-import type { RollContext, RollEnv, RollOptions } from '../../roll/work.ts'
+import type { RollEnv, RollOptions } from '../../roll/work.ts'
 import { reconfigFinding } from '../findings.ts'
 import { type Sessions, sessionsFor } from '../sessions.ts'
 import { type EnablePlan, type Login, planEdits, type Restart } from './edits.ts'
@@ -40,7 +41,7 @@ export interface PreparedEnable {
 /** Throws `usage`, `input.*` or `server.*`. */
 export async function prepareEnable(
   options: EnableOptions,
-  context: RollContext,
+  context: TaskContext,
   prompt: SecretPrompt,
 ): Promise<PreparedEnable> {
   const found = await findTargetToChange(options.live)
@@ -159,11 +160,10 @@ export interface ManualStep {
   readonly lines: readonly string[]
 }
 
-const NO_EXECUTOR: Refusal = {
-  code: 'refused.no-executor',
-  why: 'cannot edit and restart the members: zkops.yaml must list them with "restart", and with "exec" if they are remote or else "config" (see "zkops help add-a-member"). Add those fields, or follow the manual steps',
-  counterexample: null,
-}
+const NO_EXECUTOR = refusal(
+  'no-executor',
+  'cannot edit and restart the members: zkops.yaml must list them with "restart", and with "exec" if they are remote or else "config" (see "zkops help add-a-member"). Add those fields, or follow the manual steps',
+)
 
 /** Lists the manual edits and the restart order, for when zkops cannot edit the files or restart the members. */
 function manualSteps(restarts: readonly Restart[], { servers, flags }: Target): readonly ManualStep[] {
