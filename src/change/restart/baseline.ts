@@ -3,7 +3,15 @@ import { checkClientPorts, type PortAnswer } from '../../ensemble/client-ports/c
 import type { ClientPortKind } from '../../ensemble/client-ports/configured.ts'
 import { nameList } from '../../ensemble/network/model.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
-import { type Baseline, type Comparison, compareData, compareLogin, comparePorts, type DataSample, unknown } from '../../ensemble/restart/compare.ts'
+import {
+  type Baseline,
+  type Comparison,
+  compareData,
+  compareLogin,
+  comparePorts,
+  type DataSample,
+  unknown,
+} from '../../ensemble/restart/compare.ts'
 import { dataSample, keepsPort, readParents } from '../../ensemble/restart/sample.ts'
 import { mustAvoidWrites } from '../../ensemble/stop/write-guard.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'

@@ -15,7 +15,15 @@ import type { PayloadDecoder } from '../read/decode-payloads.ts'
 import type { LogBatch, ReadLogsOptions } from '../read/read-logs.ts'
 import type { AuditInfo, AuditJoin } from './audit.ts'
 import { pathRows } from './path-rows.ts'
-import { emptyResultFinding, type HistoryLogEnd, type HistoryRange, type HistoryWindow, inWindow, omittedFinding, readLogHistory } from './read-history.ts'
+import {
+  emptyResultFinding,
+  type HistoryLogEnd,
+  type HistoryRange,
+  type HistoryWindow,
+  inWindow,
+  omittedFinding,
+  readLogHistory,
+} from './read-history.ts'
 import { type WatchedZnodes, watchZnodes } from './watched-znodes.ts'
 import type { ZnodeEvent } from './znode-events.ts'
 

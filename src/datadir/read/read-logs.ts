@@ -1,14 +1,29 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createKernel } from '../../formats/kernel/create.ts'
 import { CHUNK_BYTES, type Kernel } from '../../formats/kernel/kernel.ts'
-import { type LogEnd, payloadLimit, type RecordBatch, type ScanOptions, type ScanPosition, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
-import { decompressionFinding, endFindings, isCleanTail, mayBeWriteInProgress, type Tail, tailOf } from '../../formats/txnlog/tail.ts'
+import {
+  type LogEnd,
+  payloadLimit,
+  type RecordBatch,
+  type ScanOptions,
+  type ScanPosition,
+  scanLog,
+  zxidAt,
+} from '../../formats/txnlog/scan.ts'
+import {
+  decompressionFinding,
+  endFindings,
+  isCleanTail,
+  mayBeWriteInProgress,
+  type Tail,
+  tailOf,
+} from '../../formats/txnlog/tail.ts'
 import { type ByteSource, openAt, openSource } from '../../io/byte-source.ts'
 import { deferredFiles } from '../../io/deferred-files.ts'
 import { isOpenElsewhere, isRecentlyModified } from '../../io/open-files.ts'
 import type { Finding } from '../../support/finding.ts'
-import { type FoundLogs, findLogs, type LogFile } from '../data-files.ts'
 import type { TaskContext } from '../../support/progress.ts'
+import { type FoundLogs, findLogs, type LogFile } from '../data-files.ts'
 import { decompressedBytes, startReading } from './decompressed.ts'
 
 /** The options of every command that reads logs or snapshots. */
