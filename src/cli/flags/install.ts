@@ -1,8 +1,8 @@
 /* The flags with which a command puts its result on the hosts. */
 
-import { Flags } from '@oclif/core'
-import type { InstallOptions } from '../../operations/install/hosts.ts'
+import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
+import type { Progress } from '../../support/progress.ts'
 import { duration, type FlagValues } from './common.ts'
 import type { MemberFlags } from './input.ts'
 
@@ -25,7 +25,7 @@ export const missingFlag = (flag: string): ZkopsError =>
 /** Undefined without --install. */
 export function installOptions(
   { install, wait, inventory, ensemble }: FlagValues<typeof INSTALL> & Pick<MemberFlags, 'inventory' | 'ensemble'>,
-  context: Pick<InstallOptions, 'signal' | 'progress'>,
-): InstallOptions | undefined {
+  context: { readonly signal: AbortSignal; readonly progress: Progress },
+) {
   return install ? { live: { inventory, ensemble }, waitMs: wait, ...context } : undefined
 }

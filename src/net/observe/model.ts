@@ -226,3 +226,10 @@ export function isReplaced({ address, answer, failures }: ObservedMember): boole
 export function idOf({ address, answer }: ObservedMember): number | null {
   return address.id ?? answer?.id ?? null
 }
+
+/** True in the broadcast phase. If the release does not report the phase, true while the member is serving. */
+export function isSynced({ answer }: ObservedMember): boolean {
+  if (answer === null) return false
+  if (answer.zabState !== null) return answer.zabState.toLowerCase() === 'broadcast'
+  return ['leading', 'following', 'observing'].includes(answer.state)
+}

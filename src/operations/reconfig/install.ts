@@ -110,14 +110,16 @@ export async function prepareJoining(
     ({ key }) => !key.startsWith('server.') || !isLost(Number(key.slice('server.'.length))),
   )
   const release = releaseFor(running.zookeeper ?? undefined)
+  const adminPort = Number(base.settings.get('admin.serverPort')?.value)
   // Each lists only the members and itself, so that the joiners cannot form a quorum of their own.
   const joiners = [...lines].map(([id, line]) => {
     const listed = listing.serverAt(id, line.addresses[0]!.host)
+    const sharesHost = target.servers.some((one) => one.id !== id && one.host === listed.host && !isLost(one.id))
     const paths = {
       confDir: dirname(listed.config ?? base.file),
       dataDir: undefined,
       logDir: undefined,
-      adminPort: listed.ports.admin ?? undefined,
+      adminPort: listed.ports.admin ?? (sharesHost && adminPort > 0 ? adminPort + id : undefined),
     }
     const context = { source: { ...source, members: [base] }, release, present, live: running.settings, listing }
     return generateJoiners([{ id: BigInt(id), line, value: canonicalServer(line) }], { ...paths, output: '' }, context)

@@ -50,13 +50,6 @@ export function differencesOf(own: Membership, committed: Membership): readonly 
   return entries.length === 0 && own.version === committed.version ? null : entries
 }
 
-/** True in the broadcast phase. If the release does not report the phase, true while the member is serving. */
-export function isSynced({ answer }: ObservedMember): boolean {
-  if (answer === null) return false
-  if (answer.zabState !== null) return answer.zabState.toLowerCase() === 'broadcast'
-  return ['leading', 'following', 'observing'].includes(answer.state)
-}
-
 export interface Proposal {
   readonly member: number | null
   readonly file: string

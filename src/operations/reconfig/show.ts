@@ -15,21 +15,13 @@ import { type LiveOptions, observeFound } from '../../ensemble/observe-target.ts
 import { CUT_OFF, isCutOff, isUnreached, noQuorumHint } from '../../ensemble/outage.ts'
 import { isFormerMember, memberKey, memberName, type Overview } from '../../ensemble/overview.ts'
 import type { Membership } from '../../net/observe/membership.ts'
-import { idOf, type MemberState, type ObservedMember, platformOf, stateOf } from '../../net/observe/model.ts'
+import { idOf, isSynced, type MemberState, type ObservedMember, platformOf, stateOf } from '../../net/observe/model.ts'
 import { listGroups } from '../../net/observe/server-lists.ts'
 import { hex64, maxOf } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count, Int } from '../../support/json-types.ts'
 import { reconfigFinding } from './findings.ts'
-import {
-  configOf,
-  differencesOf,
-  isSynced,
-  type MemberConfig,
-  newestOf,
-  type Proposal,
-  proposalsOf,
-} from './member-configs.ts'
+import { configOf, differencesOf, type MemberConfig, newestOf, type Proposal, proposalsOf } from './member-configs.ts'
 
 export interface ServerRow {
   readonly id: Int

@@ -7,7 +7,14 @@ import { CUT_OFF, CUT_OFF_HINT, isCutOff } from '../../ensemble/outage.ts'
 import { type Overview, overviewOf } from '../../ensemble/overview.ts'
 import { epochOf } from '../../formats/zxid.ts'
 import { observeEnsemble } from '../../net/observe/ensemble.ts'
-import { idOf, isReplaced, type MemberAddress, type ObservedMember, stateOf } from '../../net/observe/model.ts'
+import {
+  idOf,
+  isReplaced,
+  isSynced,
+  type MemberAddress,
+  type ObservedMember,
+  stateOf,
+} from '../../net/observe/model.ts'
 import { votersOf } from '../../quorum/quorum.ts'
 import { hex64, maxOf, minOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
@@ -16,7 +23,7 @@ import { isCode, ZkopsError } from '../../support/errors.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { canaryParent, createCanary } from '../health/canary/parent.ts'
 import { storedCheck } from './host-checks.ts'
-import { configOf, isSynced, type MemberConfig } from './member-configs.ts'
+import { configOf, type MemberConfig } from './member-configs.ts'
 import type { CommittedConfig } from './observe.ts'
 import type { Sessions } from './sessions.ts'
 

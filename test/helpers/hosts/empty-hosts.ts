@@ -7,7 +7,7 @@ import type { Network } from './network.ts'
 import { installDebianPackage, installZooKeeper } from './server.ts'
 
 export const LAYOUTS = {
-  "Apache's archive": (host) => installZooKeeper(host, '3.9'),
+  "Apache's archive": (host: Host) => installZooKeeper(host, '3.9'),
   "Debian's package": installDebianPackage,
 }
 
@@ -38,7 +38,9 @@ export function operatorShell(operator: Host) {
     /** Runs the undo command in `output` as printed. */
     undo: (output: string, flags = '') => type(`${/^undo with: (.*)$/m.exec(output)![1]} ${flags}`),
     servers: async () =>
-      parse(await type('cat zkops.yaml')).ensembles.prod.servers.map(({ id, host }) => `${id}=${host}`),
+      parse(await type('cat zkops.yaml')).ensembles.prod.servers.map(
+        ({ id, host }: Record<string, string>) => `${id}=${host}`,
+      ),
     /** Kills zkops after the first remote command that matches `text`. All commands are recorded in ssh.log. */
     async killedAfter(args: string, text: string): Promise<void> {
       const ssh = `#!/bin/bash

@@ -24,7 +24,7 @@ export function choose({ proposals, serverPaths }: Examination, options: RepairO
   }
   if (remedy === 'data.set-aside' || remedy === 'data.resync-others') {
     if (options.remote === undefined) throw new ZkopsError('usage', `--remedy ${remedy} requires --member`)
-    return repairProposal({ serverPaths, given: options }, remedy, { kind: 'resync' }, NOTHING, 'the tree is exported')
+    return repairProposal({ given: options }, remedy, { kind: 'resync' }, NOTHING, 'the tree is exported')
   }
   if (remedy !== undefined) {
     // A remedy that was already applied is no longer proposed, and leaves nothing to do.
