@@ -40,6 +40,11 @@ export async function onEach<T, R>(items: readonly T[], work: (item: T) => Promi
   return Promise.all(results)
 }
 
+/** Install scripts do not run together, because those on one host create the same user. */
+export async function inTurn<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
+  for (const item of items) await work(item)
+}
+
 /** Throws as `runOnHost`. */
 export function runSwap(
   site: Site,

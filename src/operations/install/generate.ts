@@ -10,7 +10,7 @@ import {
   updatedInventory,
 } from '../../change/install/inventory.ts'
 import { CONTINUED, type Job, jobChange, phase, unfinishedJob } from '../../change/install/job.ts'
-import { onEach, sitesName } from '../../change/install/site.ts'
+import { inTurn, onEach, sitesName } from '../../change/install/site.ts'
 import { call } from '../../change/member/host.ts'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import type { Target } from '../../config/inventory/target.ts'
@@ -101,7 +101,7 @@ export async function planInstalled(options: GenerateOptions, install: InstallOp
   const paths = await checkPaths(servers, work)
 
   const files = change.plan.steps.length
-  const installAll = () => onEach(servers, (server) => installEmpty(server, work, FIRST_VOTE))
+  const installAll = () => inTurn(servers, (server) => installEmpty(server, work, FIRST_VOTE))
   const stops = servers.map(({ executor, service, needs: { unit } }) =>
     unit === null
       ? service!.stop.text

@@ -15,7 +15,16 @@ import {
 } from '../../change/install/inventory.ts'
 import { CONTINUED, type Job, type JobData, jobChange, phase, unfinishedJob } from '../../change/install/job.ts'
 import type { ServerWork } from '../../change/install/servers.ts'
-import { holdsOnAll, onEach, runInstaller, STAGE, siteName, sitesName, stageFiles } from '../../change/install/site.ts'
+import {
+  holdsOnAll,
+  inTurn,
+  onEach,
+  runInstaller,
+  STAGE,
+  siteName,
+  sitesName,
+  stageFiles,
+} from '../../change/install/site.ts'
 import { call, runOnHost } from '../../change/member/host.ts'
 import type { Target } from '../../config/inventory/target.ts'
 import { epochTextFiles } from '../../datadir/write/member-texts.ts'
@@ -236,7 +245,7 @@ async function deploymentOf(
         'install',
         sitesName(sites),
         `runs install.sh: ${[...directories].join(', ')}; the old files go into ${UNDO_DIRECTORY}`,
-        () => onEach(sites, install),
+        () => inTurn(sites, install),
       ),
       ...inventoryPhases(target, data.update, 'list only the new members'),
       startPhase(sites, work, mayRun),
