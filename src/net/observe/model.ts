@@ -168,6 +168,8 @@ export interface ObservedMember {
   readonly address: MemberAddress
   readonly answer: MemberResponse | null
   readonly failures: readonly SourceFailure[]
+  /** The planned change installs another server in its place. */
+  readonly hasSuccessor?: boolean
   /** Why an unresponsive member is not considered down. Only reports infer this; safety checks never use it. */
   readonly unreachable?: 'network' | 'tls' | 'cut-off'
 }
@@ -214,11 +216,11 @@ export const sessionTimeoutOf = ({ failures }: ObservedMember): SourceFailure | 
 const hasWrongServerFailure = (failures: readonly SourceFailure[]): boolean =>
   failures.some(({ source, code }) => source !== 'admin' && code === 'server.other')
 
-/** Whether another server responds at the member's address. */
-export function isReplaced({ address, answer, failures }: ObservedMember): boolean {
+/** Whether another server responds at the member's address, or is about to. */
+export function isReplaced({ address, answer, failures, hasSuccessor = false }: ObservedMember): boolean {
   const reportedId = answer?.id ?? null
   return answer === null
-    ? hasWrongServerFailure(failures)
+    ? hasSuccessor || hasWrongServerFailure(failures)
     : reportedId !== null && address.id !== null && reportedId !== address.id
 }
 

@@ -40,7 +40,7 @@ import type { Acceptable } from './refusals.ts'
 import { namesUnlisted, type Request, resolveRequest } from './requested.ts'
 import { savePlan } from './save-plan.ts'
 import { sessionsFor } from './sessions.ts'
-import { stopsOf, withStops } from './stop-removed.ts'
+import { stopsOf, withStops, withSuccessors } from './stop-removed.ts'
 import { type DesiredChange, movedEntries, newLines, pathsOf } from './wanted.ts'
 
 export interface ReconfigOptions {
@@ -218,7 +218,7 @@ export async function planAndCheck(
     firstRefusalIn(checks)
   const findings = [...checks.flatMap(warningOf), ...seen.findings, ...(installing?.findings ?? [])]
   const removed = seen.overview.members.filter((member) => leaving.has(idOf(member)!))
-  return { plan, prechecks: checks, refused, findings, leaving: removed }
+  return { plan, prechecks: checks, refused, findings, leaving: withSuccessors(removed, installing) }
 }
 
 /** Refusals that waiting does not resolve. They take priority, so that a wrong joiner is not reported as lagging. */

@@ -29,7 +29,7 @@ import { observeJoiners } from './locate.ts'
 import type { EnsembleObservation } from './observe.ts'
 import type { ReconfigJournal } from './plan.ts'
 import type { Acceptable } from './refusals.ts'
-import { stopsOf, withStops } from './stop-removed.ts'
+import { stopsOf, withStops, withSuccessors } from './stop-removed.ts'
 
 export interface ResumeOptions extends JournalOptions {
   readonly accept: readonly Acceptable[]
@@ -65,14 +65,14 @@ export async function prepareResume(options: ResumeOptions, context: LiveContext
   }
   const { accept: saved, stop = false, install: earlier } = journal.data
   const accept = [...new Set([...options.accept, ...saved])]
-  const leaving = await leavingOf(memberships, seen, context.signal)
-  const stops = stop ? await stopsOf(leaving, seen, context.signal) : []
-  const resumed = { journal, done }
-  const base = { committed, seen, accept, leaving, stops, resumed, signal: context.signal }
   const remaining = memberships.slice(Math.min(done + 1, memberships.length - 1))
   const wanted = { kind: 'resume', memberships: remaining.map(entriesOf) } as const
   const install = earlier && { waitMs: options.waitMs ?? earlier.waitMs, progress: options.progress ?? noProgress }
   const joining = await joiningOf(seen, wanted, { ...options, accept, install }, context.signal, earlier)
+  const leaving = withSuccessors(await leavingOf(memberships, seen, context.signal), joining)
+  const stops = stop ? await stopsOf(leaving, seen, context.signal) : []
+  const resumed = { journal, done }
+  const base = { committed, seen, accept, leaving, stops, resumed, signal: context.signal }
   if (done === memberships.length - 1) {
     const plan = withStops(resumePlan(KIND, origin, [], undo), stops)
     return unsavableReconfig(changeOf(withJoining({ ...base, plan, requests: [] }, joining), null, findings))

@@ -22,6 +22,7 @@ import {
 import { clock } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { warn } from '../../support/warn.ts'
+import type { Joining } from './install.ts'
 import type { EnsembleObservation } from './observe.ts'
 import { safeToStop } from './verify.ts'
 
@@ -34,6 +35,16 @@ export interface Stop {
 const COMMAND_MS = 90_000
 const STOP_TIMEOUT_MS = 30_000
 const POLL_MS = 200
+
+/** The commands of a dead member would stop the joiner that is installed on its host. */
+export function withSuccessors(
+  leaving: readonly ObservedMember[],
+  joining: Joining | undefined,
+): readonly ObservedMember[] {
+  const hostOf = (id: number | null) => joining?.seen.target.servers.find((server) => server.id === id)?.host
+  const hosts = joining?.pending.map(hostOf) ?? []
+  return leaving.map((one) => (hosts.includes(hostOf(one.address.id)) ? { ...one, hasSuccessor: true } : one))
+}
 
 /**
  * Skips a server whose address its replacement now uses. Throws `usage` if a server has no stop command, and

@@ -31,7 +31,9 @@ describeInFull('members that share a host', () => {
     const prod = { exec: 'ssh {host} sudo -n sh -c {command}', servers }
     await operator.write('zkops.yaml', JSON.stringify({ ensembles: { prod } }), 'admin')
     await type('umask 077; echo secret >password')
-    await type('zkops config generate --profile dev --inventory zkops.yaml --password-file password --install --execute')
+    await type(
+      'zkops config generate --profile dev --inventory zkops.yaml --password-file password --install --execute',
+    )
     await type("zkops reconfig add 'server.4=zk1:2884:3884;2184' --install --execute")
     expect(await zk1.must('systemctl is-enabled zookeeper-4; pgrep -c java')).toBe('enabled\n4\n')
   })
@@ -83,7 +85,8 @@ describeInFull('an adopted ensemble', () => {
     await network.destroy(hosts[1])
     await installClientStores(await emptyHost(network, 3), authority)
     await operator.must('ip neigh flush all')
-    await type('zkops reconfig replace 3 --with server.4=zk3 --install --execute')
+    await type('zkops reconfig replace 3 --with server.4=zk3 --install --stop --execute')
+    expect(await type('zkops reconfig show')).toContain('3 of 3 members agree')
     expect(await servers()).toEqual(['1=zk1', '2=zk2', '4=zk3'])
     await type(RESTORE)
     expect(await value()).toBe('good')
