@@ -63,7 +63,8 @@ test.each([
     [fault('diagnose.leader-epoch-behind', 3, { source: 'log' })],
     ['3 --remedy data.resync'],
   ],
-  ['foreign data', [LEADER, FOLLOWER, DOWN], [fault('data.epoch-behind', 3, { source: 'log' })], ['3']],
+  ['foreign data', [LEADER, FOLLOWER, { ...DOWN, dataEpoch: 9 }], undefined, ['3 --remedy data.set-aside', '3']],
+  ['a low epoch file', [LEADER, FOLLOWER, DOWN], [fault('data.epoch-behind', 3, { source: 'log' })], ['3']],
   [
     'a diverged member',
     [LEADER, FOLLOWER, FOLLOWER],

@@ -53,10 +53,12 @@ export function openBundles(directories: readonly string[]): BundleEvidence {
 
 function hostFacts(bundle: Bundle, member: CollectedMember): HostFacts {
   const listing = member.directories?.every(({ status }) => status === 'present') ? listingOf(bundle, member) : ''
+  const epochs: readonly string[] = listing.match(/(?<=\b(?:log|snapshot)\.)[\da-f]+(?=[\da-f]{8}\b)/g) ?? []
   return {
     ...member,
     container: member.logs.flatMap(({ source }) => /^[\w-]+(?= logs\b)/.exec(source) ?? [])[0],
     epoch: Number.parseInt(contentOf(bundle, member, 'currentEpoch') ?? '', 10),
+    dataEpoch: epochs.reduce((highest, hex) => Math.max(highest, Number.parseInt(hex, 16)), 0),
     hasData: listing === '' ? undefined : /\b(?:log|snapshot)\.[1-9a-f]/.test(listing),
   }
 }

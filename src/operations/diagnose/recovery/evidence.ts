@@ -9,6 +9,8 @@ export interface HostFacts extends Pick<CollectedMember, 'id' | 'access'> {
   readonly container: string | undefined
   /** The content of currentEpoch, or NaN. */
   readonly epoch: number
+  /** The highest epoch in the name of a snapshot or log. */
+  readonly dataEpoch: number
   /** Whether any file has transactions. */
   readonly hasData: boolean | undefined
 }

@@ -15,6 +15,8 @@ import { ensembleStep, memberStep, readingStep, reasonOf, remedyStep, type Step 
 const OBSTACLE =
   /^config\.(?!server-lists)|^data\.(?:config|disk-full|heap|missing|not-writable|other-id|owner-|read-only|unlistable|unreadable)|^diagnose\.(?:bind-|client-port|duplicate-id|host-dark|loopback|open-files|out-of-memory|port-in-use|start-failed|thread-limit)|^health\.(?:client-port|next-start)/
 const ACCESS = /^data\.(?:not-writable|unreadable|missing)/
+/** These explain why a running member does not respond. */
+const LOAD = /fsync|jvm-pause|connection-limit/
 const NETWORK = /^diagnose\.(?:isolated|election-loop|peer-un|sync-timeout|tls|sasl|server-lists)/
 const BROKEN_PROCESS = /^diagnose\.fatal-error|^health\.unrecoverable-errors/
 const OTHER_HISTORY = /^health\.(?:two-leaders|standalone|znodes-differ|digest-mismatches)|leader-epoch-behind/
@@ -42,11 +44,11 @@ function stepsFor(faults: readonly DiagnosisFinding[], evidence: Evidence): read
   const unsaved = members.filter((member) => member.faults.some(forbidsStop))
   const save = (member: MemberFacts): Step =>
     memberStep('save', member, `${member.name} has data only in memory, so do not stop it`, evidence)
-  const outsiders = members.filter(hasServedOutside)
-  const setAside = outsiders.map((member) =>
-    memberStep('set aside', member, `${member.name} may have accepted writes outside the quorum`, evidence),
-  )
   const leader = members.find(({ state, outsider }) => state === 'leading' && !outsider)
+  const outsiders = members.filter((member) => hasOtherHistory(member, leader))
+  const setAside = outsiders.map((member) =>
+    memberStep('set aside', member, `${member.name} may have writes from outside the quorum`, evidence),
+  )
   const obstacles = [...members.flatMap(obstaclesOf), ...networkSteps(members, faults, evidence)]
   // A snapshot needs a serving member, and disks that can take it.
   const canSave = ({ condition }: MemberFacts): boolean =>
@@ -70,13 +72,12 @@ function stepsFor(faults: readonly DiagnosisFinding[], evidence: Evidence): read
 
 const isError = ({ severity }: Pick<DiagnosisFinding, 'severity'>): boolean => severity === 'error'
 
-function hasServedOutside(
-  { outsider, condition, hasData, listsNoPeer, logged }: MemberFacts,
-  _: number,
-  all: readonly MemberFacts[],
-): boolean {
-  const wasAlone = listsNoPeer || (logged?.role === 'standalone' && all.some(({ state }) => state === 'leading'))
-  return outsider ?? (condition === 'down' && hasData === true && wasAlone)
+/** Data of an epoch that neither the member nor the leader has reached comes from another ensemble. */
+function hasOtherHistory(member: MemberFacts, leader: MemberFacts | undefined): boolean {
+  const { outsider, condition, hasData, listsNoPeer, logged, epoch = NaN, dataEpoch = 0 } = member
+  const wasAlone = listsNoPeer || (logged?.role === 'standalone' && leader !== undefined)
+  const isForeign = dataEpoch > Math.max(epoch, leader?.epoch ?? NaN)
+  return outsider ?? (condition === 'down' && hasData === true && (wasAlone || isForeign))
 }
 
 /** The preflight reports files that the server's user cannot read under the same name as damaged ones. */
@@ -104,6 +105,7 @@ function obstaclesOf(member: MemberFacts): readonly Step[] {
   const needsPerson = condition === 'suspended' || (container === 'kubectl' && !damageOf(member))
   const found = faults.filter((one) => {
     if (one.code === 'diagnose.not-running') return needsPerson
+    if (LOAD.test(one.consequenceOf ?? '')) return false
     return OBSTACLE.test(one.code) && !forbidsStop(one) && !isDamage(one, member)
   })
   const current = found.find(({ source, consequenceOf }) => source !== 'log' && !consequenceOf)
@@ -124,7 +126,7 @@ function networkSteps(
     (one) => /cut-off|no-leader/.test(one.condition) && !repairOf(one, evidence) && obstaclesOf(one).length === 0,
   )
   const hasLeader = members.some(({ state, outsider }) => state === 'leading' && !outsider)
-  if (waiting.length <= (hasLeader ? 0 : members.length / 2)) return []
+  if (LOAD.test(faults[0]!.code) || waiting.length <= (hasLeader ? 0 : members.length / 2)) return []
   const cause = faults.find(({ code, consequenceOf }) => NETWORK.test(code) && !consequenceOf)
   const why = `the evidence does not decide which path ${waiting[0]!.name} lacks`
   return [...(cause === undefined ? [] : [remedyStep(cause)]), ensembleStep('health network', why, evidence)]
