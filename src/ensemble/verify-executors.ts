@@ -1,15 +1,56 @@
 /* Decides whether the commands of a change will reach the members that they are meant for (docs/roll.md). */
 
+import { hostname } from 'node:os'
 import { podOfHost } from '../config/inventory/pod.ts'
-import { type CommandValues, memberCommand, throughExec } from '../net/remote/command.ts'
+import { type CommandValues, type Executor, memberCommand, throughExec } from '../net/remote/command.ts'
 import { podCommandOf } from '../net/remote/kubectl.ts'
 import type { Refusal } from '../support/change.ts'
-import type { CodeName } from '../support/errors.ts'
+import { type CodeName, isCode } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
 import { executorFinding } from './executor-findings.ts'
-import { type Probe, probeExecutor } from './executor-probe.ts'
 import type { ActionMember, MemberActions } from './member-actions.ts'
+import { configuredDirectories, isLocalHost, memberHost, readMyId } from './member-host.ts'
 import { nameList } from './network/model.ts'
+import { surveyHost } from './survey/survey.ts'
+
+interface Probe {
+  /** `verified` by myid, `inferred` from the host name, or why the member could not be identified. */
+  readonly state: 'verified' | 'inferred' | 'unknown' | 'unreachable' | 'broken' | 'wrong'
+  readonly detail: string
+}
+
+/** Finds out, without changing anything, whether an `exec` works and which member it reaches. */
+export async function probeExecutor(exec: string, values: CommandValues, signal: AbortSignal): Promise<Probe> {
+  try {
+    return await identify({ ...values, exec }, signal)
+  } catch (error) {
+    if (isCode(error, 'stopped.command')) return { state: 'unreachable', detail: error.message }
+    if (isCode(error, 'refused.executor')) return { state: 'broken', detail: `${error.message}. ${error.hint}` }
+    throw error
+  }
+}
+
+async function identify(executor: Executor, signal: AbortSignal): Promise<Probe> {
+  const { id, host: address, config, dataDir, exec } = executor
+  const host = memberHost(exec, executor, signal)
+  const configured = await configuredDirectories(host, config)
+  const directories = [...new Set([dataDir, configured.dataDir])].filter((one) => one !== null)
+  if (directories.length === 0 && config !== null) {
+    // A relative dataDir is resolved against the server's working directory, which the survey determines.
+    const { survey, failure } = await surveyHost(executor, { signal })
+    if (failure !== undefined) return { state: 'unknown', detail: failure.message }
+    if (survey?.dataDir !== undefined) directories.push(survey.dataDir.path)
+  }
+  const ids = await Promise.all(directories.map((directory) => readMyId(host, directory)))
+  const other = ids.findIndex((found) => found !== undefined && found !== id)
+  if (other >= 0) return { state: 'wrong', detail: `server ${ids[other]}, according to ${directories[other]}/myid` }
+  if (ids.includes(id)) return { state: 'verified', detail: 'myid matches' }
+  const name = (await host.run('uname -n')).stdout.toString().trim()
+  const label = (text: string) => text.split('.')[0]!.toLowerCase()
+  const matches = label(name) === label(address) || (name === hostname() && isLocalHost(address))
+  const detail = directories.length === 0 ? 'its dataDir is unknown' : `cannot read ${directories[0]}/myid`
+  return { state: matches ? 'inferred' : 'unknown', detail }
+}
 
 export interface ExecutorOptions {
   readonly actions: MemberActions

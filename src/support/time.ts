@@ -1,4 +1,4 @@
-/* Parses times that users type, or paste from server logs, zkCli and other tools. */
+/* Parses times that users type, or paste from server logs, zkCli and other tools, and their time zones. */
 import { DAY_MS, durationMs } from './duration.ts'
 import { attempt, ZkopsError } from './errors.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
+import { compareRunning } from '../../src/config/compare.ts'
 import { loadMember } from '../../src/config/files/load.ts'
 import { releaseOf } from '../../src/config/release.ts'
-import { compareRunning } from '../../src/config/running.ts'
 
 test.each([
   ['data/zookeeper', '/pulsar/data/zookeeper', '/pulsar', true],

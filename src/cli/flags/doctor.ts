@@ -1,9 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
-import type { FlagValues } from './common.ts'
-import { configFlag, directoryFlag } from './common.ts'
-import { SERVER_USER, zookeeperRelease } from './config.ts'
+import { configFlag, directoryFlag, type FlagValues, SERVER_USER, zookeeperRelease } from './common.ts'
 
 export const DOCTOR_INPUT_ARG = Args.string({
   description: 'volume, data directory, version-2 directory or zoo.cfg (default: the dataDir of --config)',

@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { directoryFlag, duration, fileFlag, juteMaxbuffer, size } from './common.ts'
-import { INVENTORY_MEMBERS } from './config.ts'
+import { directoryFlag, duration, fileFlag, INVENTORY_MEMBERS, juteMaxbuffer, size } from './common.ts'
 
 /** Directories on the members' hosts. */
 export const MEMBER_DIRECTORIES = {

@@ -1,8 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { COMMA_SEPARATED } from './common.ts'
-import { SERVER_USER } from './config.ts'
+import { COMMA_SEPARATED, SERVER_USER } from './common.ts'
 import { type MemberFlags, membersOf } from './input.ts'
 
 /** From the most severe to the least. `warning` is the severity of high and medium, so it equals medium. */

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
-import { zookeeperRelease } from '../../cli/flags/config.ts'
+import { zookeeperRelease } from '../../cli/flags/common.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
 import { type ExplainResult, explainConfig } from '../../operations/config/explain.ts'
 import { explainText } from '../../render/config/explain.ts'

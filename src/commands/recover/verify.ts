@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { zookeeperRelease } from '../../cli/flags/config.ts'
+import { zookeeperRelease } from '../../cli/flags/common.ts'
 import { LIVE, liveContext, liveOptions, runningOptions } from '../../cli/flags/live.ts'
 import { checkFiles, type VerifyRecovery } from '../../operations/recover/check-files.ts'
 import { verifiedText } from '../../render/recover/recover.ts'

@@ -1,5 +1,5 @@
 import { example } from '../../cli/base-command.ts'
-import { zookeeperRelease } from '../../cli/flags/config.ts'
+import { zookeeperRelease } from '../../cli/flags/common.ts'
 import { ROLL, ROLLBACK, rollOptions } from '../../cli/flags/roll.ts'
 import { OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { prepareRoll } from '../../operations/roll/prepare.ts'

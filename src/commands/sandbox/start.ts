@@ -1,5 +1,5 @@
 import { example } from '../../cli/base-command.ts'
-import { zookeeperRelease } from '../../cli/flags/config.ts'
+import { zookeeperRelease } from '../../cli/flags/common.ts'
 import { ServerCommand } from '../../cli/server-command.ts'
 import { type SandboxStatus, sandboxAct } from '../../operations/sandbox/sandbox.ts'
 

@@ -1,4 +1,4 @@
-/* Finds directories that may be a dataDir or a dataLogDir. Only file names are read. */
+/* Finds directories that may be a dataDir or a dataLogDir. No snapshot or log is opened. */
 
 import { type Dirent, existsSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'

@@ -1,5 +1,5 @@
 /*
- * Selects the protobuf message of a value by its path. Root paths are configurable, so only the suffix is matched.
+ * The protobuf messages of values, selected by path. Root paths are configurable, so only the suffix is matched.
  */
 
 import { decodeActiveNodeInfo, decodeActiveRmInfo, decodeEpoch, decodeStoreVersion } from './hadoop.ts'

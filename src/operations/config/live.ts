@@ -1,10 +1,9 @@
 /* --live: compares configuration files with the settings of the running members. */
 
-import type { Difference } from '../../config/compare.ts'
+import { compareRunning, type Difference } from '../../config/compare.ts'
 import { baseOfConfig } from '../../config/inventory/from-config.ts'
 import { type Member, memberId } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
-import { compareRunning } from '../../config/running.ts'
 import type { LiveOptions } from '../../ensemble/inventory/target.ts'
 import { type RunningConfig, type RunningMember, runningConfig } from '../../ensemble/running-config.ts'
 import { isKind, ZkopsError } from '../../support/errors.ts'

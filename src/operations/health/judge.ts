@@ -8,12 +8,14 @@ import {
   type Growth,
   type HealthState,
   nextTrend,
+  type StoredEvent,
   type StoredIdentity,
   type StoredSample,
 } from '../../ensemble/state/state.ts'
 import { counterOf, epochOf } from '../../formats/zxid.ts'
 import { addressKey, idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { hex64, maxOf } from '../../support/bigint.ts'
+import { DAY_MS } from '../../support/duration.ts'
 import { bySeverity, type Finding, hasError } from '../../support/finding.ts'
 import type { Gap } from './gaps.ts'
 import { applicableRules, forKeeper } from './keeper.ts'
@@ -21,6 +23,71 @@ import type { LimitsOf } from './limits.ts'
 import type { Issue, Rule } from './rule.ts'
 import { RULES } from './rules/index.ts'
 import { breachKey, type HealthView } from './view.ts'
+
+/*
+ * An event, such as a restart, is the difference between two runs, so only one run finds it. That suits cron, which
+ * mails every run. Nagios and Prometheus notify only of a state that lasts, so events are stored and repeated for them.
+ */
+
+/** The default for Nagios and Prometheus. It outlasts three attempts that are two minutes apart. */
+export const HOLD_MS = 5 * 60_000
+
+export interface Events {
+  /** The findings of earlier runs to report again. */
+  readonly held: readonly Finding[]
+  /** Every run stores its events, so that a manual check does not hide one from a monitor with the same state file. */
+  readonly stored: readonly StoredEvent[]
+}
+
+interface EventOptions {
+  readonly rules: readonly Rule[]
+  readonly holdMs: number
+  readonly silence: Silence | null
+}
+
+export function eventsOf(
+  { at, before }: Pick<HealthView, 'at' | 'before'>,
+  findings: readonly Finding[],
+  { rules, holdMs, silence }: EventOptions,
+): Events {
+  const ruleOf = (code: string): Rule | undefined => rules.find((rule) => rule.code === code)
+  const current = findings
+    .filter(({ code, severity }) => severity !== 'info' && ruleOf(code)?.event)
+    .map(
+      ({ evidence, ...finding }): StoredEvent => ({
+        ...finding,
+        ...(ruleOf(finding.code)?.lasts && { evidence }),
+        at: at.toISOString(),
+      }),
+    )
+  const isWithin = (event: StoredEvent, ms: number): boolean => at.getTime() - Date.parse(event.at) < ms
+  const hasRecurred = ({ code, member, severity }: StoredEvent): boolean =>
+    current.some((one) => one.code === code && one.member === member && one.severity === severity)
+  const earlier = (before?.events ?? []).filter(
+    (event) => isWithin(event, Math.max(holdMs, DAY_MS)) && !hasRecurred(event),
+  )
+  const held = earlier.filter((event) => {
+    const rule = ruleOf(event.code)
+    return rule !== undefined && isWithin(event, holdMs) && (silence === null || !rule.expectedInMaintenance)
+  })
+  return { held: held.map(heldFinding), stored: [...earlier, ...current] }
+}
+
+/** The stored events whose effect has not been undone, unless this run has found them again. */
+export function lastingEvents(
+  view: HealthView,
+  findings: readonly Finding[],
+  rules: readonly Rule[],
+): readonly Finding[] {
+  return (view.before?.events ?? [])
+    .filter(({ code }) => !findings.some((one) => one.code === code && one.severity !== 'info'))
+    .filter(({ code, evidence }) => evidence && rules.find((rule) => rule.code === code)?.lasts?.(evidence, view))
+    .map(heldFinding)
+}
+
+function heldFinding({ at, ...finding }: StoredEvent): Finding {
+  return { ...finding, message: `at ${at}: ${finding.message}`, evidence: { detectedAt: at } }
+}
 
 export type HealthStatus = 'ok' | 'warning' | 'critical' | 'unknown'
 

@@ -2,11 +2,12 @@
  * Collects the data that the health rules need from each member's host: disks, snapshots, swap, open files, the clock
  * and the configuration. Hosts are surveyed in parallel, so hung hosts delay the check only once.
  */
+
+import { compareRunning } from '../../config/compare.ts'
 import { loadMember } from '../../config/files/load.ts'
 import type { TargetServer } from '../../config/inventory/target.ts'
 import type { Member } from '../../config/member.ts'
 import { nearestRelease } from '../../config/release.ts'
-import { compareRunning } from '../../config/running.ts'
 import { zxidFromName } from '../../datadir/names.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { isThisMachine } from '../../ensemble/member-host.ts'

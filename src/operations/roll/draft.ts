@@ -2,10 +2,10 @@
 
 import { join } from 'node:path'
 import type { RollMember } from '../../change/restart/view.ts'
+import { compareRunning } from '../../config/compare.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { displaySettingValue } from '../../config/member.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease, releaseOf } from '../../config/release.ts'
-import { compareRunning } from '../../config/running.ts'
 import type { Check, Refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'

@@ -1,10 +1,10 @@
 /* The deployed settings that a restart will bring into effect, as far as the servers report their running values. */
 
 import type { RollMember } from '../../change/restart/view.ts'
+import { compareRunning } from '../../config/compare.ts'
 import { isPublicSetting } from '../../config/disclosure.ts'
 import type { Member } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
-import { compareRunning } from '../../config/running.ts'
 import { consumedAs } from '../../config/verdict/static-keys.ts'
 import { accessOf } from '../../ensemble/access.ts'
 import { nameList } from '../../ensemble/network/model.ts'

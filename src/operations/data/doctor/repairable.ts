@@ -1,4 +1,4 @@
-/* Checks whether damaged logs can be repaired without loss, from their own records or from other members. */
+/* Finds the repairs of damaged logs that lose nothing. */
 
 import { statSync } from 'node:fs'
 import { logFile } from '../../../datadir/data-files.ts'

@@ -35,8 +35,7 @@ import {
   payloadAt,
   type RangePiece,
 } from './peer-records.ts'
-import { draftsOf, quarantineDrafts, stepsOf } from './salvage-drafts.ts'
-import { lostGapFinding, salvageFindings } from './salvage-findings.ts'
+import { draftsOf, lostGapFinding, quarantineDrafts, salvageFindings, stepsOf } from './salvage-drafts.ts'
 import { type SalvagedLog, salvageWithRaisedLimit } from './salvaged.ts'
 
 export interface PatchOptions extends ReadLogsOptions {

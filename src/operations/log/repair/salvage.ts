@@ -24,8 +24,7 @@ import { findGaps, isFirstRecordDamaged, isLost, lossOf, lostStart } from './gap
 import { orderLogs } from './in-order.ts'
 import { findDamagedTail, lostEndFinding, withTailLoss } from './open-end.ts'
 import { isIntactLog } from './runs.ts'
-import { draftsOf, quarantineDrafts, stepsOf } from './salvage-drafts.ts'
-import { lostGapFinding, salvageFindings } from './salvage-findings.ts'
+import { draftsOf, lostGapFinding, quarantineDrafts, salvageFindings, stepsOf } from './salvage-drafts.ts'
 import { salvageWithRaisedLimit } from './salvaged.ts'
 
 export interface SalvageOptions extends ReadLogsOptions {

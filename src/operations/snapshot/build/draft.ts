@@ -4,13 +4,17 @@
  * for missing or wrong data (proof.ts).
  */
 
+import { logsFrom } from '../../../datadir/data-files.ts'
 import { makeSnapshotName } from '../../../datadir/names.ts'
+import { snapshotZxids } from '../../../datadir/read/find-point-in-time.ts'
 import { skippedSnapshots } from '../../../datadir/read/open-tree.ts'
 import { restoreVerified } from '../../../datadir/read/proved-restore.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import type { Restored } from '../../../datadir/read/restore.ts'
 import type { RestorePoint } from '../../../datadir/read/restore-point.ts'
+import { treeFinding } from '../../../datadir/read/tree-findings.ts'
 import { type ReachInput, type TreeReach, treeReach, treeTimeMs } from '../../../datadir/read/tree-reach.ts'
+import { DAMAGED_LOGS } from '../../../datadir/startup/log-refusals.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { SUFFIX } from '../../../datadir/write/compress.ts'
 import { type Dropped, dropSessions } from '../../../datadir/write/drop-sessions.ts'
@@ -18,17 +22,67 @@ import { type RequiredProperty, requiredProperties, treeRequirements } from '../
 import { blocksOf, releaseRefusal, startsWithConfig } from '../../../datadir/write/target.ts'
 import type { SnapshotContent } from '../../../datadir/write/tree-bytes.ts'
 import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
+import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import type { Compression } from '../../../io/decompress.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Check, LOSES_NOTHING, type Loss, type Refusal } from '../../../support/change.ts'
-import { type Finding, makeFinding } from '../../../support/finding.ts'
+import { type Finding, hasError, makeFinding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
 import { isoTime } from '../../../support/time.ts'
 import type { Tree } from '../../../tree/tree.ts'
-import { joinLosses } from '../../log/repair/omitted.ts'
-import { afterPoint } from './after-point.ts'
+import { joinLosses, lossAfter, omittedRecords } from '../../log/repair/omitted.ts'
+import type { Run } from '../../log/repair/runs.ts'
 import { editTree, hasEdits, type TreeEdits } from './edits.ts'
 import { type BuildProof, missingTxns, proofOf, type RestoreRisk, restoreRisks } from './proof.ts'
+
+/** The default globalOutstandingLimit, which bounds the proposals that a leader has in flight. */
+const MAX_IN_FLIGHT = 1000n
+
+interface AfterPoint {
+  readonly loses: Loss
+  readonly risks: readonly RestoreRisk[]
+  readonly findings: readonly Finding[]
+}
+
+/** `zxid` is the last transaction in the tree. Throws `input.*`. */
+async function afterPoint(restored: Restored, zxid: bigint, options: DraftOptions): Promise<AfterPoint> {
+  const endedEarly = restored.stopped || hasError(restored.findings)
+  const { runs, znodes, bytes } = await omittedRecords(
+    endedEarly ? logsFrom(restored.logs, zxid + 1n) : [],
+    zxid,
+    options,
+  )
+  const snapshots = await snapshotZxids(options.location)
+  const known = lossAfter(zxid, [...runs.map(({ lastZxid }) => lastZxid), ...snapshots])
+  // Damage at the end of the logs hides an unknown number of records.
+  const openEnded =
+    known.txns === 0 && restored.findings.some(({ code, severity }) => severity === 'error' && DAMAGED_LOGS.has(code))
+  return {
+    loses: { ...known, ...(openEnded ? { firstZxid: zxid + 1n } : {}), znodes, bytes },
+    risks: beforeFirstTxnRisks(restored, zxid),
+    findings: maybeUncommitted(zxid, runs, snapshots),
+  }
+}
+
+function beforeFirstTxnRisks({ nextZxid, snapshot }: Restored, zxid: bigint): readonly RestoreRisk[] {
+  if (nextZxid === null || counterOf(zxid) > 0n || (snapshot?.highestZxid ?? 0n) > 0n) return []
+  const why = `the restore point is before the first transaction (${hex64(nextZxid)}), so the tree would be empty: check --at`
+  return [{ code: 'refused.before-first', why, counterexample: { firstZxid: nextZxid }, missing: null }]
+}
+
+/** Warns if the point is among the last records of an epoch that this member left through a snapshot sync. */
+function maybeUncommitted(zxid: bigint, runs: readonly Run[], snapshots: readonly bigint[]): readonly Finding[] {
+  const epoch = epochOf(zxid)
+  const end = runs.findLast(({ lastZxid }) => epochOf(lastZxid) === epoch)?.lastZxid ?? zxid
+  const next = runs.find(({ firstZxid }) => epochOf(firstZxid) > epoch)?.firstZxid
+  const synced = snapshots.some((one) => epochOf(one) > epoch && (next === undefined || one < next))
+  // A snapshot of the same epoch shows that the server applied the transaction.
+  const applied = snapshots.some((one) => epochOf(one) === epoch && one >= zxid)
+  if (epoch === 0n || !synced || applied || end - zxid >= MAX_IN_FLIGHT) return []
+  const message = `${hex64(zxid)} may never have been committed: this member logged epoch ${epoch} up to ${hex64(end)}, then continued from a snapshot of a later epoch`
+  const remedy = "Check that another member's logs contain this transaction, or build from that member's files."
+  return [treeFinding('tree.maybe-uncommitted', 'warning', message, { zxid, remedy })]
+}
 
 export interface DraftOptions extends TreeEdits, Pick<ReachInput, 'kind' | 'logDir' | 'layout' | 'point'>, ReadOptions {
   /** A data directory, its version-2 or a snapshot. */

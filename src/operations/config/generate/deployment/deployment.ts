@@ -3,8 +3,7 @@ import type { Release } from '../../../../config/release.ts'
 import { MAX_MEMBERS, votersOf } from '../../../../quorum/quorum.ts'
 import { quoted } from '../../../../support/shell-words.ts'
 import type { GeneratedMember } from '../extras/extra.ts'
-import { canJoin, type Rollout, USE_RECONFIG } from '../membership/check.ts'
-import type { ServerList } from '../membership/server-lists.ts'
+import { canJoin, type Rollout, type ServerList, USE_RECONFIG } from '../membership/check.ts'
 import type { Output } from '../output.ts'
 
 export interface DeploymentInputs {

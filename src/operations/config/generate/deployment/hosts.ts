@@ -5,8 +5,7 @@ import { votersOf } from '../../../../quorum/quorum.ts'
 import { commandOn, copyAndRun, installCommand, scriptCommand } from '../../install-command.ts'
 import type { GeneratedMember } from '../extras/extra.ts'
 import { confFileNames, unitName } from '../files.ts'
-import { serverFlags } from '../membership/check.ts'
-import { hostOf, movedIds, renumbering, type ServerList, serverLists } from '../membership/server-lists.ts'
+import { hostOf, movedIds, renumbering, type ServerList, serverFlags, serverLists } from '../membership/check.ts'
 import { isChanged } from '../output.ts'
 import {
   type Deployment,

@@ -16,7 +16,7 @@ import { servicesIn } from '../extras/compose.ts'
 import { type Extra, type GeneratedMember, valueFor } from '../extras/extra.ts'
 import { kubectlFor, statefulSetIn } from '../extras/statefulset.ts'
 import type { NewFile } from '../files.ts'
-import { podLists, type ServerList, serverLists } from '../membership/server-lists.ts'
+import { podLists, type ServerList, serverLists } from '../membership/check.ts'
 import type { Output } from '../output.ts'
 
 export interface ContainerTarget {
