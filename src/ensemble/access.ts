@@ -22,11 +22,12 @@ export interface Access {
 /** Throws `usage` and `input.*`. */
 export async function accessOf(target: Target): Promise<Access> {
   const { timeoutMs, tls, sasl, admin } = target
+  const mechanism = async () => (await import('./sasl-login.ts')).saslMechanism(sasl!, timeoutMs)
   return {
     timeoutMs,
     routes: routesOf(target),
     tls: await tlsMaterial(tls),
-    sasl: sasl === undefined ? null : await mechanismOf(sasl, timeoutMs),
+    sasl: sasl === undefined ? null : await getOrInsert(mechanisms, sasl, mechanism),
     admin: admin === undefined ? null : await adminAccess(admin),
   }
 }
@@ -38,10 +39,6 @@ export async function tlsMaterial(files: TlsFiles | null): Promise<TlsMaterial |
 
 /** All sessions of a command share one mechanism, and with it the Kerberos tickets. */
 const mechanisms = new WeakMap<TargetSasl, Promise<SaslMechanism>>()
-
-function mechanismOf(sasl: TargetSasl, timeoutMs: number): Promise<SaslMechanism> {
-  return getOrInsert(mechanisms, sasl, async () => (await import('./sasl-login.ts')).saslMechanism(sasl, timeoutMs))
-}
 
 const adminPasswords = new WeakMap<TargetAdmin, Promise<string>>()
 

@@ -70,7 +70,9 @@ export async function assessEnsemble(found: FoundTarget, options: AssessOptions)
       ? { members: sampled, confirmed: witness !== undefined && !sampled.some(isStalled) }
       : await confirmQuorum(witness, sampled, rules, access)
   const marked = markUnreachable(checked.members, rules, checked.confirmed)
-  const members = server === undefined ? markCutOff(withoutFormerMembers(marked, rules), rules) : marked
+  // The inventory may still list a server that a reconfig has removed. It is not a fault if that server is down.
+  const current = marked.filter((member) => !isFormerMember(member, rules))
+  const members = server === undefined ? markCutOff(current, rules) : marked
   const tookMs = performance.now() - started
   if (testLogin && (target.sasl ?? target.admin) !== undefined) {
     await (await import('./verify-login.ts')).verifyLogins(members, access)
@@ -88,11 +90,6 @@ export async function assessEnsemble(found: FoundTarget, options: AssessOptions)
     votersAssumed: hasOnlyInventory && stored === null,
   }
   return { ...observed, overview, tookMs }
-}
-
-/** The inventory may still list a server that a reconfig has removed. It is not a fault if that server is down. */
-function withoutFormerMembers(members: readonly ObservedMember[], rules: Membership | null): readonly ObservedMember[] {
-  return members.filter((member) => !isFormerMember(member, rules))
 }
 
 /** Checks run unattended, so they never prompt for a password. */
@@ -143,14 +140,13 @@ async function identifyDuplicates(
   const isSameServer = async (a: ObservedMember, b: ObservedMember): Promise<boolean> =>
     a !== b &&
     b.answer !== null &&
-    clientEndpoint({ address: a.address, tls: null })?.port ===
-      clientEndpoint({ address: b.address, tls: null })?.port &&
+    (a.address.clientPort ?? a.address.securePort) === (b.address.clientPort ?? b.address.securePort) &&
     sameHost(a.address.host, b.address.host, options.timeoutMs)
   return Promise.all(
     members.map(async (member): Promise<ObservedMember> => {
       const { address, answer } = member
       if (answer?.id !== null || address.id === null || address.id > 255 || isKeeper(member)) return member
-      if (!['leading', 'following', 'observing'].includes(answer.state)) return member
+      if (!isInQuorum(member)) return member
       if (!(await Promise.all(members.map((other) => isSameServer(member, other)))).includes(true)) return member
       const id = await trySession(address, options)
       return typeof id === 'number' ? { ...member, answer: { ...answer, id } } : member

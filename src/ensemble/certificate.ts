@@ -62,11 +62,10 @@ export function isValidForRole(certificate: X509Certificate, role: keyof typeof 
  * one (sun.security.validator.PKIXValidator).
  */
 export function isTrusted(chain: readonly X509Certificate[], trusted: readonly X509Certificate[]): boolean {
-  return chain.some((one) =>
-    trusted.some(
-      (anchor) => anchor.fingerprint256 === one.fingerprint256 || (one.checkIssued(anchor) && isSignedBy(one, anchor)),
-    ),
-  )
+  const isAnchorOf = (one: X509Certificate, anchor: X509Certificate) =>
+    anchor.fingerprint256 === one.fingerprint256 ||
+    (one.checkIssued(anchor) && attempt(() => one.verify(anchor.publicKey)))
+  return chain.some((one) => trusted.some((anchor) => isAnchorOf(one, anchor)))
 }
 
 /**
@@ -89,8 +88,4 @@ export function dateProblem(certificate: X509Certificate, now: number): string |
   const [from, to] = [startOf(certificate), expiryOf(certificate)]
   if (now < from) return `is not valid before ${new Date(from).toISOString()}`
   return now > to ? `expired on ${new Date(to).toISOString()}` : undefined
-}
-
-function isSignedBy(one: X509Certificate, signer: X509Certificate): boolean {
-  return attempt(() => one.verify(signer.publicKey)) ?? false
 }

@@ -12,23 +12,17 @@ export interface HeldSession {
  */
 export function holdSession(options: SessionOptions, ephemeral?: string): Promise<HeldSession> {
   return new Promise((resolve, reject) => {
-    let release = () => {}
-    const released = new Promise<void>((done) => {
-      release = done
+    const hold = (session: Session, release: () => void): HeldSession => ({
+      session,
+      async close() {
+        const connected = session.isConnected()
+        release()
+        await finished
+        if (!connected && ephemeral !== undefined) await deleteOwned(options, ephemeral, session.id).catch(() => {})
+      },
     })
-    const finished = withSession(options, async (session) => {
-      resolve({
-        session,
-        close: async () => {
-          const connected = session.isConnected()
-          release()
-          await finished.catch(() => {})
-          if (!connected && ephemeral !== undefined) await deleteOwned(options, ephemeral, session.id).catch(() => {})
-        },
-      })
-      await released
-    })
-    finished.catch(reject)
+    const work = (session: Session) => new Promise<void>((release) => resolve(hold(session, release)))
+    const finished: Promise<void> = withSession(options, work).catch(reject)
   })
 }
 

@@ -94,17 +94,18 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
     sandbox,
     restart(member) {
       if (exec !== undefined) return [actionFor('restart', member, { command: exec, where: 'here' })]
-      if (sandbox !== null) return [sandboxStopAction(sandbox, member.id), sandboxStartAction(sandbox, member.id)]
+      if (sandbox !== null)
+        return [sandboxAction('stop', sandbox, member.id), sandboxAction('start', sandbox, member.id)]
       const { restart = null, stop = null, start = null } = inventoryServer(member) ?? {}
       if (restart !== null) return [actionFor('restart', member, restart)]
-      if (stop === null || start === null) throw noCommandError(member, RESTART)
+      if (stop === null || start === null) throw noCommandError(member, 'restarted')
       return [actionFor('stop', member, stop), actionFor('start', member, start)]
     },
     stop(member) {
       const { stop = null } = inventoryServer(member) ?? {}
       if (stop !== null) return actionFor('stop', member, stop)
-      if (sandbox !== null) return sandboxStopAction(sandbox, member.id)
-      throw noCommandError(member, STOP)
+      if (sandbox !== null) return sandboxAction('stop', sandbox, member.id)
+      throw noCommandError(member, 'stopped')
     },
     disable(member) {
       const { disable = null } = inventoryServer(member) ?? {}
@@ -120,7 +121,7 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
       if (commands !== undefined)
         return { stop: actionFor('stop', member, commands.stop), start: actionFor('start', member, commands.start) }
       if (sandbox === null) return undefined
-      return { stop: sandboxStopAction(sandbox, member.id), start: sandboxStartAction(sandbox, member.id) }
+      return { stop: sandboxAction('stop', sandbox, member.id), start: sandboxAction('start', sandbox, member.id) }
     },
     executor(member, purpose) {
       const server = inventoryServer(member)
@@ -169,14 +170,12 @@ async function findSandbox(members: readonly ActionMember[]): Promise<SandboxSpe
   return (await listSandboxes()).find(containsMembers) ?? null
 }
 
-function sandboxStopAction(spec: SandboxSpec, id: number): MemberAction {
-  const run = async () => (await import('../sandbox/ensemble.ts')).stop(spec, [id])
-  return { verb: 'stop', text: `zkops sandbox stop ${spec.name} ${id}`, run }
-}
-
-function sandboxStartAction(spec: SandboxSpec, id: number): MemberAction {
-  const run = async () => (await import('../sandbox/ensemble.ts')).startInBackground(spec, id)
-  return { verb: 'start', text: `zkops sandbox start ${spec.name} ${id}`, run }
+function sandboxAction(verb: 'stop' | 'start', spec: SandboxSpec, id: number): MemberAction {
+  const run = async () => {
+    const { stop, startInBackground } = await import('../sandbox/ensemble.ts')
+    return verb === 'stop' ? stop(spec, [id]) : startInBackground(spec, id)
+  }
+  return { verb, text: `zkops sandbox ${verb} ${spec.name} ${id}`, run }
 }
 
 /** A command was killed or lost its connection, so its exit code does not show whether it has had its effect. */
@@ -224,15 +223,14 @@ function commandAction(
   }
 }
 
-const RESTART = [
-  'restarted',
-  "Pass --exec 'ssh {host} sudo systemctl restart zookeeper', or set restart (or stop and start) in zkops.yaml: zkops help inventory.",
-] as const
-const STOP = [
-  'stopped',
-  'Set stop in zkops.yaml, for example stop: sudo systemctl stop zookeeper (zkops help inventory).',
-] as const
+const NO_COMMAND_HINTS = {
+  restarted:
+    "Pass --exec 'ssh {host} sudo systemctl restart zookeeper', or set restart (or stop and start) in zkops.yaml: zkops help inventory.",
+  stopped: 'Set stop in zkops.yaml, for example stop: sudo systemctl stop zookeeper (zkops help inventory).',
+}
 
-function noCommandError({ id }: ActionMember, [what, hint]: readonly [what: string, hint: string]): ZkopsError {
-  return new ZkopsError('usage', `server ${id} cannot be ${what}: no command is configured`, { hint })
+function noCommandError({ id }: ActionMember, what: keyof typeof NO_COMMAND_HINTS): ZkopsError {
+  return new ZkopsError('usage', `server ${id} cannot be ${what}: no command is configured`, {
+    hint: NO_COMMAND_HINTS[what],
+  })
 }

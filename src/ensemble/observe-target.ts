@@ -45,13 +45,8 @@ export async function observeFound(found: FoundTarget, request: FoundOptions): P
   const { server, knownMembers, query, known, observers, thorough, login, ownLists, keeper, access, signal } = request
   const { target } = found
   const all = known?.members.map(({ address: endpoint }) => endpoint) ?? memberAddressesOf(target)
-  const one =
-    server === undefined
-      ? undefined
-      : all.find(
-          (endpoint) =>
-            endpoint.peerHost === undefined && (endpoint.id ?? knownMembers?.[addressKey(endpoint)]?.id) === server,
-        )
+  const idAt = (address: MemberAddress) => address.id ?? knownMembers?.[addressKey(address)]?.id
+  const one = all.find((address) => server !== undefined && address.peerHost === undefined && idAt(address) === server)
   const options = { ...(access ?? (await accessOf(target))), knownMembers, query, observers, ownLists, keeper, signal }
   const discover = one === undefined && known === undefined
   const sessions = { thorough, login, writeHazard: request.writeHazard }

@@ -69,13 +69,14 @@ export async function runningConfig(options: LiveOptions, signal: AbortSignal): 
   const down = overview.members.filter(({ answer }) => answer === null)
   if (up.length === 0)
     throw noAnswerError(name, { ...overview, members: await markTlsProblems(down, access) }, found.target.flags)
+  const lines = new Set(up.map(({ answer }) => releaseOf(answer?.version ?? '')?.line ?? null))
   return {
     name,
     membership: overview.membership,
     votersOnly: overview.membership?.from === 'voting-view',
     members: (await Promise.all(up.map((member) => withAdminSettings(member, access)))).map(runningMember),
     silent: down.map(memberName),
-    zookeeper: lineOf(up),
+    zookeeper: lines.size === 1 ? [...lines][0]! : null,
     newerRelease: up.map(({ answer }) => answer?.version ?? '').find(isNewerLine) ?? null,
     flags: found.target.flags,
     findings,
@@ -108,9 +109,4 @@ function runningMember(member: ObservedMember): RunningMember {
     isRelayed: answer?.relay !== undefined,
     requiredSetting: settings.size === 0 ? (answer?.missingData[0]?.setting ?? null) : null,
   }
-}
-
-function lineOf(members: readonly ObservedMember[]): string | null {
-  const lines = new Set(members.map(({ answer }) => releaseOf(answer?.version ?? '')?.line ?? null))
-  return lines.size === 1 ? [...lines][0]! : null
 }

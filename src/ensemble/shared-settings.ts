@@ -20,18 +20,12 @@ export interface SharedSettings {
 }
 
 export function sharedDifferences(members: readonly ObservedMember[]): SharedSettings {
-  const reportedValues = (key: string) =>
-    members.flatMap((member) => {
-      const value = member.answer?.settings.get(key)
-      return value === undefined ? [] : [{ id: idOf(member), value }]
-    })
-  const keys = SHARED_SETTINGS.filter((key) => reportedValues(key).length > 0)
+  const reporting = (key: string) => members.filter(({ answer }) => answer?.settings.has(key))
+  const keys = SHARED_SETTINGS.filter((key) => reporting(key).length > 0)
   const differences = keys.flatMap((key) => {
-    const [first, ...others] = reportedValues(key)
+    const [first, ...others] = reporting(key).map((one) => ({ id: idOf(one), value: one.answer!.settings.get(key) }))
     const other = others.find(({ value }) => value !== first!.value)
-    return other === undefined
-      ? []
-      : [`${key} is ${first!.value} on server ${first!.id} and ${other.value} on server ${other.id}`]
+    return other ? `${key} is ${first!.value} on server ${first!.id} and ${other.value} on server ${other.id}` : []
   })
   const unseen = members.filter(({ answer }) => !SHARED_SETTINGS.some((key) => answer?.settings.has(key)))
   return { differences, unseen, keys }

@@ -78,21 +78,17 @@ const pemOf = (certificates: readonly X509Certificate[]): string => certificates
 function unusable(
   store: StoreFile,
   role: Role,
-  problem: { readonly state: string; readonly why: string; readonly hint?: string },
+  { state, why, hint }: { readonly state: string; readonly why: string; readonly hint?: string },
 ): ZkopsError {
   const { file, source } = store
   const key = `zookeeper.ssl.${role}Store`
   const unset = store.password() === null
-  const [why, hint] =
-    problem.state === 'password'
-      ? [unset ? 'it needs a password' : 'the password is incorrect', `Set ${key}.password in ${source}.`]
-      : problem.state === 'key-password'
-        ? [problem.why, `Set zookeeper.ssl.key.password in ${source}.`]
-        : [
-            problem.why,
-            problem.hint === undefined ? `Check ${key}.location in ${source}.` : `${problem.hint} ${quoted(file)}`,
-          ]
-  return new ZkopsError('input.tls', `cannot use the ${role} store ${file}: ${why}`, { file, hint })
+  const error = (why: string, hint: string): ZkopsError =>
+    new ZkopsError('input.tls', `cannot use the ${role} store ${file}: ${why}`, { file, hint })
+  if (state === 'password')
+    return error(unset ? 'it needs a password' : 'the password is incorrect', `Set ${key}.password in ${source}.`)
+  if (state === 'key-password') return error(why, `Set zookeeper.ssl.key.password in ${source}.`)
+  return error(why, hint === undefined ? `Check ${key}.location in ${source}.` : `${hint} ${quoted(file)}`)
 }
 
 /** Translates IANA names such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384. Names for TLS 1.3 are the same in OpenSSL. */

@@ -36,7 +36,7 @@ export async function reach(host: string, port: number, options: ReachOptions): 
   if ((await options.routes?.to({ host, port })) != null) {
     const socket = await tryTransport({ host, port }, 'probe', options)
     if (socket instanceof RelayError) return { outcome: 'failed', ms: null, detail: socket.message }
-    return handshake(socket, options)
+    return waitForConnect(socket, options.timeoutMs, options.signal)
   }
   const started = performance.now()
   const addresses = await resolveName(host, options.timeoutMs)
@@ -44,15 +44,16 @@ export async function reach(host: string, port: number, options: ReachOptions): 
   const [first] = addresses
   if (first === undefined) return { outcome: 'unresolved', ms: null, detail: null }
   const leftMs = Math.max(1, options.timeoutMs - (performance.now() - started))
-  return handshake(connect({ host: first, port }), { ...options, timeoutMs: leftMs })
+  return waitForConnect(connect({ host: first, port }), leftMs, options.signal)
 }
 
-function handshake(socket: Transport, { timeoutMs, signal }: ReachOptions): Promise<Reach> {
+/** Closes the socket as soon as the outcome is known. */
+export function waitForConnect(socket: Transport, timeoutMs: number, signal?: AbortSignal): Promise<Reach> {
   return new Promise((resolve) => {
     const started = performance.now()
     const end = (outcome: ReachOutcome, detail: string | null = null) => {
       clearTimeout(timer)
-      signal.removeEventListener('abort', abort)
+      signal?.removeEventListener('abort', abort)
       socket.destroy()
       resolve({ outcome, ms: outcome === 'open' ? Math.round(performance.now() - started) : null, detail })
     }

@@ -36,7 +36,9 @@ export async function diagnoseTls(endpoint: Endpoint, options: ExchangeOptions):
   if (tls === null) return problem('requires TLS', HINTS.enable)
   // An expired server certificate locks out every client, so it is an outage.
   if (Date.parse(served.chain[0]!.validTo) < Date.now()) return null
-  const code = await handshakeError(endpoint, options)
+  // Unlike the first handshake, this one verifies the server.
+  const error: unknown = await fourLetterCommand(host, port, 'srvr', { ...options, tls }).catch((thrown) => thrown)
+  const code = isCode(error, 'server.tls') ? ((error.cause as NodeJS.ErrnoException).code ?? '') : ''
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
     return problem(`its TLS certificate is not valid for ${tls.servername ?? host}`, HINTS.name)
   }
@@ -53,13 +55,3 @@ export const isZooKeeper = (reply: string): boolean =>
   reply.startsWith(NOT_SERVING) ||
   isNotAllowed(reply, 'srvr') ||
   isKeeperReply(reply)
-
-/** Returns the error code of a handshake that verifies the server, or an empty string. */
-async function handshakeError({ host, port, tls }: Endpoint, options: ExchangeOptions): Promise<string> {
-  try {
-    await fourLetterCommand(host, port, 'srvr', { ...options, tls })
-    return ''
-  } catch (error) {
-    return isCode(error, 'server.tls') ? ((error.cause as NodeJS.ErrnoException).code ?? '') : ''
-  }
-}

@@ -92,13 +92,6 @@ export async function openTransport(
 }
 
 /** Returns the `RelayError` instead of throwing it, for a probe that reports a failure as its result. */
-export function tryTransport(
-  address: HostPort,
-  use: TransportUse,
-  options: TransportOptions,
-): Promise<Transport | RelayError> {
-  return openTransport(address, use, options).catch((error) => {
-    if (error instanceof RelayError) return error
-    throw error
-  })
+export function tryTransport(...args: Parameters<typeof openTransport>): Promise<Transport | RelayError> {
+  return openTransport(...args).catch((error) => (error instanceof RelayError ? error : Promise.reject(error)))
 }

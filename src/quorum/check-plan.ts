@@ -90,9 +90,8 @@ export function checkPlan(plan: QuorumPlan): Verdict {
   const { steps, from } = plan
   const universe = universeOf([from, ...steps.flatMap((step) => ('to' in step ? [step.to] : []))])
   const systems = new Map<Membership, QuorumSystem>()
-  const systemOf = (membership: Membership): QuorumSystem => {
-    return getOrInsert(systems, membership, () => quorumSystem(membership, universe))
-  }
+  const systemOf = (membership: Membership): QuorumSystem =>
+    getOrInsert(systems, membership, () => quorumSystem(membership, universe))
   const all = (1 << universe.length) - 1
   const running = all & ~membersOf(universe, plan.down)
   const wiped = running & membersOf(universe, plan.empty)
@@ -164,14 +163,11 @@ function violationIn(
   }
   for (let size = 0; size <= (emptyReturns ? budget : 0); size++) {
     for (const lost of subsetsOf(acting, size)) {
-      const wiped = stepState.wipedMembers | lost
-      if (wiped === 0) continue
+      const wipedMembers = stepState.wipedMembers | lost
+      if (wipedMembers === 0) continue
       for (const membership of electing) {
         for (const before of electing) {
-          const quorums = disjointQuorums(systemOf(before), systemOf(membership), {
-            certain: acting,
-            wipedMembers: wiped,
-          })
+          const quorums = disjointQuorums(systemOf(before), systemOf(membership), { certain: acting, wipedMembers })
           if (quorums !== undefined) return { kind: 'lost-writes', lost, membership, quorums }
         }
       }

@@ -44,16 +44,13 @@ function whenText(step: number, phase: Phase, unavailable: string): string {
 
 /** Describes what a quorum requires. */
 export function neededText(membership: Membership): string {
-  if (membership.groups.size > 0) {
-    const groupCount = weightedGroups(membership).length
+  const { groups, weights } = membership
+  if (groups.size > 0) {
+    const groupCount = [...groups.values()].filter((ids) => ids.some((id) => (weights.get(id) ?? 1) > 0)).length
     return `a majority of weight in ${Math.floor(groupCount / 2) + 1} of ${groupCount} groups needed`
   }
   const voters = votersOf(membership).length
   return `${Math.floor(voters / 2) + 1} of ${voters} ${voters === 1 ? 'voter' : 'voters'} needed`
-}
-
-function weightedGroups({ groups, weights }: Membership): readonly (readonly number[])[] {
-  return [...groups.values()].filter((ids) => ids.some((id) => (weights.get(id) ?? 1) > 0))
 }
 
 function sharesOf(quorum: readonly number[], membership: Membership): string {

@@ -62,28 +62,21 @@ function idOf(text: string): number {
 
 /** Rejects the memberships that ZooKeeper's QuorumVerifiers reject. */
 function checkMembership({ servers, groups, weights }: Membership, entries: readonly string[]): void {
-  const given = entries.join(',')
+  const invalid = (problem: string, hint?: string) =>
+    new ZkopsError('usage', `${problem} in ${entries.join(',')}`, { hint })
   const voters = [...servers].filter(([, role]) => role === 'participant').map(([id]) => id)
-  if (voters.length === 0) throw new ZkopsError('usage', `there is no voter in ${given}`)
+  if (voters.length === 0) throw invalid('there is no voter')
   const grouped = [...groups.values()].flat()
-  if (new Set(grouped).size < grouped.length) throw new ZkopsError('usage', `a server is in two groups in ${given}`)
-  if (weights.size > 0 && groups.size === 0) {
-    throw new ZkopsError('usage', `there are weights, but no groups in ${given}`)
-  }
+  if (new Set(grouped).size < grouped.length) throw invalid('a server is in two groups')
+  if (weights.size > 0 && groups.size === 0) throw invalid('there are weights, but no groups')
   const outside = groups.size === 0 ? undefined : voters.find((id) => !grouped.includes(id))
-  if (outside !== undefined) throw new ZkopsError('usage', `server ${outside} is not in any group in ${given}`)
+  if (outside !== undefined) throw invalid(`server ${outside} is not in any group`)
   // Only voters get a default weight (QuorumHierarchical.parse). The leader reports the resulting NullPointerException
   // as a marshalling error.
   const unweighted = grouped.find((id) => !voters.includes(id) && !weights.has(id))
-  if (unweighted !== undefined) {
-    throw new ZkopsError(
-      'usage',
-      `server ${unweighted} is in a group, but has neither a vote nor a weight in ${given}`,
-      {
-        hint: `ZooKeeper rejects this. Remove the server from the group, or add weight.${unweighted}=0.`,
-      },
-    )
-  }
+  if (unweighted === undefined) return
+  const hint = `ZooKeeper rejects this. Remove the server from the group, or add weight.${unweighted}=0.`
+  throw invalid(`server ${unweighted} is in a group, but has neither a vote nor a weight`, hint)
 }
 
 /** Names members by host if all hosts differ, and otherwise as `server.N`. */

@@ -16,14 +16,11 @@ export function oneByOne(
   const demoted = changing.filter((id) => to.get(id) === 'observer')
   const leaving = ids.filter((id) => !to.has(id))
   if (highestLeavesFirst) leaving.reverse()
-  const path: ReadonlyMap<number, Role>[] = []
-  let now = new Map(from)
-  for (const id of [...joining, ...promoted, ...demoted, ...leaving]) {
-    now = new Map(now)
+  const now = new Map(from)
+  return [...joining, ...promoted, ...demoted, ...leaving].map((id) => {
     const role = to.get(id)
     if (role === undefined) now.delete(id)
     else now.set(id, role)
-    path.push(now)
-  }
-  return path
+    return new Map(now)
+  })
 }

@@ -74,10 +74,7 @@ export function countOf(members: Members): number {
 
 /** The subsets with `size` members, those with low bits first. */
 export function* subsetsOf(members: Members, size: number): Generator<Members> {
-  if (size === 0) {
-    yield 0
-    return
-  }
+  if (size === 0) return yield 0
   for (let rest = members; rest !== 0; rest &= rest - 1) {
     const lowest = rest & -rest
     for (const others of subsetsOf(rest & ~lowest, size - 1)) yield lowest | others

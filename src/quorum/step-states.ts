@@ -19,6 +19,7 @@ import {
   type QuorumSystem,
   subsetsOf,
   toleratedFailures,
+  votersOf,
 } from './quorum.ts'
 
 export type Step =
@@ -71,18 +72,10 @@ export function statesOfStep(step: Step, state: State, context: Context): { mome
     const next = { ...state, membership: step.to }
     const both = { ...stable, needed: [old, step.to] }
     if (step.kind === 'reconfig') {
-      const observers = [...old.servers].filter(([, role]) => role === 'observer').map(([id]) => id)
-      const deciding: StepState = {
-        ...both,
-        phase: 'deciding',
-        electing: [old],
-        acting: stable.acting & ~membersOf(universe, observers),
-      }
-      const promoted = membersOf(
-        universe,
-        observers.filter((id) => step.to.servers.get(id) === 'participant'),
-      )
-      const reconnecting = withMembersDown({ ...stableState('reconnecting', next, failures) }, promoted & running)
+      const observers = membersOf(universe, old.servers.keys()) & ~membersOf(universe, votersOf(old))
+      const deciding: StepState = { ...both, phase: 'deciding', electing: [old], acting: stable.acting & ~observers }
+      const promoted = observers & membersOf(universe, votersOf(step.to))
+      const reconnecting = withMembersDown(stableState('reconnecting', next, failures), promoted & running)
       return { moments: promoted === 0 ? [deciding] : [deciding, reconnecting], next }
     }
     const changing: StepState = { ...both, phase: 'changing', electing: [old, step.to] }

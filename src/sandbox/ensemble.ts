@@ -11,11 +11,12 @@
  * signalled. Only files that the sandbox created are removed.
  */
 import { existsSync, rmSync } from 'node:fs'
-import { cp, readdir, readFile, rm } from 'node:fs/promises'
+import { cp, readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { interrupted, ZkopsError } from '../support/errors.ts'
 import type { Progress } from '../support/progress.ts'
+import { textOrEmpty } from '../support/text-or-empty.ts'
 import { sandboxesDirectory } from './directories.ts'
 import { removeFiles, restoreMembership, serverFiles, writeFiles } from './files.ts'
 import type { Installation } from './locate.ts'
@@ -141,10 +142,8 @@ export async function waitUntilServing(
     }
     const timedOut = performance.now() > deadline
     // A missing pid file does not mean that the server has exited, because it may not be written yet.
-    const exitedServer = status.servers.find(({ state }, i) => {
-      const identity = identityOf(spec, spec.servers[i]!)
-      return state === 'down' && identity !== undefined && !isRunning(identity)
-    })
+    const hasExited = (id: number): boolean => !processesOf(spec, [id]).every(isRunning)
+    const exitedServer = status.servers.find(({ id, state }) => state === 'down' && hasExited(id))
     const failedServer =
       exitedServer ??
       (timedOut ? status.servers.find(({ state }) => state === 'starting' || state === 'looking') : undefined)
@@ -164,7 +163,7 @@ export async function waitUntilServing(
 
 /** Returns the last error lines of a server's log, or its last lines if there are no errors. */
 async function logReason(logFile: string): Promise<string> {
-  const lines = (await readFile(logFile, 'utf8').catch(() => '')).trimEnd().split('\n')
+  const lines = (await textOrEmpty(logFile)).trimEnd().split('\n')
   const errorLines = lines.filter((line) =>
     / (ERROR|FATAL) |Exception|Caused by|Error:|Unrecognized|Invalid/.test(line),
   )
@@ -179,9 +178,7 @@ export function startInBackground(spec: SandboxSpec, id: number): void {
 
 /** Returns undefined if the server is not running. */
 export function processOf(spec: SandboxSpec, id: number): ProcessIdentity | undefined {
-  const [server] = selected(spec, [id])
-  const identity = server === undefined ? undefined : identityOf(spec, server)
-  return identity !== undefined && isRunning(identity) ? identity : undefined
+  return processesOf(spec, [id]).find(isRunning)
 }
 
 /** Starts the stopped servers in `ids`, and waits until all running servers serve. */
@@ -210,31 +207,28 @@ export function serversToAwait(spec: SandboxSpec, ids: readonly number[], before
 /** Sends SIGTERM and waits. A server that does not exit in time gets SIGKILL. */
 export async function stop(spec: SandboxSpec, ids: readonly number[]): Promise<void> {
   await Promise.all(
-    selected(spec, ids).map(async (server) => {
-      const identity = identityOf(spec, server)
-      if (identity === undefined || !signalProcess(identity, 'SIGTERM')) return
+    processesOf(spec, ids).map(async (identity) => {
+      if (!signalProcess(identity, 'SIGTERM')) return
       // A paused process handles the signal only after it resumes.
       signalProcess(identity, 'SIGCONT')
-      if (!(await waitForExit(identity, STOP_TIMEOUT_MS))) await kill(spec, [server.id])
+      if (!(await waitForExit(identity, STOP_TIMEOUT_MS))) await killProcess(identity)
     }),
   )
 }
 
 /** Sends SIGKILL and waits until the processes have exited. */
 export async function kill(spec: SandboxSpec, ids: readonly number[]): Promise<void> {
-  await Promise.all(
-    selected(spec, ids).map(async (server) => {
-      const identity = identityOf(spec, server)
-      if (identity !== undefined && signalProcess(identity, 'SIGKILL')) await waitForExit(identity, STOP_TIMEOUT_MS)
-    }),
-  )
+  await Promise.all(processesOf(spec, ids).map(killProcess))
+}
+
+async function killProcess(identity: ProcessIdentity): Promise<void> {
+  if (signalProcess(identity, 'SIGKILL')) await waitForExit(identity, STOP_TIMEOUT_MS)
 }
 
 /** Sends SIGSTOP or SIGCONT and waits until it has taken effect. */
 export async function pause(spec: SandboxSpec, ids: readonly number[], on: boolean): Promise<void> {
-  for (const server of selected(spec, ids)) {
-    const identity = identityOf(spec, server)
-    if (identity === undefined || !signalProcess(identity, on ? 'SIGSTOP' : 'SIGCONT')) continue
+  for (const identity of processesOf(spec, ids)) {
+    if (!signalProcess(identity, on ? 'SIGSTOP' : 'SIGCONT')) continue
     for (let tries = 0; tries < 100 && isRunning(identity) && isPaused(identity) !== on; tries++) await sleep(20)
   }
 }
@@ -242,17 +236,17 @@ export async function pause(spec: SandboxSpec, ids: readonly number[], on: boole
 /** Kills all servers and removes the sandbox. With `keepData`, they are stopped gracefully and the files are kept. */
 export async function down(spec: SandboxSpec, { keepData }: { readonly keepData: boolean }): Promise<void> {
   const ids = spec.servers.map(({ id }) => id)
-  await Promise.all(spec.servers.map((server) => forbidStart(serverFiles(spec, server).pidFile)))
+  const pidFiles = spec.servers.map((server) => serverFiles(spec, server).pidFile)
+  await Promise.all(pidFiles.map(forbidStart))
   await (keepData ? stop(spec, ids) : kill(spec, ids))
-  if (keepData) await Promise.all(spec.servers.map((server) => removePids(serverFiles(spec, server).pidFile)))
+  if (keepData)
+    await Promise.all(pidFiles.flatMap((file) => [file, `${file}.stop`]).map((file) => rm(file, { force: true })))
   else await removeFiles(spec)
   await removeState(spec.name)
 }
 
-async function removePids(pidFile: string): Promise<void> {
-  await rm(pidFile, { force: true })
-  await rm(`${pidFile}.stop`, { force: true })
-}
+const processesOf = (spec: SandboxSpec, ids: readonly number[]): readonly ProcessIdentity[] =>
+  selected(spec, ids).flatMap((server) => identityOf(spec, server) ?? [])
 
 function selected(spec: SandboxSpec, ids: readonly number[]): readonly ServerSpec[] {
   return spec.servers.filter(({ id }) => ids.includes(id))

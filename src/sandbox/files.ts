@@ -84,11 +84,8 @@ export function restoreMembership(spec: SandboxSpec, server: ServerSpec): void {
   // A static server has no initial dynamic file: ZooKeeper created its first one.
   if (isStatic(spec, server)) writeFileSync(`${config}.dynamic`, memberLines(spec))
   const line = `dynamicConfigFile=${escapeNonAscii(config)}.dynamic`
-  writeFileSync(
-    config,
-    bytes.toString('latin1').replace(/^dynamicConfigFile=.*$/m, () => line),
-    'latin1',
-  )
+  const text = bytes.toString('latin1').replace(/^dynamicConfigFile=.*$/m, () => line)
+  writeFileSync(config, text, 'latin1')
 }
 
 /** Removes the files that `writeFiles` and the servers created, and the directory if it is then empty. */

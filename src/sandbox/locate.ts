@@ -1,4 +1,5 @@
-import { readdir, stat } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { readdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { ZkopsError } from '../support/errors.ts'
 import type { Progress } from '../support/progress.ts'
@@ -66,20 +67,13 @@ function fromCache(version: string, directory: string): Installation {
 async function fromHome(home: string): Promise<Installation> {
   for (const directory of [join(home, 'lib'), home]) {
     const names = await readdir(directory).catch(() => [])
-    const version = names
-      .map((name) => /^zookeeper-(\d+\.\d+\.\d+)[\w.-]*\.jar$/.exec(name)?.[1])
-      .find((found) => found)
+    const version = names.map((name) => /^zookeeper-(\d+\.\d+\.\d+)[\w.-]*\.jar$/.exec(name)?.[1]).find(Boolean)
     if (version !== undefined) {
       return { version, source: 'home', location: home, classPath: [join(home, '*'), join(home, 'lib/*')] }
     }
   }
-  throw new ZkopsError(
-    'input.zookeeper-home',
-    `${home} is not a ZooKeeper installation: no zookeeper-X.Y.Z.jar in it or in its lib directory`,
-    {
-      file: home,
-    },
-  )
+  const message = `${home} is not a ZooKeeper installation: no zookeeper-X.Y.Z.jar in it or in its lib directory`
+  throw new ZkopsError('input.zookeeper-home', message, { file: home })
 }
 
 const DEBIAN_JARS = '/usr/share/java'
@@ -91,8 +85,7 @@ const DEBIAN_CLASS_PATH_JARS =
 async function fromDebian(): Promise<Installation | undefined> {
   const names = await readdir(DEBIAN_JARS).catch(() => [])
   const version = names.map((name) => /^zookeeper-(\d+\.\d+\.\d+)\.jar$/.exec(name)?.[1]).find((found) => found)
-  if (version === undefined || !(await stat(join(DEBIAN_JARS, 'zookeeper.jar')).catch(() => undefined)))
-    return undefined
+  if (version === undefined || !existsSync(join(DEBIAN_JARS, 'zookeeper.jar'))) return undefined
   const classPath = names.filter((name) => DEBIAN_CLASS_PATH_JARS.test(name)).map((name) => join(DEBIAN_JARS, name))
   return { version, source: 'debian', location: DEBIAN_JARS, classPath }
 }

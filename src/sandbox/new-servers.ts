@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
-import { attempt, ZkopsError } from '../support/errors.ts'
+import { ZkopsError } from '../support/errors.ts'
+import { textOrEmptySync } from '../support/text-or-empty.ts'
 import { isAtLeast } from './releases.ts'
 import type { SandboxSpec, ServerSpec } from './state.ts'
 
@@ -33,18 +33,14 @@ function portsOf({ clientPort, adminPort, quorumPort, electionPort }: ServerSpec
 
 const MIN_PORT = 10_000
 
-/** Returns the start of the system's ephemeral port range. Sandbox ports are chosen below it. */
-function ephemeralStart(): number {
-  const range = attempt(() => readFileSync('/proc/sys/net/ipv4/ip_local_port_range', 'utf8'))
-  return range === undefined ? 32_768 : Number(range.split(/\s+/)[0])
-}
-
 /**
  * Returns `count` free loopback ports that are not in `taken`. They are chosen at random, so that concurrent programs
  * rarely pick the same ones. Throws `environment.ports`.
  */
 export async function freePorts(count: number, taken: ReadonlySet<number>): Promise<readonly number[]> {
-  const highest = Math.max(ephemeralStart(), MIN_PORT + 2000)
+  // The ports are below the system's ephemeral range.
+  const ephemeralStart = Number.parseInt(textOrEmptySync('/proc/sys/net/ipv4/ip_local_port_range') || '32768', 10)
+  const highest = Math.max(ephemeralStart, MIN_PORT + 2000)
   const ports: number[] = []
   for (let tries = 0; ports.length < count; tries++) {
     if (tries > 5000) throw new ZkopsError('environment.ports', `cannot find ${count} free ports below ${highest}`)

@@ -1,9 +1,10 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { fourLetterCommand } from '../net/admin/four-letter.ts'
-import { attempt } from '../support/errors.ts'
+import { stateFrom } from '../net/observe/keys.ts'
 import { namesIn } from '../support/file-status.ts'
 import type { Int } from '../support/json-types.ts'
 import { processIdentity } from '../support/process-identity.ts'
+import { textOrEmptySync } from '../support/text-or-empty.ts'
 import { passwordFile, serverFiles } from './files.ts'
 import { isPaused, isRunning, type ProcessIdentity, readIdentity } from './process.ts'
 import type { SandboxSpec, ServerSpec } from './state.ts'
@@ -42,13 +43,7 @@ export interface SandboxStatus {
 }
 
 const QUERY_TIMEOUT_MS = 2000
-
-const MODES: Readonly<Record<string, ServerState>> = {
-  leader: 'leading',
-  follower: 'following',
-  observer: 'observing',
-  standalone: 'standalone',
-}
+const SERVING = ['leading', 'following', 'observing', 'standalone'] as const
 
 /** Queries all servers concurrently. */
 export async function observe(spec: SandboxSpec, signal?: AbortSignal): Promise<SandboxStatus> {
@@ -68,18 +63,12 @@ async function observeServer(spec: SandboxSpec, server: ServerSpec, signal?: Abo
 }
 
 async function queryState({ clientPort }: ServerSpec, signal?: AbortSignal): Promise<ServerState> {
-  try {
-    const response = await fourLetterCommand('127.0.0.1', clientPort, 'srvr', {
-      timeoutMs: QUERY_TIMEOUT_MS,
-      routes: null,
-      signal,
-    })
-    const mode = /^Mode: (\w+)/m.exec(response)?.[1]
-    // "This ZooKeeper instance is not currently serving requests"
-    return (mode === undefined ? undefined : MODES[mode]) ?? 'looking'
-  } catch {
-    return 'starting'
-  }
+  const options = { timeoutMs: QUERY_TIMEOUT_MS, routes: null, signal }
+  const response = await fourLetterCommand('127.0.0.1', clientPort, 'srvr', options).catch(() => undefined)
+  if (response === undefined) return 'starting'
+  // A server that is not serving requests reports no mode.
+  const state = stateFrom(/^Mode: (\w+)/m.exec(response)?.[1])
+  return SERVING.find((one) => one === state) ?? 'looking'
 }
 
 /** True for a standalone server, or for one leader that all other servers follow or observe. */
@@ -99,11 +88,6 @@ export function identityOf(spec: SandboxSpec, server: ServerSpec): ProcessIdenti
   const { directory, config, pidFile } = serverFiles(spec, server)
   if (existsSync(directory)) return readIdentity(pidFile)
   const pids = namesIn('/proc').map(Number).filter(Number.isInteger)
-  const pid = pids.find((pid) => argumentsOf(pid).includes(config))
+  const pid = pids.find((pid) => textOrEmptySync(`/proc/${pid}/cmdline`).split('\0').includes(config))
   return pid === undefined ? undefined : processIdentity(pid)
-}
-
-function argumentsOf(pid: number): readonly string[] {
-  // The process may already have exited.
-  return attempt(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')) ?? []
 }

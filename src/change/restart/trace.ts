@@ -7,6 +7,7 @@
  * 4. It has restarted if it was down before, or if its port was closed in between.
  */
 import { serverListening } from '../../datadir/server-process.ts'
+import { selectMetrics } from '../../net/observe/model.ts'
 import { ownNames } from '../../support/own-names.ts'
 import type { RollMember } from './view.ts'
 
@@ -30,12 +31,7 @@ export async function traceOf({ address, answer }: RollMember): Promise<Trace> {
     at: new Date().toISOString(),
     up: answer !== null,
     process: found === undefined ? null : `${found.pid} ${found.startedAt}`,
-    counters: Object.fromEntries(
-      COUNTERS.flatMap((name) => {
-        const value = answer?.metrics.get(name)
-        return value === undefined ? [] : [[name, value] as const]
-      }),
-    ),
+    counters: selectMetrics(answer, COUNTERS),
   }
 }
 

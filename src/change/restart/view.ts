@@ -13,6 +13,7 @@ import { observeEnsemble, withOwnLists } from '../../net/observe/ensemble.ts'
 import { type Membership, peersText } from '../../net/observe/membership.ts'
 import {
   idOf,
+  isInQuorum,
   type MemberAddress,
   type MemberResponse,
   type MemberState,
@@ -165,7 +166,7 @@ function memberOf(member: ObservedMember, membership: Membership | null): RollMe
     state,
     answer,
     role: state === 'observing' ? 'observer' : (declaredRole ?? 'participant'),
-    ready: isReady(state, answer),
+    ready: isInQuorum(member) && (answer?.zabState ?? 'broadcast').toLowerCase() === 'broadcast',
     unreached: isUnreached(member),
     ...(routeFailureOf(member) === undefined ? {} : { relayFailed: true }),
     platform: platformOf(member),
@@ -204,11 +205,6 @@ const withoutHosts = (config: string): string =>
 /** Compares results of `configText`. Hosts are ignored, because they may have aliases; the path probes check them. */
 export function sameConfig(...configs: readonly (string | null)[]): boolean {
   return new Set(configs.flatMap((config) => (config === null ? [] : [withoutHosts(config)]))).size <= 1
-}
-
-function isReady(state: MemberState, answer: MemberResponse | null): boolean {
-  const inBroadcast = (answer?.zabState ?? 'broadcast').toLowerCase() === 'broadcast'
-  return inBroadcast && ['leading', 'following', 'observing'].includes(state)
 }
 
 export function actionMember({ id, address, answer }: RollMember): ActionMember {

@@ -1,5 +1,6 @@
 /* Groups connections by client address. */
 import type { Connection } from '../../net/observe/connections.ts'
+import { groupBy } from '../../support/group.ts'
 import type { Count } from '../../support/json-types.ts'
 
 /** Members with more connections are not polled for their list, because its cost grows with their number. */
@@ -27,29 +28,22 @@ export function clientsOf(
   now: readonly MemberConnections[],
 ): readonly TopClient[] {
   const earlier = new Map(before.map(({ member, ...rest }) => [member, rest]))
-  const clients = new Map<string, { connections: number; members: Set<string>; queued: number; rate: number | null }>()
-  for (const { member, atMs, connections } of now) {
+  const rated = now.flatMap(({ member, atMs, connections }) => {
     const previous = earlier.get(member)
-    const received = new Map(previous?.connections.map((one) => [`${one.address} ${one.port}`, one.received]))
+    const counts = new Map(previous?.connections.map((one) => [`${one.address} ${one.port}`, one.received]))
     const seconds = (atMs - (previous?.atMs ?? atMs)) / 1000
-    for (const { address, port, queued, received: count } of connections) {
-      const client = clients.get(address) ?? { connections: 0, members: new Set<string>(), queued: 0, rate: null }
-      clients.set(address, client)
-      client.connections++
-      client.queued += queued
-      client.members.add(member)
-      const previousCount = received.get(`${address} ${port}`)
-      if (previousCount !== undefined && count >= previousCount && seconds > 0)
-        client.rate = (client.rate ?? 0) + (count - previousCount) / seconds
-    }
-  }
-  return [...clients]
-    .map(([address, { connections, members, queued, rate }]) => ({
+    return connections.map(({ address, port, queued, received }) => {
+      const growth = received - (counts.get(`${address} ${port}`) ?? Infinity)
+      return { address, member, queued, rate: growth >= 0 && seconds > 0 ? growth / seconds : null }
+    })
+  })
+  return [...groupBy(rated, ({ address }) => address)]
+    .map(([address, own]) => ({
       address,
-      connections,
-      members: [...members].sort(),
-      queued,
-      requestsPerS: rate,
+      connections: own.length,
+      members: [...new Set(own.map(({ member }) => member))].sort(),
+      queued: own.reduce((sum, { queued }) => sum + queued, 0),
+      requestsPerS: own.reduce<number | null>((sum, { rate }) => (rate === null ? sum : (sum ?? 0) + rate), null),
     }))
     .sort((a, b) => b.connections - a.connections || (a.address < b.address ? -1 : 1))
 }

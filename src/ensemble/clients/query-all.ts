@@ -13,7 +13,7 @@ import { findTarget, type LiveOptions } from '../inventory/target.ts'
 import { placeOf } from '../member-status.ts'
 import { type ObservedTarget, observeFound } from '../observe-target.ts'
 import { isStandalone, memberKey, type Overview } from '../overview.ts'
-import { CLIENT_FINDINGS } from './findings.ts'
+import { CLIENT_FINDINGS, clientFinding } from './findings.ts'
 
 /** Limits the number of long responses that are in memory at the same time. */
 const CONCURRENCY = 4
@@ -61,9 +61,8 @@ export function areAllMembersKnown({ target, overview }: Pick<ObservedTarget, 't
 }
 
 export function membersUnknown(named: number): Finding {
-  const code = 'clients.members-unknown'
   const message = `there may be more members than the ${named} queried: any others were not checked`
-  return { code, severity: 'info', message, evidence: { named }, remedy: CLIENT_FINDINGS[code].remedy }
+  return clientFinding('clients.members-unknown', 'info', message, { evidence: { named } })
 }
 
 /** A member's connections and its connection limit. */
@@ -114,10 +113,13 @@ export function unreportedFindings(
 ): readonly Finding[] {
   return reports.flatMap(({ member, unreported }) =>
     unreported.map(({ why, setting }): Finding => {
-      const code = 'clients.not-told'
       const remedy = remedyFor({ why, setting })
       const message = `cannot list the ${what} of this member: ${why}`
-      return { code, severity: 'warning', message, member: memberKey(member), evidence: { setting }, remedy }
+      return clientFinding('clients.not-told', 'warning', message, {
+        member: memberKey(member),
+        evidence: { setting },
+        remedy,
+      })
     }),
   )
 }
@@ -125,14 +127,4 @@ export function unreportedFindings(
 function remedyFor({ why, setting }: Unreported): string {
   if (setting !== null) return `${settingAdvice(setting)}, or enable the AdminServer (admin.enableServer=true).`
   return why.includes(RELAY_FAILURE) ? RELAY_HINT : CLIENT_FINDINGS['clients.not-told'].remedy
-}
-
-/** A list that is truncated to the requested length. */
-export interface Top<T> {
-  readonly shown: readonly T[]
-  readonly omitted: number
-}
-
-export function topOf<T>(sorted: readonly T[], maxItems: number): Top<T> {
-  return { shown: sorted.slice(0, maxItems), omitted: Math.max(0, sorted.length - maxItems) }
 }

@@ -7,8 +7,9 @@ import { normalizeInventory } from '../../config/inventory/normalize.ts'
 import { schemaProblems } from '../../config/inventory/schema-problems.ts'
 import { readYaml, type YamlText } from '../../config/inventory/yaml.ts'
 import { schema } from '../../schemas/inventory.ts'
-import { didYouMean } from '../../support/did-you-mean.ts'
+import { suggestionFor } from '../../support/did-you-mean.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { statOf } from '../../support/file-status.ts'
 import type { Finding } from '../../support/finding.ts'
 import { LIMITS, readTextFile } from '../../support/limits.ts'
 import type { SearchContext } from './search-context.ts'
@@ -85,26 +86,19 @@ export function readInventory(file: string): Inventory {
 }
 
 function parseInventoryFile(file: string): YamlText {
-  const text = textOf(file)
-  const read = text.trim() === '' ? { error: 'expected fields, but the file is empty', line: 1 } : readYaml(text)
-  if (!('error' in read)) return { ...read, value: normalizeInventory(read.value, schema) }
-  const where = read.line === null ? file : `${file}, line ${read.line}`
-  throw new ZkopsError('input.malformed', `${where}: ${read.error}`, {
-    file,
-    hint: 'Run "zkops schema inventory" to see the valid fields.',
-  })
-}
-
-function textOf(file: string): string {
   // An inventory is read more than once, and relative paths in it need its directory.
-  if (existsSync(file) && statSync(file).isFIFO()) {
+  if (statOf(file)?.isFIFO()) {
     throw new ZkopsError('input.unreadable', `${file} is a pipe: an inventory must be a regular file`, { file })
   }
-  return readTextFile(file, LIMITS.inventory)
+  const text = readTextFile(file, LIMITS.inventory)
+  const read = text.trim() === '' ? { error: 'expected fields, but the file is empty', line: 1 } : readYaml(text)
+  if (!('error' in read)) return { ...read, value: normalizeInventory(read.value, schema) }
+  throw malformed(file, { message: read.error, evidence: { line: read.line } })
 }
 
-function malformed(file: string, { message, evidence }: Finding): ZkopsError {
-  return new ZkopsError('input.malformed', `${file}, line ${evidence?.line}: ${message}`, {
+function malformed(file: string, { message, evidence }: Pick<Finding, 'message' | 'evidence'>): ZkopsError {
+  const where = evidence?.line === null ? file : `${file}, line ${evidence?.line}`
+  return new ZkopsError('input.malformed', `${where}: ${message}`, {
     file,
     hint: 'Run "zkops schema inventory" to see the valid fields.',
   })
@@ -119,10 +113,6 @@ function severalEnsembles(file: string, names: readonly string[]): ZkopsError {
 }
 
 function unknownEnsemble(file: string, name: string, names: readonly string[]): ZkopsError {
-  const suggestion = didYouMean(name, names)
-  return new ZkopsError('usage.unknown-ensemble', `${file} has no ensemble ${name}`, {
-    file,
-    hint:
-      suggestion === undefined ? `Available ensembles: ${names.join(', ') || 'none'}.` : `Did you mean ${suggestion}?`,
-  })
+  const hint = suggestionFor(name, names) ?? `Available ensembles: ${names.join(', ') || 'none'}.`
+  return new ZkopsError('usage.unknown-ensemble', `${file} has no ensemble ${name}`, { file, hint })
 }

@@ -20,7 +20,6 @@ import {
   type Target,
   type TargetAuth,
   type TargetBase,
-  type TargetSelection,
   withOptions,
 } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
@@ -44,22 +43,13 @@ export interface FoundTarget {
 
 /** Throws `usage.*` if the target is ambiguous or missing, and `input.*` if a file cannot be read. */
 export async function findTarget(options: LiveOptions, search: SearchContext = searchContext()): Promise<FoundTarget> {
-  const { environment } = search
   // Invalid settings must not be mistaken for a member's failure later.
   clientSettings()
-  const { base, findings, isSandbox } = await baseOf(
-    selectTargetSource(options, environment),
-    options.inventory,
-    search,
-  )
+  const { base, findings, isSandbox } = await baseOf(options, search)
   const configs = await clientConfigsOf(base, options)
   // A sandbox's superuser has its own password. The one in the environment belongs to a real ensemble.
-  const target = withOptions(
-    base,
-    options,
-    isSandbox && options.authUser === undefined ? { ...environment, ZKOPS_PASSWORD: undefined } : environment,
-    configs,
-  )
+  const masked = isSandbox && options.authUser === undefined ? { ZKOPS_PASSWORD: undefined } : {}
+  const target = withOptions(base, options, { ...search.environment, ...masked }, configs)
   allowScriptTime(target.timeoutMs)
   const hasWildcard =
     target.source.kind === 'config' && target.servers.some(({ host }) => hostKind(host) === 'wildcard')
@@ -95,13 +85,10 @@ interface FoundBase {
 }
 
 /** The file readers are imported lazily, so that a check with --connect starts quickly. */
-async function baseOf(
-  choice: TargetSelection,
-  inventory: string | undefined,
-  search: SearchContext,
-): Promise<FoundBase> {
+async function baseOf(options: LiveOptions, search: SearchContext): Promise<FoundBase> {
+  const choice = selectTargetSource(options, search.environment)
   if (choice.kind === 'connect') return { base: baseOfConnect(choice.connect), findings: [] }
-  if (choice.kind === 'ensemble') return ensembleBase(choice.name, inventory, search)
+  if (choice.kind === 'ensemble') return ensembleBase(choice.name, options.inventory, search)
   const [{ readMember }, { baseOfConfig }] = await Promise.all([
     import('../../config/files/read-member.ts'),
     import('../../config/inventory/from-config.ts'),
@@ -119,24 +106,29 @@ async function ensembleBase(name: string | null, given: string | undefined, sear
       return { base: baseOfEnsemble(sandbox.file, sandbox.ensemble), findings: [], isSandbox: true }
   }
   if (file === undefined || inventory === undefined) {
-    throw new ZkopsError(
-      'usage',
-      name === null ? NO_SERVERS : `cannot find ensemble ${name}: no ${INVENTORY_NAME} was found`,
-      {
-        hint: `Pass --connect host:port or --config zoo.cfg, or create ${INVENTORY_NAME}: zkops config inventory init${name === null ? '' : ` --ensemble ${name}`} --connect host:port.`,
-      },
-    )
+    const message = name === null ? NO_SERVERS : `cannot find ensemble ${name}: no ${INVENTORY_NAME} was found`
+    throw new ZkopsError('usage', message, {
+      hint: `Pass --connect host:port or --config zoo.cfg, or create ${INVENTORY_NAME}: zkops config inventory init${name === null ? '' : ` --ensemble ${name}`} --connect host:port.`,
+    })
   }
   const base = baseOfEnsemble(file, inventory.ensemble(name))
-  return { base: withPaths(base, (path) => absolute(path, file, search.home)), findings: inventory.findings }
+  return { base: withPaths(base, file, search.home), findings: inventory.findings }
 }
 
 /** Relative paths in an inventory are resolved against its directory. */
-function withPaths(base: TargetBase, absolutePath: (path: string) => string): TargetBase {
+function withPaths(base: TargetBase, file: string, home: string): TargetBase {
+  const absolutePath = (path: string): string =>
+    path.startsWith('~/') ? join(home, path.slice(2)) : resolve(dirname(file), path)
+  const path = (value: string | null): string | null => value && absolutePath(value)
+  const withPortPaths = ({ tls, auth, clientConfig }: InventoryAdmin): InventoryAdmin => ({
+    tls: tls && { ...tls, ca: path(tls.ca), cert: path(tls.cert), key: path(tls.key) },
+    auth: auth && { ...auth, passwordFile: path(auth.passwordFile) },
+    clientConfig: clientConfig && absolutePath(clientConfig),
+  })
   const stored = {
-    ...withPortPaths(base, absolutePath),
+    ...withPortPaths(base),
     jaas: base.jaas && absolutePath(base.jaas),
-    admin: base.admin && withPortPaths(base.admin, absolutePath),
+    admin: base.admin && withPortPaths(base.admin),
   }
   if (base.backup === undefined) return { ...base, ...stored }
   const { repo, identity } = base.backup
@@ -146,22 +138,6 @@ function withPaths(base: TargetBase, absolutePath: (path: string) => string): Ta
     identity: identity === undefined ? undefined : absolutePath(identity),
   }
   return { ...base, ...stored, backup }
-}
-
-function withPortPaths(
-  { tls, auth, clientConfig }: InventoryAdmin,
-  absolutePath: (path: string) => string,
-): InventoryAdmin {
-  const path = (value: string | null): string | null => value && absolutePath(value)
-  return {
-    tls: tls && { ...tls, ca: path(tls.ca), cert: path(tls.cert), key: path(tls.key) },
-    auth: auth && { ...auth, passwordFile: path(auth.passwordFile) },
-    clientConfig: clientConfig && absolutePath(clientConfig),
-  }
-}
-
-function absolute(path: string, file: string, home: string): string {
-  return path.startsWith('~/') ? join(home, path.slice(2)) : resolve(dirname(file), path)
 }
 
 function passwordFindings(auth: TargetAuth | null): readonly Finding[] {

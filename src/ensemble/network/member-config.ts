@@ -8,12 +8,9 @@ import { memberHost } from '../member-host.ts'
 /** Reads zoo.cfg through `exec`. Null if `exec` or `config` is unset or the read fails. Throws `interrupted`. */
 export async function remoteConfig(server: Executor, signal: AbortSignal): Promise<Member | null> {
   if (server.exec === null || server.config === null) return null
-  try {
-    const bytes = await memberHost(server.exec, server, signal).read(server.config)
-    return typeof bytes === 'string' ? null : loadMember(server.config, bytes).member
-  } catch (error) {
-    return nullOnFailure(error)
-  }
+  const { config } = server
+  const load = (bytes: Buffer | string) => (typeof bytes === 'string' ? null : loadMember(config, bytes).member)
+  return memberHost(server.exec, server, signal).read(config).then(load).catch(nullOnFailure)
 }
 
 export const isEnabled = (config: Member | null, key: string): boolean =>

@@ -27,14 +27,11 @@ export function networkMembers({ members, membership }: Overview, { servers }: T
 }
 
 function peersOf({ host, ports, addresses }: TargetServer): readonly PeerAddress[] {
-  const first = { host, quorumPort: ports.quorum, electionPort: ports.election }
-  return [
-    first,
-    ...addresses.map((address) => {
-      const [, other, quorum, election] = /^(.*):(\d+):(\d+)$/.exec(address)!
-      return { host: other!, quorumPort: Number(quorum), electionPort: Number(election) }
-    }),
-  ]
+  const others = addresses.map((address) => {
+    const [, other, quorum, election] = /^(.*):(\d+):(\d+)$/.exec(address)!
+    return { host: other!, quorumPort: Number(quorum), electionPort: Number(election) }
+  })
+  return [{ host, quorumPort: ports.quorum, electionPort: ports.election }, ...others]
 }
 
 /** The error of a four-letter command that got no valid response. A closed port fails with a different code. */

@@ -37,11 +37,8 @@ function configuredDirectories({ survey, next }: DataEvidence): readonly CheckIt
   return KEYS.map((key) => {
     const path = (settings.get(key) ?? settings.get('dataDir'))?.value ?? key
     const found = survey[key]?.path
-    return checkItem(
-      path,
-      found === path || found?.endsWith(`/${path}`) === true,
-      `the ${key} of zoo.cfg was not examined`,
-    )
+    const isExamined = found === path || found?.endsWith(`/${path}`) === true
+    return checkItem(path, isExamined, `the ${key} of zoo.cfg was not examined`)
   })
 }
 
@@ -55,9 +52,7 @@ const nextDirectories = (evidence: DataEvidence): Record<'snapshots' | 'logs', D
   directoriesByUse(evidence.release, roleOf(evidence), evidence.survey.dataDir, evidence.survey.dataLogDir)
 
 /** The two version-2 directories as the server would use them. Undefined if one cannot be listed. */
-function versionDirectoriesOf(
-  evidence: DataEvidence,
-): { snapshots: DirectoryListing; logs: DirectoryListing } | undefined {
+function versionDirectoriesOf(evidence: DataEvidence): Record<'snapshots' | 'logs', DirectoryListing> | undefined {
   const next = nextDirectories(evidence)
   const [snapshots, logs] = [next.snapshots, next.logs].map((directory): DirectoryListing | undefined => {
     const names = directory?.dataFiles?.map(({ name }) => name)
@@ -134,10 +129,8 @@ export function judgeDataFiles(evidence: DataEvidence): Outcome {
 
   const [mixed] = settings.checksMixed ? mixedDirectories(versionDirs) : []
   if (mixed !== undefined) return rejected(`${mixed.path} has ${mixed.kind}, which belong in the other directory`)
-  const [logs, snapshots] = [
-    logsIn(versionDirs.logs, settings.longNames),
-    snapshotsIn(versionDirs.snapshots, settings.longNames),
-  ]
+  const logs = logsIn(versionDirs.logs, settings.longNames)
+  const snapshots = snapshotsIn(versionDirs.snapshots, settings.longNames)
   if (snapshots.length === 0 && needsSnapshot(logs, settings)) {
     return rejected(`${versionDirs.snapshots.path} has no snapshot, but there are log entries`)
   }

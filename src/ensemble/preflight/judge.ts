@@ -37,16 +37,13 @@ export interface MemberEvidence {
   readonly storesMembership: boolean
 }
 
+type ConfigEvidence = Pick<MemberEvidence, 'id' | 'survey' | 'newConfig'> & Partial<Pick<MemberEvidence, 'answer'>>
+
 const myidsOf = (survey: Survey | undefined): readonly number[] =>
   survey?.directories.flatMap(({ myid }) => myid ?? []) ?? []
 
 /** Returns the reason if the configuration of the member's next start is unknown. */
-export function nextStartFor({
-  id,
-  survey,
-  newConfig,
-  answer = null,
-}: Pick<MemberEvidence, 'id' | 'survey' | 'newConfig'> & Partial<Pick<MemberEvidence, 'answer'>>): NextStart | string {
+export function nextStartFor({ id, survey, newConfig, answer = null }: ConfigEvidence): NextStart | string {
   const ids = myidsOf(survey)
   // The files may be another server's, because this one may run in a container or behind a forwarded port.
   const isForeign = ids.length > 0 && !ids.includes(id) && !seesOwnFiles({ id, answer, survey: survey! })
@@ -60,7 +57,6 @@ export function judgeMember(
   target?: CommandTarget,
 ): readonly Answer[] {
   const { id, votes, answer, release, survey, storesMembership } = evidence
-  const ids = myidsOf(survey)
   const next = nextStartFor(evidence)
   const stop = judgeStop(evidence, members, answer?.membership ?? evidence.expected)
   const withConfig = (judge: (next: NextStart) => Outcome): Outcome =>
@@ -76,7 +72,7 @@ export function judgeMember(
       isOwn && survey.configSource !== 'guessed'
         ? judgeAccess(id, survey, next, release)
         : withConfig((one) => judgeAccess(id, one.survey, one, release)),
-    config: withConfig((one) => judgeConfig(one, id, release, myidOf(evidence, one.survey, ids))),
+    config: withConfig((one) => judgeConfig(one, id, release, myidOf(evidence, one.survey))),
     membership: withConfig((one) => judgeMembership(evidence, one)),
     launcher: withConfig((one) => judgeLauncher(id, one)),
     disk: withData((one) => judgeDisks(one, target)),
@@ -109,15 +105,12 @@ function mustNotStop(
 }
 
 /** myid counts as missing only if the member's data is visible, which shows that exec can see the member's paths. */
-function myidOf(
-  { id, answer }: MemberEvidence,
-  { files, dataDir }: Survey,
-  ids: readonly number[],
-): string | null | undefined {
+function myidOf({ id, answer }: MemberEvidence, survey: Survey): string | null | undefined {
+  const { files, dataDir } = survey
   // A standalone server needs no myid, and reconfig enable creates one for it.
   if (answer?.state === 'standalone') return String(id)
   if (files.myid?.status === 'read') return files.myid.content.split(/[\r\n]/, 1)[0]!
-  return files.myid?.status === 'missing' && (ids.includes(id) || hasData(dataDir)) ? null : undefined
+  return files.myid?.status === 'missing' && (myidsOf(survey).includes(id) || hasData(dataDir)) ? null : undefined
 }
 
 /** With reconfigEnabled, a starting server moves its server.N entries to a dynamic file, and exits if it cannot. */

@@ -28,10 +28,8 @@ const MAX_COUNTER = 0xffff_ffffn
 
 export function snapCountOf({ id, survey, release }: SnapshotMember): number {
   const next = nextStartOf(id, survey)
-  return Math.max(
-    2,
-    (typeof next === 'string' ? null : numberOf(next.config, 'snapCount', release)) ?? DEFAULT_SNAP_COUNT,
-  )
+  const configured = typeof next === 'string' ? null : numberOf(next.config, 'snapCount', release)
+  return Math.max(2, configured ?? DEFAULT_SNAP_COUNT)
 }
 
 /** The limit allows for one more snapshot, because a server skips one while another is being written. */

@@ -37,9 +37,8 @@ export async function writeHazard(
   const surveyed = await Promise.all(
     members.filter(isServing).map((one) => surveyRunning(one, target, { includeLocal, signal })),
   )
-  for (const member of surveyed.filter(
-    (one) => missingStores(one).length > 0 && !one.survey?.process?.openLogs.length,
-  )) {
+  for (const member of surveyed) {
+    if (missingStores(member).length === 0 || member.survey?.process?.openLogs.length) continue
     const stop = judgeStop(member, surveyed)
     if (stop.answer !== 'no') continue
     const { problem, remedy } = stopWarning(`server ${member.id}`, stop, `${target.flags} --member ${member.id}`)

@@ -97,12 +97,9 @@ export function notAllowed(endpoint: Endpoint, command: string, status: 401 | 40
 /** The Date header is set between request and response. Its resolution is one second, and caching can add another. */
 function clockOf(date: string | undefined, sentMs: number, answeredMs: number): ClockBounds | null {
   const serverTimeMs = Date.parse(date ?? '')
-  return Number.isNaN(serverTimeMs)
-    ? null
-    : { lowMs: serverTimeMs - answeredMs, highMs: serverTimeMs + 2 * SECOND_MS - sentMs }
+  if (Number.isNaN(serverTimeMs)) return null
+  return { lowMs: serverTimeMs - answeredMs, highMs: serverTimeMs + 2000 - sentMs }
 }
-
-const SECOND_MS = 1000
 
 function notAdminServerError(endpoint: Endpoint, why: string): ZkopsError {
   return new ZkopsError('server.answer', `${hostPort(endpoint)} is not an AdminServer: ${why}`)

@@ -19,6 +19,8 @@ export interface AdminSnapshotOptions {
 const RETRY_DELAY_MS = 350
 const MAX_ATTEMPTS = 5
 
+type Write = (bytes: Uint8Array) => void
+
 class RateLimitError extends ZkopsError {}
 
 const REFUSALS: Readonly<Record<number, readonly [why: string, hint: string]>> = {
@@ -28,11 +30,7 @@ const REFUSALS: Readonly<Record<number, readonly [why: string, hint: string]>> =
 }
 
 /** Streams the snapshot to `write` and returns the zxid in its name. Throws `server.*` and errors from `write`. */
-export async function adminSnapshot(
-  endpoint: Endpoint,
-  write: (bytes: Uint8Array) => void,
-  options: AdminSnapshotOptions,
-): Promise<bigint> {
+export async function adminSnapshot(endpoint: Endpoint, write: Write, options: AdminSnapshotOptions): Promise<bigint> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await download(endpoint, write, options)
@@ -44,11 +42,7 @@ export async function adminSnapshot(
   }
 }
 
-async function download(
-  endpoint: Endpoint,
-  write: (bytes: Uint8Array) => void,
-  options: AdminSnapshotOptions,
-): Promise<bigint> {
+async function download(endpoint: Endpoint, write: Write, options: AdminSnapshotOptions): Promise<bigint> {
   const { get } = process.getBuiltinModule('node:http')
   const path = '/commands/snapshot?streaming=true'
   const headers = { Host: hostPort(endpoint), ...(options.auth && { Authorization: authorization(options.auth) }) }

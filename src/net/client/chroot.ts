@@ -7,9 +7,8 @@ export function chrooted(session: Session, root: string): Session {
   // A relative path stays as it is, so that the client rejects it.
   const addRoot = (path: string): string => (path === '/' ? root : path.startsWith('/') ? root + path : path)
   const stripRoot = (path: string): string => path.slice(root.length) || '/'
-  const events = (onEvent: OnEvent): OnEvent => {
-    return ({ type, path }) => onEvent({ type, path: stripRoot(path) })
-  }
+  const events = (onEvent?: OnEvent): OnEvent | undefined =>
+    onEvent && (({ type, path }) => onEvent({ type, path: stripRoot(path) }))
   const withFullPath = <T extends { readonly path: string }>(op: T): T => ({ ...op, path: addRoot(op.path) })
   return {
     ...session,
@@ -21,9 +20,9 @@ export function chrooted(session: Session, root: string): Session {
     },
     create: async (path, ...rest) => stripRoot(await session.create(addRoot(path), ...rest)),
     get: (path) => session.get(addRoot(path)),
-    read: (path, onEvent) => session.read(addRoot(path), onEvent && events(onEvent)),
-    exists: (path, onEvent) => session.exists(addRoot(path), onEvent && events(onEvent)),
-    children: (path, onEvent) => session.children(addRoot(path), onEvent && events(onEvent)),
+    read: (path, onEvent) => session.read(addRoot(path), events(onEvent)),
+    exists: (path, onEvent) => session.exists(addRoot(path), events(onEvent)),
+    children: (path, onEvent) => session.children(addRoot(path), events(onEvent)),
     acl: (path) => session.acl(addRoot(path)),
     set: (path, ...rest) => session.set(addRoot(path), ...rest),
     setAcl: (path, ...rest) => session.setAcl(addRoot(path), ...rest),

@@ -9,13 +9,9 @@ const PROBE_MS = 1000
 /** Returns an error if a server is read-only and none accepts writes. Read-only mode always allows `isro`. */
 export async function readOnlyError(
   endpoints: readonly HostPort[],
-  options: SessionOptions,
+  { timeoutMs, tls, routes }: SessionOptions,
 ): Promise<ZkopsError | null> {
-  const queryOptions = {
-    timeoutMs: Math.min(PROBE_MS, options.timeoutMs),
-    tls: options.tls ?? null,
-    routes: options.routes,
-  }
+  const queryOptions = { timeoutMs: Math.min(PROBE_MS, timeoutMs), tls, routes }
   const modes = await Promise.all(
     endpoints.map(({ host, port }) => fourLetterCommand(host, port, 'isro', queryOptions).catch(() => '')),
   )

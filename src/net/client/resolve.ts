@@ -3,6 +3,7 @@ import { connect as connectSocket, isIP } from 'node:net'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import type { HostPort } from '../../support/host-port.ts'
 import { addressesOf } from '../lookup.ts'
+import { waitForConnect } from '../reach.ts'
 import type { Routes } from '../transport.ts'
 
 export interface Address extends HostPort {
@@ -49,22 +50,12 @@ export async function probeConnectFailure(
   endpoints: readonly HostPort[],
   timeoutMs: number,
 ): Promise<string | undefined> {
-  const sockets = endpoints.map(({ host, port }) => connectSocket({ host, port, timeout: timeoutMs }))
-  const attempts = sockets.map(
-    (socket) =>
-      new Promise<void>((resolve, reject) => {
-        socket.once('connect', resolve)
-        socket.once('timeout', () => reject(new Error('timed out')))
-        socket.on('error', reject)
-      }),
-  )
-  try {
-    await Promise.any(attempts)
-    return undefined
-  } catch (error) {
-    const [first] = (error as AggregateError).errors as readonly Error[]
-    return systemErrorCode(first) ?? first?.message ?? 'timed out'
-  } finally {
-    for (const socket of sockets) socket.destroy()
-  }
+  const done = new AbortController()
+  const attempts = endpoints.map(async ({ host, port }) => {
+    const { outcome, detail } = await waitForConnect(connectSocket({ host, port }), timeoutMs, done.signal)
+    if (outcome === 'open') done.abort()
+    return detail
+  })
+  const [first] = await Promise.all(attempts)
+  return done.signal.aborted ? undefined : (first ?? 'timed out')
 }

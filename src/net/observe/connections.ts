@@ -100,15 +100,13 @@ export function* parseBody(body: Readonly<Record<string, unknown>>): Generator<C
 
 function* parseList(list: unknown, secure: boolean): Generator<Connection | null> {
   if (!Array.isArray(list)) return yield null
-  for (const one of list as readonly unknown[]) {
-    const isRecord = typeof one === 'object' && one !== null
-    yield isRecord ? parseFields(one as Readonly<Record<string, unknown>>, secure) : null
+  for (const one of list) {
+    if (typeof one !== 'object' || one === null) yield null
+    else {
+      const remote = parseSocketAddress(one.remote_socket_address)
+      yield connectionOf(remote, secure, id64From(one.session_id) || null, (_, name) => one[name])
+    }
   }
-}
-
-function parseFields(fields: Readonly<Record<string, unknown>>, secure: boolean): Connection {
-  const session = id64From(fields.session_id) || null
-  return connectionOf(parseSocketAddress(fields.remote_socket_address), secure, session, (_, name) => fields[name])
 }
 
 /** `field` returns a value by its name in `cons` or in the AdminServer's response. */

@@ -83,14 +83,9 @@ export async function queryDiscoveredMembers(
         : queryDiscovered(address, servers, options),
     ),
   ])
-  const unroutable =
-    requeried !== null && requeried.answer === null && found.every((member) => withVerifiedId(member).answer === null)
-  return found.map((member) => {
-    const verified = withVerifiedId(member)
-    return unroutable && verified.answer === null
-      ? { ...verified, address: { ...verified.address, unroutable } }
-      : verified
-  })
+  const verified = found.map(withVerifiedId)
+  const unroutable = requeried?.answer === null && verified.every(({ answer }) => answer === null)
+  return unroutable ? verified.map((member) => ({ ...member, address: { ...member.address, unroutable } })) : verified
 }
 
 /**

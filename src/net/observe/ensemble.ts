@@ -55,14 +55,9 @@ export async function observeEnsemble(
       )
   if (!options.keeper) refuseKeeper(queried)
   const writeHazard = await options.writeHazard?.(queried)
+  const timing = () => ({ at, tookMs: performance.now() - started })
   if (writeHazard !== undefined)
-    return {
-      at,
-      tookMs: performance.now() - started,
-      members: queried,
-      membership: newestMembership(queried),
-      writeHazard,
-    }
+    return { ...timing(), members: queried, membership: newestMembership(queried), writeHazard }
   const identified = areSeeds ? await identifySeeds(queried, options) : await identify(queried, discover, options)
   const { membership, unassignedIds } = identified
   const aliases = areSeeds && membership !== null ? await findAliases(identified.known, membership, options) : []
@@ -92,7 +87,7 @@ export async function observeEnsemble(
     .map((member) => withStoredIdentity(member, options.knownMembers))
     .sort((a, b) => (idOf(a) ?? last) - (idOf(b) ?? last))
   const members = await withNonServingLeader(sorted, agreed.membership, options)
-  return { at, tookMs: performance.now() - started, members, membership: agreed.membership }
+  return { ...timing(), members, membership: agreed.membership }
 }
 
 /** Fills in a missing server list from the member's own /zookeeper/config, which mirrors that list. */

@@ -37,11 +37,8 @@ export interface DumpReport extends Report {
 }
 
 export async function readDump(member: ObservedMember, options: QueryOptions): Promise<DumpReport> {
-  const { answer, unreported } = await queryMember(
-    { command: 'dump', fourLetterWord: 'dump', preferFourLetter: true },
-    member,
-    options,
-  )
+  const query = { command: 'dump', fourLetterWord: 'dump', preferFourLetter: true }
+  const { answer, unreported } = await queryMember(query, member, options)
   if (answer === null) return { via: null, dump: null, unreported }
   const dump = answer.via === 'admin' ? dumpOfBody(answer.body) : dumpOfText(answer.ports[0]!.text)
   if (dump !== null) return { via: answer.via, dump, unreported }
@@ -89,10 +86,7 @@ export function dumpOfBody(body: Readonly<Record<string, unknown>>): Dump | null
   if (typeof expiry !== 'object' || typeof owned !== 'object' || owned === null) return null
   const noTimes = { expiresAt: null, timeoutMs: null }
   const ids = Object.values(expiry ?? {}).flatMap((list) => (Array.isArray(list) ? list : []))
-  const sessions = ids.flatMap((value) => {
-    const id = id64From(value)
-    return id === null ? [] : [[id, noTimes] as const]
-  })
+  const sessions = ids.flatMap((value) => id64From(value) ?? []).map((id) => [id, noTimes] as const)
   const ephemerals = Object.entries(owned).flatMap(([key, list]: [string, unknown]) => {
     const id = id64From(key)
     const paths = Array.isArray(list) ? list.filter((path) => typeof path === 'string') : []

@@ -7,6 +7,7 @@
  */
 import { ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
+import { isRecord } from '../../support/is-record.ts'
 import { withTimeout } from '../../support/with-timeout.ts'
 import { overHttpOrHttps } from '../admin/admin-access.ts'
 import { type AdminReply, adminCommand } from '../admin/admin-server.ts'
@@ -30,12 +31,14 @@ export async function fromAdmin(context: SourceContext): Promise<MemberResponse>
   const [configuration, monitor, stats, zab, view, environment, snapshot] = await overHttpOrHttps(context, all)
   const identity = identityOf(configuration, zab)
   if (!isMember(context.address, identity)) throw wrongServerError(hostPort(admin), identity)
-  const counters = bodyOf(monitor)
+  const { command: _command, error: _error, ...counters } = bodyOf(monitor)
+  const { voting, zabstate, last_zxid: lastZxid } = bodyOf(zab)
   const bean = bodyOf(stats)
-  const inner = fields(bean.server_stats)
+  const inner = isRecord(bean.server_stats) ? bean.server_stats : {}
+  const role = bean.read_only === true ? 'read-only' : (text(counters.server_state) ?? text(inner.server_state))
   const answerMs = performance.now() - started
   // Only a serving member reports its configuration.
-  const state = adminState(counters, inner, bean.read_only) ?? (configuration.error === null ? 'serving' : 'looking')
+  const state = stateFrom(role) ?? (configuration.error === null ? 'serving' : 'looking')
   // Sending the four-letter commands last keeps them out of the connection count.
   const [conf, srvr] = await Promise.all([
     queryFourLetter('conf', context, answerMs),
@@ -48,15 +51,16 @@ export async function fromAdmin(context: SourceContext): Promise<MemberResponse>
     clientPortAnswered: /^clientPort=/m.test(conf ?? '') || isNotAllowed(conf ?? '', 'conf'),
     id: identity.id,
     version: versionFrom(text(counters.version) ?? text(bean.version)),
-    zxid: zxidFrom(bodyOf(zab).last_zxid) ?? decimalZxid(inner.last_processed_zxid),
-    zabState: text(bodyOf(zab).zabstate) || null,
-    voting: votingOf(bodyOf(zab)),
+    zxid: zxidFrom(lastZxid) ?? decimalZxid(inner.last_processed_zxid),
+    zabState: text(zabstate) || null,
+    // A server that is not serving reports false regardless of its role.
+    voting: typeof voting === 'boolean' && text(zabstate) ? voting : null,
     metrics: new Map([
       ...serverStatsMetrics(inner, bean.node_count),
       ...heapMetrics(bodyOf(environment)),
       ...snapshotMetrics(bodyOf(snapshot)),
       ...clockMetrics(configuration.clock),
-      ...metricsFrom(Object.entries(withoutEnvelope(counters))),
+      ...metricsFrom(Object.entries(counters)),
     ]),
     settings: new Map([...configurationSettings(bodyOf(configuration)), ...settingsOfConf(conf ?? '')]),
     membership: membershipOfConf(conf ?? '') ?? membershipOfVotingView(bodyOf(view).current_config),
@@ -88,10 +92,6 @@ const OTHER_COMMANDS = ['monitor', 'server_stats', 'zabstate', 'voting_view', 'e
 /** The body of a successful command, or no fields if it failed. */
 function bodyOf(reply: AdminReply | undefined): Fields {
   return reply === undefined || reply.error !== null ? {} : reply.body
-}
-
-function fields(value: unknown): Fields {
-  return typeof value === 'object' && value !== null ? (value as Fields) : {}
 }
 
 function text(value: unknown): string | undefined {
@@ -142,25 +142,11 @@ function wrongServerError(where: string, { id, clientPort }: Identity): ZkopsErr
   )
 }
 
-/** A server that is not serving reports false regardless of its role. */
-function votingOf({ voting, zabstate }: Fields): boolean | null {
-  return typeof voting === 'boolean' && text(zabstate) ? voting : null
-}
-
-function adminState(counters: Fields, stats: Fields, readOnly: unknown): MemberResponse['state'] | undefined {
-  if (readOnly === true) return 'read-only'
-  return stateFrom(text(counters.server_state) ?? text(stats.server_state))
-}
-
 /** The zxid is decimal, and a string if it does not fit a number. A member reports 0 before its first transaction. */
 function decimalZxid(value: unknown): bigint | null {
   return (typeof value === 'number' && Number.isSafeInteger(value)) || /^\d+$/.test(text(value) ?? '')
     ? BigInt(value as number | string)
     : null
-}
-
-function withoutEnvelope({ command: _command, error: _error, ...counters }: Fields): Fields {
-  return counters
 }
 
 const SETTING_NAMES: Readonly<Record<string, string>> = {

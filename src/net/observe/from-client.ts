@@ -38,11 +38,8 @@ export async function detectKeeperBySession(context: SourceContext): Promise<Mem
   const started = performance.now()
   const at = sessionEndpoint(context, context.tls)
   // Probe once first, because a session would keep retrying a server that closes every connection.
-  if (
-    at === null ||
-    typeof (await probeSession({ host: context.address.host, ...at }, exchangeOptions(context))) !== 'number'
-  )
-    return undefined
+  const granted = at && (await probeSession({ host: context.address.host, ...at }, exchangeOptions(context)))
+  if (typeof granted !== 'number') return undefined
   const answer: MemberResponse = {
     via: 'client',
     product: KEEPER,
@@ -73,16 +70,14 @@ export async function configZnode(
   if (at === null) throw noClientPort(context)
   const { withSession } = await import('../client/session.ts')
   const connect = hostPort({ host: context.address.host, port: at.port })
-  return withSession(
-    { connect, tls: at.tls, auth, sasl: context.sasl ?? null, ...exchangeOptions(context) },
-    async (session) => {
-      const { answer = null } = context
-      const id = isKeeper({ answer }) ? answer!.id : serverOf(session)
-      const path = isKeeper({ answer }) ? `${KEEPER_ROOT}/config` : '/zookeeper/config'
-      const data = await session.get(path).catch(ignoreCodes('server.no-node'))
-      if (data === undefined) return { id, membership: null }
-      if (isKeeper({ answer })) return { id, membership: keeperMembership(String(data)) }
-      return { id, membership: data === null ? null : membershipOf(data.toString().split('\n'), 'config-znode') }
-    },
-  )
+  const options = { connect, tls: at.tls, auth, sasl: context.sasl ?? null, ...exchangeOptions(context) }
+  return withSession(options, async (session) => {
+    const { answer = null } = context
+    const id = isKeeper({ answer }) ? answer!.id : serverOf(session)
+    const path = isKeeper({ answer }) ? `${KEEPER_ROOT}/config` : '/zookeeper/config'
+    const data = await session.get(path).catch(ignoreCodes('server.no-node'))
+    if (data === undefined) return { id, membership: null }
+    if (isKeeper({ answer })) return { id, membership: keeperMembership(String(data)) }
+    return { id, membership: data === null ? null : membershipOf(data.toString().split('\n'), 'config-znode') }
+  })
 }

@@ -9,6 +9,7 @@ import { isKeeperLooking, isKeeperReply, KEEPER, keeperVersion, keeperZxid, notI
 import { idFrom, metricsFrom, mntrEntries, srvrFields, srvrMetrics, stateFrom, versionFrom, zxidFrom } from './keys.ts'
 import { membershipOfConf, settingsOfConf } from './membership.ts'
 import type { MemberResponse, Metrics, MissingData } from './model.ts'
+import { nothingReported } from './model.ts'
 import { clientEndpoint, exchangeOptions, noClientPort, orUndefined, type SourceContext } from './source.ts'
 
 export async function fromFourLetter(context: SourceContext): Promise<MemberResponse> {
@@ -62,9 +63,7 @@ function parseKeeperResponses(srvr: string, mntr: string, conf: string): Omit<Me
     via: '4lw',
     product: KEEPER,
     state,
-    zabState: null,
-    voting: null,
-    membership: null,
+    ...nothingReported(),
     settings,
     id: idFrom(settings.get('server_id')),
     version: keeperVersion(fields.get(`${KEEPER} version`) ?? entries.get('version')),

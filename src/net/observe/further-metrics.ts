@@ -15,16 +15,15 @@ type Fields = Readonly<Record<string, unknown>>
 
 const MEGABYTE = 2 ** 20
 
+const metricsOf = (values: Readonly<Record<string, number>>): Metrics => new Map(Object.entries(values))
+
 /** The used heap includes garbage. */
 export function heapMetrics(environment: Fields): Metrics {
   const [free, total, max] = ['free', 'total', 'max'].map((name) =>
     megabytes(environment[`jvm.memory.${name}`] ?? environment[`os.memory.${name}`]),
   )
   if (free === undefined || total === undefined || max === undefined) return new Map()
-  return new Map([
-    ['heap_used', total - free],
-    ['heap_max', max],
-  ])
+  return metricsOf({ heap_used: total - free, heap_max: max })
 }
 
 function megabytes(value: unknown): number | undefined {
@@ -37,17 +36,14 @@ export function snapshotMetrics({ zxid: text, timestamp }: Fields): Metrics {
   const zxid = zxidFrom(`0x${String(text).replace(/^0x/, '')}`)
   // The server reports -1 and 0 if it has taken no snapshot since it started.
   if (zxid === null || typeof timestamp !== 'number' || timestamp <= 0) return new Map()
-  return new Map([
-    ['snapshot_epoch', Number(epochOf(zxid))],
-    ['snapshot_counter', Number(counterOf(zxid))],
-    ['snapshot_at', timestamp * 1000],
-  ])
+  return metricsOf({
+    snapshot_epoch: Number(epochOf(zxid)),
+    snapshot_counter: Number(counterOf(zxid)),
+    snapshot_at: timestamp * 1000,
+  })
 }
 
 export function clockMetrics(clock: ClockBounds | null): Metrics {
   if (clock === null) return new Map()
-  return new Map([
-    ['clock_low', clock.lowMs],
-    ['clock_high', clock.highMs],
-  ])
+  return metricsOf({ clock_low: clock.lowMs, clock_high: clock.highMs })
 }

@@ -10,7 +10,7 @@
 import { normalizeHost } from '../../config/ensemble.ts'
 import { maxOf } from '../../support/bigint.ts'
 import { isCode } from '../../support/errors.ts'
-import { groupBy } from '../../support/group.ts'
+import { getOrInsert, groupBy } from '../../support/group.ts'
 import { fourLetterCommand } from '../admin/four-letter.ts'
 import { isLoginFailure } from '../client/sasl/errors.ts'
 import { resolveName } from '../reach.ts'
@@ -42,8 +42,7 @@ export async function identify(
   const sessions = new Map<ObservedMember, Promise<ConfigZnode | SourceFailure>>()
   const fetchConfig = async (member: ObservedMember) => {
     if (!discover || !hasConfigZnode(member)) return null
-    const session = sessions.get(member) ?? readConfig(member, options)
-    const read = await sessions.set(member, session).get(member)!
+    const read = await getOrInsert(sessions, member, () => readConfig(member, options))
     return 'code' in read ? null : read
   }
   const identified = await identifyWith(fetchConfig, queried, options)
@@ -83,17 +82,19 @@ async function identifyWith(
   const isLast = unassignedIds.size === 1 && unidentified.length === 1 && unidentified[0]!.answer?.state === 'looking'
   const ids = isLast ? found.map((id) => id ?? [...unassignedIds][0]!) : found
   if (reported === null && queried.some(({ answer }, i) => answer !== null && ids[i] === null)) return unknown
-  return { membership, known: withIdsAndRoles(queried, ids, membership), unassignedIds }
+  const known = queried.map((member, i) => {
+    const id = ids[i] ?? null
+    const line = id === null ? undefined : membership.servers.get(BigInt(id))
+    return { ...member, address: { ...member.address, id, role: line?.role ?? member.address.role } }
+  })
+  return { membership, known, unassignedIds }
 }
 
 /** The most common configuration among those with the highest version. One without a version ranks lowest. */
 export function newestMembership(members: readonly ObservedMember[]): Membership | null {
   const all = members.flatMap(({ answer }) => answer?.membership ?? [])
   const highest = all.reduce((max, { version }) => maxOf(max, version ?? -1n), -1n)
-  const same = groupBy(
-    all.filter(({ version }) => (version ?? -1n) === highest),
-    peersText,
-  )
+  const same = groupBy(all, (one) => ((one.version ?? -1n) === highest ? peersText(one) : undefined))
   return [...same.values()].sort((a, b) => b.length - a.length)[0]?.[0] ?? null
 }
 
@@ -136,19 +137,6 @@ export async function readConfig(
       if (sasl != null && isLoginFailure(error)) throw error
       return failureOf('client', error)
     })
-}
-
-/** Assigns each member its id and configured role. */
-function withIdsAndRoles(
-  members: readonly ObservedMember[],
-  ids: readonly (number | null)[],
-  membership: Membership,
-): readonly ObservedMember[] {
-  return members.map((member, i) => {
-    const id = ids[i]!
-    const line = id === null ? undefined : membership.servers.get(BigInt(id))
-    return { ...member, address: { ...member.address, id, role: line?.role ?? member.address.role } }
-  })
 }
 
 type Line = ClientAddress & { readonly id: number }

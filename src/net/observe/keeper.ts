@@ -54,11 +54,8 @@ export function refuseKeeper(members: readonly ObservedMember[]): void {
   const keeper = members.find(isKeeper)
   if (keeper === undefined) return
   const server = [KEEPER, keeper.answer!.version ?? []].flat().join(' ')
-  throw new ZkopsError(
-    'refused.keeper',
-    `this command supports only Apache ZooKeeper, and ${addressKey(keeper.address)} is ${server}`,
-    {
-      hint: 'No changes were made. Use clickhouse-keeper-client, or see "zkops help live" for the commands that apply.',
-    },
-  )
+  const message = `this command supports only Apache ZooKeeper, and ${addressKey(keeper.address)} is ${server}`
+  throw new ZkopsError('refused.keeper', message, {
+    hint: 'No changes were made. Use clickhouse-keeper-client, or see "zkops help live" for the commands that apply.',
+  })
 }

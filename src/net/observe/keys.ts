@@ -35,14 +35,10 @@ export function versionFrom(text: string | undefined): string | null {
 export function metricsFrom(entries: Iterable<readonly [name: string, value: unknown]>): Metrics {
   const metrics = new Map<string, number>()
   for (const [name, value] of entries) {
-    const number = typeof value === 'number' ? value : typeof value === 'string' ? decimal(value) : Number.NaN
-    if (Number.isFinite(number)) metrics.set(plainName(name), number)
+    const number = typeof value === 'string' && /^-?\d+(\.\d+)?([eE][+-]?\d+)?$/.test(value) ? Number(value) : value
+    if (typeof number === 'number' && Number.isFinite(number)) metrics.set(plainName(name), number)
   }
   return metrics
-}
-
-function decimal(text: string): number {
-  return /^-?\d+(\.\d+)?([eE][+-]?\d+)?$/.test(text) ? Number(text) : Number.NaN
 }
 
 function plainName(name: string): string {

@@ -15,11 +15,6 @@ import { nothingReported } from './model.ts'
 import { withPlatformState } from './platform-state.ts'
 import { failureOf, type SourceContext, type SourceQuery } from './source.ts'
 
-const SOURCES: readonly (readonly [Source, SourceQuery])[] = [
-  ['admin', fromAdmin],
-  ['4lw', fromFourLetterOrSession],
-]
-
 export async function observeMember(address: MemberAddress, options: ObserveOptions): Promise<ObservedMember> {
   const route = await routeTo(address, options)
   const member = await (route === null ? querySources(address, options) : queryThroughRelay(address, route, options))
@@ -61,7 +56,7 @@ async function querySources(
   const signal = options.signal === undefined ? controller.signal : AbortSignal.any([controller.signal, options.signal])
   const { tls, sasl, routes } = options
   const deadline = performance.now() + options.timeoutMs
-  const hedge: Hedge = { afterMs: options.timeoutMs / 3 }
+  let hedge: NodeJS.Timeout | undefined
   const context = {
     address,
     tls,
@@ -72,29 +67,36 @@ async function querySources(
     signal,
     onServerTime(ms: number): void {
       context.deadline = performance.now() + options.timeoutMs
-      hedge.timer?.refresh()
+      hedge?.refresh()
       onServerTime?.(ms)
     },
   }
-  const sources = address.admin === null ? SOURCES.slice(1) : SOURCES
-  const failures: SourceFailure[] = []
-  try {
-    const answer = await firstResponse(sources, context, hedge, failures)
-    // The service on the default AdminServer port is seldom the cause, so the client port's failure comes last.
-    const [admin, others] = [true, false].map((isAdmin) =>
-      failures.filter(({ source }) => (source === 'admin') === isAdmin),
-    )
-    const isAdminLate = answer?.via !== 'admin' && address.admin !== null && admin!.length === 0
-    const explained = isAdminLate ? withLateAdmin(answer) : withAdminProblem(answer, admin![0])
-    return { address, answer: explained, failures: [...admin!, ...others!] }
-  } finally {
-    controller.abort()
+  const failed: Partial<Record<Source, SourceFailure>> = {}
+  const query = (source: Source, ask: SourceQuery): Promise<MemberResponse> =>
+    ask(context).catch((error) => {
+      failed[source] = failureOf(source, error)
+      throw error
+    })
+  const admin = address.admin === null ? Promise.reject() : query('admin', fromAdmin)
+  const fallback = new Promise((start) => {
+    hedge = setTimeout(start, options.timeoutMs / 3)
+    admin.catch(start)
+  }).then(() => query('4lw', fromFourLetterOrSession))
+  const answer = await Promise.any([admin, fallback]).catch(() => null)
+  clearTimeout(hedge)
+  controller.abort()
+  // The service on the default AdminServer port is seldom the cause, so the client port's failure comes last.
+  const failures = [failed.admin ?? [], failed['4lw'] ?? []].flat()
+  const isAdminLate = answer?.via !== 'admin' && address.admin !== null && failed.admin === undefined
+  return {
+    address,
+    answer: answer && (isAdminLate ? withLateAdmin(answer) : withAdminProblem(answer, failed.admin)),
+    failures,
   }
 }
 
 /** Attributes data that the whitelist blocks to the AdminServer, which had not responded in time to supply it. */
-function withLateAdmin(answer: MemberResponse | null): MemberResponse | null {
-  if (answer === null) return null
+function withLateAdmin(answer: MemberResponse): MemberResponse {
   const missingData = answer.missingData.map((one) => {
     if (!one.setting.startsWith('4lw.')) return one
     const why = `the AdminServer did not answer within a third of the timeout, and ${one.why}`
@@ -104,9 +106,9 @@ function withLateAdmin(answer: MemberResponse | null): MemberResponse | null {
 }
 
 /** Reports an AdminServer that is up but rejects the TLS settings or the login. */
-function withAdminProblem(answer: MemberResponse | null, failure: SourceFailure | undefined): MemberResponse | null {
+function withAdminProblem(answer: MemberResponse, failure: SourceFailure | undefined): MemberResponse {
   const remedy = ADMIN_REMEDIES[failure?.code ?? '']
-  if (answer === null || failure === undefined || remedy === undefined) return answer
+  if (failure === undefined || remedy === undefined) return answer
   const missingData = {
     what: 'the data of its AdminServer',
     why: failure.message,
@@ -120,43 +122,6 @@ const ADMIN_REMEDIES: Readonly<Record<string, string>> = {
   'server.tls':
     'For an AdminServer with HTTPS, pass its CA certificate with --admin-tls-ca, or set admin.tls in zkops.yaml. For one with HTTP, remove those settings.',
   'server.auth-failed': 'Pass --admin-auth-user and --admin-password-file, or set admin.auth in zkops.yaml.',
-}
-
-/** The timer starts the next source while the previous one has not answered. */
-interface Hedge {
-  readonly afterMs: number
-  timer?: NodeJS.Timeout
-}
-
-function firstResponse(
-  sources: readonly (readonly [Source, SourceQuery])[],
-  context: SourceContext,
-  hedge: Hedge,
-  failures: SourceFailure[],
-): Promise<MemberResponse | null> {
-  return new Promise((resolve) => {
-    let next = 0
-    let running = 0
-    const start = () => {
-      clearTimeout(hedge.timer)
-      const [source, query] = sources[next++]!
-      running++
-      if (next < sources.length) hedge.timer = setTimeout(start, hedge.afterMs)
-      query(context).then(
-        (answer) => {
-          clearTimeout(hedge.timer)
-          resolve(answer)
-        },
-        (error) => {
-          failures.push(failureOf(source, error))
-          running--
-          if (next < sources.length) start()
-          else if (running === 0) resolve(null)
-        },
-      )
-    }
-    start()
-  })
 }
 
 /** Tries a session only if the server responds but allows no command. A closed port would refuse a session too. */

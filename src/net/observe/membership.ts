@@ -49,25 +49,17 @@ export function settingsOfConf(text: string): ReadonlyMap<string, string> {
   return new Map(pairsIn(text, '=').filter(([name]) => /^\w+$/.test(name)))
 }
 
-interface VotingViewServer {
-  readonly server_addresses?: unknown
-  readonly election_addresses?: unknown
-  readonly client_address?: unknown
-  readonly learner_type?: unknown
-}
-
 /** The AdminServer's voting_view: `{"1": {server_addresses, election_addresses, client_address, learner_type}}`. */
 export function membershipOfVotingView(view: unknown): Membership | null {
   if (typeof view !== 'object' || view === null) return null
-  const lines = Object.entries(view as Record<string, VotingViewServer>).flatMap(([id, server]) => {
+  const lines = Object.entries(view as Record<string, Record<string, unknown>>).flatMap(([id, server]) => {
     const quorum = stringsOf(server.server_addresses)
     const election = stringsOf(server.election_addresses)
     if (quorum.length === 0) return []
     const addresses = quorum.map((address, i) => `${address}:${election[i]?.split(':').at(-1) ?? ''}`).join('|')
     const role = String(server.learner_type ?? 'participant').toLowerCase()
-    const client =
-      typeof server.client_address === 'string' && server.client_address !== '' ? server.client_address : null
-    return [`server.${id}=${addresses}:${role}${client === null ? '' : `;${client}`}`]
+    const client = typeof server.client_address === 'string' ? server.client_address : ''
+    return [`server.${id}=${addresses}:${role}${client && `;${client}`}`]
   })
   return membershipOf(lines, 'voting-view')
 }

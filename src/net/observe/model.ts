@@ -97,6 +97,13 @@ export type MemberState =
 /** Keyed by the mntr names of the newest release, without `zk_`. Other releases and sources are mapped to these. */
 export type Metrics = ReadonlyMap<string, number>
 
+/** Those of the named metrics that the response has. */
+export function selectMetrics(answer: MemberResponse | null, names: readonly string[]): Record<string, number> {
+  return Object.fromEntries(
+    names.flatMap((name) => (answer?.metrics.has(name) ? [[name, answer.metrics.get(name)!]] : [])),
+  )
+}
+
 /** Data that could not be collected, and the setting that would make it available. */
 export interface MissingData {
   readonly what: string

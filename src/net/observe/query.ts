@@ -13,6 +13,7 @@ import { fourLetterCommand, isNotAllowed, NOT_SERVING } from '../admin/four-lett
 import { remainingTimeoutMs, type TlsMaterial } from '../exchange.ts'
 import { isKeeper, KEEPER } from './keeper.ts'
 import { type ObservedMember, type ObserveOptions, routeFailureOf } from './model.ts'
+import type { ClientEndpoint } from './source.ts'
 
 export interface MemberQuery {
   readonly command: string
@@ -99,11 +100,6 @@ async function queryAdminServer(
   return { answer: { via: 'admin', body: reply.body }, unreported: [] }
 }
 
-interface Port {
-  readonly port: number
-  readonly tls: TlsMaterial | null
-}
-
 async function queryPorts(query: MemberQuery, member: ObservedMember, context: QueryContext): Promise<QueryResult> {
   const all = portsOf(member, context.tls)
   const queried = query.everyPort ? all : all.slice(0, 1)
@@ -115,7 +111,7 @@ async function queryPorts(query: MemberQuery, member: ObservedMember, context: Q
 }
 
 /** The plaintext port comes first. Ports that were not specified are taken from the member's reported settings. */
-function portsOf({ address, answer }: ObservedMember, tls: TlsMaterial | null): readonly Port[] {
+function portsOf({ address, answer }: ObservedMember, tls: TlsMaterial | null): readonly ClientEndpoint[] {
   const plain = address.clientPort ?? portFrom(answer?.settings.get('clientPort'))
   const secure = address.securePort ?? portFrom(answer?.settings.get('secureClientPort'))
   return [
@@ -132,31 +128,24 @@ export function portFrom(text: string | undefined): number | null {
 async function queryPort(
   { fourLetterWord, command }: MemberQuery,
   host: string,
-  { port, tls }: Port,
+  { port, tls }: ClientEndpoint,
   context: QueryContext,
 ): Promise<PortResponse | Unreported> {
   let localPort: number | null = null
   const onLocalPort = (own: number) => {
     localPort = own
   }
-  const bounds = { timeoutMs: remainingTimeoutMs(context), maxBytes: MAX_TEXT_BYTES, signal: context.signal }
+  const options = { ...context, timeoutMs: remainingTimeoutMs(context), maxBytes: MAX_TEXT_BYTES, tls, onLocalPort }
   try {
-    const text = await fourLetterCommand(host, port, fourLetterWord, {
-      ...bounds,
-      routes: context.routes,
-      tls,
-      onLocalPort,
-    })
-    if (isNotAllowed(text, fourLetterWord)) return notAllowed(fourLetterWord, command)
+    const text = await fourLetterCommand(host, port, fourLetterWord, options)
+    if (isNotAllowed(text, fourLetterWord)) {
+      const why = `${fourLetterWord} is not in the whitelist, and the AdminServer does not answer ${command}`
+      return { why, setting: `4lw.commands.whitelist=srvr,mntr,conf,${fourLetterWord}` }
+    }
     if (text.startsWith(NOT_SERVING)) return { why: 'the server is not serving requests', setting: null }
     return { text, secure: tls !== null, localPort }
   } catch (error) {
     if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
     return { why: error.message, setting: null }
   }
-}
-
-function notAllowed(fourLetterWord: string, command: string): Unreported {
-  const why = `${fourLetterWord} is not in the whitelist, and the AdminServer does not answer ${command}`
-  return { why, setting: `4lw.commands.whitelist=srvr,mntr,conf,${fourLetterWord}` }
 }

@@ -24,11 +24,13 @@ export function exchangeOptions({ deadline, signal, routes, onServerTime }: Sour
 /** Metrics and configuration take tens of kilobytes. The limit bounds memory if a hundred peers send too much. */
 const MAX_BYTES = 512 << 10
 
+export interface ClientEndpoint {
+  readonly port: number
+  readonly tls: TlsMaterial | null
+}
+
 /** The port for four-letter commands: the plaintext client port, or else the TLS port. Null if neither is known. */
-export function clientEndpoint({
-  address,
-  tls,
-}: Pick<SourceContext, 'address' | 'tls'>): { port: number; tls: TlsMaterial | null } | null {
+export function clientEndpoint({ address, tls }: Pick<SourceContext, 'address' | 'tls'>): ClientEndpoint | null {
   if (address.clientPort !== null) return { port: address.clientPort, tls: null }
   return address.securePort === null ? null : { port: address.securePort, tls: tls ?? {} }
 }
@@ -37,7 +39,7 @@ export function clientEndpoint({
 export function sessionEndpoint(
   { address, answer }: Pick<ObservedMember, 'address'> & Partial<Pick<ObservedMember, 'answer'>>,
   tls: TlsMaterial | null,
-): ReturnType<typeof clientEndpoint> {
+): ClientEndpoint | null {
   if (tls === null || address.clientPort === null) return clientEndpoint({ address, tls })
   const reported = Number(answer?.settings.get('secureClientPort'))
   // With client.portUnification, the plaintext port also accepts TLS.

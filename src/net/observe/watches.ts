@@ -23,11 +23,8 @@ export interface SummaryReport extends Report {
 }
 
 export async function readWatchSummary(member: ObservedMember, options: QueryOptions): Promise<SummaryReport> {
-  const { answer, unreported } = await queryMember(
-    { command: 'watch_summary', fourLetterWord: 'wchs' },
-    member,
-    options,
-  )
+  const query = { command: 'watch_summary', fourLetterWord: 'wchs' }
+  const { answer, unreported } = await queryMember(query, member, options)
   if (answer === null) return { via: null, summary: null, unreported }
   const summary = answer.via === 'admin' ? summaryOfBody(answer.body) : summaryOfText(answer.ports[0]!.text)
   if (summary !== null) return { via: answer.via, summary, unreported }
@@ -50,11 +47,8 @@ export type OnWatch = (path: string, session: bigint) => void
 
 /** Calls `onWatch` once per watch. `via` is null if the member does not report them. */
 export async function readWatches(member: ObservedMember, options: QueryOptions, onWatch: OnWatch): Promise<Report> {
-  const { answer, unreported } = await queryMember(
-    { command: 'watches_by_path', fourLetterWord: 'wchp' },
-    member,
-    options,
-  )
+  const query = { command: 'watches_by_path', fourLetterWord: 'wchp' }
+  const { answer, unreported } = await queryMember(query, member, options)
   if (answer === null) return { via: null, unreported }
   if (answer.via === '4lw') watchesOfText(answer.ports[0]!.text, onWatch)
   else watchesOfBody(answer.body, onWatch)
@@ -74,9 +68,6 @@ function watchesOfBody({ path_to_session_ids: byPath }: Readonly<Record<string, 
   if (typeof byPath !== 'object' || byPath === null) return
   for (const [path, ids] of Object.entries(byPath)) {
     if (!Array.isArray(ids)) continue
-    for (const value of ids) {
-      const session = id64From(value)
-      if (session !== null) onWatch(path, session)
-    }
+    for (const session of ids.map(id64From)) if (session !== null) onWatch(path, session)
   }
 }

@@ -38,13 +38,10 @@ export async function podHold(executor: Executor, signal: AbortSignal): Promise<
   const pod: Pod = container.name.includes('/') ? {} : await get('get', 'pod', container.name)
   const owner = pod.metadata?.ownerReferences?.find(({ kind }) => kind === 'StatefulSet')
   if (owner !== undefined && !keepsData(pod, containerName(pod, container), executor)) {
-    throw new ZkopsError(
-      'refused.executor',
-      `cannot hold pod ${container.name}: its data is not on a persistent volume`,
-      {
-        hint: 'Deleting the pod erases its data. Do so only while all other members serve.',
-      },
-    )
+    const message = `cannot hold pod ${container.name}: its data is not on a persistent volume`
+    throw new ZkopsError('refused.executor', message, {
+      hint: 'Deleting the pod erases its data. Do so only while all other members serve.',
+    })
   }
   // Inside a cluster, kubectl has no context.
   const config = await get('config', 'view', '--minify').catch(() => ({}))
@@ -81,11 +78,9 @@ export function holdOf(container: Container, pod: Pod, set: StatefulSet | undefi
     .map(([option, value]) => `--${option}=${value}`)
   const kubectl = (...args: readonly string[]): string => container.command(...scope, ...args).text
   const until = (...args: readonly string[]): string => `until ${kubectl(...args)}; do sleep 2; done`
-  const [setName, podName, key] = [
-    `statefulset/${set.metadata?.name}`,
-    `pod/${container.name}`,
-    ANNOTATION + container.name,
-  ]
+  const setName = `statefulset/${set.metadata?.name}`
+  const podName = `pod/${container.name}`
+  const key = ANNOTATION + container.name
   const patch = (saved: string | null, spec: object): string =>
     kubectl('patch', setName, '-p', JSON.stringify({ metadata: { annotations: { [key]: saved } }, spec }))
   const held = Object.entries(set.metadata?.annotations ?? {}).filter(([one]) => one.startsWith(ANNOTATION))

@@ -91,11 +91,8 @@ export function volumeRefusal(
   )
   if (path === undefined) return undefined
   const copy = container.command('cp', `${container.name}:${path}`, '.').text
-  return new ZkopsError(
-    'refused.executor',
-    `cannot reach ${path} while ${container.name} is stopped: it is not on a volume`,
-    {
-      hint: `Do not remove the container. Copy its data, repair the copy, and mount that in a new container: ${copy}`,
-    },
-  )
+  const message = `cannot reach ${path} while ${container.name} is stopped: it is not on a volume`
+  return new ZkopsError('refused.executor', message, {
+    hint: `Do not remove the container. Copy its data, repair the copy, and mount that in a new container: ${copy}`,
+  })
 }

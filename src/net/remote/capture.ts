@@ -1,7 +1,7 @@
 /* Captures the end of the output of a command such as `kubectl logs`. */
 import { isCode } from '../../support/errors.ts'
 import type { MemberCommand } from './command.ts'
-import { lastLines, runCommand } from './run.ts'
+import { lastLines, runCommand, tail } from './run.ts'
 
 export interface Limits {
   readonly timeoutMs: number
@@ -23,13 +23,7 @@ export async function capture(
   { timeoutMs, signal }: Limits,
   maxBytes: number,
 ): Promise<Output> {
-  const pieces: Buffer[] = []
-  let size = 0
-  const onOutput = (piece: Buffer): void => {
-    pieces.push(piece)
-    size += piece.length
-    while (size - pieces[0]!.length >= maxBytes) size -= pieces.shift()!.length
-  }
+  const { add: onOutput, chunks } = tail(maxBytes)
   const problem = await runCommand(command, { timeoutMs, signal, onOutput, outputWaitMs: OUTPUT_WAIT_MS }).then(
     ({ exitCode, stderr, stdout }) => {
       if (exitCode === 0) return undefined
@@ -40,5 +34,5 @@ export async function capture(
       throw error
     },
   )
-  return { text: Buffer.concat(pieces).toString('latin1'), problem }
+  return { text: Buffer.concat(chunks).toString('latin1'), problem }
 }

@@ -59,7 +59,7 @@ export function throughExec(shell: string, exec: string | null, values: CommandV
   const words = template.map((word) =>
     word
       .split(COMMAND)
-      .map((part) => expandWord(part, values))
+      .map((part) => part.replace(PLACEHOLDER, (_, name: keyof CommandValues) => textOf(name, values)))
       .join(argument),
   )
   if (!COMMAND.test(exec)) words.push(shell)
@@ -83,19 +83,14 @@ const DIRECT_EXEC =
 const PLACEHOLDER = /\{(id|host|zone|dataDir|dataLogDir|config|to|(?<!\$\{)(?:pod|ordinal))\}/g
 
 function expandCommand(command: string, values: CommandValues): string {
-  const inQuotes = quotedOffsets(command)
   return command.replace(PLACEHOLDER, (match, name: keyof CommandValues, at: number) => {
     const value = textOf(name, values)
     if (PLAIN_WORD.test(value)) return value
-    if (!inQuotes(at)) return quoted(value)
+    if (!hasOpenQuote(command.slice(0, at))) return quoted(value)
     throw new ZkopsError('usage', `cannot substitute ${value} for ${match} inside quotes in ${command}`, {
       hint: `Remove the quotes around ${match}. The value is quoted automatically.`,
     })
   })
-}
-
-function expandWord(word: string, values: CommandValues): string {
-  return word.replace(PLACEHOLDER, (_, name: keyof CommandValues) => textOf(name, values))
 }
 
 function textOf(name: keyof CommandValues, values: CommandValues): string {
@@ -113,41 +108,17 @@ function textOf(name: keyof CommandValues, values: CommandValues): string {
   )
 }
 
-/** Returns a function that tests whether an offset in a shell command is inside quotes. */
-function quotedOffsets(command: string): (at: number) => boolean {
-  const quotes: (string | null)[] = []
-  let open: string | null = null
-  for (let i = 0; i < command.length; i++) {
-    const char = command[i]!
-    quotes.push(open)
-    if (char === '\\' && open !== "'") {
-      quotes.push(open)
-      i++
-    } else if (char === open) open = null
-    else if (open === null && (char === "'" || char === '"')) open = char
-  }
-  return (at) => quotes[at] != null
-}
+/** An escaped character, or text in single or double quotes. */
+const QUOTED = /\\(.)|'([^']*)'|"((?:\\.|[^"\\])*)"/gs
+
+const hasOpenQuote = (text: string): boolean => /['"]/.test(text.replace(QUOTED, ''))
 
 /** Splits a simple shell command into words. Only quotes and backslashes are interpreted. Throws `usage`. */
 export function splitWords(text: string): readonly string[] {
-  const words: string[] = []
-  let word: string | undefined
-  let open: string | null = null
-  for (let i = 0; i < text.length; i++) {
-    const char = text[i]!
-    if (char === '\\' && open !== "'" && i + 1 < text.length) word = (word ?? '') + text[++i]!
-    else if (char === open) open = null
-    else if (open === null && (char === "'" || char === '"')) {
-      open = char
-      word ??= ''
-    } else if (open === null && /\s/.test(char)) {
-      if (word !== undefined) words.push(word)
-      word = undefined
-    } else word = (word ?? '') + char
-  }
-  if (word !== undefined) words.push(word)
-  if (open !== null) throw new ZkopsError('usage', 'exec has an unterminated quote')
-  if (words.length === 0) throw new ZkopsError('usage', 'exec does not specify a program')
-  return words
+  if (hasOpenQuote(text)) throw new ZkopsError('usage', 'exec has an unterminated quote')
+  const words = text.match(new RegExp(`(?:${QUOTED.source}|\\S)+`, 'gs'))
+  if (words === null) throw new ZkopsError('usage', 'exec does not specify a program')
+  return words.map((word) =>
+    word.replace(QUOTED, (_, escaped, single, double) => escaped ?? single ?? double.replace(/\\(.)/gs, '$1')),
+  )
 }

@@ -154,7 +154,7 @@ function notStarted(text: string, code: string | undefined, cause: unknown): Zko
 }
 
 /** The last bytes of a stream. */
-function tail(maxBytes: number) {
+export function tail(maxBytes: number) {
   const chunks: Buffer[] = []
   let size = 0
   return {
@@ -163,6 +163,7 @@ function tail(maxBytes: number) {
       size += piece.length
       while (size - chunks[0]!.length >= maxBytes) size -= chunks.shift()!.length
     },
+    chunks,
     bytes: () => Buffer.concat(chunks).subarray(-maxBytes),
   }
 }

@@ -134,12 +134,14 @@ async function send(
   })
   const frame = reader.finish()
   const result = (failure?: ZkopsError): ScriptResult => ({ ...frame, failure, startedMs })
+  const unusable = (problem: string, hint: string): ScriptResult =>
+    result(new ZkopsError('refused.executor', `${name} does not ${problem}`, { hint }))
   if (outcome instanceof ZkopsError) return result(outcome)
   if (frame.exitCode !== null) return result()
   // A shell that receives the quoted script treats it as the name of a program.
   if (outcome.exitCode === NOT_FOUND && executor.exec?.includes('{command}') && outcome.stderr.includes(mark)) {
     const hint = 'Remove {command} from exec: it is needed only where a second shell splits the arguments, as with ssh.'
-    return result(new ZkopsError('refused.executor', `${name} does not remove the quotes around {command}`, { hint }))
+    return unusable('remove the quotes around {command}', hint)
   }
   if (outcome.exitCode !== 0) {
     // The output of the script itself is never shown, because it may contain secrets.
@@ -156,10 +158,8 @@ async function send(
   }
   if (reader.isOpen) {
     const hint = 'Retry. If this happens again, remove whatever filters the output of exec.'
-    const message = `${name} does not preserve the output of a command: it was cut off`
-    return result(new ZkopsError('refused.executor', message, { hint }))
+    return unusable('preserve the output of a command: it was cut off', hint)
   }
   const hint = `For ssh, which splits its arguments again, use "exec: ssh {host}" or "${SUDO_EXEC}".`
-  const message = `${name} does not preserve the quoting or the output of a command`
-  return result(new ZkopsError('refused.executor', message, { hint }))
+  return unusable('preserve the quoting or the output of a command', hint)
 }

@@ -16,9 +16,6 @@ export function argumentsOf({ program, args }: Pick<MemberCommand, 'program' | '
 /** A wrapper script with the same name may not accept options. */
 function isBinary(program: string): boolean {
   const directories = program.includes('/') ? [''] : (process.env.PATH ?? '').split(delimiter)
-  for (const directory of directories) {
-    const start = attempt(() => readStart(join(directory, program), 2))
-    if (start !== undefined) return start.toString('latin1') !== '#!'
-  }
-  return false
+  const start = directories.map((directory) => attempt(() => readStart(join(directory, program), 2))).find(Boolean)
+  return start !== undefined && start.toString('latin1') !== '#!'
 }

@@ -2,14 +2,13 @@
 import { join } from 'node:path'
 import type { Member, Setting } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
+import { type Level, lintFinding } from '../../config/rules/rule.ts'
 import { isEnsembleMember } from '../../config/topology.ts'
 import { judgeLocalStart } from '../../datadir/access/local.ts'
 import { accessCommands, assumptionFindings } from '../../datadir/access/remedies.ts'
 import { statOf } from '../../datadir/resolve/stores.ts'
 import type { Finding } from '../../support/finding.ts'
 import { accessFor } from './server-view.ts'
-
-const LEVELS = { error: 'ERROR', warning: 'MEDIUM', info: 'LOW' } as const
 
 export async function checkDirectories(
   member: Member,
@@ -21,15 +20,13 @@ export async function checkDirectories(
   const settings = ['dataLogDir', 'dataDir'].flatMap((key) => member.settings.get(key) ?? [])
   const settingOf = (path: string): Setting =>
     settings.find(({ value }) => path.startsWith(join(value, 'version-2'))) ?? settings.at(-1)!
-  const finding = ({ file, key, line, value }: Setting, severity: Finding['severity'], message: string): Finding => {
-    const evidence = { line, directory: value }
-    return { code: 'config.directory', severity, level: LEVELS[severity], message, file, key, evidence }
-  }
+  const finding = ({ file, key, line, value }: Setting, level: Level, message: string): Finding =>
+    lintFinding('config.directory', level, message, { file, key, evidence: { line, directory: value } })
   const paths = settings.toReversed().flatMap((setting) => {
     const { key, value } = setting
     const stat = statOf(value)
-    if (stat === undefined) return [finding(setting, 'info', `${key} ${value} does not exist`)]
-    return stat.isDirectory() ? [] : [finding(setting, 'error', `${key} ${value} is not a directory`)]
+    if (stat === undefined) return [finding(setting, 'LOW', `${key} ${value} does not exist`)]
+    return stat.isDirectory() ? [] : [finding(setting, 'ERROR', `${key} ${value} is not a directory`)]
   })
   const { user } = access
   if (user === undefined || paths.some(({ severity }) => severity === 'error')) return paths
@@ -38,16 +35,15 @@ export async function checkDirectories(
   const roots = [access.snapshots.path, access.logs.path]
   // config.free-space reports a disk that is nearly full.
   const faults = obstacles.filter(({ space, effect }) => space === undefined || effect !== 'risk')
-  const note = (code: string, message: string): Finding => {
-    return { code, severity: 'info', level: 'INFO', message, file: member.file, key: 'dataDir' }
-  }
+  const note = (code: `config.${string}`, message: string): Finding =>
+    lintFinding(code, 'INFO', message, { file: member.file, key: 'dataDir' })
   return [
     ...paths,
     ...faults.map((obstacle): Finding => {
       const { path, effect, problem } = obstacle
       const commands = accessCommands([obstacle], user, roots).join(' && ')
       const remedy = commands === '' ? 'Run zkops data doctor for the remedies.' : `Run as root: ${commands}`
-      return { ...finding(settingOf(path), effect === 'risk' ? 'warning' : 'error', `the server ${problem}`), remedy }
+      return { ...finding(settingOf(path), effect === 'risk' ? 'MEDIUM' : 'ERROR', `the server ${problem}`), remedy }
     }),
     ...assumptionFindings(user, [access.logs, access.snapshots]).map(({ message }) =>
       note('config.not-checked', `access to dataDir not checked: ${message}`),

@@ -17,18 +17,14 @@ export interface CheckedFiles {
 }
 
 export function checkAllFiles(members: readonly Member[], now = Date.now()): CheckedFiles {
-  const directories = new Map<string, DirectoryFacts>()
-  const findings: Finding[] = []
   const mounts = readMounts()
-  for (const member of members) {
-    for (const key of ['dataDir', 'dataLogDir']) {
-      const setting = member.settings.get(key)
-      if (setting === undefined) continue
-      if (!directories.has(setting.value)) directories.set(setting.value, directoryFacts(setting.value, mounts))
-    }
-    findings.push(...checkStores(member, now), ...permissionFindings(member))
+  const paths = members.flatMap(({ settings }) =>
+    ['dataDir', 'dataLogDir'].flatMap((key) => settings.get(key)?.value ?? []),
+  )
+  return {
+    directories: new Map([...new Set(paths)].map((path) => [path, directoryFacts(path, mounts)])),
+    findings: members.flatMap((member) => [...checkStores(member, now), ...permissionFindings(member)]),
   }
-  return { directories, findings }
 }
 
 function directoryFacts(path: string, mounts: readonly Mount[]): DirectoryFacts {
@@ -83,9 +79,7 @@ function permissionFindings(member: Member): readonly Finding[] {
       if (setting !== undefined) secretFiles.set(setting.value, setting.key)
     }
   }
-  return [...secretFiles].flatMap(([file, key]): readonly Finding[] => {
-    if (!isWorldReadable(file)) return []
-    const message = `${file} is world-readable`
-    return [lintFinding('config.world-readable', 'MEDIUM', message, { file, key })]
-  })
+  return [...secretFiles]
+    .filter(([file]) => isWorldReadable(file))
+    .map(([file, key]) => lintFinding('config.world-readable', 'MEDIUM', `${file} is world-readable`, { file, key }))
 }

@@ -12,23 +12,14 @@ export interface CheckedNames {
 }
 
 export async function checkNames(members: readonly Member[]): Promise<CheckedNames> {
-  const hosts = new Set(
-    members.flatMap(({ ensemble }) =>
-      [...ensemble.servers.values()].flatMap(({ addresses }) => addresses.map(({ host }) => host)),
-    ),
-  )
-  hosts.delete('')
-  const found = await lookUp(hosts)
+  const servers = members.flatMap(({ ensemble }) => [...ensemble.servers.values()])
+  const found = await lookUp(new Set(servers.flatMap(({ addresses }) => addresses.flatMap(({ host }) => host || []))))
   const addresses = new Map<string, readonly string[]>()
   for (const [host, result] of found) if (typeof result !== 'string') addresses.set(host, result)
-  return { addresses, findings: members.flatMap((member) => [...findingsOf(member, found, addresses)]) }
+  return { addresses, findings: members.flatMap((member) => [...findingsOf(member, found)]) }
 }
 
-function* findingsOf(
-  { ensemble }: Member,
-  found: ReadonlyMap<string, readonly string[] | string>,
-  addresses: ReadonlyMap<string, readonly string[]>,
-): Generator<Finding> {
+function* findingsOf({ ensemble }: Member, found: ReadonlyMap<string, readonly string[] | string>): Generator<Finding> {
   const taken = new Map<string, bigint>()
   for (const { id, addresses: own, setting } of ensemble.servers.values()) {
     const location = { file: setting.file, key: setting.key, evidence: { line: setting.line } }
@@ -38,7 +29,7 @@ function* findingsOf(
         const message = `server.${id}: ${result}`
         yield lintFinding('config.unresolvable', 'HIGH', message, location)
       }
-      const [address = host] = addresses.get(host) ?? []
+      const [address = host] = typeof result === 'object' ? result : []
       if (hostKind(host) === 'other' && hostKind(address) === 'loopback' && ensemble.servers.size > 1) {
         const message = `server.${id}: ${host} resolves to ${address} on this machine`
         yield lintFinding('config.resolves-to-loopback', 'MEDIUM', message, location)

@@ -1,10 +1,8 @@
-import type { X509Certificate } from 'node:crypto'
 import { type MemberStore, matchesHost, ownHost, storesOf } from '../../config/files/member-store.ts'
 import type { OTHER_FINDINGS } from '../../config/findings.ts'
 import type { Member } from '../../config/member.ts'
 import { type Level, lintFinding } from '../../config/rules/rule.ts'
-import { dateProblem, expiryOf, startOf } from '../../ensemble/certificate.ts'
-import { DAY_MS } from '../../support/duration.ts'
+import { certificateView, dateProblem } from '../../ensemble/certificate.ts'
 import type { Finding } from '../../support/finding.ts'
 
 const EXPIRY_WARNING_DAYS = 30
@@ -28,8 +26,12 @@ function* checkStore(member: Member, { role, location, outcome }: MemberStore, n
   if (isKeyStore && !outcome.hasKey)
     yield storeFinding('config.store-no-key', 'ERROR', `${store} contains no private key`)
   for (const certificate of outcome.certificates) {
-    const validity = validityOf(certificate, now)
-    if (validity !== undefined) yield storeFinding(validity.code, validity.level, validity.message, validity.evidence)
+    const { subject, validFrom, validTo, daysLeft } = certificateView(certificate, now)
+    const problem = dateProblem(certificate, now)
+    const message = `the certificate of ${subject} ${problem ?? `expires in ${Math.floor(daysLeft)} days`}`
+    const evidence = { subject, validFrom, validTo }
+    if (problem !== undefined) yield storeFinding('config.certificate-expired', 'ERROR', message, evidence)
+    else if (daysLeft < EXPIRY_WARNING_DAYS) yield storeFinding('config.certificate-expires', 'HIGH', message, evidence)
   }
   const [own] = outcome.certificates
   const host = ownHost(member)
@@ -47,18 +49,3 @@ const STORE_FAILURES = {
   damaged: ['config.store-unreadable', 'ERROR'],
   unknown: ['config.store-not-checked', 'INFO'],
 } as const
-
-function validityOf(certificate: X509Certificate, now: number) {
-  const [from, to] = [startOf(certificate), expiryOf(certificate)]
-  const subject = certificate.subject.replaceAll('\n', ', ')
-  const evidence = { subject, validFrom: new Date(from).toISOString(), validTo: new Date(to).toISOString() }
-  const problem = dateProblem(certificate, now)
-  if (problem !== undefined) {
-    const message = `the certificate of ${subject} ${problem}`
-    return { code: 'config.certificate-expired', level: 'ERROR', message, evidence } as const
-  }
-  const days = Math.floor((to - now) / DAY_MS)
-  if (days >= EXPIRY_WARNING_DAYS) return undefined
-  const message = `the certificate of ${subject} expires in ${days} days`
-  return { code: 'config.certificate-expires', level: 'HIGH', message, evidence } as const
-}

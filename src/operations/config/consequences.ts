@@ -27,10 +27,7 @@ const CAUSES: Readonly<Record<string, Explains>> = {
 
 /** A cause takes the level of its worst consequence, so merging never changes the exit code. */
 export function mergeConsequences(findings: readonly Finding[]): readonly Finding[] {
-  const causes = groupBy(
-    findings.filter(({ code }) => code in CAUSES),
-    ({ file = '' }) => file,
-  )
+  const causes = groupBy(findings, ({ code, file = '' }) => (code in CAUSES ? file : undefined))
   const rootCause = (effect: Finding): Finding | undefined => {
     const cause = causes.get(effect.file ?? '')?.find((one) => one !== effect && CAUSES[one.code]!(one, effect))
     return cause && (rootCause(cause) ?? cause)

@@ -70,12 +70,8 @@ export function planConvert(options: ConvertOptions): PlannedConvert {
     const directory = output === undefined ? dirname(member.file) : join(output, dirname(name))
     const dynamicFile = join(confDirOf(member, options), 'zoo.cfg.dynamic')
     const env = textOf(member.jvm?.file)
-    return {
-      member,
-      directory,
-      dynamicFile,
-      result: convertMember({ member, others, release, layout, dynamicFile, env }),
-    }
+    const result = convertMember({ member, others, release, layout, dynamicFile, env })
+    return { member, directory, dynamicFile, result }
   })
   const drafts = converted.flatMap((one) => draftsOf(one, output !== undefined))
   const base = { from: inputPath, zookeeper: release.line, layout }
@@ -107,10 +103,8 @@ function redactChange(change: ConfigChange): ConfigChange {
 /** A copy for other machines keeps the directory that its dynamicConfigFile setting refers to. */
 function confDirOf({ file, settings }: Member, { output, confDir }: ConvertOptions): string {
   const dynamic = settings.get('dynamicConfigFile')?.value
-  return (
-    confDir ??
-    (output === undefined ? dirname(resolve(file)) : dynamic === undefined ? '/etc/zookeeper' : dirname(dynamic))
-  )
+  const onMember = dynamic === undefined ? '/etc/zookeeper' : dirname(dynamic)
+  return confDir ?? (output === undefined ? dirname(resolve(file)) : onMember)
 }
 
 function textOf(file: string | undefined): string | null {
@@ -152,7 +146,9 @@ function refusal(converted: readonly Converted[], { layout }: ConvertOptions, re
       const why = `cannot create a dynamic file: ${member.file} lists no members`
       return { code: 'refused.no-ensemble', why, counterexample: null }
     }
-    if (hasUnidentifiedEntry(member, result)) {
+    // clientPortAddress belongs in the member's own server entry, which cannot be identified without a myid.
+    const isUnidentified = member.settings.has('clientPortAddress') && memberId(member) === null
+    if (isUnidentified && result.changes.some(({ key }) => key.startsWith('server.'))) {
       const why = `${member.file} sets clientPortAddress, but its own server entry is unknown: put its myid file next to it`
       return { code: 'refused.own-line-unknown', why, counterexample: null }
     }
@@ -164,12 +160,6 @@ function refusal(converted: readonly Converted[], { layout }: ConvertOptions, re
   return undefined
 }
 
-/** clientPortAddress belongs in the member's own server entry, which cannot be identified without a myid. */
-function hasUnidentifiedEntry(member: Member, { changes }: ConvertedMember): boolean {
-  const given = member.settings.has('clientPortAddress') && memberId(member) === null
-  return given && changes.some(({ key }) => key.startsWith('server.'))
-}
-
 /** Checks the result with the model of the server's parser. */
 function verdictOf(member: Member, dynamicFile: string, { zooCfg, dynamic, env }: ConvertedMember, release: Release) {
   const path = member.settings.get('dynamicConfigFile')?.value
@@ -178,22 +168,16 @@ function verdictOf(member: Member, dynamicFile: string, { zooCfg, dynamic, env }
   const sources = [...earlier, { file: 'java.env', text: env }]
   const flags = (env === null ? member.jvm : parseLauncherEnv(sources, member.jvm?.launcher ?? 'apache'))?.properties
   const id = memberId(member)
-  return verdictInMemory(
-    {
-      path: join(dirname(dynamicFile), basename(member.file)),
-      zooCfg,
-      dynamic:
-        dynamic !== null
-          ? { path: dynamicFile, bytes: Buffer.from(dynamic, 'latin1') }
-          : path === undefined || old === null
-            ? null
-            : { path, bytes: Buffer.from(old) },
-      // The id does not affect this check.
-      myid: String(id ?? [...member.ensemble.servers.keys()][0] ?? 1),
-      flags: new Map([...(flags ?? [])].map(([name, { value }]) => [name, value])),
-    },
-    release,
-  )
+  const kept = path === undefined || old === null ? null : { path, bytes: Buffer.from(old) }
+  const files = {
+    path: join(dirname(dynamicFile), basename(member.file)),
+    zooCfg,
+    dynamic: dynamic === null ? kept : { path: dynamicFile, bytes: Buffer.from(dynamic, 'latin1') },
+    // The id does not affect this check.
+    myid: String(id ?? [...member.ensemble.servers.keys()][0] ?? 1),
+    flags: new Map([...(flags ?? [])].map(([name, { value }]) => [name, value])),
+  }
+  return verdictInMemory(files, release)
 }
 
 function* findingsOf({ member, result }: Converted, release: Release): Generator<Finding> {

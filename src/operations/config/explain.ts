@@ -62,22 +62,9 @@ export function explainConfig({ subject, zookeeper }: ExplainOptions): ExplainRe
 }
 
 function explainKey(spec: KeySpec): ExplainedKey {
-  const { name: key, what, type, unit, min, max, place, aliases, source } = spec
+  const { name: key, what, type, unit, min, max, place, aliases, source, until } = spec
   const lines = RELEASE_LINES.filter((line) => isReadBy(spec, releaseOf(line)!))
   const defaults = Object.fromEntries(lines.map((line) => [line, defaultOf(spec, releaseOf(line)!)]))
-  return {
-    key,
-    what,
-    type,
-    unit,
-    min,
-    max,
-    defaults,
-    since: spec.since.split(' '),
-    until: spec.until,
-    place,
-    property: propertyOf(spec),
-    aliases,
-    source,
-  }
+  const since = spec.since.split(' ')
+  return { key, what, type, unit, min, max, defaults, since, until, place, property: propertyOf(spec), aliases, source }
 }

@@ -40,12 +40,8 @@ export function planFmt(paths: readonly string[]): { readonly change: Change; re
     const verified = [{ check: 'meaning', ok: drafts.every(hasSameSettings), detail }]
     return { stepsDone: drafts.length, verified, journal: null, undo }
   }
-  const refused = outputRefusal(
-    drafts.map(({ file, bytes }) => ({ path: file, bytes: bytes.length })),
-    0,
-    true,
-  )
-  return { change: { plan, refused, findings: [], apply }, diffs: drafts }
+  const outputs = drafts.map(({ file, bytes }) => ({ path: file, bytes: bytes.length }))
+  return { change: { plan, refused: outputRefusal(outputs, 0, true), findings: [], apply }, diffs: drafts }
 }
 
 /** The result of formatting standard input. */

@@ -172,8 +172,7 @@ export async function allVerdicts(
 ): Promise<ReadonlyMap<Member, ReadonlyMap<string, Verdict>>> {
   const memberVerdicts = ({ member, view }: LoadedMember) =>
     new Map(releases.map((release) => [release.name, predictVerdict(member.file, view, release)]))
-  const verdicts = new Map<Member, ReadonlyMap<string, Verdict>>()
-  for (const one of loaded) verdicts.set(one.member, memberVerdicts(one))
+  const verdicts = new Map(loaded.map((one) => [one.member, memberVerdicts(one)]))
   const withUnresolvedHosts = loaded.filter(({ view }) => view.unresolved.size > 0)
   if (withUnresolvedHosts.length === 0) return verdicts
   const names = await resolveForServer(withUnresolvedHosts.flatMap(({ view }) => [...view.unresolved]))

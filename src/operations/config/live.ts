@@ -13,6 +13,7 @@ import { settingAdvice } from '../../support/setup-gaps.ts'
 import type { DiffedPair } from './diff.ts'
 
 const NOT_SEEN = { code: 'config.live-not-seen', severity: 'info', level: 'INFO' } as const
+const DIFFERS = { code: 'config.live-differs', severity: 'warning', level: 'HIGH' } as const
 
 /** Returns the given target, or else all members in the files, preferring the address in a member's own file. */
 function resolveLiveOptions({ options, timeoutMs }: LiveQuery, members: readonly Member[]): LiveOptions {
@@ -67,47 +68,30 @@ function findingsOf(member: Member, running: RunningConfig, release: Release): r
     const cause = id === null ? 'the member cannot be identified without myid' : `server ${id} does not respond`
     return [{ ...NOT_SEEN, message: `not compared with the running configuration: ${cause}`, ...location }]
   }
-  const differences = differencesOf(member, own, running, release).map((one) => differenceFinding(one, own, location))
+  const differences = differencesOf(member, own, running, release).map(({ key, a, b }): Finding => {
+    const message = `${own.name} runs with ${key} ${b.value ?? 'unset'}, but its files have ${a.value ?? 'unset'}`
+    const evidence = { running: b.value, file: a.value, ...(a.line === null ? {} : { line: a.line }) }
+    return { ...DIFFERS, ...location, file: a.file ?? member.file, message, key, evidence }
+  })
   if (own.requiredSetting === null) return differences
   const message = `${own.name} does not report its settings`
   return [{ ...NOT_SEEN, ...location, message, evidence: { setting: own.requiredSetting } }, ...differences]
-}
-
-function differenceFinding(
-  { key, a, b }: Difference,
-  { name }: RunningMember,
-  location: Pick<Finding, 'member'>,
-): Finding {
-  const valueText = (value: string | null) => value ?? 'unset'
-  return {
-    code: 'config.live-differs',
-    severity: 'warning',
-    level: 'HIGH',
-    ...location,
-    message: `${name} runs with ${key} ${valueText(b.value)}, but its files have ${valueText(a.value)}`,
-    key,
-    ...(a.file === null ? {} : { file: a.file }),
-    evidence: { running: b.value, file: a.value, ...(a.line === null ? {} : { line: a.line }) },
-  }
 }
 
 /** A configuration without a myid can be matched only if there is exactly one server. */
 function runningMember(member: Member, { members, silent }: RunningConfig): RunningMember | undefined {
   const id = memberId(member)
   if (id === null) return members.length === 1 && silent.length === 0 ? members[0] : undefined
-  return (
-    members.find((one) => one.id === Number(id)) ??
-    (members.length === 1 && members[0]!.id === null ? members[0] : undefined)
-  )
+  return members.find((one) => one.id === Number(id) || (one.id === null && members.length === 1))
 }
 
 function differencesOf(
   member: Member,
-  { name, id, settings }: RunningMember,
-  { membership, votersOnly }: RunningConfig,
+  own: RunningMember,
+  all: RunningConfig,
   release: Release,
 ): readonly Difference[] {
-  return compareRunning(member, { name, id, settings, membership: votersOnly ? null : membership }, release)
+  return compareRunning(member, { ...own, membership: all.votersOnly ? null : all.membership }, release)
 }
 
 /** Compares a file with one running member, given as an id or `host:port`. Throws `usage`, `server.*`. */

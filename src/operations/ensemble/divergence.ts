@@ -9,6 +9,7 @@ import { type MemberState, type ObservedMember, stateOf } from '../../net/observ
 import { ascending } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import { groupBy } from '../../support/group.ts'
 import type { Count, IsoTime } from '../../support/json-types.ts'
 import type { Progress } from '../../support/progress.ts'
 import type { MemberEvidence } from '../../tree/verdict/verdict.ts'
@@ -122,10 +123,7 @@ function commonZxids(evidence: readonly MemberEvidence[]): number {
   const recorded = evidence.flatMap(({ line, digests }) =>
     [...(digests?.keys() ?? [])].map((zxid) => `${line} ${zxid}`),
   )
-  const seen = new Set<string>()
-  const shared = new Set<string>()
-  for (const key of recorded) (seen.has(key) ? shared : seen).add(key)
-  return shared.size
+  return [...groupBy(recorded, (key) => key).values()].filter(({ length }) => length > 1).length
 }
 
 function treesOf({ path, evidence, znodes, differing, unreadable }: TreeComparison): ComparedTrees {

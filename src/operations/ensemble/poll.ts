@@ -25,17 +25,11 @@ export async function* pollEnsemble(options: PollOptions, signal: AbortSignal): 
   const found = await findTarget(options)
   let known: Pick<Overview, 'members' | 'membership'> | undefined
   let knownAt = 0
+  const request = { query: options.query, polling: true, keeper: true, signal }
   for (let samples = 1; ; samples++) {
     const started = performance.now()
     if (started - knownAt > MEMBERSHIP_TTL_MS) known = undefined
-    const sample = await assessEnsemble(found, {
-      query: options.query,
-      known,
-      polling: true,
-      keeper: true,
-      testLogin: samples === 1,
-      signal,
-    })
+    const sample = await assessEnsemble(found, { ...request, known, testLogin: samples === 1 })
     const membershipSource = sample.overview.membership?.from ?? 'config-znode'
     if (membershipSource !== 'config-znode') known = undefined
     else if (known === undefined) {

@@ -124,9 +124,7 @@ function addKeyword(parts: PlanParts, keyword: string | undefined, list: string,
 }
 
 function entriesOf(list: string): readonly string[] {
-  return unescapeEntry(list)
-    .split(/[\s,]+/)
-    .filter((entry) => entry !== '')
+  return unescapeEntry(list).match(/[^\s,]+/g) ?? []
 }
 
 export function idsOf(list: string): number[] {

@@ -7,7 +7,7 @@
  */
 import { type Counterexample, checkPlan, type Step, type StepOutcome, type Verdict } from '../../quorum/check-plan.ts'
 import { counterexampleText, neededText } from '../../quorum/counterexample.ts'
-import { memberNames, type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
+import { memberNames, type ParsedMembership } from '../../quorum/membership.ts'
 import { oneByOne } from '../../quorum/one-by-one.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Count, Int } from '../../support/json-types.ts'
@@ -149,12 +149,11 @@ function stepOf({ step, membership, down, survives }: StepOutcome, action: Simul
 function stepwiseAlternative(plan: ParsedPlan): readonly string[] | null {
   if (plan.memberships.some(({ groups }) => groups.size > 0)) return null
   const last = plan.memberships.at(-1)!
-  const lists = [plan.from.servers, ...oneByOne(plan.from, last)].map((servers) =>
-    [...servers].map(([id, role]) => (role === 'observer' ? `${id}:observer` : String(id))),
+  const path = oneByOne(plan.from, last).map((servers) => ({ ...plan.from, servers }))
+  if (!checkPlan({ ...plan, steps: path.map((to) => ({ kind: 'files', to })) }).safe) return null
+  return [plan.from, ...path].map(({ servers }) =>
+    [...servers].map(([id, role]) => (role === 'observer' ? `${id}:observer` : id)).join(','),
   )
-  const [from, ...path] = lists.map((list) => parseMembership(list))
-  const { safe } = checkPlan({ ...plan, from: from!, steps: path.map((to) => ({ kind: 'files', to })) })
-  return safe ? lists.map((list) => list.join(',')) : null
 }
 
 /** The ids in any of the memberships, in ascending order. */

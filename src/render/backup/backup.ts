@@ -65,18 +65,16 @@ export function listText(
   const forks = timelines.flatMap(({ timeline, parent, forkZxid }) =>
     parent === null ? [] : [`Timeline ${timeline} branches from timeline ${parent} after ${hex64(forkZxid ?? 0n)}.\n`],
   )
+  const replays = timelines.flatMap(({ timeline, live, replayedZxid, ranges }) => {
+    const state = replayedZxid === null ? 'has no recorded replay' : `has been replayed up to ${hex64(replayedZxid)}`
+    return live && replayedZxid !== ranges.at(-1)?.toZxid ? `Timeline ${timeline} ${state}.\n` : []
+  })
   return [
     `${printable(repository)}: ${content}${recipients.length === 0 ? '' : ', encrypted'}\n`,
     confirmedAt === null ? '' : `Last checked for new data: ${confirmedAt.toISOString()}\n`,
     `\n${rangesText(timelines, style)}`,
     ...forks,
-    ...timelines.flatMap(({ timeline, live, replayedZxid, ranges }) =>
-      live && replayedZxid !== ranges.at(-1)?.toZxid
-        ? [
-            `Timeline ${timeline} ${replayedZxid === null ? 'has no recorded replay' : `has been replayed up to ${hex64(replayedZxid)}`}.\n`,
-          ]
-        : [],
-    ),
+    ...replays,
     findingsText(findings, style),
   ].join('')
 }

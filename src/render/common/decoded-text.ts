@@ -1,5 +1,5 @@
 import type { ProgramDecoded } from '../../datadir/read/decoder-program.ts'
-import type { ConfigMember, Decoded, MessageFields, QuotaValues } from '../../formats/payload/types.ts'
+import type { ConfigMember, Decoded, MessageFields } from '../../formats/payload/types.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { plural } from '../../support/plural.ts'
 import { printable, shortened } from './style.ts'
@@ -38,8 +38,10 @@ export function decodedText(decoded: Decoded | ProgramDecoded, width: number): s
       return `int64 ${decoded.value} (guess${decoded.time === undefined ? '' : `; as time ${decoded.time}`})`
     case 'zookeeper-config':
       return `config ${decoded.version ?? 'without version'}: ${bounded(decoded.members.map(memberText).join(', '))}`
-    case 'quota':
-      return `quota ${bounded(quotaText('limits' in decoded ? decoded.limits : decoded.usage))}`
+    case 'quota': {
+      const values = Object.entries('limits' in decoded ? decoded.limits : decoded.usage)
+      return `quota ${bounded(values.map(([key, value]) => `${key} ${value}`).join(', '))}`
+    }
     case 'program': {
       if ('error' in decoded) return `program failed: ${bounded(decoded.error)}`
       return typeof decoded.value === 'string' ? `"${bounded(decoded.value)}"` : bounded(JSON.stringify(decoded.value))
@@ -63,9 +65,7 @@ export function decodedLines(decoded: Decoded | ProgramDecoded): readonly string
 }
 
 function fieldTexts(fields: MessageFields): readonly string[] {
-  return Object.entries(fields)
-    .filter(([, value]) => value !== null)
-    .map(([name, value]) => `${name} ${fieldText(value)}`)
+  return Object.entries(fields).flatMap(([name, value]) => (value === null ? [] : `${name} ${fieldText(value)}`))
 }
 
 /** Formats a server name as HBase does in znode names and logs. */
@@ -77,10 +77,4 @@ function fieldText(value: unknown): string {
 function memberText({ id, host, quorumPort, electionPort, role, clientPort }: ConfigMember): string {
   const name = host.includes(':') ? `[${host}]` : host
   return `${id}=${name}:${quorumPort}:${electionPort}:${role}${clientPort === null ? '' : `;${clientPort}`}`
-}
-
-function quotaText(values: QuotaValues): string {
-  return Object.entries(values)
-    .map(([key, value]) => `${key} ${value}`)
-    .join(', ')
 }

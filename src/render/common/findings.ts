@@ -45,9 +45,7 @@ function groupText(group: readonly Finding[], { color }: Style): string {
 }
 
 function locationsText(findings: readonly Finding[]): string {
-  const locations = [...new Set(findings.map((finding) => findingLocations(finding).join(', ')))].filter(
-    (location) => location !== '',
-  )
+  const locations = [...new Set(findings.map((finding) => findingLocations(finding).join(', ')))].filter(Boolean)
   const areServers = locations.length > 1 && locations.every((location) => /^server [^,]+$/.test(location))
   return areServers
     ? `servers ${locations.map((location) => location.slice('server '.length)).join(', ')}`

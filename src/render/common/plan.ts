@@ -125,7 +125,7 @@ function checkLine({ check, ok, detail }: Check, style: Style): string {
 export function changeText({ stepsDone, verified, undo, stopped }: ChangeResult, style: Style): string {
   const checks = checksText(verified, style)
   const undoText = undo === null ? '' : `undo with: ${printable(undo)}\n`
-  const steps = `${stepsDone} ${stepsDone === 1 ? 'step' : 'steps'}`
+  const steps = plural(stepsDone, 'step')
   if (stopped === undefined) return `${style.color.green('done')}: ${steps}\n${checks}${undoText}`
   const position = stopped.step === undefined ? `after ${steps}` : `in step ${stopped.step}`
   const reason = `${style.color.red('stopped')} ${position}: ${printable(withoutLabels(stopped.why, style))} (${stopped.code})\n`
@@ -141,8 +141,7 @@ function planLossText({ kind, loses }: PlanResult['plan']): string {
 function lossText({ txns, firstZxid, lastZxid, znodes, bytes }: Loss): string {
   if (txns === 0 && bytes === 0 && znodes.length === 0 && firstZxid === null) return 'nothing'
   // The number of transactions is unknown if the range spans epochs.
-  const count =
-    txns === 0 && firstZxid !== null ? 'transactions' : `${txns} ${txns === 1 ? 'transaction' : 'transactions'}`
+  const count = txns === 0 && firstZxid !== null ? 'transactions' : plural(txns, 'transaction')
   const range =
     firstZxid === null
       ? ''

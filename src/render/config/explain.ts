@@ -1,4 +1,5 @@
 import type { EffectiveValue, ExplainedKey, ExplainResult } from '../../operations/config/explain.ts'
+import { groupBy } from '../../support/group.ts'
 import { printable, type Style } from '../common/style.ts'
 import { padded, widest } from '../common/width.ts'
 
@@ -40,14 +41,8 @@ function keyText(
 /** Shows one default, or the default of each release line if they differ. */
 function defaultText(defaults: ExplainedKey['defaults']): string {
   const shown = (value: string | null) => (value === null ? 'none' : value === '' ? 'empty' : value)
-  const values = [...new Set(Object.values(defaults))]
-  if (values.length === 1) return shown(values[0]!)
-  return values
-    .map((value) => {
-      const lines = Object.keys(defaults).filter((line) => defaults[line] === value)
-      return `${shown(value)} (${lines.join(', ')})`
-    })
-    .join(', ')
+  const groups = [...groupBy(Object.keys(defaults), (line) => defaults[line])]
+  return groups.map(([value, lines]) => shown(value) + (groups.length === 1 ? '' : ` (${lines.join(', ')})`)).join(', ')
 }
 
 /** Explicit settings precede defaults. */

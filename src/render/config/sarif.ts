@@ -1,14 +1,8 @@
 import type { LintResult } from '../../operations/config/lint.ts'
 import type { Explanation } from '../../operations/meta/explain.ts'
-import type { Finding, Severity } from '../../support/finding.ts'
+import type { Finding } from '../../support/finding.ts'
 import { groupCommonFindings } from '../../support/finding.ts'
 import { jsonText } from '../common/json.ts'
-
-const LEVELS: Readonly<Record<Severity, 'error' | 'warning' | 'note'>> = {
-  error: 'error',
-  warning: 'warning',
-  info: 'note',
-}
 
 /** Formats findings as SARIF 2.1.0, which code review tools show as line annotations. */
 export function sarifText(result: LintResult, explanations: readonly Explanation[], version: string): string {
@@ -38,7 +32,7 @@ function sarifResult(group: readonly Finding[], codes: readonly string[]) {
   return {
     ruleId: code,
     ruleIndex: codes.indexOf(code),
-    level: LEVELS[severity],
+    level: severity === 'info' ? 'note' : severity,
     message: { text: remedy === undefined ? message : `${message}. ${remedy}` },
     ...(file === undefined ? {} : { locations: group.map(sarifLocation) }),
   }

@@ -14,8 +14,17 @@ export function watchesText(result: EnsembleWatches, style: Style): string {
     ...[member.all, member.data, member.children, member.sessions, member.paths].map(countOrDash),
     member.fanOut === null ? '-' : CHANGES.map((change) => countText(member.fanOut![change].most)).join('/'),
   ])
+  const pathRows = (paths ?? []).map((one) => [countText(one.sessions), printable(one.path)])
+  const sessionRows = (sessions ?? []).map((one) => [
+    hex64(one.id),
+    countText(one.watches),
+    printable(one.client ?? '-'),
+    one.member,
+  ])
   const head = [...MEMBER_COLUMNS, 'all', 'data', 'child', 'sessions', 'paths', 'fan-out']
   const scopeText = result.path === null ? '' : ` on ${printable(result.path)}`
+  const listingText = (names: string[], rows: string[][], right: number[]): string =>
+    rows.length === 0 ? '' : `\n${columnsText([names, ...rows], right)}`
   const isComplete = !result.findings.some(({ code }) => code === 'clients.not-told')
   const listed = isComplete && paths?.length === 0 ? `\nno data or existence watches${scopeText}\n` : ''
   return [
@@ -23,13 +32,9 @@ export function watchesText(result: EnsembleWatches, style: Style): string {
     findingsText(result.findings, style),
     columnsText([head, ...memberRows], [3, 4, 5, 6, 7, 8]),
     listed,
-    paths === null || paths.length === 0
-      ? ''
-      : `\n${columnsText([['watchers', 'path'], ...paths.map(({ path, sessions: watchers }) => [countText(watchers), printable(path)])], [0])}`,
+    listingText(['watchers', 'path'], pathRows, [0]),
     omittedText(result.omittedPaths, style),
-    sessions === null || sessions.length === 0
-      ? ''
-      : `\n${columnsText([SESSION_COLUMNS, ...sessions.map(sessionRow)], [1])}`,
+    listingText(['session', 'watches', 'client', 'server'], sessionRows, [1]),
     omittedText(result.omittedSessions, style),
     ...NOTES.map((note) => `${color.dim(note)}\n`),
     result.heavy ? '' : `${color.dim('Pass --heavy to list the watched paths and the watching sessions.')}\n`,
@@ -41,12 +46,6 @@ const NOTES = [
   'fan-out: the most watches triggered by one create/set/delete/child change.',
   'Servers do not list child watches. A session counts once per path.',
 ] as const
-
-const SESSION_COLUMNS = ['session', 'watches', 'client', 'server'] as const
-
-function sessionRow({ id, watches, client, member }: NonNullable<EnsembleWatches['sessions']>[number]) {
-  return [hex64(id), countText(watches), printable(client ?? '-'), member]
-}
 
 function sentence(members: readonly WatchesMember[]): string {
   const sum = (field: 'all' | 'data' | 'children') => members.reduce((total, member) => total + (member[field] ?? 0), 0)

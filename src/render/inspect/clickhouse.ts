@@ -5,10 +5,10 @@ import type { Replica } from '../../apps/clickhouse/replica.ts'
 import type { Table } from '../../apps/clickhouse/table.ts'
 import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
-import { countText, spanText } from '../common/amounts.ts'
+import { countOf, countText, spanText } from '../common/amounts.ts'
 import { printable } from '../common/style.ts'
 import { columns } from '../common/table.ts'
-import { ageText, type Block, blockView, firstRows, listRow, MAX_ROWS, type Rows, type View } from './common.ts'
+import { ageText, type Block, blockView, firstRows, joined, listRow, MAX_ROWS, type Rows, type View } from './common.ts'
 
 /** If all entries are healthy, up to this many are shown in full. */
 const MAX_HEALTHY = 10
@@ -49,9 +49,7 @@ function summaryRows(entries: readonly ClickHouseEntry[]): Rows {
     .map(([name, all]) => ({ name, all: all.length, down: all.filter((one) => one.active === false).length }))
     .filter(({ down }) => down > 0)
     .sort((a, b) => b.down - a.down)
-    .map(
-      ({ name, all, down }) => `${name} (in ${countText(down)} of ${countText(all)} ${all === 1 ? 'table' : 'tables'})`,
-    )
+    .map(({ name, all, down }) => `${name} (in ${countText(down)} of ${countOf(all, 'table')})`)
   return [
     ...total('tables', 'table'),
     ...(replicas.length === 0 ? [] : [['replicas', `${countText(replicas.length)}, ${countText(active)} active`]]),
@@ -71,14 +69,14 @@ function backlogText(label: string, count: number | null, ageMs: number | null):
 
 function replicaText(replica: Replica, leader: string | null): string {
   if (replica.missing.length > 0) return `half-dropped, without ${replica.missing.join(', ')}`
-  return [
+  return joined(
     activeText(replica.active),
-    ...(replica.lost ? ['lost'] : []),
-    ...(replica.name === leader ? ['leader'] : []),
+    replica.lost && 'lost',
+    replica.name === leader && 'leader',
     backlogText('lag', replica.lag, replica.lagMs),
     backlogText('queue', replica.queueSize, replica.queueAgeMs),
-    ...(replica.parts === null ? [] : [plural(replica.parts, 'part')]),
-  ].join(', ')
+    replica.parts !== null && plural(replica.parts, 'part'),
+  )
 }
 
 function tableBlock(table: Table): Block {

@@ -27,7 +27,7 @@ export function reconfigText(shown: ReconfigShowResult, terminal: TableDisplay):
 type Server = ReconfigShowResult['servers'][number]
 
 function serverColumns({ servers, byMember, version }: ReconfigShowResult): readonly Column<Server>[] {
-  const grouped = servers.some(({ group }) => group !== null)
+  const grouping = servers.some(({ group }) => group !== null) ? (['group', 'weight'] as const) : []
   const agreement = (server: Server) => {
     const memberConfig = byMember.find(({ id }) => id === server.id)
     if (memberConfig === undefined) return '-'
@@ -47,12 +47,7 @@ function serverColumns({ servers, byMember, version }: ReconfigShowResult): read
       keep: 4,
       text: ({ clientAddress, clientPort }) => (clientPort === null ? '-' : `${clientAddress}:${clientPort}`),
     },
-    ...(grouped
-      ? [
-          { head: 'group', keep: 7, text: ({ group }: Server) => orDash(group) },
-          { head: 'weight', keep: 7, text: ({ weight }: Server) => orDash(weight) },
-        ]
-      : []),
+    ...grouping.map((head) => ({ head, keep: 7, text: (server: Server) => orDash(server[head]) })),
     { head: 'state', keep: 2, text: ({ state, synced }) => (synced ? `${state}, synced` : state) },
     { head: 'version', keep: 3, text: agreement },
   ]

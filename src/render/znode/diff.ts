@@ -76,16 +76,15 @@ function contentJson(
 ): ContentJson {
   const dataBytes = data === undefined ? redactedBytes : (data?.length ?? null)
   const hidden = data === undefined || (redacted && data !== null)
+  const content = hidden
+    ? { dataBytes: dataBytes!, redacted: true as const }
+    : shown
+      ? { data: dataValue(data) }
+      : { dataBytes: dataBytes! }
   return {
     type,
     ...(ttlMs === undefined ? {} : { ttlMs }),
-    ...(dataBytes === undefined
-      ? {}
-      : hidden
-        ? { dataBytes, redacted: true }
-        : shown
-          ? { data: dataValue(data) }
-          : { dataBytes }),
+    ...(dataBytes === undefined ? {} : content),
     acl: acl?.map(({ perms, scheme, id }) => ({ perms: permsText(perms), scheme, id })) ?? null,
   }
 }

@@ -74,23 +74,10 @@ export function usageJson({ usage, ...treeState }: TreeState & { readonly usage:
 
 /** Builds the document of `snapshot show --json`. */
 export function shownJson(shown: ShownTree): ShownJson {
-  const { source, zxid, nodes, kinds, sessions, dataBytes, digest, proof, findings } = shown
-  const { snapshot, acls, parents } = shown
-  return {
-    source,
-    zxid,
-    time: treeStateJson(shown).time,
-    nodes,
-    kinds,
-    sessions,
-    dataBytes,
-    digest,
-    proof,
-    snapshot: snapshot === null ? null : snapshotJson(snapshot),
-    acls,
-    parents,
-    findings,
-  }
+  const { source, zxid, nodes, kinds, sessions, dataBytes, digest, proof, acls, parents, findings } = shown
+  const { time } = treeStateJson(shown)
+  const snapshot = shown.snapshot && snapshotJson(shown.snapshot)
+  return { source, zxid, time, nodes, kinds, sessions, dataBytes, digest, proof, snapshot, acls, parents, findings }
 }
 
 function snapshotJson({ file, fileBytes, compression, format, dbId }: ShownSnapshot): SnapshotFileJson {

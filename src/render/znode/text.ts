@@ -21,9 +21,8 @@ export const nameLine = (name: string): string => `${printable(name)}\n`
 /** Prints one name per line, or a table if `long` is set. */
 export function listingText(listing: Listing, long: boolean, style: Style): string {
   const { path, children } = listing
-  return (long ? [...longListingLines(listing, style)] : children.map((child) => nameLine(nameIn(path, child)))).join(
-    '',
-  )
+  const lines = long ? [...longListingLines(listing, style)] : children.map((child) => nameLine(nameIn(path, child)))
+  return lines.join('')
 }
 
 /** The lines of the table; none if there are no children. */

@@ -7,7 +7,7 @@ import { dataValue } from '../log/txn-json.ts'
 import { type TreeState, treeStateJson } from './json.ts'
 import type { ValueJson } from './json-types.ts'
 
-const HEX_LINE = 32
+const HEX_LINE = /.{1,64}/g
 
 /** Formats a value for a terminal: decoded if possible, or else as lines of text or as hex. Never prints raw bytes. */
 export function terminalValueText({ bytes, decoded }: ValueAt): string {
@@ -21,11 +21,7 @@ export function terminalValueText({ bytes, decoded }: ValueAt): string {
     if (lines.at(-1) === '') lines.pop()
     return lines.map((line) => `${printable(line)}\n`).join('')
   }
-  const lines: string[] = []
-  for (let at = 0; at < bytes.length; at += HEX_LINE) {
-    lines.push(`${Buffer.from(bytes.subarray(at, at + HEX_LINE)).toString('hex')}\n`)
-  }
-  return lines.join('')
+  return Buffer.from(bytes).toString('hex').replace(HEX_LINE, '$&\n')
 }
 
 export function valueJson({ path, bytes, decoded, redacted }: ValueAt, source: TreeState): ValueJson {

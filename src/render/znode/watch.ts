@@ -31,14 +31,12 @@ function watchEventJson(
     event,
     path,
     exists: stat !== null,
-    ...(stat === null
-      ? {}
-      : {
-          zxid: stat.mzxid,
-          version: stat.version,
-          ephemeralOwner: hex64(stat.ephemeralOwner),
-          children: stat.numChildren,
-        }),
+    ...(stat && {
+      zxid: stat.mzxid,
+      version: stat.version,
+      ephemeralOwner: hex64(stat.ephemeralOwner),
+      children: stat.numChildren,
+    }),
     ...(data === undefined ? {} : dataJson({ path: Buffer.from(serverPath), data }, options)),
     ...(added.length + removed.length === 0 ? {} : { added, removed }),
   }

@@ -4,10 +4,12 @@ import { replyHeader, XID } from '../../../formats/wire/frames.ts'
 import { type Handshake, NEW_SESSION } from '../../../formats/wire/handshake.ts'
 import { isCode, isKind, ZkopsError } from '../../../support/errors.ts'
 import { onAbort } from '../../../support/on-abort.ts'
+import { withTimeout } from '../../../support/with-timeout.ts'
 import { isTransient } from '../errors.ts'
 import type { Address } from '../resolve.ts'
 import type { Connection } from './connection.ts'
 import {
+  abandonSession,
   addressesFor,
   backoffMs,
   CLOSE_FRAME,
@@ -65,8 +67,7 @@ export class Client {
     try {
       await logIn(connection, options, options.signal)
     } catch (error) {
-      connection.send(CLOSE_FRAME)
-      connection.end(connection.lost('the login failed'))
+      abandonSession(connection, 'the login failed')
       if (isInterruptedLogin(error) && attempt < MAX_INTERRUPTED_LOGINS) return Client.open(options, attempt + 1)
       throw error
     }
@@ -102,13 +103,11 @@ export class Client {
     if (connection === undefined) return
     attached.delete(connection)
     clearInterval(this.#heartbeat)
-    let timer: NodeJS.Timeout | undefined
-    await new Promise<void>((resolve) => {
+    const closed = new Promise<void>((resolve) => {
       this.#onClosed = resolve
-      timer = setTimeout(resolve, waitMs)
-      connection.send(CLOSE_FRAME)
     })
-    clearTimeout(timer)
+    connection.send(CLOSE_FRAME)
+    await withTimeout(closed, waitMs)
     connection.end(closedError)
   }
 
@@ -221,10 +220,7 @@ export class Client {
   /** Logs in and registers the watches. Returns false if the connection failed in the meantime. */
   async #prepare(connection: Connection): Promise<boolean> {
     const { signal } = this.#over
-    const close = (): void => {
-      connection.send(CLOSE_FRAME)
-      connection.end(connection.lost('the session was closed'))
-    }
+    const close = (): void => abandonSession(connection, 'the session was closed')
     let timer: NodeJS.Timeout | undefined
     onAbort(signal, close)
     try {

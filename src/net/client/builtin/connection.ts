@@ -38,12 +38,8 @@ export async function connectTo(address: Address, options: ConnectOptions): Prom
   // The certificate must match the name that the user gave, not its resolved address.
   const tlsSettings = tls === null || isIP(name) !== 0 ? tls : { ...tls, servername: tls.servername ?? name }
   try {
-    return new Connection(
-      await openSocket({ host, port, tls: tlsSettings }, 'stream', options),
-      address,
-      tls !== null,
-      replyLimit,
-    )
+    const opened = await openSocket({ host, port, tls: tlsSettings }, 'stream', options)
+    return new Connection(opened, address, tls !== null, replyLimit)
   } catch (error) {
     if (error instanceof ZkopsError) throw error
     if (tls === null)
@@ -183,20 +179,18 @@ export class Connection {
 }
 
 function tlsError(where: string, error: Error): ZkopsError {
+  const failed = (why: string, hint: string): ZkopsError =>
+    new ZkopsError('server.tls', `TLS with ${where} failed: ${why}`, { cause: error, hint })
   if (/protocol version|unsupported protocol/.test(error.message)) {
-    return new ZkopsError(
-      'server.tls',
-      `TLS with ${where} failed: the client and server have no TLS version in common`,
-      {
-        cause: error,
-        hint: 'Check zookeeper.ssl.protocol and zookeeper.ssl.enabledProtocols in --client-config against those of the server.',
-      },
+    return failed(
+      'the client and server have no TLS version in common',
+      'Check zookeeper.ssl.protocol and zookeeper.ssl.enabledProtocols in --client-config against those of the server.',
     )
   }
   const aborted = ['ECONNRESET', 'EPIPE'].includes(systemErrorCode(error) ?? '')
   const why = aborted ? 'the server aborted the handshake' : ((error as { reason?: string }).reason ?? error.message)
-  return new ZkopsError('server.tls', `TLS with ${where} failed: ${why}`, {
-    cause: error,
-    hint: "Check that this is the secure client port, that --tls-ca or the trust store contains the server's CA certificate, that the certificate matches this name (--tls-servername), and whether a client certificate is required (--tls-cert and --tls-key, or a key store in --client-config).",
-  })
+  return failed(
+    why,
+    "Check that this is the secure client port, that --tls-ca or the trust store contains the server's CA certificate, that the certificate matches this name (--tls-servername), and whether a client certificate is required (--tls-cert and --tls-key, or a key store in --client-config).",
+  )
 }

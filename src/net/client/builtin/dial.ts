@@ -31,6 +31,12 @@ const FINAL_ERROR_CODES = ['server.refused', 'server.tls', 'server.answer', 'ser
 export const CLOSE_XID = 2 ** 31 - 1
 export const CLOSE_FRAME = requestFrame(CLOSE_XID, CLOSE_SESSION)
 
+/** Closes the session and its connection without waiting for a reply. */
+export function abandonSession(connection: Connection, why: string): void {
+  connection.send(CLOSE_FRAME)
+  connection.end(connection.lost(why))
+}
+
 /** The pause after a round in which no server answered. */
 export const backoffMs = (round: number): number => Math.min(1000, 50 * 2 ** round)
 
@@ -65,8 +71,11 @@ export async function performHandshake(
     const reply = connection.roundTrip(connectFrame(request, request.lastZxid))
     if (signal.aborted) abandon()
     const frame = await reply
-    if (frame.length === REPLY_HEADER_BYTES && replyHeader(frame).error === NOT_READ_ONLY)
-      throw noLocalSessions(connection)
+    if (frame.length === REPLY_HEADER_BYTES && replyHeader(frame).error === NOT_READ_ONLY) {
+      // Newer releases answer with an error header in place of a session.
+      const message = `${connection.where} is in read-only mode, and needs localSessionsEnabled=true for that`
+      throw new ZkopsError('server.not-read-only', message)
+    }
     const granted = readConnectReply(frame)
     // ClickHouse Keeper cannot resume a session, and grants a new one instead.
     const replaced = request.sessionId !== 0n && granted.sessionId !== request.sessionId && !granted.readOnly
@@ -87,14 +96,6 @@ export async function performHandshake(
   } finally {
     signal.removeEventListener('abort', abandon)
   }
-}
-
-/** Newer releases answer with an error header in place of a session. */
-function noLocalSessions({ where }: Connection): ZkopsError {
-  return new ZkopsError(
-    'server.not-read-only',
-    `${where} is in read-only mode, and needs localSessionsEnabled=true for that`,
-  )
 }
 
 /** Tries the servers until one grants a session. Throws as withSession does. */
@@ -171,12 +172,9 @@ function firstToGrant(
   let graceTimer: NodeJS.Timeout | undefined
   return new Promise<GrantedSession | readonly ZkopsError[]>((resolve, reject) => {
     const onSuccess = (handshake: GrantedSession): void => {
-      if (!controller.signal.aborted) {
-        controller.abort()
-        return resolve(handshake)
-      }
-      handshake.connection.send(CLOSE_FRAME)
-      handshake.connection.end(handshake.connection.lost('another server answered first'))
+      if (controller.signal.aborted) return abandonSession(handshake.connection, 'another server answered first')
+      controller.abort()
+      resolve(handshake)
     }
     const failed = (error: unknown): void => {
       if (!isKind(error, 'server')) return reject(error)

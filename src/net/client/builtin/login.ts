@@ -74,11 +74,8 @@ async function saslLogin(connection: Connection, mechanism: SaslMechanism): Prom
   let token = await exchange.step(null)
   for (let xid = 1; token !== null; xid++) {
     if (xid > MAX_SASL_STEPS) throw failed('the server keeps sending challenges')
-    const challenge = await sendExclusive(connection, xid, wire.sasl(token), 'log in to', connection.where).catch(
-      (error) => {
-        throw failed(rejection(error), error)
-      },
-    )
+    const reply = sendExclusive(connection, xid, wire.sasl(token), 'log in to', connection.where)
+    const challenge = await reply.catch((error) => Promise.reject(failed(rejection(error), error)))
     token = await exchange.step(challenge)
   }
   if (!exchange.complete) throw failed('the server did not complete the exchange; it may not have SASL enabled')

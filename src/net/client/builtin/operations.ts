@@ -11,7 +11,6 @@ import type {
   CreateMode,
   LazyStat,
   MultiOp,
-  MultiResult,
   OnEvent,
   OpenSession,
   ReadOp,
@@ -73,13 +72,11 @@ function operationsOf(client: Client): Session {
     get: async (path) => (await session.read(path)).data,
     read: (path, onEvent) =>
       send('get', path, wire.getData(path, onEvent !== undefined), watchRegistrar(path, onEvent, 'data')),
-    exists: (path, onEvent) =>
-      send(
-        'stat',
-        path,
-        wire.exists(path, onEvent !== undefined),
-        watchRegistrar(path, onEvent, 'data', 'exist'),
-      ).catch((error) => (isCode(error, 'server.no-node') ? null : Promise.reject(error))),
+    exists(path, onEvent) {
+      const request = wire.exists(path, onEvent !== undefined)
+      const reply = send('stat', path, request, watchRegistrar(path, onEvent, 'data', 'exist'))
+      return reply.catch((error) => (isCode(error, 'server.no-node') ? null : Promise.reject(error)))
+    },
     children: (path, onEvent) =>
       send('list', path, wire.getChildren(path, onEvent !== undefined), watchRegistrar(path, onEvent, 'child')),
     acl: (path) => send('read the ACL of', path, wire.getAcl(path)),
@@ -94,10 +91,13 @@ function operationsOf(client: Client): Session {
     async multi(ops) {
       if (ops.length === 0) return []
       ops.forEach(checkOp)
-      return requireCommitted(
-        ops,
-        await queue.submit({ request: multi(ops), what: 'change', path: subjectOf(ops[0]!.path, ops.length) }),
-      )
+      const path = subjectOf(ops[0]!.path, ops.length)
+      const results = await queue.submit({ request: multi(ops), what: 'change', path })
+      if (results.every((result) => result.type !== 'failure')) return results
+      // The first operation that has an error code caused the rollback.
+      const errors = results.map((result) => (result.type === 'failure' ? result.error : 0))
+      const index = Math.max(0, errors.findIndex(Boolean))
+      throw new MultiError(index, serverError(errors[index], VERBS[ops[index]!.type], ops[index]!.path))
     },
     async multiRead(ops) {
       if (ops.length === 0) return []
@@ -147,16 +147,4 @@ function checkOp(op: MultiOp, index: number): void {
   const valid =
     op.type === 'create' ? isValidCreate(op.path, op.mode ?? 'persistent', op.ttlMs) : !MALFORMED.test(op.path)
   if (!valid) throw new MultiError(index, serverError(BAD_ARGUMENTS, VERBS[op.type], op.path))
-}
-
-/** Throws a MultiError for the first operation that has an error code. */
-function requireCommitted(
-  ops: readonly MultiOp[],
-  results: readonly (MultiResult | Failure)[],
-): readonly MultiResult[] {
-  if (results.every((result) => result.type !== 'failure')) return results
-  const errors = results.map((result) => (result.type === 'failure' ? result.error : 0))
-  const index = Math.max(0, errors.findIndex(Boolean))
-  const { type, path } = ops[index]!
-  throw new MultiError(index, serverError(errors[index], VERBS[type], path))
 }

@@ -48,11 +48,8 @@ export async function openNative(options: SessionOptions): Promise<OpenSession> 
   }
   const controller = new AbortController()
   try {
-    await waitUntilConnected(
-      client,
-      Promise.race([lost, detectRefusal(addresses, options, controller.signal)]),
-      options,
-    ).finally(() => controller.abort())
+    const failure = Promise.race([lost, detectRefusal(addresses, options, controller.signal)])
+    await waitUntilConnected(client, failure, options, controller.signal).finally(() => controller.abort())
     if (options.auth != null) await authenticate(run, options.auth)
     reportConnection(client, options)
     return { session: operationsOf({ client, run, lost, companion }), close }
@@ -109,22 +106,15 @@ async function waitUntilConnected(
   client: NativeClient,
   failure: Promise<ZkopsError>,
   options: SessionOptions,
+  done: AbortSignal,
 ): Promise<void> {
-  const { connect, timeoutMs, signal } = options
+  const { connect, timeoutMs, signal = done } = options
   const connected = new Promise<void>((resolve) => client.on('connect', () => resolve()))
   client.init({})
   if (client.state === 0) throw new ZkopsError('server.unresolvable', `cannot connect to ${connect}`)
-  const controller = new AbortController()
-  const timedOut = sleep(timeoutMs, undefined, {
-    signal: signal === undefined ? controller.signal : AbortSignal.any([controller.signal, signal]),
-  }).then(() => noSession(options))
-  timedOut.catch(() => {})
-  try {
-    const error = await Promise.race([connected, failure, timedOut])
-    if (error !== undefined) throw error
-  } finally {
-    controller.abort()
-  }
+  const timeout = sleep(timeoutMs, undefined, { signal: AbortSignal.any([done, signal]) })
+  const error = await Promise.race([connected, failure, timeout.then(() => noSession(options))])
+  if (error !== undefined) throw error
 }
 
 /** Tracks concurrent operations, so that a lost session or an abort rejects all that are pending. */
@@ -143,20 +133,15 @@ function runner(client: NativeClient, lost: Promise<ZkopsError>, options: Sessio
     new Promise((resolve, reject) => {
       if (ended !== undefined) return reject(ended.error)
       const timer = setTimeout(() => stop(noAnswer(what, path, options)), timeoutMs)
-      const cleanUp = () => {
+      const settle = <T>(finish: (outcome: T) => void, outcome: T): void => {
         clearTimeout(timer)
         running.delete(stop)
+        finish(outcome)
       }
-      const stop = (error: unknown) => {
-        cleanUp()
-        reject(error)
-      }
+      const stop = (error: unknown): void => settle(reject, error)
       running.add(stop)
       operation(client).then(
-        (value) => {
-          cleanUp()
-          resolve(value)
-        },
+        (value) => settle(resolve, value),
         (thrown) => {
           const error = thrown instanceof ZkopsError ? thrown : serverError(thrown, what, path)
           // The server closes the session after this error, so later operations would report only a lost connection.

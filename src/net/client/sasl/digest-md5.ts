@@ -74,9 +74,7 @@ function proofOf(login: DigestLogin, realm: string, nonce: string, cnonce: strin
 }
 
 function md5(...parts: readonly (string | Buffer)[]): Buffer {
-  const hash = createHash('md5')
-  for (const part of parts) hash.update(part)
-  return hash.digest()
+  return parts.reduce((hash, part) => hash.update(part), createHash('md5')).digest()
 }
 
 /** Text that fits ISO 8859-1 is hashed in that encoding, even with charset=utf-8. */

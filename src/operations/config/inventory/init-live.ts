@@ -4,7 +4,7 @@ import type { Ensemble } from '../../../config/ensemble.ts'
 import { parseConnect } from '../../../config/inventory/connect.ts'
 import { INVENTORY_FINDINGS } from '../../../config/inventory/findings.ts'
 import { serversOf } from '../../../config/inventory/from-config.ts'
-import { DEFAULT_PORTS, type InventoryServer } from '../../../config/inventory/inventory.ts'
+import { DEFAULT_PORTS, type InventoryServer, inventoryEnsemble } from '../../../config/inventory/inventory.ts'
 import type { DiscoveredEnsemble } from '../../../config/inventory/merge.ts'
 import { podOf } from '../../../config/inventory/pod.ts'
 import { hostKind } from '../../../config/topology.ts'
@@ -17,6 +17,7 @@ import { portFrom } from '../../../net/observe/query.ts'
 import { execTimeoutMs } from '../../../net/remote/time-limit.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { findingFactory } from '../../../support/finding.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import { withLiveHosts } from './live-hosts.ts'
 
@@ -63,7 +64,7 @@ async function directoriesOnHost(
   try {
     const limited = AbortSignal.any([signal, AbortSignal.timeout(execTimeoutMs(timeoutMs))])
     const { dataDir, dataLogDir } = await locateDirectories(server, limited)
-    return { dataDir, dataLogDir: otherThan(dataLogDir, dataDir) }
+    return { dataDir, dataLogDir: dataLogDir === dataDir ? null : dataLogDir }
   } catch (error) {
     signal.throwIfAborted()
     if (error instanceof ZkopsError || (error as Error).name === 'TimeoutError') return {}
@@ -110,6 +111,8 @@ function withReportedSettings(
   { settings, adminPort, address: endpoint }: RunningMember,
 ): InventoryServer {
   const { ports } = server
+  // The server reports the version-2 subdirectory, not the configured directory.
+  const directory = (key: string): string | null => settings.get(key)?.replace(/\/version-2\/?$/, '') ?? null
   return {
     ...server,
     ports: {
@@ -118,8 +121,8 @@ function withReportedSettings(
       secure: portFrom(settings.get('secureClientPort')) ?? endpoint.securePort,
       admin: adminPort ?? undefined,
     },
-    dataDir: directoryOf(settings.get('dataDir')),
-    dataLogDir: otherThan(directoryOf(settings.get('dataLogDir')), directoryOf(settings.get('dataDir'))),
+    dataDir: directory('dataDir'),
+    dataLogDir: directory('dataLogDir') === directory('dataDir') ? null : directory('dataLogDir'),
   }
 }
 
@@ -129,61 +132,28 @@ function legacyServers(members: readonly RunningMember[]): readonly InventorySer
     const { id, host, settings } = member
     const [quorum, election] = [portFrom(settings.get('quorumPort')), portFrom(settings.get('electionPort'))]
     if (id === null || quorum === null) return []
-    const server: InventoryServer = {
-      id,
-      host,
-      addresses: [],
-      clientHost: host,
-      zone: null,
-      group: null,
-      weight: null,
-      ports: { quorum, election: election ?? DEFAULT_PORTS.election, client: null, secure: null, admin: undefined },
-      role: settings.get('peerType') === '1' ? 'observer' : 'participant',
-      dataDir: null,
-      dataLogDir: null,
-      config: null,
-      exec: null,
-      restart: null,
-      stop: null,
-      start: null,
-      disable: null,
-    }
-    return [withReportedSettings(server, member)]
+    const ports = { quorum, election: election ?? DEFAULT_PORTS.election, client: null }
+    const role = settings.get('peerType') === '1' ? 'observer' : 'participant'
+    const { servers } = inventoryEnsemble('', { servers: [{ id, host, ports, role }] })
+    return [withReportedSettings(servers[0]!, member)]
   })
-}
-
-/** The server reports the version-2 subdirectory, not the configured directory. */
-function directoryOf(text: string | undefined): string | null {
-  return text?.replace(/\/version-2\/?$/, '') ?? null
-}
-
-function otherThan(text: string | null, other: string | null): string | null {
-  return text === other ? null : text
 }
 
 function* missingDetailFindings(
   { membership, votersOnly, silent, members }: RunningConfig,
   servers: readonly InventoryServer[],
 ): Generator<Finding> {
-  const detailFinding = (message: string, evidence: Readonly<Record<string, unknown>>): Finding => {
-    const code = 'inventory.not-seen'
-    return { code, severity: 'info', message, evidence, remedy: INVENTORY_FINDINGS[code].remedy }
-  }
+  const detailFinding = (message: string, evidence: Finding['evidence'], remedy?: string): Finding =>
+    findingFactory(INVENTORY_FINDINGS)('inventory.not-seen', 'info', message, { evidence, remedy })
   if (membership === null && members.some(({ state }) => state !== 'standalone')) {
     const message = 'the servers do not report their members, so only those in --connect are listed'
-    yield {
-      ...detailFinding(message, {}),
-      remedy: "Pass every member to --connect, or a member's zoo.cfg to --config.",
-    }
+    yield detailFinding(message, {}, "Pass every member to --connect, or a member's zoo.cfg to --config.")
   }
   if (votersOnly) yield detailFinding('the observers of the ensemble are unknown', {})
-  if (silent.length > 0)
-    yield detailFinding(
-      `${silent.join(', ')} did not respond: directories may be missing, and ports are not verified`,
-      {
-        silent,
-      },
-    )
+  if (silent.length > 0) {
+    const message = `${silent.join(', ')} did not respond: directories may be missing, and ports are not verified`
+    yield detailFinding(message, { silent })
+  }
   const withoutSettings = members.filter(
     (member) => member.requiredSetting !== null && servers.find(({ id }) => id === member.id)?.dataDir == null,
   )

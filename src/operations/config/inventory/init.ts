@@ -23,7 +23,7 @@ import { type SearchContext, searchContext } from '../../../ensemble/inventory/s
 import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
 import { CONTAINER_TOOL, entersContainer } from '../../../ensemble/verify-executors.ts'
 import { refuseLiteralSecret } from '../../../net/remote/written-secret.ts'
-import { type Change, emptyPlan, refusedChange } from '../../../support/change.ts'
+import { type Change, emptyPlan, refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import { LIMITS, readTextFile } from '../../../support/limits.ts'
@@ -60,28 +60,27 @@ export async function planInit(
   const { config, live } = options
   const file = options.inventory ?? findInventory(search) ?? INVENTORY_NAME
   const name = nameOf(options.ensemble, file)
-  const listed = listedIn(file, name)
+  const inventory = existsSync(file) ? readInventory(file) : undefined
+  const listed = inventory?.names.includes(name) ? inventory.ensemble(name).servers : []
+  const memberConfig = options.executor?.config ?? null
   const fields = executorFields(options.executor)
   const { known: found, findings } =
     config !== undefined
       ? withoutRelativePaths(ensembleFromConfig(config, name, listed))
-      : await (await import('./init-live.ts')).discoverLiveInventory(
-          live!,
-          name,
-          options.executor?.config ?? null,
-          signal,
-        )
+      : await (await import('./init-live.ts')).discoverLiveInventory(live!, name, memberConfig, signal)
   const wildcard = found.servers.find(({ host }) => hostKind(host) === 'wildcard')
   if (wildcard !== undefined) {
     const why = `the host of server ${wildcard.id} is unknown: its entry has the wildcard ${wildcard.host}. Pass --config with a directory of several members' files, or --connect with the host name of that server`
-    const refused = { code: 'refused.wildcard-host', why, counterexample: { server: wildcard.id } }
+    const refused = refusal('wildcard-host', why, { server: wildcard.id })
     return {
       change: refusedChange(emptyPlan('config inventory init', { ensemble: name }), refused, findings),
       diffs: [],
     }
   }
   const known = withCredentials(withExecutor(found, fields), options.credentials ?? {})
-  const text = existsSync(file) ? mergeIntoFile(file, known) : newInventory(known)
+  const text = existsSync(file)
+    ? mergedInventory(readTextFile(file, LIMITS.inventory), readInventory(file).yaml, known)
+    : newInventory(known)
   const draft = draftOf(file, text)
   const drafts = draft === undefined ? [] : [draft]
   const base = {
@@ -105,16 +104,6 @@ function nameOf(name: string | undefined, file: string): string {
   const chosen = name ?? NEW_NAME
   if (/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(chosen)) return chosen
   throw new ZkopsError('usage', `invalid ensemble name "${chosen}": expected letters, digits and . _ -`)
-}
-
-/** Throws `input.malformed` if the existing file or entry is invalid. */
-function listedIn(file: string, name: string): readonly InventoryServer[] {
-  const inventory = existsSync(file) ? readInventory(file) : undefined
-  return inventory?.names.includes(name) ? inventory.ensemble(name).servers : []
-}
-
-function mergeIntoFile(file: string, known: DiscoveredEnsemble): string {
-  return mergedInventory(readTextFile(file, LIMITS.inventory), readInventory(file).yaml, known)
 }
 
 /** Throws `usage`. */

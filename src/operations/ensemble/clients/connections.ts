@@ -9,7 +9,6 @@ import {
   type MemberConnection,
   type MemberConnections,
   queryEnsemble,
-  topOf,
   unreportedFindings,
 } from '../../../ensemble/clients/query-all.ts'
 import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
@@ -82,15 +81,14 @@ export async function ensembleConnections(
   const limits = new Map(reports.map(({ member, limit }) => [memberKey(member), limit]))
   const memberConnections = flattenConnections(reports)
   const clients = clientsOf(memberConnections, limits)
-  const { shown, omitted } = topOf(clients, options.top)
   return {
     ensemble: ensemble.name,
     at: ensemble.overview.at.toISOString(),
     connections: memberConnections.length,
     clientCount: clients.length,
     members: reports.map(memberOf),
-    clients: shown,
-    omittedClients: omitted,
+    clients: clients.slice(0, options.top),
+    omittedClients: Math.max(0, clients.length - options.top),
     findings: [
       ...clients.flatMap(nearLimit).slice(0, MAX_FINDINGS),
       ...unreportedFindings('connections', reports),
@@ -104,22 +102,17 @@ function memberOf({ member, via, connections, limit }: MemberConnections): Conne
   return { ...clientMember(member, via), connections: via === null ? null : connections.length, secure, limit }
 }
 
+type Limits = ReadonlyMap<string, number | null>
+
 /** Groups connections by address, sorted by number of connections, descending. */
-export function clientsOf(
-  memberConnections: readonly MemberConnection[],
-  limits: ReadonlyMap<string, number | null>,
-): readonly Client[] {
+export function clientsOf(memberConnections: readonly MemberConnection[], limits: Limits): readonly Client[] {
   const byAddress = groupBy(memberConnections, ({ connection }) => connection.address)
   return [...byAddress]
     .map(([address, clientConnections]) => clientOf(address, clientConnections, limits))
     .sort((a, b) => b.connections - a.connections || (a.address < b.address ? -1 : 1))
 }
 
-function clientOf(
-  address: string,
-  clientConnections: readonly MemberConnection[],
-  limits: ReadonlyMap<string, number | null>,
-): Client {
+function clientOf(address: string, clientConnections: readonly MemberConnection[], limits: Limits): Client {
   const ids = clientConnections.flatMap(({ connection }) => connection.session ?? [])
   const sum = (select: (one: MemberConnection['connection']) => number) =>
     clientConnections.reduce((total, { connection }) => total + select(connection), 0)
@@ -139,10 +132,7 @@ function clientOf(
 }
 
 /** The limit applies separately to each client port of each member. */
-function connectionsByPort(
-  clientConnections: readonly MemberConnection[],
-  limits: ReadonlyMap<string, number | null>,
-): readonly ClientAt[] {
+function connectionsByPort(clientConnections: readonly MemberConnection[], limits: Limits): readonly ClientAt[] {
   const byPort = groupBy(clientConnections, ({ member, connection }) => `${member} ${connection.secure}`)
   return [...byPort.values()]
     .map((portConnections): ClientAt => {

@@ -22,7 +22,6 @@ import {
   type MemberConnections,
   type QueryableEnsemble,
   queryEnsemble,
-  topOf,
   unreportedFindings,
 } from '../../../ensemble/clients/query-all.ts'
 import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
@@ -116,11 +115,8 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
   const dump = memberDump?.dump ?? null
   const reports = dump === null ? first : await connectionsOfAll(ensemble)
   const path = options.path === undefined ? null : await ownerOf(options.path, options, context, ensemble, dump)
-  const all = sessionsOf(
-    flattenConnections(reports),
-    dump,
-    options.session === undefined ? MAX_PATHS_IN_LIST : MAX_PATHS_IN_DETAIL,
-  )
+  const maxPaths = options.session === undefined ? MAX_PATHS_IN_LIST : MAX_PATHS_IN_DETAIL
+  const all = sessionsOf(flattenConnections(reports), dump, maxPaths)
   if (options.session !== undefined) {
     const exists = (wanted: bigint): boolean => all.some(({ id }) => BigInt.asUintN(64, id) === wanted)
     checkAmbiguousId({ value: options.session, hexReading: options.sessionHexReading }, 'session id', exists)
@@ -128,8 +124,12 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
   const known = new Set(flattenConnections(first).flatMap(({ connection }) => connection.session ?? []))
   const isComplete = ensemble.isComplete && [...first, ...reports].every(({ unreported }) => unreported.length === 0)
   const disconnected = isComplete ? all.filter((one) => isDisconnectedOwner(one) && !known.has(one.id)) : []
-  const wanted = all.filter((one) => matchesFilters(one, options, path))
-  const { shown, omitted } = topOf(wanted.sort(byRelevance), options.top)
+  const { session, client } = options
+  const wanted = all
+    .filter(({ id }) => (path === null || id === path.owner) && (session === undefined || id === session))
+    .filter(
+      (one) => client === undefined || normalizeHost(one.client?.replace(/:\d+$/, '') ?? '') === normalizeHost(client),
+    )
   return {
     ensemble: ensemble.name,
     at: ensemble.overview.at.toISOString(),
@@ -138,8 +138,8 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
     members: reports.map(memberOf),
     path,
     sessionCount: all.length,
-    sessions: shown,
-    omittedSessions: omitted,
+    sessions: wanted.sort(byRelevance).slice(0, options.top),
+    omittedSessions: Math.max(0, wanted.length - options.top),
     findings: [
       ...disconnected.slice(0, MAX_FINDINGS).map(noConnection),
       ...unreportedFindings('connections', reports),
@@ -220,16 +220,6 @@ function sessionOf(
 }
 
 const isDisconnectedOwner = ({ member, ephemerals }: SessionInfo): boolean => member === null && (ephemerals ?? 0) > 0
-
-function matchesFilters(
-  session: SessionInfo,
-  { session: id, client }: SessionsOptions,
-  path: PathOwner | null,
-): boolean {
-  if (path !== null && session.id !== path.owner) return false
-  if (id !== undefined && session.id !== id) return false
-  return client === undefined || normalizeHost(session.client?.replace(/:\d+$/, '') ?? '') === normalizeHost(client)
-}
 
 function byRelevance(a: SessionInfo, b: SessionInfo): number {
   const disconnectedFirst = Number(a.member !== null) - Number(b.member !== null)

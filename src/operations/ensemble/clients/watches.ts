@@ -12,7 +12,6 @@ import {
   flattenConnections,
   type QueryableEnsemble,
   queryEnsemble,
-  topOf,
   unreportedFindings,
 } from '../../../ensemble/clients/query-all.ts'
 import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
@@ -20,7 +19,7 @@ import { memberKey } from '../../../ensemble/overview.ts'
 import { withTargetFlags } from '../../../ensemble/remedies.ts'
 import { prefixChroot } from '../../../ensemble/session.ts'
 import { refuseKeeper } from '../../../net/observe/keeper.ts'
-import { type ObservedMember, stateOf } from '../../../net/observe/model.ts'
+import type { ObservedMember } from '../../../net/observe/model.ts'
 import { readWatches, readWatchSummary, type SummaryReport } from '../../../net/observe/watches.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Count, IsoTime } from '../../../support/json-types.ts'
@@ -99,23 +98,21 @@ export async function ensembleWatches(options: WatchesOptions, signal: AbortSign
   }))
   const wanted = path === undefined ? undefined : prefixChroot(ensemble.target.chroot, path)
   const index = heavy ? await collectWatches(ensemble, wanted) : null
-  const paths = index === null ? null : topOf(pathsOf(index.byPath), top)
-  const sessions = index === null ? null : topOf(await watchingSessions(ensemble, index.bySession), top)
+  const paths = index === null ? [] : pathsOf(index.byPath)
+  const sessions = index === null ? [] : await watchingSessions(ensemble, index.bySession)
+  const herds = [...paths.slice(0, top).flatMap(herdAt), ...ensemble.members.flatMap(herdFromMetrics)]
   return {
     ensemble: ensemble.name,
     at: ensemble.overview.at.toISOString(),
     heavy,
     path: path ?? null,
     members: summaries.map(memberOf),
-    paths: paths?.shown ?? null,
-    omittedPaths: paths?.omitted ?? 0,
-    sessions: sessions?.shown ?? null,
-    omittedSessions: sessions?.omitted ?? 0,
+    paths: index && paths.slice(0, top),
+    omittedPaths: Math.max(0, paths.length - top),
+    sessions: index && sessions.slice(0, top),
+    omittedSessions: Math.max(0, sessions.length - top),
     findings: [
-      ...withTargetFlags(
-        [...(paths?.shown ?? []).flatMap(herdAt), ...ensemble.members.flatMap(herdFromMetrics)],
-        ensemble.target,
-      ),
+      ...withTargetFlags(herds, ensemble.target),
       ...unreportedFindings('watches', heavy ? index!.reports : summaries),
       ...ensemble.findings,
     ],
@@ -204,7 +201,7 @@ function herdAt({ path, sessions }: WatchedPath): readonly Finding[] {
 
 function herdFromMetrics(member: ObservedMember): readonly Finding[] {
   const max = fanOutOf(member)?.deleted.most ?? 0
-  if (max <= HERD_THRESHOLD || stateOf(member) === 'down') return []
+  if (max <= HERD_THRESHOLD) return []
   const message = `one deletion notified ${max} sessions at once (the maximum since the server started)`
   return [clientFinding('clients.herd', 'info', message, { member: memberKey(member), evidence: { most: max } })]
 }

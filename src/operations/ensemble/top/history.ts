@@ -19,10 +19,7 @@ export function appendSample(history: TopHistory, sample: TopSample): TopHistory
     writes: appendValue(history.writes, sample.writesPerS),
     latency: appendValue(history.latency, sample.latencyMs),
     members: new Map(
-      sample.members.map((member) => [
-        topKey(member),
-        appendValue(history.members.get(topKey(member)) ?? [], member.requestsPerS),
-      ]),
+      sample.members.map((one) => [topKey(one), appendValue(history.members.get(topKey(one)), one.requestsPerS)]),
     ),
   }
 }
@@ -30,6 +27,6 @@ export function appendSample(history: TopHistory, sample: TopSample): TopHistory
 export const topKey = ({ id, host, clientPort }: TopMember): string => (id === null ? `${host}:${clientPort}` : `${id}`)
 
 /** An unknown value is recorded as 0. */
-function appendValue(values: readonly number[], value: number | null): readonly number[] {
-  return [...values, value ?? 0].slice(-MAX_SAMPLES)
+function appendValue(values: readonly number[] | undefined, value: number | null): readonly number[] {
+  return [...(values ?? []), value ?? 0].slice(-MAX_SAMPLES)
 }

@@ -31,47 +31,30 @@ export interface Viewport {
 }
 
 const MAX_FILTER = 40
+const KEY_ALIASES: Readonly<Record<string, string>> = { ' ': 'p', '?': 'h', j: 'down', k: 'up' }
 
 /** `key` is a character or the name of a special key. */
 export function handleKey(view: TopView, key: string, { page, hiddenLines }: Viewport): TopView {
   if (view.typing) return handleFilterKey(view, key)
-  const scrollTo = (scroll: number): TopView => ({ ...view, scroll: Math.max(0, Math.min(hiddenLines, scroll)) })
-  switch (key) {
-    case 'q':
-      return { ...view, quit: true }
-    case 'escape':
-      return { ...view, help: false, filter: view.help ? view.filter : '' }
-    case 's':
-      return { ...view, sort: TOP_SORTS[(TOP_SORTS.indexOf(view.sort) + 1) % TOP_SORTS.length]! }
-    case 'r':
-      return { ...view, reversed: !view.reversed }
-    case '/':
-      return { ...view, typing: true, filter: '', scroll: 0 }
-    case 'p':
-    case ' ':
-      return { ...view, paused: !view.paused }
-    case 'c':
-      return { ...view, clients: !view.clients, scroll: 0 }
-    case 'h':
-    case '?':
-      return { ...view, help: !view.help }
-    case 'down':
-    case 'j':
-      return scrollTo(view.scroll + 1)
-    case 'up':
-    case 'k':
-      return scrollTo(view.scroll - 1)
-    case 'pageDown':
-      return scrollTo(view.scroll + page)
-    case 'pageUp':
-      return scrollTo(view.scroll - page)
-    case 'home':
-      return scrollTo(0)
-    case 'end':
-      return scrollTo(hiddenLines)
-    default:
-      return view
+  const scrollTo = (scroll: number) => ({ scroll: Math.max(0, Math.min(hiddenLines, scroll)) })
+  const changes: Readonly<Record<string, Partial<TopView>>> = {
+    q: { quit: true },
+    escape: { help: false, filter: view.help ? view.filter : '' },
+    s: { sort: TOP_SORTS[(TOP_SORTS.indexOf(view.sort) + 1) % TOP_SORTS.length]! },
+    r: { reversed: !view.reversed },
+    '/': { typing: true, filter: '', scroll: 0 },
+    p: { paused: !view.paused },
+    c: { clients: !view.clients, scroll: 0 },
+    h: { help: !view.help },
+    down: scrollTo(view.scroll + 1),
+    up: scrollTo(view.scroll - 1),
+    pageDown: scrollTo(view.scroll + page),
+    pageUp: scrollTo(view.scroll - page),
+    home: scrollTo(0),
+    end: scrollTo(hiddenLines),
   }
+  const change = changes[KEY_ALIASES[key] ?? key]
+  return change === undefined ? view : { ...view, ...change }
 }
 
 function handleFilterKey(view: TopView, key: string): TopView {

@@ -126,30 +126,25 @@ function topSample(
       ageMs: at === undefined ? null : Math.max(0, Math.round(now - at)),
     }
   })
+  const combined = (
+    field: 'requestsPerS' | 'writesPerS' | 'connections',
+    combine = (a: number, b: number) => a + b,
+  ) => {
+    const known = members.flatMap((member) => member[field] ?? [])
+    return known.length === 0 ? null : known.reduce((a, b) => combine(a, b))
+  }
   return {
     ...statusOf(sample),
     members,
-    requestsPerS: sumOf(members.map(({ requestsPerS }) => requestsPerS)),
+    requestsPerS: combined('requestsPerS'),
     // Every member applies the same transactions, so use the maximum instead of the sum.
-    writesPerS: maxOrNull(members.map(({ writesPerS }) => writesPerS)),
+    writesPerS: combined('writesPerS', Math.max),
     latencyMs: meanOf(rates.map(({ timed }) => timed)),
-    connections: sumOf(members.map(({ connections }) => connections)),
+    connections: combined('connections'),
     clients: clients?.slice(0, MAX_CLIENTS) ?? null,
     clientsLeftOut: Math.max(0, (clients?.length ?? 0) - MAX_CLIENTS),
     clientsMissing: others,
   }
-}
-
-const nonNull = (values: readonly (number | null)[]): readonly number[] => values.filter((value) => value !== null)
-
-function sumOf(values: readonly (number | null)[]): number | null {
-  const numbers = nonNull(values)
-  return numbers.length === 0 ? null : numbers.reduce((sum, value) => sum + value, 0)
-}
-
-function maxOrNull(values: readonly (number | null)[]): number | null {
-  const numbers = nonNull(values)
-  return numbers.length === 0 ? null : Math.max(...numbers)
 }
 
 function meanOf(all: readonly Rates['timed'][]): number | null {
@@ -175,7 +170,7 @@ async function queryConnections(
         return
       }
       const fresh = one.answer !== null && poller.isFresh(one.answer)
-      const all = fresh ? await readConnections(one, options) : NOT_QUERIED
+      const all = fresh ? await readConnections(one, options) : { via: null, connections: [] }
       // A connection without a session is still connecting, or is only sending a four-letter command.
       const connections = all.connections.filter(({ session }) => session !== null)
       if (all.via === null) others.push({ member, why: 'not-told' })
@@ -184,5 +179,3 @@ async function queryConnections(
   )
   return { reports, others: others.sort((a, b) => (a.member < b.member ? -1 : 1)) }
 }
-
-const NOT_QUERIED = { via: null, connections: [] } as const
