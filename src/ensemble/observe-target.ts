@@ -1,7 +1,7 @@
 /* Resolves the flags of a live command to a target and queries its members. */
 
+import { isSharedLoopback } from '../net/observe/discover.ts'
 import { observeEnsemble } from '../net/observe/ensemble.ts'
-import { isSharedLoopback } from '../net/observe/loopback.ts'
 import {
   addressKey,
   GUESSED_ADMIN_PORT,

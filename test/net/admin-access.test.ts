@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { expect, test } from 'vitest'
-import { type AdminAccess, queryAdmin } from '../../src/net/admin/admin-access.ts'
+import { type AdminAccess, queryAdmin } from '../../src/net/admin/admin-server.ts'
 
 const ZOOKEEPER = '{"command":"snapshot","error":null}'
 

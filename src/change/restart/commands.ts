@@ -1,8 +1,8 @@
 /* Runs the commands that stop and start a member, and waits for their effect. */
 import type { TargetServer } from '../../config/inventory/target.ts'
+import { routesOf } from '../../ensemble/access.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { CutShortError, type MemberAction, type MemberActions } from '../../ensemble/member-actions.ts'
-import { routesOf } from '../../ensemble/routes.ts'
 import { isListening } from '../../net/listening.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'

@@ -5,8 +5,7 @@ import { TREE, TREE_INPUT_ARG, TREE_PATH, treeArguments, treeExitCode } from '..
 import { writeHtmlReport } from '../../datadir/write/write-page.ts'
 import { duSnapshot } from '../../operations/snapshot/du.ts'
 import { diskUsageText } from '../../render/snapshot/du.ts'
-import { usageJson } from '../../render/znode/json.ts'
-import type { UsageJson } from '../../render/znode/json-types.ts'
+import { type UsageJson, usageJson } from '../../render/znode/json.ts'
 
 const DEFAULT_TOP = 10
 

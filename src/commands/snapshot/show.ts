@@ -2,8 +2,7 @@ import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { TREE, TREE_INPUT_ARG, treeExitCode } from '../../cli/flags/tree.ts'
 import { showSnapshot } from '../../operations/snapshot/show.ts'
 import { snapshotShowText } from '../../render/snapshot/show.ts'
-import { shownJson } from '../../render/znode/json.ts'
-import type { ShownJson } from '../../render/znode/json-types.ts'
+import { type ShownJson, shownJson } from '../../render/znode/json.ts'
 
 export default class SnapshotShow extends ZkopsCommand {
   static override summary = 'Summarize a snapshot, or the tree at a point in time.'

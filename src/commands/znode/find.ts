@@ -1,7 +1,7 @@
 import { example, StreamCommand } from '../../cli/base-command.ts'
 import { criteriaOf, FIND } from '../../cli/flags/find.ts'
 import { liveContext, liveOptions, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
-import type { ZnodeJson } from '../../render/znode/json-types.ts'
+import type { ZnodeJson } from '../../render/znode/json.ts'
 import { foundLine } from '../../render/znode/text.ts'
 import { findInBatches, findWithAcls, KINDS, type NodeKind } from '../../znodes/find.ts'
 import { withLiveTree } from '../../znodes/live/source.ts'

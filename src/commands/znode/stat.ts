@@ -1,7 +1,6 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { liveContext, liveOptions, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
-import { treeStateJson, znodeJson } from '../../render/znode/json.ts'
-import type { ZnodeStatJson } from '../../render/znode/json-types.ts'
+import { treeStateJson, type ZnodeStatJson, znodeJson } from '../../render/znode/json.ts'
 import { statText } from '../../render/znode/text.ts'
 import { znodeAt } from '../../znodes/listing.ts'
 import { withLiveTree } from '../../znodes/live/source.ts'

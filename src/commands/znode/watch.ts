@@ -4,7 +4,7 @@ import { textOrJsonl } from '../../cli/flags/common.ts'
 import { LIVE, liveContext, liveOptions, ZNODE } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
 import { watchZnode } from '../../operations/znode/watch.ts'
-import type { WatchEventJson } from '../../render/znode/json-types.ts'
+import type { WatchEventJson } from '../../render/znode/json.ts'
 import { watchEventLine } from '../../render/znode/watch.ts'
 
 export type JsonLine = WatchEventJson

@@ -10,10 +10,10 @@
 
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import { parseJson } from '../../formats/payload/json.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { isCode, systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { isRecord } from '../../support/is-record.ts'
-import { converse, type Endpoint, type ExchangeOptions } from '../exchange.ts'
+import { converse, type Endpoint, type ExchangeOptions, remainingTimeoutMs, type TlsMaterial } from '../exchange.ts'
 
 export interface AdminReply {
   /** The `error` field. Null if the command succeeded. */
@@ -36,7 +36,7 @@ export interface Credentials {
   readonly credentials: string | null
 }
 
-export interface AdminOptions extends ExchangeOptions {
+interface AdminOptions extends ExchangeOptions {
   /** Most commands need no credentials. */
   readonly auth?: Credentials | null
   /** Sent in a second request if the first is answered with 401. */
@@ -136,4 +136,48 @@ async function httpGet(
   })
   if (response === undefined) return null
   return { status: response.statusCode!, date: response.headers.date, body: Buffer.concat(chunks).toString() }
+}
+
+export interface AdminAccess {
+  /** If set, nothing is sent in plaintext. */
+  readonly tls: TlsMaterial | null
+  readonly auth: Credentials | null
+}
+
+export interface AdminSettings {
+  /** The client port's TLS settings. They are tried if the AdminServer has none and does not respond to HTTP. */
+  readonly tls: TlsMaterial | null
+  readonly admin?: AdminAccess | null | undefined
+}
+
+/** Runs `request` with the AdminServer's TLS settings. Without any, it tries HTTP and then HTTPS (admin.forceHttps). */
+export async function overHttpOrHttps<T>(
+  { tls, admin }: AdminSettings,
+  request: (tls: TlsMaterial | null) => Promise<T>,
+): Promise<T> {
+  if (admin?.tls != null) return request(admin.tls)
+  try {
+    return await request(null)
+  } catch (error) {
+    if (!isCode(error, 'server.answer') || !error.message.endsWith('is not HTTP')) throw error
+    return request(tls ?? {}).catch((second) => {
+      throw isCode(second, 'server.tls') && !usesTls(second) ? error : second
+    })
+  }
+}
+
+const usesTls = ({ cause }: ZkopsError): boolean => /CERT|SIGNATURE|INVALID_CA|ALERT/.test(systemErrorCode(cause) ?? '')
+
+/** Runs one command. Credentials are sent only if the server asks for them. Throws as `adminCommand` does. */
+export function queryAdmin(
+  { host, port }: Endpoint,
+  command: string,
+  options: Omit<AdminOptions, 'auth'> & AdminSettings,
+): Promise<AdminReply> {
+  const { timeoutMs, maxBytes, signal, routes, admin } = options
+  const limits = { maxBytes, signal, routes, onChallenge: admin?.auth }
+  const deadline = performance.now() + timeoutMs
+  return overHttpOrHttps(options, (tls) =>
+    adminCommand({ host, port, tls }, command, { ...limits, timeoutMs: remainingTimeoutMs({ deadline }) }),
+  )
 }

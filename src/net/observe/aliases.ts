@@ -8,10 +8,9 @@ import { ZkopsError } from '../../support/errors.ts'
 import { ownNames } from '../../support/own-names.ts'
 import { queryDiscoveredMembers, unqueriedMembers } from './discover.ts'
 import { hasConfigZnode, type Identified, readConfig } from './identify.ts'
-import { entryClientAddress, type Membership } from './membership.ts'
+import { entryClientAddress, listDifferences, type Membership } from './membership.ts'
 import { addressKey, idOf, isInQuorum, type MemberAddress, type ObservedMember, type ObserveOptions } from './model.ts'
 import { addressesOf } from './seeds.ts'
-import { listDifferences } from './server-lists.ts'
 
 const DEFAULT_CLIENT_PORT = 2181
 

@@ -14,16 +14,14 @@
 
 import { allowLookupTime } from '../lookup.ts'
 import { findAliases, queryAtOwnAddresses, withoutWildcardAlias } from './aliases.ts'
-import { queryDiscoveredMembers, unqueriedMembers, withVerifiedId } from './discover.ts'
+import { queryDiscoveredMembers, resolveSharedLoopback, unqueriedMembers, withVerifiedId } from './discover.ts'
 import { hasConfigZnode, identify, newestMembership, readConfig } from './identify.ts'
 import { refuseKeeper } from './keeper.ts'
-import { resolveSharedLoopback } from './loopback.ts'
 import { observeMember } from './member.ts'
-import type { Membership } from './membership.ts'
+import { listDifferences, listGroups, type Membership } from './membership.ts'
 import { addressKey, idOf, type MemberAddress, type ObservedMember, type ObserveOptions } from './model.ts'
 import { withNonServingLeader } from './non-serving-leader.ts'
 import { identifySeeds, querySeeds } from './seeds.ts'
-import { listDifferences, listGroups } from './server-lists.ts'
 
 export interface ObservedEnsemble {
   readonly at: Date

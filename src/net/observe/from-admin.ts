@@ -5,21 +5,64 @@
  * The port is often a guess (8080) and may be closed, so the other requests wait until the first has connected. It may
  * also belong to another server or program, so responses are used only if the id or the client port matches.
  */
+import { counterOf, epochOf } from '../../formats/zxid.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { withTimeout } from '../../support/with-timeout.ts'
-import { overHttpOrHttps } from '../admin/admin-access.ts'
-import { type AdminReply, adminCommand } from '../admin/admin-server.ts'
+import { type AdminReply, adminCommand, type ClockBounds, overHttpOrHttps } from '../admin/admin-server.ts'
 import { fourLetterCommand, isNotAllowed, NOT_SERVING } from '../admin/four-letter.ts'
 import type { Endpoint } from '../exchange.ts'
 import { RelayError } from '../transport.ts'
 import { notAllowed } from './from-four-letter.ts'
-import { clockMetrics, heapMetrics, snapshotMetrics } from './further-metrics.ts'
 import { idFrom, metricsFrom, serverStatsMetrics, stateFrom, versionFrom, zxidFrom } from './keys.ts'
 import { membershipOfConf, membershipOfVotingView, settingsOfConf } from './membership.ts'
-import { GUESSED_ADMIN_PORT, type MemberAddress, type MemberResponse } from './model.ts'
+import { GUESSED_ADMIN_PORT, type MemberAddress, type MemberResponse, type Metrics } from './model.ts'
 import { clientEndpoint, exchangeOptions, orUndefined, type SourceContext } from './source.ts'
+
+/*
+ * Metrics that mntr does not provide, under names that zkops defines:
+ *
+ *   heap_used, heap_max              bytes; environment (os.memory.* or jvm.memory.*, in MB) or the Prometheus provider
+ *   snapshot_epoch, snapshot_counter the zxid of the last snapshot; last_snapshot (3.5.10, 3.6.0 on)
+ *   snapshot_at                      when that snapshot was taken, in milliseconds since 1970
+ *   clock_low, clock_high            bounds on how far the server's clock is ahead; the HTTP Date header
+ */
+
+const MEGABYTE = 2 ** 20
+
+const metricsOf = (values: Readonly<Record<string, number>>): Metrics => new Map(Object.entries(values))
+
+/** The used heap includes garbage. */
+export function heapMetrics(environment: Fields): Metrics {
+  const [free, total, max] = ['free', 'total', 'max'].map((name) =>
+    megabytes(environment[`jvm.memory.${name}`] ?? environment[`os.memory.${name}`]),
+  )
+  if (free === undefined || total === undefined || max === undefined) return new Map()
+  return metricsOf({ heap_used: total - free, heap_max: max })
+}
+
+function megabytes(value: unknown): number | undefined {
+  const number = /^(\d{1,9})MB$/.exec(String(value))?.[1]
+  return number === undefined ? undefined : Number(number) * MEGABYTE
+}
+
+export function snapshotMetrics({ zxid: text, timestamp }: Fields): Metrics {
+  // The zxid is hexadecimal without a prefix.
+  const zxid = zxidFrom(`0x${String(text).replace(/^0x/, '')}`)
+  // The server reports -1 and 0 if it has taken no snapshot since it started.
+  if (zxid === null || typeof timestamp !== 'number' || timestamp <= 0) return new Map()
+  return metricsOf({
+    snapshot_epoch: Number(epochOf(zxid)),
+    snapshot_counter: Number(counterOf(zxid)),
+    snapshot_at: timestamp * 1000,
+  })
+}
+
+export function clockMetrics(clock: ClockBounds | null): Metrics {
+  if (clock === null) return new Map()
+  return metricsOf({ clock_low: clock.lowMs, clock_high: clock.highMs })
+}
 
 type Fields = Readonly<Record<string, unknown>>
 

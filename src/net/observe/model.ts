@@ -1,7 +1,7 @@
 /* The observed state of a member, independent of its release and of the source of the data. */
 
 import type { Role } from '../../config/verdict/server-line.ts'
-import type { AdminAccess } from '../admin/admin-access.ts'
+import type { AdminAccess } from '../admin/admin-server.ts'
 import type { SaslMechanism } from '../client/sasl-mechanism.ts'
 import type { SessionOptions } from '../client/session.ts'
 import type { TlsMaterial } from '../exchange.ts'

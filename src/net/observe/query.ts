@@ -8,7 +8,7 @@
  * each client port lists only its own connections.
  */
 import { ZkopsError } from '../../support/errors.ts'
-import { type AdminSettings, queryAdmin } from '../admin/admin-access.ts'
+import { type AdminSettings, queryAdmin } from '../admin/admin-server.ts'
 import { fourLetterCommand, isNotAllowed, NOT_SERVING } from '../admin/four-letter.ts'
 import { remainingTimeoutMs, type TlsMaterial } from '../exchange.ts'
 import { isKeeper, KEEPER } from './keeper.ts'

@@ -5,20 +5,86 @@
  * 2. Only the end of its output is kept.
  * 3. It is finished when the process exits, even if a child keeps the output open. On timeout or interruption, the
  *    whole process group is terminated. A process that cannot be killed is not awaited.
- * 4. One of zkops's own scripts is finished when its output is complete, and is ended as supervise.ts describes.
+ * 4. One of zkops's own scripts is finished when its output is complete, and is ended as described below.
  */
+
 import type { ChildProcess } from 'node:child_process'
+import { basename, delimiter, join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
-import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { attempt, systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { readStart } from '../../support/file-status.ts'
 import { withoutInheritedDescriptors } from '../../support/inherited-descriptors.ts'
 import { onAbort } from '../../support/on-abort.ts'
-import { ensureWatchdog } from '../../support/watchdog.ts'
+import { closeAndWait, onShutdown } from '../../support/shutdown.ts'
+import { cleanUpAfterExit, ensureWatchdog, GRACE_MS } from '../../support/watchdog.ts'
 import { RES_OPTIONS } from '../lookup.ts'
 import type { MemberCommand } from './command.ts'
 import { killGroup } from './process-group.ts'
-import { argumentsOf } from './ssh.ts'
-import { supervise } from './supervise.ts'
+
+/*
+ * Keeps zkops's ssh from becoming the master of a shared connection. A master also carries the user's later sessions,
+ * which would end with it. With ControlMaster=no, ssh still uses a master that already exists.
+ */
+
+/** The arguments to start the command with. An `exec` that configures sharing itself is left as it is. */
+export function argumentsOf({ program, args }: Pick<MemberCommand, 'program' | 'args'>): readonly string[] {
+  const isConfigured = args.slice(0, -1).some((word) => /Control(Master|Persist)/i.test(word))
+  return basename(program) === 'ssh' && !isConfigured && isBinary(program) ? ['-o', 'ControlMaster=no', ...args] : args
+}
+
+/** A wrapper script with the same name may not accept options. */
+function isBinary(program: string): boolean {
+  const directories = program.includes('/') ? [''] : (process.env.PATH ?? '').split(delimiter)
+  const start = directories.map((directory) => attempt(() => readStart(join(directory, program), 2))).find(Boolean)
+  return start !== undefined && start.toString('latin1') !== '#!'
+}
+
+/*
+ * Ends the `exec` processes that zkops no longer needs, also if zkops is killed.
+ *
+ * A script ends by itself once its pipes are closed, and then reaps its children. A signal could leave them to a process 1
+ * that reaps nothing, so the process group is killed only after a grace period. An `exec` whose script has ended is never
+ * killed: an ssh that shares its connection stays for the user's other sessions.
+ */
+
+export interface Supervision {
+  /** Closes the input, and kills the process group unless the script ends within the grace period. */
+  stop(): void
+  /** The script has reported its end. */
+  spare(): void
+}
+
+const running = new Set<ChildProcess>()
+const closeAll = (): Promise<unknown> => Promise.all([...running].map(closeAndWait))
+
+/** `child` must lead a process group of its own. */
+export function supervise(child: ChildProcess): Supervision {
+  const { pid } = child
+  if (pid === undefined) return { stop() {}, spare() {} }
+  const release = cleanUpAfterExit({ pid })
+  let isSpared = false
+  let kill: NodeJS.Timeout | undefined
+  const spare = (): void => {
+    isSpared = true
+    clearTimeout(kill)
+    release()
+  }
+  running.add(child)
+  onShutdown(closeAll)
+  child.once('exit', () => {
+    running.delete(child)
+    spare()
+  })
+  return {
+    spare,
+    stop() {
+      child.stdin?.destroy()
+      child.unref()
+      if (!isSpared) kill ??= setTimeout(killGroup, GRACE_MS, pid, 'SIGKILL').unref()
+    },
+  }
+}
 
 export interface RunOptions {
   readonly timeoutMs: number

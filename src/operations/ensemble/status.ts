@@ -1,12 +1,13 @@
 /* The current status of an ensemble: one row per member, and the findings. No state is kept between samples. */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { assessEnsemble } from '../../ensemble/assess.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'
 import { type MemberStatus, memberStatus } from '../../ensemble/member-status.ts'
 import type { LiveOptions, ObservedTarget } from '../../ensemble/observe-target.ts'
-import { isStandalone, type QuorumView } from '../../ensemble/overview.ts'
+import { isStandalone, type Overview, type QuorumView } from '../../ensemble/overview.ts'
 import { withTargetFlags } from '../../ensemble/remedies.ts'
-import { idOf } from '../../net/observe/model.ts'
+import { idOf, type ObserveOptions } from '../../net/observe/model.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count, IsoTime } from '../../support/json-types.ts'
 import { dataFacts, recount } from '../health/data.ts'
@@ -16,7 +17,43 @@ import { limitsFrom } from '../health/limits.ts'
 import { measureProgress } from '../health/measure.ts'
 import { RULES } from '../health/rules/index.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
-import { type PollOptions, pollEnsemble } from './poll.ts'
+
+/*
+ * Polls an ensemble. If the membership can be read only through a session, one is opened for the first sample and then
+ * once a minute, because each session is a transaction.
+ */
+
+export interface PollOptions extends LiveOptions {
+  /** The interval between the starts of two samples. A slower sample delays the next one. */
+  readonly everyMs: number
+  /** Stop after this many samples. */
+  readonly count?: number | undefined
+  readonly query?: ObserveOptions['query']
+}
+
+const MEMBERSHIP_TTL_MS = 60_000
+
+/** Without a count, runs until the signal aborts it with an error. Throws `usage.*` and `input.*`. */
+export async function* pollEnsemble(options: PollOptions, signal: AbortSignal): AsyncGenerator<ObservedTarget> {
+  const found = await findTarget(options)
+  let known: Pick<Overview, 'members' | 'membership'> | undefined
+  let knownAt = 0
+  const request = { query: options.query, polling: true, keeper: true, signal }
+  for (let samples = 1; ; samples++) {
+    const started = performance.now()
+    if (started - knownAt > MEMBERSHIP_TTL_MS) known = undefined
+    const sample = await assessEnsemble(found, { ...request, known, testLogin: samples === 1 })
+    const membershipSource = sample.overview.membership?.from ?? 'config-znode'
+    if (membershipSource !== 'config-znode') known = undefined
+    else if (known === undefined) {
+      known = sample.overview
+      knownAt = started
+    }
+    yield sample
+    if (samples === options.count) return
+    await sleep(Math.max(0, options.everyMs - (performance.now() - started)), undefined, { signal })
+  }
+}
 
 export interface EnsembleStatus {
   /** @description The ensemble's name in the inventory, or the address that was queried. */

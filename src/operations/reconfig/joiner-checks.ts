@@ -6,7 +6,7 @@
 import type { ServerLine } from '../../config/ensemble.ts'
 import { hostKind, unreachableLoopback } from '../../config/topology.ts'
 import type { Access } from '../../ensemble/access.ts'
-import { queryAdmin } from '../../net/admin/admin-access.ts'
+import { queryAdmin } from '../../net/admin/admin-server.ts'
 import { GUESSED_ADMIN_PORT, stateOf } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'

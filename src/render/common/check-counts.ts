@@ -1,8 +1,8 @@
 /* The one line that replaces the checks that passed and those that the setup never runs. */
 import type { Finding } from '../../support/finding.ts'
 import { SETUP_GAPS, type SetupGap } from '../../support/setup-gaps.ts'
+import { hiddenText } from './findings.ts'
 import type { Style } from './style.ts'
-import { hiddenText } from './verbose.ts'
 
 /** The step that closes a gap. A gap that is not listed has none. */
 const STEPS: readonly (readonly [step: string, ...gaps: SetupGap[]])[] = [

@@ -1,12 +1,49 @@
+/* The text of a plan, its checks and its result. */
+
+import { basename, dirname } from 'node:path'
 import { hex64 } from '../../support/bigint.ts'
-import type { ChangeResult, Check, Loss, PlanResult } from '../../support/change.ts'
+import type { ChangeResult, Check, Loss, Plan, PlanResult, PlanStep } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
+import { groupBy, runsOf } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import { countsText, isReminder, isSetupFinding, isSetupGap, withoutLabels } from './check-counts.ts'
-import { findingsText } from './findings.ts'
-import { stepLines } from './steps.ts'
+import { findingsText, hiddenText, statesLimit } from './findings.ts'
 import { printable, type Style } from './style.ts'
-import { statesLimit } from './verbose.ts'
+
+const LISTED_FILES = 4
+const NAMED_DELETIONS = 10
+
+/** The steps of a plan. A long list of files is grouped, but every deletion is named or within a named range. */
+function stepLines({ kind, steps }: Plan, style: Style): readonly string[] {
+  if (!style.verbose && kind === 'data purge' && steps.length > LISTED_FILES) return purgeLines(steps)
+  const width = Math.max(...steps.map(({ action }) => action.length))
+  const line = ({ n, action, target, detail }: PlanStep): string =>
+    `  ${n}. ${action.padEnd(width)}  ${printable(target)}  ${printable(detail)}\n`
+  return runsOf(steps, isNewFile).flatMap((run) => {
+    if (style.verbose || run.length <= LISTED_FILES) return run.map(line)
+    const files = `${run.length} files in ${printable(commonDirectory(run.map(({ target }) => target)))}`
+    return hiddenText(`  ${run[0]!.n}-${run.at(-1)!.n}. ${'write'.padEnd(width)}  ${files}`, style)
+  })
+}
+
+/** Matches a step that only creates a file: its action is `write`, and its detail is just the size. */
+const isNewFile = ({ action, detail }: PlanStep): boolean => action === 'write' && /^\d+ bytes$/.test(detail)
+
+function commonDirectory(files: readonly string[]): string {
+  let directory = dirname(files[0]!)
+  const containsAll = (): boolean => files.every((file) => file.startsWith(`${directory}/`))
+  while (directory !== dirname(directory) && !containsAll()) directory = dirname(directory)
+  return directory
+}
+
+/** One line for the snapshots and one for the logs. A purge deletes both oldest first. */
+function purgeLines(steps: readonly PlanStep[]): readonly string[] {
+  return [...groupBy(steps, ({ target }) => basename(target).split('.')[0]!)].map(([kind, files]) => {
+    const [first, ...others] = files.map(({ target }, i) => (i === 0 ? target : basename(target)))
+    const names = files.length > NAMED_DELETIONS ? `${first} to ${others.at(-1)}` : [first, ...others].join(', ')
+    return `  delete ${plural(files.length, kind)}: ${printable(names)}\n`
+  })
+}
 
 const SHOWN_ZNODES = 20
 const PASSED_NOTE = 'checked: '

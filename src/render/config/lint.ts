@@ -4,8 +4,8 @@ import type { FileVerdict, LintResult } from '../../operations/config/lint.ts'
 import { type Finding, findingIdentity } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
+import { hiddenText } from '../common/findings.ts'
 import { printable, SEVERITY_COLORS, type Style } from '../common/style.ts'
-import { hiddenText } from '../common/verbose.ts'
 
 const MAX_NAMES = 7
 

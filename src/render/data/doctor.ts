@@ -7,10 +7,9 @@ import { type Finding, forbidsStop, hasError } from '../../support/finding.ts'
 import { runsOf } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import { countText } from '../common/amounts.ts'
-import { findingsText } from '../common/findings.ts'
+import { findingsText, hiddenText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columnsText } from '../common/table.ts'
-import { hiddenText } from '../common/verbose.ts'
 
 /** Prints the recovery chain and the verdict first, then data loss, findings and remedies. */
 export function doctorText(result: DoctorResult, style: Style): string {
@@ -140,7 +139,7 @@ function remedyText(heading: string, remedies: DoctorResult['remedies'], { color
 type Row = readonly [name: string, fact: Fact<unknown>, value: string | number | null]
 
 /** One line per fact, with its source. Without --verbose, known facts other than the directories and the user are only counted. */
-export function evidenceText(facts: DoctorFacts, style: Style): string {
+function evidenceText(facts: DoctorFacts, style: Style): string {
   const { dataDir, dataLogDir, user, config, myid, role, releases, jvmFlags } = facts
   const rows: readonly Row[] = [
     ['dataDir', dataDir, dataDir.value],

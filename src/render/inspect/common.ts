@@ -8,10 +8,9 @@ import type { DataValue } from '../../support/data-value.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { clockText, countText, spanText } from '../common/amounts.ts'
-import { findingsText } from '../common/findings.ts'
+import { findingsText, isNote } from '../common/findings.ts'
 import { printable, type Style, shortened } from '../common/style.ts'
 import { columns, headedColumns } from '../common/table.ts'
-import { isNote } from '../common/verbose.ts'
 
 const CAUSES: Readonly<Record<Cause, string>> = {
   released: 'released by its own session',

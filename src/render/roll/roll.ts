@@ -7,9 +7,8 @@ import type { ChangeResult, PlanResult } from '../../support/change.ts'
 import { secondsText } from '../../support/duration.ts'
 import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
-import { findingsText } from '../common/findings.ts'
+import { findingsText, hiddenText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
-import { hiddenText } from '../common/verbose.ts'
 
 export type RollResult = (PlanResult | ChangeResult) & Partial<Pick<RollApplied, 'members' | 'timing' | 'rollback'>>
 

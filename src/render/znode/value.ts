@@ -4,8 +4,7 @@ import { decodedText } from '../common/decoded-text.ts'
 import { escapeJsonControls } from '../common/json.ts'
 import { printable } from '../common/style.ts'
 import { dataValue } from '../log/txn-json.ts'
-import { type TreeState, treeStateJson } from './json.ts'
-import type { ValueJson } from './json-types.ts'
+import { type TreeState, treeStateJson, type ValueJson } from './json.ts'
 
 const HEX_LINE = /.{1,64}/g
 

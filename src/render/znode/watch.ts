@@ -5,7 +5,7 @@ import type { Redaction } from '../common/redaction.ts'
 import { printable, type Style } from '../common/style.ts'
 import { dataJson } from '../log/txn-json.ts'
 import { dataText, type TxnTextOptions } from '../log/txn-text.ts'
-import type { WatchEventJson } from './json-types.ts'
+import type { WatchEventJson } from './json.ts'
 
 interface WatchEventOptions extends Redaction {
   readonly format: 'text' | 'jsonl'

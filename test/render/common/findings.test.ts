@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest'
 import { listExplanations } from '../../../src/operations/meta/explain.ts'
-import { findingsText } from '../../../src/render/common/findings.ts'
+import { ESSENTIAL_CODES, findingsText, isNote } from '../../../src/render/common/findings.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
-import { ESSENTIAL_CODES, isNote } from '../../../src/render/common/verbose.ts'
 import type { Finding } from '../../../src/support/finding.ts'
 
 const style = createStyle({ color: false, unicode: false })

@@ -1,10 +1,11 @@
 /* The Session of the built-in client. */
+
 import { type Failure, multi, multiRead } from '../../../formats/wire/multi.ts'
 import { multiStat } from '../../../formats/wire/multi-stat.ts'
 import * as wire from '../../../formats/wire/requests.ts'
 import { type ErrorCode, isCode } from '../../../support/errors.ts'
 import { CONFIG, configOf } from '../config.ts'
-import { errorCodeOf, MultiError, serverError } from '../errors.ts'
+import { BatchRefused, errorCodeOf, MultiError, serverError } from '../errors.ts'
 import { readSingly, statSingly } from '../fallbacks.ts'
 import { clientSettings } from '../settings.ts'
 import type {
@@ -18,8 +19,85 @@ import type {
   Session,
   SessionOptions,
 } from '../types.ts'
-import { Batches } from './batches.ts'
 import { Client } from './client.ts'
+
+/** After throttling, the batch size doubles once this many consecutive batches have succeeded. */
+const BATCHES_BEFORE_GROWTH = 2
+/** Parts are formed only when they are sent, so that a new batch size applies immediately. */
+const PARTS_IN_FLIGHT = 4
+/** At size 1, this many ordinary requests count as one part. */
+const SINGLES = 16
+
+export interface BatchRead<Op, Result> {
+  together(ops: readonly Op[]): Promise<readonly Result[]>
+  singly(ops: readonly Op[]): Promise<readonly Result[]>
+  /** Whether an operation failed for a reason other than the state of its znode. */
+  isFailure(result: Result): boolean
+}
+
+/**
+ * Sends the operations of a multiRead in batches that the server accepts. Its limits (multiRead.maxOps and
+ * multiRead.maxResponseBytes) cannot be queried, so each rejection halves the batch size, down to single requests.
+ */
+class Batches {
+  #size = Number.POSITIVE_INFINITY
+  /** The batch size after the last rejection that was not caused by overload. */
+  #limit = Number.POSITIVE_INFINITY
+  /** The server logs each such rejection, so larger batches are retried with increasing backoff. */
+  #limitBackoff = 16
+  #served = 0
+
+  /** Returns one result per operation, in order. */
+  async read<Op, Result>(ops: readonly Op[], reader: BatchRead<Op, Result>): Promise<readonly Result[]> {
+    if (ops.length <= this.#size) return this.#readPart(ops, reader)
+    const parts: (readonly Result[])[] = []
+    let from = 0
+    const work = async (): Promise<void> => {
+      while (from < ops.length) {
+        const part = ops.slice(from, (from += this.#size === 1 ? SINGLES : this.#size))
+        const index = parts.push([]) - 1
+        parts[index] = await this.#readPart(part, reader)
+      }
+    }
+    await Promise.all(Array.from({ length: PARTS_IN_FLIGHT }, work))
+    return parts.flat()
+  }
+
+  async #readPart<Op, Result>(ops: readonly Op[], reader: BatchRead<Op, Result>): Promise<readonly Result[]> {
+    const size = this.#size
+    let results: readonly Result[]
+    try {
+      results = await (size === 1 ? reader.singly(ops) : reader.together(ops))
+    } catch (error) {
+      if (isCode(error, 'server.unimplemented') && size > 1) return reader.singly(ops)
+      if (!(error instanceof BatchRefused)) throw error
+      const half = Math.ceil(ops.length / 2)
+      if (ops.length === 1) return reader.singly(ops)
+      this.#shrink(half, error)
+      return [...(await this.read(ops.slice(0, half), reader)), ...(await this.read(ops.slice(half), reader))]
+    }
+    if (ops.length >= size && size === this.#size) this.#grow()
+    if (size === 1 || !results.some(reader.isFailure)) return results
+    return Promise.all(
+      results.map(async (one, i) => (reader.isFailure(one) ? (await reader.singly([ops[i]!]))[0]! : one)),
+    )
+  }
+
+  #shrink(size: number, error: BatchRefused): void {
+    if (size >= this.#size) return
+    this.#size = size
+    this.#served = 0
+    if (error.code === 'server.throttled') return
+    this.#limit = size
+    this.#limitBackoff *= 2
+  }
+
+  #grow(): void {
+    if (++this.#served < (this.#size < this.#limit ? BATCHES_BEFORE_GROWTH : this.#limitBackoff)) return
+    this.#size = this.#size < this.#limit ? Math.min(this.#limit, this.#size * 2) : this.#size * 2
+    this.#served = 0
+  }
+}
 
 const BAD_ARGUMENTS = -8
 const NO_NODE = -101

@@ -3,7 +3,7 @@
 import { type Address, parseConnect } from '../../../config/inventory/connect.ts'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { makeSnapshotName } from '../../../datadir/names.ts'
-import { accessOf } from '../../../ensemble/access.ts'
+import { accessOf, routesOf } from '../../../ensemble/access.ts'
 import {
   type FoundTarget,
   findTarget,
@@ -12,12 +12,11 @@ import {
   type Target,
 } from '../../../ensemble/inventory/target.ts'
 import { isLocalHost } from '../../../ensemble/member-host.ts'
-import { routesOf } from '../../../ensemble/routes.ts'
 import { authOf, type LiveContext } from '../../../ensemble/session.ts'
 import { locateDirectories } from '../../../ensemble/survey/locate.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { type MemberLocation, openLocated } from '../../../input/member/open.ts'
-import { type AdminSettings, overHttpOrHttps } from '../../../net/admin/admin-access.ts'
+import { type AdminSettings, overHttpOrHttps } from '../../../net/admin/admin-server.ts'
 import { type AdminSnapshotOptions, adminSnapshot } from '../../../net/admin/admin-snapshot.ts'
 import type { Endpoint } from '../../../net/exchange.ts'
 import { idOf, stateOf } from '../../../net/observe/model.ts'

@@ -14,7 +14,7 @@ import {
 } from '../../../ensemble/stop/forced-snapshot.ts'
 import type { RunningMember } from '../../../ensemble/stop/observe.ts'
 import { judgeStop } from '../../../ensemble/stop/verdict.ts'
-import { overHttpOrHttps } from '../../../net/admin/admin-access.ts'
+import { overHttpOrHttps } from '../../../net/admin/admin-server.ts'
 import { adminSnapshot } from '../../../net/admin/admin-snapshot.ts'
 import { withSession } from '../../../net/client/session.ts'
 import { noClientPort, sessionEndpoint } from '../../../net/observe/source.ts'

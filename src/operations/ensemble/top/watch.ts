@@ -19,8 +19,7 @@ import { type CachingPoller, createCachingPoller } from '../../../net/observe/ca
 import { readConnections } from '../../../net/observe/connections.ts'
 import type { ObserveOptions } from '../../../net/observe/model.ts'
 import type { Count } from '../../../support/json-types.ts'
-import { type PollOptions, pollEnsemble } from '../poll.ts'
-import { type EnsembleStatus, statusOf } from '../status.ts'
+import { type EnsembleStatus, type PollOptions, pollEnsemble, statusOf } from '../status.ts'
 import { appendSample, NO_HISTORY, type TopHistory } from './history.ts'
 import { NO_RATES, type Rates, ratesBetween, type TimedResponse } from './rates.ts'
 

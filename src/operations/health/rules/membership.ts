@@ -4,8 +4,8 @@ import { isQuorum } from '../../../config/ensemble.ts'
 import { differingLists } from '../../../ensemble/overview.ts'
 import { hasUnlistedVoters } from '../../../ensemble/reachability.ts'
 import { isKeeper } from '../../../net/observe/keeper.ts'
+import { listGroups } from '../../../net/observe/membership.ts'
 import { idOf, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
-import { listGroups } from '../../../net/observe/server-lists.ts'
 import { ASK_DIAGNOSE } from '../../../support/advice.ts'
 import { groupBy } from '../../../support/group.ts'
 import { hostText } from '../../../support/host-port.ts'
@@ -17,7 +17,7 @@ const RECONFIG_GRACE_MS = 60_000
 export const MEMBERSHIP_REMEDY =
   'List all members in --connect, --config or zkops.yaml, or add conf to 4lw.commands.whitelist (3.5 and later).'
 
-export const membersUnknown: Rule = rule({
+const membersUnknown: Rule = rule({
   code: 'health.members-unknown',
   summary: 'No server reports the full membership.',
   cause:
