@@ -109,14 +109,14 @@ describeInFull('an adopted ensemble', () => {
     await ensemble.stop(1, 2, 3)
     await type('ssh zk1 sudo cat /etc/zookeeper/zoo.cfg >zoo.cfg')
     await follow(
-      await type('zkops backup restore --repo backups --server zk1,zk2,zk3 --from zoo.cfg -o restored --execute'),
+      await type('zkops backup restore --repo backups --server zk1,zk2,zk3 --from zoo.cfg --output restored --execute'),
     )
     await ensemble.serving()
     expect(await value()).toBe('good')
 
     await ensemble.stop(1, 2, 3)
     const zk4 = await emptyHost(ensemble.network, 4)
-    await follow(await type('zkops recover apply --member 1 --server 11=zk1 14=zk4 -o new --confirm new --execute'))
+    await follow(await type('zkops recover apply --member 1 --server 11=zk1 14=zk4 --output new --confirm new --execute'))
     await serving([ensemble.host(1), zk4])
     expect(await value('--connect zk4:2181')).toBe('good')
   })
