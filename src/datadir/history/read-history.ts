@@ -7,7 +7,7 @@
  */
 import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { hex64 } from '../../support/bigint.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import { isReadable, type LogBatch, openLogs, type ReadLogsOptions } from '../read/read-logs.ts'
 import { type Gap, gapWarning, orderCheck } from '../read/zxid-order.ts'
 
@@ -112,14 +112,10 @@ export function emptyResultFinding(what: string, { fromZxid, toZxid }: HistoryRa
 /** The finding for a result that the limit has truncated. */
 export function omittedFinding(omitted: number, what: string): Finding[] {
   if (omitted === 0) return []
-  return [
-    {
-      code: 'story.omitted',
-      severity: 'warning',
-      message: `${omitted} more ${what} are omitted`,
-      evidence: { omitted },
-      remedy: 'Use --format jsonl, or raise --limit.',
-    },
+  const message = `${omitted} more ${what} are omitted`
+const remedy = 'Use --format jsonl, or raise --limit.'
+return [
+    makeFinding('story.omitted', 'warning', message, { evidence: { omitted }, remedy }),
   ]
 }
 
@@ -131,11 +127,6 @@ function firstAbove(batch: LogBatch, highest: bigint, sameLog: boolean): number 
 }
 
 function repeatedFinding(file: string, records: number): Finding {
-  return {
-    code: 'story.repeated',
-    severity: 'info',
-    message: `${records} records with zxids that were already read are skipped`,
-    file,
-    evidence: { records },
-  }
+  const message = `${records} records with zxids that were already read are skipped`
+return makeFinding('story.repeated', 'info', message, { file, evidence: { records } })
 }

@@ -5,7 +5,7 @@ import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { SERVERS } from '../../formats/txnlog/servers.ts'
 import { beginsEpoch, counterOf, epochOf } from '../../formats/zxid.ts'
 import { hex64 } from '../../support/bigint.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import type { LogBatch } from './read-logs.ts'
 
 type OrderFinding = Pick<Finding, 'code' | 'severity' | 'message' | 'evidence' | 'remedy'>
@@ -31,13 +31,8 @@ function missingTxnsFinding(after: bigint, before: bigint, snapshots: readonly b
     : `transactions between ${hex64(after)} and ${hex64(before)} are missing`
   const afterSnapshot = snapshots.some((snapshot) => snapshot >= after)
   const servers = newEpoch ? SERVERS['epoch-step'] : afterSnapshot ? SERVERS['gap.behind-snapshot'] : SERVERS.gap
-  return {
-    code: newEpoch ? 'log.epoch-step' : 'log.gap',
-    severity: bridged ? 'info' : 'error',
-    message: `${what}${bridged ? '; a snapshot covers them' : ''}`,
-    evidence: { servers: bridged ? SERVERS['gap.bridged'] : servers },
-    ...(bridged ? {} : { remedy: `${snapshots.length === 0 ? SEPARATE_SNAPSHOTS_HINT : ''}${MISSING_LOG_REMEDY}` }),
-  }
+  const message = `${what}${bridged ? '; a snapshot covers them' : ''}`
+return makeFinding(newEpoch ? 'log.epoch-step' : 'log.gap', bridged ? 'info' : 'error', message, { evidence: { servers: bridged ? SERVERS['gap.bridged'] : servers }, ...(bridged ? {} : { remedy: `${snapshots.length === 0 ? SEPARATE_SNAPSHOTS_HINT : ''}${MISSING_LOG_REMEDY}` }) })
 }
 
 /** Turns a gap into the warning of a command that searches the logs. Returns nothing for any other finding. */
@@ -54,43 +49,29 @@ export function gapWarning(finding: Finding): Finding[] {
 
 /** Reports an overlap with a log in another directory, such as another member's or a copy. */
 function overlapAcrossDirectories(before: bigint, zxid: bigint): OrderFinding {
-  return {
-    code: 'log.overlap',
-    severity: 'info',
-    message: `the log starts at ${hex64(zxid)}, and a log in another directory ends at ${hex64(before)}: no server reads both, and a gap in one is not reported if the other covers it`,
-    remedy: 'Verify each directory separately to find its gaps, and compare them with zkops log diff.',
-  }
+  const message = `the log starts at ${hex64(zxid)}, and a log in another directory ends at ${hex64(before)}: no server reads both, and a gap in one is not reported if the other covers it`
+const remedy = 'Verify each directory separately to find its gaps, and compare them with zkops log diff.'
+return makeFinding('log.overlap', 'info', message, { remedy })
 }
 
 /** Reports a log that begins at or below the last zxid of the previous one. */
 function overlap(before: bigint, zxid: bigint, stray: boolean): OrderFinding {
-  return {
-    code: 'log.overlap',
-    severity: stray ? 'warning' : 'error',
-    message: `the log starts at ${hex64(zxid)}, but the previous log ends at ${hex64(before)}: servers apply these records again`,
-    evidence: { servers: stray ? SERVERS['stray-copy'] : SERVERS.replayed },
-    remedy: 'Check that both logs contain the same records (zkops log diff). If they do not, run zkops data doctor.',
-  }
+  const message = `the log starts at ${hex64(zxid)}, but the previous log ends at ${hex64(before)}: servers apply these records again`
+const remedy = 'Check that both logs contain the same records (zkops log diff). If they do not, run zkops data doctor.'
+const evidence = { servers: stray ? SERVERS['stray-copy'] : SERVERS.replayed }
+return makeFinding('log.overlap', stray ? 'warning' : 'error', message, { evidence, remedy })
 }
 
 function duplicate(zxid: bigint): OrderFinding {
-  return {
-    code: 'log.duplicate',
-    severity: 'info',
-    message: `zxid ${hex64(zxid)} appears twice`,
-    evidence: { servers: SERVERS.replayed },
-  }
+  const message = `zxid ${hex64(zxid)} appears twice`
+return makeFinding('log.duplicate', 'info', message, { evidence: { servers: SERVERS.replayed } })
 }
 
 function outOfOrder(before: bigint, zxid: bigint): OrderFinding {
   const epochs = epochOf(zxid) < epochOf(before) ? `, epoch ${epochOf(zxid)} after epoch ${epochOf(before)}` : ''
-  return {
-    code: 'log.out-of-order',
-    severity: 'error',
-    message: `${hex64(zxid)} comes after ${hex64(before)}${epochs}: servers apply it anyway`,
-    evidence: { servers: SERVERS.replayed },
-    remedy: 'Do not start a server from this file: it mixes two histories.',
-  }
+  const message = `${hex64(zxid)} comes after ${hex64(before)}${epochs}: servers apply it anyway`
+const remedy = 'Do not start a server from this file: it mixes two histories.'
+return makeFinding('log.out-of-order', 'error', message, { evidence: { servers: SERVERS.replayed }, remedy })
 }
 
 /** A step between consecutive records other than an increment by one. */

@@ -8,20 +8,18 @@ import { type Survey, surveyTree } from '../../apps/survey.ts'
 import type { LiveContext, LiveOptions } from '../../ensemble/session.ts'
 import type { TreeOptions } from '../../input/open.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
-import type { Progress } from '../../support/progress.ts'
 import type { Skip, TreeSource } from '../../znodes/source.ts'
 import type { History, HistoryOptions } from './history.ts'
+import type { TaskContext } from '../../support/progress.ts'
 
 export type InspectInput =
   | { readonly tree: Omit<TreeOptions, 'signal' | 'progress'>; readonly history: HistoryOptions | undefined }
   | { readonly live: LiveOptions; readonly context: LiveContext; readonly sync: boolean; readonly heavy: boolean }
 
-export interface InspectOptions {
+export interface InspectOptions extends TaskContext {
   readonly input: InspectInput
   /** Undefined if the user did not specify one. */
   readonly root: string | undefined
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 export interface Inspection {

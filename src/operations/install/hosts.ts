@@ -2,17 +2,7 @@
 
 import { basename } from 'node:path'
 import { type Phase, phase } from '../../change/install/job.ts'
-import {
-  commandsText,
-  queryServer,
-  type ServerWork,
-  type ServiceSite,
-  serviceRefusal,
-  startServers,
-  stopServer,
-  withService,
-  withUnitCommands,
-} from '../../change/install/servers.ts'
+import { commandsText, queryServer, type ServerWork, type ServiceSite, serviceRefusal, startServers, stopServer, withService, withUnitCommands } from '../../change/install/servers.ts'
 import { clearSite, runInstaller, siteName, sitesName, stageFiles } from '../../change/install/site.ts'
 import { call, runOnHost } from '../../change/member/host.ts'
 import { UNREACHED } from '../../change/restart/gates.ts'
@@ -32,11 +22,11 @@ import { entersContainer } from '../../ensemble/verify-executors.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { SUDO_EXEC } from '../../net/remote/command.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
-import type { Progress } from '../../support/progress.ts'
 import type { Installer, InstallPaths } from '../config/generate/service.ts'
 import { launcherOf } from '../config/joiner/member-files.ts'
 import { unitOf } from '../config/joiner/service.ts'
 import { loadMs, loggedCause } from '../roll/env.ts'
+import type { TaskContext } from '../../support/progress.ts'
 
 export interface NewServer extends ServiceSite {
   readonly installer: Installer
@@ -47,13 +37,11 @@ export interface NewServer extends ServiceSite {
 }
 
 /** The flags of --install. */
-export interface InstallOptions {
+export interface InstallOptions extends TaskContext {
   readonly live: LiveOptions
   readonly waitMs: number | undefined
   /** A joiner may have another release than the members. */
   readonly acceptsMixed?: boolean
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 /** Covers a slow start of the JVM, and a minute between two election notifications. */

@@ -1,7 +1,7 @@
 /*
  * `roll upgrade`: upgrades or downgrades the members one at a time.
  *
- * 1. Every member reports its release. A downgrade must be one that downgrade.ts allows.
+ * 1. Every member reports its release. A downgrade must be one that traps.ts allows.
  * 2. Known problems between the two releases are reported, and those that would lose data block the upgrade. Each
  *    member must have the Java version that the release requires.
  * 3. Data directories on this machine are checked for whether the new release would start on them.

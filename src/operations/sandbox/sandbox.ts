@@ -9,15 +9,11 @@ import { observe, type SandboxStatus } from '../../sandbox/observe.ts'
 import { DEFAULT_RELEASE, resolveRelease } from '../../sandbox/releases.ts'
 import { findSandbox, listSandboxes, type SandboxSpec, stateFile, upgradeServer } from '../../sandbox/state.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import type { Progress } from '../../support/progress.ts'
 import { forgetEnsemble } from './forget.ts'
+import type { TaskContext } from '../../support/progress.ts'
 
 export type { SandboxStatus } from '../../sandbox/observe.ts'
 
-export interface SandboxContext {
-  readonly progress: Progress
-  readonly signal: AbortSignal
-}
 
 export interface InstalledVersion {
   readonly version: string
@@ -31,7 +27,7 @@ export interface VersionsResult {
 }
 
 /** Installs the missing releases in `versions`, or the default release if the list is empty. */
-export async function installVersions(versions: readonly string[], context: SandboxContext): Promise<VersionsResult> {
+export async function installVersions(versions: readonly string[], context: TaskContext): Promise<VersionsResult> {
   const wanted = (versions.length === 0 ? [DEFAULT_RELEASE] : versions).map(resolveRelease)
   const installed: InstalledVersion[] = []
   for (const version of wanted) {
@@ -46,7 +42,7 @@ export async function listVersions(): Promise<VersionsResult> {
   return { versions: found.map(({ version, source, location }) => ({ version, source, location, installed: true })) }
 }
 
-export interface SandboxUpOptions extends SandboxContext, Omit<UpOptions, 'installation' | keyof SandboxContext> {
+export interface SandboxUpOptions extends TaskContext, Omit<UpOptions, 'installation' | keyof TaskContext> {
   readonly zookeeper: string | undefined
   readonly zookeeperHome: string | undefined
 }
@@ -68,18 +64,18 @@ export interface SandboxList {
   readonly sandboxes: readonly SandboxStatus[]
 }
 
-export async function sandboxLs({ signal }: SandboxContext): Promise<SandboxList> {
+export async function sandboxLs({ signal }: TaskContext): Promise<SandboxList> {
   const specs = await listSandboxes()
   return { sandboxes: await Promise.all(specs.map((spec) => observe(spec, signal))) }
 }
 
-export async function sandboxStatus(name: string | undefined, { signal }: SandboxContext): Promise<SandboxStatus> {
+export async function sandboxStatus(name: string | undefined, { signal }: TaskContext): Promise<SandboxStatus> {
   return observe(await findSandbox(name), signal)
 }
 
 export type ServerAction = 'stop' | 'start' | 'kill' | 'pause' | 'resume'
 
-export interface SandboxActOptions extends SandboxContext {
+export interface SandboxActOptions extends TaskContext {
   /** The sandbox name, followed by server ids. The name is optional if there is only one sandbox. */
   readonly words: readonly string[]
   readonly timeoutMs: number

@@ -23,7 +23,6 @@ import { serverLayout } from '../../../input/directories.ts'
 import { attemptUnless, ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Int } from '../../../support/json-types.ts'
-import type { Progress } from '../../../support/progress.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { type AccessOptions, examineAccess } from './access.ts'
 import { configRefusal } from './config-refusal.ts'
@@ -42,8 +41,9 @@ import type { RunningServer } from './running.ts'
 import { suspiciousEpochFindings } from './suspicious-epochs.ts'
 import { type Alternative, qualify, tryStarts } from './uncertainty.ts'
 import { hasQuarantinedLogs, unfinishedRepairs } from './unfinished.ts'
+import type { TaskContext } from '../../../support/progress.ts'
 
-export interface DoctorOptions extends ServerPathOptions, AccessOptions {
+export interface DoctorOptions extends ServerPathOptions, AccessOptions, TaskContext {
   /** A release or release line. If undefined, every release that could have written the files is considered. */
   readonly server: string | undefined
   /** Also compare the tree with the older snapshots and logs. */
@@ -51,8 +51,6 @@ export interface DoctorOptions extends ServerPathOptions, AccessOptions {
   readonly peers: readonly string[]
   /** The server that runs on a member's files. One on this machine is found without it. */
   readonly running?: RunningServer | undefined
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 export interface DoctorFacts extends ServerFacts {

@@ -21,7 +21,7 @@ import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Change, makePlan, type Refusal, refusal, refusedChange } from '../../../support/change.ts'
-import type { Finding } from '../../../support/finding.ts'
+import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { draftsChange, type LogDraft } from './drafts.ts'
 import { addWrittenPaths } from './omitted.ts'
 import { stepsOf } from './salvage-drafts.ts'
@@ -154,14 +154,11 @@ function droppedTxns() {
 function newerSnapshotFindings(snapshots: readonly bigint[], toZxid: bigint): Finding[] {
   return snapshots
     .filter((snapshot) => snapshot > toZxid)
-    .map((snapshot) => ({
-      code: 'log.snapshot-above',
-      severity: 'warning',
-      message: `${makeSnapshotName(snapshot)} is newer than the truncation point: loading it restores the dropped transactions`,
-      zxid: snapshot,
-      remedy:
-        'Do not start a server on the result together with this snapshot. zkops snapshot build --at writes a complete directory.',
-    }))
+    .map((snapshot) => {
+const message = `${makeSnapshotName(snapshot)} is newer than the truncation point: loading it restores the dropped transactions`
+const remedy = 'Do not start a server on the result together with this snapshot. zkops snapshot build --at writes a complete directory.'
+return makeFinding('log.snapshot-above', 'warning', message, { zxid: snapshot, remedy })
+})
 }
 
 function missingZxidRefusal(zxid: bigint, { below, above }: { below: bigint | null; above: bigint | null }): Refusal {

@@ -2,19 +2,14 @@
 
 import { GAP_CODES } from '../../../datadir/read/zxid-order.ts'
 import { hex64 } from '../../../support/bigint.ts'
-import type { Finding } from '../../../support/finding.ts'
+import { type Finding, makeFinding } from '../../../support/finding.ts'
 import type { TAIL_FINDINGS } from './findings.ts'
 import type { FileState, LiveLog } from './live-log.ts'
 
 export function waitingFinding(path: string): Finding {
   const message = `${path} contains no transaction logs (log.<zxid>) yet: waiting for the first`
-  return {
-    code: 'tail.waiting',
-    severity: 'info',
-    message,
-    file: path,
-    remedy: 'Press Ctrl-C if this is the wrong directory.',
-  }
+  const remedy = 'Press Ctrl-C if this is the wrong directory.'
+return makeFinding('tail.waiting', 'info', message, { file: path, remedy })
 }
 
 /** Downgrades a gap to a warning, because the snapshot that covers it may be in another directory. */
