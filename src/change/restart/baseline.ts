@@ -20,8 +20,8 @@ import { clock } from '../../support/clock.ts'
 import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { groupBy } from '../../support/group.ts'
 import type { RestartEnv } from './commands.ts'
+import { surveyOf } from './failed-start.ts'
 import { loginFailure, withMemberSession } from './sessions.ts'
-import { surveyOf } from './survey.ts'
 import { type RollMember, type RollView, votersIn } from './view.ts'
 
 /** `risk` is the value of --accept that lets the roll continue despite a difference. */

@@ -1,10 +1,13 @@
 /* Watches a restarted member's process to detect a new process or an exit, and to find the cause of a failed start. */
+
+import { isLocalHost } from '../../ensemble/member-host.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
+import { type SurveyOptions, surveyHost, surveyOrFailure } from '../../ensemble/survey/survey.ts'
+import { serverFiles } from '../../sandbox/files.ts'
 import { clock } from '../../support/clock.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import type { LoggedCause, RestartEnv } from './commands.ts'
-import { surveyOf } from './survey.ts'
-import type { RollMember } from './view.ts'
+import { actionMember, type RollMember } from './view.ts'
 
 export interface StartWatch {
   /** True if the member's process started after the restart began, and otherwise undefined. */
@@ -90,4 +93,26 @@ function restartDelayMs({ launchers }: Survey): number {
 export function causeText({ code, message, excerpt, file, remedy }: LoggedCause): string {
   const quote = excerpt === undefined || message.includes(excerpt) ? '' : `: "${excerpt}"`
   return `Likely cause: ${message} (${code}), in ${file}${quote}. ${remedy}`
+}
+
+/** Returns undefined if the member's host is inaccessible. If the survey fails partway, the result is partial. */
+export async function surveyOf(
+  member: RollMember,
+  { actions, signal }: Pick<RestartEnv, 'actions' | 'signal'>,
+  options: Pick<SurveyOptions, 'paths' | 'timeoutMs'> = {},
+): Promise<Survey | undefined> {
+  const reported = actionMember(member)
+  const { exec, values } = actions.executor(reported, 'restart')
+  if (exec === null && !isLocalHost(member.address.host)) return undefined
+  const spec = actions.sandbox?.servers.find(({ id }) => id === member.id)
+  const sandbox = spec && serverFiles(actions.sandbox!, spec)
+  const config = values.config ?? sandbox?.config ?? null
+  const dataDir = values.dataDir ?? sandbox?.dataDir ?? reported.dataDir ?? null
+  const dataLogDir = values.dataLogDir ?? sandbox?.logDir ?? reported.dataLogDir ?? null
+  return surveyOrFailure(
+    await surveyHost(
+      { ...values, exec, config },
+      { ...options, signal, port: member.address.clientPort, dataDir, dataLogDir },
+    ),
+  )
 }

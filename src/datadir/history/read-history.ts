@@ -113,10 +113,8 @@ export function emptyResultFinding(what: string, { fromZxid, toZxid }: HistoryRa
 export function omittedFinding(omitted: number, what: string): Finding[] {
   if (omitted === 0) return []
   const message = `${omitted} more ${what} are omitted`
-const remedy = 'Use --format jsonl, or raise --limit.'
-return [
-    makeFinding('story.omitted', 'warning', message, { evidence: { omitted }, remedy }),
-  ]
+  const remedy = 'Use --format jsonl, or raise --limit.'
+  return [makeFinding('story.omitted', 'warning', message, { evidence: { omitted }, remedy })]
 }
 
 /** A zxid may occur twice in one log: a request that could not be written gets an error record with the same zxid. */
@@ -128,5 +126,5 @@ function firstAbove(batch: LogBatch, highest: bigint, sameLog: boolean): number 
 
 function repeatedFinding(file: string, records: number): Finding {
   const message = `${records} records with zxids that were already read are skipped`
-return makeFinding('story.repeated', 'info', message, { file, evidence: { records } })
+  return makeFinding('story.repeated', 'info', message, { file, evidence: { records } })
 }

@@ -32,7 +32,10 @@ function missingTxnsFinding(after: bigint, before: bigint, snapshots: readonly b
   const afterSnapshot = snapshots.some((snapshot) => snapshot >= after)
   const servers = newEpoch ? SERVERS['epoch-step'] : afterSnapshot ? SERVERS['gap.behind-snapshot'] : SERVERS.gap
   const message = `${what}${bridged ? '; a snapshot covers them' : ''}`
-return makeFinding(newEpoch ? 'log.epoch-step' : 'log.gap', bridged ? 'info' : 'error', message, { evidence: { servers: bridged ? SERVERS['gap.bridged'] : servers }, ...(bridged ? {} : { remedy: `${snapshots.length === 0 ? SEPARATE_SNAPSHOTS_HINT : ''}${MISSING_LOG_REMEDY}` }) })
+  return makeFinding(newEpoch ? 'log.epoch-step' : 'log.gap', bridged ? 'info' : 'error', message, {
+    evidence: { servers: bridged ? SERVERS['gap.bridged'] : servers },
+    ...(bridged ? {} : { remedy: `${snapshots.length === 0 ? SEPARATE_SNAPSHOTS_HINT : ''}${MISSING_LOG_REMEDY}` }),
+  })
 }
 
 /** Turns a gap into the warning of a command that searches the logs. Returns nothing for any other finding. */
@@ -50,28 +53,29 @@ export function gapWarning(finding: Finding): Finding[] {
 /** Reports an overlap with a log in another directory, such as another member's or a copy. */
 function overlapAcrossDirectories(before: bigint, zxid: bigint): OrderFinding {
   const message = `the log starts at ${hex64(zxid)}, and a log in another directory ends at ${hex64(before)}: no server reads both, and a gap in one is not reported if the other covers it`
-const remedy = 'Verify each directory separately to find its gaps, and compare them with zkops log diff.'
-return makeFinding('log.overlap', 'info', message, { remedy })
+  const remedy = 'Verify each directory separately to find its gaps, and compare them with zkops log diff.'
+  return makeFinding('log.overlap', 'info', message, { remedy })
 }
 
 /** Reports a log that begins at or below the last zxid of the previous one. */
 function overlap(before: bigint, zxid: bigint, stray: boolean): OrderFinding {
   const message = `the log starts at ${hex64(zxid)}, but the previous log ends at ${hex64(before)}: servers apply these records again`
-const remedy = 'Check that both logs contain the same records (zkops log diff). If they do not, run zkops data doctor.'
-const evidence = { servers: stray ? SERVERS['stray-copy'] : SERVERS.replayed }
-return makeFinding('log.overlap', stray ? 'warning' : 'error', message, { evidence, remedy })
+  const remedy =
+    'Check that both logs contain the same records (zkops log diff). If they do not, run zkops data doctor.'
+  const evidence = { servers: stray ? SERVERS['stray-copy'] : SERVERS.replayed }
+  return makeFinding('log.overlap', stray ? 'warning' : 'error', message, { evidence, remedy })
 }
 
 function duplicate(zxid: bigint): OrderFinding {
   const message = `zxid ${hex64(zxid)} appears twice`
-return makeFinding('log.duplicate', 'info', message, { evidence: { servers: SERVERS.replayed } })
+  return makeFinding('log.duplicate', 'info', message, { evidence: { servers: SERVERS.replayed } })
 }
 
 function outOfOrder(before: bigint, zxid: bigint): OrderFinding {
   const epochs = epochOf(zxid) < epochOf(before) ? `, epoch ${epochOf(zxid)} after epoch ${epochOf(before)}` : ''
   const message = `${hex64(zxid)} comes after ${hex64(before)}${epochs}: servers apply it anyway`
-const remedy = 'Do not start a server from this file: it mixes two histories.'
-return makeFinding('log.out-of-order', 'error', message, { evidence: { servers: SERVERS.replayed }, remedy })
+  const remedy = 'Do not start a server from this file: it mixes two histories.'
+  return makeFinding('log.out-of-order', 'error', message, { evidence: { servers: SERVERS.replayed }, remedy })
 }
 
 /** A step between consecutive records other than an increment by one. */

@@ -6,7 +6,7 @@ import { nullOnFailure } from '../../support/errors.ts'
 import { memberHost } from '../member-host.ts'
 import { type Answer, no, passIfExamined } from '../preflight/answer.ts'
 import { type MemberEvidence, nextStartFor } from '../preflight/judge.ts'
-import { servesClientTls } from '../preflight/start-files.ts'
+import { servesClientTls } from '../preflight/next-start.ts'
 import { type QuorumStore, readQuorumStore } from './quorum-stores.ts'
 
 const ROLES: readonly StoreRole[] = ['keyStore', 'trustStore']

@@ -18,8 +18,7 @@ import {
   UNKNOWN_USER,
 } from './data.ts'
 import { judgeMembership } from './membership.ts'
-import { judgeConfig, type NextStart, nextStartOf } from './next-start.ts'
-import { judgeAccess, judgeLauncher } from './start-files.ts'
+import { judgeAccess, judgeConfig, judgeLauncher, type NextStart, nextStartOf } from './next-start.ts'
 
 export interface MemberEvidence {
   readonly id: number

@@ -8,9 +8,9 @@ import { type Survey, surveyTree } from '../../apps/survey.ts'
 import type { LiveContext, LiveOptions } from '../../ensemble/session.ts'
 import type { TreeOptions } from '../../input/open.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import type { Skip, TreeSource } from '../../znodes/source.ts'
 import type { History, HistoryOptions } from './history.ts'
-import type { TaskContext } from '../../support/progress.ts'
 
 export type InspectInput =
   | { readonly tree: Omit<TreeOptions, 'signal' | 'progress'>; readonly history: HistoryOptions | undefined }

@@ -2,7 +2,17 @@
 
 import { basename } from 'node:path'
 import { type Phase, phase } from '../../change/install/job.ts'
-import { commandsText, queryServer, type ServerWork, type ServiceSite, serviceRefusal, startServers, stopServer, withService, withUnitCommands } from '../../change/install/servers.ts'
+import {
+  commandsText,
+  queryServer,
+  type ServerWork,
+  type ServiceSite,
+  serviceRefusal,
+  startServers,
+  stopServer,
+  withService,
+  withUnitCommands,
+} from '../../change/install/servers.ts'
 import { clearSite, runInstaller, siteName, sitesName, stageFiles } from '../../change/install/site.ts'
 import { call, runOnHost } from '../../change/member/host.ts'
 import { UNREACHED } from '../../change/restart/gates.ts'
@@ -16,17 +26,17 @@ import type { PathMember } from '../../ensemble/network/model.ts'
 import { faultsText, probePaths, uncheckedText } from '../../ensemble/network/paths.ts'
 import { isUnreached } from '../../ensemble/outage.ts'
 import { type HostNeeds, listeningPorts, newHostRefusal, type Occupancy } from '../../ensemble/preflight/new-host.ts'
-import { securityFiles } from '../../ensemble/preflight/start-files.ts'
+import { securityFiles } from '../../ensemble/preflight/next-start.ts'
 import { type HostRequest, type NewHost, surveyNewHost } from '../../ensemble/survey/new-host.ts'
 import { entersContainer } from '../../ensemble/verify-executors.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { SUDO_EXEC } from '../../net/remote/command.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import type { Installer, InstallPaths } from '../config/generate/service.ts'
 import { launcherOf } from '../config/joiner/member-files.ts'
 import { unitOf } from '../config/joiner/service.ts'
 import { loadMs, loggedCause } from '../roll/env.ts'
-import type { TaskContext } from '../../support/progress.ts'
 
 export interface NewServer extends ServiceSite {
   readonly installer: Installer

@@ -10,7 +10,7 @@ import {
   unsavedRefusal,
 } from '../../change/member/gates.ts'
 import { isPortOpen, type RestartEnv } from '../../change/restart/commands.ts'
-import { surveyOf } from '../../change/restart/survey.ts'
+import { surveyOf } from '../../change/restart/failed-start.ts'
 import { actionMember, type RollMember, type RollView } from '../../change/restart/view.ts'
 import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
 import { evidenceOf, surveyRunning } from '../../ensemble/stop/observe.ts'

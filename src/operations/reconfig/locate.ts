@@ -15,9 +15,8 @@ import {
   type ObservedMember,
 } from '../../net/observe/model.ts'
 import { ignoreCodes } from '../../support/errors.ts'
-import { inconclusive } from './access-probes.ts'
 import type { CommittedConfig, EnsembleObservation, JoinerObservation } from './observe.ts'
-import type { Sessions } from './sessions.ts'
+import { inconclusive, type Sessions } from './sessions.ts'
 import { isMoved } from './wanted.ts'
 
 type ObservationContext = Pick<EnsembleObservation, 'target' | 'sessions' | 'overview'>

@@ -25,12 +25,11 @@ import { idOf, isSynced, type ObservedMember, type ObserveOptions, stateOf } fro
 import { type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
 import { ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { inconclusive, probeReconfigEnabled, probeWriteAccess } from './access-probes.ts'
 import { type CurrentState, linesOf, type MemberObservation } from './current-state.ts'
 import { addressFromEntry } from './locate.ts'
 import { configOf, type MemberConfig } from './member-configs.ts'
 import { installSteps, type ReconfigJournal } from './plan.ts'
-import type { Sessions } from './sessions.ts'
+import { inconclusive, probeReconfigEnabled, probeWriteAccess, type Sessions } from './sessions.ts'
 import { isMoved } from './wanted.ts'
 
 /** The committed configuration. */

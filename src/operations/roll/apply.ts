@@ -10,7 +10,7 @@
  * 5. In a roll with several phases, each phase is completed on all members before the next begins.
  *
  * No second member is touched while one is down. Anything unexpected stops the roll, and the journal records the
- * completed steps. A member that fails with a new file is rolled back (failure.ts).
+ * completed steps. A member that fails with a new file is rolled back (step.ts).
  */
 
 import { journalName, unfinishedJournals } from '../../change/ensemble/find.ts'
@@ -37,10 +37,9 @@ import { undoCommand } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { secondsText } from '../../support/duration.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { checksAfterStop, handleFailure } from './failure.ts'
 import { requirePaths } from './paths.ts'
 import { requirePreflight, surveyMembers } from './preflight.ts'
-import { type Attempt, restartMember, type Step } from './step.ts'
+import { type Attempt, checksAfterStop, handleFailure, restartMember, type Step } from './step.ts'
 import { verifyRoll } from './verify.ts'
 import type { RollApplied, RolledMember, RollJournal, RollStep, RollWork } from './work.ts'
 

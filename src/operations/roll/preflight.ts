@@ -1,8 +1,8 @@
 /* Runs the preflight for a roll: on all remaining restarts for the plan, and on the next one before each step. */
 
+import { surveyOf } from '../../change/restart/failed-start.ts'
 import { knownServers, nextList, runningList, votesIn } from '../../change/restart/rollout.ts'
 import { rollAccess } from '../../change/restart/sessions.ts'
-import { surveyOf } from '../../change/restart/survey.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease, type Release } from '../../config/release.ts'
 import {
@@ -16,9 +16,8 @@ import {
 } from '../../ensemble/preflight/answer.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
 import { adoptsMembership } from '../../ensemble/preflight/membership.ts'
-import { bytesOf } from '../../ensemble/preflight/next-start.ts'
+import { bytesOf, securityFiles } from '../../ensemble/preflight/next-start.ts'
 import { assumedList, judgeRollout, type RolloutVerdict } from '../../ensemble/preflight/rollout.ts'
-import { securityFiles } from '../../ensemble/preflight/start-files.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { listDifferences, type Membership } from '../../net/observe/membership.ts'
 import { throwIfRefused } from '../../support/change.ts'

@@ -4,7 +4,7 @@
  *   Java        the runtime that starts a sandbox; the AdminServer or envi; the release file of the running JVM
  *   properties  zoo.cfg, which overrides the rest at the next start; the AdminServer; the flags of the running JVM
  */
-import { surveyOf } from '../../change/restart/survey.ts'
+import { surveyOf } from '../../change/restart/failed-start.ts'
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
 import { accessOf } from '../../ensemble/access.ts'
 import { systemProperties } from '../../ensemble/survey/flags.ts'

@@ -9,11 +9,10 @@ import { observe, type SandboxStatus } from '../../sandbox/observe.ts'
 import { DEFAULT_RELEASE, resolveRelease } from '../../sandbox/releases.ts'
 import { findSandbox, listSandboxes, type SandboxSpec, stateFile, upgradeServer } from '../../sandbox/state.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { forgetEnsemble } from './forget.ts'
 import type { TaskContext } from '../../support/progress.ts'
+import { forgetEnsemble } from './forget.ts'
 
 export type { SandboxStatus } from '../../sandbox/observe.ts'
-
 
 export interface InstalledVersion {
   readonly version: string

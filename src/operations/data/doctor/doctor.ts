@@ -23,6 +23,7 @@ import { serverLayout } from '../../../input/directories.ts'
 import { attemptUnless, ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Int } from '../../../support/json-types.ts'
+import type { TaskContext } from '../../../support/progress.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { type AccessOptions, examineAccess } from './access.ts'
 import { configRefusal } from './config-refusal.ts'
@@ -41,7 +42,6 @@ import type { RunningServer } from './running.ts'
 import { suspiciousEpochFindings } from './suspicious-epochs.ts'
 import { type Alternative, qualify, tryStarts } from './uncertainty.ts'
 import { hasQuarantinedLogs, unfinishedRepairs } from './unfinished.ts'
-import type { TaskContext } from '../../../support/progress.ts'
 
 export interface DoctorOptions extends ServerPathOptions, AccessOptions, TaskContext {
   /** A release or release line. If undefined, every release that could have written the files is considered. */

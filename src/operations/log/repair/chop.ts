@@ -155,10 +155,11 @@ function newerSnapshotFindings(snapshots: readonly bigint[], toZxid: bigint): Fi
   return snapshots
     .filter((snapshot) => snapshot > toZxid)
     .map((snapshot) => {
-const message = `${makeSnapshotName(snapshot)} is newer than the truncation point: loading it restores the dropped transactions`
-const remedy = 'Do not start a server on the result together with this snapshot. zkops snapshot build --at writes a complete directory.'
-return makeFinding('log.snapshot-above', 'warning', message, { zxid: snapshot, remedy })
-})
+      const message = `${makeSnapshotName(snapshot)} is newer than the truncation point: loading it restores the dropped transactions`
+      const remedy =
+        'Do not start a server on the result together with this snapshot. zkops snapshot build --at writes a complete directory.'
+      return makeFinding('log.snapshot-above', 'warning', message, { zxid: snapshot, remedy })
+    })
 }
 
 function missingZxidRefusal(zxid: bigint, { below, above }: { below: bigint | null; above: bigint | null }): Refusal {

@@ -9,7 +9,7 @@ import type { FileState, LiveLog } from './live-log.ts'
 export function waitingFinding(path: string): Finding {
   const message = `${path} contains no transaction logs (log.<zxid>) yet: waiting for the first`
   const remedy = 'Press Ctrl-C if this is the wrong directory.'
-return makeFinding('tail.waiting', 'info', message, { file: path, remedy })
+  return makeFinding('tail.waiting', 'info', message, { file: path, remedy })
 }
 
 /** Downgrades a gap to a warning, because the snapshot that covers it may be in another directory. */

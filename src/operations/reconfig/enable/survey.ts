@@ -1,6 +1,6 @@
 /* Collects each member's reconfig-related settings from its files, its process and its ports. */
 
-import { surveyOf } from '../../../change/restart/survey.ts'
+import { surveyOf } from '../../../change/restart/failed-start.ts'
 import type { RollMember } from '../../../change/restart/view.ts'
 import { type Membership, membershipOf } from '../../../net/observe/membership.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
@@ -8,9 +8,8 @@ import { keysOf } from '../../roll/file-membership.ts'
 import { readConfig } from '../../roll/member-config.ts'
 import { reportedProperties } from '../../roll/runtime.ts'
 import type { RollEnv } from '../../roll/work.ts'
-import { inconclusive, probeReconfigEnabled, probeWriteAccess } from '../access-probes.ts'
 import { readCommittedConfig } from '../observe.ts'
-import type { Sessions } from '../sessions.ts'
+import { inconclusive, probeReconfigEnabled, probeWriteAccess, type Sessions } from '../sessions.ts'
 
 export interface MemberSurvey {
   readonly member: RollMember
