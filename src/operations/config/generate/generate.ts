@@ -44,7 +44,7 @@ import type { Installer } from './service.ts'
 import { type Superuser, withReconfig } from './superuser.ts'
 
 export { LOG_DEVICES } from '../../../config/profiles/facts.ts'
-export { EXTRAS } from './extras/extra.ts'
+export { EXTRAS } from './templates.ts'
 
 /** Unknown facts may be omitted. */
 export type GivenFacts = { readonly [fact in keyof SizingFacts]?: SizingFacts[fact] | undefined }

@@ -9,7 +9,6 @@ import { LIMITS, readTextFile, type SizeLimit } from '../../../support/limits.ts
 import { packageRoot } from '../../../support/package-root.ts'
 import { renderTemplate } from '../../../support/template.ts'
 import { homeDirectory } from '../../../support/user.ts'
-import { EXTRAS } from './extras/extra.ts'
 
 /** The directory of the user's templates: `zkops/templates` in XDG_CONFIG_HOME. */
 function userTemplates(env = process.env): string {
@@ -17,6 +16,7 @@ function userTemplates(env = process.env): string {
 }
 
 /** The template directories that config generate reads. */
+export const EXTRAS = ['compose', 'kubernetes', 'prometheus', 'nagios', 'cron', 'timer'] as const
 const KINDS = ['config', 'profiles', 'container', ...EXTRAS]
 
 export interface Template {

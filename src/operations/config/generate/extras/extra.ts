@@ -6,9 +6,7 @@ import { ZkopsError } from '../../../../support/errors.ts'
 import { hostPort } from '../../../../support/host-port.ts'
 import { confFileNames, type NewFile } from '../files.ts'
 import type { ReadFile } from '../output.ts'
-import { rendered } from '../templates.ts'
-
-export const EXTRAS = ['compose', 'kubernetes', 'prometheus', 'nagios', 'cron', 'timer'] as const
+import { type EXTRAS, rendered } from '../templates.ts'
 
 export type Extra = (typeof EXTRAS)[number]
 
