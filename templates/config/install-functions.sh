@@ -46,6 +46,9 @@ make_directories() {
     (umask 022; install -d -o "$user" -g "$(id -g "$user")" -m "$mode" "$directory")
     runuser -u "$user" -- test -w "$directory" || fail "the user $user cannot reach $directory. Allow it to enter the parent directories."
   done
+  # zkServer.sh does not start unless it can create the directory of its output.
+  directory=$(cat "$unit" zookeeper-env.sh java.env 2>/dev/null | tr -d "\"'" | sed -En 's|^[^#]*ZOO_LOG_DIR=(/[^ $%]+)( .*)?$|\1|p' | tail -n 1)
+  [ -e "${directory:-/}" ] || (umask 022; install -d -o "$user" -g "$(id -g "$user")" "$directory")
 }
 
 # "systemctl enable --now" would report success and leave another server running.

@@ -11,7 +11,12 @@ section uid "$(id -u)"
 section identity "$(cat /proc/sys/kernel/random/boot_id)$(readlink /proc/self/ns/mnt)"
 section myid "$(sed -En "s/^[[:space:]]*([0-9]+)[[:space:]]*\$/\1/p" "$data/myid")"
 section entries; cat "$conf/zoo.cfg" "$(setting dynamicConfigFile)" | grep "^server[.]" | tr -d "\\\\"
-for file do [ -e "$file" ] || section missing "$file"; done
+# Only the generated unit is known to give the server no other groups.
+reader=$(id -un "$user" || id -un nobody)
+for file do
+  if [ ! -e "$file" ]; then section missing "$file"
+  elif [ -n "$unit" ] && [ -z "$keeps_unit" ] && ! runuser -u "$reader" -- test -r "$file"; then section unreadable "$file"; fi
+done
 
 for directory in "$conf" "$data" "$logs"; do
   refuse_shared_directory "$directory" ""

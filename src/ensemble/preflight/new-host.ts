@@ -82,7 +82,7 @@ function occupant({ id, confDir, dataDir, sharesHost }: HostNeeds, host: NewHost
   return host.shared === undefined ? undefined : ['shared-directory', `shares a directory: ${host.shared}. ${others}`]
 }
 
-function missingSoftware({ java, releases }: HostNeeds, host: NewHost): Fault {
+function missingSoftware({ java, releases, user }: HostNeeds, host: NewHost): Fault {
   const wanted = `ZooKeeper ${releases.join(' or ')}`.trim()
   const required = minimumJava(host.releases[0] ?? releases[0] ?? DEFAULT_RELEASE_LINE)
   if (host.java === undefined) return ['host', `has no Java: ${java} does not run. Install Java ${required} or later`]
@@ -94,6 +94,7 @@ function missingSoftware({ java, releases }: HostNeeds, host: NewHost): Fault {
   if (other !== undefined && releases.length > 0)
     return ['releases-differ', `has ZooKeeper ${other}. Install ${wanted}`]
   if (host.lacksSystemd) return ['host', 'does not run systemd. Set stop and start in zkops.yaml']
+  if (host.unreadable) return ['host', `needs a user ${user} who can read ${host.unreadable}`]
   if (host.missing.length === 0) return undefined
   return [
     'host',

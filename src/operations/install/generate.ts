@@ -63,9 +63,6 @@ export async function planInstalled(options: GenerateOptions, install: InstallOp
     ? containerRefusal(platform === 'kubernetes')
     : (platformRefusal(target.servers) ?? change.refused)
   if (unusable !== null) return refuse(unusable)
-  const hasTls = generated.members[0]!.values.some(({ key }) =>
-    ['secureClientPort', 'client.portUnification'].includes(key),
-  )
 
   const update = inventoryUpdate(target, installers, release, options.superuser)
   const work = serverWork(updatedInventory(target, update).target, install)
@@ -86,27 +83,14 @@ export async function planInstalled(options: GenerateOptions, install: InstallOp
     const advice = `To apply a profile to an existing ensemble, pass --output DIR in place of --install, and run: zkops roll config DIR${target.flags}`
     return refuse(refusal('running', `ZooKeeper already runs or has data on ${sitesName(used)}. ${advice}`))
   }
-  if (target.tls !== null && !hasTls) {
-    return refuse(
-      refusal(
-        'config',
-        'zkops.yaml uses TLS, but the files open no TLS port. Pass secureClientPort and the stores in --set',
-      ),
-    )
-  }
-  const unready = hostsRefusal(servers, { releases: [release.name], snapshotBytes: 0 }, (one) =>
-    isOwn(one) ? 'leftover' : 'empty',
-  )
+  const unready =
+    tlsRefusal(target, generated.members[0]!.values) ??
+    hostsRefusal(servers, { releases: [release.name], snapshotBytes: 0 }, (one) => (isOwn(one) ? 'leftover' : 'empty'))
   if (unready !== null) return refuse(unready)
   const paths = await checkPaths(servers, work)
 
   const files = change.plan.steps.length
   const installAll = () => inTurn(servers, (server) => installEmpty(server, work, FIRST_VOTE))
-  const stops = servers.map(({ executor, service, needs: { unit } }) =>
-    unit === null
-      ? service!.stop.text
-      : throughExec(call('systemctl', 'disable', '--now', unit), executor.exec, executor).text,
-  )
   const job: Job = {
     ...change.plan,
     data: { key, bundle: key },
@@ -118,14 +102,29 @@ export async function planInstalled(options: GenerateOptions, install: InstallOp
       ...inventoryPhases(target, update, 'record the paths and commands'),
       startPhase(servers, work, isContinued),
     ],
-    undo: 'a printed command stops and disables the servers; their files stay',
-    undoCommand: stops.join('; '),
+    undo: 'a printed command stops and disables the servers, and renames their version-2 directories',
+    undoCommand: servers.map(undoCommand).join('; '),
     notes: [...(isContinued ? [CONTINUED] : hostNotes(servers)), ...paths.notes],
     findings: change.findings,
     verify: () => verifyInstalled(servers, { acceptedEpoch: null }, work),
   }
   const refused = paths.refused ?? inventoryChange(target, update).refused
   return refused === null ? { ...generated, change: jobChange(job, null, work) } : refuse(refused)
+}
+
+export function tlsRefusal({ tls, servers }: Target, values: readonly { readonly key: string }[]): Refusal | null {
+  const hasPort = values.some(({ key }) => ['secureClientPort', 'client.portUnification'].includes(key))
+  if (hasPort || (tls === null && servers.every(({ ports }) => ports.secure === null))) return null
+  const advice = 'Pass secureClientPort, serverCnxnFactory and the stores in --set'
+  return refusal('config', `zkops.yaml uses TLS, but the files open no TLS port. ${advice}`)
+}
+
+/** Leaves a host that can be installed again. */
+function undoCommand({ executor, service, needs: { unit, dataDir, logDir } }: NewServer): string {
+  const rename = (path: string): string => call('mv', `${path}/version-2`, `${path}/version-2.${Date.now()}`)
+  const disable = unit === null ? [] : [call('systemctl', 'disable', unit)]
+  const commands = [...disable, ...[...new Set([dataDir, logDir])].map(rename)]
+  return `${service!.stop.text} && ${throughExec(commands.join(' && '), executor.exec, executor).text}`
 }
 
 /** What all hosts have takes the place of a default. */

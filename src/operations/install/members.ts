@@ -74,7 +74,7 @@ export async function openSite(server: InventoryServer, work: ServerWork): Promi
 }
 
 /** The names of the snapshots and logs in a directory. */
-export function filesIn({ files }: Pick<MemberSite, 'files'>, directory: string): readonly string[] {
+function filesIn({ files }: Pick<MemberSite, 'files'>, directory: string): readonly string[] {
   return [...files.entries.keys()].flatMap((path) =>
     dirname(path) === directory && /^(log|snapshot)\./.test(basename(path)) ? basename(path) : [],
   )

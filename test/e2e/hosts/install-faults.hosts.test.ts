@@ -18,15 +18,21 @@ describeInFull('--install', () => {
     const operator = await network.start('operator')
     const [zk1, zk2] = [await emptyHost(network, 1), await emptyHost(network, 2)]
     await shareSshConnections({ operator, ids: [1, 2] })
-    const { type, killedAfter, servers } = operatorShell(operator)
+    const { type, killedAfter, undo, servers } = operatorShell(operator)
     const prod = { exec: 'ssh {host} sudo -n sh -c {command}', servers: [{ id: 1, host: 'zk1' }] }
     await operator.write('zkops.yaml', JSON.stringify({ ensembles: { prod } }), 'admin')
     await type('umask 077; echo hunter2 >password')
     const generate = 'config generate --profile small --inventory zkops.yaml --password-file password --install'
+    await zk1.must('install -m 600 /etc/hosts /etc/key.pem')
+    const tls = 'secureClientPort=2281 serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory'
+    const stores = 'ssl.keyStore.location=/etc/key.pem ssl.trustStore.location=/etc/hosts ssl.trustStore.type=PEM'
+    expect(await type(`zkops ${generate} --execute --set ${tls} ${stores}`, 5)).toContain('can read /etc/key.pem')
+    await undo(await type(`zkops ${generate} --execute`))
     for (const text of [STAGE, SCRIPT, START]) await killedAfter(generate, text)
     await type(`zkops ${generate} --execute`)
     expect(await modeOf(zk1)).toBe('leader')
 
+    await zk1.write('/etc/zookeeper/zookeeper-env.sh', 'export ZOO_LOG_DIR="/srv/output"\n')
     const add = 'reconfig add server.2=zk2 --install'
     const expectRefusal = async (reason: RegExp) => {
       const before = await installedFiles(zk2)

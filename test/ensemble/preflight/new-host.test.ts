@@ -19,6 +19,7 @@ test.each([
   [{ jar: 'zookeeper-3.8.4.jar' }, 'releases-differ', '3.8.4'],
   [{ 'no-systemd': '' }, 'host', 'systemd'],
   [{ missing: '/key.p12' }, 'host', '/key.p12'],
+  [{ unreadable: '/key.p12' }, 'host', 'can read /key.p12'],
   [socket('00000000'), 'host', 'port 2888'],
   [socket('040200C0'), 'host', 'port 2888'],
   [{ 'read-only': '/data' }, 'not-writable', '/data'],

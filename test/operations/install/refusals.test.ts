@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { lossOnMembers, restoreRefusal } from '../../../src/operations/backup/restore-install.ts'
+import { tlsRefusal } from '../../../src/operations/install/generate.ts'
 import { configNameRefusal, hostsRefusal, platformRefusal } from '../../../src/operations/install/hosts.ts'
 import { absentRefusal, siteRefusal, unheldRefusal } from '../../../src/operations/install/members.ts'
 import { fenceRefusal } from '../../../src/operations/recover/install.ts'
@@ -54,6 +55,13 @@ test("a host's own unit must read zoo.cfg", () => {
   expect(configNameRefusal(packaged, '/conf/zookeeper.properties')?.code).toBe('refused.host')
   expect(configNameRefusal(packaged, '/conf/zoo.cfg')).toBeNull()
   expect(configNameRefusal([newServer(1)], '/conf/zookeeper.properties')).toBeNull()
+})
+
+test("the generated files must open the inventory's TLS port", () => {
+  const target = (secure) => ({ tls: null, servers: [{ ports: { secure } }] })
+  expect(tlsRefusal(target(2281), [])?.code).toBe('refused.config')
+  expect(tlsRefusal(target(2281), [{ key: 'secureClientPort' }])).toBeNull()
+  expect(tlsRefusal(target(null), [])).toBeNull()
 })
 
 test('a restore needs every voter, and held pods', () => {

@@ -15,8 +15,8 @@ function userTemplates(env = process.env): string {
   return join(env.XDG_CONFIG_HOME || join(homeDirectory(), '.config'), 'zkops/templates')
 }
 
-/** The template directories that config generate reads. */
 export const EXTRAS = ['compose', 'kubernetes', 'prometheus', 'nagios', 'cron', 'timer'] as const
+/** The template directories that config generate reads. */
 const KINDS = ['config', 'profiles', 'container', ...EXTRAS]
 
 export interface Template {
