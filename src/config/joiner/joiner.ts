@@ -200,6 +200,15 @@ function companionFiles({ base, release, companions }: JoinerInputs): readonly J
   return [{ name, bytes: Buffer.concat([old, Buffer.from(flag)]) }, ...companions.filter((file) => file.name !== name)]
 }
 
+/** Gives the `ID=HOST` entries without ports those that all members have. Entries that share a host need their own. */
+export function withMembersPorts(entries: readonly string[], { ensemble }: Member): readonly string[] {
+  const addresses = [...ensemble.servers.values()].flatMap((line) => line.addresses)
+  const [ports, ...others] = new Set(addresses.map(({ quorumPort, electionPort }) => `${quorumPort}:${electionPort}`))
+  const hosts = new Set(entries.map((entry) => entry.split('=')[1]))
+  if (ports === undefined || others.length > 0 || hosts.size < entries.length) return entries
+  return entries.map((entry) => entry.replace(/=(\[[^\]]*\]|[^:;|[]+)(?=;|$)/, `=$1:${ports}`))
+}
+
 /** Completes an entry. A missing client address is derived from `base`, or omitted if `base` accepts only TLS. */
 export function completeJoiner(id: bigint, given: string, base: Member): Joiner | undefined {
   const plain = joinerOf(id, fullLine(given))

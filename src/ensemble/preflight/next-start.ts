@@ -15,7 +15,6 @@ import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { systemProperties } from '../survey/flags.ts'
 import type { RemoteFile, Survey } from '../survey/model.ts'
 import { checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
-import { UNKNOWN_USER } from './data.ts'
 
 /* The configuration that a member will read at its next start, from the survey of its host. Pure. */
 
@@ -201,7 +200,7 @@ export function judgeAccess(id: number, survey: Survey, next: NextStart | string
   if (absent)
     return no('config.rejected', `${absent} does not exist on server ${id}`, 'Install the file, or correct its path')
   return passIfExamined(
-    paths.map((path) => checkItem(path, survey.paths.get(path)?.readable.answer === 'yes', UNKNOWN_USER)),
+    paths.map((path) => checkItem(path, survey.paths.get(path)?.readable.answer === 'yes', SETUP_GAPS.noUser)),
   )
 }
 

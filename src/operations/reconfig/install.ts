@@ -7,7 +7,7 @@ import { type Phase, phase } from '../../change/install/job.ts'
 import { onEach, siteName } from '../../change/install/site.ts'
 import { canonicalServer, type Ensemble, readEnsemble, similarity } from '../../config/ensemble.ts'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
-import { completeJoiner } from '../../config/joiner/joiner.ts'
+import { completeJoiner, withMembersPorts } from '../../config/joiner/joiner.ts'
 import type { Member } from '../../config/member.ts'
 import { releaseOf } from '../../config/release.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'
@@ -171,10 +171,10 @@ function isFormerJoiner(server: NewServer, members: Ensemble): boolean {
   return myid === server.executor.id && list != null && similarity(list, members) > 0
 }
 
-/** An entry gets the default ports and the members' client port, unless it has its own. */
+/** An entry gets the members' ports, unless it has its own. */
 function withCompleteEntries(wanted: DesiredChange, base: Member): DesiredChange {
   const complete = (entry: string): string => {
-    const [, id, value] = /(\d+)=(.*)/s.exec(entry)!
+    const [, id, value] = /(\d+)=(.*)/s.exec(withMembersPorts([entry], base)[0]!)!
     return `server.${id}=${completeJoiner(BigInt(id!), value!, base)?.value ?? value}`
   }
   if (wanted.kind === 'add') return { ...wanted, servers: wanted.servers.map(complete) }

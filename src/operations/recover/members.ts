@@ -6,7 +6,7 @@ import { normalizeHost } from '../../config/ensemble.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { readMember } from '../../config/files/read-member.ts'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
-import { completeJoiner, type Joiner, joinerFiles } from '../../config/joiner/joiner.ts'
+import { completeJoiner, type Joiner, joinerFiles, withMembersPorts } from '../../config/joiner/joiner.ts'
 import { type Member, type Setting, settingOf } from '../../config/member.ts'
 import { memberLine, type NewMember, newMembers } from '../../config/profiles/members.ts'
 import type { MemberPaths } from '../../config/profiles/values.ts'
@@ -84,9 +84,10 @@ export function wantedMembers(
   }
   const source = from === undefined ? (survivors[0]?.source ?? plain) : sourceOf([readMember(from).member])
   const base = source.members[0]!
+  const entries = survivors.length === 0 ? servers : withMembersPorts(servers, base)
   const wanted =
     inventory === undefined || servers.length > 0
-      ? { members: servers.map(memberLine), settings: [], zookeeper: null, findings: [] }
+      ? { members: entries.map(memberLine), settings: [], zookeeper: null, findings: [] }
       : inventoryMembers(inventory, ensemble)
   const members = newMembers(wanted.members)
   const entriesById = new Map(wanted.members.map(({ server }) => [BigInt(server.split('=', 1)[0]!), server]))

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { loadMember } from '../../../src/config/files/load.ts'
-import { completeJoiner } from '../../../src/config/joiner/joiner.ts'
+import { completeJoiner, withMembersPorts } from '../../../src/config/joiner/joiner.ts'
 import { findTarget } from '../../../src/ensemble/inventory/target.ts'
 import { listingOf } from '../../../src/operations/config/joiner/listing.ts'
 
@@ -41,4 +41,12 @@ test.each([
   expect(String(drafts[0]!.bytes)).toContain(written)
   writeFileSync(inventory, drafts[0]!.bytes)
   expect(await update(true)).toEqual({ drafts: [], ids: [4n] })
+})
+
+test.each([
+  ['4=zk4 5=[::5];2182 6=zk6:1:2', '4=zk4:2898:3898 5=[::5]:2898:3898;2182 6=zk6:1:2'],
+  ['4=zk4 5=zk4', '4=zk4 5=zk4'],
+])("with the members' ports, %s becomes %s", (given, expected) => {
+  const { member } = loadMember('zoo.cfg', Buffer.from('server.1=zk1:2898:3898\nserver.2=zk2:2898:3898\n'))
+  expect(withMembersPorts(given.split(' '), member).join(' ')).toBe(expected)
 })
