@@ -5,6 +5,7 @@ import { podOfHost } from '../config/inventory/pod.ts'
 import { type CommandValues, type Executor, memberCommand, throughExec } from '../net/remote/command.ts'
 import { podCommandOf } from '../net/remote/kubectl.ts'
 import type { Refusal } from '../support/change.ts'
+import { refusal } from '../support/change.ts'
 import { type CodeName, isCode } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
 import { executorFinding } from './executor-findings.ts'
@@ -152,7 +153,7 @@ async function judgeRoute(route: Route, options: ExecutorOptions): Promise<Judge
   const kubernetes = /\b(kubectl|oc)\s/.test(template)
   const advice = kubernetes && template.includes('{id}') ? ` ${POD_HINT}` : ''
   const refuse = (code: CodeName<'refused'>, why: string): Judgement => ({
-    refused: { code: `refused.${code}`, why, counterexample: { server: member.id } },
+    refused: refusal(code, why, { server: member.id }),
     findings: [],
   })
   if (result.state === 'broken') return refuse('executor', result.detail)
@@ -223,5 +224,5 @@ function nestedFindings(selected: readonly Member[], { actions, purpose }: Execu
   const names = nameList(nested.map(({ id }) => String(id)))
   const message = `the ${purpose} command of ${names} manages containers, but runs through exec, inside the container`
   const remedy = `To run it on this machine, write it in zkops.yaml as "${purpose}: {here: 'COMMAND'}".`
-  return [{ ...executorFinding('roll.unverified-executor', 'warning', message), remedy }]
+  return [executorFinding('roll.unverified-executor', 'warning', message, { remedy })]
 }

@@ -38,12 +38,10 @@ async function bindFault(own: MemberProbe, all: readonly MemberProbe[]): Promise
 async function bindsAllAddresses({ member, listeners }: MemberProbe): Promise<boolean> {
   const bytes = await member.nextConfig()
   if (bytes === null) return listeners?.some(isWildcard) === true
-  const { settings, ensemble } = loadMember('zoo.cfg', bytes).member
-  const addresses = ensemble.servers.get(BigInt(member.id))?.addresses ?? []
-  return (
-    settings.get('quorumListenOnAllIPs')?.value.toLowerCase() === 'true' ||
-    addresses.some(({ host }) => isWildcard(host))
-  )
+  const config = loadMember('zoo.cfg', bytes).member
+  const addresses = config.ensemble.servers.get(BigInt(member.id))?.addresses ?? []
+  if (addresses.some(({ host }) => isWildcard(host))) return true
+  return config.settings.get('quorumListenOnAllIPs')?.value.toLowerCase() === 'true'
 }
 
 /** A name that resolves to another member passes the probe, because that member uses the same ports. */

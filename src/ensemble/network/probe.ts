@@ -68,12 +68,7 @@ export async function probeFrom(
   return {
     links: links.map((link, i) => ({ ...link, ...readPort(sections, i) })),
     names: new Map(resolved.map(([name, addresses]) => [name, addresses?.toSorted() ?? null])),
-    preferred: new Map(
-      resolved.flatMap(([name, addresses]) => {
-        const address = preferredAddress(addresses ?? [])
-        return address === undefined ? [] : [[name, address] as const]
-      }),
-    ),
+    preferred: new Map(resolved.flatMap(([name, all]) => (all?.length ? [[name, preferredAddress(all)!]] : []))),
     listeners: readListeners(sections),
     sockets: readSockets(sections),
   }

@@ -69,7 +69,12 @@ function reportOf(sections: Sections, kind: string, index: number): { status: nu
 export function readPort(sections: Sections, index: number): Reach {
   const report = reportOf(sections, 'port', index)
   if (report === undefined) return { outcome: 'failed', ms: null, detail: 'no result was reported' }
-  return reachOf(report.status, report.text)
+  const { status, text } = report
+  if (status === 0) return { outcome: 'open', ms: null, detail: null }
+  const known = MESSAGES.find(([pattern]) => pattern.test(text))?.[1]
+  // A probe that reaches its limit is terminated.
+  const outcome = known ?? (TERMINATED.includes(status) ? 'timeout' : 'failed')
+  return { outcome, ms: null, detail: text.trim() || null }
 }
 
 /** The addresses of a name in the resolver's order. Null if the lookup could not be run. */
@@ -82,14 +87,6 @@ export function readAddresses(sections: Sections, index: number): readonly strin
 /** Java uses the first address of a name, and prefers IPv4. */
 export function preferredAddress(addresses: readonly string[]): string | undefined {
   return addresses.find((address) => !address.includes(':')) ?? addresses[0]
-}
-
-function reachOf(status: number, message: string): Reach {
-  if (status === 0) return { outcome: 'open', ms: null, detail: null }
-  const known = MESSAGES.find(([pattern]) => pattern.test(message))?.[1]
-  // A probe that reaches its limit is terminated.
-  const outcome = known ?? (TERMINATED.includes(status) ? 'timeout' : 'failed')
-  return { outcome, ms: null, detail: message.trim() === '' ? null : message.trim() }
 }
 
 const MESSAGES: readonly (readonly [RegExp, ReachOutcome])[] = [

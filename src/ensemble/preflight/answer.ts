@@ -39,7 +39,7 @@ export const REFUSALS = {
 
 export type Fault = keyof typeof REFUSALS
 
-interface FaultOutcome {
+export interface FaultOutcome {
   readonly answer: 'no'
   readonly fault: Fault
   readonly problem: string
@@ -88,13 +88,11 @@ export const no = (fault: Fault, problem: string, remedy: string): FaultOutcome 
   remedy,
 })
 
-const faultsOf = (answers: readonly Answer[]): readonly FailedAnswer[] => answers.filter((one) => one.answer === 'no')
-
 /** The refusal for the first fault that is neither tolerated nor accepted. A server that must not stop comes first. */
 export function firstRefusal(answers: readonly Answer[], accept: readonly string[]): Refusal | null {
-  const open = faultsOf(answers).filter(
-    ({ fault, tolerated }) => !tolerated && (fault === 'empty-data' || !accept.includes(fault)),
-  )
+  const open = answers
+    .filter((one): one is FailedAnswer => one.answer === 'no')
+    .filter(({ fault, tolerated }) => !tolerated && (fault === 'empty-data' || !accept.includes(fault)))
   const first = open.find(({ stop }) => stop !== undefined) ?? open[0]
   if (first === undefined) return null
   const { fault, problem, remedy, server, stop } = first

@@ -7,7 +7,7 @@ import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { judgeRollingChange, listText, type RollingVerdict } from '../../quorum/rolling-change.ts'
 import { nameList } from '../network/model.ts'
 import type { Survey } from '../survey/model.ts'
-import { no, type Outcome } from './answer.ts'
+import { type FaultOutcome, no, type Outcome } from './answer.ts'
 import { predatesConfig, SLACK_MS } from './next-start.ts'
 import { completeVotingView, listChange, quorumList } from './server-lists.ts'
 
@@ -82,11 +82,7 @@ function isDeployed(list: Membership, members: readonly RolloutMember[], from: M
   return votersOf(list).length > 1 && listed.some(stays) && listed.every(agrees)
 }
 
-function unsafe(
-  { counterexample, lists }: Extract<RollingVerdict, { safe: false }>,
-  from: string,
-  to: string,
-): ReturnType<typeof no> {
+function unsafe({ counterexample, lists }: RollingVerdict & { safe: false }, from: string, to: string): FaultOutcome {
   const [old, next] = counterexample.quorums.map((ids) => nameList(ids.map(String)))
   const problem = `the deployed server list ${to} cannot replace ${from} in one rolling restart: ${old} and ${next} could each elect a leader, and acknowledged writes would be lost`
   const remedy =

@@ -155,7 +155,7 @@ function isStoredSample(value: unknown): boolean {
 }
 
 const isGrowth = (value: unknown): boolean =>
-  Array.isArray(value) && value.every((one) => isMap(one) && isTimestamp(one.since) && typeof one.by === 'number')
+  isListOf(value, (one) => isMap(one) && isTimestamp(one.since) && typeof one.by === 'number')
 
 const isPoint = (value: unknown): boolean => isMap(value) && isTimestamp(value.at) && isMapOf(value.members, isMap)
 

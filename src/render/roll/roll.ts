@@ -1,4 +1,4 @@
-import type { Changes, StepStatus } from '../../change/ensemble/status.ts'
+import type { Changes } from '../../change/ensemble/status.ts'
 import { nameList } from '../../ensemble/network/model.ts'
 import type { ConfigDiff } from '../../operations/roll/config-diff.ts'
 import type { PhaseDiff } from '../../operations/roll/tls.ts'
@@ -25,13 +25,6 @@ export function rollTimingText(result: object, style: Style): string {
   return `${lines.join('')}${style.color.dim(totalText)}\n`
 }
 
-const STATE_LABELS: Readonly<Record<StepStatus['state'], string>> = {
-  done: 'done',
-  unknown: 'begun',
-  failed: 'failed',
-  open: 'open',
-}
-
 export function rollStatusText({ ensemble, changes, findings }: Changes, style: Style): string {
   const findingsOutput = findingsText(findings, style)
   if (changes.length === 0 && !findings.some(({ code }) => code === 'journal.unreadable'))
@@ -39,7 +32,8 @@ export function rollStatusText({ ensemble, changes, findings }: Changes, style: 
   const blocks = changes.map(({ id, kind, startedAt, by, running, outcome, steps, failure, resume }) => {
     const stateText = outcome ?? (running === true ? 'running' : 'unfinished')
     const head = `${style.color.bold(printable(id))}  ${kind}, started ${startedAt} by ${printable(by)}: ${stateText}\n`
-    const rows = steps.map(({ n, target, state }) => `  ${n}. ${STATE_LABELS[state].padEnd(6)}  ${printable(target)}\n`)
+    const label = (state: string): string => (state === 'unknown' ? 'begun' : state).padEnd(6)
+    const rows = steps.map(({ n, target, state }) => `  ${n}. ${label(state)}  ${printable(target)}\n`)
     const reason =
       failure === null || outcome !== null ? '' : `  ${style.color.red('stopped')}: ${printable(failure)}\n`
     const next = resume === null ? '' : `  resume: ${printable(resume)}\n`
