@@ -127,10 +127,12 @@ export function withJoining<Work extends ReconfigWork>(work: Work, joining: Join
     ...plan.steps.map(({ n: _, ...step }) => step),
     ...after.map(planStepOf),
   ]
+  const isReinstalled = removed.length > 0 && /^zkops reconfig (add|replace) (?!.* --install)/.test(plan.undo)
+  const undo = isReinstalled ? `${plan.undo} --install` : plan.undo
   return {
     ...work,
     seen: joining.seen,
-    plan: withNotes(makePlan({ ...plan, steps }), joining.notes),
+    plan: withNotes(makePlan({ ...plan, steps, undo }), joining.notes),
     joining: { ...joining, after },
   }
 }

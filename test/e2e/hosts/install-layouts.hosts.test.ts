@@ -6,7 +6,7 @@ import { deployDocker, shareSshConnections } from '../../helpers/hosts/container
 import { emptyHost, operatorShell } from '../../helpers/hosts/empty-hosts.ts'
 import { deployEnsemble } from '../../helpers/hosts/ensemble.ts'
 import { startNetwork } from '../../helpers/hosts/network.ts'
-import { serving } from '../../helpers/hosts/server.ts'
+import { installZooKeeper, serving } from '../../helpers/hosts/server.ts'
 import { describeInFull } from '../../helpers/hosts/suite.ts'
 
 const LIMIT = { timeout: 1_500_000 }
@@ -92,6 +92,25 @@ describeInFull('an adopted ensemble', () => {
     expect(await value()).toBe('good')
   })
 
+  test('moves its only voter and back, and records an upgrade', LIMIT, async () => {
+    const prepare = (host) =>
+      host.must('mv /etc/zookeeper /etc/zookeeper-3.9.7 && ln -s zookeeper-3.9.7 /etc/zookeeper')
+    const inventory = { zookeeper: '3.9' }
+    await using ensemble = await deployEnsemble({ members: 1, zookeeper: '3.9.7', reconfig: true, inventory, prepare })
+    const { type, undo, servers } = operatorShell(ensemble.operator)
+    await emptyHost(ensemble.network, 2)
+    await type('zkops znode create /app kept --execute')
+    await undo(
+      await type('zkops reconfig replace 1 --with server.2=zk2 --install --stop --accept leader --execute'),
+      '--stop --execute',
+    )
+    expect([await servers(), await type('zkops znode get /app')]).toEqual([['1=zk1'], 'kept'])
+
+    await installZooKeeper(ensemble.host(1), '3.10')
+    expect(await type('zkops roll upgrade --to 3.10.0 --accept downtime --execute')).toContain('roll.old-release-file')
+    expect(await type('cat zkops.yaml')).toContain('zookeeper: "3.10"')
+  })
+
   test('gets a profile, and is restored and recovered with the printed scripts', LIMIT, async () => {
     const properties = { dataLogDir: '/var/lib/zookeeper-log/txn', clientPort: 2181 }
     await using ensemble = await deployEnsemble({ properties })
@@ -116,7 +135,9 @@ describeInFull('an adopted ensemble', () => {
 
     await ensemble.stop(1, 2, 3)
     const zk4 = await emptyHost(ensemble.network, 4)
-    await follow(await type('zkops recover apply --member 1 --server 11=zk1 14=zk4 --output new --confirm new --execute'))
+    await follow(
+      await type('zkops recover apply --member 1 --server 11=zk1 14=zk4 --output new --confirm new --execute'),
+    )
     await serving([ensemble.host(1), zk4])
     expect(await value('--connect zk4:2181')).toBe('good')
   })
