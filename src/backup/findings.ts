@@ -72,6 +72,13 @@ export const BACKUP_FINDINGS = {
     remedy: 'None needed after the loss of an ensemble: a new leader would commit these transactions too.',
     source,
   },
+  'backup.other-members': {
+    summary: 'The backup may belong to another ensemble.',
+    cause: 'The restored tree lists none of the members whose data it replaces.',
+    evidence: 'The addresses in its /zookeeper/config.',
+    remedy: 'Check --repo, unless the ensemble has moved to other hosts.',
+    source,
+  },
   'backup.not-restorable': {
     summary: 'The newest data in the repository cannot be restored.',
     cause: 'No intact snapshot precedes it, or the snapshot is fuzzy and the logs that complete it are missing.',

@@ -110,7 +110,7 @@ async function waitUntilServing(site: Site, sinceMs: number, work: ServerWork): 
     const { answer } = member
     const serves = isSynced(member) || ['serving', 'standalone'].includes(stateOf(member))
     const state = serves
-      ? `is in sync at zxid ${hex64(answer!.zxid ?? 0n)}`
+      ? `is in sync${answer!.zxid ? ` at zxid ${hex64(answer!.zxid)}` : ''}`
       : answer === null
         ? 'does not answer yet'
         : `is looking for the leader or syncing${answer.zabState ? ` (${answer.zabState})` : ''}`

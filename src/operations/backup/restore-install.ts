@@ -1,8 +1,10 @@
 /* `backup restore --install`: puts the restored tree on the members of an ensemble. */
 
 import { join } from 'node:path'
+import { backupFinding } from '../../backup/findings.ts'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { ENTER_STAGE, onEach, siteName, stageFiles } from '../../change/install/site.ts'
+import { type Ensemble, peerAddress } from '../../config/ensemble.ts'
 import { releaseOf } from '../../config/release.ts'
 import { isEnsembleMember } from '../../config/topology.ts'
 import { flagOf, type RequiredProperty } from '../../datadir/write/server-needs.ts'
@@ -13,11 +15,13 @@ import { temporaryDirectory } from '../../io/temporary-directory.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import { maxOf } from '../../support/bigint.ts'
 import { emptyPlan, type Loss, type Refusal, refusal, refusedChange } from '../../support/change.ts'
+import type { Finding } from '../../support/finding.ts'
 import { type InstallOptions, serverWork } from '../install/hosts.ts'
 import { highestEpoch, holdsData, type MemberSite, openAllMembers } from '../install/members.ts'
 import { type Replacement, replaceData } from '../install/replace-data.ts'
 import { sampleOf } from '../install/verify.ts'
 import type { JobChange } from '../member/rehearse.ts'
+import { membershipIn } from '../recover/old-members.ts'
 import type { RestoreOptions } from './restore.ts'
 import { restoreParts, withRestoredTree } from './restore.ts'
 
@@ -55,6 +59,7 @@ export async function withInstalledRestore<T>(
     )
     const bytes = serializedSize(draft.content.tree)
     const work = serverWork(target, install, bytes)
+    const origin = originFindings(await membershipIn(draft.content, work.signal), membership)
     const replacement: Replacement = {
       kind: 'backup restore',
       key: [catalog.repository.id, fetched.timeline, base.zxid, options.sessions].join(' '),
@@ -69,7 +74,7 @@ export async function withInstalledRestore<T>(
           )
         : loses,
       notes: [...notes, ...draft.required.map((one) => `every server needs ${flagOf(one)}: ${one.why}`)],
-      findings: [...findings, ...fetched.findings, ...draft.findings],
+      findings: [...findings, ...fetched.findings, ...draft.findings, ...origin],
       refused:
         draft.refused ??
         epoch?.refused ??
@@ -90,6 +95,16 @@ export async function withInstalledRestore<T>(
     }
     return replaceData(members, replacement, work)
   }).finally(temporary.remove)
+}
+
+/** A move to other hosts is legitimate, so a backup of other members is not refused. */
+export function originFindings(stored: Ensemble | null, present: Ensemble | null): readonly Finding[] {
+  if (stored === null || present === null) return []
+  const [theirs, ours] = [stored, present].map(({ servers }) =>
+    [...servers.values()].flatMap(({ addresses }) => addresses.map(peerAddress)),
+  )
+  if (theirs!.some((address) => ours!.includes(address))) return []
+  return [backupFinding('backup.other-members', 'warning', `the backup is of other members: ${theirs!.join(', ')}`)]
 }
 
 function runsStandalone({ executor, survey }: MemberSite): boolean {

@@ -19,21 +19,20 @@ export interface OldMembers {
   findings(zxid: bigint, generated: readonly GeneratedMember[]): Iterable<Finding>
 }
 
+export async function membershipIn({ tree, sources }: SnapshotContent, signal: AbortSignal): Promise<Ensemble | null> {
+  const znode = tree.lookup('/zookeeper/config')
+  const value = Buffer.from((znode && (await readValue(sources, znode.value, signal))) ?? [])
+  return membershipOf(value.toString('latin1').split('\n'), 'config-znode')
+}
+
 /** Reads the membership from the tree, or else from a survivor's configuration. */
 export async function oldMembers(
-  { tree, sources }: SnapshotContent,
+  content: SnapshotContent,
   configured: Ensemble,
   { directories }: Survivors,
   signal: AbortSignal,
 ): Promise<OldMembers> {
-  const znode = tree.lookup('/zookeeper/config')
-  const value = znode === undefined ? null : await readValue(sources, znode.value, signal)
-  const stored = membershipOf(
-    Buffer.from(value ?? [])
-      .toString('latin1')
-      .split('\n'),
-    'config-znode',
-  )
+  const stored = await membershipIn(content, signal)
   const ensemble: Ensemble = stored ?? configured
   const survivorIds = new Set(directories.flatMap(({ myid }) => (myid === null ? [] : [BigInt(myid)])))
   const known = ensemble.servers.size > 0

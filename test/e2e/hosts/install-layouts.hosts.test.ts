@@ -111,16 +111,20 @@ describeInFull('an adopted ensemble', () => {
     expect(await type('cat zkops.yaml')).toContain('zookeeper: "3.10"')
   })
 
-  test('gets a profile, and is restored and recovered with the printed scripts', LIMIT, async () => {
+  test('gets a profile, and keeps its directories and members', LIMIT, async () => {
     const properties = { dataLogDir: '/var/lib/zookeeper-log/txn', clientPort: 2181 }
     await using ensemble = await deployEnsemble({ properties })
-    const { type, value } = await withMistake(ensemble)
+    const { type } = operatorShell(ensemble.operator)
     await type('zkops config generate --profile small --inventory zkops.yaml --output tuned --execute')
     await type('zkops roll config tuned --settle 100ms --execute')
     const config = await ensemble.host(1).read('/etc/zookeeper/zoo.cfg')
     for (const line of [`dataLogDir=${properties.dataLogDir}`, 'server.3=zk3', 'autopurge'])
       expect(config).toContain(line)
+  })
 
+  test('is restored and recovered with the printed scripts', LIMIT, async () => {
+    await using ensemble = await deployEnsemble()
+    const { type, value } = await withMistake(ensemble)
     const follow = async (output: string) => {
       const commands = output.match(/(?<=: )(scp|ssh) .*/g)!
       for (const command of commands) await type(command)
@@ -128,7 +132,9 @@ describeInFull('an adopted ensemble', () => {
     await ensemble.stop(1, 2, 3)
     await type('ssh zk1 sudo cat /etc/zookeeper/zoo.cfg >zoo.cfg')
     await follow(
-      await type('zkops backup restore --repo backups --server zk1,zk2,zk3 --from zoo.cfg --output restored --execute'),
+      await type(
+        'zkops backup restore --repo backups --server 1=zk1 2=zk2 3=zk3 --from zoo.cfg --output restored --execute',
+      ),
     )
     await ensemble.serving()
     expect(await value()).toBe('good')

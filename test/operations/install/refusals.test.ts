@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { lossOnMembers, restoreRefusal } from '../../../src/operations/backup/restore-install.ts'
+import { lossOnMembers, originFindings, restoreRefusal } from '../../../src/operations/backup/restore-install.ts'
 import { tlsRefusal } from '../../../src/operations/install/generate.ts'
 import { configNameRefusal, hostsRefusal, platformRefusal } from '../../../src/operations/install/hosts.ts'
 import { absentRefusal, siteRefusal, unheldRefusal } from '../../../src/operations/install/members.ts'
@@ -90,6 +90,12 @@ test('a member needs the space and the settings for the restored tree', () => {
   expect(restoreRefusal(site(1), 2 ** 50, [])?.code).toBe('refused.disk')
   expect(restoreRefusal(site(1), 1, required)?.why).toContain('-Djute.maxbuffer=2000000')
   expect(restoreRefusal(site(1, { flags: ['-Djute.maxbuffer=4000000'] }), 1, required)).toBeNull()
+})
+
+test('a backup of other members is pointed out', () => {
+  expect(originFindings(list([7]), list([1, 2]))).toMatchObject([{ code: 'backup.other-members' }])
+  expect(originFindings(list([2, 7]), list([1, 2]))).toEqual([])
+  expect(originFindings(null, list([1]))).toEqual([])
 })
 
 test('the loss includes the writes that no backup has', () => {
