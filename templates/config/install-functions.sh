@@ -112,7 +112,8 @@ WORDS
   # shellcheck disable=SC2016 # The inner shell expands the variables.
   as_service bash -c 'command -v "$0"' "$java" >/dev/null || fail "$script would run $java, which does not exist. Install Java."
   # shellcheck disable=SC2016
-  flags=$(as_service BASH_ENV= SERVER_JVMFLAGS= JVMFLAGS= bash -c '[ ! -e "$0" ] || . "$0" >&2; echo "$SERVER_JVMFLAGS $JVMFLAGS"' "$conf/java.env")
+  flags=$(as_service BASH_ENV= bash -c '[ ! -e "$0/zookeeper-env.sh" ] || . "$0/zookeeper-env.sh" >&2; SERVER_JVMFLAGS= JVMFLAGS=
+    [ ! -e "$0/java.env" ] || . "$0/java.env" >&2; echo "$SERVER_JVMFLAGS $JVMFLAGS"' "$conf")
   set -f
   for flag in $(unquoted "$flags"); do
     case $flag in -Xmx*) name=-Xmx ;; -D*=*) name=${flag%%=*}= ;; *) name=$flag ;; esac
