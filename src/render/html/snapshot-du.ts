@@ -59,7 +59,7 @@ const sizeIn =
 const isShown = (one: Usage, overall: Usage): boolean =>
   sizeIn(overall)(one) > 0 && sizeIn(overall)(one) >= sizeIn(overall)(overall) * MIN_SHARE
 
-export function treemap(usage: Usage): Markup | null {
+function treemap(usage: Usage): Markup | null {
   const { dataBytes, path, children } = usage
   if (children.length === 0) return null
   const text = (size: number) => (dataBytes > 0 ? sizeText(size) : countOf(size, 'znode'))
