@@ -49,11 +49,13 @@ function stepsFor(faults: readonly DiagnosisFinding[], evidence: Evidence): read
   const setAside = outsiders.map((member) =>
     memberStep('set aside', member, `${member.name} may have writes from outside the quorum`, evidence),
   )
-  const obstacles = [...members.flatMap(obstaclesOf), ...networkSteps(members, faults, evidence)]
   // A snapshot needs a serving member, and disks that can take it.
   const canSave = ({ condition }: MemberFacts): boolean =>
     /serving|standalone|unknown/.test(condition) && members.every(({ access }) => !access?.some(isError))
   const choice = historyChoice(members, leader, faults, evidence)
+  // A member must not be connected to a leader that may have the wrong history.
+  const network = choice && leader ? [] : networkSteps(members, faults, evidence)
+  const obstacles = [...members.flatMap(obstaclesOf), ...network]
   const first = unsaved.filter(canSave).map(save)
   const verify = present === undefined ? [] : [ensembleStep('health check', 'verify the result', evidence)]
   if (choice !== undefined) return [...first, ...obstacles, ...choice, ...verify]
