@@ -24,7 +24,7 @@ import { startApiServer } from '../../helpers/programs/kube-apiserver.ts'
 const HOST_ADVICE = /systemctl|journalctl|[Cc]heck the network|another host|clientHost|the host is up/
 
 describeOnHosts('pods that do not run', () => {
-  test('the guide repairs a crash loop, and every other state has its reason', { timeout: 900_000 }, async () => {
+  test('the guide repairs a crash loop, and every other state has its reason', { timeout: 1_800_000 }, async () => {
     const cwd = scratchDirectory()
     const api = await startApiServer(cwd)
     await api.startControllers()

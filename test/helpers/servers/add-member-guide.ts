@@ -9,7 +9,7 @@ import type { Deployment } from './deployment.ts'
 /** The command lines of a page in docs/guides, with continuation lines joined. */
 export const commandsOfGuide = (name: string): readonly string[] =>
   readFileSync(join(ROOT, `docs/guides/${name}.md`), 'utf8')
-    .replace(/\\\n +/g, '')
+    .replace(/\\\n +|```yaml[^`]+/g, '')
     .split('\n')
     .flatMap((line) => (line.startsWith('    ') ? [line.trim()] : []))
 
