@@ -53,9 +53,11 @@ function pathUsage({ id, args, completion }: RawCommand): Pick<ManifestCommand, 
 }
 
 /** The manifest cannot express "this flag or another", so a list flag that follows arguments in every example counts. */
-function requiredFlags({ flags, examples = [] }: RawCommand): readonly string[] {
+function requiredFlags({ id, flags, examples: all = [] }: RawCommand): readonly string[] {
+  const examples = all.filter(({ command }) => !command.includes('--install'))
+  const needsOutput = 'install' in flags && !id.startsWith('reconfig')
   return Object.entries(flags).flatMap(([name, { required, multiple }]) => {
-    if (required) return [`--${name}`, '0x1']
+    if (required || (needsOutput && name === 'output')) return [`--${name}`, '0x1']
     const values = examples.map(({ command }) => new RegExp(`id %> [^-].* --${name} (\\S+)`).exec(command)?.[1])
     return multiple && values.every((value) => value !== undefined) ? [`--${name}`, values[0]!] : []
   })

@@ -29,7 +29,6 @@ export function operatorShell(operator: Host) {
   /** Runs a command line, expects its exit code and returns its output. */
   const type = async (line: string, expected = 0): Promise<string> => {
     const { exitCode, stdout, stderr } = await operator.run(line, { user: 'admin' })
-    if (process.env.SHOW) console.log(`$ ${line}\n${stderr}${stdout}[${exitCode}]`)
     equal(exitCode, expected, `${line} exited with ${exitCode}\n${stdout}${stderr}`)
     return stdout + stderr
   }
@@ -56,7 +55,6 @@ export function operatorShell(operator: Host) {
       await operator.write('shims/ssh', ssh, 'admin')
       const line = `chmod +x shims/ssh; rm -rf killed; PATH=$PWD/shims:$PATH ZKOPS_PID=$$ exec zkops ${args} --execute`
       const { exitCode, stdout, stderr } = await operator.run(line, { user: 'admin', env: { TEXT: text } })
-      if (process.env.SHOW) console.log(`$ KILL ${text} ${args}\n${stderr}[${exitCode}]`)
       equal(exitCode, null, stdout + stderr)
     },
   }
