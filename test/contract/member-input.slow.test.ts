@@ -25,7 +25,6 @@ const EXCEPTIONS: Readonly<Record<string, string>> = {
   'backup create': 'selects the member with --server',
   'backup archive': 'follows a log, so it runs on the member',
   'health forecast': 'samples the running members with --ensemble',
-  'recover plan': 'describes the new ensemble with --ensemble, and needs the directories that recover apply reads',
   'znode diff': 'compares with the running ensemble of --ensemble; snapshot diff reads members',
 }
 
@@ -85,7 +84,8 @@ test('every command that only reads files has --member, or is a listed exception
   expect(READERS.filter((name) => !has(name, 'member')).sort()).toEqual(Object.keys(EXCEPTIONS).sort())
 })
 
-const withMember = READERS.filter((name) => has(name, 'member'))
+// A recovery also takes over the member's settings and unit, which the tests on separate hosts check.
+const withMember = READERS.filter((name) => has(name, 'member') && name !== 'recover plan')
 const isAlike = (name: string): boolean =>
   /^inspect |^snapshot (?!diff|verify)|^epoch show|^log (dump|tail|session|verify)|^znode/.test(name)
 

@@ -64,7 +64,7 @@ export function serviceRefusal(site: ServiceSite): Refusal | null {
 }
 
 export const commandsText = (sites: readonly ServiceSite[], verb: keyof Service): string =>
-  `runs: ${sites.flatMap(({ service }) => service?.[verb].text ?? []).join('; ')}`
+  `runs: ${sites.flatMap(({ service }) => service?.[verb].text ?? []).join('; ') || 'nothing'}`
 
 export async function queryServer(
   { executor }: Pick<Site, 'executor'>,
