@@ -258,7 +258,7 @@ export const RUNTIME_RULES: readonly Rule[] = [
   // Skipped early, because each znode path in this frequent message would be classified separately.
   ...rules(['Got user-level KeeperException'], { kind: 'noise' }),
   ...symptom('quorum-lost', ['Not sufficient followers synced', 'followers, need ']),
-  ...symptom('not-serving', ['ZooKeeperServer not running']),
+  ...symptom('not-serving', ['ZooKeeperServer not running', 'IOException: ZK down']),
   ...symptom('leader-lost', ['Exception when following the leader', 'Exception when observing the leader']),
   // A 3.4 follower logs no address for its last attempt, unlike for the earlier ones.
   { literal: 'Learner.connectToLeader', kind: 'noise', trace: /ConnectException|timed out|NoRouteToHost/ },

@@ -197,3 +197,8 @@ test('the errors of a structured logger are found, and those of other programs a
   ])
     await expect(diagnose(log)).rejects.toMatchObject({ code: 'input.unrecognized' })
 })
+
+test('a client that connects during the start is no unknown error', async () => {
+  const early = record(0, 1, 'WARN', 'Closing connection to /127.0.0.1:4000', 'java.io.IOException: ZK down')
+  expect((await diagnose(early + SERVING)).findings).toEqual([])
+})
