@@ -69,7 +69,10 @@ export const MACHINE = {
 }
 
 export const OUTPUT = {
-  output: directoryFlag({ summary: 'Output directory, with a subdirectory per member. Optional with --install.' }),
+  output: directoryFlag({
+    summary: 'Output directory, with a subdirectory per member. Optional with --install.',
+    atLeastOne: ['output', 'install'],
+  }),
   accept: Flags.option({
     summary: 'Risk to accept, overriding the refusal of the same name.',
     options: ['unsafe'] as const,

@@ -4,7 +4,7 @@ import { ChangeCommand } from '../../cli/change-command.ts'
 import { REPO } from '../../cli/flags/backup.ts'
 import { zookeeperRelease } from '../../cli/flags/common.ts'
 import { LOAD, MACHINE, MEMBER_DIRECTORIES, MEMBERS, OUTPUT, RECONFIG } from '../../cli/flags/generate.ts'
-import { INSTALL, installOptions, missingFlag } from '../../cli/flags/install.ts'
+import { INSTALL, installOptions } from '../../cli/flags/install.ts'
 import { askSecret } from '../../cli/terminal/ask-secret.ts'
 import {
   EXTRAS,
@@ -57,7 +57,8 @@ export default class ConfigGenerate extends ChangeCommand {
   async run(): Promise<ExplainedResult> {
     const { flags, metadata } = await this.parse(ConfigGenerate)
     const { install, inventory, ensemble, 'jute-maxbuffer': limit } = flags
-    if (flags.output === undefined && (!install || flags.with !== undefined)) throw missingFlag('--output')
+    if (flags.output === undefined && flags.with !== undefined)
+      throw new ZkopsError('usage', '--with requires --output')
     if (install && flags.server !== undefined)
       throw new ZkopsError('usage', '--install needs the exec of an inventory: pass --inventory in place of --server')
     const login = { reconfig: flags.reconfig, user: flags['auth-user'], file: flags['password-file'] }

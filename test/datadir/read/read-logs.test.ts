@@ -7,7 +7,7 @@ import { noProgress } from '../../../src/support/progress.ts'
 import { create, log } from '../../helpers/builders/log.ts'
 
 // The real search is inconclusive on a machine that hides any process from the tests.
-vi.mock('../../../src/io/open-files.ts', () => ({ isOpenElsewhere: () => false }))
+vi.mock('../../../src/io/open-files.ts', async (original) => ({ ...(await original()), isOpenElsewhere: () => false }))
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-read-logs-'))
 afterAll(() => rmSync(folder, { recursive: true }))
