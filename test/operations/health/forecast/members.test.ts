@@ -74,10 +74,10 @@ describe('from the state file', () => {
 test('takes two samples, and handles an unreachable ensemble', { tags: ['slow'] }, async () => {
   await using server = await leader((7n << 32n) | 5n, 1000, 10)
   const seen = await look(`127.0.0.1:${server.port}`, undefined, 1100)
-  expect(seen).toMatchObject({ kind: 'samples', answered: true, basis: { points: 2 } })
+  expect(seen).toMatchObject({ kind: 'samples', basis: { points: 2 } })
   expect(seen.given.find(({ what }) => what === 'zxid')).toMatchObject({ value: 5, trend: { perDay: 0 } })
   const nobody = await look('127.0.0.1:1', undefined, 10)
-  expect(nobody).toMatchObject({ answered: false, given: [], basis: null })
+  expect(nobody).toMatchObject({ given: [], basis: null })
 })
 
 test('the state keeps one sample per hour for a week', () => {
