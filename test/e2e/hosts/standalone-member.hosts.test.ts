@@ -1,4 +1,4 @@
-/* The remedy for a member that has run standalone, followed as printed. */
+/* The recovery without exec for a member that has run standalone, followed as printed. */
 import { expect, test } from 'vitest'
 import { deployEnsemble } from '../../helpers/hosts/ensemble.ts'
 import { PACKAGE } from '../../helpers/hosts/network.ts'
@@ -19,9 +19,13 @@ describeOnHosts('a member that has accepted writes of its own', () => {
     ])
       await ensemble.operator.must(`zkops znode create ${path} --connect zk${member}:2181 --execute`)
 
-    const { findings } = JSON.parse((await ensemble.zkops('health check --json')).stdout)
-    const { remedy } = findings.find(({ code }) => code === 'health.standalone')
-    const repair = /"(zkops .*?)"/.exec(remedy)![1]!.replace('ZOO_CFG', CONFIG).replace('OTHER_MEMBER', 'zk1:2181')
+    await ensemble.writeInventory({ exec: undefined, restart: undefined, stop: undefined, start: undefined })
+    await host.write('zkops.yaml', await ensemble.operator.must('cat zkops.yaml', { user: 'admin' }))
+    const { next } = JSON.parse((await ensemble.zkops('health check --json')).stdout)
+    const { recovery } = JSON.parse((await ensemble.operator.run(`${next} --json`, { user: 'admin' })).stdout)
+    const steps = recovery.map(({ manual }) => manual).join('\n')
+    expect(steps).toMatch(/keep it stopped.*server\.N entries.*data\.resync/s)
+    const repair = /"(zkops data repair .*?)"/.exec(steps)![1]!.replace('zoo.cfg', CONFIG)
     await host.must(`systemctl stop zookeeper && mv ${CONFIG}.good ${CONFIG}`)
     const refusal = await host.run(`${repair} --execute`)
     const text = refusal.stdout + refusal.stderr
