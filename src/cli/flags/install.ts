@@ -2,7 +2,7 @@
 
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
-import type { Progress } from '../../support/progress.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import { duration, type FlagValues } from './common.ts'
 import type { MemberFlags } from './input.ts'
 
@@ -25,7 +25,7 @@ export const missingFlag = (flag: string): ZkopsError =>
 /** Undefined without --install. */
 export function installOptions(
   { install, wait, inventory, ensemble }: FlagValues<typeof INSTALL> & Pick<MemberFlags, 'inventory' | 'ensemble'>,
-  context: { readonly signal: AbortSignal; readonly progress: Progress },
+  context: TaskContext,
 ) {
   return install ? { live: { inventory, ensemble }, waitMs: wait, ...context } : undefined
 }

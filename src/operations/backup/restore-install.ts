@@ -22,8 +22,7 @@ import { type Replacement, replaceData } from '../install/replace-data.ts'
 import { sampleOf } from '../install/verify.ts'
 import type { JobChange } from '../member/rehearse.ts'
 import { membershipIn } from '../recover/old-members.ts'
-import type { RestoreOptions } from './restore.ts'
-import { restoreParts, withRestoredTree } from './restore.ts'
+import { type RestoreOptions, restoreParts, withRestoredTree } from './restore.ts'
 
 /** Covers the small files and the undo bundle. */
 const OVERHEAD_BYTES = 1 << 20

@@ -45,7 +45,7 @@ export function upgradeKind(to: string, progress: Progress, recorded?: string): 
     // The --exec of an upgrade installs the release, so the remedies must not repeat it.
     const forRemedies = { ...env, flags: env.found.target.flags }
     const required = checkRequirements(hasRequirements(release) ? runtimes : [], release, forRemedies)
-    const running = pending.map((member, i) => ({ ...member, compresses: runtimes[i]?.compresses === true }))
+    const running = runtimes.map(({ member, compresses }) => ({ ...member, compresses: compresses === true }))
     const data = await checkDirectories(pending, release, env, progress)
     const { sandbox } = actions
     const undo = undoOf(pending, to, env)
