@@ -11,6 +11,10 @@ export interface MemberSpec {
   readonly server: string
   /** Null selects the port that all members use. */
   readonly adminPort: number | null
+  /** Omits the plaintext client port, even if `server` has one. */
+  readonly isTlsOnly?: boolean
+  /** The TLS client port from the inventory. Without a host, it listens on every interface. */
+  readonly secure?: { readonly host: string | null; readonly port: number } | undefined
   readonly zone?: string | null | undefined
   /** Directories that override the common ones. */
   readonly own: { readonly confDir?: string; readonly dataDir?: string; readonly logDir?: string }
@@ -39,10 +43,10 @@ export function parseServerFlags(values: readonly string[]): readonly MemberSpec
   return hosts.map((host, i) => memberLine(host && `${i + 1}=${host}`))
 }
 
-export interface NewMember extends Pick<MemberSpec, 'adminPort' | 'own' | 'zone'> {
+export interface NewMember extends Pick<MemberSpec, 'adminPort' | 'own' | 'zone' | 'secure'> {
   readonly id: bigint
   readonly line: ServerLine
-  /** The value of the server entry, with an explicit role and client port. */
+  /** The value of the server entry, with an explicit role and any client port. */
   readonly value: string
   /** The 0-based index among the members on the same host, or null if the member is the only one. */
   readonly onHost: number | null
@@ -66,7 +70,8 @@ export function newMembers(servers: readonly MemberSpec[]): readonly NewMember[]
   const members = given.map((one) => {
     const neighbours = sameHost(one.host)
     const portOffset = neighbours.indexOf(one)
-    const value = completeEntry(one.value, portOffset)
+    const complete = completeEntry(one.value, portOffset)
+    const value = one.rest.isTlsOnly ? withoutPlainPort(complete) : complete
     const setting = { key: `server.${one.id}`, value, file: '--server', line: 0 }
     const line = readEnsemble([setting]).servers.get(BigInt(one.id))
     if (line === undefined) throw invalidServer(one.text, 'ZooKeeper cannot parse this entry')
@@ -74,13 +79,13 @@ export function newMembers(servers: readonly MemberSpec[]): readonly NewMember[]
       throw invalidServer(one.text, 'both the quorum port and the election port are required')
     }
     // Hosts are inserted into YAML and shell text without escaping.
-    const invalid = [...line.addresses, ...(line.client === null ? [] : [line.client])].find(
-      ({ host }) => !HOST.test(host),
-    )
+    const invalid = [...line.addresses, line.client, line.secureClient, one.rest.secure]
+      .flatMap((address) => address?.host ?? [])
+      .find((host) => !HOST.test(host))
     if (invalid !== undefined) {
       throw new ZkopsError(
         'usage',
-        `invalid host "${invalid.host}" for server ${one.id}: expected a host name or IP address`,
+        `invalid host "${invalid}" for server ${one.id}: expected a host name or IP address`,
         {
           hint: 'Give each member its own id, for example --server 1=zk1 2=zk2 3=zk3.',
         },
@@ -117,7 +122,12 @@ function completeEntry(value: string, portOffset: number, clientPort = String(CL
     return /:(participant|observer)$/i.test(withPorts) ? withPorts : `${withPorts}:participant`
   })
   const client = clients.length === 0 ? clientPort : clients.join(';')
-  return `${full.join('|')};${client}`
+  return `${full.join('|')};${client}`.replace(/;+$/, '')
+}
+
+/** A TLS address, which 3.10 allows after the plaintext one, is kept. */
+export function withoutPlainPort(value: string): string {
+  return value.replace(/;[^;]*/, ';').replace(/;$/, '')
 }
 
 function hostOf(value: string): string {

@@ -1,4 +1,5 @@
 /* The settings of a generated member, each with its reason, in file order. */
+import { ZkopsError } from '../../support/errors.ts'
 import { keySpec } from '../keys/table.ts'
 import { isSince, type Release } from '../release.ts'
 import type { LogDevice } from './facts.ts'
@@ -44,6 +45,7 @@ export interface ValueInputs extends SpaceInputs {
 const LONG_INIT_LIMIT_TICKS = 60
 const ADMIN_PORT = 8080
 const METRICS_PORT = 7000
+const NETTY = 'org.apache.zookeeper.server.NettyServerCnxnFactory'
 /** These keys also work in zoo.cfg, but some releases read them too late. */
 const FLAGS_ONLY = ['db.autocreate', 'datadir.autocreate']
 
@@ -52,6 +54,7 @@ export function valuesFor(member: NewMember, paths: MemberPaths, shared: ValueIn
   const { release, set } = inputs
   const values = [
     ...fileValues(member, paths, inputs),
+    ...tlsValues(member, inputs),
     ...memberValues(member, paths, inputs),
     ...jvmValues(member, inputs),
   ]
@@ -107,6 +110,19 @@ function fileValues(member: NewMember, paths: MemberPaths, inputs: ValueInputs):
   ]
 }
 
+/** A TLS port is useless without a key store, so the inventory's is left closed if the member has a plaintext port. */
+function tlsValues({ line, secure }: NewMember, { set, profile }: ValueInputs): readonly GeneratedValue[] {
+  const has = (key: string): boolean => [key, `zookeeper.${key}`].some((one) => set.has(one) || one in profile.settings)
+  const netty = setting('serverCnxnFactory', NETTY, 'Only Netty supports TLS.')
+  if (has('secureClientPort') || line.secureClient != null) return [netty]
+  if (secure === undefined || (line.client !== null && !has('ssl.keyStore.location'))) return []
+  return [
+    setting('secureClientPort', String(secure.port), 'The TLS client port from the inventory.'),
+    ...(secure.host === null ? [] : [setting('secureClientPortAddress', secure.host, 'The TLS listen address.')]),
+    netty,
+  ]
+}
+
 function adminReason({ adminPort, onHost }: NewMember): string {
   if (adminPort !== null) return 'The port from the inventory, on loopback.'
   return onHost === null ? 'The default port, on loopback.' : 'Each member on a host needs its own port.'
@@ -126,9 +142,10 @@ function memberValues(member: NewMember, paths: MemberPaths, inputs: ValueInputs
     ]
   }
   const { client, role } = member.line
+  if (client === null) throw new ZkopsError('usage', `server ${member.id} needs a plaintext port: 3.4 has no TLS`)
   return [
-    setting('clientPort', String(client!.port), 'The client port.'),
-    ...(client!.host === '0.0.0.0' ? [] : [setting('clientPortAddress', client!.host, 'The client listen address.')]),
+    setting('clientPort', String(client.port), 'The client port.'),
+    ...(client.host === '0.0.0.0' ? [] : [setting('clientPortAddress', client.host, 'The client listen address.')]),
     ...(role === 'observer' ? [setting('peerType', role, 'On 3.4, an observer must also set peerType.')] : []),
     // 3.4 does not support client addresses in server entries.
     ...members.map((one) => setting(`server.${one.id}`, one.value.split(';', 1)[0]!, why(one))),

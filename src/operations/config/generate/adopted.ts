@@ -12,7 +12,7 @@ const KEPT = 'Kept from the member.'
 const TIMEOUT_MS = 10_000
 /** The profile's value would change the membership, how it is stored, or where clients and monitors connect. */
 const isMembersOwn = (key: string): boolean =>
-  /^(server\.|group|weight|dynamicConfigFile$|peerType$|clientPort|reconfigEnabled$|standaloneEnabled$|admin\.serverPort$)/.test(
+  /^(server\.|group|weight|dynamicConfigFile$|peerType$|clientPort|secureClientPort|reconfigEnabled$|standaloneEnabled$|admin\.serverPort$)/.test(
     key,
   )
 

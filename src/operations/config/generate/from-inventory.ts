@@ -1,7 +1,7 @@
 /* Converts the servers of an inventory ensemble to the input of config generate. */
 import { basename, dirname } from 'node:path'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
-import { serverLineOf } from '../../../config/inventory/server-line.ts'
+import { clientBindHost, serverLineOf } from '../../../config/inventory/server-line.ts'
 import type { MemberSpec } from '../../../config/profiles/members.ts'
 import { readInventory } from '../../../ensemble/inventory/read.ts'
 import { ZkopsError } from '../../../support/errors.ts'
@@ -13,26 +13,33 @@ export interface InventoryMembers {
   readonly settings: readonly string[]
   readonly zookeeper: string | null
   readonly findings: readonly Finding[]
+  /** The inventory has the TLS settings of a client. */
+  readonly hasClientTls?: boolean
 }
 
 /** `name`: undefined for the default or only ensemble. Throws `usage.*`, `input.*`. */
 export function inventoryMembers(file: string, name: string | undefined): InventoryMembers {
   const inventory = readInventory(file)
-  const { name: chosen, servers, zookeeper } = inventory.ensemble(name ?? null)
+  const { name: chosen, servers, zookeeper, tls, clientConfig } = inventory.ensemble(name ?? null)
   if (servers.length === 0) {
     throw new ZkopsError('usage', `${file} lists no servers for ensemble ${chosen}`, {
       file,
       hint: 'List the members under "servers".',
     })
   }
-  return { members: servers.map(memberOf), settings: groupsOf(servers), zookeeper, findings: inventory.findings }
+  const [members, hasClientTls] = [servers.map(memberOf), (tls ?? clientConfig) !== undefined]
+  return { members, settings: groupsOf(servers), zookeeper, findings: inventory.findings, hasClientTls }
 }
 
 function memberOf(server: InventoryServer): MemberSpec {
-  const { id, ports, dataDir, dataLogDir, config } = server
+  const { id, ports, dataDir, dataLogDir, config, clientAddress } = server
+  const host = clientAddress === undefined ? clientBindHost(server) : null
   return {
     server: `${id}=${serverLineOf(server)}`,
     adminPort: ports.admin ?? null,
+    isTlsOnly: (clientAddress ?? ports.client) === null,
+    // With client.portUnification, one port serves both protocols.
+    secure: ports.secure === null || ports.secure === ports.client ? undefined : { host, port: ports.secure },
     zone: server.zone,
     own: {
       ...(dataDir === null ? {} : { dataDir }),

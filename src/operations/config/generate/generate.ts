@@ -26,6 +26,7 @@ import { redactConfigLines } from '../../../config/shown-lines.ts'
 import { type Change, type ChangeResult, type PlanResult, refusedChange } from '../../../support/change.ts'
 import { releaseFor } from '../lint.ts'
 import { adoptedMembers, adoptedPaths, adoptedValues } from './adopted.ts'
+import { checkClientPorts } from './client-ports.ts'
 import { planDeployment } from './deployment/plan.ts'
 import { detectDedicated, detectedFacts } from './detect.ts'
 import { type Extra, rejectExtra } from './extras/extra.ts'
@@ -139,9 +140,11 @@ export function planGenerate(options: GenerateOptions): Generated {
   const named = loadProfile(options.profile)
   const wanted = givenMembers(options)
   const release = releaseFor(options.zookeeper ?? wanted.zookeeper ?? undefined)
-  const set = settingsOf([...wanted.settings, ...options.set])
+  const set = new Map(settingsOf([...wanted.settings, ...options.set]))
+  const isTlsOnly = set.get('clientPort') === ''
+  if (isTlsOnly) set.delete('clientPort')
   const profile = options.superuser === undefined ? named : withReconfig(named, options.superuser, release, set)
-  const members = newMembers(wanted.members)
+  const members = newMembers(wanted.members.map((one) => (isTlsOnly ? { ...one, isTlsOnly } : one)))
   const logDir = options.logDir ?? (profile.logDevice === 'none' ? null : DEFAULT_LOG_DIR)
   const paths = checkedMemberPaths({ confDir: options.confDir, dataDir: options.dataDir, logDir }, profile)
   const known = { ...NO_FACTS, ...definedFacts(options.facts) }
@@ -172,6 +175,7 @@ export function planGenerate(options: GenerateOptions): Generated {
     const values = valuesFor(member, own, inputs)
     return { member, paths: own, values: running ? adoptedValues(running, values, chosen) : values }
   })
+  checkClientPorts(generated, options.extras, wanted.hasClientTls === true)
   const shared = { release, profile: profile.name, openFiles: openFiles(profile, facts), zookeeperHome }
   const installers = generated.map((one) =>
     memberInstaller({ ...shared, ...one, unit: units?.get(Number(one.member.id)) }),

@@ -1,4 +1,5 @@
 /* What the optional files of config generate --with share: their inputs, addresses, and container settings. */
+import type { Address } from '../../../../config/inventory/connect.ts'
 import type { NewMember } from '../../../../config/profiles/members.ts'
 import { JVM_BYTES, MIB } from '../../../../config/profiles/sizing.ts'
 import type { GeneratedValue, MemberPaths, ValueInputs } from '../../../../config/profiles/values.ts'
@@ -40,14 +41,20 @@ export function metricsPort(generated: GeneratedMember): number {
   return Number(valueFor(generated, 'metricsProvider.httpPort'))
 }
 
-/** If the client port is bound to a wildcard, clients connect to the member's quorum host. */
-function clientAddress({ line }: NewMember): string {
-  const { host, port } = line.client!
-  return hostPort({ host: isWildcardAddress(host) ? line.addresses[0]!.host : host, port })
+export function secureAddress(one: GeneratedMember): Address | null {
+  const port = Number(valueFor(one, 'secureClientPort'))
+  const host = valueFor(one, 'secureClientPortAddress') ?? '0.0.0.0'
+  return one.member.line.secureClient ?? (port > 0 ? { host, port } : null)
 }
 
-export function connectString(inputs: ExtraInputs): string {
-  return inputs.members.map(clientAddress).join(',')
+/** Lists the TLS ports if a member has no plaintext port. A port on a wildcard is reached at the quorum host. */
+export function connectString({ generated }: ExtraInputs): string {
+  const usesTls = generated.some(({ member }) => member.line.client === null)
+  const addresses = generated.map((one) => {
+    const { host, port } = (usesTls ? secureAddress(one) : one.member.line.client)!
+    return hostPort({ host: isWildcardAddress(host) ? one.member.line.addresses[0]!.host : host, port })
+  })
+  return addresses.join(',')
 }
 
 function isWildcardAddress(host: string): boolean {
