@@ -22,6 +22,8 @@ export const factsScript = (file: string): string => `file=$(readlink -f -- ${qu
 [ -t 0 ] || read -r line
 echo "input=$line"; echo "file=$file"; echo "host=$(uname -n)"
 [ -w "$dir" ] && echo writable=yes
+entered() { case $(ls -ld -- "$1") in ?????????[xt]*) [ "$1" = / ] || entered "$(dirname -- "$1")" ;; *) false ;; esac; }
+case $(ls -ld -- "$file") in ???????r*) entered "$dir" && echo public=yes ;; esac
 template() { [ -f "$1" ] && [ "$(readlink -f -- "$1")" != "$file" ] && echo "source=$1"; }
 [ -f /conf/env.sh ] && template /conf/zoo.cfg
 case $file in

@@ -67,6 +67,28 @@ export const ROLL_FINDINGS = {
     remedy: 'If the detection is wrong, pass --accept regenerated.',
     source: 'zkops help roll',
   },
+  'roll.port-closes': {
+    summary: 'The roll closes a client port.',
+    cause: 'The files that the members will start with no longer name the port.',
+    evidence: 'The ports, and the addresses that are connected to them now.',
+    remedy: 'Move its clients, probes and monitoring jobs to the other port first.',
+    source: 'zkops help secure-an-ensemble',
+  },
+  'roll.port-stays-open': {
+    summary: 'Removing clientPort does not close the plaintext port.',
+    cause: 'A server also opens the client port at the end of its server.N entry.',
+    evidence: 'The members.',
+    remedy: 'Remove the port from the entries too. See: zkops help secure-an-ensemble',
+    source: 'QuorumPeerConfig.setupClientPort',
+  },
+  'roll.secret-readable': {
+    summary: 'The roll writes a secret into a file that all users can read.',
+    cause: 'The new zoo.cfg keeps the mode of the old one.',
+    evidence: 'The members and the settings.',
+    remedy:
+      "First make zoo.cfg readable only by the server's user. From 3.8 on, passwordPath can name a private file with a store's password.",
+    source: 'zkops help secure-an-ensemble',
+  },
   'roll.config-not-persistent': {
     summary: 'The new zoo.cfg lasts only as long as the container.',
     cause: "The file is in the container's own layer or in an anonymous volume, which a restart keeps.",

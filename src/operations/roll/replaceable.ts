@@ -1,4 +1,4 @@
-/* Checks that a member's zoo.cfg can be replaced, and that the replacement will survive the restart. */
+/* Checks that a member's zoo.cfg can be replaced, and that the new file will last and keep its secrets. */
 
 import { actionMember } from '../../change/restart/view.ts'
 import { factOf, factsScript, regeneratedFrom } from '../../ensemble/config-source.ts'
@@ -6,7 +6,9 @@ import { readMyId } from '../../ensemble/member-host.ts'
 import { nameList } from '../../ensemble/network/model.ts'
 import { entersContainer, type Judgement } from '../../ensemble/verify-executors.ts'
 import type { Refusal } from '../../support/change.ts'
-import { type MemberDraft, memberOf, refusal } from './draft.ts'
+import type { Finding } from '../../support/finding.ts'
+import { isSecretName } from '../../support/secrets.ts'
+import { changedKeys, type MemberDraft, memberOf, refusal } from './draft.ts'
 import { keysOf } from './file-membership.ts'
 import { rollFinding } from './findings.ts'
 import { accessAdvice, hostOf } from './member-config.ts'
@@ -40,16 +42,30 @@ export async function checkReplaceable(drafts: readonly MemberDraft[], rollEnv: 
       return {
         id: String(draft.id),
         lost: onRecreate === regeneratedFrom(facts, false) ? undefined : onRecreate,
+        exposed: factOf(facts, 'public') === undefined ? [] : newSecrets(draft),
         refused: await replaceRefusal(draft, facts, terminal, rollEnv),
       }
     }),
   )
   const refused = checked.find((one) => one.refused !== null)?.refused ?? null
+  if (refused !== null) return { refused, findings: [] }
+  const findings: Finding[] = []
   const affected = checked.filter(({ lost }) => lost !== undefined)
-  if (refused !== null || affected.length === 0) return { refused, findings: [] }
-  const message = `zoo.cfg of ${nameList(affected.map(({ id }) => id))} ${affected[0]!.lost} too, or a recreated container loses the change`
-  return { refused, findings: [rollFinding('roll.config-not-persistent', 'warning', message)] }
+  if (affected.length > 0) {
+    const message = `zoo.cfg of ${nameList(affected.map(({ id }) => id))} ${affected[0]!.lost} too, or a recreated container loses the change`
+    findings.push(rollFinding('roll.config-not-persistent', 'warning', message))
+  }
+  const readable = checked.filter(({ exposed }) => exposed.length > 0)
+  if (readable.length > 0) {
+    const keys = [...new Set(readable.flatMap(({ exposed }) => exposed))]
+    const message = `zoo.cfg of ${nameList(readable.map(({ id }) => id))} is world-readable, and would contain ${keys.join(' and ')}`
+    findings.push(rollFinding('roll.secret-readable', 'warning', message, { evidence: { keys } }))
+  }
+  return { refused, findings }
 }
+
+const newSecrets = (draft: MemberDraft): readonly string[] =>
+  changedKeys(draft).filter((key) => isSecretName(key) && keysOf(draft.after).get(key))
 
 async function replaceRefusal(
   draft: MemberDraft,

@@ -86,7 +86,10 @@ export function tlsKind(options: TlsOptions, onDiffs: (diffs: readonly PhaseDiff
     const phases = await phasesOf(stages, from, files, options, env)
     const diff = (draft: MemberDraft): ConfigDiff => diffOf(draft, releaseFor(memberOf(draft, env), env))
     onDiffs(phases.flatMap(({ drafts }, i) => drafts.map((draft) => ({ phase: i + 1, ...diff(draft) }))))
-    const replaceable = await checkReplaceable(lastDrafts(phases), env)
+    const replaceable = await checkReplaceable(
+      lastDrafts(phases).map((draft) => ({ ...draft, before: files.get(draft.id)! })),
+      env,
+    )
     const stores = options.off || phases.length === 0 ? null : await judgeStores(lastDrafts(phases), env)
     const linted: Judgement[] = []
     for (const { drafts } of phases) linted.push(await lintDrafts(drafts, env))

@@ -1,7 +1,7 @@
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterAll, afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { configBuilder, configKind } from '../../../src/operations/roll/config.ts'
 import { prepareRoll } from '../../../src/operations/roll/prepare.ts'
 import { restartKind } from '../../../src/operations/roll/restart.ts'
@@ -141,6 +141,31 @@ test('a change of the client port in use is refused, because the roll would lose
     configKind(configBuilder({ path: undefined, set: ['clientPort=2182'] }), () => {}),
   )
   expect(refused?.why).toContain('cannot follow server 1 to another client port')
+})
+
+test.each([
+  ['ssl.keyStore.password=hunter2', '644', '755', true],
+  ['ssl.keyStore.password=hunter2', '640', '755', false],
+  ['ssl.keyStore.password=hunter2', '644', '750', false],
+  ['snapCount=50000', '644', '755', false],
+])('%s in a file of mode %s and a directory of mode %s warns: %s', async (setting, mode, directoryMode, warns) => {
+  // All users can enter /tmp, which may not be true of the temporary directory of the tests.
+  const directory = mkdtempSync('/tmp/zkops-modes-')
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  chmodSync(directory, directoryMode)
+  await using members = await FakeEnsemble.start(`restart: 'true'\nconfig: ${directory}/{id}.cfg`)
+  const servers = [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888\n`).join('')
+  for (const [i, port] of members.ports.entries()) {
+    const file = join(directory, `${i + 1}.cfg`)
+    writeFileSync(file, `dataDir=${folder}\nclientPort=${port}\ninitLimit=10\nsyncLimit=5\n${servers}`)
+    chmodSync(file, mode)
+  }
+  const { findings } = await planOf(
+    members,
+    configKind(configBuilder({ path: undefined, set: [setting] }), () => {}),
+  )
+  expect(findings?.some(({ code }) => code === 'roll.secret-readable')).toBe(warns)
+  expect(JSON.stringify(findings)).not.toContain('hunter2')
 })
 
 test.each([
