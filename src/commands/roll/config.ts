@@ -41,7 +41,8 @@ export default class RollConfig extends OnlineChangeCommand {
     const onDiffs = (diffs: readonly ConfigDiff[]): void => {
       files = diffs
     }
-    const kind = configKind(wanted, onDiffs, { isPreview: flags['dry-run'] })
+    const removesClientPort = flags.set?.includes('clientPort=')
+    const kind = configKind(wanted, onDiffs, { isPreview: flags['dry-run'], removesClientPort })
     const change = await prepareRoll(rollOptions(flags), this.context, kind)
     return this.applyPrepared({ change, files }, flags)
   }

@@ -31,8 +31,8 @@ export interface PortSources {
   readonly isContainer?: boolean | undefined
 }
 
-const KEYS = { plain: 'clientPort', tls: 'secureClientPort' } as const
-const KINDS: readonly ClientPortKind[] = ['plain', 'tls']
+export const PORT_KEYS = { plain: 'clientPort', tls: 'secureClientPort' } as const
+export const PORT_KINDS: readonly ClientPortKind[] = ['plain', 'tls']
 
 export function configuredPorts(sources: PortSources): readonly ClientPort[] {
   const { member, inventory, isContainer = false } = sources
@@ -43,8 +43,8 @@ export function configuredPorts(sources: PortSources): readonly ClientPort[] {
   const queried: ClientPortKind = clientPort === null ? 'tls' : 'plain'
   const queriedPort = clientPort ?? securePort
   const isGuess = guessed === true && !hasAnswered(member)
-  const isMapped = !isGuess && own[queried] !== undefined && KINDS.every((kind) => own[kind]?.port !== queriedPort)
-  return KINDS.flatMap((kind): readonly ClientPort[] => {
+  const isMapped = !isGuess && own[queried] !== undefined && PORT_KINDS.every((kind) => own[kind]?.port !== queriedPort)
+  return PORT_KINDS.flatMap((kind): readonly ClientPort[] => {
     const at = (port: number, exposure: Exposure): readonly ClientPort[] => [{ kind, host, port, exposure }]
     const listener = own[kind]
     const listed = kind === 'plain' ? inventory?.client : inventory?.secure
@@ -56,7 +56,7 @@ export function configuredPorts(sources: PortSources): readonly ClientPort[] {
     if (given != null && !isDefault && !loopbackOnly) return at(given, isBehindContainer ? 'expected' : 'required')
     if (listener === undefined) {
       const presumed = given ?? (kind === queried ? queriedPort : null)
-      return presumed === null || member.answer?.settings.has(KEYS[kind]) ? [] : at(presumed, 'possible')
+      return presumed === null || member.answer?.settings.has(PORT_KEYS[kind]) ? [] : at(presumed, 'possible')
     }
     const binding = listener.host === undefined || listener.host === host ? 'wildcard' : hostKind(listener.host)
     if (isMapped || (binding === 'loopback' && hostKind(host) !== 'loopback' && !isRelayed))
@@ -83,9 +83,9 @@ function listenerOf(kind: ClientPortKind, sources: PortSources): Listener | unde
   const { member, membership, fileSetting, isFileUncertain = false } = sources
   const entry = membership?.servers.get(BigInt(idOf(member) ?? -1))
   const inEntry = kind === 'plain' ? entry?.client : entry?.secureClient
-  const running = member.answer?.settings.get(KEYS[kind]) ?? inEntry?.port.toString()
-  const port = portFrom(running ?? fileSetting?.(KEYS[kind]))
+  const running = member.answer?.settings.get(PORT_KEYS[kind]) ?? inEntry?.port.toString()
+  const port = portFrom(running ?? fileSetting?.(PORT_KEYS[kind]))
   if (port === null) return undefined
-  const host = fileSetting?.(`${KEYS[kind]}Address`) ?? inEntry?.host
+  const host = fileSetting?.(`${PORT_KEYS[kind]}Address`) ?? inEntry?.host
   return { port, host, isUncertain: running === undefined && isFileUncertain }
 }

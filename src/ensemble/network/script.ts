@@ -129,9 +129,9 @@ export function readListeners(sections: Sections): readonly string[] | null {
 }
 
 /** Lists the connections from or to these ports, except those that the peer has closed first, as a probe does. */
-export function socketScript(ports: readonly number[]): string {
+export function socketScript(ports: readonly number[], { onlyEstablished = false } = {}): string {
   return `grep -h ${ports.map((port) => `-e ":${hexOf(port)} "`).join(' ')} /proc/net/tcp /proc/net/tcp6 2>/dev/null |
-while read a b c state d; do case $state in 0[1-6]) section socket "$b" "$c";; esac; done`
+while read a b c state d; do case $state in ${onlyEstablished ? '01' : '0[1-6]'}) section socket "$b" "$c";; esac; done`
 }
 
 export function readSockets(sections: Sections): readonly Socket[] {

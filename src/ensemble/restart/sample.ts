@@ -5,7 +5,7 @@ import type { Session } from '../../net/client/session.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { ignoreCodes } from '../../support/errors.ts'
-import type { ClientPortKind } from '../client-ports/configured.ts'
+import { type ClientPortKind, PORT_KEYS } from '../client-ports/configured.ts'
 import type { NextStart } from '../preflight/next-start.ts'
 import type { DataSample, ParentStat } from './compare.ts'
 
@@ -50,7 +50,7 @@ export async function readParents(session: Session, paths?: readonly string[]): 
 
 /** Whether the next start keeps a client port. `current` is the configuration on disk before the change. */
 export function keepsPort(kind: ClientPortKind, id: number, current: Member, next: NextStart): boolean {
-  const key = kind === 'plain' ? 'clientPort' : 'secureClientPort'
+  const key = PORT_KEYS[kind]
   const entry = next.list?.servers.get(BigInt(id))
   if ((kind === 'plain' ? entry?.client : entry?.secureClient) != null) return true
   const isChanged = [key, `${key}Address`].some(

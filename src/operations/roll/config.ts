@@ -38,7 +38,7 @@ import { configOf, readConfig, readMemberFile } from './member-config.ts'
 import { releaseFor } from './preflight.ts'
 import { digestLoginFindings, saslSwitchRefusal } from './quorum-sasl.ts'
 import { judgeReplacement } from './replaceable.ts'
-import type { KindData, RollEnv, RollKindOf } from './work.ts'
+import type { KindData, RollEnv, RollKind, RollKindOf } from './work.ts'
 
 export interface ConfigOptions {
   /** One zoo.cfg for all members, or a directory with one per member. */
@@ -47,7 +47,7 @@ export interface ConfigOptions {
   readonly set: readonly string[]
 }
 
-interface ConfigKindOptions {
+interface ConfigKindOptions extends Pick<RollKind, 'removesClientPort'> {
   /** Only the plan is wanted, so a file that the platform regenerates is a warning instead of a refusal. */
   readonly isPreview?: boolean
   /** Allows new `server.N` entries, which turn a standalone server into an ensemble of one. */
@@ -139,6 +139,7 @@ export function configKind(
       phases: [draftPhase(changed, savedDirectory, env)],
       base: { files: changed.map(({ id, file }) => ({ id, file })) },
       data: { folder: savedDirectory },
+      removesClientPort: options.removesClientPort,
       refused: forbidden ?? linted.refused ?? replaceable!.refused,
       undo: `zkops roll config ${quoted(`${savedDirectory}/old`)}${env.flags}${acceptFlags([...accepted])}`,
       findings: [

@@ -37,6 +37,7 @@ import type { TaskContext } from '../../support/progress.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
 import { applyRoll } from './apply.ts'
 import { checkedPlan, checkRoll, refusedRoll, rootCause } from './check.ts'
+import { judgeClientPorts } from './client-ports.ts'
 import { defaultWaitMs, envOf } from './env.ts'
 import { rollFinding } from './findings.ts'
 import { pendingSettings } from './pending-settings.ts'
@@ -161,6 +162,9 @@ async function changeOf(
   const checked = unusable === null ? await checkRoll(steps, evidence, roll) : refusedRoll(unusable)
   const { refused, outage } = checked
   if (refused !== null) return refusedChange(plan, await rootCause(refused, roll), findings)
+  const ports = await judgeClientPorts(ids, surveys, roll)
+  if (ports.refused !== null) return refusedChange(plan, ports.refused, findings)
+  findings.push(...ports.findings)
   if (steps.length > 0) findings.push(...executors.findings, ...checked.findings, ...deployed)
   const work: RollWork = { ...roll, plan, steps, done: new Set(), resumed: null, outage }
   return { plan: checkedPlan(plan, checked), refused: null, findings, apply: () => applyRoll(work) }

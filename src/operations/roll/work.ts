@@ -61,6 +61,8 @@ export interface RollKind<K extends KindName = KindName> {
   readonly repairs?: readonly number[]
   /** The release that the members will start with, if the roll changes it. */
   readonly release?: Release
+  /** The user has asked to remove the setting clientPort. */
+  readonly removesClientPort?: boolean | undefined
   readonly base?: PlanBase
   /** Stored in the journal for a resume. */
   readonly data?: KindData[K]

@@ -1,0 +1,71 @@
+/* Decides which client ports a restart closes, and whether zkops can still reach the member afterwards. Pure. */
+
+import { settingOf } from '../../config/member.ts'
+import type { ObservedMember } from '../../net/observe/model.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
+import type { NextStart } from '../preflight/next-start.ts'
+import { type ClientPortKind, PORT_KEYS, PORT_KINDS } from './configured.ts'
+
+type Files = Pick<NextStart, 'config' | 'list'>
+
+export interface PortChange extends Pick<ObservedMember, 'address' | 'answer'> {
+  readonly id: number
+  /** The files on disk, which may already differ from those that the server started with. */
+  readonly current: Files
+  readonly next: Files
+}
+
+interface ClosedPort {
+  readonly kind: ClientPortKind
+  readonly port: number
+  /** zkops queries the member on this port. */
+  readonly isQueried: boolean
+}
+
+function entryPort(kind: ClientPortKind, id: number, { list }: Files): number | undefined {
+  const entry = list?.servers.get(BigInt(id))
+  return (kind === 'plain' ? entry?.client : entry?.secureClient)?.port
+}
+
+/** Either the member's entry or the setting opens a port. A setting of 0 opens none. */
+const portIn = (kind: ClientPortKind, id: number, files: Files): number | undefined =>
+  entryPort(kind, id, files) ?? (Number(settingOf(files.config, PORT_KEYS[kind])?.value) || undefined)
+
+/** Omits a port unless it is known to be open now and closed after the restart. */
+export function closedPorts({ id, address, answer, current, next }: PortChange): readonly ClosedPort[] {
+  if (answer === null || next.list === undefined) return []
+  const queried = address.clientPort === null ? 'tls' : 'plain'
+  // Files without any client port may be completed by a start script.
+  const isComplete = PORT_KINDS.some((kind) => portIn(kind, id, current) !== undefined)
+  return PORT_KINDS.flatMap((kind) => {
+    const answering = kind === 'plain' && answer.via !== 'admin' ? address.clientPort : null
+    const port = Number(answer.settings.get(PORT_KEYS[kind]) ?? portIn(kind, id, current) ?? answering)
+    const isClosed = isComplete && port > 0 && portIn(kind, id, next) === undefined
+    // With client.portUnification, zkops may use TLS on the plaintext port.
+    const isQueried = kind === queried || (queried === 'tls' && port === address.securePort)
+    return isClosed ? [{ kind, port, isQueried }] : []
+  })
+}
+
+/** Whether the entry of a member with a TLS port opens the plaintext port, whatever `clientPort` says. */
+export const entryOpensPlainPort = ({ id, next }: PortChange): boolean =>
+  entryPort('plain', id, next) !== undefined && portIn('tls', id, next) !== undefined
+
+/** Refuses to close the port that zkops uses. The AdminServer replaces it while another member can hold the lock. */
+export function closingRefusal(changes: readonly PortChange[], memberCount: number): Refusal | null {
+  const lost = changes.flatMap((change) =>
+    closedPorts(change).flatMap((closed) => (closed.isQueried ? [{ ...change, ...closed }] : [])),
+  )
+  const first = lost.find(({ answer }) => answer?.via !== 'admin' || lost.length === memberCount)
+  if (first === undefined) return null
+  const { id, kind, port, next } = first
+  const other = portIn(kind === 'plain' ? 'tls' : 'plain', id, next)
+  const remedy =
+    other === undefined
+      ? 'The server would have no client port left. Open another one first'
+      : kind === 'plain'
+        ? `Once its TLS port is open, set tls and "ports: {secure: ${other}}" in zkops.yaml, or connect to that port with --tls-ca, --tls-cert and --tls-key`
+        : `Once port ${other} is open, connect to it without the TLS settings`
+  const why = `the restart would close port ${port} of server ${id}, on which zkops reaches it. ${remedy}. See: zkops help secure-an-ensemble`
+  return refusal('config', why, { server: id, file: next.config.file })
+}

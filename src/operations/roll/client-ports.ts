@@ -1,0 +1,64 @@
+/* Reports the client ports that a roll closes, whether it installs the files itself or finds them deployed. */
+
+import { actionMember, type RollMember } from '../../change/restart/view.ts'
+import {
+  closedPorts,
+  closingRefusal,
+  entryOpensPlainPort,
+  type PortChange,
+} from '../../ensemble/client-ports/closing.ts'
+import { connectedAddresses } from '../../ensemble/client-ports/connected.ts'
+import { nameList } from '../../ensemble/network/model.ts'
+import { nextStartFor } from '../../ensemble/preflight/judge.ts'
+import type { Judgement } from '../../ensemble/verify-executors.ts'
+import type { Finding } from '../../support/finding.ts'
+import { plural } from '../../support/plural.ts'
+import { rollFinding } from './findings.ts'
+import type { Roll, Surveys } from './preflight.ts'
+
+const SHOWN_ADDRESSES = 5
+
+/** `ids` are the members that the roll restarts. */
+export async function judgeClientPorts(ids: readonly number[], surveys: Surveys, roll: Roll): Promise<Judgement> {
+  const { kind, members, accept, observer } = roll
+  const all = members.flatMap((member) => {
+    const evidence = { id: member.id, survey: surveys.get(member.id) }
+    const newConfig = kind.phases.at(-1)?.newConfig?.(member)
+    const [current, next] = [nextStartFor(evidence), nextStartFor({ ...evidence, newConfig })]
+    return typeof current === 'string' || typeof next === 'string' ? [] : [{ ...member, current, next }]
+  })
+  const changes = all.filter(({ id }) => ids.includes(id))
+  const refused = accept.includes('client-port') ? null : closingRefusal(changes, observer.first.members.length)
+  const closing = refused === null ? await closingFindings(changes, roll) : []
+  return { refused, findings: [...closing, ...(kind.removesClientPort ? staysOpenFindings(all) : [])] }
+}
+
+async function closingFindings(changes: readonly (RollMember & PortChange)[], roll: Roll): Promise<readonly Finding[]> {
+  const closed = changes.flatMap((member) => closedPorts(member).map(({ port }) => ({ member, port })))
+  if (closed.length === 0) return []
+  const lists = await Promise.all(
+    closed.map(({ member, port }) => {
+      const { exec, values } = roll.actions.executor(actionMember(member), 'restart')
+      return connectedAddresses({ ...values, exec }, port, roll.signal)
+    }),
+  )
+  const connections = lists.flatMap((list) => list ?? [])
+  const addresses = [...new Set(connections)].sort()
+  const shown = addresses.slice(0, SHOWN_ADDRESSES).join(', ') + (addresses.length > SHOWN_ADDRESSES ? ' and more' : '')
+  const [severity, usage] =
+    connections.length > 0
+      ? (['warning', `still has ${plural(connections.length, 'connection')} from ${shown}`] as const)
+      : lists.includes(undefined)
+        ? (['warning', 'may still have clients: its connections could not be listed'] as const)
+        : (['info', 'has no connection now'] as const)
+  const ports = [...new Set(closed.map(({ port }) => port))]
+  const message = `the roll closes client port ${ports.join(', ')}, which ${usage}`
+  return [rollFinding('roll.port-closes', severity, message, { evidence: { ports, addresses } })]
+}
+
+function staysOpenFindings(changes: readonly PortChange[]): readonly Finding[] {
+  const ids = changes.filter(entryOpensPlainPort).map(({ id }) => String(id))
+  if (ids.length === 0) return []
+  const message = `the plaintext port of ${nameList(ids)} stays open without clientPort, because the server.N entries name it`
+  return [rollFinding('roll.port-stays-open', 'warning', message)]
+}
