@@ -32,14 +32,16 @@ const KEY = '-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes'
 const inDays = (days: number): string =>
   new Date(Date.now() + days * 86_400_000).toISOString().replace(/[-:T]|\.\d+/g, '')
 
-export function createOpensslCa(): OpensslCa {
+export function createOpensslCa(commonName = 'ca'): OpensslCa {
   const cwd = mkdtempSync(join(tmpdir(), 'zkops-authority-'))
   const openssl = (args: string): unknown => execFileSync('openssl', args.split(' '), { cwd, stdio: 'pipe' })
   const read = (name: string): string => readFileSync(join(cwd, name), 'utf8')
   writeFileSync(join(cwd, 'config'), CONFIG)
   writeFileSync(join(cwd, 'index'), '')
   for (const name of ['ca', 'foreign']) {
-    openssl(`req -x509 ${KEY} -days 800 -subj /CN=${name} -keyout ${name}.key -out ${name}.pem`)
+    openssl(
+      `req -x509 ${KEY} -days 800 -subj /CN=${name === 'ca' ? commonName : name} -keyout ${name}.key -out ${name}.pem`,
+    )
   }
   return {
     trustStore: read('ca.pem'),

@@ -21,6 +21,8 @@ export interface Witness {
   readonly host: Host
   /** Also writes through this server from now on. */
   writeThrough(id: number): void
+  /** Sets system properties of the client, and replaces the sessions of the writers. */
+  reconnectWith(properties: Readonly<Record<string, string>>): void
   /** Adds a steady stream of updates through this server. */
   loadThrough(id: number): void
   /** Keeps this many idle sessions open on any of these servers. */
@@ -50,6 +52,8 @@ interface WitnessOptions {
   readonly authority?: OpensslCa
   /** The port for writing and reading (default: the plaintext port). */
   readonly port?: number
+  /** The parent of the znodes that it creates. */
+  readonly root?: string
 }
 
 const CLIENT = '3.9.7'
@@ -58,7 +62,7 @@ const CLIENT = '3.9.7'
 export async function startWitness(
   network: Network,
   ids: readonly number[],
-  { authority, port = PLAIN_PORT }: WitnessOptions = {},
+  { authority, port = PLAIN_PORT, root = '/witness' }: WitnessOptions = {},
 ): Promise<Witness> {
   const jars = join(await installRelease(CLIENT, { progress: noProgress }), 'lib/*')
   const mounts = {
@@ -68,7 +72,7 @@ export async function startWitness(
   const host = await network.start('witness', { mounts })
   if (authority !== undefined) await installClientStores(host, authority)
   const stores = Object.entries(CLIENT_STORES).map(([key, value]) => `-Dzookeeper.${key}=${value}`)
-  const properties = [`-Dwitness.port=${port}`, ...stores].join(' ')
+  const properties = [`-Dwitness.port=${port}`, `-Dwitness.root=${root}`, ...stores].join(' ')
   const commands = new PassThrough()
   const classPath = `/opt/witness:/opt/logging:${RELEASES_DIR}/${CLIENT}/lib/*`
   const flags = '-Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -XX:-UsePerfData'
@@ -99,6 +103,7 @@ export async function startWitness(
       if (!writing.has(id)) commands.write(`write zk${id}\n`)
       writing.add(id)
     },
+    reconnectWith: (changed) => void commands.write(`set ${Object.entries(changed).flat().join(' ')}\n`),
     loadThrough: (id) => void commands.write(`load zk${id}\n`),
     holdSessions: (servers, count) => void commands.write(`idle ${servers.map((id) => `zk${id}:2181`)} ${count}\n`),
     async burst(id, count) {

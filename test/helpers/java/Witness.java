@@ -18,13 +18,16 @@ import org.apache.zookeeper.client.ZKClientConfig;
  *   burst HOST N sends N updates at once, and prints "burst" when all have been answered
  *   read HOST N  prints "read N NAMES CONFIG": the znodes that the server has after a sync, and its membership
  *   try HOST N PORT  writes once in a new session on that port, and prints "try N true" or "try N false"
+ *   set NAME VALUE ...  sets system properties, and makes the writers reconnect
  *
- * The other commands use the port in the system property witness.port. Port 2281 uses TLS.
+ * The other commands use the port in the system property witness.port. Port 2281 uses TLS. With a JAAS file, the client
+ * logs in and restricts its new znodes to itself.
  */
 public class Witness {
-    static final String ROOT = "/witness";
+    static final String ROOT = System.getProperty("witness.root", "/witness");
     static final int PAUSE_MS = 600;
     static final int SECURE_PORT = 2281;
+    static volatile int settingsVersion;
 
     public static void main(String[] args) throws Exception {
         BufferedReader commands = new BufferedReader(new InputStreamReader(System.in));
@@ -33,6 +36,7 @@ public class Witness {
             String[] words = line.split(" ");
             new Thread(() -> {
                 if (words[0].equals("write")) write(words[1]);
+                else if (words[0].equals("set")) set(words);
                 else if (words[0].equals("load")) load(words[1]);
                 else if (words[0].equals("idle")) idle(words[1], Integer.parseInt(words[2]));
                 else if (words[0].equals("burst")) burst(words[1], Integer.parseInt(words[2]));
@@ -42,6 +46,15 @@ public class Witness {
         }
     }
 
+    static void set(String[] words) {
+        for (int i = 1; i < words.length; i += 2) System.setProperty(words[i], words[i + 1]);
+        settingsVersion++;
+    }
+
+    static boolean logsIn() {
+        return System.getProperty("java.security.auth.login.config") != null;
+    }
+
     static ZooKeeper connect(String host) throws Exception {
         return connect(host, Integer.getInteger("witness.port"));
     }
@@ -49,7 +62,7 @@ public class Witness {
     static ZooKeeper connect(String host, int port) throws Exception {
         CountDownLatch connected = new CountDownLatch(1);
         ZKClientConfig config = new ZKClientConfig();
-        config.setProperty(ZKClientConfig.ENABLE_CLIENT_SASL_KEY, "false");
+        config.setProperty(ZKClientConfig.ENABLE_CLIENT_SASL_KEY, String.valueOf(logsIn()));
         if (port == SECURE_PORT) {
             config.setProperty(ZKClientConfig.SECURE_CLIENT, "true");
             config.setProperty(ZKClientConfig.ZOOKEEPER_CLIENT_CNXN_SOCKET, "org.apache.zookeeper.ClientCnxnSocketNetty");
@@ -73,12 +86,13 @@ public class Witness {
 
     static void write(String host) {
         for (int count = 0; ; ) {
+            int version = settingsVersion;
             try (ZooKeeper zk = connect(host)) {
                 if (zk.exists(ROOT, false) == null) zk.create(ROOT, null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
-                for (;; Thread.sleep(PAUSE_MS)) {
+                for (; version == settingsVersion; Thread.sleep(PAUSE_MS)) {
                     String name = host + "-" + count++;
                     long sent = System.currentTimeMillis();
-                    zk.create(ROOT + "/" + name, null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+                    zk.create(ROOT + "/" + name, null, logsIn() ? Ids.CREATOR_ALL_ACL : Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
                     System.out.println("ack " + name + " " + sent + " " + System.currentTimeMillis());
                 }
             } catch (Exception e) {
