@@ -82,7 +82,11 @@ test('snapshot diff compares two snapshots that do not fit in memory', { tags: [
 })
 
 test('snapshot du needs no more memory for a root with very many children', async () => {
-  expect(await peakMemoryMiB('snapshot', 'du', file)).toBeLessThan(80)
+  // Node's own memory differs between its releases, so the peak is compared with that for an empty tree.
+  const empty = join(folder, 'empty')
+  writeFileSync(empty, snapshot(BASE))
+  const base = await peakMemoryMiB('snapshot', 'du', empty)
+  expect((await peakMemoryMiB('snapshot', 'du', file)) - base).toBeLessThan(25)
 })
 
 test.each([['verify'], ['salvage']])(
