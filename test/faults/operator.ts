@@ -254,6 +254,7 @@ class OperatorRun {
     const fault = (await allServe(testbed, REJOIN_MS)) ? await wrongTree(testbed, excused) : 'not all members serve'
     if (fault !== undefined) return ['false OK', `after a restart, ${fault}`]
     const present = alarms(findings).filter(({ past, recovered }) => !past && !recovered)
+    for (const finding of present) this.log(JSON.stringify(finding))
     return present.length === 0 ? ['recovered', ''] : ['alarm stays', present.map(({ code }) => code).join(', ')]
   }
 }
