@@ -4,14 +4,15 @@
  * providers.
  */
 
-import { createHash } from 'node:crypto'
 import { BlockList, isIP } from 'node:net'
+import { superDigest } from '../../config/super-digest.ts'
 import { isTransient } from '../../net/client/errors.ts'
 import type { Identity, MultiOp, Session } from '../../net/client/types.ts'
 import { KEEPER_ROOT } from '../../net/observe/keeper.ts'
 import { ignoreCodes, isKind } from '../../support/errors.ts'
 import { childPath } from '../../support/znode-path.ts'
-import { PERM } from './acl.ts'
+import { type AclPattern, identityText, PERM } from './acl.ts'
+import { aclDifference } from './acl-edit.ts'
 import type { Connection } from './connection.ts'
 import { srvrReportsKeeper } from './keeper.ts'
 import type { Acl, Content, FoundZnode } from './model.ts'
@@ -21,12 +22,14 @@ type Action = 'read' | 'write' | 'create' | 'delete' | 'admin'
 export interface Access {
   /** Whether the server reported the caller's identities, which it does from 3.7 on. */
   readonly identified: boolean
+  /** The known identities of the caller, without password hashes. */
+  readonly names: readonly string[]
   /** An entry that grants the caller all permissions. Without a login, it has to be world:anyone. */
   readonly ownEntry: Acl
   /** Whether the ACL is known to grant all of `perms`. */
   grants(acl: readonly Acl[], perms: number): boolean
   /** Replaces `auth` entries with the caller's known identities, for comparison with a stored ACL. */
-  expand(acl: readonly Acl[]): readonly Acl[]
+  expand<Entry extends AclPattern>(acl: readonly Entry[]): readonly Entry[]
   /** Whether the server allows the action on `path`. `acl` is that of the parent for `create` and `delete`. */
   allows(action: Action, path: string, acl: readonly Acl[]): Promise<boolean>
   /** Whether the caller may create and delete children of `path`, which has the ACL `acl`. */
@@ -40,14 +43,17 @@ export interface Access {
 /** A znode reaches this version only after four billion writes. */
 const WRONG_VERSION = -2
 
-export async function accessOf(connection: Connection): Promise<Access> {
+export async function accessOf(connection: Connection, digestAlgorithm?: string): Promise<Access> {
   const { login, real } = connection
   const knownKeeper = connection.systemPath === KEEPER_ROOT
   const reported = knownKeeper
     ? undefined
     : await connection.read((session) => session.whoAmI()).catch(ignoreCodes('server.unimplemented'))
   let keeper: boolean | undefined = knownKeeper || (reported === undefined ? undefined : false)
-  const identities = [...(reported ?? []).filter(({ scheme }) => scheme !== 'digest'), ...digestIdentity(login.auth)]
+  const identities = [
+    ...(reported ?? []).filter(({ scheme }) => scheme !== 'digest'),
+    ...digestIdentity(login.auth, digestAlgorithm),
+  ]
   const superuser = identities.some(({ scheme }) => scheme === 'super')
   const logins = identities.filter(({ scheme }) => scheme !== 'ip' && scheme !== 'super')
   const authenticated = logins.length > 0 || login.auth != null || login.sasl != null
@@ -83,12 +89,13 @@ export async function accessOf(connection: Connection): Promise<Access> {
 
   return {
     identified: reported !== undefined,
+    names: identities.map(({ scheme, user }) => identityText({ scheme, id: user })),
     ownEntry: { perms: PERM.all, ...(authenticated ? { scheme: 'auth', id: '' } : { scheme: 'world', id: 'anyone' }) },
     grants,
     expand: (acl) =>
       acl.flatMap((entry) =>
         entry.scheme === 'auth' && logins.length > 0
-          ? logins.map(({ scheme, user }) => ({ perms: entry.perms, scheme, id: user }))
+          ? logins.map(({ scheme, user }) => ({ ...entry, scheme, id: user }))
           : entry,
       ),
     allows: async (action, path, acl) =>
@@ -121,16 +128,21 @@ export async function accessOf(connection: Connection): Promise<Access> {
   }
 }
 
+/** Whether an identity loses READ or ADMIN permission, and the caller is not known to keep it. */
+export function locksOut(access: Pick<Access, 'grants'>, before: readonly Acl[], after: readonly Acl[]): boolean {
+  return aclDifference(before, after).some(({ perms }) => !access.grants(after, perms & (PERM.read | PERM.admin)))
+}
+
 function codeOf(error: unknown): string {
   if (isTransient(error) || !isKind(error as unknown, 'server')) throw error
   return (error as { code: string }).code
 }
 
-/** The id as a server with the default digest algorithm computes it. */
-function digestIdentity(auth: Connection['login']['auth']): readonly Identity[] {
+/** Servers report a digest login without its hash. */
+function digestIdentity(auth: Connection['login']['auth'], algorithm: string | undefined): readonly Identity[] {
   if (auth?.scheme !== 'digest') return []
-  const hash = createHash('sha1').update(auth.credentials).digest('base64')
-  return [{ scheme: 'digest', user: `${auth.credentials.split(':', 1)[0]}:${hash}` }]
+  const [user, ...password] = auth.credentials.split(':')
+  return [{ scheme: 'digest', user: superDigest(user!, password.join(':'), algorithm) }]
 }
 
 function inSubnet(address: string, subnet: string): boolean {

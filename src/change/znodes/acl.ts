@@ -20,30 +20,56 @@ export function permsOf(letters: string): number | undefined {
   return perms
 }
 
-/** Parses zkCli's syntax `scheme:id:perms,…`. An id may contain colons and commas. Throws `usage`. */
-export function parseAcl(text: string): readonly Acl[] {
-  const entries = text.trim().split(/(?<=:[a-z]*)\s*[,\n]\s*(?=[\w-]+:)/i)
+/** An identity, with or without permissions. The id of a digest may be a user alone, which stands for any hash. */
+export type AclPattern = Omit<Acl, 'perms'> & { readonly perms?: number | undefined }
+
+const ENTRY_FORM = 'expected scheme:id:perms, such as world:anyone:r, with perms from c, d, r, w and a'
+const DIGEST_FORM = 'expected digest:USER:HASH:PERMS, where HASH is the Base64 digest of USER:PASSWORD'
+const DIGEST_HINT =
+  'With "znode setacl", leave out the hash and pass --digest-password-file. For your own --auth-user, write auth::cdrwa. To compute a hash, run: printf %s USER:PASSWORD | openssl sha1 -binary | base64'
+
+/** The entry is not repeated in the message, because it may hold a password. */
+const invalidEntry = (index: number, cause: string, hint?: string): ZkopsError =>
+  new ZkopsError('usage', `invalid ACL entry ${index + 1}: ${cause}`, { hint })
+
+export const isHashless = ({ scheme, id }: AclPattern): boolean => scheme === 'digest' && !id.includes(':')
+
+/** Parses `scheme:id[:perms],…`. An id may contain colons and commas. Throws `usage`. */
+export function parsePatterns(text: string): readonly AclPattern[] {
+  const entries = text.trim().split(/(?<=:[a-z]*)\s*[,\n]\s*(?=[\w-]+:)|,(?=(?:world|auth|digest|sasl|ip|x509):)/i)
   return entries.map((entry, index) => {
-    // The entry is not repeated in the message, because it may hold a password.
-    const invalid = (cause: string, hint?: string) =>
-      new ZkopsError('usage', `invalid ACL entry ${index + 1}: ${cause}`, { hint })
-    const [, scheme, id = '', letters] = /^([\w-]+):(?:(.*):)?([^:]*)$/s.exec(entry) ?? []
-    const perms = letters === undefined ? undefined : permsOf(letters)
-    if (scheme === undefined || perms === undefined || (id === '' && scheme !== 'auth')) {
-      throw invalid('expected scheme:id:perms, such as world:anyone:r, with perms from c, d, r, w and a')
-    }
-    if (scheme === 'world' && id !== 'anyone') throw invalid('the only id of the scheme world is "anyone"')
-    if (scheme === 'digest' && !/^[^:]+:[A-Za-z0-9+/]{22,}={0,2}$/.test(id)) {
-      throw invalid(
-        'expected digest:USER:HASH:PERMS, where HASH is the Base64 digest of USER:PASSWORD',
-        'To grant access to the user who runs the command, pass --auth-user and the entry auth::cdrwa.',
-      )
-    }
-    return { perms, scheme, id: scheme === 'auth' ? '' : id }
+    const [, scheme, id = '', letters] =
+      /^(auth):()([cdrwa]+)$/i.exec(entry) ?? /^([\w-]+):(.*?)(?::([cdrwa]*))?$/is.exec(entry) ?? []
+    if (scheme === undefined || (id === '' && scheme !== 'auth')) throw invalidEntry(index, ENTRY_FORM)
+    if (['world', 'sasl', 'auth'].includes(scheme) && letters === undefined && id.includes(':'))
+      throw invalidEntry(index, ENTRY_FORM)
+    if (scheme === 'world' && id !== 'anyone') throw invalidEntry(index, 'the only id of the scheme world is "anyone"')
+    if (scheme === 'digest' && !/^[^:]+(:[A-Za-z0-9+/]{22,}={0,2})?$/.test(id))
+      throw invalidEntry(index, DIGEST_FORM, DIGEST_HINT)
+    return { perms: letters === undefined ? undefined : permsOf(letters), scheme, id: scheme === 'auth' ? '' : id }
   })
 }
 
-const digestUser = (id: string): string => id.slice(0, id.indexOf(':'))
+/** Completes a digest that lacks its hash. `digest` is `USER:HASH`. Throws `usage`. */
+export function withHash<Entry extends AclPattern>(entry: Entry, digest: string | undefined): Entry {
+  if (!isHashless(entry)) return entry
+  if (digest === undefined) throw new ZkopsError('usage', `invalid ACL entry: ${DIGEST_FORM}`, { hint: DIGEST_HINT })
+  return { ...entry, id: digest }
+}
+
+/** Parses zkCli's syntax `scheme:id:perms,…`. Throws `usage`. */
+export function parseAcl(text: string, digest?: string): readonly Acl[] {
+  return parsePatterns(text).map(({ perms, ...identity }, index) => {
+    if (perms === undefined) throw invalidEntry(index, ENTRY_FORM)
+    return withHash({ perms, ...identity }, digest)
+  })
+}
+
+const digestUser = (id: string): string => id.split(':', 1)[0]!
+
+/** `scheme:id`, without the hash of a digest. */
+export const identityText = ({ scheme, id }: AclPattern): string =>
+  `${scheme}:${scheme === 'digest' ? digestUser(id) : id}`
 
 /** Password hashes are left out, because plans are printed and stored in journals. */
 export function aclSummary(acl: readonly Acl[]): string {

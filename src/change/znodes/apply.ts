@@ -10,7 +10,8 @@ import { journalName } from '../ensemble/find.ts'
 import { progressOf, readJournal, SUFFIX } from '../ensemble/journal.ts'
 import { type ChangeStep, type Halt, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
 import { isStoredAs } from './acl.ts'
-import { CounterAdvancer, type CounterAdvancerOptions } from './advance.ts'
+import { CounterAdvancer } from './advance.ts'
+import { conflictReason } from './conditions.ts'
 import type { Connection } from './connection.ts'
 import { dataBytes, dataFromBase64, type Edit, type EditList, PHASES, type Phase, stepsOf } from './edits.ts'
 import { type LiveZnode, pathsOf, record, sameData, type Tally, tally, tallyCheck, tallyText } from './model.ts'
@@ -18,7 +19,7 @@ import { REPLY_BYTES, readStats, readValues, WINDOW } from './read.ts'
 import { changesDirectory, removeRecord, undoFileOf, type ZnodeChangeData, type ZnodeJournal } from './records.ts'
 import { openUndoFile } from './undo-file.ts'
 import { type VersionPlan, verifyVersions } from './versions.ts'
-import { createWriter } from './writer.ts'
+import { createWriter, type Writer, type WriterOptions } from './writer.ts'
 
 /** The server answers one batch while the previous one is compared. */
 const IN_FLIGHT = 2
@@ -32,10 +33,8 @@ const GROUPS = [
 
 /** `skipped`: the paths that were not written. */
 async function verifyEdits(
-  connection: Connection,
-  edits: EditList,
+  { connection, edits, progress, isHarmless }: ZnodeWork,
   skipped: ReadonlySet<string>,
-  progress: Progress,
 ): Promise<Check[]> {
   await connection.recover()
   const total = PHASES.reduce((sum, phase) => sum + edits.phases[phase].count, 0)
@@ -56,7 +55,11 @@ async function verifyEdits(
     }
     for (const phase of phases) {
       for await (const [batch, { values, stats }] of pipelined(batches(edits.read(phase), skipped), read, IN_FLIGHT)) {
-        for (const [i, edit] of batch.entries()) record(verdicts[verdictOf(edit, values[i], stats[i])], edit.path)
+        for (const [i, edit] of batch.entries()) {
+          const reason = edit.op === 'setacl' ? conflictReason(edit, stats[i]!) : undefined
+          if (reason !== undefined && isHarmless?.({ path: edit.path, reason })) continue
+          record(verdicts[verdictOf(edit, values[i], stats[i])], edit.path)
+        }
         progress.update((done += batch.length))
       }
     }
@@ -133,7 +136,7 @@ function* batches(edits: Iterable<Edit>, skipped: ReadonlySet<string>): Generato
   if (batch.length > 0) yield batch
 }
 
-export interface ZnodeWork extends CounterAdvancerOptions {
+export interface ZnodeWork extends Omit<WriterOptions, 'undo'> {
   readonly plan: Plan
   readonly data: ZnodeChangeData
   readonly edits: EditList
@@ -143,6 +146,8 @@ export interface ZnodeWork extends CounterAdvancerOptions {
   readonly progress: Progress
   /** Runs before a new change is recorded. */
   readonly begin?: (() => Promise<void>) | undefined
+  /** Plans the ACL writes that remain after the last step. It covers the conflicts of the first pass. */
+  readonly secondPass?: ((journalFile: string) => Promise<EditList>) | undefined
 }
 
 /** A larger change prints its id before it starts, in case it is killed. */
@@ -180,11 +185,13 @@ async function checkUnchanged(journal: ZnodeJournal): Promise<void> {
 }
 
 async function runSteps(work: ZnodeWork, { journal, steps }: Run): Promise<Applied> {
-  const { connection, plan, edits, resumed, conflicts, progress } = work
+  const { connection, plan, edits, resumed, conflicts, progress, secondPass } = work
   const undoCommand = `zkops znode undo ${changeId(journal.file)}${connection.target.flags}`
   const initialConflicts = conflicts.count
   const undo = await openUndoFile(undoFileOf(journal.file))
-  const writer = createWriter({ ...work, undo })
+  const writer = createWriter({ ...work, undo, conflicts: secondPass === undefined ? conflicts : tally() })
+  const lateWriter = createWriter({ ...work, undo })
+  let lateChecks: readonly Check[] = []
   const advancer = new CounterAdvancer(work)
   const { counters } = edits
   const sizes = [...PHASES.map((phase) => edits.phases[phase].count), 2 * counters.pairs]
@@ -204,6 +211,10 @@ async function runSteps(work: ZnodeWork, { journal, steps }: Run): Promise<Appli
     const run = async () => {
       progress.start(action, step === 'advance' ? counters.pairs : edits.phases[step].count, 'items')
       await write(step).finally(() => progress.finish())
+      if (secondPass !== undefined && index === plan.steps.length - 1) {
+        const late = await secondPass(journal.file)
+        lateChecks = await writeSecondPass({ ...work, edits: late }, lateWriter).finally(late.close)
+      }
       await undo.begin(Buffer.alloc(0))
       return { undoBytes: undo.bytes }
     }
@@ -214,7 +225,11 @@ async function runSteps(work: ZnodeWork, { journal, steps }: Run): Promise<Appli
   const first = conflicts.first[initialConflicts]
   const example = first === undefined ? '' : ` (${newConflicts > 1 ? 'first: ' : ''}${first.path}: ${first.reason})`
   const conflictText = `${plural(newConflicts, 'znode')} no longer matched the plan${example}`
-  if (resumed === undefined && writer.written + advancer.written === 0 && (halt !== null || newConflicts > 0)) {
+  if (
+    resumed === undefined &&
+    writer.written + lateWriter.written + advancer.written === 0 &&
+    (halt !== null || newConflicts > 0)
+  ) {
     await removeRecord(journal.file)
     const hint = 'No changes were made. Run the command again to plan from the current state.'
     throw halt?.error ?? new ZkopsError('refused.conflict', conflictText, { hint })
@@ -224,7 +239,8 @@ async function runSteps(work: ZnodeWork, { journal, steps }: Run): Promise<Appli
   let verified: Applied['verified']
   try {
     verified = [
-      ...(await verifyEdits(connection, edits, writer.skipped, progress)),
+      ...(await verifyEdits(work, writer.skipped)),
+      ...lateChecks,
       ...counterChecks,
       ...(await verifyVersions(connection, work.versions, writer.skipped)),
     ]
@@ -238,6 +254,14 @@ async function runSteps(work: ZnodeWork, { journal, steps }: Run): Promise<Appli
   }
   await journal.end('done', `${plural(writer.written, 'write')} in the last run`)
   return { ...applied, verified }
+}
+
+async function writeSecondPass(work: ZnodeWork, writer: Writer): Promise<Check[]> {
+  const { grant, restrict } = work.edits.phases
+  const late = { count: grant.count + restrict.count, first: pathsOf([...grant.first, ...restrict.first]) }
+  for (const phase of PHASES) await writer.write(work.edits.read(phase), () => {})
+  const detail = `clients created or changed ${tallyText(late)} in the meantime, which the second pass covered. ACLs are not inherited: run the same command again when all clients use the new ACL`
+  return [...(await verifyEdits(work, writer.skipped)), ...tallyCheck('warning')(late, true, detail)]
 }
 
 function stoppedBy({ error, step }: Pick<Halt, 'error' | 'step'>): Stopped {

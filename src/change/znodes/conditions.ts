@@ -10,6 +10,10 @@ import { readStats, readValues } from './read.ts'
 import { counterOf } from './sequence.ts'
 import { dataHash, type UndoEntry } from './undo-file.ts'
 
+export const CREATED = 'created by another client'
+export const DELETED = 'deleted by another client'
+export const RECREATED = 'deleted and created again by another client'
+
 /** All edits must have the same operation. */
 export function readStates(connection: Connection, edits: readonly Edit[]): Promise<LiveZnode[]> {
   return (edits[0]?.op === 'setacl' ? readStats : readValues)(connection, pathsOf(edits))
@@ -20,10 +24,10 @@ export function readStates(connection: Connection, edits: readonly Edit[]): Prom
  * compared here: a znode that was deleted and created again has the same version.
  */
 export function conflictReason(edit: Edit, { state, stat }: LiveZnode): string | undefined {
-  if (edit.op === 'create') return state === 'missing' ? undefined : 'created by another client'
-  if (stat === undefined) return state === 'missing' ? 'deleted by another client' : 'permission denied'
+  if (edit.op === 'create') return state === 'missing' ? undefined : CREATED
+  if (stat === undefined) return state === 'missing' ? DELETED : 'permission denied'
   const { czxid, version, aversion } = edit.seen
-  if (czxid !== null && hex64(stat.czxid) !== czxid) return 'deleted and created again by another client'
+  if (czxid !== null && hex64(stat.czxid) !== czxid) return RECREATED
   if (edit.op !== 'setacl' && stat.version !== version) return 'the value was changed by another client'
   if (edit.op !== 'set' && stat.aversion !== aversion) return 'the ACL was changed by another client'
   if (edit.op === 'delete' && edit.savedCounter !== undefined && counterOf(stat) !== edit.savedCounter) {

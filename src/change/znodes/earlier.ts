@@ -13,8 +13,8 @@ export interface EarlierRuns {
   readonly ancestors: readonly string[]
   /** Znodes that still lack their final value or ACL. */
   isProvisional(live: FoundZnode): boolean
-  /** Znodes that were written with an ACL that may deny the caller access. */
-  hasRestrictiveAcl(path: string): boolean
+  /** Znodes that were written with an ACL that may deny the caller `perm`, which is READ (default) or ADMIN. */
+  hasRestrictiveAcl(path: string, perm?: number): boolean
 }
 
 /** Collects the writes from earlier runs of an unfinished change that a new plan cannot detect on the server. */
@@ -27,7 +27,7 @@ export async function earlierRuns(
     string,
     { readonly hashes: (string | null)[]; readonly acl: readonly Acl[]; sets: number }
   >()
-  const unreadable = new Set<string>()
+  const denied = new Map<number, Set<string>>([PERM.read, PERM.admin].map((perm) => [perm, new Set()]))
   const ancestors = new Set<string>()
   let deletes = 0
   for await (const { entries } of journal === undefined ? [] : loggedBatches(journal, signal)) {
@@ -41,7 +41,7 @@ export async function earlierRuns(
       } else {
         const acl = decodeAcl(entry.after.acl)!
         if (entry.path !== journal!.data.path && isWithin(journal!.data.path, entry.path)) ancestors.add(entry.path)
-        if (!access.grants(acl, PERM.read)) unreadable.add(entry.path)
+        for (const [perm, paths] of denied) if (!access.grants(acl, perm)) paths.add(entry.path)
         if (entry.op === 'create' && entry.after.provisional)
           provisional.set(entry.path, { hashes: [entry.after.sha256], acl, sets: 0 })
       }
@@ -50,7 +50,7 @@ export async function earlierRuns(
   return {
     deletes,
     ancestors: [...ancestors].sort(comparePaths),
-    hasRestrictiveAcl: (path) => unreadable.has(path),
+    hasRestrictiveAcl: (path, perm = PERM.read) => denied.get(perm)!.has(path),
     isProvisional({ path, stat, data, acl }) {
       const provisionalWrite = provisional.get(path)
       if (provisionalWrite === undefined || stat.aversion !== 0 || stat.version > provisionalWrite.sets) return false

@@ -88,6 +88,11 @@ export function record<T>(into: Tally<T>, item: T): void {
   if (into.count++ < SAMPLE_SIZE) into.first.push(item)
 }
 
+export function recordAll<From, To>(into: Tally<To>, { count, first }: Tally<From>, convert: (item: From) => To): void {
+  for (const item of first) record(into, convert(item))
+  into.count += count - first.length
+}
+
 /** A znode that the change would write, but leaves unchanged for the given reason. */
 export interface Conflict {
   readonly path: string

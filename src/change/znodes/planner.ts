@@ -140,6 +140,7 @@ export function createPlanner(
       if (acl !== undefined && !sameAcl(access.expand(acl), live.acl) && (await allowed('admin', path, frame))) {
         if (isMasked(acl)) record(observed.masked, path)
         const unmaskedAcl = withoutMasked(acl)
+        observed.accessChanges.add(path, live.acl, access.expand(unmaskedAcl))
         const edit = { op: 'setacl', path, acl: unmaskedAcl, seen: expectedStateOf(live) } as const
         if (access.grants(unmaskedAcl, PERM.all)) {
           edits.add('grant', edit)

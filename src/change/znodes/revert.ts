@@ -4,7 +4,9 @@
  */
 
 import { hex64 } from '../../support/bigint.ts'
-import { isStoredAs, sameAcl, withoutMasked } from './acl.ts'
+import { type Access, locksOut } from './access.ts'
+import { isMasked, isStoredAs, sameAcl, withoutMasked } from './acl.ts'
+import { revertEdit } from './acl-edit.ts'
 import type { EarlierRuns } from './earlier.ts'
 import { decodeAcl, decodeData } from './json.ts'
 import { type Acl, type FoundZnode, isEphemeral, isFound, type LiveZnode, record, sameData } from './model.ts'
@@ -67,6 +69,28 @@ export async function revert(planner: Planner, history: PathHistory, live: LiveZ
   }
   if (reasons.length > 0) record(planner.observed.conflicts, { path, reason: reasons.join('; ') })
   return planner.update(live, wanted)
+}
+
+/** Reverts only the identities that an edit of ACL entries has changed. A znode that is gone needs no undo. */
+export async function revertEntries(
+  planner: Planner,
+  history: PathHistory,
+  live: LiveZnode,
+  access: Access,
+): Promise<void> {
+  const conflict = (reason: string): void => record(planner.observed.conflicts, { path: live.path, reason })
+  if (live.state === 'missing') return
+  if (!isFound(live) || (isMasked(live.acl) && !(await access.allows('admin', live.path, live.acl))))
+    return conflict('permission denied')
+  const isUntouched = hasOurAcl(history, live)
+  const writes = writesOfType(history.writes, 'setacl')
+  const write = writes.findLast(({ before }) => isUntouched || before.czxid === hex64(live.stat.czxid))
+  if (write === undefined) return
+  const before = decodeAcl(write.before.acl)!
+  const acl = isUntouched ? before : revertEdit(live.acl, before, decodeAcl(write.after.acl)!)
+  if (!acl?.length || (!isUntouched && locksOut(access, live.acl, acl)))
+    return conflict('the ACL was changed by another client')
+  return planner.update(live, { acl })
 }
 
 /** Whether the value is the one that the change wrote, and was last written by the change or by a later undo. */

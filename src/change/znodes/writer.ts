@@ -8,9 +8,9 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isTransient } from '../../net/client/errors.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { CounterAdvancerOptions } from './advance.ts'
-import { conflictReason, isApplied, readStates, undoEntryOf } from './conditions.ts'
+import { CREATED, conflictReason, DELETED, isApplied, readStates, undoEntryOf } from './conditions.ts'
 import { dataBytes, type Edit, requestBytes, writeCountOf } from './edits.ts'
-import { record } from './model.ts'
+import { type Conflict, record } from './model.ts'
 import { REPLY_BYTES } from './read.ts'
 import { sendMulti, sendOne } from './requests.ts'
 import { counterOf } from './sequence.ts'
@@ -70,6 +70,8 @@ function batchOf(edits: readonly Edit[], maxBytes: number): Batch {
 
 export interface WriterOptions extends CounterAdvancerOptions {
   readonly undo: UndoWriter
+  /** Selects the conflicts that do not keep the change from its goal. Their writes are left out silently. */
+  readonly isHarmless?: ((conflict: Conflict) => boolean) | undefined
 }
 
 export interface Writer {
@@ -82,7 +84,7 @@ export interface Writer {
 }
 
 const REASONS: Readonly<Record<string, string>> = {
-  'server.node-exists': 'created by another client',
+  'server.node-exists': CREATED,
   'server.bad-version': 'changed by another client',
   'server.not-empty': 'has children that the plan does not delete',
   'server.no-children-for-ephemerals': 'the parent is ephemeral',
@@ -95,7 +97,7 @@ interface Pending {
   readonly index: number
 }
 
-export function createWriter({ connection, undo, rate, packetBytes, conflicts }: WriterOptions): Writer {
+export function createWriter({ connection, undo, rate, packetBytes, conflicts, isHarmless }: WriterOptions): Writer {
   const skipped = new Set<string>()
   let batchBytes = packetBytes / PACKET_SHARE
   let written = 0
@@ -104,7 +106,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
     writeBatches(edits, { real: connection.real, maxEdits: rate.batchSize, maxBytes: () => batchBytes })
 
   function skip({ path }: Edit, reason: string): void {
-    if (!skipped.has(path)) record(conflicts, { path, reason })
+    if (!skipped.has(path) && !isHarmless?.({ path, reason })) record(conflicts, { path, reason })
     skipped.add(path)
   }
 
@@ -153,7 +155,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
     /** Servers delete empty containers automatically. The undo still has to recreate the container for its children. */
     const handleMissing = (one: Pending): void => {
       if (one.edit.op !== 'delete') {
-        abandon(one, one.edit.op === 'create' ? 'the parent does not exist' : 'deleted by another client')
+        abandon(one, one.edit.op === 'create' ? 'the parent does not exist' : DELETED)
       } else if (!one.edit.hadChildren) abandon(one)
     }
     const recheck = async (pending: readonly Pending[]): Promise<Pending[]> => {

@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { parseAcl } from '../../change/znodes/acl.ts'
 import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/base-command.ts'
-import { fileFlag } from '../../cli/flags/common.ts'
+import { fileFlag, REPEATABLE } from '../../cli/flags/common.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import {
   accept,
@@ -14,21 +13,24 @@ import {
   ZNODE_PATH,
 } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
+import { aclRequest } from '../../operations/znode/change/acl-input.ts'
 import { readValue } from '../../operations/znode/change/value-input.ts'
 import { planSetAcl } from '../../operations/znode/setacl.ts'
-import { ZkopsError } from '../../support/errors.ts'
+
+const identity = Flags.custom<string>({ helpValue: '<scheme:id>' })
 
 export default class ZnodeSetAcl extends ZnodeChangeCommand {
-  static override summary = 'Set the ACL of a znode or subtree on a running ensemble.'
+  static override summary = 'Set or edit the ACL of a znode or subtree on a running ensemble.'
   static override description = [
-    'Replace the whole ACL; to edit single entries, export, edit and import. Entries are written as in zkCli, such as world:anyone:r or sasl:kafka:cdrwa. The entry auth::cdrwa stands for the caller\'s own login. The old ACLs are saved first, and "zkops znode undo" sets them again.',
-    'Refused (exit 5) if the new ACL does not grant the caller READ and ADMIN permission, unless you pass --accept lockout.',
+    'Replace the whole ACL, or change single identities with --add, --remove and --replace. Entries are written as in zkCli, such as world:anyone:r or sasl:kafka:cdrwa. The entry auth::cdrwa stands for the caller\'s own login. The old ACLs are saved first, and "zkops znode undo" sets them again.',
+    'Refused (exit 5) if an ACL would be empty, or, without --accept lockout, if the caller would lack READ or ADMIN permission.',
   ].join('\n\n')
   static override examples = [
     example(
       'Preview protecting a subtree against writes and deletes.',
       '/demo world:anyone:ra --recursive --dry-run --connect zk1:2181',
     ),
+    example('Give one host read access, and keep the other entries.', '/demo -r --add ip:10.0.0.7:r --dry-run'),
     example('Open a znode to all clients.', '/demo/config world:anyone:cdrwa --execute'),
   ]
   static override related = ['znode stat', 'znode find', 'znode undo', 'snapshot build']
@@ -38,8 +40,15 @@ export default class ZnodeSetAcl extends ZnodeChangeCommand {
   }
   static override flags = {
     file: fileFlag({ summary: 'File with the ACL entries, or - for standard input.' }),
+    add: Flags.string({ summary: 'Entry to add, as scheme:id:perms.', helpValue: '<entry>', ...REPEATABLE }),
+    like: identity({ summary: 'Identity whose znodes and permissions --add copies.', dependsOn: ['add'] }),
+    remove: identity({ summary: 'Identity to remove; with :perms, only those.', ...REPEATABLE }),
+    replace: identity({ summary: 'Identity to replace. digest:USER matches any hash.', dependsOn: ['with'] }),
+    with: identity({ summary: 'Identity that gets the permissions of --replace.', dependsOn: ['replace'] }),
+    'digest-password-file': fileFlag({ summary: 'File whose first line is the password for digest:USER.' }),
+    'digest-algorithm': Flags.string({ summary: 'digestAlg of the servers (default: SHA1).', helpValue: '<name>' }),
     recursive: Flags.boolean({ char: 'r', charAliases: ['R'], summary: 'Also set the ACL of all descendants.' }),
-    ...accept('lockout'),
+    ...accept('lockout', 'masked-acl'),
     ...CONFIRM,
     ...ZNODE_CHANGE,
   }
@@ -48,9 +57,9 @@ export default class ZnodeSetAcl extends ZnodeChangeCommand {
     const { args, flags } = await this.parse(ZnodeSetAcl)
     checkConfirmedPath(flags.confirm, args.znode, false)
     const text = await readValue({ argument: args.acl, file: flags.file, null: false }, this.signal)
-    if (text == null) throw new ZkopsError('usage', 'missing ACL: pass entries such as world:anyone:cdrwa, or --file')
-    const acl = parseAcl(new TextDecoder().decode(text))
-    const options = { ...changeOptions(flags, this.progress), path: args.znode, acl, recursive: flags.recursive }
+    const request = aclRequest(text == null ? undefined : new TextDecoder().decode(text), flags)
+    const { recursive, 'digest-algorithm': digestAlgorithm } = flags
+    const options = { ...changeOptions(flags, this.progress), path: args.znode, request, recursive, digestAlgorithm }
     return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await planSetAcl(connection, options), flags),
     )

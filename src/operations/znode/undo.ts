@@ -1,11 +1,12 @@
 import { resumeJournal } from '../../change/ensemble/journal.ts'
+import { DELETED, RECREATED } from '../../change/znodes/conditions.ts'
 import { type Connection, withChroot } from '../../change/znodes/connection.ts'
 import { znodeFinding } from '../../change/znodes/findings.ts'
-import { record } from '../../change/znodes/model.ts'
+import { recordAll } from '../../change/znodes/model.ts'
 import { emptyParent } from '../../change/znodes/planner.ts'
 import { lookUp } from '../../change/znodes/read.ts'
 import { isUnfinished, undoneBy } from '../../change/znodes/records.ts'
-import { revert } from '../../change/znodes/revert.ts'
+import { revert, revertEntries } from '../../change/znodes/revert.ts'
 import { pathHistories } from '../../change/znodes/undo-index.ts'
 import { refusal } from '../../support/change.ts'
 import { type ChangeOptions, checkNotRunning, openPlanContext } from './change/plan-context.ts'
@@ -31,7 +32,8 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
   const parents = options.parents ? emptyParent : undefined
   const request = { kind: 'znode undo', path: data.path, key: id, undoes: id, parents }
   const planning = await openPlanContext(connection, request, { ...options, accept })
-  const base = { change: id }
+  const editsEntries = plan.base.editsEntries === true
+  const base = { change: id, ...(editsEntries ? { editsEntries } : {}) }
   const match = await recorded.match(change)
   if (match === 'other' && !accept.includes('wrong-ensemble')) {
     const why = `change ${id} was made on ${ensemble}, and nothing shows that this is the same ensemble. If it is, pass --accept wrong-ensemble`
@@ -49,17 +51,14 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
   const histories = pathHistories(change, laterUndos, connection.signal)
   for await (const [history, live] of lookUp(connection, histories, ({ bytes }) => bytes)) {
     planning.tick()
-    await revert(planning.planner, history, live, planning.earlier)
+    if (editsEntries) await revertEntries(planning.planner, history, live, planning.access)
+    else await revert(planning.planner, history, live, planning.earlier)
   }
   await planning.planner.finish()
   const { conflicts, notEmpty, denied } = planning.planner.observed
   // An undo reverts what it can, so these are conflicts and not refusals.
-  const blocked = [
-    ...notEmpty.first.map((path) => ({ path, reason: 'has children that the undo keeps' })),
-    ...denied.first,
-  ]
-  for (const conflict of blocked) record(conflicts, conflict)
-  conflicts.count += notEmpty.count + denied.count - blocked.length
+  recordAll(conflicts, notEmpty, (path) => ({ path, reason: 'has children that the undo keeps' }))
+  recordAll(conflicts, denied, (conflict) => conflict)
   notEmpty.count = denied.count = 0
   const warning = `${ensemble} has none of the znodes that identified the ensemble when change ${id} was made`
   if (conflicts.first.some(({ reason }) => reason === 'the parent does not exist') && !options.parents) {
@@ -68,7 +67,11 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
   return prepare(planning, {
     base: { ...base, complete: conflicts.count === 0 },
     findings: match === 'doubtful' ? [znodeFinding('znode.ensemble-unconfirmed', 'warning', warning)] : [],
-    notes: [`This undoes "${plan.kind} ${connection.real(data.path)}" of ${startedAt} on ${ensemble} (${id}).`],
+    notes: [
+      `This undoes "${plan.kind} ${connection.real(data.path)}" of ${startedAt} on ${ensemble} (${id}).`,
+      editsEntries && 'Znodes that were created since keep their ACLs.',
+    ],
+    isHarmless: ({ reason }) => editsEntries && [DELETED, RECREATED].includes(reason),
     async begin() {
       if (isUnfinished(change)) await (await resumeJournal(change)).end('aborted', 'replaced by its undo')
     },

@@ -18,6 +18,11 @@ export const ZNODE_REFUSALS = errorCatalogue(SHARED, {
     remedy:
       'Restore the whole tree with "zkops backup restore" or "zkops snapshot build". If the application does not depend on the version, pass --accept data-version.',
   },
+  'refused.empty-acl': {
+    summary: 'The edit would leave an ACL without entries.',
+    cause: 'The removed identity is the only one in the ACL, and servers reject an empty ACL.',
+    remedy: 'Pass --add with another identity, or use --replace and --with.',
+  },
   'refused.has-children': {
     summary: 'The znode has children.',
     cause: 'Without --recursive, only a znode without children is deleted.',

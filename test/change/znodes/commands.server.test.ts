@@ -199,7 +199,7 @@ describe.each(['3.4.14', '3.9.7'])('ZooKeeper %s', (zookeeper) => {
     )
     const changed = await cli.execute('setacl', root, 'auth::cdrwa,world:anyone:r', '-r', ...AS_APP)
     expect(changed).toMatchObject(DONE)
-    expect(JSON.stringify(changed)).toMatch(/4 znodes \(first: \S+\) will lose entries such as world:anyone:\w{5}\./)
+    expect(JSON.stringify(changed)).toMatch(/digest:app gains cdrwa on 4 znodes.*world:anyone loses cdwa on 4 znodes/)
     const acls = Object.values(await java.dump(root)).map(({ acl }) => acl.split(',').sort().join())
     expect(acls).toEqual(Array(4).fill(`${digestId('app')}:31,world:anyone:1`))
     expect(await cli.execute('undo', ...AS_APP)).toMatchObject(DONE)

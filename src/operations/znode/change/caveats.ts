@@ -81,6 +81,7 @@ export function observedNotes({ observed, edits: { phases }, access, resumed, ki
   const lost = 'zxids, times or versions'
   const types = 'Servers do not report which znodes are containers or have a TTL'
   return [
+    ...observed.accessChanges.notes(),
     resumed !== undefined && `This continues the unfinished change ${resumed.id}. One undo covers all its runs.`,
     parents.count > 0 && `This also creates ${tallyText(parents, 'missing parent')}.`,
     provisional.count > 0 &&

@@ -21,6 +21,8 @@ export interface ChangeOptions {
   readonly rate: number | undefined
   /** The servers' jute.maxbuffer. */
   readonly packetBytes: number
+  /** The servers' digestAlg (default: SHA1). */
+  readonly digestAlgorithm?: string | undefined
   readonly progress: Progress
 }
 
@@ -75,7 +77,7 @@ export async function openPlanContext(
     if ((await compareEnsemble(connection, identity, journal.data.identity)) !== 'other') resumed = journal
   }
   if (resumed !== undefined) checkNotRunning(resumed)
-  const access = await accessOf(connection)
+  const access = await accessOf(connection, options.digestAlgorithm)
   const earlier = await earlierRuns(resumed, access, connection.signal)
   const edits = createEditList(!options.accept.includes('sequence-counter'))
   const maxDeletes = limit === undefined ? undefined : limit - earlier.deletes

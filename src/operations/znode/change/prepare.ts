@@ -1,6 +1,6 @@
 /* Turns the edits of a planning context into the plan that is shown, confirmed and applied. */
 
-import { applyEdits, changeId } from '../../../change/znodes/apply.ts'
+import { applyEdits, changeId, type ZnodeWork } from '../../../change/znodes/apply.ts'
 import { PHASES, type Phase, stepsOf } from '../../../change/znodes/edits.ts'
 import { tallyWarning, znodeFinding } from '../../../change/znodes/findings.ts'
 import { type Conflict, type Tally, tallyText } from '../../../change/znodes/model.ts'
@@ -109,7 +109,7 @@ export interface PreparedZnodes {
   details(): ZnodeChangeDetails
 }
 
-export interface Extras {
+export interface Extras extends Pick<ZnodeWork, 'begin' | 'isHarmless' | 'secondPass'> {
   readonly refused?: Refusal | undefined
   readonly base?: PlanBase
   readonly notes?: Notes
@@ -117,7 +117,6 @@ export interface Extras {
   /** Appended to the detail of every step. */
   readonly detail?: string
   readonly diff?: ValueDiff | undefined
-  readonly begin?: () => Promise<void>
 }
 
 const OPERATIONS: Readonly<Record<Phase, Operation>> = {
@@ -179,7 +178,7 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
 
   async function apply(): ReturnType<Change['apply']> {
     const rate = rateLimiter(planning.rate, connection.signal)
-    const work = { ...planning, versions: planner.versions, plan, rate, conflicts, begin: extras.begin }
+    const work = { ...extras, ...planning, versions: planner.versions, plan, rate, conflicts }
     const applied = await applyEdits(work).finally(edits.close)
     id = changeId(applied.journal!)
     const verified = [...applied.verified, ...uncheckedCounters(planning), ...uncheckedVersions(planning)]
