@@ -16,7 +16,7 @@ const RETRIES_IN_SCAN = { count: 10, ms: 5 * 60_000 }
 const EXCERPT_MS = 10_000
 const FREQUENT_PROBES = 10
 
-const REJECTED_GREETING = /^(?:plaintext-port|plaintext-peer|protocol|no-certificate|no-common-cipher)$/
+const REJECTED_GREETING = /^(?:plaintext-port|plaintext-peer|protocol|no-certificate|no-common-cipher|aborted)$/
 /** Other protocols cause these errors, but so do real clients and members. They count as probes only during a scan. */
 const UNPARSABLE = /Unreasonable length|Len error|Invalid server id|InitialMessageException|OutOfBounds|BufferUnderflow/
 const IDENTIFIED = /(?:following|observing) the leader|session 0x[1-9a-f]/

@@ -43,6 +43,13 @@ export const TLS_ADVICE: readonly Advice[] = refine('diagnose.tls', [
       'Read the log of the other side, which has the reason: an unknown CA, a wrong name or an expired certificate.',
   },
   {
+    variant: 'aborted',
+    // The two bytes are an alert, which the other side has sent unencrypted.
+    when: /Insufficient buffer remaining for AEAD cipher fragment \(2\)/,
+    phrase: 'had a TLS handshake aborted by the other side',
+    remedy: 'Read the log of the other side: it has timed out, or has rejected the certificate.',
+  },
+  {
     variant: 'no-common-cipher',
     when: /no cipher suites in common|No appropriate protocol|protocol_version|protocol version|not enabled or (?:not )?supported|Unsupported ?[Cc]ipher|No available authentication scheme|handshake_failure/,
     phrase: 'could not agree on a TLS version or cipher suite with the other side',

@@ -59,6 +59,17 @@ test('the note that explains a recurring warning is shown', async () => {
   expect(calmText(await diagnoseFiles({ 'zk.log': SERVING + probes.join('') }))).toMatch(/foreign-protocol: .*GET/)
 })
 
+test('an aborted TLS handshake is a fault only if the attempts continue', async () => {
+  const cause =
+    'io.netty.handler.codec.DecoderException: javax.net.ssl.SSLHandshakeException: Insufficient buffer remaining for AEAD cipher fragment (2). Needs to be more than tag size (16)'
+  const diagnose = (...seconds: number[]) =>
+    diagnoseFiles({
+      'zk.log': SERVING + seconds.map((at) => record(at, 1, 'WARN', 'Exception caught', cause)).join(''),
+    })
+  calmText(await diagnose(10))
+  expect((await diagnose(10, 20, 30)).findings).toMatchObject([{ code: 'diagnose.tls', variant: 'aborted' }])
+})
+
 test('the latest incident follows the verdict', async () => {
   const log =
     record(60, 1, 'WARN', 'Too many connections from /192.0.2.9 - max is 60') +
