@@ -47,7 +47,8 @@ export async function withService<T extends Site>(
   { target, waitMs }: Pick<ServerWork, 'target' | 'waitMs'>,
 ): Promise<T & ServiceSite> {
   const { executor, dataDir, dataLogDir } = site
-  const member = { id: executor.id, host: executor.clientHost, clientPort: executor.ports.client, dataDir, dataLogDir }
+  const clientPort = executor.ports.client ?? executor.ports.secure
+  const member = { id: executor.id, host: executor.clientHost, clientPort, dataDir, dataLogDir }
   const servers = [executor, ...target.servers.filter(({ id }) => id !== executor.id)]
   const actions = await memberActions({
     target: { ...target, servers },

@@ -84,7 +84,8 @@ export function baseOfConfig(member: Member): TargetBase {
     ({ id, client }) => client === null && id !== defaults.ownId,
   )
   const connect = servers.length > 0 ? clientAddresses(servers, false) : standaloneAddress(member)
-  const secureConnect = servers.length > 0 ? clientAddresses(servers, true) : standaloneSecureAddress(member)
+  const secure = servers.length > 0 ? clientAddresses(servers, true) : standaloneAddress(member, true)
+  const secureConnect = servers.length + secure.length > 0 ? secure : undefined
   if (connect.length === 0 && !secureConnect?.length) {
     throw new ZkopsError('usage', `${member.file} specifies no client port`, {
       hint: 'Specify the servers with --connect host:port instead.',
@@ -96,18 +97,10 @@ export function baseOfConfig(member: Member): TargetBase {
 }
 
 /** Returns the client address of a standalone server, or an empty list if none is configured. */
-export function standaloneAddress(member: Member): readonly Address[] {
-  const { clientPort, clientHost } = memberDefaults(member)
-  if (clientPort === null) return []
-  const local = clientHost === null || hostKind(clientHost) === 'wildcard'
-  return [{ host: local ? 'localhost' : clientHost, port: clientPort }]
-}
-
-function standaloneSecureAddress(member: Member): readonly Address[] | undefined {
-  const port = portOf(member, 'secureClientPort')
-  const host = settingOf(member, 'secureClientPortAddress')?.value
-  if (port === null) return undefined
-  return [{ host: host === undefined || hostKind(host) === 'wildcard' ? 'localhost' : host, port }]
+export function standaloneAddress(member: Member, secure: boolean = false): readonly Address[] {
+  const key = secure ? 'secureClientPort' : 'clientPort'
+  const [port, host] = [portOf(member, key), settingOf(member, `${key}Address`)?.value ?? '0.0.0.0']
+  return port === null ? [] : [{ host: hostKind(host) === 'wildcard' ? 'localhost' : host, port }]
 }
 
 function portOf(member: Member, key: string): number | null {

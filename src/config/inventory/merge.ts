@@ -16,6 +16,8 @@ export interface DiscoveredEnsemble {
   readonly servers: readonly InventoryServer[]
   /** False if `connect` points to an ensemble that does not report its members. */
   readonly standalone?: boolean
+  /** True if `connect` has TLS ports. */
+  readonly isSecure?: boolean
   /** True if the server data is complete, so a null client port means "none" rather than "unknown". */
   readonly exact?: boolean
   readonly removed?: readonly number[]
@@ -94,12 +96,13 @@ function commonFields({ servers }: DiscoveredEnsemble): Pick<RawEnsemble, 'ports
   if (first === undefined || servers.length === 1) return {}
   const shared = <T>(select: (server: InventoryServer) => T) =>
     servers.every((one) => select(one) === select(first)) ? select(first) : null
-  const ports = Object.fromEntries(
+  const ports: Record<string, number | null> = Object.fromEntries(
     (['quorum', 'election', 'client', 'secure', 'admin'] as const).flatMap((name) => {
       const port = shared((server) => server.ports[name])
       return port == null || port === (DEFAULT_PORTS as Record<string, number>)[name] ? [] : [[name, port]]
     }),
   )
+  if (servers.every((one) => one.ports.client === null && one.ports.secure !== null)) ports.client = null
   const [dataDir, dataLogDir] = [shared((server) => server.dataDir), shared((server) => server.dataLogDir)]
   return {
     ...(Object.keys(ports).length === 0 ? {} : { ports }),
@@ -121,7 +124,8 @@ function putServer(
   if (raw !== undefined && at === -1) throw aliasError(`servers: ${id}`)
   const [current] = inventoryEnsemble('', { ...all, servers: [raw ?? { id, host }] }).servers
   const missing = [...differences(current!, desired)]
-  if (exact && desired.ports.client === null && current!.ports.client !== null) missing.push(['ports.client', null])
+  const isKnown = exact || (desired.ports.secure !== null && current!.ports.client === DEFAULT_PORTS.client)
+  if (isKnown && desired.ports.client === null && current!.ports.client !== null) missing.push(['ports.client', null])
   if (at === -1) {
     list.add(document.createNode(nestPorts([['id', id], ['host', host], ...missing]), { flow: true }))
     return

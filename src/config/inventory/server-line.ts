@@ -1,4 +1,5 @@
 import { bracketed } from '../../support/host-port.ts'
+import type { ServerLine } from '../ensemble.ts'
 import { hostKind } from '../topology.ts'
 import type { InventoryServer } from './inventory.ts'
 
@@ -7,12 +8,12 @@ export function clientBindHost({ host, clientHost }: InventoryServer): string | 
   return clientHost === host && hostKind(host) !== 'loopback' ? null : clientHost
 }
 
-/** Returns the value of a server's `server.N` entry, with the role and client address if known. */
-export function serverLineOf(server: InventoryServer): string {
+/** Returns the value of a server's `server.N` entry, with a TLS address if one of `others` has one (3.10). */
+export function serverLineOf(server: InventoryServer, others: Iterable<ServerLine> = []): string {
   const { host, addresses, role, clientHost, clientAddress, ports } = server
   const peers = [`${bracketed(host)}:${ports.quorum}:${ports.election}`, ...addresses]
   const clients = clientBindHost(server) === null ? '' : `${bracketed(clientHost)}:`
-  const address = clientAddress ?? (ports.client === null ? null : `${clients}${ports.client}`)
-  const client = address === null ? '' : `;${address}`
-  return `${peers.map((peer) => `${peer}:${role}`).join('|')}${client}`
+  const plain = clientAddress ?? (ports.client === null ? '' : `${clients}${ports.client}`)
+  const secure = ports.secure !== null && [...others].some((one) => one.secureClient) ? `${clients}${ports.secure}` : ''
+  return [peers.map((peer) => `${peer}:${role}`).join('|'), plain, secure].join(';').replace(/;+$/, '')
 }

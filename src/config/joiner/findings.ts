@@ -31,6 +31,13 @@ export const JOINER_FINDINGS = {
     remedy: 'If that port belongs on another interface, edit zoo.cfg before the first start.',
     source: "Administrator's Guide: admin.serverAddress, secureClientPortAddress, metricsProvider.httpHost",
   },
+  'joiner.plain-port': {
+    summary: 'A new member of a TLS-only ensemble opens a plaintext port.',
+    cause: 'The first client address of a server entry is always plaintext.',
+    evidence: 'The port.',
+    remedy: 'Omit the client address from the entry.',
+    source: 'QuorumPeerConfig.setupClientPort',
+  },
   'joiner.source-host': {
     summary: 'A copied setting names the host of an existing member.',
     cause: 'The value is specific to that member, such as a JMX host name, a principal or a key store.',

@@ -17,7 +17,7 @@ import { formatEntry } from '../java/properties.ts'
 import { flagAssignment, flagFileName } from '../jvm-env.ts'
 import { keySpec } from '../keys/table.ts'
 import { type Member, memberId, type Setting, settingOf } from '../member.ts'
-import { fullLine } from '../profiles/members.ts'
+import { fullLine, withoutPlainPort } from '../profiles/members.ts'
 import { isSince, type Release } from '../release.ts'
 import { rewriteProperties } from '../rewrite.ts'
 import { hostKind, isAdminOptIn } from '../topology.ts'
@@ -41,11 +41,22 @@ const peerHosts = (base: Member): readonly string[] =>
 const clientHost = (base: Member): string | undefined =>
   settingOf(base, 'clientPortAddress')?.value ?? sourceEntries(base)[0]?.client?.host
 
-/** Derives a client address on `host` from the source member. Null if that is TLS-only, undefined if it has none. */
-function deriveClientAddress(base: Member, host: string): string | null | undefined {
-  const port = settingOf(base, 'clientPort')?.value ?? sourceEntries(base)[0]?.client?.port.toString()
-  if (port === undefined) return settingOf(base, 'secureClientPort') === undefined ? undefined : null
-  return isPortable(clientHost(base) ?? '') ? port : hostPort({ host, port: Number(port) })
+const plainPort = (base: Member): string | undefined =>
+  settingOf(base, 'clientPort')?.value ?? sourceEntries(base)[0]?.client?.port.toString()
+
+const hasTlsPort = (base: Member): boolean =>
+  (settingOf(base, 'secureClientPort') ?? sourceEntries(base)[0]?.secureClient) != null
+
+export const isTlsOnly = (base: Member): boolean => hasTlsPort(base) && plainPort(base) === undefined
+
+/** An inventory has a plaintext port by default, so its entry keeps one only if `base` has one too. */
+export const listedEntry = (entry: string, base: Member): string =>
+  isTlsOnly(base) || (hasTlsPort(base) && !entry.includes(';')) ? withoutPlainPort(entry) : entry
+
+export function plainPortFindings(base: Member, { id, client }: ServerLine): readonly Finding[] {
+  if (client === null || !isTlsOnly(base)) return []
+  const message = `server ${id} opens the plaintext port ${client.port}, but ${base.file} accepts only TLS`
+  return [joinerFinding('joiner.plain-port', 'warning', message, { evidence: { port: client.port } })]
 }
 
 /** Returns the bind addresses that must change for the server with this entry, by key. */
@@ -85,7 +96,7 @@ export function hostFindings(base: Member, line: ServerLine): readonly Finding[]
     const message = `${key} names the host ${host} and is copied unchanged to server ${line.id}`
     return [joinerFinding('joiner.source-host', 'warning', message, { evidence: { key, host } })]
   })
-  return [...rewritten, ...copied]
+  return [...rewritten, ...copied, ...plainPortFindings(base, line)]
 }
 
 export interface Joiner {
@@ -102,6 +113,7 @@ export interface JoinerPaths {
   readonly dataDir: string | undefined
   readonly logDir: string | undefined
   readonly adminPort: number | undefined
+  readonly securePort?: number | undefined
 }
 
 export interface JoinerInputs {
@@ -181,6 +193,8 @@ function zooCfg(
   }
   // Otherwise, a participant that lists no other member would run standalone.
   else edits.set('standaloneEnabled', 'false')
+  const securePort = line.secureClient?.port ?? paths.securePort
+  if (securePort && base.settings.has('secureClientPort')) edits.set('secureClientPort', String(securePort))
   if (paths.dataDir !== undefined) edits.set('dataDir', paths.dataDir)
   if (paths.logDir !== undefined) edits.set('dataLogDir', paths.logDir)
   if (paths.adminPort !== undefined) edits.set('admin.serverPort', String(paths.adminPort))
@@ -209,21 +223,22 @@ export function withMembersPorts(entries: readonly string[], { ensemble }: Membe
   return entries.map((entry) => entry.replace(/=(\[[^\]]*\]|[^:;|[]+)(?=;|$)/, `=$1:${ports}`))
 }
 
-/** Completes an entry. A missing client address is derived from `base`, or omitted if `base` accepts only TLS. */
-export function completeJoiner(id: bigint, given: string, base: Member): Joiner | undefined {
-  const plain = joinerOf(id, fullLine(given))
-  if (plain === undefined || given.includes(';')) return plain
-  const client = deriveClientAddress(base, plain.line.addresses[0]!.host)
-  if (client !== null) return joinerOf(id, fullLine(given, client))
-  const value = plain.value.split(';', 1)[0]!
-  return { id, value, line: { ...plain.line, client: null, setting: { ...plain.line.setting, value } } }
+/** Completes an entry with the client addresses of `base`. `offset` separates the ports of members on one host. */
+export function completeJoiner(id: bigint, given: string, base: Member, offset?: number): Joiner | undefined {
+  const [peers, plain, secure] = given.split(';')
+  const host = joinerOf(id, fullLine(given))?.line.addresses[0]?.host
+  if (host === undefined || (plain === '' && !secure && !hasTlsPort(base))) return undefined
+  const address = (port: number, bound: string = ''): string =>
+    isPortable(bound) ? String(port + (offset ?? 0)) : hostPort({ host, port: port + (offset ?? 0) })
+  const usual = offset === undefined ? address(Number(plainPort(base) ?? 2181), clientHost(base)) : address(2181)
+  const client = plain ?? (isTlsOnly(base) ? '' : usual)
+  const tls = sourceEntries(base)[0]?.secureClient
+  return joinerOf(id, fullLine([peers, client, secure ?? (tls && address(tls.port, tls.host))].join(';'), offset))
 }
 
 /** Returns undefined if the entry is invalid or incomplete. */
 function joinerOf(id: bigint, value: string): Joiner | undefined {
   const line = readEnsemble([{ key: `server.${id}`, value, file: '--server', line: 0 }]).servers.get(id)
-  const isComplete = line !== undefined && line.client !== null && line.addresses.length > 0
-  return isComplete && line.addresses.every(({ electionPort }) => electionPort !== null)
-    ? { id, line, value }
-    : undefined
+  const isComplete = line?.addresses.length && line.addresses.every(({ electionPort }) => electionPort !== null)
+  return isComplete ? { id, line, value } : undefined
 }

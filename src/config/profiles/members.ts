@@ -11,8 +11,6 @@ export interface MemberSpec {
   readonly server: string
   /** Null selects the port that all members use. */
   readonly adminPort: number | null
-  /** Omits the plaintext client port, even if `server` has one. */
-  readonly isTlsOnly?: boolean
   /** The TLS client port from the inventory. Without a host, it listens on every interface. */
   readonly secure?: { readonly host: string | null; readonly port: number } | undefined
   readonly zone?: string | null | undefined
@@ -48,6 +46,8 @@ export interface NewMember extends Pick<MemberSpec, 'adminPort' | 'own' | 'zone'
   readonly line: ServerLine
   /** The value of the server entry, with an explicit role and any client port. */
   readonly value: string
+  /** That value as it was specified. */
+  readonly given: string
   /** The 0-based index among the members on the same host, or null if the member is the only one. */
   readonly onHost: number | null
   /** The number of members on its host, including itself. */
@@ -70,8 +70,7 @@ export function newMembers(servers: readonly MemberSpec[]): readonly NewMember[]
   const members = given.map((one) => {
     const neighbours = sameHost(one.host)
     const portOffset = neighbours.indexOf(one)
-    const complete = completeEntry(one.value, portOffset)
-    const value = one.rest.isTlsOnly ? withoutPlainPort(complete) : complete
+    const value = fullLine(one.value, portOffset)
     const setting = { key: `server.${one.id}`, value, file: '--server', line: 0 }
     const line = readEnsemble([setting]).servers.get(BigInt(one.id))
     if (line === undefined) throw invalidServer(one.text, 'ZooKeeper cannot parse this entry')
@@ -92,7 +91,8 @@ export function newMembers(servers: readonly MemberSpec[]): readonly NewMember[]
       )
     }
     const hostMembers = neighbours.length
-    return { id: BigInt(one.id), line, value, onHost: hostMembers > 1 ? portOffset : null, hostMembers, ...one.rest }
+    const onHost = hostMembers > 1 ? portOffset : null
+    return { id: BigInt(one.id), line, value, given: one.value, onHost, hostMembers, ...one.rest }
   })
   const duplicate = members.find(({ id }, i) => members.findIndex((other) => other.id === id) !== i)
   if (duplicate !== undefined) throw new ZkopsError('usage', `duplicate id ${duplicate.id} in --server`)
@@ -107,13 +107,8 @@ export function membership(members: readonly NewMember[]): string {
   return members.map(({ id, line }) => `${id}=${canonicalServer(line)}`).join(' ')
 }
 
-/** Fills in the omitted parts of an entry. Pass `clientPort` if the members do not use the default. */
-export function fullLine(value: string, clientPort = String(CLIENT_PORT)): string {
-  return completeEntry(value, 0, clientPort)
-}
-
-/** Adds the default ports, role and client address. */
-function completeEntry(value: string, portOffset: number, clientPort = String(CLIENT_PORT + portOffset)): string {
+/** Adds the default ports, role and client address. An empty client address stays omitted. */
+export function fullLine(value: string, portOffset: number = 0): string {
   const [peers, ...clients] = value.split(';')
   const full = peers!.split('|').map((peer) => {
     const withPorts = /^(\[[^\]]*\]|[^:[\]]+)$/.test(peer)
@@ -121,14 +116,12 @@ function completeEntry(value: string, portOffset: number, clientPort = String(CL
       : peer
     return /:(participant|observer)$/i.test(withPorts) ? withPorts : `${withPorts}:participant`
   })
-  const client = clients.length === 0 ? clientPort : clients.join(';')
+  const client = clients.length === 0 ? CLIENT_PORT + portOffset : clients.join(';')
   return `${full.join('|')};${client}`.replace(/;+$/, '')
 }
 
-/** A TLS address, which 3.10 allows after the plaintext one, is kept. */
-export function withoutPlainPort(value: string): string {
-  return value.replace(/;[^;]*/, ';').replace(/;$/, '')
-}
+/** Empties the plaintext client address. A TLS address, which 3.10 allows after it, is kept. */
+export const withoutPlainPort = (entry: string): string => entry.replace(/;[^;]*|$/, ';')
 
 function hostOf(value: string): string {
   return (/^(\[[^\]]*\]|[^:;|]*)/.exec(value)?.[0] ?? '').toLowerCase()

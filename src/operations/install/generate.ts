@@ -84,7 +84,7 @@ export async function planInstalled(options: GenerateOptions, install: InstallOp
     return refuse(refusal('running', `ZooKeeper already runs or has data on ${sitesName(used)}. ${advice}`))
   }
   const unready =
-    tlsRefusal(target, generated.members[0]!.values) ??
+    tlsRefusal(target, servers) ??
     hostsRefusal(servers, { releases: [release.name], snapshotBytes: 0 }, (one) => (isOwn(one) ? 'leftover' : 'empty'))
   if (unready !== null) return refuse(unready)
   const paths = await checkPaths(servers, work)
@@ -112,11 +112,19 @@ export async function planInstalled(options: GenerateOptions, install: InstallOp
   return refused === null ? { ...generated, change: jobChange(job, null, work) } : refuse(refused)
 }
 
-export function tlsRefusal({ tls, servers }: Target, values: readonly { readonly key: string }[]): Refusal | null {
-  const hasPort = values.some(({ key }) => ['secureClientPort', 'client.portUnification'].includes(key))
-  if (hasPort || (tls === null && servers.every(({ ports }) => ports.secure === null))) return null
-  const advice = 'Pass secureClientPort, serverCnxnFactory and the stores in --set'
-  return refusal('config', `zkops.yaml uses TLS, but the files open no TLS port. ${advice}`)
+/** The servers are verified at the inventory's ports, so the files must open those. */
+export function tlsRefusal({ tls }: Target, servers: readonly NewServer[]): Refusal | null {
+  for (const { executor, needs, servesTls } of servers) {
+    const { secure } = executor.ports
+    const isOpen = executor.clientHost !== executor.host || needs.ports.some(({ port }) => port === (secure ?? port))
+    if ((tls ?? secure) !== null && !(servesTls && isOpen)) {
+      const advice = 'Set ports.secure, and pass the stores in --set'
+      return refusal('config', `zkops.yaml uses TLS, but the files do not open that port on ${needs.name}. ${advice}`)
+    }
+    if (executor.ports.client === null && (tls === null || secure === null))
+      return refusal('config', `${needs.name} would accept only TLS. Set tls and ports.secure in zkops.yaml`)
+  }
+  return null
 }
 
 /** Leaves a host that can be installed again. */
@@ -166,5 +174,6 @@ function inventoryUpdate(
   }
   if (auth === null && superuser?.file !== undefined)
     fields.auth = { user: superuser.user, passwordFile: resolve(superuser.file) }
-  return { fields }
+  const closed = servers.filter(({ id }) => installers.some((one) => one.id === id && one.line.client === null))
+  return { fields, servers: closed.map((one) => ({ ...one, ports: { ...one.ports, client: null } })) }
 }

@@ -16,6 +16,7 @@ import {
 import { clearSite, runInstaller, siteName, sitesName, stageFiles } from '../../change/install/site.ts'
 import { call, runOnHost } from '../../change/member/host.ts'
 import { UNREACHED } from '../../change/restart/gates.ts'
+import { readEnsemble } from '../../config/ensemble.ts'
 import { flagSettings, loadMember } from '../../config/files/load.ts'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import type { LiveOptions, Target } from '../../config/inventory/target.ts'
@@ -26,7 +27,7 @@ import type { PathMember } from '../../ensemble/network/model.ts'
 import { faultsText, probePaths, uncheckedText } from '../../ensemble/network/paths.ts'
 import { isUnreached } from '../../ensemble/outage.ts'
 import { type HostNeeds, listeningPorts, newHostRefusal, type Occupancy } from '../../ensemble/preflight/new-host.ts'
-import { securityFiles } from '../../ensemble/preflight/next-start.ts'
+import { securityFiles, servesClientTls } from '../../ensemble/preflight/next-start.ts'
 import { type HostRequest, type NewHost, surveyNewHost } from '../../ensemble/survey/new-host.ts'
 import { entersContainer } from '../../ensemble/verify-executors.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
@@ -43,6 +44,7 @@ export interface NewServer extends ServiceSite {
   readonly needs: Omit<HostNeeds, 'releases' | 'snapshotBytes'>
   /** A string says why `exec` failed. */
   readonly host: NewHost | string
+  readonly servesTls: boolean
   readonly observed: ObservedMember
 }
 
@@ -107,6 +109,7 @@ export async function examineHost(
   const lastMatch = (text: string, pattern: RegExp): string | undefined => [...text.matchAll(pattern)].at(-1)?.[1]
   const config = {
     ...loadMember('zoo.cfg', Buffer.from(textOf('zoo.cfg'))).member,
+    ensemble: readEnsemble([line.setting]),
     flags: flagSettings(launcherOf(files)),
   }
   const environment = [textOf(unit), service?.start.text, ...COMPANION_NAMES.map(textOf)].join('\n')
@@ -135,7 +138,7 @@ export async function examineHost(
       work.target.servers.some(({ id, host }) => id !== executor.id && host === executor.host),
   }
   const [host, observed] = await Promise.all([surveyNewHost(executor, needs, work.signal), queryServer(site, work)])
-  return { ...site, installer, needs, host, observed }
+  return { ...site, installer, needs, host, observed, servesTls: servesClientTls({ config }, release) }
 }
 
 /** Undefined if the host was not reached. */

@@ -7,7 +7,8 @@ import { type Phase, phase } from '../../change/install/job.ts'
 import { onEach, siteName } from '../../change/install/site.ts'
 import { canonicalServer, type Ensemble, readEnsemble, similarity } from '../../config/ensemble.ts'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
-import { completeJoiner, withMembersPorts } from '../../config/joiner/joiner.ts'
+import { serverLineOf } from '../../config/inventory/server-line.ts'
+import { completeJoiner, listedEntry, withMembersPorts } from '../../config/joiner/joiner.ts'
 import type { Member } from '../../config/member.ts'
 import { releaseOf } from '../../config/release.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'
@@ -98,7 +99,7 @@ export async function prepareJoining(
     })
   }
   const [base] = source.members.map((member) => ({ ...member, ensemble: readEnsemble(running.lines) })) as [Member]
-  const wanted = withCompleteEntries(requested, base)
+  const wanted = withCompleteEntries(requested, base, target.servers)
   const state = await currentStateOf(observed, committed, [])
   const lines = new Map([...newLines(wanted, state)].filter(([id]) => !committed.membership.servers.has(id)))
   const final = pathsOf(wanted, state)[0]?.at(-1) ?? committed.membership
@@ -172,10 +173,12 @@ function isFormerJoiner(server: NewServer, members: Ensemble): boolean {
 }
 
 /** An entry gets the members' ports, unless it has its own. */
-function withCompleteEntries(wanted: DesiredChange, base: Member): DesiredChange {
+function withCompleteEntries(wanted: DesiredChange, base: Member, listed: readonly InventoryServer[]): DesiredChange {
   const complete = (entry: string): string => {
     const [, id, value] = /(\d+)=(.*)/s.exec(withMembersPorts([entry], base)[0]!)!
-    return `server.${id}=${completeJoiner(BigInt(id!), value!, base)?.value ?? value}`
+    const isListed = listed.some((server) => serverLineOf(server, base.ensemble.servers.values()) === value)
+    const given = isListed ? listedEntry(value!, base) : value!
+    return `server.${id}=${completeJoiner(BigInt(id!), given, base)?.value ?? value}`
   }
   if (wanted.kind === 'add') return { ...wanted, servers: wanted.servers.map(complete) }
   if (wanted.kind === 'replace') return { ...wanted, by: complete(wanted.by) }

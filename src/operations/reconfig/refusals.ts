@@ -121,7 +121,7 @@ function refusedEntry(id: number, line: ServerLine, hasPort: boolean): Refusal |
   if (line.addresses.some(({ electionPort }) => electionPort === null)) {
     return refuse('no-election-port', `server.${id} has no election port: write host:quorum:election;client`)
   }
-  if (line.client === null && !hasPort) {
+  if ((line.client ?? line.secureClient) == null && !hasPort) {
     return refuse(
       'no-client-part',
       `server.${id} has no client address: add ;clientPort (in quotes, or the shell ends the command there). If its zoo.cfg sets clientPort or secureClientPort, pass --accept no-client-part`,

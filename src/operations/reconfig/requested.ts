@@ -100,8 +100,10 @@ function entryOf(entry: string, membership: ParsedMembership, target: InventoryS
 /** Without a client address, clients could not reach the member after its next start. */
 function withClient(entry: string, { lines }: ParsedMembership): string {
   const [id, line] = [...linesOf([entry])][0]!
-  const client = line.client ?? lines.get(id)?.client ?? null
-  return client === line.client ? entry : `server.${id}=${canonicalServer({ ...line, client })}`
+  const client = line.client ?? (line.secureClient ? null : lines.get(id)?.client) ?? null
+  const secureClient = line.secureClient ?? lines.get(id)?.secureClient ?? null
+  if (client === line.client && secureClient === null) return entry
+  return `server.${id}=${canonicalServer({ ...line, client, secureClient })}`
 }
 
 const ID_OF_ENTRY = /^(?:server\.)?(\d+)=/
@@ -127,23 +129,23 @@ function lineOf(text: string, { lines }: ParsedMembership, { servers }: Inventor
   const member = lines.get(id)
   if (member !== undefined) return `server.${id}=${canonicalServer(member)}`
   const known = servers.find((server) => server.id === id)
-  if (known !== undefined) return `server.${id}=${serverLineOf(known)}`
+  if (known !== undefined) return `server.${id}=${serverLineOf(known, lines.values())}`
   throw new ZkopsError('usage', `the address of server ${id} is unknown: no inventory lists it`, {
     hint: `Pass the complete entry, such as 'server.${id}=HOST:2888:3888;2181', with --install for an empty host, or follow "zkops help add-a-member".`,
   })
 }
 
 /** Keeps the current role and client address unless the spec sets them. */
-function movedEntry(id: number, spec: string, { lines }: ParsedMembership): string {
+function movedEntry(id: number, spec: string, membership: ParsedMembership): string {
   const text = ID_OF_ENTRY.test(spec) ? spec : `server.${id}=${spec}`
   if (idOf(text.slice(0, text.indexOf('='))) !== id) {
     throw new ZkopsError('usage', `--spec ${spec} is not for server ${id}`)
   }
   const [line] = linesOf([text]).values()
-  const old = lines.get(id)
+  const old = membership.lines.get(id)
   if (line === undefined || old === undefined) return text
-  const merged: ServerLine = { ...line, role: line.roleGiven ? line.role : old.role, client: line.client ?? old.client }
-  return `server.${id}=${canonicalServer(merged)}`
+  const merged: ServerLine = { ...line, role: line.roleGiven ? line.role : old.role }
+  return withClient(`server.${id}=${canonicalServer(merged)}`, membership)
 }
 
 /** The named joiners, or by default the inventory's participants that are not members. */
@@ -155,5 +157,5 @@ function joinersOf(
   if (rawValues.length > 0) return rawValues.map((one) => lineOf(one, membership, target))
   return target.servers
     .filter(({ id, role }) => role === 'participant' && !membership.servers.has(id))
-    .map((server) => `server.${server.id}=${serverLineOf(server)}`)
+    .map((server) => `server.${server.id}=${serverLineOf(server, membership.lines.values())}`)
 }

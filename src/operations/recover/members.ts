@@ -6,7 +6,14 @@ import { normalizeHost } from '../../config/ensemble.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { readMember } from '../../config/files/read-member.ts'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
-import { completeJoiner, type Joiner, joinerFiles, withMembersPorts } from '../../config/joiner/joiner.ts'
+import {
+  completeJoiner,
+  type Joiner,
+  joinerFiles,
+  listedEntry,
+  plainPortFindings,
+  withMembersPorts,
+} from '../../config/joiner/joiner.ts'
 import { type Member, type Setting, settingOf } from '../../config/member.ts'
 import { memberLine, type NewMember, newMembers } from '../../config/profiles/members.ts'
 import type { MemberPaths } from '../../config/profiles/values.ts'
@@ -14,6 +21,7 @@ import type { Release } from '../../config/release.ts'
 import { isAdminOptIn } from '../../config/topology.ts'
 import type { RequiredProperty } from '../../datadir/write/server-needs.ts'
 import type { Refusal } from '../../support/change.ts'
+import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { unitName } from '../config/generate/files.ts'
 import { inventoryMembers } from '../config/generate/from-inventory.ts'
@@ -85,12 +93,12 @@ export function wantedMembers(
   const source = from === undefined ? (survivors[0]?.source ?? plain) : sourceOf([readMember(from).member])
   const base = source.members[0]!
   const entries = survivors.length === 0 ? servers : withMembersPorts(servers, base)
-  const wanted =
-    inventory === undefined || servers.length > 0
-      ? { members: entries.map(memberLine), settings: [], zookeeper: null, findings: [] }
-      : inventoryMembers(inventory, ensemble)
+  const isListed = inventory !== undefined && servers.length === 0
+  const wanted = isListed
+    ? inventoryMembers(inventory, ensemble)
+    : { members: entries.map(memberLine), settings: [], zookeeper: null, findings: [] }
   const members = newMembers(wanted.members)
-  const entriesById = new Map(wanted.members.map(({ server }) => [BigInt(server.split('=', 1)[0]!), server]))
+  const joiners = members.map((one) => joinerFor(one, isListed ? listedEntry(one.given, base) : one.given, base))
   return {
     base,
     source,
@@ -99,8 +107,8 @@ export function wantedMembers(
     plain: source === plain,
     members,
     zookeeper: wanted.zookeeper,
-    findings: wanted.findings,
-    joiners: members.map((member) => joinerFor(member, entriesById.get(member.id)!.replace(/^[^=]*=\s*/, ''), base)),
+    findings: [...wanted.findings, ...joiners.flatMap(({ line }) => plainPortFindings(base, line))],
+    joiners,
     groups: wanted.settings.map((text) => {
       const [key = '', value = ''] = text.split('=')
       return { key, value, file: inventory!, line: 0 }
@@ -109,13 +117,10 @@ export function wantedMembers(
 }
 
 /** The client address defaults to that of a survivor. If the survivor has no plaintext port, none is added. */
-function joinerFor(member: NewMember, given: string, base: Member): Joiner {
-  const { id, line, value, onHost } = member
-  const derived = given.includes(';') ? undefined : completeJoiner(id, given, base)
-  if (derived !== undefined && onHost === null) return derived
-  // Members that share a host keep their distinct default ports.
-  if (derived?.line.client === null) return { id, line: { ...line, client: null }, value: value.split(';', 1)[0]! }
-  return { id, line, value }
+function joinerFor({ id, onHost }: NewMember, given: string, base: Member): Joiner {
+  const joiner = completeJoiner(id, given, base, onHost ?? undefined)
+  if (joiner !== undefined) return joiner
+  throw new ZkopsError('usage', `server ${id} has no plaintext port: pass --from with a zoo.cfg that has TLS settings`)
 }
 
 /** The directory from which the server of a local zoo.cfg reads it. The place of a mere copy does not show that. */
@@ -180,6 +185,7 @@ export function generateMembers(
       dataDir: directory('dataDir'),
       logDir: directory('logDir'),
       adminPort: release.minor === 4 ? undefined : admin,
+      securePort: survivor ? undefined : (member.secure?.port ?? Number(setting('secureClientPort')) + (onHost ?? 0)),
     }
     const inputs = { base, release, present: groups, joiners, companions: source.companions, layout, paths } as const
     const files = withRequired(joinerFiles(own, inputs), required, base)

@@ -1,9 +1,9 @@
 import { join } from 'node:path'
-import { type Member, settingOf } from '../../config/member.ts'
-import { entryClientAddress } from '../../net/observe/membership.ts'
+import { clientAddresses } from '../../config/inventory/target.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { commandOn, scriptCommand } from '../config/install-command.ts'
+import { entryOf } from '../config/joiner/listing.ts'
 import type { GeneratedMember } from './members.ts'
 import type { OldMembers } from './old-members.ts'
 
@@ -33,15 +33,11 @@ export function deploySteps(generated: readonly GeneratedMember[], output: strin
 export function nextSteps(
   generated: readonly GeneratedMember[],
   { lost, majority }: OldMembers,
-  base: Member,
   { output }: { readonly output: string },
 ): readonly string[] {
-  const addresses = generated.map(({ own }) => entryClientAddress(own.line))
-  const plaintext = addresses.filter(({ port }) => port !== null)
-  const securePort = Number(settingOf(base, 'secureClientPort')?.value)
-  const clients = (plaintext.length > 0 ? plaintext : addresses).map(({ host, port }) =>
-    hostPort({ host, port: port ?? securePort }),
-  )
+  const servers = generated.map((one) => entryOf(one, []))
+  const plaintext = clientAddresses(servers, false)
+  const clients = (plaintext.length > 0 ? plaintext : clientAddresses(servers, true)).map(hostPort)
   const tls = plaintext.length > 0 ? '' : ' (add your --client-config, or --tls-ca, --tls-cert and --tls-key)'
   return [
     fenceStep(lost),

@@ -157,7 +157,7 @@ export async function planRecover(options: RecoverOptions, target?: Target): Pro
     write,
   )
   const recovery = { generated, tree, release, bundle, accepted: epoch.accepted, lost: old.lost }
-  return { change, recovery, next: change.refused === null ? nextSteps(generated, old, wanted.base, options) : [] }
+  return { change, recovery, next: change.refused === null ? nextSteps(generated, old, options) : [] }
 }
 
 function earlyRefusal({ directories }: RecoverOptions, refused: Refusal, survivors?: Survivors): PlannedRecovery {

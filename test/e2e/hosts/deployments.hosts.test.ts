@@ -62,6 +62,7 @@ describeOnHosts('a deployment that zkops did not create', () => {
       const text = await site.operator.read('/home/admin/prod/zkops.yaml')
       const { main } = parse(text).ensembles
       const servers = main.servers.map((server: object) => ({ ...main, ...server }))
+      if (deployment.isSecured) expect(main.ports).toEqual({ client: null, secure: deployment.clientPort })
       const dataDir = dataDirOf(deployment)
       expect(servers).toMatchObject(
         [1, 2, 3].map((id) => ({
@@ -89,9 +90,19 @@ describeOnHosts('a deployment that zkops did not create', () => {
       await quietly(prod, args, trueWarnings(name, args))
     })
 
+    test.runIf(deployment.isSecured)('gets a profile and jobs without a plaintext port', async () => {
+      const generate = 'config generate --profile small --inventory zkops.yaml --with cron --output tuned --execute'
+      for (const args of [generate, 'roll config tuned --dry-run', 'data doctor --member 2']) {
+        const { exitCode, stdout, stderr } = await prod.zkops(args)
+        expect(exitCode, stdout + stderr).toBe(0)
+      }
+      expect(await site.operator.must('cat /home/admin/prod/tuned/*/z*')).not.toContain('2181')
+    })
+
     // This leaves failed handshakes in the server's log, so it comes last.
-    test.runIf(deployment.settings.secureClientPort)('explains that its other port requires TLS', async () => {
-      const { stderr } = await prod.zkops(`${prod.init.replace(/:\d+ /, ':2181 ')} --ensemble secure`)
+    test.runIf(deployment.settings.secureClientPort)('explains that its secure port requires TLS', async () => {
+      const init = prod.init.replace(/:\d+ /, `:${deployment.settings.secureClientPort} `).replace(/--tls-\w+ \S+/g, '')
+      const { stderr } = await prod.zkops(`${init} --ensemble secure`)
       expect(stderr).toMatch(/is up but requires TLS.*--tls-ca/s)
     })
   })

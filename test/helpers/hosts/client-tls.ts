@@ -34,3 +34,21 @@ export async function installClientStores(
     mv new.p12 own.p12`
   await host.must(script, { env })
 }
+
+export const JAAS_FILE = `${DIRECTORY}/jaas.conf`
+export const REQUIRED_SASL = {
+  'authProvider.sasl': 'org.apache.zookeeper.server.auth.SASLAuthenticationProvider',
+  'enforce.auth.enabled': true,
+  'enforce.auth.schemes': 'sasl',
+  'fips-mode': false,
+}
+
+/** Installs the stores, and a JAAS file in which servers and clients find the user ops. */
+export async function installCredentials(host: Host, authority: OpensslCa): Promise<void> {
+  const module = 'org.apache.zookeeper.server.auth.DigestLoginModule required'
+  await installClientStores(host, authority)
+  await host.write(
+    JAAS_FILE,
+    `Server { ${module} user_ops="secret"; };\nClient { ${module} username="ops" password="secret"; };\n`,
+  )
+}

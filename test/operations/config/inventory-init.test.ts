@@ -285,3 +285,17 @@ test.each([LINES, 'dataDir=/data\nclientPort=2181\nclientPortAddress=zk1\n'])(
     })
   },
 )
+
+test.each([
+  ['zoo.cfg', 'secureClientPort=2281\nserver.1=zk1:2888:3888\nserver.2=zk2:2888:3888\n'],
+  ['the entries', 'server.1=zk1:2888:3888;;2281\nserver.2=zk2:2888:3888;;2281\n'],
+  ['a standalone server', 'secureClientPort=2281\n'],
+])('a sole TLS port in %s is recorded without a plaintext port', async (_, text) => {
+  const options = { config: write('zoo.cfg', text), ensemble: 'main', inventory: inventory(), executor: { exec: 'x' } }
+  for (const exists of [false, true]) {
+    if (exists) write('zkops.yaml', 'ensembles: {main: {servers: [{id: 1, host: zk1}]}}')
+    await (await planInit(options, new AbortController().signal)).change.apply()
+    const { servers } = readInventory(inventory()).ensemble('main')
+    expect(new Set(servers.map(({ ports }) => `${ports.client} ${ports.secure}`))).toEqual(new Set(['null 2281']))
+  }
+})

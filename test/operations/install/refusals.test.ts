@@ -58,10 +58,20 @@ test("a host's own unit must read zoo.cfg", () => {
 })
 
 test("the generated files must open the inventory's TLS port", () => {
-  const target = (secure) => ({ tls: null, servers: [{ ports: { secure } }] })
-  expect(tlsRefusal(target(2281), [])?.code).toBe('refused.config')
-  expect(tlsRefusal(target(2281), [{ key: 'secureClientPort' }])).toBeNull()
-  expect(tlsRefusal(target(null), [])).toBeNull()
+  const why = (tls, client, secure, opened?) =>
+    tlsRefusal({ tls }, [
+      {
+        executor: { ports: { client, secure } },
+        needs: { ports: [{ port: opened }] },
+        servesTls: opened !== undefined,
+      },
+    ])?.why
+  expect(why(null, 2181, 2281)).toContain('do not open')
+  expect(why({}, null, 2281, 2282)).toContain('do not open')
+  expect(why(null, null, 2281, 2281)).toContain('Set tls')
+  expect(why({}, null, 2281, 2281)).toBeUndefined()
+  expect(why(null, 2181, 2281, 2281)).toBeUndefined()
+  expect(why(null, 2181, null)).toBeUndefined()
 })
 
 test('a restore needs every voter, and held pods', () => {

@@ -1,7 +1,20 @@
-/* Checks that clients, jobs and probes can reach generated members that have no plaintext client port. */
+/* Generated members without a plaintext client port: which they are, and whether clients and jobs reach them. */
 
+import { completeJoiner, isTlsOnly } from '../../../config/joiner/joiner.ts'
+import type { Member } from '../../../config/member.ts'
+import { type MemberSpec, withoutPlainPort } from '../../../config/profiles/members.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { type Extra, type GeneratedMember, rejectExtra, secureAddress } from './extras/extra.ts'
+
+/** `closes` is `--set clientPort=`. An adopted member keeps its ports. Throws `usage`. */
+export function withClientPorts(spec: MemberSpec, closes: boolean, adopted?: ReadonlyMap<bigint, Member>): MemberSpec {
+  if (adopted === undefined) return closes ? { ...spec, server: withoutPlainPort(spec.server) } : spec
+  const [id, entry] = withoutPlainPort(spec.server).split('=') as [string, string]
+  const running = adopted.get(BigInt(id))!
+  if (isTlsOnly(running)) return { ...spec, server: `${id}=${completeJoiner(BigInt(id), entry, running)?.value};` }
+  if (!closes) return spec
+  throw new ZkopsError('usage', `cannot close the port of running server ${id}: see "zkops help secure-an-ensemble"`)
+}
 
 /** `hasClientTls` is true if the inventory has the TLS settings for the jobs. Throws `usage`. */
 export function checkClientPorts(

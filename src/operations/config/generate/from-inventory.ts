@@ -35,9 +35,8 @@ function memberOf(server: InventoryServer): MemberSpec {
   const { id, ports, dataDir, dataLogDir, config, clientAddress } = server
   const host = clientAddress === undefined ? clientBindHost(server) : null
   return {
-    server: `${id}=${serverLineOf(server)}`,
+    server: `${id}=${serverLineOf(server)}${(clientAddress ?? ports.client) === null ? ';' : ''}`,
     adminPort: ports.admin ?? null,
-    isTlsOnly: (clientAddress ?? ports.client) === null,
     // With client.portUnification, one port serves both protocols.
     secure: ports.secure === null || ports.secure === ports.client ? undefined : { host, port: ports.secure },
     zone: server.zone,

@@ -26,7 +26,7 @@ import { redactConfigLines } from '../../../config/shown-lines.ts'
 import { type Change, type ChangeResult, type PlanResult, refusedChange } from '../../../support/change.ts'
 import { releaseFor } from '../lint.ts'
 import { adoptedMembers, adoptedPaths, adoptedValues } from './adopted.ts'
-import { checkClientPorts } from './client-ports.ts'
+import { checkClientPorts, withClientPorts } from './client-ports.ts'
 import { planDeployment } from './deployment/plan.ts'
 import { detectDedicated, detectedFacts } from './detect.ts'
 import { type Extra, rejectExtra } from './extras/extra.ts'
@@ -144,7 +144,7 @@ export function planGenerate(options: GenerateOptions): Generated {
   const isTlsOnly = set.get('clientPort') === ''
   if (isTlsOnly) set.delete('clientPort')
   const profile = options.superuser === undefined ? named : withReconfig(named, options.superuser, release, set)
-  const members = newMembers(wanted.members.map((one) => (isTlsOnly ? { ...one, isTlsOnly } : one)))
+  const members = newMembers(wanted.members.map((one) => withClientPorts(one, isTlsOnly, options.adopted)))
   const logDir = options.logDir ?? (profile.logDevice === 'none' ? null : DEFAULT_LOG_DIR)
   const paths = checkedMemberPaths({ confDir: options.confDir, dataDir: options.dataDir, logDir }, profile)
   const known = { ...NO_FACTS, ...definedFacts(options.facts) }
@@ -198,7 +198,7 @@ export function planGenerate(options: GenerateOptions): Generated {
     ...generateFindings(inputs, paths, dedicated),
     ...lintOutput(files, directory, inputs),
   ]
-  const fatal = startRefusal(linted)
+  const fatal = startRefusal(linted, adopted === undefined && members.some(({ line }) => line.client === null))
   // If a server would reject the files, they may not contain a server list to deploy.
   const deployed =
     fatal === undefined

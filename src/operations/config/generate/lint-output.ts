@@ -46,10 +46,11 @@ export function lintOutput(
   })
 }
 
-export function startRefusal(findings: readonly Finding[]): Refusal | undefined {
+export function startRefusal(findings: readonly Finding[], needsTls: boolean): Refusal | undefined {
   const fatal = findings.find(
     ({ code, severity, evidence }) =>
-      severity === 'error' && FATAL.includes(code) && evidence?.serverError !== CUSTOM_PROVIDER,
+      (needsTls && code === 'config.tls-incomplete') ||
+      (severity === 'error' && FATAL.includes(code) && evidence?.serverError !== CUSTOM_PROVIDER),
   )
   return fatal && { code: fatal.code, why: fatal.message, counterexample: fatal.evidence ?? null }
 }

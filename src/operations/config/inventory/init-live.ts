@@ -49,7 +49,7 @@ export async function discoverLiveInventory(
   const standalone = members.every(({ state }) => state === 'standalone')
   const fields = members.some(({ isRelayed }) => isRelayed) ? { via: 'exec' } : {}
   return {
-    known: { name, zookeeper, connect, servers, standalone, fields },
+    known: { name, zookeeper, connect, servers, standalone, isSecure: target.tls !== null, fields },
     findings: [...missingDetailFindings(running, servers)],
   }
 }
@@ -73,16 +73,17 @@ async function directoriesOnHost(
 
 /** Combines the committed server entries with the settings that each member reports. */
 function serversFrom(membership: Ensemble, members: readonly RunningMember[]): readonly InventoryServer[] {
-  const [clientPort = null, ...otherPorts] = new Set(
-    members.flatMap(({ address: endpoint }) => endpoint.clientPort ?? []),
-  )
   const noDefaults = { clientPort: null, secure: null, admin: undefined, dataDir: null, dataLogDir: null }
   return serversOf(membership, { ...noDefaults, clientHost: null, ownId: null }).map((server) => {
     const member = members.find(({ id }) => id === server.id)
     if (member !== undefined) return withReportedSettings(server, member)
     // An unreachable member on a separate host most likely uses the same port as all the others.
-    const commonPort = otherPorts.length === 0 && members.every(({ host }) => host !== server.host) ? clientPort : null
-    return { ...server, ports: { ...server.ports, client: server.ports.client ?? commonPort } }
+    const common = (key: 'clientPort' | 'securePort'): number | null => {
+      const [port = null, ...others] = new Set(members.flatMap(({ address }) => address[key] ?? []))
+      return others.length === 0 && members.every(({ host }) => host !== server.host) ? port : null
+    }
+    const [client, secure] = [server.ports.client ?? common('clientPort'), server.ports.secure ?? common('securePort')]
+    return { ...server, ports: { ...server.ports, client, secure } }
   })
 }
 
@@ -97,11 +98,17 @@ async function withReachableAddress(
   // A relay connects to the member's loopback address anyway, and is selected by the member's host.
   if ((member ?? members[0])?.isRelayed && hostKind(clientHost) === 'loopback')
     return { ...server, clientHost: server.host }
+  const listens = (port: number): Promise<boolean | null> =>
+    isListening(clientHost, port, target.timeoutMs, routesOf(target))
+  // Without conf, a member that was queried over TLS does not report its plaintext port.
+  const { client } = DEFAULT_PORTS
+  const isUnreported =
+    ports.client === null && (ports.secure ?? client) !== client && !member?.settings.has('clientPort')
+  if (isUnreported && (await listens(client))) return { ...server, ports: { ...ports, client } }
   const endpoint = member?.address
   if (endpoint?.clientPort == null || (endpoint.host === clientHost && endpoint.clientPort === ports.client))
     return server
-  if (ports.client !== null && (await isListening(clientHost, ports.client, target.timeoutMs, routesOf(target))))
-    return server
+  if (ports.client !== null && (await listens(ports.client))) return server
   return { ...server, clientHost: endpoint.host, ports: { ...ports, client: endpoint.clientPort } }
 }
 
@@ -117,7 +124,7 @@ function withReportedSettings(
     ports: {
       ...ports,
       client: ports.client ?? portFrom(settings.get('clientPort')) ?? endpoint.clientPort,
-      secure: portFrom(settings.get('secureClientPort')) ?? endpoint.securePort,
+      secure: portFrom(settings.get('secureClientPort')) ?? endpoint.securePort ?? ports.secure,
       admin: adminPort ?? undefined,
     },
     dataDir: directory('dataDir'),

@@ -16,6 +16,7 @@ import type { CredentialOptions } from '../../../config/inventory/credentials.ts
 import { memberDefaults, serversOf, standaloneAddress } from '../../../config/inventory/from-config.ts'
 import { type InventoryServer, inventoryEnsemble } from '../../../config/inventory/inventory.ts'
 import { type DiscoveredEnsemble, mergedInventory, newInventory } from '../../../config/inventory/merge.ts'
+import { isTlsOnly } from '../../../config/joiner/joiner.ts'
 import { type Member, memberId } from '../../../config/member.ts'
 import { hostKind, withPeerHosts } from '../../../config/topology.ts'
 import { findInventory, INVENTORY_NAME, readInventory } from '../../../ensemble/inventory/read.ts'
@@ -133,9 +134,8 @@ function withExecutor(known: DiscoveredEnsemble, executor: Readonly<Record<strin
       hint: "Pass --config with a member's zoo.cfg.",
     })
   }
-  const { servers } = inventoryEnsemble(known.name, {
-    servers: [{ id: 1, host: only!.host, ports: { client: only!.port } }],
-  })
+  const ports = known.isSecure ? { client: null, secure: only!.port } : { client: only!.port }
+  const { servers } = inventoryEnsemble(known.name, { servers: [{ id: 1, host: only!.host, ports }] })
   return { ...known, connect: null, servers, fields }
 }
 
@@ -159,11 +159,12 @@ function ensembleFromConfig(config: string, name: string, listed: readonly Inven
   const lists = loaded.map(({ ensemble }) => ensemble)
   const members = loaded.map((member) => ({ ...member, ensemble: withPeerHosts(member.ensemble, lists, listed) }))
   const servers = members.reduce(withMember, [] as readonly InventoryServer[])
-  const connect = members.flatMap(standaloneAddress).map(hostPort).join(',')
+  const isSecure = members.every(isTlsOnly)
+  const connect = members.flatMap((one) => standaloneAddress(one, isSecure).map(hostPort)).join(',')
   if (servers.length === 0 && connect === '') {
     throw new ZkopsError('usage', `${config} specifies no members and no client port`)
   }
-  return { name, zookeeper: null, connect: servers.length === 0 ? connect : null, servers }
+  return { name, zookeeper: null, connect: servers.length === 0 ? connect : null, servers, isSecure }
 }
 
 /** A relative directory depends on the server's working directory, so it is looked up on the member when needed. */

@@ -134,7 +134,7 @@ interface GeneratedJoiners {
 /** Generates the files of servers that join together. */
 export function generateJoiners(
   joiners: readonly Joiner[],
-  options: Pick<JoinerOptions, keyof JoinerPaths | 'output' | 'zookeeperHome'>,
+  options: Pick<JoinerOptions, Exclude<keyof JoinerPaths, 'securePort'> | 'output' | 'zookeeperHome'>,
   { source, release, present, live, listing }: JoinerContext,
 ): GeneratedJoiners {
   const { members, companions } = source
@@ -149,6 +149,7 @@ export function generateJoiners(
       dataDir: options.dataDir ?? listed?.dataDir ?? undefined,
       logDir: options.logDir ?? listed?.dataLogDir ?? undefined,
       adminPort: options.adminPort,
+      securePort: (listed?.clientHost === host && listed.ports.secure) || undefined,
     }
     const directory = joiners.length === 1 ? output : join(output, String(own.id))
     const lines = [...readEnsemble(present).servers.values(), ...joiners.map(({ line }) => line)]

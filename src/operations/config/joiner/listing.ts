@@ -54,7 +54,7 @@ export function listingOf(target: Target): Listing | undefined {
   }
 }
 
-function entryOf(
+export function entryOf(
   { own: { id, line }, files, paths }: ListedJoiner,
   listed: readonly InventoryServer[],
 ): InventoryServer {
@@ -77,7 +77,9 @@ function entryOf(
 }
 
 function matchesServerLine(server: InventoryServer, line: ServerLine): boolean {
-  const derived = readEnsemble([{ ...line.setting, value: serverLineOf(server) }]).servers.get(BigInt(server.id))
+  const derived = readEnsemble([{ ...line.setting, value: serverLineOf(server, [line]) }]).servers.get(
+    BigInt(server.id),
+  )
   return derived !== undefined && canonicalServer(derived) === canonicalServer(line)
 }
 

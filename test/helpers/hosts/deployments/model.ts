@@ -50,6 +50,8 @@ export interface Deployment {
   readonly ownHost?: string
   /** The port that zkops is given. */
   readonly clientPort: number
+  /** True if that port needs a client certificate and a SASL login. */
+  readonly isSecured?: boolean
   /** Absent if the deployment brings its own file. */
   readonly logging?: Logging
   /** The shell command that runs the server, in which `$JARS` is the class path. */

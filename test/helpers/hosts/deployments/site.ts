@@ -5,7 +5,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { quoted } from '../../../../src/support/shell-words.ts'
+import { createOpensslCa } from '../../certificates/quorum-tls.ts'
 import { type CliResult, ROOT } from '../../cli/run.ts'
+import { INVENTORY_TLS, installCredentials, JAAS_FILE } from '../client-tls.ts'
 import { shareSshConnections } from '../containers.ts'
 import type { Host } from '../host.ts'
 import { PACKAGE, startNetwork } from '../network.ts'
@@ -43,9 +45,11 @@ export async function deploySite(deployment: Deployment, names: readonly string[
   try {
     const operator = await network.start('operator')
     const stores = settings.sslQuorum ? await createStores(operator, IDS.map(deployment.host)) : undefined
+    using authority = deployment.isSecured ? createOpensslCa() : undefined
     const ensembles: DeployedEnsemble[] = []
     for (const [i, name] of names.entries()) {
       const hosts = await Promise.all(IDS.map((id) => network.start(`zk${i * IDS.length + id}`, { mounts, ...zkops })))
+      if (authority) for (const host of [operator, ...hosts]) await installCredentials(host, authority)
       ensembles.push(await deploy(deployment, name, operator, hosts, stores))
     }
     if (container !== undefined) {
@@ -69,7 +73,7 @@ async function deploy(
   hosts: readonly Host[],
   stores: string | undefined,
 ): Promise<DeployedEnsemble> {
-  const { container, clientPort, user } = deployment
+  const { container, clientPort, user, isSecured } = deployment
   const names = hosts.map((host, i) => (container === undefined ? host.name : deployment.host(i + 1)))
   const labels = (name: string, count: number): string => name.split('.').slice(0, count).join('.')
   const resolved = hosts.map(({ address }, i) => `${address} ${[9, 2, 1].map((n) => labels(names[i]!, n)).join(' ')}\n`)
@@ -81,7 +85,11 @@ async function deploy(
       await host.must(`base64 -d | tar -xC /tmp && chown -R ${user.uid} /tmp/zookeeper`, { input: stores })
     unit = await installMember(host, deployment, i + 1, names)
   }
-  const srvr = `bash -c 'exec 3<>/dev/tcp/127.0.0.1/${clientPort}; echo srvr >&3; timeout 5 cat <&3'`
+  const { ca, cert, key } = INVENTORY_TLS
+  const credentials = isSecured ? `--tls-ca ${ca} --tls-cert ${cert} --tls-key ${key} --jaas ${JAAS_FILE}` : ''
+  const srvr = isSecured
+    ? `echo srvr | timeout 30 openssl s_client -quiet -cert ${cert} -connect $(hostname):${clientPort}`
+    : `bash -c 'exec 3<>/dev/tcp/127.0.0.1/${clientPort}; echo srvr >&3; timeout 5 cat <&3'`
   const serving = async (selected: readonly Host[]): Promise<void> => {
     for (const host of selected) {
       await until(
@@ -106,7 +114,7 @@ async function deploy(
   return {
     hosts,
     unit,
-    init: `config inventory init --connect ${labels(names[0]!, 2)}:${clientPort} ${route} --exec ${inContext(deployment.exec)} --restart ${inContext(deployment.restart)} --execute`,
+    init: `config inventory init --connect ${labels(names[0]!, 2)}:${clientPort} ${route} ${credentials} --exec ${inContext(deployment.exec)} --restart ${inContext(deployment.restart)} --execute`,
     zkops: (args) => operator.run(`cd ${context} && exec zkops ${args}`, { user: 'admin' }),
     serving: () => serving(hosts),
   }

@@ -3,6 +3,7 @@
  * user, paths, programs and settings of their sources, and the launchers of Kafka and Pulsar are reduced to their java
  * command. Where the source logs with log4j 2, or with log4j on a release that has logback, logback prints the same layout.
  */
+import { CLIENT_STORES, JAAS_FILE, REQUIRED_SASL, SECURE_PORT } from '../client-tls.ts'
 import type { Deployment, Settings, Tools } from './model.ts'
 
 const MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
@@ -52,6 +53,30 @@ export const DEPLOYMENTS = {
     start: '/etc/init.d/zookeeper start',
     exec: 'ssh {host} sudo -n sh -c {command}',
     restart: '/etc/init.d/zookeeper restart',
+  },
+  secured: {
+    source: "apache/zookeeper: bin/zkServer.sh, with the TLS and SASL settings of the Administrator's Guide",
+    ...SSH,
+    release: '3.9',
+    user: { name: 'zookeeper', uid: 61002, gid: 61002 },
+    home: '/srv/zookeeper',
+    workingDirectory: '/srv/zookeeper',
+    config: '/srv/zookeeper/conf/zoo.cfg',
+    settings: {
+      ...LIMITS,
+      dataDir: '/var/lib/zookeeper',
+      secureClientPort: SECURE_PORT,
+      serverCnxnFactory: 'org.apache.zookeeper.server.NettyServerCnxnFactory',
+      'admin.enableServer': false,
+      ...CLIENT_STORES,
+      ...REQUIRED_SASL,
+    },
+    clientPort: SECURE_PORT,
+    isSecured: true,
+    logging: { file: '/srv/zookeeper/conf/logback.xml', level: 'INFO', pattern: APACHE_PATTERN },
+    start: `SERVER_JVMFLAGS=-Djava.security.auth.login.config=${JAAS_FILE} exec bin/zkServer.sh start-foreground`,
+    exec: 'ssh {host} sudo -n sh -c {command}',
+    restart: 'systemctl restart zookeeper',
   },
   kafka: {
     source: 'apache/kafka: config/zookeeper.properties, config/log4j.properties, bin/zookeeper-server-start.sh',

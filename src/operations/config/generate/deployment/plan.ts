@@ -5,7 +5,7 @@ import { canonicalServer } from '../../../../config/ensemble.ts'
 import type { RolloutStep } from '../../../../quorum/rolling-change.ts'
 import { type Refusal, refusal } from '../../../../support/change.ts'
 import type { Finding } from '../../../../support/finding.ts'
-import { hostPort } from '../../../../support/host-port.ts'
+import { bracketed } from '../../../../support/host-port.ts'
 import { persistentInitializeFindings } from '../extras/compose.ts'
 import { jobSteps, repositoryStep } from '../extras/jobs.ts'
 import { firstStartFindings } from '../extras/kubernetes.ts'
@@ -156,8 +156,9 @@ function reconfigSteps(
   target: readonly string[],
   superuser: Superuser | undefined,
 ): string[] {
-  const { addresses, client } = from.lines.get(staying[0] ?? leaving[0]!)!
-  const connect = ['--connect', hostPort({ host: addresses[0]!.host, port: client?.port ?? 2181 })]
+  const { addresses, client, secureClient } = from.lines.get(staying[0] ?? leaving[0]!)!
+  const connect = ['--connect', `${bracketed(addresses[0]!.host)}:${(client ?? secureClient)?.port ?? 'TLS_PORT'}`]
+  if (client === null) connect.push('--client-config', 'FILE')
   const password = superuser?.file === undefined ? [] : ['--password-file', superuser.file]
   const flags = [...(target.length > 0 ? target : connect), '--auth-user', superuser?.user ?? 'super', ...password]
   const reconfig = (...words: readonly (string | number)[]): string => shell('zkops', 'reconfig', ...words, ...flags)

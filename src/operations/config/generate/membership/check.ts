@@ -245,7 +245,8 @@ export function serverFlags({ servers, groups, weights }: Membership, lines: Ser
     .sort(([a], [b]) => a - b)
     .map(([id, role]) => {
       const { setting, addresses } = lines.get(id)!
-      const value = setting.value.replace(/:(participant|observer)(?=[;|]|$)/gi, `:${role}`)
+      const entry = setting.file === 'zoo.cfg' || setting.value.includes(';') ? setting.value : `${setting.value};`
+      const value = entry.replace(/:(participant|observer)(?=[;|]|$)/gi, `:${role}`)
       const { host } = addresses[0]!
       return `${id}=${fullLine(value) === fullLine(host) ? host : value}`
     })
