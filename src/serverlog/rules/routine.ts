@@ -61,6 +61,8 @@ const ROUTINES: readonly Routine[] = [
     /Closing connection to (?!leader|peer)|Socket mode detection timed out|Unable to set socket linger/,
     // A four-letter command on a member that is not serving has no database to remove its connection from.
     [/Error closing a command socket/, or(DISCONNECT, /NullPointerException/)],
+    // It has no statistics in which to count an unfinished TLS handshake either.
+    [/An exception was thrown by \S+CertificateVerifier/, /NullPointerException/],
     // The AdminServer fails on this query while the member is between roles.
     [/\/commands\/(?:monitor|mntr)\b/, /NullPointerException[\s\S]*MonitorCommand/],
     [/(?:Ignoring e|E)xception reading or writing challenge/, or(DISCONNECT, /SocketTimeoutException/)],

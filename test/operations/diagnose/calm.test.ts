@@ -70,6 +70,17 @@ test('an aborted TLS handshake is a fault only if the attempts continue', async 
   expect((await diagnose(10, 20, 30)).findings).toMatchObject([{ code: 'diagnose.tls', variant: 'aborted' }])
 })
 
+test('an unfinished TLS handshake with a member that is in an election is routine', async () => {
+  const log = record(
+    10,
+    1,
+    'WARN',
+    'An exception was thrown by org.apache.zookeeper.server.NettyServerCnxnFactory$CertificateVerifier.operationComplete()',
+    'java.lang.NullPointerException: Cannot invoke "org.apache.zookeeper.server.ZooKeeperServer.serverStats()" because "this.this$0.zkServer" is null',
+  )
+  expect((await diagnoseFiles({ 'zk.log': SERVING + log })).findings).toEqual([])
+})
+
 test('the latest incident follows the verdict', async () => {
   const log =
     record(60, 1, 'WARN', 'Too many connections from /192.0.2.9 - max is 60') +
