@@ -37,7 +37,8 @@ export const changesFiles = ({ edits, plan }: RehearsedJob): boolean => hasEdits
 
 const runs = ({ member, edits }: Situation): boolean => member.answer !== null || edits.survey.process !== undefined
 
-const startProblem = ({ after }: Situation): string | undefined => after?.checks.find(({ ok }) => ok === false)?.detail
+export const startProblem = ({ after }: RehearsedJob): string | undefined =>
+  after?.checks.find(({ ok }) => ok === false)?.detail
 
 /** A repair also starts a member whose files need no change, because it succeeds only if the member serves. */
 function shouldServe(situation: Situation): boolean {

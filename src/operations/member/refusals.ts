@@ -21,6 +21,7 @@ import { type Refusal, refusal } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import type { Progress } from '../../support/progress.ts'
 import { conflictsWith } from '../data/repair/live-history.ts'
+import { startProblem } from './course.ts'
 import { type OpenedMember, type RehearsedJob, readCopy } from './rehearse.ts'
 import { sameDataCheck } from './verify.ts'
 
@@ -81,7 +82,9 @@ export async function memberStopRefusal(
   const survey = fresh === undefined || fresh.failure !== undefined ? listed : fresh
   const files = await filesVerdict(view, survey, rehearsed, env)
   if (env.keeper === member.id && (member.ready || !rehearsed.startsAfter)) {
-    const why = member.ready ? 'serves, so resync the others one at a time' : 'would not start cleanly on its files'
+    const why = member.ready
+      ? 'serves, so resync the others one at a time'
+      : `would not start cleanly on its files: ${startProblem(rehearsed)}. Run: zkops data doctor${env.flags}`
     return refusal('no-help', `${member.name} ${why}`)
   }
   if (env.keeper !== undefined) return unsavedRefusal(member.name, files, env.flags)
