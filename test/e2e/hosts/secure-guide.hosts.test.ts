@@ -91,7 +91,7 @@ describeInFull.each(['3.9', '3.10'])('the guide on %s', (release) => {
     await follow(2)
     const anonymous = `--connect zk1:${SECURE_PORT} --tls-ca ca.pem --tls-cert ops.pem --tls-key ops.pem`
     expect(await type(`zkops znode ls / ${anonymous}`, 4)).toContain('SASL')
-    const acl = await type(`zkops znode getacl /app/${witness.names()[0]}`)
+    const acl = await type(`zkops znode stat /app/${witness.names()[0]}`)
     expect([acl.includes('sasl'), acl.includes('world')]).toEqual([true, false])
 
     expect(await follow(3)).toContain('stays open')
