@@ -10,6 +10,7 @@ const fs = process.getBuiltinModule('node:fs')
 const NAME = 'node-compile-cache'
 const WRITABLE_BY_OTHERS = 0o022
 const STICKY = 0o1000
+const CHECKSUM_BYTES = 4
 
 /** A directory of this user in `parent`, which is created if `create` is set. Undefined if none can be trusted. */
 export function cacheDirectory(create: boolean, parent: string = process.env.TMPDIR || '/tmp'): string | undefined {
@@ -57,20 +58,29 @@ export function loadScript(url: URL): CachedScript {
 function readCache(name: string): Buffer | undefined {
   const directory = cacheDirectory(false)
   try {
-    return directory === undefined ? undefined : fs.readFileSync(`${directory}/${name}`)
+    if (directory === undefined) return undefined
+    const file = fs.readFileSync(`${directory}/${name}`)
+    const content = file.subarray(0, -CHECKSUM_BYTES)
+    return withChecksum(content).equals(file) ? content : undefined
   } catch {
     return undefined
   }
 }
 
-/** V8 does not verify the content, so the file is synced before it gets its name. */
+/** V8 does not verify the content, and crashes if it is damaged. */
+function withChecksum(content: Buffer): Buffer {
+  const file = Buffer.concat([content], content.length + CHECKSUM_BYTES)
+  file.writeUInt32BE(process.getBuiltinModule('node:zlib').crc32(content), content.length)
+  return file
+}
+
 function writeCache(name: string, bytes: () => Buffer): void {
   const directory = cacheDirectory(true)
   if (directory === undefined) return
   const temporary = `${directory}/${name}.${process.pid}`
   try {
     try {
-      fs.writeFileSync(temporary, bytes(), { mode: 0o600, flag: 'wx', flush: true })
+      fs.writeFileSync(temporary, withChecksum(bytes()), { mode: 0o600, flag: 'wx' })
       fs.renameSync(temporary, `${directory}/${name}`)
     } finally {
       fs.rmSync(temporary, { force: true })

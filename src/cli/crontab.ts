@@ -5,7 +5,7 @@ const PATH = 'PATH=/usr/local/bin:/usr/bin:/bin'
 const HOSTS = 'zk1:2181,zk2:2181,zk3:2181'
 
 const entry = (hosts: string): string =>
-  `*/5 * * * * zkops health check --connect ${hosts} --state ~/.zkops-cron --quiet`
+  `*/5 * * * * zkops health check --connect ${hosts} --state ~/.zk-cron --changes`
 
 export const CRONTAB: readonly string[] = [PATH, entry(HOSTS)]
 

@@ -99,7 +99,7 @@ function unknownCommand(config: Config, argv: readonly string[]): ZkopsError {
 /** Suggests the commands that the user typed without their topic, or else the one with the nearest spelling. */
 function suggestion(config: Config, words: readonly string[]): string {
   const first = words[0]!
-  if (first === 'cron') return 'Run "zkops health check --quiet" from cron: see "zkops help monitoring".'
+  if (first === 'cron') return 'Run "zkops health check --changes" from cron: see "zkops help monitoring".'
   const known = [...config.commandIDs, ...config.topics.map((topic) => topic.name)].map((id) => id.replaceAll(':', ' '))
   const suffixMatches = known.includes(first)
     ? []

@@ -45,6 +45,12 @@ export const HEALTH = {
     defaultHelp: async () => 'none',
   }),
   quiet: Flags.boolean({ char: 'q', summary: 'Print nothing if the status is ok.' }),
+  changes: Flags.boolean({ summary: 'Print only when a fault begins, gets worse or ends. Overrides --quiet.' }),
+  remind: duration({
+    summary: 'Time between reminders of a lasting fault, or 0 for none (default: 24h).',
+    helpValue: '<24h>',
+    dependsOn: ['changes'],
+  }),
 }
 
 /** The flags of `health canary`. */

@@ -13,12 +13,13 @@ import { jsonText } from '../../render/common/json.ts'
 import { healthNagios } from '../../render/health/nagios.ts'
 import { failedPrometheus, healthPrometheus } from '../../render/health/prometheus.ts'
 import { healthText } from '../../render/health/text.ts'
+import { DAY_MS } from '../../support/duration.ts'
 import { ZkopsError } from '../../support/errors.ts'
 
 export default class HealthCheck extends NagiosCommand {
   static override summary = 'Check ensemble health, for cron, Nagios, Prometheus or Kubernetes.'
   static override description =
-    'Query all members and report ok, warning or critical. The rules cover unavailable members, quorum loss, failure tolerance, latency, limits, errors, the age of backups, and differences in configuration, epoch or data. A rule without its data is reported as not checked. No znode is written.\n\nRestarts, elections, counter changes and zxid regressions are detected with a state file. One is kept for ensembles in zkops.yaml, or with --state; with only --connect, no file is written. A problem is reported on every run: to be notified only of changes, use Nagios or Alertmanager.\n\nExit codes: 0 if ok, 4 if no member responds, otherwise 1. With --format nagios: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN. With --format prometheus, the status does not affect the exit code.'
+    'Query all members and report ok, warning or critical. The rules cover unavailable members, quorum loss, failure tolerance, latency, limits, errors, the age of backups, and differences in configuration, epoch or data. A rule without its data is reported as not checked. No znode is written.\n\nRestarts, elections, counter changes and zxid regressions are detected with a state file. One is kept for ensembles in zkops.yaml, or with --state; with only --connect, no file is written. Without one, --changes prints every fault on every run.\n\nExit codes: 0 if ok, 4 if no member responds, otherwise 1. With --format nagios: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN. With --format prometheus, the status does not affect the exit code.'
   static override examples = [
     example('Discover the ensemble from one address.', '--connect zk1:2181'),
     example(
@@ -41,13 +42,19 @@ export default class HealthCheck extends NagiosCommand {
     const { flags } = await this.parse(HealthCheck)
     const { state, server, local, output, format, only = [], skip = [], warn = [], critical = [] } = flags
     if (output && format !== 'prometheus') throw new ZkopsError('usage', '--output requires --format prometheus')
+    const isMonitor = format === 'nagios' || format === 'prometheus'
+    if (flags.changes && isMonitor) throw new ZkopsError('usage', `--changes cannot be used with --format ${format}`)
+    const kind = isMonitor ? format : flags.changes ? `changes ${format}` : flags.quiet ? `quiet ${format}` : undefined
+    // Trying a job's command in a terminal must not take a message from that job.
+    const reader = kind === undefined ? 'plain' : process.stdout.isTTY ? `${kind} terminal` : kind
+    const job = { output: reader, remindMs: flags.changes ? (flags.remind ?? DAY_MS) : undefined }
     const lists = { only, skip, warn, critical }
     const backup = flags.repo === undefined ? undefined : { repo: flags.repo, endpoint: flags['s3-endpoint'] }
-    const holdMs = flags.hold ?? (format === 'nagios' || format === 'prometheus' ? HOLD_MS : 0)
+    const holdMs = flags.hold ?? (isMonitor ? HOLD_MS : 0)
     const extraOptions = { state, server, local, backup, holdMs, splayMs: flags.splay, signal: this.signal }
     let result: HealthResult
     try {
-      result = await checkHealth({ ...liveOptions(flags), ...lists, ...extraOptions })
+      result = await checkHealth({ ...liveOptions(flags), ...lists, ...job, ...extraOptions })
     } catch (error) {
       // Overwrite the previous report under the same cluster name, or its stale metrics would still look healthy.
       const fallbackName = flags.ensemble ?? flags.connect ?? flags.config ?? 'unknown'
@@ -56,8 +63,9 @@ export default class HealthCheck extends NagiosCommand {
       throw error
     }
     process.exitCode = format === 'prometheus' ? ExitCode.Ok : exitCodeOfStatus(result, format)
+    const isDue = result.changes ? result.changes.length > 0 : result.status !== 'ok' || !(flags.quiet || flags.changes)
     if (format === 'prometheus') await this.publish(healthPrometheus(result), output)
-    else if (!flags.quiet || result.status !== 'ok') this.print(this.text(result, format, flags['max-output']))
+    else if (isDue) this.print(this.text(result, format, flags['max-output']))
     await writeHtmlReport(flags.html, this.config.version, async (pageInfo) =>
       (await import('../../render/html/health-check.ts')).healthCheckPage(result, pageInfo),
     )

@@ -35,6 +35,8 @@ export interface StoredSample {
   readonly metrics: Readonly<Record<string, number>>
   /** The growth within the last hour, by counter name. */
   readonly grown?: Readonly<Record<string, readonly Growth[]>>
+  /** The server process, and a hash of the settings that it started with, if they were seen. */
+  readonly process?: { readonly startedAtMs: number; readonly settings?: string | undefined } | undefined
 }
 
 export interface StoredIdentity {
@@ -53,26 +55,59 @@ export interface StoredEvent extends Finding {
   readonly at: string
 }
 
-export interface HealthState {
-  readonly form: typeof FORMAT_VERSION
-  readonly target: string
-  /** Distinguishes ensembles with the same name. Older versions of zkops omit it. */
-  readonly owner?: EnsembleName | undefined
+export interface Fault {
+  readonly code: string
+  readonly member?: string | undefined
+  readonly subject?: string | undefined
+  readonly isEvent: boolean
+  readonly isError: boolean
+}
+
+/**
+ * When a fault first began, last began, last began or ended, was last seen, was last critical, and was last reported.
+ * The values are epoch milliseconds, or 0 for never.
+ */
+const ALERT_TIMES = ['since', 'beganAt', 'turnedAt', 'seenAt', 'errorAt', 'toldAt'] as const
+
+/** What `--changes` remembers of a fault. */
+export interface Alert extends Fault, Readonly<Record<(typeof ALERT_TIMES)[number], number>> {
+  readonly isOpen: boolean
+  /** How often the fault has begun. */
+  readonly times: number
+  /** The number of runs since it last began or ended. */
+  readonly runs: number
+}
+
+/** Identifies the runs of one job: who reads the output, and the flags that affect the findings. */
+export type Job = Readonly<Record<'output' | 'settings', string>>
+
+/** The last run of a job. Here and in `HealthState`, older versions of zkops omit the optional fields. */
+export interface StoredRun {
+  readonly job?: Job
   readonly at: string
   readonly leader: number | null
   /** The times within the last hour at which a leader change was detected. */
   readonly leaderChanges: readonly string[]
-  /** The highest number of voters that was ever reported. */
-  readonly voters: number
   readonly members: Readonly<Record<string, StoredSample>>
-  /** The member last seen at each `host:port`. Without a leader, members do not report their ids. */
-  readonly places: Readonly<Record<string, StoredIdentity>>
-  /** Hourly samples of the last week, for forecasts. Older versions of zkops omit them. */
-  readonly trend?: readonly TrendPoint[]
-  /** The latest event of each code, member and severity. Older versions of zkops omit them. */
+  /** The latest event of each code, member and severity. */
   readonly events?: readonly StoredEvent[]
   /** The findings by code and member, with the time of their first occurrence and the number of consecutive runs. */
   readonly breaches: Readonly<Record<string, { readonly since: string; readonly runs: number }>>
+  readonly alerts?: readonly Alert[] | undefined
+}
+
+export interface HealthState extends StoredRun {
+  readonly form: typeof FORMAT_VERSION
+  readonly target: string
+  /** Distinguishes ensembles with the same name. */
+  readonly owner?: EnsembleName | undefined
+  /** The highest number of voters that was ever reported. */
+  readonly voters: number
+  /** The member last seen at each `host:port`. Without a leader, members do not report their ids. */
+  readonly places: Readonly<Record<string, StoredIdentity>>
+  /** Hourly samples of the last week, for forecasts. */
+  readonly trend?: readonly TrendPoint[]
+  readonly jobs?: readonly StoredRun[]
 }
 
 export interface ReadState {
@@ -99,13 +134,16 @@ export async function readHealthState(file: string, target: string): Promise<Rea
     return { state: null, problem, unsupported: true }
   }
   if (state.target !== target) return { state: null, problem: `${file} belongs to another target, ${state.target}` }
-  return { state: withoutFutureEntries(state, new Date()), problem: null }
+  const now = new Date()
+  const trend = (state.trend ?? []).filter(({ at }) => new Date(at) <= now)
+  const jobs = (state.jobs ?? []).map((run) => withoutFutureEntries(run, now))
+  return { state: { ...state, ...withoutFutureEntries(state, now), trend, jobs }, problem: null }
 }
 
-/** The clock may have been set back, so future entries are dropped and future breach start times are clamped to now. */
-function withoutFutureEntries(state: HealthState, now: Date): HealthState {
+/** The clock may have been set back, so future entries are dropped and other future times are clamped to now. */
+function withoutFutureEntries(state: StoredRun, now: Date): StoredRun {
   const isPast = (timestamp: string) => Date.parse(timestamp) <= now.getTime()
-  const { leaderChanges, members, trend = [], events, breaches } = state
+  const { leaderChanges, members, events = [], breaches, alerts } = state
   return {
     ...state,
     leaderChanges: leaderChanges.filter(isPast),
@@ -113,8 +151,11 @@ function withoutFutureEntries(state: HealthState, now: Date): HealthState {
       ...sample,
       grown: mapValues(sample.grown ?? {}, (all) => all.filter(({ since }) => isPast(since))),
     })),
-    trend: trend.filter(({ at }) => isPast(at)),
-    ...(events && { events: events.filter(({ at }) => isPast(at)) }),
+    events: events.filter(({ at }) => isPast(at)),
+    alerts: alerts?.map((alert) => ({
+      ...alert,
+      ...Object.fromEntries(ALERT_TIMES.map((name) => [name, Math.min(alert[name], now.getTime())])),
+    })),
     breaches: mapValues(breaches, ({ since, runs }) => ({ since: isPast(since) ? since : now.toISOString(), runs })),
   }
 }
@@ -129,12 +170,28 @@ function parseState(text: string): HealthState | undefined {
   return value.form !== FORMAT_VERSION || attempt(() => isValidState(value)) ? (value as HealthState) : undefined
 }
 
-function isValidState(state: Partial<HealthState>): boolean {
-  const { at, members, places, breaches, leaderChanges, trend = [], events = [] } = state
-  const maps = isMapOf(members, isStoredSample) && isMapOf(places, isMap) && isMapOf(breaches, isBreach)
-  const lists = Array.isArray(leaderChanges) && isListOf(trend, isPoint) && isListOf(events, isEvent)
+function isValidState({ places, trend = [], jobs = [], ...latest }: Partial<HealthState>): boolean {
+  return (
+    isMapOf(places, isMap) && isListOf(trend, isPoint) && [latest, ...jobs].every(isValidRun) && Array.isArray(jobs)
+  )
+}
+
+function isValidRun({
+  job,
+  at,
+  members,
+  breaches,
+  leaderChanges,
+  events = [],
+  alerts = [],
+}: Partial<StoredRun>): boolean {
+  const maps = job !== null && isMapOf(members, isStoredSample) && isMapOf(breaches, isBreach)
+  const lists = Array.isArray(leaderChanges) && isListOf(events, isEvent) && isListOf(alerts, isAlert)
   return maps && lists && isTimestamp(at)
 }
+
+const isAlert = (value: unknown): boolean =>
+  isMap(value) && [...ALERT_TIMES, 'times', 'runs'].every((name) => /^\d+$/.test(JSON.stringify(value[name])))
 
 const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null

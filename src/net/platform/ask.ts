@@ -104,7 +104,9 @@ export async function inspectContainer(
 
 /** The printed object, or the first of a list. A login banner may surround it. */
 export function objectIn({ text, problem }: Output): object | undefined {
-  const json = /^(?:\[\s*)?\{.*[\]}](?=\r?$)/ms.exec(text)?.[0]
+  // One pattern would search for the end again from every possible start, which takes quadratic time.
+  const start = text.search(/^(?:\[\s*)?\{/m)
+  const json = start < 0 ? undefined : /.*[\]}](?=\r?$)/msy.exec(text.slice(start))?.[0]
   if (problem !== undefined || json === undefined) return undefined
   return attempt(() => [JSON.parse(Buffer.from(json, 'latin1').toString())].flat().find(isRecord))
 }

@@ -2,11 +2,11 @@
  * Determines the overall health of an ensemble.
  *
  *   1. Wait for a random part of --splay.
- *   2. If there is a state file, lock it and read the state of the previous run.
+ *   2. If there is a state file, lock it and read this job's previous run.
  *   3. Query all members in parallel, and once more if two claim to be the leader.
  *   4. Measure latency, unless the previous run is conclusive, and the progress of members with outstanding requests.
  *   5. Apply the rules and the maintenance window, and repeat recent events.
- *   6. Write the state.
+ *   6. Write the state, with what --changes has reported.
  *
  * Without a state file, nothing is written and only current faults count. A failure to read or write the state is
  * reported as a finding and never hides the verdict.
@@ -22,8 +22,9 @@ import { type FoundOptions, type ObservedTarget, observeFound } from '../../ense
 import { isCutOff, isSingleServerUnresponsive } from '../../ensemble/outage.ts'
 import { isStandalone, memberKey, type QuorumView } from '../../ensemble/overview.ts'
 import { diagnoseCommand, withTargetFlags } from '../../ensemble/remedies.ts'
+import { otherJobs, stateOfJob, withAllEvents } from '../../ensemble/state/jobs.ts'
 import { findSilence, type Silence } from '../../ensemble/state/silence.ts'
-import type { ReadState } from '../../ensemble/state/state.ts'
+import type { Job, ReadState } from '../../ensemble/state/state.ts'
 import { ownerOf, readOwnState, stateFileFor, stateTarget } from '../../ensemble/state/state-owner.ts'
 import { hasEmptyTree } from '../../ensemble/stop/files.ts'
 import { isOutsider } from '../../ensemble/stop/outsiders.ts'
@@ -33,8 +34,10 @@ import { ZkopsError } from '../../support/errors.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import type { Count, IsoTime } from '../../support/json-types.ts'
 import { backupMetrics } from './backup.ts'
+import { changesOf, type FaultChange } from './changes.ts'
 import { checksOf, type RuleCheck } from './checks.ts'
 import { collectDetails } from './details.ts'
+import { faultsOf } from './faults.ts'
 import { eventsOf, type HealthStatus, judge, lastingEvents, nextState, statusOf } from './judge.ts'
 import { applicableRules } from './keeper.ts'
 import { chosenRules, type LimitFlags, limitsFrom } from './limits.ts'
@@ -43,7 +46,7 @@ import { type HealthMetric, metricsOf } from './metrics.ts'
 import { backupAge } from './rules/backups.ts'
 import { clientPort, noSession } from './rules/reachability.ts'
 import { execFailed } from './rules/visibility.ts'
-import { ignoredState, stateFinding, withStateLock, writeState } from './state-file.ts'
+import { ignoredState, missingDirectory, withStateLock, writeState } from './state-file.ts'
 import { expectationsOf, healthView } from './view.ts'
 
 export interface CheckOptions extends LiveOptions, LimitFlags {
@@ -60,6 +63,10 @@ export interface CheckOptions extends LiveOptions, LimitFlags {
   readonly backup?: InventoryBackup | undefined
   /** How long an event, such as a restart, is reported again by later runs. */
   readonly holdMs?: number
+  /** The kind of output. Runs with different kinds are different jobs (default: plain). */
+  readonly output?: string
+  /** Selects --changes, with this time between reminders. */
+  readonly remindMs?: number | undefined
   readonly splayMs: number
   readonly signal: AbortSignal
 }
@@ -124,6 +131,11 @@ export interface HealthResult {
   readonly silence: Silence | null
   /** @description The state file that the next run compares with; null if there is none. */
   readonly state: string | null
+  /**
+   * @description With --changes: the open and the ended faults, or none if no message is due. Null if no state is kept.
+   * @optional
+   */
+  readonly changes?: readonly FaultChange[] | null | undefined
 }
 
 export async function checkHealth(options: CheckOptions): Promise<HealthResult> {
@@ -142,13 +154,31 @@ export async function checkHealth(options: CheckOptions): Promise<HealthResult> 
   const ensembleFile = stateFileFor(target, options.state) ?? null
   const file = stateFileFor(target, options.state, options.server) ?? null
   await sleep(Math.random() * options.splayMs, undefined, { signal: options.signal })
-  const run = { found, rules, limits, options: { ...options, skip, backup: repository }, file, ensembleFile }
+  const run = {
+    found,
+    rules,
+    limits,
+    options: { ...options, skip, backup: repository },
+    file,
+    ensembleFile,
+    job: jobOf(options),
+  }
   if (file === null) return check(run, { state: null, problem: null })
   if (options.readOnly) return check({ ...run, file: null }, await readOwnState(file, target, options.server))
+  const note = options.state === undefined ? await missingDirectory(file) : undefined
+  if (note !== undefined) return check({ ...run, file: null, note }, { state: null, problem: null })
   return withStateLock(file, target, async () => check(run, await readOwnState(file, target, options.server)))
 }
 
+function jobOf({ output = 'plain', only, skip, warn, critical, local, backup, remindMs }: CheckOptions): Job {
+  const flags = Object.entries({ only, skip, warn, critical, local, repo: backup?.repo, remindMs })
+  const settings = flags.flatMap(([name, value]) => [value ?? []].flat().map((one) => `${name}=${one}`))
+  return { output, settings: settings.sort().join(' ') }
+}
+
 interface Run {
+  readonly job: Job
+  readonly note?: Finding
   readonly found: FoundTarget
   readonly rules: ReturnType<typeof chosenRules>
   readonly limits: ReturnType<typeof limitsFrom>
@@ -161,9 +191,10 @@ interface Run {
 /** The rules whose measurements may open a session. */
 const OPENS_SESSION = /^health\.(?:update-latency|no-session|znodes-differ|digest-mismatches)$/
 
-async function check(run: Run, { state: before, problem, unsupported = false }: ReadState): Promise<HealthResult> {
-  const { found, rules, limits, options, ensembleFile } = run
-  const { local, signal } = options
+async function check(run: Run, { state, problem, unsupported = false }: ReadState): Promise<HealthResult> {
+  const { found, rules, limits, options, ensembleFile, job } = run
+  const { local, remindMs, signal } = options
+  const before = state && (options.readOnly ? withAllEvents(state) : stateOfJob(state, job, Date.now()))
   const file = unsupported ? null : run.file
   const { target } = found
   const {
@@ -213,22 +244,29 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
   const reported = [...judged, ...held, ...(options.readOnly ? lastingEvents(view, judged, rules) : [])].sort(
     bySeverity,
   )
-  const { checks, toCheckMore, isUnanswered } = checksOf(view, rules, limits, reported)
-  const notes = [
-    ...(problem === null ? [] : [ignoredState(problem, unsupported)]),
-    ...(silenceProblem === null
-      ? []
-      : [stateFinding('health.silence-ignored', `a maintenance window was ignored: ${silenceProblem}`)]),
-  ]
-  const next = nextState(view, stateTarget(target, options.server), judged)
-  const writeFindings = file === null ? [] : await writeState(file, { ...next, events, owner: ownerOf(target) })
+  const { checks, gaps, toCheckMore, isUnanswered } = checksOf(view, rules, limits, reported)
+  const notes = run.note === undefined ? [] : [run.note]
+  if (problem !== null) notes.push(ignoredState(problem, unsupported))
+  if (silenceProblem !== null) {
+    const message = `a maintenance window was ignored: ${silenceProblem}`
+    notes.push({ code: 'health.silence-ignored', severity: 'info', message })
+  }
+  const verdictOf = (all: readonly Finding[]): HealthStatus => {
+    const ofRules = all.filter(({ code }) => code !== execFailed.code)
+    return isUnanswered(options.only) && statusOf(view, ofRules) === 'ok' ? 'unknown' : statusOf(view, all)
+  }
+  const now = view.at.getTime()
+  const faults = faultsOf(view, judged, gaps, verdictOf(judged) === 'unknown')
+  const told = remindMs === undefined ? undefined : changesOf(before?.alerts ?? [], faults, now, remindMs)
+  const next = { ...nextState(view, stateTarget(target, options.server), judged), job, events, alerts: told?.alerts }
+  const jobs = state === null ? [] : otherJobs(state, job, now)
+  const writeFindings = file === null ? [] : await writeState(file, { ...next, owner: ownerOf(target), jobs })
   // These concern local files, not the ensemble.
   const localFindings = found.findings.map((finding) => ({ ...finding, severity: 'info' }) as const)
   const findings = [...reported, ...notes, ...writeFindings, ...localFindings]
-  const ofRules = findings.filter(({ code }) => code !== execFailed.code)
   return {
     ensemble: name,
-    status: isUnanswered(options.only) && statusOf(view, ofRules) === 'ok' ? 'unknown' : statusOf(view, findings),
+    status: verdictOf(findings),
     at: overview.at.toISOString(),
     tookMs: Math.round(tookMs),
     leader: overview.leader?.address.id ?? overview.leader?.answer?.id ?? null,
@@ -260,6 +298,7 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
     ],
     silence,
     state: file,
+    changes: told && (file === null || writeFindings.length > 0 ? null : told.changes),
   }
 }
 

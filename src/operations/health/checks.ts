@@ -21,6 +21,8 @@ export interface RuleCheck {
 
 export interface Checks {
   readonly checks: readonly RuleCheck[]
+  /** What each rule lacked, even if it found a fault on another member. */
+  readonly gaps: ReadonlyMap<string, Gap>
   /** The step that would add the most rules, if there is one. */
   readonly toCheckMore: string | undefined
   /** Whether the rules selected by `--only` would pass merely because they were not checked. */
@@ -34,7 +36,7 @@ export function checksOf(
   findings: readonly Finding[],
 ): Checks {
   const applied = applicableRules(rules, view)
-  const gaps = new Map<string, Gap>()
+  const [gaps, unchecked] = [new Map<string, Gap>(), new Map<string, Gap>()]
   const checks = rules.map((rule): RuleCheck => {
     const { code } = rule
     // The finding health.keeper lists these.
@@ -45,14 +47,16 @@ export function checksOf(
       findings.filter((finding) => finding.code === code),
       gap,
     )
+    if (gap !== undefined) gaps.set(code, gap)
     if (gap === undefined || status !== 'unknown') return { code, status }
-    gaps.set(code, gap)
+    unchecked.set(code, gap)
     return { code, status, notChecked: gapText(gap) }
   })
-  const isUnchecked = (name: string): boolean => isPersistentGap(gaps.get(name) ?? gaps.get(`health.${name}`))
+  const isUnchecked = (name: string): boolean => isPersistentGap(unchecked.get(name) ?? unchecked.get(`health.${name}`))
   return {
     checks,
-    toCheckMore: view.members.some(({ answer }) => answer !== null) ? bestStep([...gaps.values()]) : undefined,
+    gaps,
+    toCheckMore: view.members.some(({ answer }) => answer !== null) ? bestStep([...unchecked.values()]) : undefined,
     isUnanswered: (only) => only.length > 0 && (applied.length < rules.length || only.every(isUnchecked)),
   }
 }

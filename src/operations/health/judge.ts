@@ -17,16 +17,17 @@ import { addressKey, idOf, type ObservedMember, stateOf } from '../../net/observ
 import { hex64, maxOf } from '../../support/bigint.ts'
 import { DAY_MS } from '../../support/duration.ts'
 import { bySeverity, type Finding, hasError } from '../../support/finding.ts'
+import { distinctBy } from '../../support/group.ts'
 import type { Gap } from './gaps.ts'
 import { applicableRules, forKeeper } from './keeper.ts'
 import type { LimitsOf } from './limits.ts'
 import type { Issue, Rule } from './rule.ts'
 import { RULES } from './rules/index.ts'
-import { breachKey, type HealthView } from './view.ts'
+import { breachKey, type HealthView, isEditedSince } from './view.ts'
 
 /*
- * An event, such as a restart, is the difference between two runs, so only one run finds it. That suits cron, which
- * mails every run. Nagios and Prometheus notify only of a state that lasts, so events are stored and repeated for them.
+ * An event, such as a restart, is the difference between two runs, so only one run finds it. That suits cron.
+ * Nagios and Prometheus notify only of a state that lasts, so events are stored and repeated for them.
  */
 
 /** The default for Nagios and Prometheus. It outlasts three attempts that are two minutes apart. */
@@ -35,7 +36,6 @@ export const HOLD_MS = 5 * 60_000
 export interface Events {
   /** The findings of earlier runs to report again. */
   readonly held: readonly Finding[]
-  /** Every run stores its events, so that a manual check does not hide one from a monitor with the same state file. */
   readonly stored: readonly StoredEvent[]
 }
 
@@ -79,10 +79,10 @@ export function lastingEvents(
   findings: readonly Finding[],
   rules: readonly Rule[],
 ): readonly Finding[] {
-  return (view.before?.events ?? [])
+  const lasting = (view.before?.events ?? [])
     .filter(({ code }) => !findings.some((one) => one.code === code && one.severity !== 'info'))
     .filter(({ code, evidence }) => evidence && rules.find((rule) => rule.code === code)?.lasts?.(evidence, view))
-    .map(heldFinding)
+  return distinctBy(lasting, ({ code, severity }) => code + severity).map(heldFinding)
 }
 
 function heldFinding({ at, ...finding }: StoredEvent): Finding {
@@ -195,7 +195,9 @@ function storedSampleOf(member: ObservedMember, view: HealthView): StoredSample 
   const metrics = Object.fromEntries([...answer.metrics].filter(([name]) => storedNames.has(name)))
   const counted = RULES.flatMap(({ counts }) => counts).map((name) => [name, growthOf(member, name, view)] as const)
   const lag = lagOf(member, view)
-  const swappedBytes = view.local.get(memberKey(member))?.swappedBytes ?? null
+  const { swappedBytes = null, startedAtMs = null, config = null } = view.local.get(memberKey(member)) ?? {}
+  const isOriginal = config !== null && startedAtMs !== null && !isEditedSince(config, startedAtMs)
+  const process = view.knownProcess(member)
   return {
     at: view.at.toISOString(),
     state: answer.state,
@@ -207,6 +209,7 @@ function storedSampleOf(member: ObservedMember, view: HealthView): StoredSample 
       ...(lag === null ? {} : { lag }),
       ...(answer.zxid === null ? {} : { counter: Number(counterOf(answer.zxid)), epoch: Number(epochOf(answer.zxid)) }),
     },
+    process: startedAtMs === null ? process : { startedAtMs, settings: (isOriginal ? config : process)?.settings },
     grown: Object.fromEntries(counted.filter(([, growth]) => growth.length > 0)),
   }
 }

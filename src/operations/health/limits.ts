@@ -38,7 +38,8 @@ export function readLimits(
   const set = (key: string, part: 'warn' | 'critical', value: number | string | null) => {
     const before = limits.get(key)
     if (before === undefined) throw unknownLimit(key, [...limits.keys()])
-    limits.set(key, { ...before, [part]: numberFrom(key, value, before.unit ?? '') })
+    const limit = { [part]: numberFrom(key, value, before.unit ?? '') }
+    limits.set(key, { ...before, ...limit, given: { ...NONE, ...before.given, ...limit } })
   }
   for (const [key, { warn, critical }] of inventory) {
     if (warn !== undefined) set(key, 'warn', warn)

@@ -17,6 +17,7 @@ import type { Directory, RemoteFile, Survey } from '../../ensemble/survey/model.
 import { withoutVersion } from '../../ensemble/survey/survey.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { execTimeoutMs } from '../../net/remote/time-limit.ts'
+import { sha256 } from '../../support/sha256.ts'
 import { autopurgeOf } from './autopurge.ts'
 
 export interface Disk {
@@ -30,6 +31,8 @@ export interface Disk {
 export interface ConfigFacts {
   readonly file: string
   readonly changedAtMs: number
+  /** A hash of the settings, regardless of their order and of comments. */
+  readonly settings?: string
   /** Whether zoo.cfg names a dynamic file. A reconfiguration rewrites both files. */
   readonly dynamic: boolean
   /** The time of a pending (uncommitted) membership proposal, or null. */
@@ -166,6 +169,9 @@ function configFacts({ files, process }: Survey, observed: ObservedMember): Conf
   return {
     file: files.config.path,
     changedAtMs: files.config.modifiedMs,
+    settings: sha256(
+      JSON.stringify([...new Map(member.properties.entries.map(({ key, value }) => [key, value]))].sort()),
+    ),
     dynamic: linesOf(files.config).some((line) => DYNAMIC.test(line)),
     proposedAtMs: files.next?.modifiedMs ?? null,
     purge: autopurgeOf(config),

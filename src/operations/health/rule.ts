@@ -9,6 +9,8 @@ import type { HealthView } from './view.ts'
 export interface Limits {
   readonly warn: number | null
   readonly critical: number | null
+  /** The thresholds that the user has set, if any. The others are null. */
+  readonly given?: Limits
 }
 
 export type Unit = 'ms' | '%' | 'h' | 'd' | ''
@@ -37,6 +39,8 @@ export interface Rule {
   readonly perMember: boolean
   /** The rule finds a change since the previous run, which the next run does not find again. */
   readonly event: boolean
+  /** The rule finds the event again for as long as its effect lasts. */
+  readonly persists?: boolean
   /** Whether the effect of a stored event is still there. The evidence of such a rule is stored, so it must be JSON. */
   readonly lasts?: ((evidence: Readonly<Record<string, unknown>>, view: HealthView) => boolean) | undefined
   /** The metrics whose values are stored for comparison in the next run. */

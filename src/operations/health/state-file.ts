@@ -1,10 +1,10 @@
 /* The lock on a check's state file, and the findings about that file. */
 
-import { mkdir } from 'node:fs/promises'
+import { access, constants, mkdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { type HealthState, writeHealthState } from '../../ensemble/state/state.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
 import { withLock } from '../../support/lock.ts'
 
@@ -34,21 +34,32 @@ export async function writeState(file: string, state: Omit<HealthState, 'form'>)
     await writeHealthState(file, state)
     return []
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error)
-    return [stateFinding('health.state-unwritten', `cannot save the state for the next run: ${why}`)]
+    return [unwritten('warning', (error as Error).message)]
   }
 }
 
+/** A note if the default directory cannot be created, as for a user without a home. The check then keeps no state. */
+export async function missingDirectory(file: string): Promise<Finding | undefined> {
+  let directory = dirname(file)
+  let code = await mkdir(directory, { recursive: true, mode: 0o700 }).then(() => undefined, systemErrorCode)
+  if (code === undefined) return undefined
+  // A recursive mkdir reports a read-only file system as ENOENT.
+  while (code === 'ENOENT' && directory !== dirname(directory)) {
+    directory = dirname(directory)
+    code = await access(directory, constants.W_OK).then(() => undefined, systemErrorCode)
+  }
+  return unwritten('info', `cannot create ${dirname(file)}: ${code ?? 'ENOENT'}`)
+}
+
+const unwritten = (severity: Finding['severity'], why: string): Finding =>
+  makeFinding('health.state-unwritten', severity, `cannot save the state for the next run: ${why}`, {
+    remedy: 'Pass --state with a file on a writable volume with free space.',
+  })
+
 export function ignoredState(problem: string, unsupported: boolean): Finding {
-  if (!unsupported) return stateFinding('health.state-ignored', `treated as a first run: ${problem}`)
+  if (!unsupported)
+    return { code: 'health.state-ignored', severity: 'info', message: `treated as a first run: ${problem}` }
   const message = `${problem}: the file was left unchanged, and changes between runs are not detected`
   const remedy = 'Use the version of zkops that wrote the file, pass another --state, or delete the file.'
   return makeFinding('health.state-ignored', 'warning', message, { remedy })
-}
-
-export function stateFinding(
-  code: `health.${'state-ignored' | 'state-unwritten' | 'silence-ignored'}`,
-  message: string,
-): Finding {
-  return { code, severity: code === 'health.state-unwritten' ? 'warning' : 'info', message }
 }

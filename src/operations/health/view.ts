@@ -6,6 +6,7 @@ import { memberKey, type Overview } from '../../ensemble/overview.ts'
 import type { Growth, HealthState, StoredSample } from '../../ensemble/state/state.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import { type HealthDetails, NO_DETAILS } from './details.ts'
+import type { ConfigFacts } from './local.ts'
 
 export interface Expectations {
   /** The ids and roles in the inventory or zoo.cfg. Null if neither lists any. */
@@ -49,6 +50,12 @@ export interface HealthView extends Overview, HealthDetails {
   lastSample(member: ObservedMember): (StoredSample & { readonly at: string }) | null
   /** The age of that sample, or null if there is none. */
   elapsedMs(member: ObservedMember): number | null
+  /** Whether the member has restarted or left an election since that sample. Either resets its uptime. */
+  hasNewRole(member: ObservedMember): boolean
+  /** Whether its host shows a process that was started since that sample. */
+  hasNewProcess(member: ObservedMember): boolean
+  /** The stored process, unless the host shows another. */
+  knownProcess(member: ObservedMember): StoredSample['process']
   /** The time of that sample, as a phrase for messages. */
   since(member: ObservedMember): string
   /** The growth of a counter since that sample. Null if there is no earlier value or the process has restarted. */
@@ -61,6 +68,9 @@ export interface HealthView extends Overview, HealthDetails {
   initLimitMs(): number
   syncLimitMs(): number
 }
+
+/** The start time of a process is derived from the boot time, which is rounded. */
+const START_JITTER_MS = 2000
 
 export function healthView(
   overview: Overview,
@@ -84,6 +94,9 @@ export function healthView(
     const previous = lastSample(member)?.metrics[name]
     return now === undefined || previous === undefined || now < previous ? null : now - previous
   }
+  const startOf = (member: ObservedMember): number => details.local.get(memberKey(member))?.startedAtMs ?? Number.NaN
+  const isReplaced = (member: ObservedMember): boolean =>
+    Math.abs(startOf(member) - (lastSample(member)?.process?.startedAtMs ?? Number.NaN)) > START_JITTER_MS
   return {
     ...overview,
     expected,
@@ -91,6 +104,10 @@ export function healthView(
     before,
     lastSample,
     elapsedMs,
+    hasNewRole: (member) => (member.answer?.metrics.get('uptime') ?? Infinity) < (elapsedMs(member) ?? 0),
+    hasNewProcess: (member) =>
+      isReplaced(member) && startOf(member) > Date.parse(lastSample(member)!.at) - START_JITTER_MS,
+    knownProcess: (member) => (isReplaced(member) ? undefined : lastSample(member)?.process),
     since: (member) => {
       const { at } = lastSample(member) ?? {}
       return at === before?.at ? 'since the previous run' : `since ${at}`
@@ -113,6 +130,10 @@ export function healthView(
   }
 }
 
+/** The kernel reports the start time in whole seconds, and a startup script may write the file. */
+export const isEditedSince = ({ changedAtMs }: ConfigFacts, startedAtMs: number): boolean =>
+  changedAtMs >= startedAtMs + 60_000
+
 export const breachKey = (code: string, member: string | null): string => `${code} ${member ?? ''}`
 
 function ticks({ members }: Overview, setting: string, defaultTicks: number): number {
@@ -122,6 +143,13 @@ function ticks({ members }: Overview, setting: string, defaultTicks: number): nu
   }))
   const longest = Math.max(...numbers.map((one) => one.ticks * one.tickMs))
   return Number.isFinite(longest) ? longest : defaultTicks * 2000
+}
+
+/** An address in --connect that does not respond, although every member is known at another address. */
+export function isStrayAddress(member: ObservedMember, { members, membership }: Overview): boolean {
+  if (member.answer !== null || idOf(member) !== null || membership === null || membership.from === 'voting-view')
+    return false
+  return [...membership.servers.keys()].every((id) => members.some((one) => idOf(one) === Number(id)))
 }
 
 export function votersAmong({ members, membership }: Overview): readonly ObservedMember[] {

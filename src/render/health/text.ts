@@ -1,5 +1,7 @@
 import type { SilenceResult } from '../../ensemble/state/silence.ts'
+import type { FaultChange } from '../../operations/health/changes.ts'
 import type { HealthResult } from '../../operations/health/check.ts'
+import { DAY_MS, spanText } from '../../support/duration.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, STATUS_COLORS, type Style } from '../common/style.ts'
 import { columnsText } from '../common/table.ts'
@@ -11,7 +13,10 @@ export function healthText(result: HealthResult, style: Style): string {
   const passed = result.checks.flatMap(({ code, status }) => (status === 'ok' ? code.slice('health.'.length) : []))
   const findings = verbose ? result.findings : result.findings.filter((finding) => !isSetupLimit(finding))
   const notChecked = verbose ? notCheckedLines(result.checks) : notCheckedSummary(result)
-  const status = color[STATUS_COLORS[result.status]](result.status.toUpperCase())
+  const isRecovered = result.silence === null && result.changes?.every(({ kind }) => kind === 'ended')
+  const status = isRecovered
+    ? color.green('RECOVERED')
+    : color[STATUS_COLORS[result.status]](result.status.toUpperCase())
   const silence =
     result.silence === null
       ? ''
@@ -19,12 +24,30 @@ export function healthText(result: HealthResult, style: Style): string {
   return [
     `${color.bold(printable(result.ensemble))}: ${status}: ${ensembleSentence(result)}\n`,
     silence,
+    ...(result.changes === null ? [NO_STATE] : (result.changes ?? []).map(changeText)),
     findingsText(findings, style, passed.length),
     ...notChecked.map((line) => `${printable(line)}\n`),
     verbose && passed.length > 0 ? `passed: ${passed.join(', ')}\n` : '',
     memberTable(result, style),
-    result.next === undefined ? '' : `next: ${printable(result.next)}\n`,
+    result.next === undefined || isRecovered ? '' : `next: ${printable(result.next)}\n`,
   ].join('')
+}
+
+const NO_STATE = 'No state is kept, so every run reports every fault. Pass --state with a writable file.\n'
+
+function changeText({ kind, code, member, subject, since, durationMs, times }: FaultChange): string {
+  const place = [member && `server ${member}`, subject].filter(Boolean).join(', ')
+  const start = `${kind === 'event' ? 'seen at' : 'since'} ${since.replace(/\.\d+/, '')}`
+  const span = times > 1 ? `${times} times in` : kind === 'ended' ? 'lasted' : 'for'
+  const duration = durationMs === 0 ? '' : `, ${span} ${durationText(durationMs)}`
+  const notice = kind === 'recurring' ? '; it comes and goes, and is not reported at every turn' : ''
+  return `${printable(`${kind}: ${code}${place && ` (${place})`}`)} ${start}${duration}${notice}\n`
+}
+
+/** `40 s`, `12 min`, `1 h 55 min` or `3 d 4 h`. */
+function durationText(ms: number): string {
+  const rest = ms % (ms < DAY_MS ? DAY_MS / 24 : DAY_MS)
+  return rest === ms || rest < 60_000 ? spanText(ms) : `${spanText(ms)} ${spanText(rest)}`
 }
 
 /** `tableText` gives the same layout, but its library would take a tenth of the time of a check. */

@@ -36,7 +36,7 @@ function wasInterrupted(leader: ObservedMember, earlier: readonly StoredSample[]
   const zxid = leader.answer!.zxid
   const epoch = Math.max(...earlier.map(({ metrics }) => metrics.epoch ?? 0))
   const own = view.lastSample(leader)
-  if (own === null || (metric(leader, 'uptime') ?? Infinity) < view.elapsedMs(leader)!) return true
+  if (own === null || view.hasNewRole(leader) || view.hasNewProcess(leader)) return true
   if (zxid !== null && (Number(epochOf(zxid)) !== epoch || zxid < BigInt(own.highestZxid ?? 0))) return true
   return RESET_BY_RESTART.some((name) => (metric(leader, name) ?? Infinity) < (own.metrics[name] ?? 0))
 }
@@ -76,6 +76,7 @@ export const HISTORY_RULES: readonly Rule[] = [
     source: 'the highest zxid of each member, kept in the state file',
     expectedInMaintenance: false,
     event: true,
+    persists: true,
     *check(member, view) {
       const highest = view.lastSample(member)?.highestZxid
       const now = member.answer?.zxid ?? null
@@ -89,7 +90,7 @@ export const HISTORY_RULES: readonly Rule[] = [
     code: 'health.tree-shrank',
     summary: 'Most znodes have disappeared since the previous run.',
     cause:
-      'Members without data, or with an older copy, elected a leader, and the others synced to it. Or clients deleted them: without a restart or an election, this is a note unless the tree is empty.',
+      'Members without data, or with an older copy, elected a leader, and the others synced to it. Or clients deleted them: without a restart or an election, this is a note unless the tree is empty or you set a threshold.',
     evidence: 'The previous and the current number of znodes, without the ephemeral ones if those are reported.',
     remedy:
       'If the loss was not intended, stop the clients and copy the data directories of all members before old snapshots are purged. Then restore the znodes from a backup or an earlier snapshot.',
@@ -121,9 +122,10 @@ export const HISTORY_RULES: readonly Rule[] = [
       const mayBeEphemeral = now > 0 && earlier.some(({ metrics }) => metrics.ephemerals_count === undefined)
       const isProven = isInterrupted && !mayBeEphemeral
       const when = isInterrupted ? ', across a restart or an election' : ''
+      const requested = limits.given && severityOf(percent, limits.given)
       yield {
         // Clients may drain a queue, but they seldom delete every znode.
-        severity: isProven ? reached : isInterrupted || now === 0 ? 'warning' : 'info',
+        severity: isProven ? reached : (requested ?? (isInterrupted || now === 0 ? 'warning' : 'info')),
         message: `${before - now} of ${before} znodes disappeared since the previous run${when}${mayBeEphemeral ? '; some may have been ephemeral' : ''}`,
         evidence: { before, now, percent: rounded(percent), interrupted: isInterrupted },
       }

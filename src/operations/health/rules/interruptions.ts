@@ -98,11 +98,11 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     code: 'health.restarted',
     summary: 'A server restarted since the previous run.',
     cause: 'The server was restarted manually, or crashed and was restarted by its supervisor.',
-    evidence: 'The counter that decreased.',
+    evidence: 'The counter that was reset.',
     remedy: 'If the restart was not planned, read the log up to the restart and check for an out-of-memory kill.',
     source:
-      'process counters that decreased since the previous run (3.6 and later); otherwise packets_received, if the leader is unchanged',
-    storedMetrics: [...PROCESS_COUNTERS, ROLE_COUNTER],
+      'process counters and the uptime (3.6 and later), or the process start time with exec or --local; otherwise packets_received, if the leader is unchanged',
+    storedMetrics: [...PROCESS_COUNTERS, ROLE_COUNTER, 'uptime'],
     event: true,
     *check(member, view) {
       const now = member.answer!.metrics
@@ -111,9 +111,12 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
       const hasProcessCounters = PROCESS_COUNTERS.some((name) => now.has(name))
       const counters = hasProcessCounters ? PROCESS_COUNTERS : leader === view.before?.leader ? [ROLE_COUNTER] : []
       const resetCounter = counters.find((name) => (now.get(name) ?? Infinity) < (previous?.[name] ?? 0))
-      if (resetCounter === undefined) return
-      const evidence = { counter: resetCounter, before: previous?.[resetCounter], now: now.get(resetCounter) }
-      const what = hasProcessCounters ? 'the server restarted' : 'the server restarted or lost its leader'
+      // A server that keeps crashing passes its old counts. If an election had reset the uptime, it would be counted.
+      const isYoung = view.hasNewRole(member) && view.delta(member, 'looking_count') === 0
+      const counter = resetCounter ?? (isYoung || view.hasNewProcess(member) ? 'uptime' : undefined)
+      if (counter === undefined) return
+      const evidence = { counter, before: previous?.[counter], now: now.get(counter) }
+      const what = counter === ROLE_COUNTER ? 'the server restarted or lost its leader' : 'the server restarted'
       yield { severity: 'warning', message: `${what} ${view.since(member)}`, evidence }
     },
   }),

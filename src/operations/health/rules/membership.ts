@@ -10,7 +10,7 @@ import { ASK_DIAGNOSE } from '../../../support/advice.ts'
 import { groupBy } from '../../../support/group.ts'
 import { hostText } from '../../../support/host-port.ts'
 import { idsOf, memberRule, metric, namesOf, type Rule, rule } from '../rule.ts'
-import { votersAmong } from '../view.ts'
+import { isStrayAddress, votersAmong } from '../view.ts'
 
 const RECONFIG_GRACE_MS = 60_000
 
@@ -159,7 +159,11 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
     evidence: 'The ids that appear on only one side, and the roles that differ.',
     remedy: 'Update zkops.yaml or zoo.cfg to match the running membership: zkops reconfig show',
     source: 'conf, voting_view or /zookeeper/config, compared with the inventory',
-    *check({ expected, membership, members }) {
+    *check(view) {
+      const { expected, membership, members } = view
+      const stray = members.filter((member) => stateOf(member) === 'down' && isStrayAddress(member, view))
+      const message = `listed, but neither responding nor the address of a member: ${namesOf(stray)}`
+      if (stray.length > 0) yield { severity: 'warning', message, remedy: 'Correct the connect string.' }
       if (expected.servers === null || membership === null) return
       const listsObservers = membership.from !== 'voting-view'
       const wanted = expected.servers.filter(({ role }) => listsObservers || role === 'participant')

@@ -6,9 +6,7 @@ import { idOf } from '../../../net/observe/model.ts'
 import { whileStopped } from '../../../support/advice.ts'
 import { diffRemedy } from '../host-remedies.ts'
 import { memberRule, namesOf, type Rule, rule } from '../rule.ts'
-
-/** The kernel reports the start time in whole seconds, and a startup script may write the file. */
-const SLACK_MS = 60_000
+import { isEditedSince } from '../view.ts'
 
 const APPLY_FILE = 'Run "zkops roll restart" off-peak, or restore the previous file.'
 
@@ -94,18 +92,18 @@ export const NEXT_START_RULES: readonly Rule[] = [
     evidence: 'The start time of the server and the modification time of the file.',
     remedy: APPLY_FILE,
     source:
-      'the modification time of zoo.cfg and the process start time, with exec or --local; files that servers rewrite themselves are excluded',
-    *check(member, { local }) {
-      const facts = local.get(memberKey(member))
-      const { config = null, startedAtMs = null } = facts ?? {}
+      'the modification time of zoo.cfg, and a hash of its settings in the state file, with exec or --local; files that servers rewrite themselves are excluded',
+    *check(member, { local, knownProcess }) {
+      const { config = null, startedAtMs = null } = local.get(memberKey(member)) ?? {}
       // A server with a dynamic configuration file rewrites both files on reconfiguration.
       if (config === null || startedAtMs === null || config.dynamic) return
-      if (config.changedAtMs < startedAtMs + SLACK_MS) return
+      const original = knownProcess(member)?.settings
+      if (!isEditedSince(config, startedAtMs) || (original !== undefined && original === config.settings)) return
       const [started, changed] = [startedAtMs, config.changedAtMs].map((ms) => new Date(ms).toISOString())
       const message = 'the configuration file changed after the server started'
       yield {
-        severity: 'warning',
-        message,
+        severity: original === undefined ? 'info' : 'warning',
+        message: original === undefined ? `${message}; its settings were not compared with the earlier ones` : message,
         remedy: diffRemedy(APPLY_FILE, member, config.file),
         evidence: { started, changed, file: config.file },
       }

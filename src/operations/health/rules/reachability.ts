@@ -9,7 +9,7 @@ import { ASK_DIAGNOSE } from '../../../support/advice.ts'
 import { secondsText } from '../../../support/duration.ts'
 import { plural } from '../../../support/plural.ts'
 import { type Issue, memberRule, type Rule, rule, severityOf } from '../rule.ts'
-import type { HealthView } from '../view.ts'
+import { type HealthView, isStrayAddress } from '../view.ts'
 
 export function unreachableIssues(overview: Overview): readonly Issue[] {
   return [...networkIssues(overview), ...unresolvedIssues(overview)]
@@ -142,7 +142,8 @@ export const REACHABILITY_RULES: readonly Rule[] = [
     remedy: ASK_DIAGNOSE,
     source: 'no timely response from the AdminServer, srvr, mntr or a client session',
     perMember: true,
-    *check({ members }) {
+    *check(view) {
+      const members = view.members.filter((member) => !isStrayAddress(member, view))
       const isAnyUp = members.some(({ answer, unreachable }) => answer !== null || unreachable === 'tls')
       for (const member of members) {
         const platform = platformOf(member)

@@ -17,6 +17,7 @@ export const SERVER_ERROR_RULES: readonly Rule[] = [
     storedMetrics: ['digest_mismatches_count'],
     expectedInMaintenance: false,
     event: true,
+    persists: true,
     *check(member, view) {
       const findings = view.data?.findings ?? []
       const differences = findings.filter(({ severity }) => severity === 'error')
