@@ -1,5 +1,6 @@
 import { ZkopsError } from './errors.ts'
 
+export const HOUR_MS = 3_600_000
 export const DAY_MS = 86_400_000
 
 const UNITS: readonly (readonly [spellings: RegExp, ms: number])[] = [

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Usage: sudo sh install-job.sh JOB...
+# Usage: sudo sh install-job.sh [--replace] JOB...
 # Installs cron files and systemd units from this directory, creates their users and directories, and runs each job once.
-# It is safe to run again.
+# It is safe to run again. Only --replace overwrites a job of the same name that is for other servers.
 set -eu
 cd "$(dirname "$0")"
 SYSTEM_PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
@@ -36,6 +36,34 @@ refuse_shared_directory() {
 To give the job a directory of its own, run this as root and install it again: $remedy"
 }
 
+# Prints what the job in file $1 works on: its servers, or else its ensemble, zoo.cfg or repository.
+subjects() {
+  for pattern in '--connect[ =]' '--ensemble[ =]' '(--config|backup create|backup archive)[ =]' '--repo[ =]'; do
+    grep -v '^#' "$1" | grep -oE -e "${pattern}[^ ;]+" | sed 's/.*[ =]//' | tr -d "\"'" | tr , '\n' | sort -u | grep . && return
+  done
+}
+
+# Compares the job in file $1 with the installed file $2. One common server is enough, because members change.
+refuse_other_ensemble() {
+  if [ -n "$replace" ] || [ ! -f "$2" ] || ! old=$(subjects "$2") || subjects "$1" | grep -qixF -e "$old"; then return; fi
+  case $1 in
+    zkops-health-* | zkops-metrics-* | zkops-backup-[ae]*) keep='generate this one again with another --name' ;;
+    *) keep='rename the files of this one, and any --state in them' ;;
+  esac
+  fail "$2 is the job of $(printf '%s\n' "$old" | paste -sd ,), and was not changed.
+To keep both jobs, $keep.
+To replace it, run: sudo sh '$PWD/install-job.sh' --replace $job"
+}
+
+require_credentials() {
+  for flag in password-file jaas client-config tls-ca tls-cert tls-key; do
+    for file in $(argument "--$flag") $(argument "--admin-$flag"); do
+      as_user test -r "$file" || fail "the user $user cannot read $file (--$flag).
+Create the file and let this user read it, or name a copy in $PWD/$1. Then install the job again."
+    done
+  done
+}
+
 # Creates the user and the directories of the job in file $1.
 prepare() {
   outputs="$(argument --state) $(argument --output)"
@@ -44,6 +72,7 @@ prepare() {
   home=$(printf '%s\n' "HOME=$(getent passwd "$user" | cut -d: -f6)" "$variables" | sed -n 's/^HOME=//p' | tail -n 1)
   as_user zkops --version >/dev/null ||
     fail "the user $user cannot run zkops with $(printf '%s\n' "$variables" | grep ^PATH= | tail -n 1). Install zkops and Node there."
+  require_credentials "$1"
   for file in $outputs; do
     directory=$(dirname "$file")
     [ -d "$directory" ] || create_directory "$directory"
@@ -72,6 +101,7 @@ report() {
     *' --only '* | *' --local'*) ;;
     *'zkops health check --connect'*)
       echo 'This job does not watch disks: for that, install the job zkops-disk on each member ("zkops help monitoring").'
+      case $command in *' --tls-'* | *' --client-config '*) return ;; esac
       echo 'It does not watch certificates either: for that, check an ensemble in zkops.yaml that has ports.secure.'
       ;;
   esac
@@ -82,9 +112,12 @@ install_cron() {
   user=$(printf '%s\n' "$line" | awk '{ print $6 }')
   # cron ends the command at a percent sign that has no backslash.
   command=$(printf '%s\n' "$line" | sed -E 's/^([^[:blank:]]+[[:blank:]]+){6}//; s/ --splay [^ ]+//; s/([^\\])%.*/\1/; s/\\%/%/g')
+  # The first run shows every fault, and leaves the first mail about it to cron.
+  command=$(printf '%s\n' "$command" | sed -E '/ --changes/ { s/ --(quiet|remind[ =][^ ]+)//g; s/ --changes/ --quiet/; }')
   # cron removes the quotes around a value, and expands nothing in it.
   variables=$(echo PATH=/usr/bin:/bin; sed -En "/^[0-9*]/q; s/^([A-Za-z_][A-Za-z_0-9]*) *= *(\"(.*)\"|'(.*)'|([^\"'].*))?\$/\1=\3\4\5/p" "$job")
   command -v cron >/dev/null || command -v crond >/dev/null || fail 'cron is not installed'
+  refuse_other_ensemble "$job" "/etc/cron.d/$job"
   prepare "$job"
   prepare_home
   # cron ignores a file whose user does not exist, until the file changes. It also ignores an unterminated last line.
@@ -120,6 +153,7 @@ install_unit() {
   user=$(sed -n 's/^User=//p' "$service" | grep . || echo nobody)
   command=$(sed -n 's/^ExecStart=//p' "$service")
   variables=PATH=$SYSTEM_PATH
+  refuse_other_ensemble "$service" "/etc/systemd/system/$service"
   prepare "$service"
   for file in "$service" "$job"; do install -D -m 644 "$file" "/etc/systemd/system/$file"; done
   systemctl daemon-reload || fail 'systemd is not running'
@@ -140,6 +174,8 @@ install_unit() {
   echo "systemd sends no mail. A failed run appears in \"systemctl --failed\"; to be notified, add OnFailure= to $service."
 }
 
+replace=
+if [ "${1:-}" = --replace ]; then replace=yes; shift; fi
 [ $# -gt 0 ] || fail 'name a cron file, timer or service in this directory'
 [ "$(id -u)" = 0 ] || fail 'run this script as root'
 status=0

@@ -69,7 +69,7 @@ describe('command dispatch', () => {
     [['explian'], 'Did you mean zkops explain?'],
     [['generate'], 'Did you mean zkops config generate?'],
     [['repair', 'data-dir'], 'Did you mean zkops data repair or zkops epoch repair?'],
-    [['cron'], 'Run "zkops health check --quiet" from cron: see "zkops help monitoring".'],
+    [['cron'], 'Run "zkops health check --changes" from cron: see "zkops help monitoring".'],
     [['config', 'qqqqqqqq'], 'Did you mean zkops config?'],
     [['qqqqqq'], 'See zkops --help.'],
   ])('unknown command %j', { tags: ['slow'] }, async (args, hint) => {

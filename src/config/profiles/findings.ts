@@ -119,6 +119,13 @@ export const GENERATE_FINDINGS = {
     remedy: 'Use a long random password, restrict read access to the ConfigMap, and do not commit the manifest.',
     source: 'DigestAuthenticationProvider',
   },
+  'generate.default-name': {
+    summary: 'The jobs of several ensembles would have the same name.',
+    cause: 'A host can have only one job of each name.',
+    evidence: 'The inventory.',
+    remedy: 'Pass --name, unless a StatefulSet or Compose project already has the default name.',
+    source: 'zkops help monitoring',
+  },
   'generate.small-machine': {
     summary: 'The machine is smaller than the profile requires.',
     cause: 'The machine has less memory or fewer cores than the profile is designed for.',

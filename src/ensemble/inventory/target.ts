@@ -116,7 +116,7 @@ async function ensembleBase(name: string | null, given: string | undefined, sear
 }
 
 /** Relative paths in an inventory are resolved against its directory. */
-function withPaths(base: TargetBase, file: string, home: string): TargetBase {
+export function withPaths(base: TargetBase, file: string, home: string): TargetBase {
   const absolutePath = (path: string): string =>
     path.startsWith('~/') ? join(home, path.slice(2)) : resolve(dirname(file), path)
   const path = (value: string | null): string | null => value && absolutePath(value)

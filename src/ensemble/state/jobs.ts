@@ -3,28 +3,19 @@
  * takes an event from another. The latest run is at the top level of the file, where earlier releases read it.
  */
 
-import { DAY_MS } from '../../support/duration.ts'
+import { DAY_MS, HOUR_MS } from '../../support/duration.ts'
 import type { HealthState, Job, StoredRun } from './state.ts'
 
 /** The job of a state file that an earlier release wrote. */
 const PLAIN: Job = { output: 'plain', settings: '' }
 const MAX_JOBS = 32
-const RECENT_MS = 3_600_000
 
 const isRunOf = ({ job = PLAIN }: StoredRun, { output, settings }: Job): boolean =>
   job.output === output && job.settings === settings
 
 /** The last run of each job. */
-function runsIn({
-  form,
-  target,
-  owner,
-  voters,
-  places,
-  trend,
-  jobs = [],
-  ...latest
-}: HealthState): readonly StoredRun[] {
+function runsIn(state: HealthState): readonly StoredRun[] {
+  const { form, target, owner, voters, places, trend, jobs = [], ...latest } = state
   return [latest, ...jobs]
 }
 
@@ -32,7 +23,7 @@ function runsIn({
 export function stateOfJob(state: HealthState, job: Job, now: number): HealthState {
   const runs = runsIn(state)
   const own = runs.find((run) => isRunOf(run, job))
-  const plain = runs.find((run) => isRunOf(run, { ...job, output: 'plain' }) && now - Date.parse(run.at) < RECENT_MS)
+  const plain = runs.find((run) => isRunOf(run, { ...job, output: 'plain' }) && now - Date.parse(run.at) < HOUR_MS)
   return { ...state, ...(own ?? plain), alerts: own?.alerts }
 }
 

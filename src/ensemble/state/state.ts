@@ -9,7 +9,7 @@ import { mkdir, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { counterOf, epochOf } from '../../formats/zxid.ts'
 import { putFile } from '../../io/replace-file.ts'
-import type { ObservedMember } from '../../net/observe/model.ts'
+import type { MemberResponse } from '../../net/observe/model.ts'
 import { attempt, systemErrorCode } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { LIMITS, readTextFile } from '../../support/limits.ts'
@@ -176,15 +176,8 @@ function isValidState({ places, trend = [], jobs = [], ...latest }: Partial<Heal
   )
 }
 
-function isValidRun({
-  job,
-  at,
-  members,
-  breaches,
-  leaderChanges,
-  events = [],
-  alerts = [],
-}: Partial<StoredRun>): boolean {
+function isValidRun(run: Partial<StoredRun>): boolean {
+  const { job, at, members, breaches, leaderChanges, events = [], alerts = [] } = run
   const maps = job !== null && isMapOf(members, isStoredSample) && isMapOf(breaches, isBreach)
   const lists = Array.isArray(leaderChanges) && isListOf(events, isEvent) && isListOf(alerts, isAlert)
   return maps && lists && isTimestamp(at)
@@ -245,19 +238,16 @@ const MAX_POINTS = 168
 
 /** A sample of the members' sizes, for forecasts. */
 export function trendPoint({ at, members }: Overview): TrendPoint {
-  return { at: at.toISOString(), members: Object.fromEntries(members.flatMap(metricsOf)) }
+  const sizes = members.flatMap((one) =>
+    one.answer ? [[memberKey(one), storedNumbers(one.answer, TREND_METRICS)]] : [],
+  )
+  return { at: at.toISOString(), members: Object.fromEntries(sizes) }
 }
 
-function metricsOf(member: ObservedMember): readonly (readonly [string, Readonly<Record<string, number>>])[] {
-  const { answer } = member
-  if (answer === null) return []
-  const numbers = TREND_METRICS.flatMap((name) => {
-    const value = answer.metrics.get(name)
-    return value === undefined ? [] : [[name, value] as const]
-  })
-  const { zxid } = answer
+/** The named metrics of a response, with the `counter` and `epoch` of its zxid. */
+export function storedNumbers({ metrics, zxid }: MemberResponse, names: readonly string[]): Record<string, number> {
   const position = zxid === null ? {} : { counter: Number(counterOf(zxid)), epoch: Number(epochOf(zxid)) }
-  return [[memberKey(member), { ...Object.fromEntries(numbers), ...position }]]
+  return { ...Object.fromEntries([...metrics].filter(([name]) => names.includes(name))), ...position }
 }
 
 /** Appends the current sample if an hour has passed since the last one. */

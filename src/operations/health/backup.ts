@@ -4,6 +4,7 @@ import type { InventoryBackup } from '../../config/inventory/inventory.ts'
 import type { Overview } from '../../ensemble/overview.ts'
 import { counterOf } from '../../formats/zxid.ts'
 import { maxOf } from '../../support/bigint.ts'
+import { HOUR_MS } from '../../support/duration.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { HealthMetric } from './metrics.ts'
 import type { Limits } from './rule.ts'
@@ -16,7 +17,6 @@ export interface BackupFacts {
   readonly problem: string | null
 }
 
-const HOUR_MS = 3_600_000
 /** A newer transaction may have been stored after the members were queried, or may not have reached a follower. */
 const SETTLED_MS = 60_000
 

@@ -42,11 +42,8 @@ export function checksOf(
     // The finding health.keeper lists these.
     if (!applied.includes(rule)) return { code, status: 'unknown' }
     const gap = gapOf(rule, view, limitsOf(rule))
-    const status = statusOfCheck(
-      view,
-      findings.filter((finding) => finding.code === code),
-      gap,
-    )
+    const own = findings.filter((finding) => finding.code === code)
+    const status = statusOfCheck(view, own, gap)
     if (gap !== undefined) gaps.set(code, gap)
     if (gap === undefined || status !== 'unknown') return { code, status }
     unchecked.set(code, gap)

@@ -33,7 +33,7 @@ export function faultsOf(
     if (severity === 'info' && (isEvent || !isSilenced)) return []
     // The restart or election that ends an outage is part of the recovery.
     if (INTERRUPTION.test(code) && outages.some((one) => (one.member ?? member) === member)) return []
-    const subject = (evidence.directory ?? evidence.port ?? evidence.fault)?.toString()
+    const subject = (evidence.directory ?? evidence.port ?? evidence.where ?? evidence.fault)?.toString()
     return [{ code, member, subject, isEvent, isError: severity === 'error', isSilenced }]
   })
   const isHidden = ({ code, member, isEvent }: Fault): boolean => {

@@ -11,11 +11,12 @@ import {
   type StoredEvent,
   type StoredIdentity,
   type StoredSample,
+  storedNumbers,
 } from '../../ensemble/state/state.ts'
-import { counterOf, epochOf } from '../../formats/zxid.ts'
+import { counterOf } from '../../formats/zxid.ts'
 import { addressKey, idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { hex64, maxOf } from '../../support/bigint.ts'
-import { DAY_MS } from '../../support/duration.ts'
+import { DAY_MS, HOUR_MS } from '../../support/duration.ts'
 import { bySeverity, type Finding, hasError } from '../../support/finding.ts'
 import { distinctBy } from '../../support/group.ts'
 import type { Gap } from './gaps.ts'
@@ -135,8 +136,6 @@ export function statusOfCheck(view: HealthView, found: readonly Finding[], gap: 
   return gap !== undefined && found.every(({ severity }) => severity === 'info') ? 'unknown' : status
 }
 
-const HOUR_MS = 3_600_000
-
 /** The state that the next run compares with. Members that do not respond keep their previous entry. */
 export function nextState(view: HealthView, target: string, findings: readonly Finding[]): Omit<HealthState, 'form'> {
   const { at, before, leader, quorum } = view
@@ -191,8 +190,7 @@ function storedSampleOf(member: ObservedMember, view: HealthView): StoredSample 
   const highest = known?.highestZxid == null ? 0n : BigInt(known.highestZxid)
   // The first zxid of an epoch is not a transaction, so a member may report a lower one after a restart.
   const highestReported = answer.zxid !== null && counterOf(answer.zxid) > 0n ? maxOf(answer.zxid, highest) : highest
-  const storedNames = new Set(RULES.flatMap(({ storedMetrics }) => storedMetrics))
-  const metrics = Object.fromEntries([...answer.metrics].filter(([name]) => storedNames.has(name)))
+  const storedNames = RULES.flatMap(({ storedMetrics, counts }) => [...storedMetrics, ...counts])
   const counted = RULES.flatMap(({ counts }) => counts).map((name) => [name, growthOf(member, name, view)] as const)
   const lag = lagOf(member, view)
   const { swappedBytes = null, startedAtMs = null, config = null } = view.local.get(memberKey(member)) ?? {}
@@ -204,10 +202,9 @@ function storedSampleOf(member: ObservedMember, view: HealthView): StoredSample 
     highestZxid: highestReported === 0n ? null : hex64(highestReported),
     zxid: answer.zxid === null ? null : hex64(answer.zxid),
     metrics: {
-      ...metrics,
+      ...storedNumbers(answer, storedNames),
       ...(swappedBytes === null ? {} : { swapped_bytes: swappedBytes }),
       ...(lag === null ? {} : { lag }),
-      ...(answer.zxid === null ? {} : { counter: Number(counterOf(answer.zxid)), epoch: Number(epochOf(answer.zxid)) }),
     },
     process: startedAtMs === null ? process : { startedAtMs, settings: (isOriginal ? config : process)?.settings },
     grown: Object.fromEntries(counted.filter(([, growth]) => growth.length > 0)),

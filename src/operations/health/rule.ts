@@ -45,7 +45,7 @@ export interface Rule {
   readonly lasts?: ((evidence: Readonly<Record<string, unknown>>, view: HealthView) => boolean) | undefined
   /** The metrics whose values are stored for comparison in the next run. */
   readonly storedMetrics: readonly string[]
-  /** The stored metrics whose growth is tracked over several runs. */
+  /** Further stored metrics, whose growth is tracked over several runs. */
   readonly counts: readonly string[]
   check(view: HealthView, limits: Limits): Iterable<Issue>
 }

@@ -1,7 +1,7 @@
 import type { SilenceResult } from '../../ensemble/state/silence.ts'
 import type { FaultChange } from '../../operations/health/changes.ts'
 import type { HealthResult } from '../../operations/health/check.ts'
-import { DAY_MS, spanText } from '../../support/duration.ts'
+import { DAY_MS, HOUR_MS, spanText } from '../../support/duration.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, STATUS_COLORS, type Style } from '../common/style.ts'
 import { columnsText } from '../common/table.ts'
@@ -46,7 +46,7 @@ function changeText({ kind, code, member, subject, since, durationMs, times }: F
 
 /** `40 s`, `12 min`, `1 h 55 min` or `3 d 4 h`. */
 function durationText(ms: number): string {
-  const rest = ms % (ms < DAY_MS ? DAY_MS / 24 : DAY_MS)
+  const rest = ms % (ms < DAY_MS ? HOUR_MS : DAY_MS)
   return rest === ms || rest < 60_000 ? spanText(ms) : `${spanText(ms)} ${spanText(rest)}`
 }
 

@@ -94,6 +94,11 @@ test('reports a member with a different configuration and one that is still sync
   expect(await health(args)).toMatchObject({ exitCode: 1, status: 'critical' })
 })
 
+test('a dead address that belongs to no member is not called a member', async () => {
+  const { codes, result } = await health(['--connect', `${connect},127.0.0.1:1`])
+  expect([codes, result.quorum!.serving]).toEqual([['health.members-differ'], 3])
+})
+
 test('--server reports a server that is down although its id cannot be confirmed', async () => {
   const { exitCode, status, codes, result } = await health(['--connect', '127.0.0.1:1', '--server', '3'])
   expect({ exitCode, status, codes }).toEqual({
@@ -367,7 +372,7 @@ describe('the state file', () => {
 })
 
 describe('the script of the health check', () => {
-  test('caches its code only with a state file, and replaces a cache that V8 rejects', async () => {
+  test('caches its code only with a state file, and replaces a damaged cache', async () => {
     const TMPDIR = mkdtempSync(file('tmp-'))
     const directory = join(TMPDIR, 'node-compile-cache')
     const status = async (...args: string[]): Promise<string> =>
@@ -382,8 +387,10 @@ describe('the script of the health check', () => {
     const cache = join(directory, readdirSync(directory)[0]!)
     const { ino } = statSync(cache)
     expect([await withState(), statSync(cache).ino]).toEqual(['ok', ino])
-    writeFileSync(cache, 'damaged')
-    expect(await withState()).toBe('ok')
+    for (const damaged of [readFileSync(cache).fill(0, 40_960, 45_056), Buffer.from('damaged')]) {
+      writeFileSync(cache, damaged)
+      expect([await withState(), readFileSync(cache).equals(damaged)]).toEqual(['ok', false])
+    }
     expect([readdirSync(directory).length, statSync(cache).size > 100_000]).toEqual([1, true])
   })
 

@@ -1,4 +1,4 @@
-import { appendFileSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -41,12 +41,17 @@ describe.each(LINES)('%s', (zookeeper) => {
     expect(crowded.codes).toEqual(['health.client-connections 0'])
     for (const socket of sockets) socket.destroy()
 
+    const original = readFileSync(config, 'utf8')
     appendFileSync(config, '\ntickTime=3000\n')
     const later = new Date(Date.now() + 120_000)
     utimesSync(config, later, later)
     const changed = await health(['--inventory', inventory, '--local', ...state, ...patient, ...SKIP_LOAD_RULES])
     expect(changed.codes).toEqual(['health.file-differs 0', 'health.restart-pending 0'])
     expect(changed.result.findings[0]!.message).toMatch(/tickTime \(running \d+, file 3000\)/)
+    writeFileSync(config, `# Restored.\n${original}`)
+    utimesSync(config, later, later)
+    const restored = await health(['--inventory', inventory, '--local', ...state, ...patient, ...SKIP_LOAD_RULES])
+    expect(restored.result.findings.map(({ code }) => code)).not.toContain('health.restart-pending')
 
     const { exitCode, stdout, stderr } = await zkops([
       'health',

@@ -2,6 +2,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { quoted } from '../../../src/support/shell-words.ts'
+import { SKIP_LOAD_RULES } from '../../helpers/commands/health-check.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { installSendmail, runCron } from '../../helpers/hosts/cron.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { type Network, PACKAGE, startNetwork } from '../../helpers/hosts/network.ts'
@@ -170,6 +172,60 @@ describeOnHosts('generated jobs', () => {
     await installs(job)
     expect(await host.must(`stat -c '%G %a' ${directory}`)).toBe('admin 750\n')
     expect(await host.must(`cat ${directory}/*.prom`, ADMIN)).toContain('zkops_check_success')
+  })
+
+  test("no step replaces another ensemble's job, or installs one that cannot read its password", async () => {
+    const job = 'zkops-health-twin'
+    const settings = 'auth: {user: ops, passwordEnv: SECRET}, timeout: 9s, thresholds: {open-files: {warn: 80%}}'
+    await host.write('/root/twin.yaml', `ensembles: {twin: {${settings}, servers: [{id: 1, host: zk1}]}}\n`)
+    const printed = await host.must(
+      'zkops config generate --profile small --inventory twin.yaml --name twin --with cron timer nagios --output twin --execute',
+    )
+    const nagios = /Nagios, on a host with zkops: (.*) && sudo systemctl/.exec(printed)![1]!
+    for (const [source, installed, command] of [
+      [`cron/${job}`, `/etc/cron.d/${job}`, jobCommand(printed, job)],
+      [`timer/${job}.service`, `/etc/systemd/system/${job}.service`, jobCommand(printed, `${job}.timer`)],
+      ['nagios/zkops.cfg', '/etc/nagios4/conf.d/zkops-twin.cfg', nagios],
+    ] as const) {
+      const other = (await host.read(`/root/twin/${source}`)).replace('zk1:2181', 'zk1:21810,oldzk1:2181')
+      await host.write(installed, other)
+      const { exitCode, stdout, stderr } = await host.run(command)
+      expect([exitCode, await host.read(installed), stdout + stderr]).toEqual([
+        1,
+        other,
+        expect.stringContaining('--name'),
+      ])
+    }
+    await host.must(`rm /etc/nagios4/conf.d/zkops-twin.cfg && ${nagios} && ${nagios}`)
+    const replace = /To replace it, run: (.*)/.exec((await host.run(jobCommand(printed, job))).stderr)![1]!
+    expect((await host.run(replace)).stderr).toContain('cannot read /etc/zkops/twin.password')
+    await host.must(`echo secret | install -D -o zkops -m 400 /dev/stdin /etc/zkops/twin.password && ${replace}`)
+    await host.must(`sed -i s/zk1:2181/zk0:2181,zk1:2181/ /etc/cron.d/${job} && ${jobCommand(printed, job)}`)
+    expect(await host.must(`cat /etc/cron.d/${job}; rm /etc/cron.d/${job}`)).toContain('--connect zk1:2181 --auth-user')
+  })
+
+  test.runIf(FULL)('cron mails an outage, its end and repeated restarts once each', async () => {
+    const job = 'zkops-health-zookeeper'
+    await host.must('rm -f /etc/cron.d/zkops-*')
+    await installs(job)
+    await host.must(`sed -i 's/--splay 20s/${SKIP_LOAD_RULES.join(' ')}/' /etc/cron.d/${job}`)
+    const mailAfter = async (action: 'start' | 'stop' | 'restart'): Promise<string> => {
+      await host.must(`systemctl ${action} zookeeper`)
+      if (action !== 'stop') await serving([host])
+      await host.must(
+        'zkops health check --connect zk1:2181 --state /var/lib/zkops/zookeeper-cron.json --format prometheus',
+      )
+      return runCron(host, job)
+    }
+    expect(await runCron(host, job)).toBe('')
+    expect(await mailAfter('stop')).toMatch(/CRITICAL.*\nnew: health.no-answer since /)
+    expect(await runCron(host, job)).toBe('')
+    expect(await mailAfter('start')).toMatch(/RECOVERED.*\nended: health.no-answer since .*, lasted \d/)
+    expect(await runCron(host, job)).toBe('')
+    expect(await mailAfter('restart')).toContain('event: health.restarted')
+    expect(await mailAfter('restart')).toMatch(/recurring: health.restarted .* 2 times in /)
+    expect(await mailAfter('restart')).toBe('')
+    await host.must(`rm /etc/cron.d/${job}`)
   })
 
   test('the installer reports problems that would prevent a job from alerting', async () => {

@@ -26,12 +26,13 @@ export interface Monitor {
 function cronLine(text: string, command: string | undefined): CronLine {
   if (command === undefined) throw new Error(`no health check is scheduled in:\n${text}`)
   const path = /^ *PATH=(\S+)$/m.exec(text)?.[1] ?? '/usr/local/bin:/usr/bin:/bin'
-  return { path, command: command.replace(/ --splay \S+/, '') }
+  // With --changes, the lack of a mail would not show that an alarm has ended.
+  return { path, command: command.replace(/ --splay \S+/, '').replace('--changes', '--quiet') }
 }
 
 export async function helpLine(operator: Host): Promise<CronLine> {
   const help = await operator.must('zkops --help', ADMIN)
-  return cronLine(help, /zkops health check .*--quiet.*/.exec(help)?.[0])
+  return cronLine(help, /zkops health check .*--changes.*/.exec(help)?.[0])
 }
 
 /** The crontab in the help of the command itself, with its variable for the hosts filled in. */

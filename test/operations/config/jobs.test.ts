@@ -75,3 +75,53 @@ test('each job has one step, and containers have only the jobs of the ensemble',
 test("Debian's package is not given the Prometheus provider, which it lacks", () => {
   expect(() => plan({ extras: ['prometheus'], zookeeperHome: '/usr/share/zookeeper/' })).toThrow("Debian's package")
 })
+
+function inventoryWith(settings: string): Partial<GenerateOptions> {
+  const inventory = join(stage, 'zkops.yaml')
+  const ensemble = `{${settings}, ports: {secure: 2281}, servers: [{id: 1, host: zk1}]}`
+  writeFileSync(inventory, `ensembles: {prod: ${ensemble}, staging: {connect: "zk9:2181"}}\n`)
+  return { inventory, ensemble: 'prod' }
+}
+
+test('the checks keep the thresholds, timeout, logins and TLS settings of the inventory', {
+  tags: ['slow'],
+}, async () => {
+  const thresholds = '{disk-usage: {warn: 80%, critical: null}, backup-age: {warn: 5m}, canary-read: {warn: 9}}'
+  const logins =
+    'auth: {user: ops, passwordEnv: SECRET}, jaas: /etc/jaas.conf, admin: {auth: {user: web, passwordFile: /etc/web}}'
+  const options = inventoryWith(`thresholds: ${thresholds}, timeout: 20s, tls: {ca: ca.pem}, ${logins}`)
+  await plan({
+    ...options,
+    extras: ['cron', 'timer', 'nagios', 'prometheus'],
+    backup: { repo: '/backup' },
+  }).change.apply()
+  const read = (file: string): string => readFileSync(join(stage, 'out', file), 'utf8').replaceAll('", "', ' ')
+  const limits = '--timeout 20000ms --warn disk-usage=80 --critical disk-usage=off --warn backup-age=5m'
+  const credentials = `--auth-user ops --password-file /etc/zkops/orders.password --tls-ca ${stage}/ca.pem --jaas /etc/jaas.conf --admin-auth-user web --admin-password-file /etc/web`
+  const jobs = ['health', 'backup-age'].flatMap((job) => [
+    `cron/zkops-${job}-orders`,
+    `timer/zkops-${job}-orders.service`,
+  ])
+  for (const file of [...jobs, 'prometheus/zkops-metrics-orders', 'nagios/zkops.cfg', 'nagios/icinga2.conf']) {
+    expect(read(file), file).toContain(`${credentials} ${limits}`)
+    expect(read(file), file).toContain('zk1:2281')
+    expect(read(file), file).not.toMatch(/canary|backup-age=2h|DynamicUser|TimeoutStartSec=60$|timeout = 30s/m)
+  }
+  expect(read('1/zkops-disk')).toContain(`zoo.cfg ${limits} --local`)
+})
+
+test('a path that a job would have to quote is refused', () => {
+  expect(() => plan(inventoryWith('jaas: "/etc/my login"'))).toThrow(/cannot use "\/etc\/my login"/)
+})
+
+test('the jobs of one of several ensembles need a name', () => {
+  const warns = (options: Partial<GenerateOptions>): boolean =>
+    plan({ ...inventoryWith('timeout: 5s'), ...options }).change.findings.some(
+      ({ code }) => code === 'generate.default-name',
+    )
+  expect([{ name: 'zookeeper' }, { name: 'prod' }, { name: 'zookeeper', extras: [] }].map(warns)).toEqual([
+    true,
+    false,
+    false,
+  ])
+})

@@ -18,6 +18,8 @@ export interface RuleCase {
   /** Of the state that the run before left; null: there is none. */
   readonly before?: Partial<HealthState> | null
   readonly beforeMetrics?: Readonly<Record<number, Readonly<Record<string, number>>>>
+  /** The process of server 1 in the previous run. */
+  readonly process?: HealthState['members'][string]['process']
   readonly highest?: Readonly<Record<number, string>>
   /** How long members had been away in the run before. */
   readonly awayMs?: Readonly<Record<number, number>>
@@ -131,6 +133,7 @@ const limited = (maxClientCnxns: string) => ({
   1: { answer: { settings: new Map([['maxClientCnxns', maxClientCnxns]]) } },
 })
 const clock = (id: number, low: number) => ({ [id]: { metrics: { clock_low: low, clock_high: low + 2020 } } })
+const PROCESS = { startedAtMs: NOW - 10 * DAY, settings: 'a' }
 const config = (some: Partial<ConfigFacts>): Partial<LocalFacts> => ({
   startedAtMs: NOW - 10 * DAY,
   config: {
@@ -992,7 +995,21 @@ export const RULE_CASES: readonly RuleCase[] = [
     nextStart: { ...unknown('no probe'), question: 'quorum-tls', server: 1 },
   },
   { code: 'health.next-start', severity: null, nextStart: { ...unknown('unreadable'), question: 'config', server: 1 } },
-  { code: 'health.restart-pending', severity: 'warning', local: config({ changedAtMs: NOW - DAY }) },
+  {
+    code: 'health.restart-pending',
+    severity: 'warning',
+    process: PROCESS,
+    local: config({ changedAtMs: NOW - DAY, settings: 'b' }),
+  },
+  {
+    code: 'health.restart-pending',
+    severity: null,
+    process: PROCESS,
+    local: config({ changedAtMs: NOW - DAY, settings: 'a' }),
+  },
+  { code: 'health.restart-pending', severity: 'info', local: config({ changedAtMs: NOW - DAY }) },
+  { code: 'health.restarted', severity: 'warning', process: PROCESS, local: { startedAtMs: NOW - 30_000 } },
+  { code: 'health.restarted', severity: null, process: PROCESS, local: { startedAtMs: PROCESS.startedAtMs + 5000 } },
   { code: 'health.restart-pending', severity: null, local: config({ changedAtMs: NOW - DAY, dynamic: true }) },
   { code: 'health.restart-pending', severity: null, local: config({}) },
   { code: 'health.reconfig-pending', severity: 'warning', local: config({ proposedAtMs: NOW - 10_000 }) },

@@ -81,6 +81,7 @@ export function stateBefore(one: Partial<RuleCase>): HealthState | null {
         at: new Date(Date.parse(one.before?.at ?? state.at) - (one.awayMs?.[Number(id)] ?? 0)).toISOString(),
         grown:
           id === '1' && one.grown ? { [one.grown.name]: [{ since: ago(one.grown.minutes), by: one.grown.by }] } : {},
+        process: id === '1' ? one.process : undefined,
         highestZxid: one.highest?.[Number(id)] ?? memory.highestZxid,
         metrics: { ...memory.metrics, ...one.beforeMetrics?.[Number(id)] },
       },

@@ -2,10 +2,13 @@
 import { basename, dirname } from 'node:path'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { clientBindHost, serverLineOf } from '../../../config/inventory/server-line.ts'
+import { baseOfEnsemble, type TargetBase } from '../../../config/inventory/target.ts'
 import type { MemberSpec } from '../../../config/profiles/members.ts'
 import { readInventory } from '../../../ensemble/inventory/read.ts'
+import { withPaths } from '../../../ensemble/inventory/target.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { homeDirectory } from '../../../support/user.ts'
 
 export interface InventoryMembers {
   readonly members: readonly MemberSpec[]
@@ -15,12 +18,16 @@ export interface InventoryMembers {
   readonly findings: readonly Finding[]
   /** The inventory has the TLS settings of a client. */
   readonly hasClientTls?: boolean
+  /** The ensemble, with absolute paths. */
+  readonly inventory?: TargetBase
+  readonly hasOtherEnsembles?: boolean
 }
 
 /** `name`: undefined for the default or only ensemble. Throws `usage.*`, `input.*`. */
 export function inventoryMembers(file: string, name: string | undefined): InventoryMembers {
   const inventory = readInventory(file)
-  const { name: chosen, servers, zookeeper, tls, clientConfig } = inventory.ensemble(name ?? null)
+  const ensemble = inventory.ensemble(name ?? null)
+  const { name: chosen, servers, zookeeper, tls, clientConfig } = ensemble
   if (servers.length === 0) {
     throw new ZkopsError('usage', `${file} lists no servers for ensemble ${chosen}`, {
       file,
@@ -28,7 +35,11 @@ export function inventoryMembers(file: string, name: string | undefined): Invent
     })
   }
   const [members, hasClientTls] = [servers.map(memberOf), (tls ?? clientConfig) !== undefined]
-  return { members, settings: groupsOf(servers), zookeeper, findings: inventory.findings, hasClientTls }
+  const forJobs = {
+    inventory: withPaths(baseOfEnsemble(file, ensemble), file, homeDirectory()),
+    hasOtherEnsembles: inventory.names.length > 1,
+  }
+  return { ...forJobs, members, settings: groupsOf(servers), zookeeper, findings: inventory.findings, hasClientTls }
 }
 
 function memberOf(server: InventoryServer): MemberSpec {

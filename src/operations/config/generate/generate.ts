@@ -182,7 +182,11 @@ export function planGenerate(options: GenerateOptions): Generated {
   )
   const name = checkedName(options.name)
   const kept = withImmutableFields(
-    extraFiles(options.extras, { ...inputs, name, paths, generated, before }, options.backup),
+    extraFiles(
+      options.extras,
+      { ...inputs, name, paths, generated, before, inventory: wanted.inventory },
+      options.backup,
+    ),
     before,
   )
   const files = [
@@ -206,6 +210,14 @@ export function planGenerate(options: GenerateOptions): Generated {
       : { refusal: fatal, files: [], findings: [], next: [], isUpdate: false }
   const { refusal, next, isUpdate } = deployed
   const findings = [...linted, ...kept.findings, ...deployed.findings]
+  if (
+    wanted.hasOtherEnsembles &&
+    name === 'zookeeper' &&
+    kept.files.some(({ text }) => text.includes('health check'))
+  ) {
+    const message = `the jobs have the default name, which those of the other ensembles in ${options.inventory} get too`
+    findings.push(finding('generate.default-name', 'warning', message, { evidence: {} }))
+  }
   const secret = new Set(files.filter(({ text }) => hasSecret(text)).map(({ name }) => name))
   if (secret.has(CONFIG_MAP)) {
     const message = `${CONFIG_MAP} contains a password or digest`

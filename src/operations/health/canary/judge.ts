@@ -93,7 +93,7 @@ function codeOf({ step, error }: TrialFailure): Code {
 /** Checks the step times of a single round, or the percentiles of several. */
 export function slowFindings(member: CanaryMember, key: string, limits: ReadonlyMap<string, Limits>): Finding[] {
   return timesOf(member).flatMap(([name, ms]) => {
-    const limit = limits.get(name)!
+    const { given, ...limit } = limits.get(name)!
     const severity = severityOf(ms, limit)
     if (severity === null) return []
     const message = `${name.replace('-', ', ')}: ${ms} ms`

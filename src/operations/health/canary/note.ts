@@ -46,18 +46,7 @@ function processScope(): { readonly boot: string; readonly namespace: string } |
 }
 
 function processOf(data: Buffer | null): ScopedProcess | undefined {
-  try {
-    const { by, process } = JSON.parse(String(data)) as { by?: unknown; process?: Partial<ScopedProcess> | null }
-    const { boot, namespace, pid, startedAt } = process ?? {}
-    const isValid =
-      by === String(PARENT_MARK) &&
-      typeof boot === 'string' &&
-      typeof namespace === 'string' &&
-      typeof startedAt === 'string' &&
-      Number.isSafeInteger(pid) &&
-      pid! > 0
-    return isValid ? { boot, namespace, pid: pid!, startedAt } : undefined
-  } catch {
-    return undefined
-  }
+  const { by, process } = attempt(() => JSON.parse(String(data))) ?? {}
+  const isValid = typeof process?.startedAt === 'string' && Number.isSafeInteger(process.pid) && process.pid > 0
+  return by === String(PARENT_MARK) && isValid ? process : undefined
 }

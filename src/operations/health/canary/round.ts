@@ -69,7 +69,7 @@ export async function runRound({ writer, reader, parent, path, timeoutMs }: Roun
     // The ephemeral ends with the session, so only the reason for a lost reply matters.
     const error = underlyingError(thrown)
     if (!(error instanceof ZkopsError)) throw error
-    await cleanUp(writer, path, error)
+    if (!NO_RESPONSE.includes(error.code)) await writer.delete(path).catch(() => {})
     return { step, error }
   }
 }
@@ -85,10 +85,7 @@ function createWatcher() {
 }
 
 /** If the server does not respond, the znode is removed when the session ends. */
-async function cleanUp(writer: Session, path: string, { code }: ZkopsError): Promise<void> {
-  if (['server.timeout', 'server.connection-loss', 'server.session-expired'].includes(code)) return
-  await writer.delete(path).catch(() => {})
-}
+const NO_RESPONSE: readonly string[] = ['server.timeout', 'server.connection-loss', 'server.session-expired']
 
 function mismatchError(message: string): ZkopsError {
   return new ZkopsError('server.data-inconsistency', message)

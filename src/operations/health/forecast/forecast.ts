@@ -1,6 +1,7 @@
 /* The forecast for one resource: its value, its limit, the time left at the observed rate, and the confidence. */
-import { DAY_MS } from '../../../ensemble/certificate.ts'
+
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
+import { DAY_MS, HOUR_MS } from '../../../support/duration.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Count, IsoTime } from '../../../support/json-types.ts'
 import { SYNC_ASSUMPTIONS, SYNC_SAFETY_FACTOR } from '../../../tree/needs.ts'
@@ -20,7 +21,6 @@ export interface Trend {
   readonly confidence: Confidence
 }
 
-const HOUR_MS = 3_600_000
 /** A shorter time span gives no meaningful rate. */
 const MIN_SPAN_MS = 1000
 
@@ -206,7 +206,7 @@ export interface ForecastInputs {
   readonly basis: { readonly fromMs: number; readonly toMs: number; readonly points: number } | null
 }
 
-const ZXID_COUNTER_LIMIT = 2 ** 32
+export const ZXID_COUNTER_LIMIT = 2 ** 32
 
 export function zxidInput(
   zxid: bigint,

@@ -26,9 +26,9 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
   } else if (limit > 0) {
     given.push(syncForecastInput(needed(size), limit, trend(needed)))
   } else unseen.push({ what: 'init-limit', why: 'no member reports its initLimit: add conf to 4lw.commands.whitelist' })
-  const heaps = members.flatMap((member) => heapOf(member) ?? [])
+  const heaps = members.filter((member) => heapOf(member) > 0)
   const heap = { what: 'heap', value: treeHeapBytes(size), unit: 'B', trend: trend(treeHeapBytes) } as const
-  for (const { member, bytes } of heaps) given.push({ ...heap, member, limit: bytes * HEAP_SHARE })
+  for (const member of heaps) given.push({ ...heap, member: memberKey(member), limit: heapOf(member) * HEAP_SHARE })
   if (heaps.length === 0) {
     unseen.push({
       what: 'heap',
@@ -40,10 +40,7 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
 
 const ENABLE_QUERIES = 'add mntr and conf to 4lw.commands.whitelist or enable the AdminServer (admin.enableServer=true)'
 
-function heapOf(member: ObservedMember): { readonly member: string; readonly bytes: number } | null {
-  const bytes = member.answer?.metrics.get('heap_max') ?? 0
-  return bytes > 0 ? { member: memberKey(member), bytes } : null
-}
+const heapOf = ({ answer }: ObservedMember): number => answer?.metrics.get('heap_max') ?? 0
 
 function trendOfSizes(points: readonly TrendPoint[], member: string, select: (size: TreeSize) => number): Trend | null {
   return trendOf(
@@ -54,7 +51,7 @@ function trendOfSizes(points: readonly TrendPoint[], member: string, select: (si
   )
 }
 
-function sizeOf(numbers: Readonly<Record<string, number>>): TreeSize | null {
+export function sizeOf(numbers: Readonly<Record<string, number>>): TreeSize | null {
   const { approximate_data_size: dataBytes, znode_count: znodes } = numbers
   if (dataBytes === undefined || znodes === undefined) return null
   return { dataBytes, znodes, ephemerals: numbers.ephemerals_count ?? 0, watches: numbers.watch_count ?? 0 }

@@ -2,10 +2,9 @@
 
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { hex64 } from '../../../support/bigint.ts'
+import { HOUR_MS } from '../../../support/duration.ts'
 import { backupAgeOf } from '../backup.ts'
 import { isSustained, limitRule, memberRule, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
-
-const HOUR_MS = 3_600_000
 
 export const backupAge: Rule = rule({
   code: 'health.backup-age',

@@ -8,6 +8,7 @@ import { type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import { ASK_DIAGNOSE } from '../../../support/advice.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { DAY_MS } from '../../../support/duration.ts'
+import { ZXID_COUNTER_LIMIT } from '../forecast/forecast.ts'
 import { isSustained, memberRule, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
@@ -40,8 +41,6 @@ function wasInterrupted(leader: ObservedMember, earlier: readonly StoredSample[]
   if (zxid !== null && (Number(epochOf(zxid)) !== epoch || zxid < BigInt(own.highestZxid ?? 0))) return true
   return RESET_BY_RESTART.some((name) => (metric(leader, name) ?? Infinity) < (own.metrics[name] ?? 0))
 }
-
-const ZXID_COUNTER_LIMIT = 2 ** 32
 
 export const HISTORY_RULES: readonly Rule[] = [
   memberRule({
@@ -140,7 +139,6 @@ export const HISTORY_RULES: readonly Rule[] = [
       "Check the member's fsync times and network. If the lag exceeds commitLogCount, it will need a full snapshot after a restart.",
     source: 'zxids of the same epoch; members are queried at slightly different times',
     limits: { warn: 1000, critical: 500, unit: '' },
-    storedMetrics: ['lag'],
     *check(member, view, { warn, critical }) {
       const lag = lagOf(member, view)
       if (lag === null || !['following', 'observing'].includes(stateOf(member))) return
@@ -163,7 +161,6 @@ export const HISTORY_RULES: readonly Rule[] = [
     remedy: 'Run "zkops roll restart" off-peak. A new epoch resets the counter to 0.',
     source: 'ZOOKEEPER-1277, Leader.propose',
     limits: { warn: 80, critical: 95, unit: '%' },
-    storedMetrics: ['counter', 'epoch'],
     *check(view, limits) {
       const { leader } = view
       const zxid = leader?.answer?.zxid ?? null

@@ -79,7 +79,6 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     evidence: 'The number of elections.',
     remedy: 'If nothing was restarted, search the server log for "LOOKING" and read the preceding lines.',
     source: 'looking_count (3.6 and later), or the epoch of the zxid',
-    storedMetrics: ['looking_count'],
     counts: ['looking_count'],
     event: true,
     *check(member, view) {

@@ -18,8 +18,6 @@ import {
 import { isSustained, limitRule, lowerSeverity, memberRule, metric, type Rule, rounded, severityOf } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
-const DEFAULT_WARN_MS = 1000
-
 /**
  * A lower bound on the average since the previous run. Old servers round the overall average to milliseconds. The packets include
  * four-letter words, which have no latency, so only a rising average shows slow requests, and none was slower than the maximum.
@@ -45,13 +43,13 @@ export const LATENCY_RULES: readonly Rule[] = [
     evidence: 'The response time.',
     remedy: "Compare with the member's request latency and JVM pauses, and check which interface responded.",
     source: 'the time from the first query to the last byte of the response',
-    limits: { warn: DEFAULT_WARN_MS, critical: null, unit: 'ms' },
-    *check(member, view, { warn, critical }) {
+    limits: { warn: 1000, critical: null, unit: 'ms' },
+    *check(member, view, { warn, critical, given }) {
       const value = member.answer!.answerMs
       const reached = severityOf(value, { warn, critical })
       if (reached === null) return
       // Without a state file, a threshold that the user set would never take effect unless it applied at once.
-      const immediate = view.expected.stateless && (reached === 'error' || warn !== DEFAULT_WARN_MS)
+      const immediate = view.expected.stateless && given !== undefined && severityOf(value, given) !== null
       const severity = immediate || isSustained(view, 'health.slow-answer', member) ? reached : lowerSeverity(reached)
       yield {
         severity,
@@ -81,10 +79,10 @@ export const LATENCY_RULES: readonly Rule[] = [
       const severity = recent === null ? null : severityOf(recent, limits)
       if (severity !== null) {
         const message = `a request took at least ${rounded(recent!)} ms on average ${view.since(member)}`
-        yield { severity, message, evidence: { value: recent, ...limits } }
+        yield { severity, message, evidence: { value: recent, warn: limits.warn, critical: limits.critical } }
       } else if (severityOf(overall, limits) !== null) {
         const message = `the average request latency is ${rounded(overall)} ms since the last role change`
-        yield { severity: 'info', message, evidence: { value: overall, ...limits } }
+        yield { severity: 'info', message, evidence: { value: overall, warn: limits.warn, critical: limits.critical } }
       }
     },
   }),
@@ -167,7 +165,6 @@ export const LATENCY_RULES: readonly Rule[] = [
     source:
       'fsync_threshold_exceed_count: fsyncs above fsync.warningthresholdms (3.4.13 and later; from 3.5 on only through the AdminServer)',
     limits: { warn: 1, critical: 5, unit: '' },
-    storedMetrics: ['fsync_threshold_exceed_count'],
     counts: ['fsync_threshold_exceed_count'],
     event: true,
     value: (member, view) => {
@@ -185,7 +182,7 @@ export const LATENCY_RULES: readonly Rule[] = [
     remedy: 'Check the garbage collection log, and make sure that the heap fits in memory without swapping.',
     source: 'jvm_pause_time_ms (3.6.2 and later, with jvm.pause.monitor=true)',
     limits: { warn: 1000, critical: 5000, unit: 'ms' },
-    storedMetrics: ['sum_jvm_pause_time_ms', 'max_jvm_pause_time_ms'],
+    storedMetrics: ['max_jvm_pause_time_ms'],
     counts: ['sum_jvm_pause_time_ms'],
     event: true,
     value: (member, view) => {

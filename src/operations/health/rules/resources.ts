@@ -3,21 +3,23 @@
 import { MAX_LISTED } from '../../../ensemble/clients/clients.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import { trendPoint } from '../../../ensemble/state/state.ts'
+import { HOUR_MS } from '../../../support/duration.ts'
 import { SYNC_SAFETY_FACTOR, treeHeapBytes } from '../../../tree/needs.ts'
 import { findingsOf, forecastOf } from '../forecast/forecast.ts'
-import { treeForecasts } from '../forecast/of-tree.ts'
+import { sizeOf, treeForecasts } from '../forecast/of-tree.ts'
 import { purgeRemedy } from '../host-remedies.ts'
 import { limitRule, memberRule, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
 
 const DISK_ADVICE =
   'Free disk space, and set autopurge.purgeInterval if nothing purges old snapshots and logs. A server stops when its log disk is full.'
 
-const HOUR_MS = 3_600_000
-
 const PURGE_ADVICE =
   'Run "zkops roll restart" if autopurge was enabled after the member started; otherwise check its log.'
 
 const BYTES_PER_WATCH = 100
+
+const percentOf = (part: number | null, whole: number | null, weight: number = 1): number | null =>
+  part === null || whole === null || whole <= 0 ? null : (part * weight * 100) / whole
 
 export const RESOURCE_RULES: readonly Rule[] = [
   limitRule({
@@ -28,11 +30,8 @@ export const RESOURCE_RULES: readonly Rule[] = [
     remedy: 'Raise the limit (LimitNOFILE in the systemd unit) before connections are refused.',
     source: 'open_file_descriptor_count and max_file_descriptor_count; otherwise the process, with exec or --local',
     limits: { warn: 75, critical: 90, unit: '%' },
-    value: (member) => {
-      const open = metric(member, 'open_file_descriptor_count')
-      const max = metric(member, 'max_file_descriptor_count')
-      return open === null || max === null || max <= 0 ? null : (open * 100) / max
-    },
+    value: (member) =>
+      percentOf(metric(member, 'open_file_descriptor_count'), metric(member, 'max_file_descriptor_count')),
     message: (value) => `the server uses ${value} of its open file limit`,
   }),
   rule({
@@ -98,10 +97,7 @@ export const RESOURCE_RULES: readonly Rule[] = [
     source: 'environment of the AdminServer (os.memory), or jvm_memory of the Prometheus provider',
     limits: { warn: 80, critical: 90, unit: '%' },
     sustained: true,
-    value: (member) => {
-      const [used, heapMax] = [metric(member, 'heap_used'), metric(member, 'heap_max')]
-      return used === null || heapMax === null || heapMax <= 0 ? null : (used * 100) / heapMax
-    },
+    value: (member) => percentOf(metric(member, 'heap_used'), metric(member, 'heap_max')),
     message: (value) => `the heap is ${value} full`,
   }),
   limitRule({
@@ -114,11 +110,8 @@ export const RESOURCE_RULES: readonly Rule[] = [
     source: 'the data size plus about 350 bytes per znode and 100 per watch, compared with the heap size',
     limits: { warn: 50, critical: 65, unit: '%' },
     value: (member) => {
-      const heapMax = metric(member, 'heap_max')
-      const [dataBytes, znodes] = [metric(member, 'approximate_data_size'), metric(member, 'znode_count')]
-      if (heapMax === null || heapMax <= 0 || dataBytes === null || znodes === null) return null
-      const [ephemerals, watches] = [metric(member, 'ephemerals_count') ?? 0, metric(member, 'watch_count') ?? 0]
-      return (treeHeapBytes({ dataBytes, znodes, ephemerals, watches }) * 100) / heapMax
+      const size = sizeOf(Object.fromEntries(member.answer!.metrics))
+      return size && percentOf(treeHeapBytes(size), metric(member, 'heap_max'))
     },
     message: (value) => `the data tree and watches use about ${value} of the heap`,
   }),
@@ -172,10 +165,7 @@ export const RESOURCE_RULES: readonly Rule[] = [
     remedy: 'Run wchs once to count watching connections and paths. On 3.6 and later, use WatchManagerOptimized.',
     source: 'watch_count, compared with the heap size',
     limits: { warn: 10, critical: 25, unit: '%' },
-    value: (member) => {
-      const [count, heapMax] = [metric(member, 'watch_count'), metric(member, 'heap_max')]
-      return count === null || heapMax === null || heapMax <= 0 ? null : (count * BYTES_PER_WATCH * 100) / heapMax
-    },
+    value: (member) => percentOf(metric(member, 'watch_count'), metric(member, 'heap_max'), BYTES_PER_WATCH),
     message: (value) => `watches use about ${value} of the heap`,
   }),
   memberRule({
@@ -186,7 +176,6 @@ export const RESOURCE_RULES: readonly Rule[] = [
     remedy:
       'Disable swap or set vm.swappiness to 1, and keep the heap smaller than physical memory. Sessions expire while the server waits for swapped pages.',
     source: 'VmSwap of the server process, with exec or --local',
-    storedMetrics: ['swapped_bytes'],
     *check(member, view) {
       const bytes = view.local.get(memberKey(member))?.swappedBytes ?? 0
       if (bytes === 0) return

@@ -1,5 +1,8 @@
 /* What the optional files of config generate --with share: their inputs, addresses, and container settings. */
+
+import { readClientConfig } from '../../../../config/client/files.ts'
 import type { Address } from '../../../../config/inventory/connect.ts'
+import type { TargetBase } from '../../../../config/inventory/target.ts'
 import type { NewMember } from '../../../../config/profiles/members.ts'
 import { JVM_BYTES, MIB } from '../../../../config/profiles/sizing.ts'
 import type { GeneratedValue, MemberPaths, ValueInputs } from '../../../../config/profiles/values.ts'
@@ -24,6 +27,7 @@ export interface ExtraInputs extends ValueInputs {
   readonly generated: readonly GeneratedMember[]
   /** Reads the files that will be replaced. */
   readonly before: ReadFile
+  readonly inventory?: TargetBase | undefined
 }
 
 export type MakeExtra = (inputs: ExtraInputs) => readonly NewFile[]
@@ -47,8 +51,13 @@ export function secureAddress(one: GeneratedMember): Address | null {
   return one.member.line.secureClient ?? (port > 0 ? { host, port } : null)
 }
 
-/** Lists the TLS ports if a member has no plaintext port. A port on a wildcard is reached at the quorum host. */
-export function connectString({ generated }: ExtraInputs): string {
+/** Lists the TLS ports if the inventory uses TLS or a member has no other. A wildcard stands for the quorum host. */
+export function connectString({ generated, inventory }: ExtraInputs): string {
+  if (inventory?.servers.every(({ ports }) => ports.secure !== null)) {
+    const tls = inventory.tls ?? (inventory.clientConfig && readClientConfig(inventory.clientConfig).tls)
+    if (tls)
+      return inventory.servers.map(({ clientHost: host, ports }) => hostPort({ host, port: ports.secure! })).join(',')
+  }
   const usesTls = generated.some(({ member }) => member.line.client === null)
   const addresses = generated.map((one) => {
     const { host, port } = (usesTls ? secureAddress(one) : one.member.line.client)!

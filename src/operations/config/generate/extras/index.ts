@@ -1,5 +1,6 @@
 import { ZkopsError } from '../../../../support/errors.ts'
 import type { NewFile } from '../files.ts'
+import { withCheckFlags } from './check-flags.ts'
 import { compose } from './compose.ts'
 import type { Extra, ExtraInputs, MakeExtra } from './extra.ts'
 import { type BackupTarget, backupFiles } from './jobs.ts'
@@ -16,5 +17,6 @@ export function extraFiles(extras: readonly Extra[], inputs: ExtraInputs, backup
     throw new ZkopsError('usage', '--with does not support IPv6 addresses with a zone id')
   }
   const jobs = backup === undefined ? [] : backupFiles(extras, inputs, backup)
-  return [...[...new Set(extras)].flatMap((extra) => GENERATORS[extra](inputs)), ...jobs]
+  const files = [...[...new Set(extras)].flatMap((extra) => GENERATORS[extra](inputs)), ...jobs]
+  return files.map((file) => withCheckFlags(file, inputs))
 }

@@ -50,8 +50,13 @@ const MONITORS = [
 
 /** Returns a step for each of the pending files that is for Nagios or Icinga. */
 export function nagiosSteps(pending: readonly NewFile[], output: string, name: string): readonly string[] {
-  return MONITORS.filter(({ source }) => pending.some((one) => one.name === source)).map(
-    ({ lead, source, service, extension }) =>
-      `${lead}, on a host with zkops: sudo install -m 644 -- ${quoted(join(output, source))} /etc/${service}/conf.d/zkops-${name}.${extension} && sudo systemctl reload ${service}`,
-  )
+  return MONITORS.flatMap(({ lead, source, service, extension }) => {
+    const text = pending.find((one) => one.name === source)?.text
+    if (text === undefined) return []
+    const installed = `/etc/${service}/conf.d/zkops-${name}.${extension}`
+    const servers = (text.match(/[^\s!",]+:\d+/g) ?? ['']).map((address) => `-e ${quoted(address)}`).join(' ')
+    // The pipeline succeeds, with a message, only if the file exists and names none of these servers.
+    const isForeign = `sudo grep -LsFw ${servers} ${installed} | sed 's/$/ watches other servers: delete it, or use --name/' | grep .`
+    return `${lead}, on a host with zkops: ! ${isForeign} && sudo install -m 644 -- ${quoted(join(output, source))} ${installed} && sudo systemctl reload ${service}`
+  })
 }

@@ -1,0 +1,73 @@
+/* The generated checks run without zkops.yaml, so they get its thresholds, timeout and credentials as flags. */
+
+import { credentialFlags, type PortOptions } from '../../../../config/inventory/credentials.ts'
+import type { InventoryAdmin } from '../../../../config/inventory/inventory.ts'
+import type { TargetBase } from '../../../../config/inventory/target.ts'
+import { ZkopsError } from '../../../../support/errors.ts'
+import type { NewFile } from '../files.ts'
+import type { ExtraInputs } from './extra.ts'
+
+/** TLS is enabled only by a flag with a value, so empty TLS settings name the CA certificates of the system. */
+const SYSTEM_CAS = '/etc/ssl/certs/ca-certificates.crt'
+const CHECK = /zkops health check --(connect|config) \S+|"health", "check"/
+/** A check of hung members takes several timeouts. */
+const TIMEOUTS_PER_RUN = 6
+
+/** The flags are inserted here so that ejected templates get them too. Throws `usage`. */
+export function withCheckFlags(file: NewFile, { inventory, name, members }: ExtraInputs): NewFile {
+  const [command, source] = CHECK.exec(file.text) ?? []
+  if (inventory === undefined || command === undefined || file.name.endsWith('alerts.yml')) return file
+  // The credential files are on this machine. A member needs a copy only if it has no plaintext port.
+  const isElsewhere = file.name.startsWith('kubernetes/') || (source === 'config' && members[0]!.line.client !== null)
+  const credentials = isElsewhere ? [] : credentialArgs(inventory, `/etc/zkops/${name}`)
+  const { timeoutMs, thresholds } = inventory
+  const args = [...credentials, ...(timeoutMs === null ? [] : ['--timeout', `${timeoutMs}ms`]), ...limitArgs(inventory)]
+  const unsafe = args.find((arg) => !/^[\p{L}\w./:@+=,-]+$/u.test(arg))
+  if (unsafe !== undefined) {
+    throw new ZkopsError(
+      'usage',
+      `cannot use "${unsafe}" of zkops.yaml in a job: expected letters, digits and . / : _ @ + = , -`,
+    )
+  }
+  const added = args.map((arg) => (source === undefined ? `, "${arg}"` : ` ${arg}`)).join('')
+  const seconds = Math.ceil((TIMEOUTS_PER_RUN * (timeoutMs ?? 0)) / 1000)
+  const text = file.text
+    .replace(/ --warn backup-age=\S+/, (flag) => (thresholds['backup-age']?.warn === undefined ? flag : ''))
+    .replace(new RegExp(CHECK, 'g'), `$&${added}`)
+    .replace(/(?<=TimeoutStartSec=)\d+$|(?<=timeout = )\d+(?=s$)/m, (limit) => String(Math.max(Number(limit), seconds)))
+  // A dynamic user cannot be given access to a file.
+  return { ...file, text: credentials.length === 0 ? text : text.replace(/^DynamicUser=yes$/m, 'User=zkops') }
+}
+
+/** cron and systemd interpret a percent sign, and a threshold means the same without it. */
+function limitArgs({ thresholds }: TargetBase): readonly string[] {
+  return Object.entries(thresholds)
+    .filter(([rule]) => !rule.startsWith('canary-'))
+    .flatMap(([rule, levels]) =>
+      Object.entries(levels).flatMap(([level, value]) => [
+        `--${level}`,
+        `${rule}=${value ?? 'off'}`.replaceAll(/[%\s]/g, ''),
+      ]),
+    )
+}
+
+function credentialArgs(inventory: TargetBase, stem: string): readonly string[] {
+  const admin = inventory.admin && portOptions(inventory.admin, `${stem}.admin-password`)
+  const flags = credentialFlags({ ...portOptions(inventory, `${stem}.password`), jaas: inventory.jaas, admin })
+  return Object.entries(flags).flatMap(([flag, value]) => (value ? [`--${flag}`, value] : []))
+}
+
+/** A job does not have the operator's variables, so it reads such a password from `passwordFile`. */
+function portOptions({ auth, tls, clientConfig }: InventoryAdmin, passwordFile: string): PortOptions {
+  const isEmpty = tls !== null && clientConfig === undefined && Object.values(tls).every((value) => value === null)
+  return {
+    authUser: auth?.user,
+    authScheme: auth?.scheme === 'digest' ? undefined : auth?.scheme,
+    passwordFile: auth?.passwordFile ?? (auth?.passwordEnv ? passwordFile : undefined),
+    tlsCa: tls?.ca ?? (isEmpty ? SYSTEM_CAS : undefined),
+    tlsCert: tls?.cert ?? undefined,
+    tlsKey: tls?.key ?? undefined,
+    tlsServername: tls?.servername ?? undefined,
+    clientConfig,
+  }
+}
