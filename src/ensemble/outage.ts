@@ -4,7 +4,7 @@
  */
 import { type Ensemble, isQuorum } from '../config/ensemble.ts'
 import { idOf, type ObservedMember, platformOf } from '../net/observe/model.ts'
-import { type ErrorCode, ZkopsError } from '../support/errors.ts'
+import { ZkopsError } from '../support/errors.ts'
 import { isServingVoter, memberName, votingMembers } from './overview.ts'
 
 interface Observed {
@@ -60,8 +60,8 @@ export const platformRemedy = (members: readonly ObservedMember[]): string | und
 export const cutOffHint = ({ members }: Pick<Observed, 'members'>): string =>
   platformRemedy(members.filter(isUnreached)) ?? CUT_OFF_HINT
 
-export function cutOffError(code: ErrorCode, prefix: string = ''): ZkopsError {
-  return new ZkopsError(code, `${prefix}${CUT_OFF}`, { hint: CUT_OFF_HINT })
+export function cutOffError(): ZkopsError {
+  return new ZkopsError('refused.unreachable', CUT_OFF, { hint: CUT_OFF_HINT })
 }
 
 /** Returns advice for an ensemble in which no quorum is visible. */

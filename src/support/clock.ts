@@ -10,3 +10,19 @@ export const clock = {
     while (await task()) await setTimeout(intervalMs)
   },
 }
+
+const POLL_MS = 200
+
+/** Returns the first value that `isDone` accepts, or the last one once `clock.now()` has passed the deadline. */
+export async function pollUntil<T>(
+  deadline: number,
+  signal: AbortSignal,
+  poll: () => Promise<T>,
+  isDone: (value: T) => boolean,
+): Promise<T> {
+  for (;;) {
+    const value = await poll()
+    if (isDone(value) || clock.now() > deadline) return value
+    await clock.sleep(POLL_MS, signal)
+  }
+}

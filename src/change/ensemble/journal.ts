@@ -27,19 +27,16 @@ import { bigintAsHex } from '../../support/bigint.ts'
 import type { Plan, PlanBase } from '../../support/change.ts'
 import { attempt, systemErrorCode, throwFileError, ZkopsError } from '../../support/errors.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
-import { isRunning, processIdentity } from '../../support/process-identity.ts'
+import { isRunning, type ProcessIdentity, processIdentity } from '../../support/process-identity.ts'
 import { stateDirectory } from '../../support/state-directory.ts'
 import { userName } from '../../support/user.ts'
 
 export const FORMAT_VERSION = 1
 export const SUFFIX = '.jsonl'
 
-export interface JournalAuthor {
+export interface JournalAuthor extends ProcessIdentity {
   readonly user: string
   readonly host: string
-  readonly pid: number
-  /** The start time of the process; see support/process-identity.ts. */
-  readonly startedAt: string
 }
 
 export interface Journal<Kind extends string = string, Base extends PlanBase = PlanBase, Data = unknown>
@@ -76,7 +73,7 @@ export interface StepEntry {
   /** The step's number in the plan. */
   readonly step: number
   readonly detail: string
-  readonly evidence?: Evidence
+  readonly evidence?: Evidence | undefined
 }
 
 export type JournalEntry =
@@ -135,8 +132,7 @@ export async function resumeJournal({ file }: Journal): Promise<OpenJournal> {
 function appender(file: string): OpenJournal {
   return {
     file,
-    step: (event, step, detail, evidence) =>
-      append(file, { at: now(), event, step, detail, ...(evidence === undefined ? {} : { evidence }) }),
+    step: (event, step, detail, evidence) => append(file, { at: now(), event, step, detail, evidence }),
     end: (outcome, detail) => append(file, { at: now(), event: 'end', outcome, detail }),
   }
 }

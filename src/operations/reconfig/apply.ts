@@ -105,13 +105,12 @@ async function runSteps(work: ReconfigWork, run: Run): Promise<Applied> {
   const { flags } = seen.target
   const recorded = resumed?.journal ?? work
   const before = installSteps(recorded) + (resumed?.done ?? 0)
-  const phaseSteps = (phases: readonly Phase[] = []): ChangeStep[] =>
-    phases.map((one) => {
-      const n = recorded.plan.steps.find(({ action, target }) => action === one.action && target === one.target)?.n
-      return { ...changeStepOf(one, n ?? 0, work.joining!.progress), unlocked: true }
-    })
+  const phaseStep = (one: Phase): ChangeStep => {
+    const n = recorded.plan.steps.find(({ action, target }) => action === one.action && target === one.target)?.n
+    return { ...changeStepOf(one, n ?? 0, work.joining!.progress), unlocked: true }
+  }
   const runPhases = async (phases: readonly Phase[] | undefined, done: number): Promise<void> => {
-    const halt = await run.steps(phaseSteps(phases))
+    const halt = await run.steps(phases?.map(phaseStep) ?? [])
     if (halt !== null) throw stoppedError({ ...halt, step: undefined }, done + halt.index, flags, true)
   }
   await runPhases(work.joining?.before, 0)
@@ -141,7 +140,7 @@ async function runSteps(work: ReconfigWork, run: Run): Promise<Applied> {
   const halt = await run.steps(steps)
   if (halt !== null) {
     const cutOff = isKind(halt.error, 'server') && isCutOff(await observe())
-    const error = cutOff ? cutOffError('refused.unreachable') : halt.error
+    const error = cutOff ? cutOffError() : halt.error
     throw stoppedError({ ...halt, error }, before + halt.index, flags)
   }
   const postChecks = await verifyReconfig(committed, {
@@ -207,7 +206,7 @@ async function joinersReady(
     const [unverified] = behind.length > 0 ? behind : await joinersWithoutLock(joiners, seen, lock)
     if (unverified === undefined) return joiners
     if (clock.now() > until) {
-      if (isCutOff(await observeAgain(seen, signal))) throw cutOffError('refused.unreachable')
+      if (isCutOff(await observeAgain(seen, signal))) throw cutOffError()
       throw new ZkopsError('refused.joiner-behind', `server ${unverified.id} is not in sync with the leader`, {
         hint: `Check the log of server ${unverified.id}, and retry when srvr reports it as a follower or observer.`,
       })

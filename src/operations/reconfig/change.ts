@@ -15,7 +15,15 @@ import { ensembleName } from '../../ensemble/identity.ts'
 import type { LiveOptions } from '../../ensemble/inventory/target.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
 import { idOf, isReplaced, type ObservedMember } from '../../net/observe/model.ts'
-import { type Change, emptyPlan, makePlan, type Refusal, refusedChange, withNotes } from '../../support/change.ts'
+import {
+  type Change,
+  emptyPlan,
+  makePlan,
+  type Refusal,
+  refusal,
+  refusedChange,
+  withNotes,
+} from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { InstallOptions } from '../install/hosts.ts'
@@ -41,7 +49,7 @@ import { namesUnlisted, type Request, resolveRequest } from './requested.ts'
 import { savePlan } from './save-plan.ts'
 import { sessionsFor } from './sessions.ts'
 import { stopsOf, withStops, withSuccessors } from './stop-removed.ts'
-import { type DesiredChange, movedEntries, newLines, pathsOf } from './wanted.ts'
+import { type DesiredChange, joinerLines, movedEntries, pathsOf } from './wanted.ts'
 
 export interface ReconfigOptions {
   readonly live: LiveOptions
@@ -72,7 +80,7 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
   const seen = await observeForChange(options.live, context)
   const { committed } = seen.access
   const { request } = options
-  if (committed === null) return unsavableReconfig(noDynamicConfigRefusal(`reconfig ${request.kind}`, seen))
+  if (committed === null) return noDynamicConfigRefusal(`reconfig ${request.kind}`, seen)
   const access = checkAuthorization(seen)
   if (
     access.code === 'refused.reconfig-disabled' &&
@@ -86,14 +94,7 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
   // The joiner of an unfinished change would otherwise be reported as an obstacle.
   const unfinished = await refuseIfUnfinished(seen)
   const joining = await joiningOf(seen, wanted, options, context.signal)
-  const planned = await planAndCheck(
-    joining?.seen ?? seen,
-    committed,
-    joining?.wanted ?? wanted,
-    options,
-    context.signal,
-    joining,
-  )
+  const planned = await planAndCheck(seen, committed, wanted, options, context.signal, joining)
   const refused = (joining && unfinished) ?? planned.refused ?? unfinished
   const work = withJoining(await workOf(seen, committed, planned, options, context.signal), joining)
   const { accept, stop = false } = options
@@ -178,17 +179,17 @@ export interface CheckedPlan {
 
 /** Plans the change and runs all checks. */
 export async function planAndCheck(
-  seen: EnsembleObservation,
+  observed: EnsembleObservation,
   committed: CommittedConfig,
-  wanted: DesiredChange,
+  requested: DesiredChange,
   { accept, strict }: Pick<ReconfigOptions, 'accept' | 'strict'>,
   signal: AbortSignal,
   installing?: Joining,
 ): Promise<CheckedPlan> {
+  const { seen = observed, wanted = requested } = installing ?? {}
   const accepted = new Set(accept)
   const before = await currentStateOf(seen, committed, [])
-  const lines = new Map([...newLines(wanted, before)].filter(([id]) => !committed.membership.servers.has(id)))
-  const joiners = (await observeJoiners(lines, seen, signal)).map(
+  const joiners = (await observeJoiners(joinerLines(wanted, before), seen, signal)).map(
     (one): JoinerObservation =>
       installing?.pending.includes(one.id) ? { ...one, member: { ...one.member, answer: null }, isPending: true } : one,
   )
@@ -238,22 +239,15 @@ function firstRefusalIn(checks: readonly PreCheck[], codes?: readonly string[]):
     : { code: found.code!, why: `${found.check}: ${found.detail}`, counterexample: null }
 }
 
-interface NamedEnsemble {
-  readonly target: EnsembleObservation['target']
-  readonly sessions: Pick<EnsembleObservation['sessions'], 'addresses'>
-}
-
 /** Refuses a new change while an earlier one is unfinished. */
-export async function refuseIfUnfinished({ target, sessions }: NamedEnsemble): Promise<Refusal | null> {
+export async function refuseIfUnfinished({ target, sessions }: EnsembleObservation): Promise<Refusal | null> {
   const open = (await unfinishedJournals(ensembleName(target, sessions.addresses))).at(-1)
   return open === undefined ? null : unfinishedRefusal(open, target.flags)
 }
 
 /** The refusal for servers that have no dynamic configuration. */
-export function noDynamicConfigRefusal(
-  kind: string,
-  { name, overview, findings, target }: EnsembleObservation,
-): Change {
+export function noDynamicConfigRefusal(kind: string, seen: EnsembleObservation): PreparedReconfig {
+  const { name, overview, findings, target } = seen
   const plan = emptyPlan(kind, { ensemble: name }, 'nothing to undo')
   const versions = overview.members.flatMap(({ answer }) => answer?.version ?? [])
   const old = versions.find((version) => version.startsWith('3.4.'))
@@ -261,5 +255,5 @@ export function noDynamicConfigRefusal(
     old === undefined
       ? `${name} is a standalone server or has no dynamic configuration. Reconfig needs a server.N entry, reconfigEnabled=true, standaloneEnabled=false and a superuser (superDigest). To set what is missing, run "${enableCommand(target)}"`
       : `${name} runs ${old}, and reconfig needs 3.5.5 or later. Upgrade, or edit the server lists and run zkops roll restart: see "zkops help add-a-member"`
-  return refusedChange(plan, { code: 'refused.not-kept', why, counterexample: null }, findings)
+  return unsavableReconfig(refusedChange(plan, refusal('not-kept', why), findings))
 }

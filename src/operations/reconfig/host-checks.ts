@@ -35,8 +35,6 @@ import type { PlannedChange } from './ensemble-checks.ts'
 import type { CommittedConfig, EnsembleObservation } from './observe.ts'
 import { listedExecutor } from './paths.ts'
 
-type ObservedParts = Pick<EnsembleObservation, 'target' | 'overview' | 'sessions'>
-
 /** Returns undefined for a member that is down or whose host is inaccessible. */
 function executorFor(member: ObservedMember, line: ServerLine | undefined, target: Target): Executor | undefined {
   const { address, answer } = member
@@ -61,7 +59,7 @@ async function surveyOf(
 
 /** Checks the last membership of `path`, if it has one. `last` is the final membership of the whole change. */
 export async function preflightChecks(
-  { target, overview, sessions }: ObservedParts,
+  { target, overview, sessions }: EnsembleObservation,
   { committed, path, joiners }: Pick<PlannedChange, 'committed' | 'path' | 'joiners'>,
   last: ParsedMembership | undefined,
   accept: readonly string[],

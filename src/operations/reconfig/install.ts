@@ -47,7 +47,7 @@ import { observeJoiners } from './locate.ts'
 import { currentStateOf, type EnsembleObservation } from './observe.ts'
 import { installSteps, type ReconfigJournal } from './plan.ts'
 import { sessionsFor } from './sessions.ts'
-import { type DesiredChange, newLines, pathsOf } from './wanted.ts'
+import { type DesiredChange, joinerLines, pathsOf } from './wanted.ts'
 
 /** The joiners of a change. Those that already follow the leader are left as they are. */
 export interface Joining {
@@ -101,7 +101,7 @@ export async function prepareJoining(
   const [base] = source.members.map((member) => ({ ...member, ensemble: readEnsemble(running.lines) })) as [Member]
   const wanted = withCompleteEntries(requested, base, target.servers)
   const state = await currentStateOf(observed, committed, [])
-  const lines = new Map([...newLines(wanted, state)].filter(([id]) => !committed.membership.servers.has(id)))
+  const lines = joinerLines(wanted, state)
   const final = pathsOf(wanted, state)[0]?.at(-1) ?? committed.membership
   // The replacement of a lost member may have its address.
   const isLost = (id: number): boolean =>

@@ -22,21 +22,17 @@ export async function joinerChecks(
   currentState: CurrentState,
 ): Promise<readonly PreCheck[]> {
   const check = `joiner ${joiner.id}`
-  if (joiner.isPending) return [loopback(check, joiner, currentState)]
+  const address = loopback(check, joiner.id, joiner.line, currentState)
+  if (joiner.isPending) return [address]
   const autocreate = await autocreateOff(check, joiner, seen.sessions.access)
-  return [
-    identity(check, joiner, committed),
-    inSync(check, joiner, currentState),
-    loopback(check, joiner, currentState),
-    autocreate,
-  ]
+  return [identity(check, joiner, committed), inSync(check, joiner, currentState), address, autocreate]
 }
 
 /** Checks for a member whose addresses or ports change. */
 export function movedChecks(id: number, line: ServerLine, currentState: CurrentState): readonly PreCheck[] {
   const check = `member ${id}`
   return [
-    loopback(check, { id, line }, currentState),
+    loopback(check, id, line, currentState),
     notChecked(check, 'new ports reachable from the members', SETUP_GAPS.closedPorts),
   ]
 }
@@ -101,11 +97,7 @@ function inSync(check: string, { id, member }: JoinerObservation, { seen }: Curr
   return passed(check, about, `${zab}${zxid}`)
 }
 
-function loopback(
-  check: string,
-  { id, line }: Pick<JoinerObservation, 'id' | 'line'>,
-  { membership }: CurrentState,
-): PreCheck {
+function loopback(check: string, id: number, line: ServerLine, { membership }: CurrentState): PreCheck {
   const about = 'address'
   const hostsOf = ({ addresses }: ServerLine): readonly string[] => addresses.map(({ host }) => host)
   const entry = unreachableLoopback([...new Map(membership.lines).set(id, line).values()]) ?? line

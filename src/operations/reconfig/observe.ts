@@ -113,12 +113,9 @@ function withOutage(error: unknown, observed: ObservedEnsemble, target: Target):
 }
 
 /** Queries the members that a change was planned on. */
-export function observeAgain(
-  { overview, sessions }: Pick<EnsembleObservation, 'overview' | 'sessions'>,
-  signal: AbortSignal,
-): Promise<ObservedEnsemble> {
-  const memberAddresses = overview.members.map(({ address }) => address)
-  return observeEnsemble(memberAddresses, { ...sessions.access, discover: false, signal })
+export function observeAgain(seen: EnsembleObservation, signal: AbortSignal): Promise<ObservedEnsemble> {
+  const memberAddresses = seen.overview.members.map(({ address }) => address)
+  return observeEnsemble(memberAddresses, { ...seen.sessions.access, discover: false, signal })
 }
 
 /** Each member has its own superuser setting, and one that grants access is enough. */
@@ -192,10 +189,7 @@ export async function currentStateOf(
 ): Promise<CurrentState> {
   const { version, membership, text } = committed
   const leader = overview.leader?.answer?.zxid ?? null
-  const members = overview.members.map((member): [number, MemberObservation] => [
-    idOf(member)!,
-    toMemberObservation(member),
-  ])
+  const members = overview.members.map((member) => [idOf(member)!, toMemberObservation(member)] as const)
   const joining = joiners.map(({ id, member, isPending }): [number, MemberObservation] => {
     if (isPending) return [id, { runs: true, synced: true, connectedAs: 'follower' }]
     const seen = toMemberObservation(member)

@@ -6,7 +6,6 @@ import {
   type Link,
   nameList,
   OUTCOME_TEXT,
-  type PathFault,
   type PathMember,
   type PathReport,
   type PortKind,
@@ -23,7 +22,6 @@ import {
 import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { reach } from '../../net/reach.ts'
 import type { Executor } from '../../net/remote/command.ts'
-import type { ParsedMembership } from '../../quorum/membership.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import { plural } from '../../support/plural.ts'
 import { notChecked, type PreCheck, passed, refused } from './check-result.ts'
@@ -44,19 +42,30 @@ export async function pathChecks(
   const { target, overview } = seen
   const observed = [...joiners.map(({ member }) => member), ...overview.members]
   const unchecked = new Map<number, string>()
-  const members = [...after.lines.keys()].flatMap((id) => {
+  const moved = (id: number): readonly PortKind[] => movedPorts(before.lines.get(id), after.lines.get(id)!)
+  const members = [...after.lines].flatMap(([id, line]): PathMember | [] => {
     const member = observed.find((one) => idOf(one) === id)
-    const context = { before, after, target, signal }
-    if (joiners.some((one) => one.id === id && one.isPending)) {
-      return [{ ...pathMember(id, member!, context), listening: [], electionPort: undefined, hasChanged: () => false }]
+    const isPending = joiners.some((one) => one.id === id && one.isPending)
+    if (!isPending && member?.answer == null) {
+      if (after.servers.get(id) === 'participant') unchecked.set(id, 'not responding')
+      return []
     }
-    if (member?.answer != null) return [pathMember(id, member, context)]
-    if (after.servers.get(id) === 'participant') unchecked.set(id, 'not responding')
-    return []
+    const open: readonly PortKind[] = stateOf(member!) === 'leading' ? ['election', 'quorum'] : ['election']
+    const executor = executorOf(listedExecutor(id, line, target))
+    return {
+      id,
+      votes: line.role === 'participant',
+      listening: isPending ? [] : open.filter((port) => !moved(id).includes(port)),
+      electionPort: isPending ? undefined : ((before.lines.get(id) ?? line).addresses[0]?.electionPort ?? undefined),
+      assumed: false,
+      executor,
+      addressesOf: (serverId) => after.lines.get(serverId)!.addresses,
+      hasChanged: (serverId) => !isPending && (!before.lines.has(serverId) || moved(serverId).length > 0),
+      nextConfig: () => readConfig(executor, signal),
+    }
   })
   const changes = ({ id }: PathMember): boolean =>
-    before.servers.get(id) !== after.servers.get(id) ||
-    movedPorts(before.lines.get(id), after.lines.get(id)!).length > 0
+    before.servers.get(id) !== after.servers.get(id) || moved(id).length > 0
   // After a handover, observers have to connect to the new leader.
   const handover = overview.leader !== null && after.servers.get(idOf(overview.leader)!) !== 'participant'
   const needs = (from: PathMember, to: PathMember): boolean =>
@@ -79,32 +88,6 @@ export async function pathChecks(
 function nameChecks({ misdirected }: PathReport): readonly PreCheck[] {
   if (misdirected.length === 0) return []
   return [refused('names', 'each entry leads to its server', misdirectedText(misdirected), 'refused.membership')]
-}
-
-interface Context {
-  readonly before: ParsedMembership
-  readonly after: ParsedMembership
-  readonly target: Target
-  readonly signal: AbortSignal
-}
-
-function pathMember(id: number, member: ObservedMember, { before, after, target, signal }: Context): PathMember {
-  const [old, line] = [before.lines.get(id), after.lines.get(id)!]
-  const open: readonly PortKind[] = stateOf(member) === 'leading' ? ['election', 'quorum'] : ['election']
-  const moved = movedPorts(old, line)
-  const executor = executorOf(listedExecutor(id, line, target))
-  return {
-    id,
-    votes: line.role === 'participant',
-    listening: open.filter((port) => !moved.includes(port)),
-    electionPort: (old ?? line).addresses[0]?.electionPort ?? undefined,
-    assumed: false,
-    executor,
-    addressesOf: (serverId) => after.lines.get(serverId)!.addresses,
-    hasChanged: (serverId) =>
-      !before.lines.has(serverId) || movedPorts(before.lines.get(serverId), after.lines.get(serverId)!).length > 0,
-    nextConfig: () => readConfig(executor, signal),
-  }
 }
 
 /** The ports that open only after the change. */
@@ -133,8 +116,6 @@ async function readConfig(executor: Executor | null, signal: AbortSignal): Promi
   return typeof bytes === 'string' ? null : bytes
 }
 
-const involves = ({ from, to }: PathFault, ids: ReadonlySet<number>): boolean => ids.has(from) || ids.has(to)
-
 async function joinerCheck(
   joiner: JoinerObservation,
   report: PathReport,
@@ -142,7 +123,7 @@ async function joinerCheck(
   signal: AbortSignal,
 ): Promise<PreCheck> {
   const check = `joiner ${joiner.id}`
-  const faults = report.faults.filter((fault) => involves(fault, new Set([joiner.id])))
+  const faults = report.faults.filter(({ from, to }) => from === joiner.id || to === joiner.id)
   if (faults.length > 0) return refused(check, JOINER_PORTS, faultsText(faults), 'refused.joiner-unreachable')
   const [inbound, outbound] = (['to', 'from'] as const).map((end) =>
     report.passed.filter((link) => link[end] === String(joiner.id) && link.port === 'election'),
@@ -161,7 +142,7 @@ async function joinerCheck(
 
 function memberCheck({ passed: links, faults, unchecked }: PathReport, joiners: ReadonlySet<number>): PreCheck {
   const [check, about] = ['network', 'quorum and election ports between the members']
-  const own = faults.filter((fault) => !involves(fault, joiners))
+  const own = faults.filter(({ from, to }) => !joiners.has(from) && !joiners.has(to))
   if (own.length > 0) return refused(check, about, faultsText(own), 'refused.blocked-path')
   const uncheckedMembers = [...unchecked].filter(([id]) => !joiners.has(id))
   if (uncheckedMembers.length > 0) return notChecked(check, about, `not probed from ${uncheckedText(uncheckedMembers)}`)

@@ -10,6 +10,7 @@
  */
 
 import type { Journal } from '../../change/ensemble/journal.ts'
+import { argumentsOf } from './wanted.ts'
 import { checkPlan } from '../../quorum/check-plan.ts'
 import { counterexampleText } from '../../quorum/counterexample.ts'
 import { memberNames, type ParsedMembership } from '../../quorum/membership.ts'
@@ -25,8 +26,8 @@ import {
 import { ACCEPTABLE_RISKS } from '../../support/reconfig-risks.ts'
 import { type CurrentState, entriesOf, isHierarchical, lineOf, type MemberObservation } from './current-state.ts'
 import type { InstallRecord } from './install.ts'
-import { type Acceptable, refusedPath, refusedRequest } from './refusals.ts'
-import { commandOf, type DesiredChange, type Path, pathsOf, type UndoRequest, undoRequestOf } from './wanted.ts'
+import { type Acceptable, type Accepted, refusedPath, refusedRequest } from './refusals.ts'
+import { type DesiredChange, type Path, pathsOf, type UndoRequest, undoRequestOf } from './wanted.ts'
 
 export type { Acceptable } from './refusals.ts'
 
@@ -75,7 +76,7 @@ export const installSteps = ({ plan }: Pick<Journal, 'plan'>): number =>
 export function planReconfig(
   wanted: DesiredChange,
   currentState: CurrentState,
-  accept: ReadonlySet<Acceptable> = new Set(),
+  accept: Accepted = new Set(),
 ): ReconfigPlan {
   const chosen = choosePath(wanted, currentState, accept)
   if (chosen.refused !== undefined) return refusedPlan(wanted, currentState, chosen.refused)
@@ -84,22 +85,13 @@ export function planReconfig(
     const why = 'the ensemble already has this membership; the request would only create a new version'
     return refusedPlan(wanted, currentState, { code: 'refused.nothing-to-do', why, counterexample: null })
   }
-  const undo = undoOf(
-    undoRequestOf(wanted, currentState.membership, requests.length),
-    currentState,
-    chosen.path,
-    accept,
-  )
-  return { plan: planOf(wanted, currentState, chosen.path, requests, undo), requests, refused: null }
+  const undoRequest = undoRequestOf(wanted, currentState.membership, requests.length)
+  const undo = undoOf(undoRequest, currentState, chosen.path, accept)
+  return { plan: planOf(wanted, currentState, chosen.path, undo), requests, refused: null }
 }
 
 /** Builds the undo command, with the --accept values it will need if the same servers are still running. */
-function undoOf(
-  undoRequest: UndoRequest,
-  currentState: CurrentState,
-  path: Path,
-  accepted: ReadonlySet<Acceptable>,
-): string {
+function undoOf(undoRequest: UndoRequest, currentState: CurrentState, path: Path, accepted: Accepted): string {
   // The leader after a handover is unknown, unless one voter is left.
   const afterHandover = (member: MemberObservation): MemberObservation =>
     accepted.has('leader') && member.connectedAs === 'leader' ? { ...member, connectedAs: 'follower' } : member
@@ -115,13 +107,13 @@ function undoOf(
     accept.add(reason)
   }
   const flag = accept.size === 0 ? '' : ` --accept ${[...accept].join(' ')}`
-  return `${commandOf(undoRequest)}${flag}${currentState.flags ?? ''}`
+  return `zkops reconfig ${undoRequest.kind} ${argumentsOf(undoRequest)}${flag}${currentState.flags ?? ''}`
 }
 
 type Choice = { readonly path: Path; readonly refused?: undefined } | { readonly refused: Refusal }
 
 /** Returns the first safe path, or else the refusal of the first path. */
-function choosePath(wanted: DesiredChange, currentState: CurrentState, accept: ReadonlySet<Acceptable>): Choice {
+function choosePath(wanted: DesiredChange, currentState: CurrentState, accept: Accepted): Choice {
   let refused = refusedRequest(wanted, currentState, accept)
   if (refused !== undefined) return { refused }
   for (const path of pathsOf(wanted, currentState)) {
@@ -134,7 +126,7 @@ function choosePath(wanted: DesiredChange, currentState: CurrentState, accept: R
   return { refused: refused! }
 }
 
-function unsafeRefusal(path: Path, currentState: CurrentState, accept: ReadonlySet<Acceptable>): Refusal | undefined {
+function unsafeRefusal(path: Path, currentState: CurrentState, accept: Accepted): Refusal | undefined {
   const { membership } = currentState
   // Two voters tolerate no failure, a risk that `--accept two-voters` explicitly allows.
   const allowsTwoVoters = accept.has('two-voters') && path.some((step) => votersOf(step).length === 2)
@@ -179,19 +171,13 @@ function requestsOf(path: Path, from: ParsedMembership): readonly ReconfigStep[]
   })
 }
 
-function planOf(
-  wanted: DesiredChange,
-  currentState: CurrentState,
-  path: Path,
-  requests: readonly ReconfigStep[],
-  undo: string,
-): Plan<ReconfigBase> {
+function planOf(wanted: DesiredChange, currentState: CurrentState, path: Path, undo: string): Plan<ReconfigBase> {
   const { ensemble, version, membership } = currentState
   const { down, behind } = membersDown(path, currentState)
   return makePlan({
     kind: `reconfig ${wanted.kind}`,
     base: { ensemble, version, memberships: [membership, ...path].map(entriesOf), down, behind },
-    steps: requests.map(({ joining, leaving, members }) => {
+    steps: requestsOf(path, membership).map(({ joining, leaving, members }) => {
       const parts = Object.entries({ 'all members': members, leaving, joining }).filter(([, value]) => value !== null)
       return reversibleStep('reconfig', ensemble, parts.map((part) => part.join(': ')).join('; '))
     }),
@@ -201,5 +187,5 @@ function planOf(
 }
 
 function refusedPlan(wanted: DesiredChange, currentState: CurrentState, refused: Refusal): ReconfigPlan {
-  return { plan: planOf(wanted, currentState, [], [], 'nothing to undo'), requests: [], refused }
+  return { plan: planOf(wanted, currentState, [], 'nothing to undo'), requests: [], refused }
 }

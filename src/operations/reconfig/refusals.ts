@@ -10,9 +10,10 @@ import { membersOf, quorumSystem, universeOf, votersOf } from '../../quorum/quor
 import { type Refusal, refusal as refuse } from '../../support/change.ts'
 import type { ACCEPTABLE_RISKS } from '../../support/reconfig-risks.ts'
 import { type CurrentState, isHierarchical, leaderOf, lineOf, linesOf } from './current-state.ts'
-import { type DesiredChange, isMoved, movedEntries, newLines, type Path } from './wanted.ts'
+import { type DesiredChange, isMoved, joinerLines, linesIn, movedEntries, type Path } from './wanted.ts'
 
 export type Acceptable = (typeof ACCEPTABLE_RISKS)[number]
+export type Accepted = ReadonlySet<Acceptable>
 
 const LOOKING_ADVICE = 'check its log for a wrong server list, a blocked port, or a failed quorum TLS or SASL login'
 
@@ -20,7 +21,7 @@ const LOOKING_ADVICE = 'check its log for a wrong server list, a blocked port, o
 export function refusedRequest(
   wanted: DesiredChange,
   currentState: CurrentState,
-  accept: ReadonlySet<Acceptable>,
+  accept: Accepted,
 ): Refusal | undefined {
   const { membership } = currentState
   if (isHierarchical(membership) && !keepsGroupsComplete(wanted, membership)) {
@@ -36,6 +37,8 @@ export function refusedRequest(
       )
     }
   }
+  // An add or a replace must not name a member, so all its entries are checked.
+  const newLines = wanted.kind === 'add' || wanted.kind === 'replace' ? linesIn : joinerLines
   for (const [id, line] of newLines(wanted, currentState)) {
     const hasPort =
       accept.has('no-client-part') || currentState.tlsOnly === true || currentState.returning?.has(id) === true
@@ -46,11 +49,8 @@ export function refusedRequest(
     if (entryRefusal !== undefined) return entryRefusal
   }
   for (const [id, line] of movedEntries(wanted, currentState)) {
-    const entryRefusal = refusedEntry(
-      id,
-      line,
-      accept.has('no-client-part') || membership.lines.get(id)?.client === null,
-    )
+    const hasPort = accept.has('no-client-part') || membership.lines.get(id)?.client === null
+    const entryRefusal = refusedEntry(id, line, hasPort)
     if (entryRefusal !== undefined) return entryRefusal
   }
   return undefined
@@ -76,7 +76,7 @@ function refusedId(
   id: number,
   line: ServerLine,
   { membership, retired }: CurrentState,
-  accept: ReadonlySet<Acceptable>,
+  accept: Accepted,
 ): Refusal | undefined {
   const old = membership.lines.get(id)
   if (old !== undefined) {
@@ -149,11 +149,7 @@ const portsOf = ({ host, quorumPort, electionPort }: ServerLine['addresses'][num
   [quorumPort, electionPort].map((port) => `${normalizeHost(host)}:${port}`)
 
 /** Checks each membership on the path. */
-export function refusedPath(
-  path: Path,
-  currentState: CurrentState,
-  accept: ReadonlySet<Acceptable>,
-): Refusal | undefined {
+export function refusedPath(path: Path, currentState: CurrentState, accept: Accepted): Refusal | undefined {
   const { membership, standaloneEnabled } = currentState
   const before = votersOf(membership).length
   for (const [i, step] of path.entries()) {

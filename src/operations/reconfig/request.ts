@@ -11,7 +11,7 @@
 import { CUT_OFF, CUT_OFF_HINT, isCutOff, noQuorumHint } from '../../ensemble/outage.ts'
 import type { ObservedEnsemble } from '../../net/observe/ensemble.ts'
 import { hex64 } from '../../support/bigint.ts'
-import { clock } from '../../support/clock.ts'
+import { clock, pollUntil } from '../../support/clock.ts'
 import { type CodeName, ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
 import { entriesOf, sameMembership } from './current-state.ts'
 import { type CommittedConfig, readCommittedConfig } from './observe.ts'
@@ -48,6 +48,10 @@ export async function request(step: ReconfigStep, version: bigint, context: Requ
   const { sessions, flags, signal } = context
   const { joining, leaving, members } = step
   const until = clock.now() + HANDOVER_MS
+  const readBack = async (): Promise<CommittedConfig | null> => {
+    signal.throwIfAborted()
+    return (await sessions.with(readCommittedConfig).catch(ignoreCodes(...UNCERTAIN))) ?? null
+  }
   // Whether an attempt may have been applied and then followed by another change.
   let mayBeApplied = false
   for (;;) {
@@ -65,22 +69,11 @@ export async function request(step: ReconfigStep, version: bigint, context: Requ
       signal.throwIfAborted()
       mayBeApplied ||= lost
     }
-    const now = await readBack(sessions, signal, until)
+    const now = await pollUntil(until, signal, readBack, (committed) => committed !== null)
     if (now !== null && sameMembership(now.membership, step.to)) return now
     if (now !== null && now.version !== version)
       throw mayBeApplied ? concurrentChangeError(now, flags) : versionChangedError(now, version)
     if (clock.now() > until) throw now === null ? await unreadableConfigError(context) : undecidedError(version, flags)
-    await clock.sleep(RETRY_MS, signal)
-  }
-}
-
-/** Returns null if the configuration could not be read before `until`. */
-async function readBack(sessions: Sessions, signal: AbortSignal, until: number): Promise<CommittedConfig | null> {
-  for (;;) {
-    signal.throwIfAborted()
-    const committed = await sessions.with(readCommittedConfig).catch(ignoreCodes(...UNCERTAIN))
-    if (committed != null) return committed
-    if (clock.now() > until) return null
     await clock.sleep(RETRY_MS, signal)
   }
 }

@@ -21,6 +21,7 @@ import {
   observeForChange,
   type PreparedReconfig,
   planAndCheck,
+  type ReconfigOptions,
   unsavableReconfig,
   withJoining,
 } from './change.ts'
@@ -28,12 +29,9 @@ import { entriesOf, sameMembership } from './current-state.ts'
 import { observeJoiners } from './locate.ts'
 import type { EnsembleObservation } from './observe.ts'
 import type { ReconfigJournal } from './plan.ts'
-import type { Acceptable } from './refusals.ts'
 import { stopsOf, withStops, withSuccessors } from './stop-removed.ts'
 
-export interface ResumeOptions extends JournalOptions {
-  readonly accept: readonly Acceptable[]
-  readonly strict: boolean
+export interface ResumeOptions extends JournalOptions, Pick<ReconfigOptions, 'accept' | 'strict'> {
   readonly progress?: Progress
   readonly waitMs?: number | undefined
 }
@@ -45,7 +43,7 @@ export async function prepareResume(options: ResumeOptions, context: LiveContext
   const seen = await observeForChange(options.live, context)
   const { name: ensemble, findings, sessions } = seen
   const { committed } = seen.access
-  if (committed === null) return unsavableReconfig(noDynamicConfigRefusal(KIND, seen))
+  if (committed === null) return noDynamicConfigRefusal(KIND, seen)
   const { version } = committed
   const name = { ensemble, members: sessions.addresses }
   const journal = await unfinishedChange<ReconfigJournal>('reconfig', name, options.journal)
@@ -77,14 +75,7 @@ export async function prepareResume(options: ResumeOptions, context: LiveContext
     const plan = withStops(resumePlan(KIND, origin, [], undo), stops)
     return unsavableReconfig(changeOf(withJoining({ ...base, plan, requests: [] }, joining), null, findings))
   }
-  const planned = await planAndCheck(
-    joining?.seen ?? seen,
-    committed,
-    wanted,
-    { ...options, accept },
-    context.signal,
-    joining,
-  )
+  const planned = await planAndCheck(seen, committed, wanted, { ...options, accept }, context.signal, joining)
   const plan = withStops({ ...planned.plan.plan, kind: KIND, undo }, stops)
   const work = withJoining({ ...base, plan, requests: planned.plan.requests }, joining)
   return unsavableReconfig(changeOf(work, planned.refused, planned.findings), planned.prechecks)

@@ -16,6 +16,7 @@ import {
   unsavableReconfig,
   workOf,
 } from './change.ts'
+import type { ReconfigBase } from './plan.ts'
 import { hashOf, plainText, type SavedPlan } from './save-plan.ts'
 
 /** Throws `input.*` if the file is not a saved plan, or was modified after it was saved. */
@@ -51,7 +52,7 @@ export async function prepareSaved(
   const { wanted, accept, stop, plan: reviewed } = saved
   const seen = await observeForChange(options.live, context)
   const { committed } = seen.access
-  if (committed === null) return unsavableReconfig(noDynamicConfigRefusal(reviewed.kind, seen))
+  if (committed === null) return noDynamicConfigRefusal(reviewed.kind, seen)
   const planned = await planAndCheck(seen, committed, wanted, { ...options, accept }, context.signal)
   const { plan } = planned.plan
   const changed = changesIn(reviewed.base, plan.base)
@@ -70,13 +71,11 @@ function savedRefusal(refused: Refusal | null): Refusal | null {
   return { ...refused, why: `${refused.why}. --accept belongs on the command that saves the plan` }
 }
 
-type Base = SavedPlan['plan']['base']
-
 /** Describes the differences. `memberships` is the path from the current membership to the target. */
-function changesIn(before: Base, after: Base): readonly string[] {
-  const text = (base: Base, key: string) => plainText(base[key])
+function changesIn(before: ReconfigBase, after: ReconfigBase): readonly string[] {
+  const text = (base: ReconfigBase, key: string) => plainText(base[key])
   const differ = (key: string) => text(before, key) !== text(after, key)
-  const ids = (base: Base, key: 'down' | 'behind') => base[key].join(', ') || 'none'
+  const ids = (base: ReconfigBase, key: 'down' | 'behind') => base[key].join(', ') || 'none'
   return [
     ...(differ('version') ? [`the version was ${plain(before.version)} and is now ${plain(after.version)}`] : []),
     ...(differ('memberships') ? [membershipDiffText(before.memberships[0]!, after.memberships[0]!)] : []),

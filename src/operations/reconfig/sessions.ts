@@ -2,7 +2,8 @@
 
 import { type Access, accessOf } from '../../ensemble/access.ts'
 import { answeringAddresses, clientAddress } from '../../ensemble/client-address.ts'
-import { passwordOf, type SecretPrompt, type Target } from '../../ensemble/inventory/target.ts'
+import type { SecretPrompt, Target } from '../../ensemble/inventory/target.ts'
+import { authOf } from '../../ensemble/session.ts'
 import { CONFIG } from '../../net/client/config.ts'
 import { type Session, withSession } from '../../net/client/session.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
@@ -33,30 +34,15 @@ export interface Sessions {
 
 /** Throws `usage` or `input.*` if a password or key cannot be read. */
 export async function sessionsFor(target: Target, prompt: SecretPrompt, signal: AbortSignal): Promise<Sessions> {
-  const { auth } = target
   const access = await accessOf(target)
-  const credentials = auth === null ? null : `${auth.user}:${await passwordOf(auth, prompt)}`
-  const addresses = target.connect.map(hostPort)
-  return sessionsAt({ target, credentials, access, addresses, signal }, addresses)
-}
-
-interface SessionParts {
-  readonly target: Target
-  readonly credentials: string | null
-  readonly access: Access
-  readonly addresses: readonly string[]
-  readonly signal: AbortSignal
-}
-
-/** Sessions are opened only at the `usable` addresses. */
-function sessionsAt(parts: SessionParts, usable: readonly string[]): Sessions {
-  const { target, credentials, access, addresses, signal } = parts
+  const auth = await authOf(target, prompt)
+  const credentials = auth?.credentials ?? null
   const { tls, sasl, routes } = access
   const hasLogin = credentials !== null || sasl !== null || tls?.cert !== undefined
-  const auth = credentials === null ? null : { scheme: target.auth!.scheme, credentials }
   const open = <T>(connect: string, timeoutMs: number, work: (session: Session) => Promise<T>) =>
     withSession({ connect, timeoutMs, tls, sasl, routes, auth, signal }, work)
-  return {
+  /** Sessions are opened only at the `usable` addresses. */
+  const sessionsAt = (addresses: readonly string[], usable = addresses): Sessions => ({
     access,
     hasLogin,
     credentials,
@@ -86,9 +72,10 @@ function sessionsAt(parts: SessionParts, usable: readonly string[]): Sessions {
     restrictedTo: (members) => {
       const answering = answeringAddresses(members, tls !== null)
       const all = [...new Set([...addresses, ...answering])]
-      return sessionsAt({ ...parts, addresses: all }, answering.length > 0 ? answering : usable)
+      return sessionsAt(all, answering.length > 0 ? answering : usable)
     },
-  }
+  })
+  return sessionsAt(target.connect.map(hostPort))
 }
 
 /*

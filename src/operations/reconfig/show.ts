@@ -81,6 +81,8 @@ export async function showReconfig(options: LiveOptions, signal: AbortSignal): P
     version: membership?.version ?? null,
     agrees: membership !== null && version !== null && differencesOf(membership, newest!) === null,
   }))
+  const queried = overview.members.map(idOf)
+  const unqueried = [...(newest?.servers.keys() ?? [])].filter((id) => !queried.includes(Number(id)))
   const proposals = proposalsOf(target).filter(({ version: proposed }) => proposed > (version ?? 0n))
   return {
     ensemble: name,
@@ -95,7 +97,7 @@ export async function showReconfig(options: LiveOptions, signal: AbortSignal): P
       ...(version === null
         ? [noDynamicConfigFinding(overview)]
         : configs.flatMap((one) => memberFindings(one, newest!))),
-      ...(newest === null ? [] : unqueriedFindings(newest, overview.members)),
+      ...unqueried.map((id) => notSeenFinding(String(id), 'no queried server has that id')),
       ...proposals.map((proposal) => pendingFinding(proposal, version)),
       ...findings,
     ],
@@ -141,15 +143,9 @@ function serversOf(membership: Membership, members: readonly ObservedMember[]): 
     .sort((a, b) => a.id - b.id)
 }
 
-/** Reports the members of the configuration that were not queried. */
-function unqueriedFindings({ servers }: Membership, members: readonly ObservedMember[]): readonly Finding[] {
-  const seen = new Set(members.map(idOf))
-  const missing = [...servers.values()].filter(({ id }) => !seen.has(Number(id)))
-  return missing.map(({ id }) => {
-    const why = 'no queried server has that id'
-    const message = `cannot read the configuration of server ${id}: ${why}`
-    return reconfigFinding('reconfig.not-seen', 'warning', message, { member: String(id), evidence: { why } })
-  })
+function notSeenFinding(member: string, why: string, remedy?: string): Finding {
+  const message = `cannot read the configuration of server ${member}: ${why}`
+  return reconfigFinding('reconfig.not-seen', 'warning', message, { member, evidence: { why }, remedy })
 }
 
 function memberFindings({ id, member, membership }: MemberConfig, newest: Membership): readonly Finding[] {
@@ -166,11 +162,9 @@ function memberFindings({ id, member, membership }: MemberConfig, newest: Member
     const noResponseText = unreached ? 'the server is not reachable from here' : 'the server is down'
     const platform = platformOf(member)
     const why = member.answer === null ? (platform?.reason ?? noResponseText) : 'neither conf nor a session returned it'
-    const message = `cannot read the configuration of server ${key}: ${why}`
     const remedy =
       platform?.remedy ?? (unreached && `Check ${memberName(member)} from another host: it may be running.`)
-    const advice = remedy ? { remedy } : {}
-    return [reconfigFinding('reconfig.not-seen', 'warning', message, { member: key, evidence: { why }, ...advice })]
+    return [notSeenFinding(key, why, remedy || undefined)]
   }
   const entries = differencesOf(membership, newest)
   if (entries === null) return []

@@ -19,7 +19,7 @@ import {
   reversibleStep,
   throwIfRefused,
 } from '../../support/change.ts'
-import { clock } from '../../support/clock.ts'
+import { clock, pollUntil } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { warn } from '../../support/warn.ts'
 import type { Joining } from './install.ts'
@@ -34,7 +34,6 @@ export interface Stop {
 /** systemd waits while the server closes its sessions and exits. */
 const COMMAND_MS = 90_000
 const STOP_TIMEOUT_MS = 30_000
-const POLL_MS = 200
 
 /** The commands of a dead member would stop the joiner that is installed on its host. */
 export function withSuccessors(
@@ -125,12 +124,11 @@ export async function stopRemoved(
   const { code, message, hint } = halt.error
   if (!isCode(halt.error, 'stopped.command', 'stopped.not-proved')) throw halt.error
   const why = code === 'stopped.command' ? `the membership was changed, but ${message}` : message
-  const stopped = { code, why, hint: `${hint === undefined ? '' : `${hint}\n`}${retryWith(context.seen.target.flags)}` }
+  const { flags } = context.seen.target
+  const retry = `To retry, run "zkops reconfig resume${flags}". To leave the server as it is, run "zkops reconfig abort${flags}".`
+  const stopped = { code, why, hint: hint === undefined ? retry : `${hint}\n${retry}` }
   return { open: stops.length - halt.index, verified: checks, stopped }
 }
-
-const retryWith = (flags: string): string =>
-  `To retry, run "zkops reconfig resume${flags}". To leave the server as it is, run "zkops reconfig abort${flags}".`
 
 const disabled = (id: number): Check => ({
   check: `POST7 server ${id} is disabled`,
@@ -141,13 +139,10 @@ const disabled = (id: number): Check => ({
 /** Waits until the server's client port no longer responds. */
 async function verifyStopped({ address }: ObservedMember, { seen: { sessions }, signal }: StopContext): Promise<Check> {
   const check = `POST7 server ${address.id} is stopped`
-  const until = clock.now() + STOP_TIMEOUT_MS
-  for (;;) {
-    const member = await observeMember(address, { ...sessions.access, signal })
-    if (isUnreached(member))
-      return { check, ok: null, detail: 'the command succeeded; the host is not reachable from here' }
-    if (member.answer === null) return { check, ok: true, detail: 'the server no longer answers' }
-    if (clock.now() > until) return { check, ok: false, detail: 'the command succeeded, but the server still answers' }
-    await clock.sleep(POLL_MS, signal)
-  }
+  const poll = () => observeMember(address, { ...sessions.access, signal })
+  const member = await pollUntil(clock.now() + STOP_TIMEOUT_MS, signal, poll, ({ answer }) => answer === null)
+  if (isUnreached(member))
+    return { check, ok: null, detail: 'the command succeeded; the host is not reachable from here' }
+  if (member.answer === null) return { check, ok: true, detail: 'the server no longer answers' }
+  return { check, ok: false, detail: 'the command succeeded, but the server still answers' }
 }

@@ -6,7 +6,7 @@ import type { Target } from '../../ensemble/inventory/target.ts'
 import { CUT_OFF, CUT_OFF_HINT, isCutOff } from '../../ensemble/outage.ts'
 import { type Overview, overviewOf } from '../../ensemble/overview.ts'
 import { epochOf } from '../../formats/zxid.ts'
-import { observeEnsemble } from '../../net/observe/ensemble.ts'
+import { type ObservedEnsemble, observeEnsemble } from '../../net/observe/ensemble.ts'
 import {
   idOf,
   isReplaced,
@@ -18,13 +18,13 @@ import {
 import { votersOf } from '../../quorum/quorum.ts'
 import { hex64, maxOf, minOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
-import { clock } from '../../support/clock.ts'
+import { clock, pollUntil } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { canaryParent, createCanary } from '../health/canary/parent.ts'
 import { storedCheck } from './host-checks.ts'
-import { configOf, type MemberConfig } from './member-configs.ts'
-import type { CommittedConfig } from './observe.ts'
+import { configOf } from './member-configs.ts'
+import type { CommittedConfig, EnsembleObservation } from './observe.ts'
 import type { Sessions } from './sessions.ts'
 
 export interface VerifyContext {
@@ -46,29 +46,27 @@ export interface VerifyContext {
 /** Members do not all adopt a new configuration at the same time. */
 const SETTLE_MS = 30_000
 const STORE_MS = 5000
-const POLL_MS = 200
 
-interface Settled {
-  readonly overview: Overview
-  readonly configs: readonly MemberConfig[]
-}
+type Settled = Pick<EnsembleObservation, 'overview' | 'configs'>
 
 export async function verifyReconfig(committed: CommittedConfig, context: VerifyContext): Promise<readonly Check[]> {
   const settled = await settle(committed, context)
-  requireContact(settled.overview, committed, context)
+  requireContact(settled.overview, committed.version, context)
   const write = await quorumWrite(settled, context)
   if (write.ok === false) {
     const { addresses, sessions, signal } = context
     const observed = await observeEnsemble(addresses, { ...sessions.access, discover: false, signal })
-    requireContact(observed, committed, context)
+    requireContact(observed, committed.version, context)
   }
+  // A server reports the new version shortly before it has rewritten its files.
+  const post6 = () => storedCheck(settled.overview.members, committed, context.target, context.signal)
   const checks = [
     post1(settled, committed, context),
     write,
     ...post3(settled, committed, context),
     post4(settled, committed),
     post5(settled),
-    await post6(settled, committed, context),
+    await pollUntil(clock.now() + STORE_MS, context.signal, post6, ({ ok }) => ok !== false),
   ]
   return [
     ...checks,
@@ -82,13 +80,9 @@ export async function verifyReconfig(committed: CommittedConfig, context: Verify
 }
 
 /** Throws `stopped.unreachable`, which leaves the journal open so that a resume verifies the change. */
-function requireContact(
-  observed: Pick<Overview, 'members' | 'membership'>,
-  committed: CommittedConfig,
-  { target }: VerifyContext,
-): void {
+function requireContact(observed: Overview | ObservedEnsemble, version: bigint, { target }: VerifyContext): void {
   if (!isCutOff(observed)) return
-  throw new ZkopsError('stopped.unreachable', `version ${hex64(committed.version)} was committed, but now ${CUT_OFF}`, {
+  throw new ZkopsError('stopped.unreachable', `version ${hex64(version)} was committed, but now ${CUT_OFF}`, {
     hint: `${CUT_OFF_HINT} To verify the change, run "zkops reconfig resume${target.flags}".`,
   })
 }
@@ -96,20 +90,20 @@ function requireContact(
 /** Polls until all members have the configuration, are serving and are in sync, or until the timeout. */
 async function settle(committed: CommittedConfig, context: VerifyContext): Promise<Settled> {
   const { sessions, addresses, down, signal } = context
-  const until = clock.now() + SETTLE_MS
-  for (;;) {
+  const poll = async (): Promise<Settled> => {
     const options = { ...sessions.access, discover: true, signal }
     const observed = overviewOf(await observeEnsemble(addresses, options))
     const isMember = (member: ObservedMember) => committed.membership.servers.has(idOf(member) ?? -1)
     const overview = { ...observed, members: observed.members.filter(isMember) }
     const configs = await Promise.all(overview.members.map((member) => configOf(member, sessions.access, signal)))
-    const settled = { overview, configs }
+    return { overview, configs }
+  }
+  return pollUntil(clock.now() + SETTLE_MS, signal, poll, (settled) => {
     const open = [post1(settled, committed, context), ...post3(settled, committed, context), post4(settled, committed)]
     // A member whose role has changed reports no configuration until it has rejoined.
-    const rejoining = overview.members.some((member) => stateOf(member) === 'looking' && !down.has(idOf(member)!))
-    if ((!rejoining && open.every(({ ok }) => ok !== false)) || clock.now() > until) return settled
-    await clock.sleep(POLL_MS, signal)
-  }
+    const rejoining = settled.overview.members.some((one) => stateOf(one) === 'looking' && !down.has(idOf(one)!))
+    return !rejoining && open.every(({ ok }) => ok !== false)
+  })
 }
 
 const names = (ids: readonly number[]): string => ids.map((id) => `server ${id}`).join(', ')
@@ -124,7 +118,7 @@ function post1({ configs }: Settled, committed: CommittedConfig, { down }: Verif
   if (wrong.length > 0)
     return { check, ok: false, detail: `version ${version} is missing on ${names(wrong.map(({ id }) => id))}` }
   const unseen = [...missing, ...configs.filter(({ membership }) => membership?.version == null).map(({ id }) => id)]
-  const bad = unseen.filter((id) => !down.has(id) && !answers(configs, id))
+  const bad = unseen.filter((id) => !down.has(id) && !configs.some((one) => one.id === id && one.member.answer))
   if (bad.length > 0)
     return { check, ok: false, detail: `${names(bad)} ${bad.length === 1 ? 'does' : 'do'} not answer` }
   const count = configs.length - unseen.length
@@ -133,9 +127,6 @@ function post1({ configs }: Settled, committed: CommittedConfig, { down }: Verif
     ? { check, ok: true, detail }
     : { check, ok: null, detail: `${detail}; not checked: ${names(unseen)}` }
 }
-
-const answers = (configs: readonly MemberConfig[], id: number): boolean =>
-  configs.some((one) => one.id === id && one.member.answer !== null)
 
 /** Writes on one member and reads on another, because a sync does not prove that the new configuration is active. */
 async function quorumWrite({ overview }: Settled, { sessions }: VerifyContext): Promise<Check> {
@@ -210,20 +201,6 @@ function post5({ overview }: Settled): Check {
   // A follower reports the old epoch until the first transaction of the new one, which the POST2 write provided.
   const ok = epochOf(low) === epochOf(high)
   return { check, ok: ok ? true : null, detail: `zxids from ${hex64(low)} to ${hex64(high)}` }
-}
-
-/** A server reports the new version shortly before it has rewritten its files. */
-async function post6(
-  { overview }: Settled,
-  committed: CommittedConfig,
-  { target, signal }: VerifyContext,
-): Promise<Check> {
-  const until = clock.now() + STORE_MS
-  for (;;) {
-    const check = await storedCheck(overview.members, committed, target, signal)
-    if (check.ok !== false || clock.now() > until) return check
-    await clock.sleep(POLL_MS, signal)
-  }
 }
 
 /** The inventory entries are not removed, because the undo and a later stop need them. */

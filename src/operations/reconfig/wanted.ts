@@ -43,46 +43,34 @@ export type Path = readonly ParsedMembership[]
 /** Throws `usage` for an invalid entry. */
 export function pathsOf(wanted: DesiredChange, currentState: CurrentState): readonly Path[] {
   const { membership } = currentState
-  const { lines } = membership
   switch (wanted.kind) {
     case 'add':
     case 'replace':
     case 'remove':
-    case 'address':
-      return [[withEntries(membership, applyIncremental(lines, wanted))]]
+    case 'address': {
+      const leaving = wanted.kind === 'remove' ? wanted.ids : wanted.kind === 'replace' ? [wanted.id] : []
+      const staying = [...membership.lines].filter(([id]) => !leaving.includes(id))
+      return [[withEntries(membership, new Map([...staying, ...linesOf(joiningOf(wanted))]))]]
+    }
     case 'role':
-      return rolePaths(wanted, currentState)
+      return rolePaths(wanted.id, wanted.role, membership)
     case 'apply':
       return bulkPaths(currentState, parseMembership(wanted.entries))
     case 'scale':
-      return bulkPaths(currentState, scaledMembership(wanted, currentState))
+      return bulkPaths(currentState, scaledMembership(wanted.voters, wanted.joiners, currentState))
     case 'resume':
       return [wanted.memberships.map(parseMembership)]
   }
 }
 
-type Incremental = Extract<DesiredChange, { readonly kind: 'add' | 'replace' | 'remove' | 'address' }>
-
-function applyIncremental(
-  lines: ReadonlyMap<number, ServerLine>,
-  wanted: Incremental,
-): ReadonlyMap<number, ServerLine> {
-  const all = new Map(lines)
-  const leaving = wanted.kind === 'remove' ? wanted.ids : wanted.kind === 'replace' ? [wanted.id] : []
-  for (const id of leaving) all.delete(id)
-  for (const [id, line] of linesOf(joiningOf(wanted))) all.set(id, line)
-  return all
-}
-
-function joiningOf(wanted: Incremental): readonly string[] {
+function joiningOf(wanted: DesiredChange): readonly string[] {
   if (wanted.kind === 'add') return wanted.servers
   if (wanted.kind === 'replace') return [wanted.by]
   return wanted.kind === 'address' ? [wanted.server] : []
 }
 
-/** The entries of the joiners. For `add` and `replace`, this includes any current member that the request names. */
-export function newLines(wanted: DesiredChange, currentState: CurrentState): ReadonlyMap<number, ServerLine> {
-  if (wanted.kind === 'add' || wanted.kind === 'replace') return linesOf(joiningOf(wanted))
+/** The entries of the servers that are not members yet. */
+export function joinerLines(wanted: DesiredChange, currentState: CurrentState): ReadonlyMap<number, ServerLine> {
   return new Map([...linesIn(wanted, currentState)].filter(([id]) => !currentState.membership.servers.has(id)))
 }
 
@@ -92,14 +80,12 @@ export function movedEntries(wanted: DesiredChange, currentState: CurrentState):
   return new Map([...linesIn(wanted, currentState)].filter(([id, line]) => isMoved(lines.get(id), line)))
 }
 
-function linesIn(wanted: DesiredChange, currentState: CurrentState): ReadonlyMap<number, ServerLine> {
+export function linesIn(wanted: DesiredChange, currentState: CurrentState): ReadonlyMap<number, ServerLine> {
   switch (wanted.kind) {
-    case 'role':
-      return new Map()
     case 'apply':
       return parseMembership(wanted.entries).lines
     case 'scale':
-      return scaledMembership(wanted, currentState).lines
+      return scaledMembership(wanted.voters, wanted.joiners, currentState).lines
     case 'resume':
       return parseMembership(wanted.memberships.at(-1)!).lines
     default:
@@ -107,10 +93,7 @@ function linesIn(wanted: DesiredChange, currentState: CurrentState): ReadonlyMap
   }
 }
 
-function rolePaths(
-  { id, role }: Extract<DesiredChange, { kind: 'role' }>,
-  { membership }: CurrentState,
-): readonly Path[] {
+function rolePaths(id: number, role: Role, membership: ParsedMembership): readonly Path[] {
   const line = membership.lines.get(id)
   if (line === undefined) return []
   const direct = withEntries(membership, new Map(membership.lines).set(id, { ...line, role, roleGiven: true }))
@@ -120,10 +103,7 @@ function rolePaths(
   return [[direct], [withEntries(membership, without), direct]]
 }
 
-function scaledMembership(
-  { voters, joiners }: Extract<DesiredChange, { kind: 'scale' }>,
-  currentState: CurrentState,
-): ParsedMembership {
+function scaledMembership(voters: number, joiners: readonly string[], currentState: CurrentState): ParsedMembership {
   const { membership } = currentState
   const all = new Map(membership.lines)
   const leader = leaderOf(currentState)
@@ -155,12 +135,9 @@ function bulkPaths(currentState: CurrentState, to: ParsedMembership): readonly P
     now = withEntries(now, new Map(now.lines).set(id, line))
     steps.push(now)
   }
-  const moved = now
-  const stepwise = oneByOne(moved, to).map((servers) =>
-    withEntries(
-      moved,
-      new Map([...servers].map(([id, role]) => [id, { ...(to.lines.get(id) ?? moved.lines.get(id)!), role }])),
-    ),
+  const lines = new Map([...now.lines, ...to.lines])
+  const stepwise = oneByOne(now, to).map((servers) =>
+    withEntries(now, new Map([...servers].map(([id, role]) => [id, { ...lines.get(id)!, role }]))),
   )
   const rest = stepwise.length === 0 ? [] : [to]
   return [
@@ -199,11 +176,7 @@ export function undoRequestOf(wanted: DesiredChange, membership: ParsedMembershi
   }
 }
 
-export function commandOf(wanted: UndoRequest): string {
-  return `zkops reconfig ${wanted.kind} ${argumentsOf(wanted)}`
-}
-
-function argumentsOf(wanted: UndoRequest): string {
+export function argumentsOf(wanted: UndoRequest): string {
   const quoteAll = (entries: readonly string[]) => entries.map((entry) => `'${entry}'`).join(' ')
   switch (wanted.kind) {
     case 'add':

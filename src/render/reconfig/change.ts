@@ -1,11 +1,9 @@
-import type { ChangeAborted } from '../../change/ensemble/abort.ts'
-import type { ChangeStatus, Changes } from '../../change/ensemble/status.ts'
+import type { ChangeAborted, ChangeStatus, Changes } from '../../change/ensemble/status.ts'
 import type { PreCheck } from '../../operations/reconfig/check-result.ts'
 import type { PlanResult } from '../../support/change.ts'
 import { groupBy } from '../../support/group.ts'
-import { countsText, isReminder, isSetupGap } from '../common/check-counts.ts'
 import { findingsText } from '../common/findings.ts'
-import { checksText } from '../common/plan.ts'
+import { checksText, countsText, isReminder, isSetupGap } from '../common/plan.ts'
 import { printable, type Style } from '../common/style.ts'
 
 export type PreChecks = readonly PreCheck[]

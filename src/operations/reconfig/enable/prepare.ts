@@ -82,10 +82,7 @@ export async function prepareEnable(
       withoutRoll = manualResult(planned)
       return { kind: KIND, phases: [] }
     }
-    const show = (diffs: readonly ConfigDiff[]): void => {
-      files = diffs
-    }
-    return enableKind(planned.restarts, env, { sessions, show })
+    return enableKind(planned.restarts, env, { sessions, show: (diffs) => (files = diffs) })
   })
   return withoutRoll !== undefined && change.refused === null ? withoutRoll : { change, files, manual: [] }
 }
@@ -167,31 +164,26 @@ const NO_EXECUTOR = refusal(
 
 /** Lists the manual edits and the restart order, for when zkops cannot edit the files or restart the members. */
 function manualSteps(restarts: readonly Restart[], { servers, flags }: Target): readonly ManualStep[] {
+  const step = (server: number | null, instruction: string, lines: string[] = []) => ({ server, instruction, lines })
   const steps = inRestartOrder(restarts.map(({ member }) => member)).flatMap((member): readonly ManualStep[] => {
     const { edits, file, propertiesSeen } = restarts.find((restart) => restart.member === member)!
     const { id, name, state, address } = member
-    const step = (instruction: string, lines: readonly string[] = []): ManualStep => ({
-      server: id,
-      instruction,
-      lines,
-    })
     const config = servers.find((server) => server.id === id)?.config ?? 'zoo.cfg'
     const lines = [...edits].map(([key, value]) => formatEntry(key, value))
     const unchecked = edits.has(SUPER_DIGEST_KEY) && (file === null || !propertiesSeen)
     const caution = unchecked ? ' (omit superDigest if the file or a JVM flag already sets one)' : ''
     const myid = `Write ${id} to the file myid in ${file?.get('dataDir') ?? 'the dataDir'} of ${name}.`
     return [
-      ...(state === 'standalone' ? [step(myid)] : []),
+      ...(state === 'standalone' ? [step(id, myid)] : []),
       ...(lines.length === 0
         ? []
-        : [step(`On ${name} (${address.host}), set these lines in ${config}${caution}:`, lines)]),
-      step(`Restart ${name}${state === 'leading' ? ', the leader,' : ''} and wait until srvr reports a Mode.`),
+        : [step(id, `On ${name} (${address.host}), set these lines in ${config}${caution}:`, lines)]),
+      step(id, `Restart ${name}${state === 'leading' ? ', the leader,' : ''} and wait until srvr reports a Mode.`),
     ]
   })
-  const general = (instruction: string): ManualStep => ({ server: null, instruction, lines: [] })
   return [
-    general('Check that each server can write to the directory of its zoo.cfg, where it will store the membership.'),
+    step(null, 'Check that each server can write to the directory of its zoo.cfg, where it will store the membership.'),
     ...steps,
-    general(`Verify the result: zkops reconfig enable${flags}`),
+    step(null, `Verify the result: zkops reconfig enable${flags}`),
   ]
 }
