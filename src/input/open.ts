@@ -11,7 +11,7 @@ import { findLogs, isDirectory, listLogs, versionDirectoryIn } from '../datadir/
 import { isRepository, rejectForeignFile } from '../datadir/file-kind.ts'
 import { isConfigName } from '../datadir/names.ts'
 import type { SelectionFlags } from '../datadir/read/log-selection.ts'
-import type { ReadLogsOptions } from '../datadir/read/read-logs.ts'
+import type { ReadLogsOptions, ReadOptions } from '../datadir/read/read-logs.ts'
 import type { DataInput, DataLocation } from '../datadir/resolve/input.ts'
 import type { Layout, LayoutOptions } from '../datadir/resolve/layout.ts'
 import { isCode, ZkopsError } from '../support/errors.ts'
@@ -44,7 +44,7 @@ export interface TreeLocation extends DataRequest, Partial<TreeRequest>, Pick<Da
   readonly isForLive?: boolean
 }
 
-export type TreeOptions = TreeLocation & Omit<ReadLogsOptions, 'logPaths'>
+export type TreeOptions = TreeLocation & ReadOptions
 
 interface LogOptions extends DataRequest, ReadLogsOptions {
   /** From a repository or a member, only the logs that overlap this range are fetched. */
@@ -53,9 +53,7 @@ interface LogOptions extends DataRequest, ReadLogsOptions {
   readonly needsState?: boolean
 }
 
-export type MemberOptions = DataRequest &
-  Omit<ReadLogsOptions, 'logPaths'> &
-  Pick<LogOptions, 'window'> & { readonly mayBeMissing?: boolean }
+export type MemberOptions = DataRequest & ReadOptions & Pick<LogOptions, 'window'> & { readonly mayBeMissing?: boolean }
 type LogInput = ReadLogsOptions & { readonly findings: readonly Finding[] }
 
 const TIMELINE = /@timeline-(\d+)$/

@@ -1,6 +1,6 @@
 /* Assigns the streams and events of all logs to members, and orders the events in time. */
 import { basename, dirname } from 'node:path'
-import { groupBy } from '../support/group.ts'
+import { getOrInsert, groupBy } from '../support/group.ts'
 import { type Facts, isState, type LogEvent, type Stream } from './events.ts'
 import { signatureOf } from './record.ts'
 import { withoutPid } from './scanner.ts'
@@ -125,9 +125,7 @@ export function historyOf(
       event && !supervised.has(stream) ? log === logOf(stream, event.run.segment) : log.endsWith(` ${family}`)
     const duplicateIndex = servers?.findIndex((logs) => logs.some(isOwn))
     const key = owner === undefined ? `client ${family}` : `server ${owner} ${Math.max(0, duplicateIndex ?? 0)}`
-    let member = members.get(key)
-    if (member === undefined)
-      members.set(key, (member = newMember(stream, owner, duplicateIndex !== undefined, event?.line)))
+    const member = getOrInsert(members, key, () => newMember(stream, owner, duplicateIndex !== undefined, event?.line))
     if (!member.files.includes(stream.file)) member.files.push(stream.file)
     return member
   }

@@ -19,16 +19,12 @@ export interface AbandonedBranch {
   readonly ranges: readonly Span[]
 }
 
-export function abandonedBranches(
-  catalog: Catalog,
-  timeline: number,
-  without?: ReadonlySet<string>,
-): AbandonedBranch[] {
+export function abandonedBranches(catalog: Catalog, timeline: number): AbandonedBranch[] {
   return catalog
     .branches(timeline)
     .slice(0, -1)
     .map(({ content, forkZxid, untilMs }) => {
-      const history = historyOf(content, without && { without })
+      const history = historyOf(content)
       const ranges = history.ranges
         .filter(({ toZxid }) => toZxid > forkZxid)
         .map((range) => {

@@ -1,10 +1,14 @@
 import { localServerOf } from '../../datadir/local-server.ts'
+import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { runningServer } from '../../datadir/running-server.ts'
 import type { Change, Refusal } from '../../support/change.ts'
+import { refusal } from '../../support/change.ts'
 import { quoted } from '../../support/shell-words.ts'
 
 /** A change that requires a stopped server. */
 export interface OfflineChange extends Change {
+  /** The text that the user must type to accept a loss. */
+  readonly typed?: string | null
   /** The snapshot and log directories that no server may be using. */
   readonly directories?: readonly string[]
 }
@@ -16,10 +20,8 @@ export async function runningServerRefusal(
 ): Promise<Refusal | undefined> {
   for (const dir of new Set(directories)) {
     const [server, warning] = await Promise.all([runningServer(dir), stopWarningFor(dir)])
-    if (warning !== undefined) return { code: 'refused.running-server', why: warning, counterexample: { ...server } }
-    if (server === undefined) continue
-    const why = `a running server is using ${directory}: ${server.why}`
-    return { code: 'refused.running-server', why, counterexample: { ...server } }
+    const why = warning ?? (server && `a running server is using ${directory}: ${server.why}`)
+    if (why !== undefined) return refusal('running-server', why, { ...server })
   }
   return undefined
 }
@@ -34,4 +36,9 @@ async function stopWarningFor(directory: string): Promise<string | undefined> {
   if (stop.answer !== 'no') return undefined
   const { problem, remedy } = stopWarning('the running server', stop, ` ${quoted(directory)}`)
   return `${problem}. ${remedy}`
+}
+
+/** Refuses a change to the snapshots and logs of a running server. */
+export function runningRefusalAt({ directory, snapshots, logs }: DataLocation): Promise<Refusal | undefined> {
+  return runningServerRefusal(directory, [snapshots, logs])
 }

@@ -108,19 +108,9 @@ async function prepare(change: FileChange, n: number, directory: NewDirectory, r
     )
   }
   const stat = await lstatOf(target)
-  await requireOwnership(target, stat)
+  const owner = await ownerAndModeOf(target, stat)
   const name = `old-${n}-${basename(target)}`
-  const old =
-    stat === undefined
-      ? null
-      : {
-          ...(await contentOf(target)),
-          name,
-          mode: stat.mode & 0o7777,
-          uid: stat.uid,
-          gid: stat.gid,
-          mtimeMs: stat.mtimeMs,
-        }
+  const old = stat ? { ...(await contentOf(target)), name, ...attributesOf(stat) } : null
   if (old?.kind === 'directory') await requireSameDevice(target, stat!, directory)
   else if (old !== null) await linkOrCopy(target, stat!, name, directory)
   if (change.kind === 'remove') {
@@ -129,28 +119,27 @@ async function prepare(change: FileChange, n: number, directory: NewDirectory, r
   }
   const stagedName = `new-${n}-${basename(target)}`
   const staged = join(directory.temporary, stagedName)
-  if (change.kind === 'put') await linkOrCopy(change.source, await requireStat(change.source), stagedName, directory)
-  else await directory.write(stagedName, (write) => write(change.bytes))
-  if (change.kind === 'write' || change.own) await matchOwnerAndMode(staged, target, stat)
+  if (change.kind === 'put') {
+    const source = await lstatOf(change.source)
+    if (source === undefined) throw missingFileError(change.source)
+    await linkOrCopy(change.source, source, stagedName, directory)
+  } else await directory.write(stagedName, (write) => write(change.bytes))
+  if (change.kind === 'write' || change.own) await copyAttributes(staged, owner)
   return { target, old, fresh: { ...(await contentOf(staged)), name: stagedName } }
 }
 
-/** Only root can change ownership. Another user's file would get the wrong owner, and the server could not write it. */
-async function requireOwnership(target: string, old: Stats | undefined): Promise<void> {
+/** A new file gets the owner and mode that the server would give it. Only root can assign those of another user. */
+async function ownerAndModeOf(target: string, old: Stats | undefined): Promise<Pick<Stats, 'uid' | 'gid' | 'mode'>> {
   const currentUid = process.geteuid?.() ?? 0
-  const { uid } = old ?? (await stat(dirname(target)))
-  if (currentUid === 0 || currentUid === uid) return
+  const { uid, gid, mode } = old ?? { ...(await stat(dirname(target))), mode: 0o644 }
+  if (currentUid === 0 || currentUid === uid) return { uid, gid, mode }
   throw new ZkopsError('refused.other-user', `${target} is owned by user ${uid}: no changes were made`, {
     file: target,
     hint: 'Run the command as the service user or as root.',
   })
 }
 
-async function requireStat(file: string): Promise<Stats> {
-  const found = await lstatOf(file)
-  if (found === undefined) throw missingFileError(file)
-  return found
-}
+const attributesOf = ({ mode, uid, gid, mtimeMs }: Stats) => ({ mode: mode & 0o7777, uid, gid, mtimeMs })
 
 function missingFileError(file: string): ZkopsError {
   return new ZkopsError('refused.moved', `${file} no longer exists: no changes were made`, { file })
@@ -180,12 +169,6 @@ async function linkOrCopy(file: string, from: Stats, name: string, directory: Ne
 /** The file is on another file system, on one without hard links, or owned by another user. */
 export function cannotLink(error: unknown): boolean {
   return ['EXDEV', 'EPERM', 'EMLINK', 'ENOTSUP'].includes(systemErrorCode(error) ?? '')
-}
-
-/** Applies the owner and mode of the old file. A new file gets the owner and mode that the server would give it. */
-async function matchOwnerAndMode(file: string, target: string, old: Stats | undefined): Promise<void> {
-  const { uid, gid, mode } = old ?? { ...(await stat(dirname(target))), mode: 0o644 }
-  await copyAttributes(file, { uid, gid, mode })
 }
 
 /** Applies a bundle, or its remainder. Throws `stopped.*` with the commands to resume and to undo. */
@@ -233,11 +216,7 @@ export async function moveAtomically(file: string, target: string): Promise<void
     await copyFile(file, temporaryPath, constants.COPYFILE_EXCL)
     await copyAttributes(temporaryPath, from)
     const handle = await open(temporaryPath, 'r')
-    try {
-      await handle.sync()
-    } finally {
-      await handle.close()
-    }
+    await handle.sync().finally(() => handle.close())
     await rename(temporaryPath, target)
   }
 }

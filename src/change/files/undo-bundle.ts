@@ -210,10 +210,8 @@ const hasName = (one: { readonly name: unknown } | null): boolean => typeof one?
 
 /** The content of bundle.json. */
 export function bundleText(bundle: Omit<Bundle, 'directory' | 'id'>, root: string): string {
-  const toBundlePath = (path: string): string => {
-    const from = [resolve(root), bundle.root].map((one) => relative(one, path)).find(isWithin)
-    return from ?? path
-  }
+  const toBundlePath = (path: string): string =>
+    [resolve(root), bundle.root].map((one) => relative(one, path)).find(isWithin) ?? path
   return `${JSON.stringify({ zkopsUndo: FORMAT_VERSION, ...mapPaths(bundle, toBundlePath) }, null, 2)}\n`
 }
 

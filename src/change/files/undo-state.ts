@@ -18,14 +18,12 @@ export type BundleState = 'old' | 'half' | 'new' | 'other'
 
 export async function bundleState({ entries, directory }: Bundle): Promise<{ state: BundleState; other?: string }> {
   let old = 0
-  let fresh = 0
   for (const entry of entries) {
     const state = await entryState(entry, directory)
     if (state === 'other') return { state, other: entry.target }
     if (state === 'old') old++
-    else fresh++
   }
-  return { state: fresh === 0 ? 'old' : old === 0 ? 'new' : 'half' }
+  return { state: old === entries.length ? 'old' : old === 0 ? 'new' : 'half' }
 }
 
 /** Lists the bundles in one of these states, oldest first. Omits a bundle if its directories have other changes. */
@@ -61,9 +59,7 @@ export async function entryState(
 }
 
 export function sameContent(now: Content, recorded: Content | null): boolean {
-  return (
-    recorded !== null && now.kind === recorded.kind && now.bytes === recorded.bytes && now.sha256 === recorded.sha256
-  )
+  return now.kind === recorded?.kind && now.bytes === recorded.bytes && now.sha256 === recorded.sha256
 }
 
 /** Returns a file outside the change that was added, removed or written since, or undefined. */

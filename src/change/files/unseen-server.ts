@@ -12,8 +12,9 @@ import { namedConfig } from '../../datadir/resolve/layout.ts'
 import { CONFIGS_NEARBY, clientPorts, isAnotherServer } from '../../datadir/running-server.ts'
 import { embeddedCandidates, listeningSockets } from '../../datadir/server-process.ts'
 import { refusedChange, withNotes } from '../../support/change.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { attempt, ZkopsError } from '../../support/errors.ts'
 import { textOrEmpty } from '../../support/text-or-empty.ts'
+import { checkCaller } from './caller-access.ts'
 import type { OfflineChange } from './guard.ts'
 
 /** Files count as idle once the last write is this old. */
@@ -24,8 +25,12 @@ interface Activity {
   readonly why: string
 }
 
-/** `config` is the server's configuration file, if the user named one. A directory is ignored. */
-export async function checkHiddenServer(change: OfflineChange, config: string | undefined): Promise<OfflineChange> {
+/** Checks for a hidden server, and the caller's access. `config` is the zoo.cfg, if named; a directory is ignored. */
+export async function guardLocalChange(change: OfflineChange, config: string | undefined): Promise<OfflineChange> {
+  return { ...checkCaller(await checkHiddenServer(change, config)), typed: change.typed ?? null }
+}
+
+async function checkHiddenServer(change: OfflineChange, config: string | undefined): Promise<OfflineChange> {
   const directories = [...new Set(change.directories)]
   if (directories.length === 0 || change.plan.steps.length === 0) return change
   const hidden = (await Promise.all(directories.map(visibilityLimit))).find((one) => one !== undefined)
@@ -61,9 +66,7 @@ async function busyPort(roots: readonly string[], config: string | undefined): P
     const realRoot = await realpath(root).catch(() => resolve(root))
     const nearby = CONFIGS_NEARBY.map((name) => resolve(root, name))
     for (const file of config === undefined ? nearby : [config, ...nearby]) {
-      const serverConfig = await Promise.resolve(file)
-        .then(namedConfig)
-        .catch(() => undefined)
+      const serverConfig = attempt(() => namedConfig(file))
       if (serverConfig === undefined) continue
       const dataDir = await realpath(serverConfig.dataDir).catch(() => undefined)
       // A dataDir that does not exist here is the path of the same volume in the server's container.

@@ -88,3 +88,11 @@ export function inputOf(flags: InputFlags) {
   const member = typeof flags.member === 'number' ? membersOf(flags) : undefined
   return { at, config, logDir, juteMaxbuffer, repository, member }
 }
+
+type ServersFlags = Omit<InputFlags, 'log-dir'> & { readonly 'log-dir': readonly string[] | undefined }
+
+/** The input of a command that takes the directories of several servers. */
+export function multiInputOf(argv: readonly unknown[], flags: ServersFlags) {
+  const { config, 'log-dir': logDirs, 'jute-maxbuffer': juteMaxbuffer = 0 } = flags
+  return { directories: argv as string[], config, logDirs, members: membersOf(flags), juteMaxbuffer }
+}

@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { html, juteMaxbuffer } from '../../cli/flags/common.ts'
-import { DATA_DIRECTORIES, MEMBERS, MULTI_DATA_DIR_FLAGS, membersOf } from '../../cli/flags/input.ts'
+import { DATA_DIRECTORIES, MEMBERS, MULTI_DATA_DIR_FLAGS, multiInputOf } from '../../cli/flags/input.ts'
 import { writeHtmlReport } from '../../datadir/write/write-page.ts'
 import { type CompareDataResult, compareData } from '../../operations/data/compare.ts'
 import { membersAgree } from '../../operations/data/snapshot-sync.ts'
@@ -32,14 +32,7 @@ export default class DataCompare extends ZkopsCommand {
 
   async run(): Promise<CompareDataResult> {
     const { argv, flags } = await this.parse(DataCompare)
-    const result = await compareData({
-      directories: argv as string[],
-      logDirs: flags['log-dir'],
-      members: membersOf(flags),
-      trees: flags.trees,
-      juteMaxbuffer: flags['jute-maxbuffer'],
-      ...this.context,
-    })
+    const result = await compareData({ ...multiInputOf(argv, flags), trees: flags.trees, ...this.context })
     this.print(dataCompareText(result, this.stdoutTerminal.style))
     await writeHtmlReport(flags.html, this.config.version, async (pageInfo) =>
       (await import('../../render/html/data-compare.ts')).dataComparePage(result, pageInfo),

@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { checkCaller } from '../../change/files/caller-access.ts'
-import { checkHiddenServer } from '../../change/files/unseen-server.ts'
+import { guardLocalChange } from '../../change/files/unseen-server.ts'
 import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
@@ -74,7 +73,6 @@ export default class DataRepair extends ChangeCommand {
     if (refused !== undefined) return this.changeFiles(flags.plan === 1 ? await saveTree() : refused, flags)
     const live = runningOptions(flags) && { ...liveOptions(flags), config: undefined }
     const { change, typed } = await planRepair({ ...options, ...choice, live })
-    const guarded = checkCaller(await checkHiddenServer(change, flags.config ?? args.directory))
-    return this.changeFiles({ ...guarded, typed }, flags)
+    return this.changeFiles(await guardLocalChange({ ...change, typed }, flags.config ?? args.directory), flags)
   }
 }

@@ -1,5 +1,4 @@
-import { checkCaller } from '../../change/files/caller-access.ts'
-import { checkHiddenServer } from '../../change/files/unseen-server.ts'
+import { guardLocalChange } from '../../change/files/unseen-server.ts'
 import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
@@ -31,25 +30,15 @@ export default class DataSeed extends ChangeCommand {
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { args, flags } = await this.parse(DataSeed)
-    const { config } = flags
+    const { config, zookeeper, 'accept-loss': acceptLoss } = flags
     const member = memberRequest(flags, args.directory, config, flags['log-dir'])
     if (member !== undefined) {
       const { planOnMember, seedJob } = await import('../../operations/member/jobs.ts')
-      const job = seedJob({
-        server: flags.zookeeper,
-        juteMaxbuffer: flags['jute-maxbuffer'],
-        acceptLoss: flags['accept-loss'],
-      })
+      const job = seedJob({ server: zookeeper, juteMaxbuffer: flags['jute-maxbuffer'], acceptLoss })
       return this.changeFiles(await planOnMember(job, { ...member, ...this.context }), flags)
     }
     const source = await openInput({ ...this.input(flags), directory: args.directory }, 'server')
-    const change = await planSeed({
-      location: source,
-      acceptLoss: flags['accept-loss'],
-      zookeeper: flags.zookeeper,
-      ...this.input(flags),
-    })
-    const guarded = checkCaller(await checkHiddenServer(change, config ?? args.directory))
-    return this.changeFiles({ ...guarded, typed: change.typed }, flags)
+    const change = await planSeed({ location: source, acceptLoss, zookeeper, ...this.input(flags) })
+    return this.changeFiles(await guardLocalChange(change, config ?? args.directory), flags)
   }
 }

@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { checkCaller } from '../../change/files/caller-access.ts'
-import { checkHiddenServer } from '../../change/files/unseen-server.ts'
+import { guardLocalChange } from '../../change/files/unseen-server.ts'
 import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
@@ -56,8 +55,7 @@ export default class DataUndo extends ChangeCommand {
     }
     if (remote !== undefined && !flags.list)
       return this.changeFiles(await remote.planOnMember(remote.undoJob(undoInput.args), remote.request), flags)
-    if (!flags.list)
-      return this.change(checkCaller(await checkHiddenServer(await planUndo(undoInput), flags.config)), flags)
+    if (!flags.list) return this.change(await guardLocalChange(await planUndo(undoInput), flags.config), flags)
     const listing = await (remote?.listMemberUndo(remote.request) ?? listUndo(undoInput))
     this.print(undoListText(listing))
     if (listing.unreadable.length > 0) process.exitCode = ExitCode.Findings

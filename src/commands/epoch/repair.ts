@@ -1,10 +1,9 @@
-import { checkCaller } from '../../change/files/caller-access.ts'
-import { checkHiddenServer } from '../../change/files/unseen-server.ts'
+import { guardLocalChange } from '../../change/files/unseen-server.ts'
 import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
-import { DATA_DIRECTORIES, MULTI_DATA_DIR_FLAGS } from '../../cli/flags/input.ts'
+import { DATA_DIRECTORIES, MULTI_DATA_DIR_FLAGS, multiInputOf } from '../../cli/flags/input.ts'
 import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
 import { planEpochRepair } from '../../operations/data/epoch/repair.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
@@ -40,15 +39,8 @@ export default class EpochRepair extends ChangeCommand {
       const job = epochJob({ juteMaxbuffer: flags['jute-maxbuffer'], acceptLoss: flags['accept-loss'] })
       return this.changeFiles(await planOnMember(job, { ...member, ...this.context }), flags)
     }
-    const change = await planEpochRepair({
-      directories: argv as string[],
-      config: flags.config,
-      logDirs: flags['log-dir'],
-      juteMaxbuffer: flags['jute-maxbuffer'],
-      acceptLoss: flags['accept-loss'],
-      ...this.context,
-    })
-    const guarded = checkCaller(await checkHiddenServer(change, flags.config ?? (argv as string[])[0]))
-    return this.changeFiles({ ...guarded, typed: change.typed }, flags)
+    const servers = { ...multiInputOf(argv, flags), members: undefined }
+    const change = await planEpochRepair({ ...servers, acceptLoss: flags['accept-loss'], ...this.context })
+    return this.changeFiles(await guardLocalChange(change, flags.config ?? (argv as string[])[0]), flags)
   }
 }

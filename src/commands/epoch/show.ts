@@ -1,6 +1,6 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
-import { DATA_DIRECTORIES, MEMBERS, MULTI_DATA_DIR_FLAGS, membersOf } from '../../cli/flags/input.ts'
+import { DATA_DIRECTORIES, MEMBERS, MULTI_DATA_DIR_FLAGS, multiInputOf } from '../../cli/flags/input.ts'
 import { type EpochResult, showEpochs } from '../../operations/data/epoch/inspect.ts'
 import { epochText } from '../../render/data/epoch.ts'
 
@@ -21,14 +21,6 @@ export default class EpochShow extends ZkopsCommand {
 
   async run(): Promise<EpochResult> {
     const { argv, flags } = await this.parse(EpochShow)
-    const result = await showEpochs({
-      directories: argv as string[],
-      config: flags.config,
-      logDirs: flags['log-dir'],
-      members: membersOf(flags),
-      juteMaxbuffer: flags['jute-maxbuffer'],
-      ...this.context,
-    })
-    return this.present(result, epochText)
+    return this.present(await showEpochs({ ...multiInputOf(argv, flags), ...this.context }), epochText)
   }
 }

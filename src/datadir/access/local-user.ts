@@ -28,7 +28,7 @@ export function localUserEvidence(
   dataDir: string,
   given: string | undefined,
 ): Omit<UserEvidence, 'directories' | 'inodeOf'> & { readonly pid: number | undefined } {
-  const pid = processOf(dataDir)
+  const pid = serverProcesses().find(({ argument }) => configures(argument, dataDir))?.pid
   if (given === undefined) {
     const groupsOf = (uid: number): readonly number[] => accountOf(String(uid))?.groups ?? []
     const process = pid === undefined ? undefined : credentialsOf(textOrEmptySync(`/proc/${pid}/status`))
@@ -37,10 +37,6 @@ export function localUserEvidence(
   const account = accountOf(given)
   if (account !== undefined) return { pid, given: account }
   throw new ZkopsError('usage', `invalid --user "${given}": expected a uid, or the name of a user of this machine`)
-}
-
-function processOf(dataDir: string): number | undefined {
-  return serverProcesses().find(({ argument }) => configures(argument, dataDir))?.pid
 }
 
 function unitsOf(dataDir: string): readonly UnitEvidence[] {

@@ -36,9 +36,8 @@ import {
   openFailureRefusal,
   type Refusal,
 } from './log-refusals.ts'
-import { pathRefusal } from './path-refusal.ts'
+import { pathRefusal, rootQuotaRefusal } from './path-refusal.ts'
 import { judgedInChain } from './replaced-damage.ts'
-import { rootQuotaRefusal } from './root-quota.ts'
 import { type ZxidGap, zxidCheck } from './zxid-check.ts'
 
 /*

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import type { Catalog } from '../../backup/catalog.ts'
 import type { FetchContext } from '../../backup/materialize.ts'
 import { randomId } from '../../backup/repository.ts'
+import { heapFlag, treeSizeOf } from '../../datadir/startup/heap.ts'
 import { writeRestored } from '../../datadir/write/restored.ts'
 import { openInput } from '../../input/open.ts'
 import { temporaryDirectory } from '../../io/temporary-directory.ts'
@@ -24,7 +25,6 @@ import { isAbsent, type TreeSource, type Znode } from '../../znodes/source.ts'
 import { launcherOf } from '../config/joiner/member-files.ts'
 import { launcherTexts } from '../snapshot/build/server-settings.ts'
 import { restoredTree, withMembership } from './restored-tree.ts'
-import { treeHeapFlag } from './sandbox.ts'
 
 export interface DrillOptions extends FetchContext {
   readonly at: PointInTime | undefined
@@ -71,7 +71,7 @@ export async function drill(catalog: Catalog, options: DrillOptions): Promise<Ch
       progress,
       signal,
       properties: [`dataDir=${output}`],
-      jvmFlags: [...flags, `-Dznode.container.checkIntervalMs=${FROZEN_MS}`, treeHeapFlag(content.tree)],
+      jvmFlags: [...flags, `-Dznode.container.checkIntervalMs=${FROZEN_MS}`, heapFlag(treeSizeOf(content.tree))],
     })
     const sandbox = await findSandbox(name)
     try {

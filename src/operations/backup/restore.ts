@@ -3,12 +3,10 @@
 import { join } from 'node:path'
 import { Catalog } from '../../backup/catalog.ts'
 import { backupFinding } from '../../backup/findings.ts'
-import { encodeDocument } from '../../backup/format.ts'
 import { lossAfter } from '../../backup/loss.ts'
 import type { FetchContext } from '../../backup/materialize.ts'
 import { behindReason } from '../../backup/point-findings.ts'
-import { randomId, withRepository } from '../../backup/repository.ts'
-import { MARKER_NAME, type RestoreMarker } from '../../backup/restore-marker.ts'
+import { withRepository } from '../../backup/repository.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
 import { bundleId } from '../../change/files/undo-bundle.ts'
 import { splitServerList } from '../../config/profiles/members.ts'
@@ -36,7 +34,7 @@ import { releaseFor } from '../config/lint.ts'
 import { generateMembers, type MembersOptions, type WantedMembers, wantedMembers } from '../recover/members.ts'
 import { deploySteps } from '../recover/next-steps.ts'
 import { launcherTexts } from '../snapshot/build/server-settings.ts'
-import { type RestoredTree, restoredTree, withMembership } from './restored-tree.ts'
+import { markerFile, type RestoredTree, restoredTree, withMembership } from './restored-tree.ts'
 
 export interface RestoreOptions extends FetchContext, Omit<MembersOptions, 'inventory' | 'ensemble'> {
   readonly repository: RepositoryOptions
@@ -58,16 +56,9 @@ const SESSION_NOTES: Readonly<Record<RestoreOptions['sessions'], string>> = {
 
 /** Plans the restore, and passes it to `use`. The fetched files are deleted afterwards. Throws `usage` and `input.*`. */
 export async function withRestore<T>(options: RestoreOptions, use: (change: Change) => Promise<T>): Promise<T> {
-  const members = {
-    ...options,
-    servers: options.servers.flatMap(splitServerList),
-    inventory: undefined,
-    ensemble: undefined,
-  }
-  const wanted = members.servers.length === 0 ? undefined : wantedMembers(members)
-  return withRestoredTree(options, use, (catalog, tree) =>
-    planRestore(catalog, tree, wanted, { ...options, ...members }),
-  )
+  const servers = options.servers.flatMap(splitServerList)
+  const wanted = servers.length === 0 ? undefined : wantedMembers({ ...options, servers })
+  return withRestoredTree(options, use, (catalog, tree) => planRestore(catalog, tree, wanted, options))
 }
 
 /** Passes the result of `plan` to `use`, or a refusal if the repository cannot give the tree. */
@@ -110,14 +101,6 @@ export function restoreParts(
   )
   const epoch = knownEpoch === null ? undefined : raisedEpoch(highestEpoch, options.epoch)
   const acceptedEpoch = epoch === undefined ? null : Number(epoch.accepted)
-  const marker: RestoreMarker = {
-    id: randomId(),
-    repository: repository.id,
-    timeline,
-    zxid,
-    lastTimeline: timelines.length,
-    acceptedEpoch,
-  }
   const epochFiles = epoch === undefined ? [] : epochTextFiles(zxid, epoch.accepted)
   return {
     highestEpoch,
@@ -142,7 +125,7 @@ export function restoreParts(
       ...(behindReason(fetched.findings) && { uncounted: 'transactions between the last backup and that time' }),
     },
     files: [
-      { name: MARKER_NAME, bytes: encodeDocument(marker) },
+      markerFile(catalog, timeline, zxid, acceptedEpoch),
       ...epochFiles.map(({ name, text }) => ({ name, bytes: Buffer.from(text) })),
     ],
     notes: [
@@ -172,7 +155,7 @@ async function planRestore(
   catalog: Catalog,
   restored: RestoredTree,
   wanted: WantedMembers | undefined,
-  options: RestoreOptions & MembersOptions,
+  options: RestoreOptions,
 ): Promise<Change> {
   const { fetched, draft } = restored
   const { output } = options

@@ -3,6 +3,10 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Catalog } from '../../backup/catalog.ts'
 import { type FetchedPointInTime, fetchPointInTime, type PointInTimeRequest } from '../../backup/fetch.ts'
+import { encodeDocument } from '../../backup/format.ts'
+import { randomId } from '../../backup/repository.ts'
+import type { RestoreMarker } from '../../backup/restore-marker.ts'
+import { MARKER_NAME } from '../../datadir/resolve/stores.ts'
 import type { SnapshotContent } from '../../datadir/write/tree-bytes.ts'
 import { temporaryError } from '../../io/temporary-directory.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -73,4 +77,11 @@ export async function withMembership<T extends SnapshotContent>(
   const location = { source: sources.length, offset: 0, length: Buffer.byteLength(text) }
   const kernel = { ...tree.kernel, value: (one: number) => (one === row ? location : tree.kernel.value(one)) }
   return { ...content, tree: { ...tree, kernel }, sources: [...sources, file] }
+}
+
+/** The file that shows a later backup where the restored data came from. */
+export function markerFile(catalog: Catalog, timeline: number, zxid: bigint, acceptedEpoch: number | null) {
+  const [repository, lastTimeline] = [catalog.repository.id, catalog.timelines.length]
+  const marker: RestoreMarker = { id: randomId(), repository, timeline, zxid, lastTimeline, acceptedEpoch }
+  return { name: MARKER_NAME, bytes: encodeDocument(marker) }
 }

@@ -3,12 +3,10 @@
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Catalog } from '../../backup/catalog.ts'
-import { encodeDocument } from '../../backup/format.ts'
-import { randomId, withRepository } from '../../backup/repository.ts'
-import { MARKER_NAME, type RestoreMarker } from '../../backup/restore-marker.ts'
+import { withRepository } from '../../backup/repository.ts'
 import { backupSettings } from '../../backup/settings.ts'
 import type { RepositorySource } from '../../backup/source.ts'
-import { heapFlag } from '../../datadir/startup/heap.ts'
+import { heapFlag, treeSizeOf } from '../../datadir/startup/heap.ts'
 import { writeRestored } from '../../datadir/write/restored.ts'
 import { flagOf } from '../../datadir/write/server-needs.ts'
 import { temporaryDirectory } from '../../io/temporary-directory.ts'
@@ -16,9 +14,8 @@ import { locate } from '../../sandbox/locate.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
-import type { Tree } from '../../tree/tree.ts'
 import { type SandboxStatus, type SandboxUpOptions, sandboxUp } from '../sandbox/sandbox.ts'
-import { restoredTree, withMembership } from './restored-tree.ts'
+import { markerFile, restoredTree, withMembership } from './restored-tree.ts'
 
 export interface BackupSandboxOptions extends SandboxUpOptions {
   readonly source: RepositorySource
@@ -40,22 +37,14 @@ export async function sandboxFromBackup(options: BackupSandboxOptions): Promise<
       try {
         if (draft.refused !== null) throw unusable(draft.refused.why)
         options.onFindings([...fetched.findings, ...draft.findings])
-        const { timeline, juteMaxbuffer } = fetched
+        const { juteMaxbuffer } = fetched
         const { zxid, tree } = draft.content
-        const lastTimeline = catalog.timelines.length
         // With the marker, a backup of the sandbox cannot be mistaken for the history of the original ensemble.
-        const marker: RestoreMarker = {
-          id: randomId(),
-          repository: repository.id,
-          timeline,
-          zxid,
-          lastTimeline,
-          acceptedEpoch: null,
-        }
-        const files = [{ name: MARKER_NAME, bytes: encodeDocument(marker) }]
+        const files = [markerFile(catalog, fetched.timeline, zxid, null)]
         const content = await withMembership(draft.content, '', fetched.directory)
         await writeRestored({ content, name: draft.name }, [{ subdirectory: '', files }], { ...request, juteMaxbuffer })
-        return [treeHeapFlag(tree), ...draft.required.map(flagOf)]
+        // The default heap of a sandbox server holds only small trees.
+        return [heapFlag(treeSizeOf(tree)), ...draft.required.map(flagOf)]
       } finally {
         await fetched.remove()
       }
@@ -64,12 +53,6 @@ export async function sandboxFromBackup(options: BackupSandboxOptions): Promise<
   } finally {
     await scratch.remove()
   }
-}
-
-/** The default heap of a sandbox server holds only small trees. */
-export function treeHeapFlag(tree: Tree): string {
-  const { nodes, ephemerals } = tree.counts()
-  return heapFlag({ dataBytes: tree.approximateDataSize(), znodes: nodes, ephemerals, watches: 0 })
 }
 
 function unusable(why: string): ZkopsError {

@@ -12,7 +12,7 @@
 import type { Ensemble, ServerLine } from '../../config/ensemble.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { isDirectory, listLogs } from '../../datadir/data-files.ts'
-import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
+import type { ReadOptions } from '../../datadir/read/read-logs.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { resolveMyid } from '../../datadir/resolve/server.ts'
 import { type MemberFaults, memberFaults } from '../../datadir/startup/member-start.ts'
@@ -28,7 +28,7 @@ import { judgeMembers } from './compare/judge-members.ts'
 import { withPrefixesExplained } from './compare/prefixes.ts'
 import { type ComparedTree, commonDigests, compareTrees } from './compare/trees.ts'
 import { configIn } from './config-znode.ts'
-import { type EpochOptions, type EpochRow, type MemberEpochs, readMembers, rowOf } from './epoch/inspect.ts'
+import { type EpochOptions, type EpochRow, type MemberEpochs, othersThan, readMembers, rowOf } from './epoch/inspect.ts'
 import { withoutDeadBranches } from './snapshot-sync.ts'
 
 export interface ComparedPair {
@@ -144,10 +144,7 @@ export async function compareMembers(
   const survivors = options.survivors === true
   const ensemble = await ensembleOf(read, options)
   for (const member of read) {
-    const found = rowOf(
-      member,
-      read.filter((other) => other !== member),
-    )
+    const found = rowOf(member, othersThan(member, read))
     findings.push(...found.findings)
     const myid = member.location.layout === undefined ? null : resolveMyid(member.location.layout).value
     const role = myid === null ? null : (ensemble?.servers.get(BigInt(myid))?.role ?? null)
@@ -192,17 +189,13 @@ export async function compareMembers(
 }
 
 /** Reads the membership from the most advanced member's snapshot (3.5 and later), or else from a given zoo.cfg. */
-async function ensembleOf(
-  read: readonly MemberEpochs[],
-  options: Omit<ReadLogsOptions, 'logPaths'>,
-): Promise<Ensemble | null> {
+async function ensembleOf(read: readonly MemberEpochs[], options: ReadOptions): Promise<Ensemble | null> {
   for (const { location, reach } of [...read].sort((a, b) => (a.reach.lastZxid > b.reach.lastZxid ? -1 : 1))) {
     const membership = reach.snapshot === null ? null : await configIn(reach.snapshot, options)
     if (membership !== null) return membership
-    const { ensemble } = (await isDirectory(location.directory))
-      ? { ensemble: null }
-      : loadMember(location.directory).member
-    if (ensemble !== null && ensemble.servers.size > 0) return ensemble
+    if (await isDirectory(location.directory)) continue
+    const { ensemble } = loadMember(location.directory).member
+    if (ensemble.servers.size > 0) return ensemble
   }
   return null
 }
@@ -215,7 +208,7 @@ const CONFLICT_REMEDY =
 async function comparePairs(
   members: readonly ComparedMember[],
   trees: DataVerdict,
-  options: Omit<ReadLogsOptions, 'logPaths'>,
+  options: ReadOptions,
   findings: Finding[],
 ): Promise<MemberPair[]> {
   const pairs: MemberPair[] = []
@@ -266,10 +259,7 @@ const VERDICTS_BY_SEVERITY = ['identical', 'prefix', 'hole', 'diverged'] as cons
 
 /** Returns the worst verdict, no better than `bestVerdict`: a directory without logs is a prefix of any other. */
 function worst(pairs: readonly MemberPair[], bestVerdict: CompareLogsResult['verdict']): CompareLogsResult['verdict'] {
-  const worstIndex = Math.max(
-    ...[bestVerdict, ...pairs.map(({ logs }) => logs.verdict)].map((verdict) => VERDICTS_BY_SEVERITY.indexOf(verdict)),
-  )
-  return VERDICTS_BY_SEVERITY[worstIndex]!
+  return VERDICTS_BY_SEVERITY.findLast((one) => one === bestVerdict || pairs.some(({ logs }) => logs.verdict === one))!
 }
 
 function commonOf(pairs: readonly MemberPair[]): CompareLogsResult['common'] {

@@ -14,12 +14,14 @@
  * to them. If root owns those too, the service user is unknown and a warning is reported.
  */
 
-import { lchown, mkdir, readdir, readFile, stat } from 'node:fs/promises'
+import { existsSync, statSync } from 'node:fs'
+import { lchown, mkdir, readdir, readFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { changeLockFor } from '../../change/files/change-lock.ts'
+import { nearestExisting } from '../../config/files/devices.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { outputRefusal } from '../../datadir/output-refusal.ts'
-import { namedConfig } from '../../datadir/resolve/layout.ts'
+import { type LayoutOptions, namedConfig } from '../../datadir/resolve/layout.ts'
 import { runningServer } from '../../datadir/running-server.ts'
 import { refuseRepository } from '../../input/directories.ts'
 import { putFile, syncDirectory } from '../../io/replace-file.ts'
@@ -37,10 +39,7 @@ import { ignoreMissing, systemErrorCode, ZkopsError } from '../../support/errors
 import { type Finding, makeFinding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 
-export interface InitOptions {
-  readonly directory?: string | undefined
-  readonly config?: string | undefined
-  readonly logDir?: string | undefined
+export interface InitOptions extends LayoutOptions {
   readonly myid: number
   readonly role: 'first' | 'joiner'
 }
@@ -68,10 +67,8 @@ export async function planInit(options: InitOptions): Promise<Change> {
   const roots = [...new Set([data, logs])]
   for (const root of roots) refuseRepository(root)
   const runLocked = await changeLockFor(data)
-  const owner = await ownerFor(roots)
-  const directories = new Set(
-    (await Promise.all(roots.map((root) => missingDirectories(join(root, 'version-2'))))).flat(),
-  )
+  const owner = ownerFor(roots)
+  const directories = new Set(roots.flatMap((root) => missingDirectories(join(root, 'version-2'))))
   const steps = [...directories].map((target): Step => {
     return { action: 'make', target, detail: `directory owned by user ${owner.uid}`, content: null }
   })
@@ -101,11 +98,12 @@ interface Owner {
 }
 
 /** The first parent directory that root does not own identifies the service user. */
-async function ownerFor(roots: readonly string[]): Promise<Owner> {
-  const parentOwners = await Promise.all(roots.map((root) => nearestOwner(resolve(root))))
+function ownerFor(roots: readonly string[]): Owner {
+  const parents = roots.map((root) => statSync(nearestExisting(resolve(root))))
   const uid = process.getuid?.() ?? 0
   // Only root can change a file's owner.
-  return uid === 0 ? (parentOwners.find((one) => one.uid !== 0) ?? parentOwners[0]!) : { ...parentOwners[0]!, uid }
+  const parent = (uid === 0 && parents.find((one) => one.uid !== 0)) || parents[0]!
+  return { uid: uid || parent.uid, gid: parent.gid }
 }
 
 function rootOwnedFinding(roots: readonly string[]): Finding {
@@ -116,9 +114,8 @@ function rootOwnedFinding(roots: readonly string[]): Finding {
 }
 
 /** Lists the missing directories on the path, outermost first. */
-async function missingDirectories(dirPath: string): Promise<readonly string[]> {
-  if ((await stat(dirPath).catch(() => undefined)) !== undefined) return []
-  return [...(await missingDirectories(dirname(dirPath))), dirPath]
+function missingDirectories(dirPath: string): readonly string[] {
+  return existsSync(dirPath) ? [] : [...missingDirectories(dirname(dirPath)), dirPath]
 }
 
 async function inUseRefusal(data: string, logs: string, role: InitOptions['role']): Promise<Refusal | undefined> {
@@ -189,13 +186,6 @@ async function apply(
     { check: 'marker', ok: marker === (options.role === 'first'), detail: marker ? 'may vote without data' : 'none' },
   ]
   return { stepsDone: steps.length, verified, journal: null, undo: undoOf(steps) }
-}
-
-/** Returns the owner of the nearest existing directory on the path. */
-async function nearestOwner(dirPath: string): Promise<Owner> {
-  const found = await stat(dirPath).catch(() => undefined)
-  if (found !== undefined) return { uid: found.uid, gid: found.gid }
-  return dirPath === dirname(dirPath) ? { uid: 0, gid: 0 } : nearestOwner(dirname(dirPath))
 }
 
 /** Returns undefined if the directory is missing. Throws `input.*` if it is unreadable or not a directory. */

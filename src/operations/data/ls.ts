@@ -80,7 +80,7 @@ export async function listData(request: DataLsOptions): Promise<DataLsResult> {
   const location = await openInput(request, 'server')
   const options = withServerLimit(request, location)
   const entries = await dataEntries(location)
-  const files: Omit<ListedFile, 'loaded'>[] = []
+  const files: DescribedFile[] = []
   const findings: Finding[] = []
   for (const entry of entries) {
     const { file, problems } = await describeEntry(entry, options)
@@ -108,7 +108,8 @@ export async function listData(request: DataLsOptions): Promise<DataLsResult> {
   }
 }
 
-type DescribedEntry = { readonly file: Omit<ListedFile, 'loaded'>; readonly problems: readonly Finding[] }
+type DescribedFile = Omit<ListedFile, 'loaded'>
+type DescribedEntry = { readonly file: DescribedFile; readonly problems: readonly Finding[] }
 
 async function describeEntry(entry: DataEntry, options: DataLsOptions): Promise<DescribedEntry> {
   const size = await diskSize(entry.file)
@@ -134,7 +135,7 @@ async function describeEntry(entry: DataEntry, options: DataLsOptions): Promise<
   return { file: common, problems: [] }
 }
 
-async function describeLog(common: DescribedEntry['file'], options: DataLsOptions): Promise<DescribedEntry> {
+async function describeLog(common: DescribedFile, options: DataLsOptions): Promise<DescribedEntry> {
   const ends = options.verify ? undefined : await logEnds(common.file, payloadLimit(options.juteMaxbuffer))
   if (ends !== undefined) {
     const { tail, ...known } = ends
@@ -147,7 +148,7 @@ async function describeLog(common: DescribedEntry['file'], options: DataLsOption
   return { file, problems: findings.filter(({ severity }) => severity !== 'info') }
 }
 
-async function describeSnapshot(common: DescribedEntry['file'], options: DataLsOptions): Promise<DescribedEntry> {
+async function describeSnapshot(common: DescribedFile, options: DataLsOptions): Promise<DescribedEntry> {
   const zxids = { firstZxid: common.nameZxid, lastZxid: common.nameZxid }
   const snapshot = snapshotFile(common.file)
   if (!options.verify) {
@@ -192,7 +193,7 @@ function locationFindings({ file, kind, misplaced, stray }: DataEntry, location:
   const findings: Finding[] = []
   if (misplaced) {
     const [kindName, expectedDirectory] = kind === 'log' ? ['log', location.logs] : ['snapshot', location.snapshots]
-    const message = `a ${kindName} is in the wrong directory: servers refuse to start ("… directory has ${kindName === 'log' ? 'log' : 'snapshot'} files")`
+    const message = `a ${kindName} is in the wrong directory: servers refuse to start ("… directory has ${kindName} files")`
     const remedy = `Servers expect such a file in ${expectedDirectory}. ${ASK_DOCTOR}`
     findings.push(makeFinding('data.misplaced', 'error', message, { file, remedy }))
   }
@@ -203,7 +204,7 @@ function locationFindings({ file, kind, misplaced, stray }: DataEntry, location:
   return findings
 }
 
-function filesLoadedAtStartup(files: readonly Omit<ListedFile, 'loaded'>[]): DataLsResult['loads'] {
+function filesLoadedAtStartup(files: readonly DescribedFile[]): DataLsResult['loads'] {
   const usable = files.filter(({ usable, misplaced }) => usable !== false && !misplaced)
   const snapshot = usable.filter(({ kind }) => kind === 'snapshot').at(-1)
   const all = files.filter(({ kind, misplaced }) => kind === 'log' && !misplaced)
@@ -215,7 +216,7 @@ function filesLoadedAtStartup(files: readonly Omit<ListedFile, 'loaded'>[]): Dat
   return { snapshot: snapshot?.file ?? null, logs, lastZxid }
 }
 
-function chainOf(files: readonly Omit<ListedFile, 'loaded'>[]): ChainRun[] {
+function chainOf(files: readonly DescribedFile[]): ChainRun[] {
   const runs: ChainRun[] = []
   const logs = files
     .flatMap(({ kind, firstZxid, lastZxid }) =>
@@ -231,11 +232,7 @@ function chainOf(files: readonly Omit<ListedFile, 'loaded'>[]): ChainRun[] {
 }
 
 /** Reports gaps after the loaded snapshot. Earlier gaps do not affect a start. */
-function chainFindings(
-  chain: readonly ChainRun[],
-  loaded: string | null,
-  files: readonly Omit<ListedFile, 'loaded'>[],
-): Finding[] {
+function chainFindings(chain: readonly ChainRun[], loaded: string | null, files: readonly DescribedFile[]): Finding[] {
   const from = files.find(({ file }) => file === loaded)?.nameZxid ?? 0n
   const later = chain.filter(({ toZxid }) => toZxid > from)
   return later.flatMap((run, i) => {

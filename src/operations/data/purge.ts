@@ -35,15 +35,7 @@ import { openInput } from '../../input/open.ts'
 import { diskSize } from '../../io/disk-size.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
 import { hex64 } from '../../support/bigint.ts'
-import {
-  type Applied,
-  emptyPlan,
-  idleChange,
-  makePlan,
-  type Refusal,
-  refusal,
-  refusedChange,
-} from '../../support/change.ts'
+import { type Applied, emptyPlan, idleChange, makePlan, refusal, refusedChange } from '../../support/change.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { syncSnapshot, type ZxidGap } from '../log/repair/chain.ts'
@@ -98,8 +90,9 @@ export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
   const isUnused =
     location.layout?.dataLogDir.status === 'given' && snapshots.every(({ nameZxid }) => counterOf(nameZxid!) === 0n)
   if (live.length === 0 && snapshots.length > 0) {
-    if (!isUnused) return refusedChange(noOpPlan, noLogs(location), findings)
-    return idleChange(noOpPlan, findings)
+    if (isUnused) return idleChange(noOpPlan, findings)
+    const why = `${location.logs} contains no transaction logs, so the purge cannot be verified as safe: pass the log directory with --log-dir, or pass --config`
+    return refusedChange(noOpPlan, refusal('no-logs', why), findings)
   }
   const unknown = unknownRefusal(location.layout?.unknowns)
   if (unknown !== undefined) return refusedChange(noOpPlan, unknown, findings)
@@ -187,11 +180,6 @@ function remedyFor(usable: number, { snapshots, logs }: DataLocation, { juteMaxb
   return `Keep only the usable snapshots: zkops data purge ${target}${limit} --keep ${usable}`
 }
 
-function noLogs({ logs }: DataLocation): Refusal {
-  const why = `${logs} contains no transaction logs, so the purge cannot be verified as safe: pass the log directory with --log-dir, or pass --config`
-  return refusal('no-logs', why)
-}
-
 function foreignFindings(files: readonly (SnapshotFile | LogFile)[]): Finding[] {
   return files
     .filter(({ stray }) => stray !== false)
@@ -221,18 +209,21 @@ async function apply(
   }
   const isOpen = openFileCheck()
   let done = 0
+  const abort = (file: string, why: string, cause?: unknown): never => {
+    const message = `${file} ${why}; ${done} files were deleted, and all required files remain`
+    throw new ZkopsError('stopped.purge', message, { file, cause, hint: 'Run the command again to resume the purge.' })
+  }
   for (const { file, inode, changedMs } of toDelete) {
     const currentStat = await stat(file).catch(() => undefined)
     if (currentStat !== undefined && (currentStat.ino !== inode || currentStat.mtimeMs !== changedMs))
-      abortPurge(file, 'was modified during the purge', done)
+      abort(file, 'was modified during the purge')
     // A leader reads old logs when it syncs a learner.
-    if (isOpen(await realpath(file).catch(() => file))) abortPurge(file, 'is open in another process', done)
+    if (isOpen(await realpath(file).catch(() => file))) abort(file, 'is open in another process')
     try {
       await unlink(file)
     } catch (error) {
       // The server's own purge may have deleted the file.
-      if (systemErrorCode(error) !== 'ENOENT')
-        abortPurge(file, `cannot be deleted (${systemErrorCode(error)})`, done, error)
+      if (systemErrorCode(error) !== 'ENOENT') abort(file, `cannot be deleted (${systemErrorCode(error)})`, error)
     }
     done++
   }
@@ -240,23 +231,10 @@ async function apply(
     await syncDirectory(dirPath).catch((error) => {
       const code = systemErrorCode(error)
       if (code === undefined) throw error
-      abortPurge(
-        dirPath,
-        `cannot be synced (${code}), so deleted files may reappear after a power failure`,
-        done,
-        error,
-      )
+      abort(dirPath, `cannot be synced (${code}), so deleted files may reappear after a power failure`, error)
     })
   }
   const anchorExists = snapshotsIn(listDirectory(location.snapshots), true).some(({ file }) => file === anchor.file)
   const detail = `${basename(anchor.file)} and the logs after it were read in full before the purge and still exist`
   return { stepsDone: done, verified: [{ check: 'the window', ok: anchorExists, detail }], journal: null, undo: null }
-}
-
-function abortPurge(file: string, why: string, done: number, cause?: unknown): never {
-  throw new ZkopsError('stopped.purge', `${file} ${why}; ${done} files were deleted, and all required files remain`, {
-    file,
-    cause,
-    hint: 'Run the command again to resume the purge.',
-  })
 }

@@ -9,8 +9,8 @@ import type { Member } from '../../serverlog/members.ts'
 import { isKind, unlessError } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
 import type { TaskContext } from '../../support/progress.ts'
-import { quoted } from '../../support/shell-words.ts'
 import { type DoctorResult, diagnose, isHealthyResult } from '../data/doctor/doctor.ts'
+import { doctorCommand } from '../data/doctor/remedy.ts'
 import { type Inputs, incomplete } from './inputs.ts'
 import type { DiagnosedDirectory, DiagnosisFinding } from './result.ts'
 
@@ -51,7 +51,7 @@ export async function examineDirectories(
     ...stores.map(
       (directory): Candidate => ({ directory, config: configOf(directory, inputs.configs), foundIn: 'arguments' }),
     ),
-    ...inputs.configs.flatMap((config) => candidatesFromConfig(config, 'arguments')),
+    ...inputs.configs.flatMap(candidatesFromConfig),
     ...suspects.flatMap(namedInLog),
   ]
   const dataDirs = stores.filter((store) => !isLogsOnly(store)).length
@@ -69,20 +69,8 @@ export async function examineDirectories(
       if (covered.has(canonical(layout.dataDir.value))) continue
       for (const path of [directory, layout.dataDir.value, layout.dataLogDir.value]) covered.add(canonical(path))
       const [server, role] = [nearestRelease(member?.version ?? '')?.name, member?.role]
-      const result = await diagnose({
-        ...context,
-        dir: directory,
-        config,
-        logDir,
-        server,
-        role,
-        jvmFlags: [],
-        peers: [],
-      })
-      const flags = Object.entries({ config, 'log-dir': logDir, server, role }).flatMap(([name, value]) =>
-        value ? [`--${name}`, value] : [],
-      )
-      const command = ['zkops data doctor', ...[directory, ...flags].map(quoted)].join(' ')
+      const given = { dir: directory, config, logDir, server, role, jvmFlags: [] }
+      const result = await diagnose({ ...context, ...given, peers: [] })
       const { outcome, server: release } = result.prediction
       examined.push({
         directory,
@@ -94,7 +82,7 @@ export async function examineDirectories(
         result,
         isHealthy: isHealthyResult(result),
         logs: layout.logs,
-        command,
+        command: doctorCommand(given),
       })
     } catch (error) {
       if (!isKind(error, 'input')) throw error
@@ -120,9 +108,9 @@ function configOf(directory: string, configs: readonly string[]): string | undef
   return configs.find((config) => isSamePath(dataDirOf(config) ?? config, directory))
 }
 
-function candidatesFromConfig(config: string, foundIn: Candidate['foundIn']): readonly Candidate[] {
+function candidatesFromConfig(config: string): readonly Candidate[] {
   const directory = dataDirOf(config)
-  return directory !== undefined && hasData(storeAt(directory)) ? [{ directory, config, foundIn }] : []
+  return directory !== undefined && hasData(storeAt(directory)) ? [{ directory, config, foundIn: 'arguments' }] : []
 }
 
 function namedInLog(member: Member): readonly Candidate[] {

@@ -5,6 +5,7 @@
  * others are ordered by their most severe consequence, then latest first.
  */
 import { SEVERITIES, type Severity } from '../../support/finding.ts'
+import { groupBy } from '../../support/group.ts'
 import { canCause, coincides, depthOf, isOngoing } from './causality.ts'
 import { lastTime, occurrences, type Problem } from './problem.ts'
 import { hasStopped } from './recency.ts'
@@ -33,16 +34,14 @@ const SAME_END_MS = 30_000
 export function rank(problems: readonly Problem[], endOf: (problem: Problem) => number): readonly Ranked[] {
   const byDepth = [...problems].sort((a, b) => depthOf(a) - depthOf(b) || a.events[0]!.order - b.events[0]!.order)
   const causes = new Map<Problem, Problem>()
-  const families = new Map<Problem, Problem[]>()
   const roots = new Map<Problem, Problem>()
   for (const effect of byDepth) {
     const cause = byDepth.find((candidate) => canCause(candidate, effect) && coincides(candidate, effect))
     const root = cause === undefined ? effect : roots.get(cause)!
     if (cause !== undefined) causes.set(effect, cause)
     roots.set(effect, root)
-    families.set(root, [...(families.get(root) ?? []), effect])
   }
-  const groups = [...families.values()].map((family) => ({
+  const groups = [...groupBy(byDepth, (problem) => roots.get(problem)).values()].map((family) => ({
     family,
     impact: Math.min(...family.map(({ severity }) => SEVERITIES.indexOf(severity))),
     last: Math.max(...family.map(({ events }) => lastTime(events) || 0)),

@@ -4,7 +4,7 @@ import { storeAt } from '../../datadir/resolve/stores.ts'
 import { FIELD } from '../../formats/txnlog/ops.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { isKind } from '../../support/errors.ts'
-import type { Progress } from '../../support/progress.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import type { ExaminedDirectory } from './directories.ts'
 import type { WriteRate } from './result.ts'
 
@@ -14,7 +14,7 @@ export async function writeRates(
   examined: readonly ExaminedDirectory[],
   from: number,
   to: number,
-  context: { readonly signal: AbortSignal; readonly progress: Progress },
+  context: TaskContext,
 ): Promise<readonly WriteRate[]> {
   const rates: WriteRate[] = []
   const bucketMs = 1000 * Math.max(1, Math.ceil((to - from) / 1000 / MAX_BUCKETS))

@@ -10,7 +10,7 @@ import type { LiveContext } from '../../ensemble/session.ts'
 import { epochOf } from '../../formats/zxid.ts'
 import { membershipOf } from '../../net/observe/membership.ts'
 import { parseMembership } from '../../quorum/membership.ts'
-import { hex64 } from '../../support/bigint.ts'
+import { hex64, maxOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
@@ -19,8 +19,7 @@ import { canaryParent, removeParent } from '../health/canary/parent.ts'
 import { type CommittedConfig, observeReconfig } from '../reconfig/observe.ts'
 import { sessionsFor } from '../reconfig/sessions.ts'
 import { verifyReconfig } from '../reconfig/verify.ts'
-import type { VerifyRecovery } from './check-files.ts'
-import { type MemberDirectory, readMemberDirectories } from './member-directories.ts'
+import { type MemberDirectory, readMemberDirectories, type VerifyRecovery } from './check-files.ts'
 
 /**
  * `directory` is the output of `recover apply`. Throws `usage`, `input.*`, and `server.*` if no session can be opened.
@@ -76,7 +75,7 @@ function checkOnlyNewMembers(committed: CommittedConfig | null, generated: reado
 /** After the test write, every member's last zxid is in the current epoch. */
 function checkEpochRaised({ members }: Divergence, generated: readonly MemberDirectory[]): Check {
   const check = 'raised epoch'
-  const zxid = members.reduce((max, member) => ((member.zxid ?? 0n) > max ? member.zxid! : max), 0n)
+  const zxid = members.map((member) => member.zxid ?? 0n).reduce(maxOf, 0n)
   const accepted = generated[0]?.acceptedEpoch ?? null
   const detail = `the last zxid is ${hex64(zxid)}`
   if (accepted === null) return { check, ok: null, detail: `${detail}; ${SETUP_GAPS.noRecovery}` }

@@ -39,8 +39,8 @@ export interface MembersOptions {
   readonly from: string | undefined
   /** `ID=HOST…` entries, which take precedence over the inventory's servers. */
   readonly servers: readonly string[]
-  readonly inventory: string | undefined
-  readonly ensemble: string | undefined
+  readonly inventory?: string | undefined
+  readonly ensemble?: string | undefined
   /** Paths on the new members. Undefined keeps the survivor's path. */
   readonly confDir: string | undefined
   readonly dataDir: string | undefined

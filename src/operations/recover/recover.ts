@@ -19,7 +19,7 @@ import { hostFindings } from '../../config/joiner/joiner.ts'
 import type { Release } from '../../config/release.ts'
 import { directoryChange, removalOf } from '../../datadir/directory-change.ts'
 import { isConfigName } from '../../datadir/names.ts'
-import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
+import type { ReadOptions } from '../../datadir/read/read-logs.ts'
 import { epochTextFiles, raisedEpoch } from '../../datadir/write/member-texts.ts'
 import { plannedRestore, writeRestored } from '../../datadir/write/restored.ts'
 import { requirementNotes } from '../../datadir/write/server-needs.ts'
@@ -31,13 +31,14 @@ import { ascending } from '../../support/bigint.ts'
 import {
   type Change,
   emptyPlan,
+  type Loss,
   makePlan,
-  type Refusal,
   refusedChange,
   reversibleStep,
+  throwIfRefused,
   withNotes,
 } from '../../support/change.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { distinctBy } from '../../support/group.ts'
 import { listingOf } from '../config/joiner/listing.ts'
 import { ownFiles } from '../config/joiner/member-files.ts'
 import { releaseFor } from '../config/lint.ts'
@@ -49,7 +50,7 @@ import { nextSteps } from './next-steps.ts'
 import { type OldMembers, oldMembers, plainSettings } from './old-members.ts'
 import { readSurvivors, remoteOf, runningSurvivorRefusal, type Survivors, survivingServer } from './survivors.ts'
 
-export interface RecoverOptions extends MembersOptions, Omit<ReadLogsOptions, 'logPaths'> {
+export interface RecoverOptions extends MembersOptions, ReadOptions {
   /** The survivors' data directories. */
   readonly directories: readonly string[]
   readonly config: string | undefined
@@ -101,11 +102,13 @@ export async function planRecover(options: RecoverOptions, target?: Target): Pro
   const from = options.from ?? options.directories.find(isConfigName)
   const listed = target && { inventory: inventoryFile(target), ensemble: target.ensemble ?? undefined }
   const wanted = wantedMembers({ ...options, from, ...listed }, servers.flat(), target && listingOf(target))
+  const noPlan = emptyPlan('recover apply', { directories: options.directories }, 'No changes were made.')
   const running = await runningSurvivorRefusal(dataPaths)
-  if (running !== null) return earlyRefusal(options, running)
+  if (running !== null) return { change: refusedChange(noPlan, running), next: [] }
   const survivors = await readSurvivors(locations, options)
   const { truth } = survivors
-  if (truth === null || survivors.refused !== null) return earlyRefusal(options, survivors.refused!, survivors)
+  if (truth === null || survivors.refused !== null)
+    return { change: refusedChange(noPlan, survivors.refused!, survivors.findings), next: [] }
 
   const zookeeper = options.zookeeper ?? wanted.zookeeper ?? undefined
   const { snapshots, logs } = truth.location
@@ -123,7 +126,20 @@ export async function planRecover(options: RecoverOptions, target?: Target): Pro
   const epoch = raisedEpoch(survivors.knownEpoch, options.epoch)
   const plan = makePlan({
     kind: 'recover apply',
-    base: baseOf(survivors, tree, old, release.line),
+    base: {
+      truth: truth.location.directory,
+      why: survivors.why,
+      zxid: tree.content.zxid,
+      timeMs: tree.source.timeMs,
+      zookeeper: release.line,
+      survivors: survivors.directories.map(({ directory, myid, currentEpoch, acceptedEpoch, lastZxid }) => {
+        return { directory, myid, currentEpoch, acceptedEpoch, lastZxid }
+      }),
+      lost: old.lost,
+      snapshot: tree.source.snapshot,
+      logs: tree.source.logs,
+      proof: tree.proof,
+    },
     steps: stepsOf(generated, tree, epoch.accepted, survivors.knownEpoch, options.output),
     loses: lossOf(tree, survivors, old),
     undo: `The surviving directories are not changed; ${removalOf(options.output)}.`,
@@ -143,49 +159,15 @@ export async function planRecover(options: RecoverOptions, target?: Target): Pro
     files: [...files.map((file) => (file.name === 'myid' ? file : { ...file, mode })), ...epochs],
   }))
   const write = async () => {
-    const now = await runningSurvivorRefusal(dataPaths)
-    if (now !== null) throw new ZkopsError('refused.running-server', now.why)
+    throwIfRefused(await runningSurvivorRefusal(dataPaths))
     const writeChecks = await writeRestored(tree, directories, options)
     const { verified } = await checkFiles({ ...options, directory: options.output, zookeeper: release.name })
     return [tree.check, ...writeChecks, ...verified]
   }
-  const planWithNotes = withNotes(plan, requirementNotes(tree.required))
-  const change = await directoryChange(
-    planWithNotes,
-    findings,
-    plannedRestore(tree.content, directories, options),
-    write,
-  )
+  const planned = plannedRestore(tree.content, directories, options)
+  const change = await directoryChange(withNotes(plan, requirementNotes(tree.required)), findings, planned, write)
   const recovery = { generated, tree, release, bundle, accepted: epoch.accepted, lost: old.lost }
   return { change, recovery, next: change.refused === null ? nextSteps(generated, old, options) : [] }
-}
-
-function earlyRefusal({ directories }: RecoverOptions, refused: Refusal, survivors?: Survivors): PlannedRecovery {
-  const undo = 'No changes were made.'
-  const plan = emptyPlan('recover apply', { directories }, undo)
-  return { change: refusedChange(plan, refused, survivors?.findings ?? []), next: [] }
-}
-
-function baseOf(
-  { directories, truth, why }: Survivors,
-  { content, source, proof }: TreeDraft,
-  old: OldMembers,
-  zookeeper: string,
-): Readonly<Record<string, unknown>> {
-  return {
-    truth: truth!.location.directory,
-    why,
-    zxid: content.zxid,
-    timeMs: source.timeMs,
-    zookeeper,
-    survivors: directories.map(({ directory, myid, currentEpoch, acceptedEpoch, lastZxid }) => {
-      return { directory, myid, currentEpoch, acceptedEpoch, lastZxid }
-    }),
-    lost: old.lost,
-    snapshot: source.snapshot,
-    logs: source.logs,
-    proof,
-  }
 }
 
 function stepsOf(
@@ -213,16 +195,12 @@ function stepsOf(
 }
 
 /** The known loss. Unless a majority survived, an unknown number of transactions after the last zxid is lost too. */
-function lossOf(
-  { loses, content }: TreeDraft,
-  { droppedRanges }: Survivors,
-  { majority }: OldMembers,
-): Change['plan']['loses'] {
+function lossOf({ loses, content }: TreeDraft, { droppedRanges }: Survivors, { majority }: OldMembers): Loss {
   // Two survivors may have the same range.
-  const runs = new Map(droppedRanges.map((run) => [`${run.fromZxid} ${run.toZxid}`, run]))
-  const txns = [...runs.values()].reduce((sum, { records }) => sum + records, loses.txns)
-  const firstZxids = [...runs.values()].map(({ fromZxid }) => fromZxid)
-  const lastZxids = [...runs.values()].map(({ toZxid }) => toZxid)
+  const runs = distinctBy(droppedRanges, (run) => `${run.fromZxid} ${run.toZxid}`)
+  const txns = runs.reduce((sum, { records }) => sum + records, loses.txns)
+  const firstZxids = runs.map(({ fromZxid }) => fromZxid)
+  const lastZxids = runs.map(({ toZxid }) => toZxid)
   if (loses.firstZxid !== null) {
     firstZxids.push(loses.firstZxid)
     lastZxids.push(loses.lastZxid!)

@@ -4,7 +4,7 @@
  */
 
 import { dirname, resolve } from 'node:path'
-import { runningServerRefusal } from '../../change/files/guard.ts'
+import { runningRefusalAt } from '../../change/files/guard.ts'
 import { loadMember } from '../../config/files/load.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { numberIn } from '../../datadir/startup/epoch/files.ts'
@@ -28,16 +28,11 @@ export interface SurvivorOptions extends EpochOptions {
   readonly acceptLoss: boolean
 }
 
-type DroppedRange = Pick<CompareDataResult['only'][number], 'where' | 'fromZxid' | 'toZxid' | 'records'> & {
-  /** True if this directory extends past the end of the authoritative one but is damaged further on. */
-  readonly extendsFurther: boolean
-}
-
 export interface Survivors {
   readonly directories: CompareDataResult['directories']
   readonly truth: MemberEpochs | null
   readonly why: string
-  readonly droppedRanges: readonly DroppedRange[]
+  readonly droppedRanges: CompareDataResult['only']
   /** The highest current or accepted epoch of any survivor. */
   readonly knownEpoch: bigint
   readonly refused: Refusal | null
@@ -54,7 +49,10 @@ export async function readSurvivors(locations: readonly DataLocation[], options:
   const chosen = members.find(({ location }) => location.directory === found) ?? null
   const authoritative = options.truth === undefined ? chosen : requireMember(members, options.truth)
   const why = options.truth === undefined ? compared.why : `selected with --truth (automatic choice: ${compared.why})`
-  const droppedRanges = authoritative === null ? [] : droppedRangesOf(compared, authoritative.location.directory)
+  // Transactions before the first log of the authoritative directory are in its snapshot.
+  const droppedRanges = compared.only.filter(
+    ({ lacking, kind }) => lacking === authoritative?.location.directory && ['behind', 'branch', 'hole'].includes(kind),
+  )
   return {
     directories: compared.directories,
     truth: authoritative,
@@ -65,7 +63,7 @@ export async function readSurvivors(locations: readonly DataLocation[], options:
       authoritative === null ? noTruthRefusal(compared) : options.acceptLoss ? null : missingLogsRefusal(authoritative),
     findings: [
       ...compared.findings.filter(({ code }) => !ELECTION_FINDINGS.has(code)),
-      ...droppedRanges.map(droppedRangeFinding),
+      ...droppedRanges.map((run) => droppedRangeFinding(run, compared)),
     ],
   }
 }
@@ -76,7 +74,6 @@ const ELECTION_FINDINGS: ReadonlySet<string> = new Set(['compare.tail', 'compare
 /** Refuses if a survivor is running, because it may still be part of a quorum. */
 export async function runningSurvivorRefusal(dataPaths: readonly DataLocation[]): Promise<Refusal | null> {
   for (const location of dataPaths) {
-    const { directory, snapshots, logs } = location
     const remote = remoteOf(location)
     if (remote?.survey.process !== undefined) {
       return refusal(
@@ -84,7 +81,7 @@ export async function runningSurvivorRefusal(dataPaths: readonly DataLocation[])
         `server ${remote.server.id} (${remote.server.host}) is running. Pass --install, which stops the survivors`,
       )
     }
-    const refused = await runningServerRefusal(directory, [snapshots, logs])
+    const refused = await runningRefusalAt(location)
     if (refused !== undefined) return { ...refused, why: `${refused.why}; stop all survivors first` }
   }
   return null
@@ -131,18 +128,10 @@ function highestEpochOf(member: MemberEpochs): bigint {
   return [accepted, currentTmp].reduce((max, epoch) => maxOf(max, numberIn(epoch) ?? 0n), highestKnownEpoch(member))
 }
 
-/** The transactions missing from the `authoritative` history. Those before its first log are in its snapshot. */
-function droppedRangesOf({ only, directories }: CompareDataResult, authoritative: string): readonly DroppedRange[] {
-  const missing = only.filter(
-    ({ lacking, kind }) => lacking === authoritative && ['behind', 'branch', 'hole'].includes(kind),
-  )
-  const isDamaged = (where: string) => directories.some(({ directory, sound }) => directory === where && !sound)
-  return missing.map(({ where, kind, fromZxid, toZxid, records }) => {
-    return { where, fromZxid, toZxid, records, extendsFurther: kind === 'behind' && isDamaged(where) }
-  })
-}
-
-function droppedRangeFinding({ where, fromZxid, toZxid, records, extendsFurther }: DroppedRange): Finding {
+function droppedRangeFinding(run: CompareDataResult['only'][number], { directories }: CompareDataResult): Finding {
+  const { where, kind, fromZxid, toZxid, records } = run
+  // Such a directory extends past the end of the authoritative one, but is damaged further on.
+  const extendsFurther = kind === 'behind' && directories.some(({ directory, sound }) => directory === where && !sound)
   const range = fromZxid === toZxid ? hex64(fromZxid) : `${hex64(fromZxid)} to ${hex64(toZxid)}`
   const message = `not recovered from this survivor: ${range} (${plural(records, 'transaction')})`
   const evidence = { fromZxid, toZxid, records }

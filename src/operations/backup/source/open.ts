@@ -3,6 +3,7 @@
 import { type Address, parseConnect } from '../../../config/inventory/connect.ts'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { makeSnapshotName } from '../../../datadir/names.ts'
+import type { LayoutOptions } from '../../../datadir/resolve/layout.ts'
 import { accessOf, routesOf } from '../../../ensemble/access.ts'
 import {
   type FoundTarget,
@@ -89,10 +90,7 @@ function asStopped(error: unknown): never {
   throw error instanceof ZkopsError && error.code === 'server.refused' ? error.cause : error
 }
 
-export interface SourceOptions {
-  readonly directory: string | undefined
-  readonly config: string | undefined
-  readonly logDir: string | undefined
+export interface SourceOptions extends LayoutOptions {
   /** The id of a server in the inventory. */
   readonly server: number | undefined
   /** The address of an AdminServer. */

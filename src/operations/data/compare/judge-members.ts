@@ -14,7 +14,9 @@ interface MemberAssessment {
 }
 
 export function judgeMembers(members: readonly ComparedMember[], pairs: readonly MemberPair[]): MemberAssessment {
-  const voters = votersAmong(members)
+  // The observers are compared if there are no voters.
+  const participants = members.filter(({ role }) => role !== 'observer')
+  const voters = participants.length === 0 ? members : participants
   const majority = Math.floor(voters.length / 2) + 1
   const majorityOf = (reached: readonly bigint[]): bigint => reached.toSorted(ascending).at(-majority) ?? 0n
   const rows = members.map((member): ComparedDirectory => {
@@ -63,12 +65,6 @@ export function judgeMembers(members: readonly ComparedMember[], pairs: readonly
       ...discardedFindings(members, voters, pairs),
     ],
   }
-}
-
-/** Falls back to the observers if there are no voters to compare. */
-function votersAmong(members: readonly ComparedMember[]): readonly ComparedMember[] {
-  const voters = members.filter(({ role }) => role !== 'observer')
-  return voters.length === 0 ? members : voters
 }
 
 function duplicateIdFindings(rows: readonly ComparedDirectory[]): readonly Finding[] {
@@ -153,9 +149,7 @@ function discardedFindings(
     const remedy =
       'Check whether one member was wiped while another was lagging. Run zkops log dump on the old log to see the lost writes.'
     const evidence = { fromZxid, toZxid, records }
-    return [
-      { code: 'compare.given-up', severity: 'warning', message, file: directory, zxid: fromZxid, evidence, remedy },
-    ]
+    return [makeFinding('compare.given-up', 'warning', message, { file: directory, zxid: fromZxid, evidence, remedy })]
   })
 }
 

@@ -122,7 +122,7 @@ class History {
     if (this.hidden !== undefined && zxid <= this.hidden.firstZxid) {
       const { file, offset, count, firstZxid, lastZxid } = this.hidden
       const message = `an earlier start dropped ${count} intact records (${hex64(firstZxid)} to ${hex64(lastZxid)}) after the damage in this log, and a later log uses their zxids again`
-      this.findings.push(earlierLoss(message, { file, offset, zxid: firstZxid }))
+      this.findings.push(dataFinding('data.earlier-loss', 'error', message, { file, offset, zxid: firstZxid }))
     }
     this.hidden = undefined
     this.position = zxid
@@ -149,7 +149,7 @@ class History {
     if (snapshot === null) return
     if (this.digest !== undefined && snapshot.digest?.zxid === this.position && snapshot.digest.value !== this.digest) {
       const message = `the digest of this snapshot differs from the one logged for ${hex64(nameZxid)}: the server probably started without ${this.openGap}, which no readable log covers`
-      this.findings.push(earlierLoss(message, { file, zxid: nameZxid }))
+      this.findings.push(dataFinding('data.earlier-loss', 'error', message, { file, zxid: nameZxid }))
     }
     this.openGap = undefined
     for (const { path, stat } of this.scratch.walk()) {
@@ -168,16 +168,8 @@ function lostWrites(writes: readonly LostWrite[]): Finding {
     firstZxid: zxid,
     lastZxid: writes.at(-1)!.zxid,
   }
-  return earlierLoss(`the tree lacks writes that the older files record for ${examples}`, {
-    file,
-    zxid,
-    path: paths[0]!,
-    evidence,
-  })
-}
-
-function earlierLoss(message: string, details: Partial<Finding>): Finding {
-  return dataFinding('data.earlier-loss', 'error', message, details)
+  const message = `the tree lacks writes that the older files record for ${examples}`
+  return dataFinding('data.earlier-loss', 'error', message, { file, zxid, path: paths[0]!, evidence })
 }
 
 function summary(message: string): Finding {

@@ -8,7 +8,7 @@ import { existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { rootOf } from '../../../datadir/data-files.ts'
 import { storesBelow } from '../../../datadir/resolve/stores.ts'
-import { DATA_FINDINGS } from '../../../datadir/startup/findings.ts'
+import { dataFinding } from '../../../datadir/startup/findings.ts'
 import { type DirectoryListing, listDirectory, logsIn, snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
@@ -46,15 +46,14 @@ function withZxid(directory: DirectoryListing): IgnoredDirectory {
 }
 
 export function elsewhereFindings(start: Start, serverPaths: ServerPaths): readonly Finding[] {
-  const { remedy } = DATA_FINDINGS['data.elsewhere']
   const { snapshots } = serverPaths
   const found = findIgnoredDirectories(start, serverPaths).map(({ path: file, zxid }): Finding => {
     const message = `data up to at least ${hex64(zxid)} is in a directory that the server does not read: the server reads ${snapshots}`
-    return { code: 'data.elsewhere', severity: 'error', message, file, zxid, remedy }
+    return dataFinding('data.elsewhere', 'error', message, { file, zxid })
   })
   if (basename(resolve(snapshots)) === 'version-2') return found
   const message = 'this directory is treated as a copy of version-2: a server that uses it as dataDir would start empty'
-  return [...found, { code: 'data.elsewhere', severity: 'warning', message, file: snapshots, remedy }]
+  return [...found, dataFinding('data.elsewhere', 'warning', message, { file: snapshots })]
 }
 
 /** Proposes moving the files into place if nothing conflicts. Otherwise the two histories must be compared first. */

@@ -4,10 +4,9 @@ import { basename, dirname, join } from 'node:path'
 import { logEnds } from '../../../datadir/log-ends.ts'
 import { makeLogName, makeSnapshotName } from '../../../datadir/names.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
-import type { ReadLog } from '../../../datadir/startup/replay-logs.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
-import { quarantineSnapshots, type RemedyContext, repairProposal } from './proposals.ts'
+import { quarantine, quarantineSnapshots, type RemedyContext, repairProposal } from './proposals.ts'
 import { type Move, NOTHING, type Proposal } from './remedy.ts'
 
 /** Renames opened logs that are not named after their first record, and copies that have no original. */
@@ -43,18 +42,17 @@ async function unopenedSuccessors({ start, losses, serverPaths, options }: Remed
 }
 
 /** Finds replayed copies whose original log exists, opened or not, and has all of their records. */
-async function strayCopies({ start, options }: RemedyContext): Promise<readonly ReadLog[]> {
+async function strayCopies({ start, options }: RemedyContext): Promise<readonly string[]> {
   const read = start.replayed?.logs ?? []
-  const copies: ReadLog[] = []
-  for (const one of read) {
-    const { log, firstZxid, lastZxid } = one
+  const copies: string[] = []
+  for (const { log, firstZxid, lastZxid } of read) {
     if (log.stray !== 'copy') continue
     const originalLog = start.logs.find(({ stray, nameZxid }) => stray === false && nameZxid === log.nameZxid)
     const original =
       read.find((other) => other.log.stray === false && other.firstZxid === firstZxid) ??
       (originalLog && (await logEnds(originalLog.file, options.settings.limit).catch(() => undefined)))
     const holdsAll = original?.firstZxid === firstZxid && (original.lastZxid ?? 0n) >= (lastZxid ?? 0n)
-    if (firstZxid === null || holdsAll) copies.push(one)
+    if (firstZxid === null || holdsAll) copies.push(log.file)
   }
   return copies
 }
@@ -72,8 +70,9 @@ function snapshotsNamedTooHigh({ picked }: Start): { moves: readonly Move[]; blo
   return existsSync(to) ? { moves: [], blocked: [file] } : { moves: [{ from: file, to }], blocked: [] }
 }
 
-/** Finds logs whose names are swapped. */
-async function swappedLogs({ start, losses, serverPaths, options }: RemedyContext): Promise<readonly Move[]> {
+/** Renames logs whose names are swapped. */
+export async function logSwapProposals(one: RemedyContext): Promise<readonly Proposal[]> {
+  const { start, losses, serverPaths, options } = one
   if (losses.length === 0 && start.refusal === null && !start.replayed?.repeated) return []
   const moves: Move[] = []
   for (const { file, nameZxid, stray } of start.logs) {
@@ -82,11 +81,7 @@ async function swappedLogs({ start, losses, serverPaths, options }: RemedyContex
       moves.push({ from: file, to: join(serverPaths.logs, makeLogName(first)) })
   }
   const targets = new Set(moves.map(({ to }) => to))
-  return moves.every(({ from }) => targets.has(from)) ? moves : []
-}
-
-export async function logSwapProposals(one: RemedyContext): Promise<readonly Proposal[]> {
-  const moves = await swappedLogs(one)
+  if (!moves.every(({ from }) => targets.has(from))) return []
   return renames(one, 'log.swapped', moves, "the logs have each other's names: each is renamed after its first record")
 }
 
@@ -95,13 +90,10 @@ export async function renameProposals(one: RemedyContext): Promise<readonly Prop
   const copies = await strayCopies(one)
   const logs = [...misnamed(one.start, one.serverPaths), ...(await unopenedSuccessors(one))]
   const { moves, blocked } = snapshotsNamedTooHigh(one.start)
-  const files = copies.map(({ log }) => log.file)
   return [
     ...renames(one, 'data.snapshot-name', moves, REASONS.snapshot),
-    ...(blocked.length === 0 ? [] : [quarantineSnapshots(one, 'data.snapshot-name', blocked)]),
-    ...(files.length === 0
-      ? []
-      : [repairProposal(one, 'log.stray-copy', { kind: 'quarantine', files }, NOTHING, REASONS.copy)]),
+    ...quarantineSnapshots(one, 'data.snapshot-name', blocked),
+    ...quarantine(one, 'log.stray-copy', copies, REASONS.copy),
     ...renames(one, 'log.name-mismatch', logs, REASONS.log),
   ]
 }

@@ -52,14 +52,8 @@ export function myidProposals(serverPaths: ServerPaths): readonly Proposal[] {
 
 /** The id of the only member with this host's address; undefined if ambiguous or the files are from another host. */
 function memberOnThisHost({ config, dataDir }: ServerPaths): bigint | undefined {
-  const named = config === null ? undefined : settingOf(config.member, 'dataDir')
-  if (
-    config === null ||
-    named === undefined ||
-    resolve(dirname(config.member.file), named.value) !== resolve(dataDir)
-  ) {
-    return undefined
-  }
+  const named = config && settingOf(config.member, 'dataDir')
+  if (!config || !named || resolve(dirname(config.member.file), named.value) !== resolve(dataDir)) return undefined
   const names = ownNames()
   const isThisHost = ({ host }: { readonly host: string }) => names.has(host) && !LOOPBACK.has(host)
   const localMember = [...config.member.ensemble.servers.values()].filter(({ addresses }) => addresses.some(isThisHost))

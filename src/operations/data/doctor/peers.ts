@@ -1,13 +1,38 @@
 /* Finds the peers that have the zxids dropped at startup. This is only a hint: log patch verifies the records. */
-import { join } from 'node:path'
-import { DATA_FINDINGS } from '../../../datadir/startup/findings.ts'
+import { existsSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { findLogs, rootOf } from '../../../datadir/data-files.ts'
+import { zxidFromName } from '../../../datadir/names.ts'
+import { dataFinding } from '../../../datadir/startup/findings.ts'
 import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { listDirectory, logsIn } from '../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
 import { batchesOf } from '../../../datadir/startup/unread-logs.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
+import { openInput } from '../../../input/open.ts'
 import { hex64 } from '../../../support/bigint.ts'
-import { type Finding, makeFinding } from '../../../support/finding.ts'
+import { ignoreCodes } from '../../../support/errors.ts'
+import type { Finding } from '../../../support/finding.ts'
+
+interface PeerLogDirectories {
+  /** The log directories of the peers that have logs. */
+  readonly peers: readonly string[]
+  readonly findings: readonly Finding[]
+}
+
+/** Each peer is a directory or a zoo.cfg. Throws `input.*` if one is missing or unreadable. */
+export async function peerLogDirectories(named: readonly string[]): Promise<PeerLogDirectories> {
+  const peers: string[] = []
+  const findings: Finding[] = []
+  for (const peer of named) {
+    const isTakenAsIs = !existsSync(peer) || zxidFromName(basename(peer), 'log') !== undefined
+    const file = isTakenAsIs ? peer : rootOf((await openInput({ directory: peer }, 'server')).logs)
+    const message = `${file} contains no transaction logs: this peer cannot supply the missing transactions`
+    if (await findLogs([file]).catch(ignoreCodes('input.no-logs'))) peers.push(file)
+    else findings.push(dataFinding('data.peer-without-logs', 'warning', message, { file }))
+  }
+  return { peers, findings }
+}
 
 /** A contiguous range of zxids. */
 interface Span {
@@ -51,9 +76,8 @@ function partialCoverageFinding({ file, firstZxid }: Loss, peer: string, ranges:
   const shown = ranges.slice(0, MAX_RANGES)
   const text = shown.map(({ firstZxid: first, lastZxid: last }) => `${hex64(first)}..${hex64(last)}`).join(', ')
   const message = `${peer} has records with some of the lost zxids: ${text}${ranges.length > shown.length ? ', …' : ''}`
-  const remedy = DATA_FINDINGS['data.peer-part'].remedy
   const evidence = { peer, ranges: shown, omitted: ranges.length - shown.length }
-  return makeFinding('data.peer-part', 'info', message, { file, zxid: firstZxid!, evidence, remedy })
+  return dataFinding('data.peer-part', 'info', message, { file, zxid: firstZxid!, evidence })
 }
 
 /** Returns, for each loss, the zxid ranges that the peer's logs contain. */

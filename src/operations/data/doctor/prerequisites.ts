@@ -9,7 +9,7 @@ import { statOf } from '../../../datadir/resolve/stores.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { allocatedBytesOf } from '../../../io/disk-size.ts'
 import { isReadOnlyView, mountOf } from '../../../io/mounts.ts'
-import { isKind } from '../../../support/errors.ts'
+import { attempt, isKind } from '../../../support/errors.ts'
 import { plural } from '../../../support/plural.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { planPurge } from '../purge.ts'
@@ -109,13 +109,9 @@ export function withPrivileges({ dataDir, snapshots, logs }: ServerPaths): (prop
   const sudoer = process.geteuid?.() === 0 ? Number(process.env.SUDO_UID ?? 0) : 0
   const caller = sudoer || (process.geteuid?.() ?? 0)
   const isOwn = (path: string): boolean => (statOf(path)?.uid ?? caller) === caller
-  const ownsAll = (directory: string): boolean => {
-    try {
-      return isOwn(directory) && readdirSync(directory).every((name) => isOwn(join(directory, name)))
-    } catch {
-      return isOwn(nearestExisting(directory))
-    }
-  }
+  const ownsAll = (directory: string): boolean =>
+    attempt(() => isOwn(directory) && readdirSync(directory).every((name) => isOwn(join(directory, name)))) ??
+    isOwn(nearestExisting(directory))
   return (proposal) => {
     const { command } = proposal
     if (caller === 0 || (!sudoer && isReadOnlyCommand(command))) return proposal

@@ -2,10 +2,8 @@
 
 import { existsSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { heapFlag, treeSizeOf } from '../../../datadir/startup/heap.ts'
 import { intactRecordsAfter } from '../../../datadir/startup/intact-records.ts'
 import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
-import { overflowFlag } from '../../../datadir/startup/length-limit.ts'
 import type { NamedLog } from '../../../datadir/startup/listing.ts'
 import { type Loss, lossesOf } from '../../../datadir/startup/loss.ts'
 import { predictStart, type Start } from '../../../datadir/startup/predict.ts'
@@ -100,13 +98,8 @@ export function repairProposal(
   loses: string,
   why: string,
 ): Proposal {
-  return {
-    code,
-    command: repairCommand(given, code, operation.kind === 'patch' ? operation.peers : []),
-    loses,
-    why,
-    operation,
-  }
+  const command = repairCommand(given, code, operation.kind === 'patch' ? operation.peers : [])
+  return { code, command, loses, why, operation }
 }
 
 export function shellProposal(command: string, loses: string, why: string): Proposal {
@@ -118,32 +111,23 @@ export function createDirectoryCommand({ uid }: RemedyContext, path: string): st
   return `${uid === null || uid === process.geteuid?.() ? 'mkdir -p' : `install -d -o ${uid}`} ${quoted(path)}`
 }
 
+/** Proposes nothing if there are no files. */
+export function quarantine(one: RemedyContext, code: string, files: readonly string[], why: string, loses = NOTHING) {
+  return files.length === 0 ? [] : [repairProposal(one, code, { kind: 'quarantine', files }, loses, why)]
+}
+
 export function quarantineShortLogs(one: RemedyContext, code: string, short: readonly NamedLog[]): Proposal {
   const why = 'quarantines the log: a newest log without a header cannot have contained transactions'
   return repairProposal(one, code, { kind: 'quarantine', files: short.map(({ file }) => file) }, NOTHING, why)
 }
 
-/** Proposes quarantining a damaged log if the snapshot has all of its transactions. */
-export function coveredLogProposals(one: RemedyContext, file: string): readonly Proposal[] {
-  if (!isCovered(file, one.start)) return []
-  const why = 'quarantines the log: the loaded snapshot contains all of its transactions'
-  return [repairProposal(one, 'log.covered', { kind: 'quarantine', files: [file] }, NOTHING, why)]
-}
-
-export function quarantineSnapshots(one: RemedyContext, code: string, files: readonly string[]): Proposal {
+export function quarantineSnapshots(one: RemedyContext, code: string, files: readonly string[]): readonly Proposal[] {
   const why = 'quarantines the snapshot, so that the server uses an older one and the logs'
-  return repairProposal(
-    one,
-    code,
-    { kind: 'quarantine', files },
-    'nothing, if the logs since the older one have no gap',
-    why,
-  )
+  return quarantine(one, code, files, why, 'nothing, if the logs since the older one have no gap')
 }
 
-export function quarantineDirectories(one: RemedyContext, code: string, files: readonly string[]): Proposal {
-  const why = 'quarantines the directory, which is not a ZooKeeper data file'
-  return repairProposal(one, code, { kind: 'quarantine', files }, NOTHING, why)
+export function quarantineDirectories(one: RemedyContext, code: string, files: readonly string[]): readonly Proposal[] {
+  return quarantine(one, code, files, 'quarantines the directory, which is not a ZooKeeper data file')
 }
 
 /** Proposes a higher jute.maxbuffer for an intact record that is too long for this server. */
@@ -164,14 +148,9 @@ export function raiseLimitProposal(
   return shellProposal(doctorCommand(given, flag), NOTHING, why)
 }
 
-export function lowerLimitProposal({ given, serverPaths }: RemedyContext): Proposal {
-  const flag = overflowFlag(serverPaths.properties)
-  return shellProposal(doctorCommand(given, flag), NOTHING, `no file is changed: start the server with ${flag} or less`)
-}
-
-export function raiseHeapProposal({ given, start }: RemedyContext): Proposal {
-  const flag = heapFlag(treeSizeOf(start.tree))
-  return shellProposal(doctorCommand(given, flag), NOTHING, `no file is changed: start the server with ${flag} or more`)
+export function jvmFlagProposal({ given }: RemedyContext, flag: string, bound: 'or less' | 'or more'): Proposal {
+  const why = `no file is changed: start the server with ${flag} ${bound}`
+  return shellProposal(doctorCommand(given, flag), NOTHING, why)
 }
 
 export function resyncProposals(one: Pick<RemedyContext, 'serverPaths' | 'given'>): readonly Proposal[] {
@@ -244,5 +223,5 @@ export async function fromOlderSnapshot(one: RemedyContext, code: string): Promi
   if (file === undefined) return []
   const older = await predictStart(serverPaths, options, file)
   if (older.lastZxid !== start.lastZxid || older.risks.danglingCount > 0) return []
-  return (await lossesOf(older, options)).length > 0 ? [] : [quarantineSnapshots(one, code, [file])]
+  return (await lossesOf(older, options)).length > 0 ? [] : quarantineSnapshots(one, code, [file])
 }

@@ -9,33 +9,35 @@ import { logsFrom } from '../../../datadir/data-files.ts'
 import { myidFile } from '../../../datadir/resolve/configs.ts'
 import { statOf } from '../../../datadir/resolve/stores.ts'
 import { mixedDirectories } from '../../../datadir/startup/directory-checks.ts'
+import { heapFlag, treeSizeOf } from '../../../datadir/startup/heap.ts'
+import { overflowFlag } from '../../../datadir/startup/length-limit.ts'
 import { isDirectorySync } from '../../../datadir/startup/listing.ts'
 import { DAMAGED_LOGS, type Refusal, SHORT_LOGS } from '../../../datadir/startup/log-refusals.ts'
-import type { Loss } from '../../../datadir/startup/loss.ts'
 import { isLog } from '../../../datadir/startup/unread-logs.ts'
 import { quoted } from '../../../support/shell-words.ts'
+import { planPatch } from '../../log/repair/patch.ts'
 import { verifiedFixes } from './byte-fixes.ts'
-import { epochProposals } from './epoch-remedies.ts'
+import { epochProposals } from './epochs.ts'
 import { relocationProposals } from './ignored-data.ts'
 import { logSwapProposals, renameProposals } from './misnamed.ts'
 import { directorySwapProposals, misplacedFilesProposal } from './mixed.ts'
 import { myidProposals } from './own-id.ts'
 import {
   backupProposal,
-  coveredLogProposals,
   createDirectoryCommand,
   damagedLogs,
   forDigestMismatch,
   forRisks,
   fromOlderSnapshot,
+  isCovered,
   isShort,
-  lowerLimitProposal,
+  jvmFlagProposal,
   oversizedRecordProposals,
+  quarantine,
   quarantineDirectories,
   quarantineShortLogs,
   quarantineSnapshots,
   type RemedyContext,
-  raiseHeapProposal,
   raiseLimitProposal,
   rebuildProposals,
   repairProposal,
@@ -46,7 +48,7 @@ import {
 } from './proposals.ts'
 import { withQuarantineLosses } from './quarantine-loss.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
-import { isPatchable, isRepairable, readOptions, trimProposals } from './repairable.ts'
+import { isRepairable, readOptions, trimProposals } from './repairable.ts'
 import { buildCommand, withoutSnapshot } from './without-snapshot.ts'
 
 /** Throws `input.*` for an unreadable peer. */
@@ -57,7 +59,8 @@ export async function proposalsFor(one: RemedyContext): Promise<readonly Proposa
   // The data in unreadable files is not lost, so it cannot be judged until the prerequisites have been met.
   if (skippedSnapshots.some(({ why }) => why === DENIED)) return []
   if (listings.some(({ state, names }) => state === 'there' && names === null)) return []
-  if (one.options.settings.limitOverflows) return [lowerLimitProposal(one)]
+  if (one.options.settings.limitOverflows)
+    return [jvmFlagProposal(one, overflowFlag(one.serverPaths.properties), 'or less')]
   if (skippedSnapshots.some(({ requiredLength }) => requiredLength !== undefined))
     return [raiseLimitProposal(one, one.start.oversized!.longest, 'snapshot')]
   const swapped = refusal === null || refusal.code === 'log.gap' ? await logSwapProposals(one) : []
@@ -71,21 +74,15 @@ export async function proposalsFor(one: RemedyContext): Promise<readonly Proposa
 async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonly Proposal[]> {
   const { start, serverPaths, options } = one
   const { code, file } = refusal
-  if (code === 'data.heap') return [raiseHeapProposal(one)]
+  if (code === 'data.heap') return [jvmFlagProposal(one, heapFlag(treeSizeOf(start.tree)), 'or more')]
   if (code.startsWith('data.epoch-')) {
     const damaged = damagedLogs(start)
     if (damaged.length === 0 && (start.replayed?.gaps.length ?? 0) === 0) {
       const skippedSnapshots = (start.picked?.unloaded ?? []).map(({ file }) => file)
-      const move =
-        skippedSnapshots.length === 0 ? [] : [quarantineSnapshots(one, 'data.snapshot-failed', skippedSnapshots)]
+      const move = quarantineSnapshots(one, 'data.snapshot-failed', skippedSnapshots)
       return [...move, ...(await renameProposals(one)), ...(await epochProposals(one, resyncProposals(one)))]
     }
-    return [
-      ...(await framingRepairs(one, damaged)),
-      ...(await gapRepairs(one)),
-      ...resyncProposals(one),
-      ...truncateProposals(one),
-    ]
+    return brokenChainProposals(one, [])
   }
   if (SHORT_LOGS.has(code)) {
     const short = trailingShortLogs(start.logs)
@@ -96,17 +93,7 @@ async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonl
     }
     return badLogProposals(one, file!)
   }
-  if (code === 'log.gap') {
-    // A log that ends early may contain the records that seem to be missing.
-    const damagedLogFiles = damagedLogs(start)
-    return [
-      ...(await framingRepairs(one, damagedLogFiles)),
-      ...(await gapRepairs(one)),
-      ...resyncProposals(one),
-      ...rebuildProposals(one),
-      ...truncateProposals(one),
-    ]
-  }
+  if (code === 'log.gap') return brokenChainProposals(one, rebuildProposals(one))
   if (DAMAGED_LOGS.has(code)) {
     const limitProposals = oversizedRecordProposals(one, file)
     // An undecodable record has a valid checksum, so there is no framing to repair.
@@ -126,16 +113,16 @@ async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonl
   }
   // The other members have the same transaction, so a resync does not help.
   if (code === 'data.root-quota') return truncateProposals(one)
-  if (code === 'data.snapshot-blocked') return [quarantineDirectories(one, 'snapshot.directory', [file!])]
-  if (code === 'data.snapshot-refused') return [quarantineSnapshots(one, code, [file!]), ...resyncProposals(one)]
+  if (code === 'data.snapshot-blocked') return quarantineDirectories(one, 'snapshot.directory', [file!])
+  if (code === 'data.snapshot-refused') return [...quarantineSnapshots(one, code, [file!]), ...resyncProposals(one)]
   if (code === 'data.acl-missing') {
     const used = start.picked?.snapshot?.file
-    return [...(used === undefined ? [] : [quarantineSnapshots(one, code, [used])]), ...resyncProposals(one)]
+    return [...quarantineSnapshots(one, code, used === undefined ? [] : [used]), ...resyncProposals(one)]
   }
   if (code === 'data.no-snapshot' || code === 'data.no-valid-snapshot') return withoutSnapshot(one)
   // A directory with the name of a log is also reported as unreadable.
   if (file !== undefined && start.logs.some((log) => log.file === file) && isDirectorySync(file)) {
-    return [quarantineDirectories(one, 'log.directory', [file])]
+    return quarantineDirectories(one, 'log.directory', [file])
   }
   if (code === 'data.mixed' || code === 'data.config') {
     const swapProposals = directorySwapProposals(one)
@@ -172,12 +159,10 @@ async function forStart(one: RemedyContext): Promise<readonly Proposal[]> {
   if (relocations.length > 0) return relocations
   const failed = (start.picked?.unloaded ?? []).filter(({ how }) => how === 'fails').map(({ file }) => file)
   const snapshotNamedDirectories = (start.picked?.unloaded ?? []).map(({ file }) => file).filter(isDirectorySync)
-  const hidden = damagedLogs(start).filter((file) => isLost(file, losses))
+  const hidden = damagedLogs(start).filter((file) => losses.some((loss) => loss.file === file && (loss.bytes ?? 0) > 0))
   const lossless = [
-    ...(failed.length === 0 ? [] : [quarantineSnapshots(one, 'data.snapshot-failed', failed)]),
-    ...(snapshotNamedDirectories.length === 0
-      ? []
-      : [quarantineDirectories(one, 'snapshot.directory', snapshotNamedDirectories)]),
+    ...quarantineSnapshots(one, 'data.snapshot-failed', failed),
+    ...quarantineDirectories(one, 'snapshot.directory', snapshotNamedDirectories),
     ...(await renameProposals(one)),
     ...decompressProposals(one),
     ...(await framingRepairs(one, hidden)),
@@ -200,10 +185,6 @@ async function forStart(one: RemedyContext): Promise<readonly Proposal[]> {
     ...((start.replayed?.gaps.length ?? 0) > 0 || hidden.length > 0 ? truncateProposals(one) : []),
     ...(lossless.length === 0 ? [backupProposal(one.serverPaths)] : []),
   ]
-}
-
-function isLost(file: string, losses: readonly Loss[]): boolean {
-  return losses.some((loss) => loss.file === file && (loss.bytes ?? 0) > 0)
 }
 
 /** `others` are repaired in the same plan, if `files` can be. */
@@ -239,13 +220,18 @@ async function byteRepairs(one: RemedyContext): Promise<readonly Proposal[]> {
   return [repairProposal(one, 'log.heal', { kind: 'fix-bytes', fixes }, NOTHING, why)]
 }
 
+/** A log that ends early may contain the records that seem to be missing, so its framing is repaired first. */
+async function brokenChainProposals(one: RemedyContext, rebuilds: readonly Proposal[]): Promise<readonly Proposal[]> {
+  const lossless = [...(await framingRepairs(one, damagedLogs(one.start))), ...(await gapRepairs(one))]
+  return [...lossless, ...resyncProposals(one), ...rebuilds, ...truncateProposals(one)]
+}
+
 /** Returns the remedies for a log that makes the start fail. */
 async function badLogProposals(one: RemedyContext, file: string): Promise<readonly Proposal[]> {
   const patch = await gapRepairs(one)
-  const quarantineProposals = coveredLogProposals(one, file)
-  return quarantineProposals.length > 0
-    ? [...patch, ...quarantineProposals]
-    : [...patch, ...resyncProposals(one), ...truncateProposals(one)]
+  if (!isCovered(file, one.start)) return [...patch, ...resyncProposals(one), ...truncateProposals(one)]
+  const why = 'quarantines the log: the loaded snapshot contains all of its transactions'
+  return [...patch, ...quarantine(one, 'log.covered', [file], why)]
 }
 
 /** Proposes filling missing records from a peer, or skipping them if the snapshot covers them. */
@@ -258,8 +244,11 @@ async function patchProposals(one: RemedyContext): Promise<readonly Proposal[]> 
   const from = start.picked?.snapshot?.nameZxid ?? 0n
   const logs = logsFrom(start.logs, from + 1n).map(({ file }) => file)
   const output = join(serverPaths.dataDir, UNDO_DIRECTORY, '.work')
-  for (const peer of given.peers) {
-    if (!(await isPatchable(logs, [peer], output, readOptions(one.options)))) continue
+  const request = { ...readOptions(one.options), logPaths: logs, output }
+  for (const peer of logs.length === 0 ? [] : given.peers) {
+    const { refused, plan, findings } = await planPatch({ ...request, peers: [peer] })
+    // The peer must have every record that is missing between the existing ones.
+    if (refused !== null || plan.steps.length === 0 || findings.some(({ code }) => code === 'log.lost')) continue
     const why = 'copies the missing records from a peer with the same history and verifies each one'
     return [repairProposal(one, 'log.patch', { kind: 'patch', logs, peers: [peer] }, NOTHING, why)]
   }

@@ -81,25 +81,14 @@ export function doctorCommand(given: DoctorArguments, jvmFlag?: string): string 
 
 /** Builds the command that creates a first snapshot from the logs, for a server of `releaseLine`. */
 export function seedCommand({ dir, config, logDir }: DoctorArguments, releaseLine: string): string {
-  return [
-    'zkops data seed',
-    quoted(dir),
-    ...flagsOf({ dir, config, logDir, jvmFlags: [] }),
-    '--zookeeper',
-    releaseLine,
-  ].join(' ')
+  const flags = flagsOf({ dir, config, logDir, jvmFlags: [] })
+  return ['zkops data seed', quoted(dir), ...flags, '--zookeeper', releaseLine].join(' ')
 }
 
 function flagsOf({ dir, config, logDir, server, role, user, jvmFlags }: DoctorArguments): readonly string[] {
-  const named: readonly (readonly [string, string | undefined])[] = [
-    ['--config', config === dir ? undefined : config],
-    ['--log-dir', logDir],
-    ['--server', server],
-    ['--role', role],
-    ['--user', user],
-  ]
+  const named = Object.entries({ config: config === dir ? undefined : config, 'log-dir': logDir, server, role, user })
   return [
-    ...named.flatMap(([flag, value]) => (value === undefined ? [] : [`${flag} ${quoted(value)}`])),
+    ...named.flatMap(([flag, value]) => (value === undefined ? [] : [`--${flag} ${quoted(value)}`])),
     ...jvmFlags.map((flag) => `--jvm-flag=${quoted(flag)}`),
   ]
 }

@@ -9,15 +9,12 @@ import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'
 import { payloadLimit } from '../../../formats/txnlog/scan.ts'
 import { findGaps } from '../../log/repair/gaps.ts'
 import { isTornRecord } from '../../log/repair/open-end.ts'
-import { planPatch } from '../../log/repair/patch.ts'
 import { type SalvagedLog, salvageAll } from '../../log/repair/salvaged.ts'
 import { damagedLogs, isCovered, type RemedyContext, repairProposal } from './proposals.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
 
-type Options = ReadOptions
-
 /** True if every record is verified, and the only remainder is an incomplete record at the end. */
-export async function isRepairable(files: readonly string[], options: Options): Promise<boolean> {
+export async function isRepairable(files: readonly string[], options: ReadOptions): Promise<boolean> {
   const salvaged = await salvageAll(files.map(logFile), options)
   if (findGaps(salvaged).length > 0) return false
   for (const one of salvaged) if (!(await isFullyRecoverable(one, options))) return false
@@ -26,7 +23,7 @@ export async function isRepairable(files: readonly string[], options: Options): 
 
 async function isFullyRecoverable(
   { survey, chain, rejected }: SalvagedLog,
-  { juteMaxbuffer, signal }: Options,
+  { juteMaxbuffer, signal }: ReadOptions,
 ): Promise<boolean> {
   const end = chain.at(-1)?.to
   if (end === undefined) return false
@@ -39,19 +36,7 @@ async function isFullyRecoverable(
   return true
 }
 
-/** True if the peers together have every record that is missing between the existing ones. */
-export async function isPatchable(
-  files: readonly string[],
-  peers: readonly string[],
-  output: string,
-  options: Options,
-): Promise<boolean> {
-  if (peers.length === 0 || files.length === 0) return false
-  const { refused, plan, findings } = await planPatch({ ...options, logPaths: files, peers, output })
-  return refused === null && plan.steps.length > 0 && !findings.some(({ code }) => code === 'log.lost')
-}
-
-export function readOptions({ settings, signal, progress }: JudgeOptions): Options {
+export function readOptions({ settings, signal, progress }: JudgeOptions): ReadOptions {
   return { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
 }
 

@@ -41,12 +41,12 @@ export async function withoutSnapshot(one: RemedyContext): Promise<readonly Prop
   const { snapshots } = start.listings
   const seen = snapshotsIn(snapshots, options.settings.longNames).length
   if (seen > skippedSnapshots.length && skippedSnapshots.length > 0) {
-    return [quarantineSnapshots(one, 'data.snapshot-failed', skippedSnapshots), ...resyncProposals(one)]
+    return [...quarantineSnapshots(one, 'data.snapshot-failed', skippedSnapshots), ...resyncProposals(one)]
   }
   // A newer release has compressed the snapshots.
   if (snapshotsIn(snapshots, true).length > seen) return [...(await forOldRelease(one)), ...resyncProposals(one)]
   const directories = start.logs.map(({ file }) => file).filter(isDirectorySync)
-  if (directories.length > 0) return [quarantineDirectories(one, 'log.directory', directories)]
+  if (directories.length > 0) return quarantineDirectories(one, 'log.directory', directories)
   const empty = start.logs.filter(isShort)
   if (empty.length > 0) return [quarantineShortLogs(one, 'log.empty', empty), ...resyncProposals(one)]
   const first = start.logs[0]?.nameZxid

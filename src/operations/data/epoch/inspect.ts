@@ -10,6 +10,7 @@ import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import { layoutFindings } from '../../../datadir/resolve/layout-findings.ts'
 import { withServerLimit } from '../../../datadir/resolve/record-limit.ts'
 import { type EpochFiles, numberIn, readEpochFiles } from '../../../datadir/startup/epoch/files.ts'
+import { epochAcceptance } from '../../../datadir/startup/epoch/foreign.ts'
 import { signedEpochOf, simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
 import { type Reach, type ReachOptions, reachOf } from '../../../datadir/startup/reach.ts'
 import { resolveAllServerDirectories, type ServersOptions } from '../../../input/directories.ts'
@@ -19,7 +20,6 @@ import type { Int } from '../../../support/json-types.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { epochAccessFindings } from '../access-check.ts'
 import type { EPOCH_FINDINGS } from './findings.ts'
-import { foreignDataFindings } from './foreign-data.ts'
 
 export interface EpochOptions extends ServersOptions {
   readonly directories: readonly string[]
@@ -55,12 +55,7 @@ export interface MemberEpochs {
 /** Throws `input.*` when a directory or a log cannot be opened. */
 export async function showEpochs(options: EpochOptions): Promise<EpochResult> {
   const members = await readMembers(options, 'quick')
-  const rows = members.map((member, i) =>
-    rowOf(
-      member,
-      members.filter((_, other) => other !== i),
-    ),
-  )
+  const rows = members.map((member) => rowOf(member, othersThan(member, members)))
   return { directories: rows.map(({ row }) => row), findings: rows.flatMap(({ findings }) => findings) }
 }
 
@@ -79,6 +74,8 @@ export async function readEpochs(location: DataLocation, options: ReachOptions):
   const files = await readEpochFiles(location.snapshots)
   return { location, files, reach: await reachOf(location, withServerLimit(options, location)) }
 }
+
+export const othersThan = <T>(member: T, members: readonly T[]): T[] => members.filter((other) => other !== member)
 
 export function rowOf(
   member: MemberEpochs,
@@ -124,19 +121,14 @@ function refusalFindings(
   const { location, reach } = member
   const foreign = foreignDataFindings(member, others)
   const remedy = `Write the value derived from the data: zkops epoch repair ${quoted(location.directory)}`
-  const refusal: Finding = {
-    code: `epoch.${why}` satisfies keyof typeof EPOCH_FINDINGS,
-    severity: 'error',
-    message: `${SUMMARIES[why]}: the member refuses to start ("${message}")`,
-    file: location.directory,
-    zxid: reach.lastZxid,
-    ...(hasError(foreign) ? {} : { remedy }),
-  }
+  const code = `epoch.${why}` satisfies keyof typeof EPOCH_FINDINGS
+  const details = { file: location.directory, zxid: reach.lastZxid, remedy: hasError(foreign) ? undefined : remedy }
+  const refusal = makeFinding(code, 'error', `${SUMMARIES[why]}: the member refuses to start ("${message}")`, details)
   return [refusal, ...foreign]
 }
 
 /** The parts of a member that the epoch checks need. */
-export interface JudgedEpochs {
+interface JudgedEpochs {
   readonly location: Pick<DataLocation, 'directory'>
   readonly files: EpochFiles
   readonly reach: Pick<Reach, 'lastZxid' | 'empty'>
@@ -155,18 +147,15 @@ export function suspiciousEpochs(member: JudgedEpochs, others: readonly MemberEp
       '3.4-3.5.9': 'refuses (The current epoch, … is older than the last zxid)',
       '3.5.10+': 'uses currentEpoch.tmp',
     }
-    const low = tmp < own
-    findings.push({
-      code: low ? 'epoch.tmp-too-low' : 'epoch.tmp-taken',
-      severity: low ? 'warning' : 'info',
-      message: low
-        ? `a server uses epoch ${tmp} from currentEpoch.tmp although the data is from epoch ${own}: the next start succeeds, but the one after it fails`
-        : `currentEpoch ${current} is lower than epoch ${own} of the data, so a server uses epoch ${tmp} from currentEpoch.tmp instead`,
-      file,
-      zxid: reach.lastZxid,
-      evidence: { servers: old },
-      ...(low ? { remedy: `Write epoch ${own}: zkops epoch repair ${quoted(file)}` } : {}),
-    })
+    const details = { file, zxid: reach.lastZxid, evidence: { servers: old } }
+    if (tmp < own) {
+      const message = `a server uses epoch ${tmp} from currentEpoch.tmp although the data is from epoch ${own}: the next start succeeds, but the one after it fails`
+      const remedy = `Write epoch ${own}: zkops epoch repair ${quoted(file)}`
+      findings.push(makeFinding('epoch.tmp-too-low', 'warning', message, { ...details, remedy }))
+    } else {
+      const message = `currentEpoch ${current} is lower than epoch ${own} of the data, so a server uses epoch ${tmp} from currentEpoch.tmp instead`
+      findings.push(makeFinding('epoch.tmp-taken', 'info', message, details))
+    }
   }
   const known = others.some((other) => highestKnownEpoch(other) >= (current ?? 0n))
   // If no other member has reached this epoch, they would all discard what this member lacks.
@@ -213,4 +202,33 @@ function leftovers({ location, files, reach }: MemberEpochs): Finding[] {
 /** The highest epoch that a member is known to have been in. */
 export function highestKnownEpoch({ files, reach }: JudgedEpochs): bigint {
   return maxOf(numberIn(files.current) ?? 0n, signedEpochOf(reach.lastZxid))
+}
+
+/** What is at risk when a member starts with such data. */
+export const ENSEMBLE_DATA = "the ensemble's data, which this member replaces if it wins an election"
+
+/** The highest epoch that each member knows. An emptied member is no witness. */
+export function peerEpochs(peers: readonly JudgedEpochs[]): readonly bigint[] {
+  return peers
+    .map(({ files, reach }) =>
+      [files.accepted, files.current].map((file) => numberIn(file) ?? 0n).reduce(maxOf, signedEpochOf(reach.lastZxid)),
+    )
+    .filter((epoch) => epoch > 0n)
+}
+
+export function foreignDataFindings(
+  { location: { directory }, files, reach }: JudgedEpochs,
+  peers: readonly JudgedEpochs[],
+): Finding[] {
+  const epochs = peerEpochs(peers)
+  const acceptance = epochAcceptance(files, reach.lastZxid, epochs)
+  if (acceptance.answer !== 'no') return []
+  const remedy =
+    acceptance.source === 'files'
+      ? 'Do not raise the epoch files. Run zkops data doctor for the repairs.'
+      : 'Run zkops data compare on the directories of all members before you start this member or restart another.'
+  // A single peer may just have been down during the last election.
+  const severity = acceptance.source === 'peers' && epochs.length === 1 ? 'info' : 'error'
+  const message = `${acceptance.why}: the data may be from another ensemble, and would replace that of the other members in an election`
+  return [makeFinding('epoch.foreign-data', severity, message, { file: directory, zxid: reach.lastZxid, remedy })]
 }

@@ -11,7 +11,7 @@
 import { readFile, realpath } from 'node:fs/promises'
 import { join } from 'node:path'
 import { changeLockFor, type RunLocked } from '../../../change/files/change-lock.ts'
-import { type OfflineChange, runningServerRefusal } from '../../../change/files/guard.ts'
+import { type OfflineChange, runningRefusalAt } from '../../../change/files/guard.ts'
 import { applySwap, type FileChange, prepareSwap } from '../../../change/files/swap-files.ts'
 import { type Bundle, undoCommand } from '../../../change/files/undo-bundle.ts'
 import { rootOf } from '../../../datadir/data-files.ts'
@@ -36,11 +36,11 @@ import {
   throwIfRefused,
   withNotes,
 } from '../../../support/change.ts'
+import { groupBy } from '../../../support/group.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { accessChecks } from '../access-check.ts'
 import { unfinishedRefusal } from '../doctor/unfinished.ts'
-import { ENSEMBLE_DATA, peerEpochs } from './foreign-data.ts'
-import { type EpochOptions, type MemberEpochs, readEpochs } from './inspect.ts'
+import { ENSEMBLE_DATA, type EpochOptions, type MemberEpochs, othersThan, peerEpochs, readEpochs } from './inspect.ts'
 import { type EpochWrite, epochWrites } from './values.ts'
 
 interface Target extends EpochWrite {
@@ -66,26 +66,19 @@ export interface RunningMembers {
   haveWrites(lastZxid: bigint): Promise<boolean>
 }
 
-export interface EpochChange extends OfflineChange {
-  /** The text that the user must type to accept the loss. */
-  readonly typed?: string
-}
-
 /** Throws `input.*` when a directory or a log cannot be opened. */
-export async function planEpochRepair(options: EpochRepairOptions): Promise<EpochChange> {
-  const locks: RunLocked[] = []
-  const members: MemberEpochs[] = []
+export async function planEpochRepair(options: EpochRepairOptions): Promise<OfflineChange> {
+  const locks = new Map<MemberEpochs, RunLocked>()
   for (const location of await locationsOf(options)) {
     const { snapshots, logs } = location
-    locks.push(await changeLockFor(rootOf(snapshots), [snapshots, logs]))
-    members.push(await readEpochs(location, { ...options, depth: 'whole' }))
+    const runLocked = await changeLockFor(rootOf(snapshots), [snapshots, logs])
+    locks.set(await readEpochs(location, { ...options, depth: 'whole' }), runLocked)
   }
+  const members = [...locks.keys()]
   const selected = members.slice(0, options.firstOnly ? 1 : undefined)
-  const targets = selected.flatMap((member) => {
-    const others = members.filter((other) => other !== member)
-    return epochWrites(member, others).map((write): Target => {
-      return { ...write, member, file: join(member.location.snapshots, write.name) }
-    })
+  const targets = selected.flatMap((member): Target[] => {
+    const writes = epochWrites(member, othersThan(member, members))
+    return writes.map((write) => ({ ...write, member, file: join(member.location.snapshots, write.name) }))
   })
   const touched = members.filter((member) => targets.some((target) => target.member === member))
   const { objections, notes } = await judgeOrigins(touched, members, options.running)
@@ -104,12 +97,12 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Epoc
     const unknown = unknownRefusal(layout.unknowns)
     if (unknown !== undefined) return refusedChange(plan, unknown)
   }
-  const lockedMembers: LockedMember[] = []
   for (const member of touched) {
     const root = rootOf(member.location.snapshots)
-    lockedMembers.push({ member, runLocked: locks[members.indexOf(member)]! })
     const refused =
-      (await guard(member)) ?? (await unfinishedRefusal(root)) ?? (await unverifiedZxidRefusal(member, options))
+      (await runningRefusalAt(member.location)) ??
+      (await unfinishedRefusal(root)) ??
+      (await unverifiedZxidRefusal(member, options))
     if (refused !== undefined) return refusedChange(plan, refused)
   }
   const directories = touched.flatMap(({ location }) => [location.snapshots, location.logs])
@@ -118,7 +111,7 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Epoc
     refused: null,
     findings: [],
     directories,
-    apply: () => apply(targets, lockedMembers, options.signal),
+    apply: () => apply(targets, locks, options.signal),
   }
   if (objections.length === 0) return change
   const typed = options.directories[0] ?? options.config!
@@ -144,7 +137,7 @@ async function judgeOrigins(
   const notes = running?.epochs.length === 0 ? ['no other member serves, so their epochs were not checked'] : []
   for (const member of repaired) {
     const { files, reach, location } = member
-    const epochs = [...peerEpochs(members.filter((other) => other !== member)), ...(running?.epochs ?? [])]
+    const epochs = [...peerEpochs(othersThan(member, members)), ...(running?.epochs ?? [])]
     const acceptance = epochAcceptance(files, reach.lastZxid, epochs)
     if (acceptance.answer === 'yes' || (await running?.haveWrites(reach.lastZxid))) continue
     if (acceptance.answer === 'no') objections.push(`${location.directory}: ${acceptance.why}`)
@@ -163,10 +156,6 @@ function commandOf({ directories, config, logDirs = [], juteMaxbuffer }: EpochOp
   return `zkops epoch repair ${words.map(quoted).join(' ')}`
 }
 
-function guard({ location }: MemberEpochs): Promise<Refusal | undefined> {
-  return runningServerRefusal(location.directory, [location.snapshots, location.logs])
-}
-
 /** Returns a refusal if the last zxid, and therefore its epoch, cannot be trusted. */
 async function unverifiedZxidRefusal(
   { location, reach }: MemberEpochs,
@@ -181,40 +170,27 @@ async function unverifiedZxidRefusal(
   return { code: 'refused.unproven', why, counterexample }
 }
 
-interface LockedMember {
-  readonly member: MemberEpochs
-  readonly runLocked: RunLocked
-}
-
-async function apply(targets: readonly Target[], lockedMembers: readonly LockedMember[], signal: AbortSignal) {
-  const undo: string[] = []
-  let journal: string | null = null
-  for (const { member, runLocked } of lockedMembers) {
-    const own = targets.filter((target) => target.member === member)
-    const bundle = await runLocked(() => write(member, own, signal))
-    undo.push(undoCommand(bundle))
-    journal = bundle.directory
-  }
+async function apply(targets: readonly Target[], locks: ReadonlyMap<MemberEpochs, RunLocked>, signal: AbortSignal) {
+  const byMember = groupBy(targets, ({ member }) => member)
+  const bundles: Bundle[] = []
+  for (const [member, own] of byMember) bundles.push(await locks.get(member)!(() => write(member, own, signal)))
   const verified: Check[] = []
   for (const { file, value } of targets) {
     verified.push({ check: file, ok: (await readFile(file, 'utf8')) === String(value), detail: `contains ${value}` })
   }
-  for (const { location, reach } of lockedMembers.map(({ member }) => member)) {
-    const start = simulateEpochCheck(
-      await readEpochFiles(location.snapshots),
-      reach.lastZxid,
-      'tmp',
-      location.snapshots,
-    )
+  for (const { location, reach } of byMember.keys()) {
+    const files = await readEpochFiles(location.snapshots)
+    const start = simulateEpochCheck(files, reach.lastZxid, 'tmp', location.snapshots)
     const detail = start.outcome === 'serves' ? `a member starts with epoch ${start.current}` : start.message
     verified.push({ check: `rules of a server for ${location.directory}`, ok: start.outcome === 'serves', detail })
     verified.push(...accessChecks(location, reach.lastZxid))
   }
-  return { stepsDone: targets.length, verified, journal, undo: undo.join(' && ') }
+  const undo = bundles.map((bundle) => undoCommand(bundle)).join(' && ')
+  return { stepsDone: targets.length, verified, journal: bundles.at(-1)?.directory ?? null, undo }
 }
 
 async function write(member: MemberEpochs, targets: readonly Target[], signal: AbortSignal): Promise<Bundle> {
-  throwIfRefused(await guard(member))
+  throwIfRefused(await runningRefusalAt(member.location))
   const changes: FileChange[] = []
   for (const { file, value } of targets) {
     // Replace the target of a symbolic link, not the link.

@@ -45,15 +45,8 @@ export function epochWrites({ files, reach }: MemberEpochs, others: readonly Mem
     }
   }
   if (files.accepted.state === 'bad') {
-    const highestAccepted = others.reduce(
-      (highestSoFar, other) => maxOf(highestSoFar, numberIn(other.files.accepted) ?? 0n),
-      maxOf(own, current),
-    )
-    write(
-      'acceptedEpoch',
-      highestAccepted,
-      'the file contains no valid number; using the highest known epoch, which is safe',
-    )
+    const highest = others.map((other) => numberIn(other.files.accepted) ?? 0n).reduce(maxOf, maxOf(own, current))
+    write('acceptedEpoch', highest, 'the file contains no valid number; using the highest known epoch, which is safe')
   } else if ((accepted ?? own) < current) {
     const currentValueText = accepted === null ? `the file is missing, and the server's default ${own}` : `${accepted}`
     write('acceptedEpoch', current, `${currentValueText} is lower than currentEpoch ${current}`)

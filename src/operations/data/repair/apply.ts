@@ -5,10 +5,11 @@
 import { mkdir, rm, rmdir, symlink, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import type { AssertUnchanged } from '../../../change/files/change-lock.ts'
-import { runningServerRefusal } from '../../../change/files/guard.ts'
+import { runningRefusalAt } from '../../../change/files/guard.ts'
 import { applySwap, type FileChange, prepareSwap, removeLeftovers } from '../../../change/files/swap-files.ts'
 import { type Bundle, UNDO_DIRECTORY, undoCommand } from '../../../change/files/undo-bundle.ts'
 import { removeBundle } from '../../../change/files/undo-files.ts'
+import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import { listDirectory } from '../../../datadir/startup/listing.ts'
 import { SHORT_LOGS } from '../../../datadir/startup/log-refusals.ts'
 import { type Loss, lossesOf } from '../../../datadir/startup/loss.ts'
@@ -72,8 +73,7 @@ export async function simulate(
 async function stageDirectory(directory: string, stage: string, changes: readonly FileChange[]): Promise<void> {
   const { names, state } = listDirectory(directory)
   // A missing directory stays missing in the staged copy, and an unlistable one appears empty, as it would to a server.
-  if (state === 'there') await mkdir(stage, { recursive: true })
-  else await mkdir(dirname(stage), { recursive: true })
+  await mkdir(state === 'there' ? stage : dirname(stage), { recursive: true })
   const own = changes.filter(({ target }) => dirname(resolve(target)) === resolve(directory))
   const changed = new Set(own.map(({ target }) => basename(target)))
   for (const name of names ?? []) {
@@ -91,9 +91,21 @@ export interface ApplyOptions extends DoctorOptions {
   onExamined?(examination: Examination, reaches: bigint | null): void
 }
 
+export const locationOf = ({ dir, snapshots, logs }: ServerPaths): DataLocation => ({ directory: dir, snapshots, logs })
+
 /** The staging directory for new files. */
 export function stagingDirectory(root: string): string {
   return join(root, UNDO_DIRECTORY, `.zkops-work-${process.pid}`)
+}
+
+/** Runs `work` with the staging directory, and removes it afterwards, together with those of killed runs. */
+export async function withStaging<T>(root: string, work: (directory: string) => Promise<T>): Promise<T> {
+  const directory = stagingDirectory(root)
+  await removeLeftovers(dirname(directory))
+  return work(directory).finally(async () => {
+    await rm(directory, { recursive: true, force: true })
+    await rmdir(dirname(directory)).catch(() => {})
+  })
 }
 
 /** Throws `stopped.*` or `refused.*`. Either nothing has changed, or the error explains how to resume or undo. */
@@ -104,7 +116,7 @@ export async function applyPlan(
   { unchanged, ...work }: RepairContext & { readonly unchanged: AssertUnchanged },
 ): Promise<Applied> {
   const { serverPaths } = examination
-  await requireNoServer(serverPaths)
+  throwIfRefused(await runningRefusalAt(locationOf(serverPaths)))
   // A member's copy is changed directly after its plan, with no confirmation in between.
   const unsafe = options.remote === undefined ? await repairPlan.stillSafe?.() : undefined
   if (unsafe !== undefined) {
@@ -115,12 +127,8 @@ export async function applyPlan(
       { hint },
     )
   }
-  const directory = stagingDirectory(serverPaths.dataDir)
-  // Killed runs leave their staging directories behind.
-  await removeLeftovers(dirname(directory))
-  let bundle: Bundle
   let { mustStartCleanly } = repairPlan
-  try {
+  const bundle = await withStaging(serverPaths.dataDir, async (directory) => {
     const changes = await repairPlan.stageChanges(directory)
     if (repairPlan.writes) {
       const after = await simulate(examination, changes, work)
@@ -142,38 +150,22 @@ export async function applyPlan(
         })
       }
     }
-    bundle = await prepareSwap(serverPaths.dataDir, 'data repair', changes, options.signal)
-  } finally {
-    await rm(directory, { recursive: true, force: true })
-    await rmdir(dirname(directory)).catch(() => {})
-  }
+    return prepareSwap(serverPaths.dataDir, 'data repair', changes, options.signal)
+  })
   try {
     // The preparation may have taken a long time, so check again.
-    await requireNoServer(serverPaths)
+    throwIfRefused(await runningRefusalAt(locationOf(serverPaths)))
     await unchanged()
   } catch (error) {
     await removeBundle(bundle)
     throw error
   }
-  const applied = await finishBundle(bundle, repairPlan, options)
+  const applied = await finishBundle(bundle, repairPlan.reaches, options)
   return { ...applied, stepsDone: repairPlan.steps.length }
 }
 
-/** Throws `refused.running-server`. */
-export async function requireNoServer({
-  dir,
-  snapshots,
-  logs,
-}: Pick<ServerPaths, 'dir' | 'snapshots' | 'logs'>): Promise<void> {
-  throwIfRefused(await runningServerRefusal(dir, [snapshots, logs]))
-}
-
 /** Applies the remaining steps of a bundle and verifies the result. */
-export async function finishBundle(
-  bundle: Bundle,
-  { reaches }: Pick<RepairPlan, 'reaches'>,
-  options: ApplyOptions,
-): Promise<Applied> {
+export async function finishBundle(bundle: Bundle, reaches: bigint | null, options: ApplyOptions): Promise<Applied> {
   const stepsDone = await applySwap(bundle)
   // The peers of a member's copy may be temporary copies too, which no printed command could name.
   const examination = await examine(options.remote === undefined ? options : { ...options, peers: [] })

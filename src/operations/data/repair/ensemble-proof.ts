@@ -68,7 +68,7 @@ export function ensembleProof(live: LiveOptions, work: RepairContext): EnsembleP
     }
     try {
       const tree = await readMemberTree(examination.serverPaths, work)
-      const objections = await objectionsTo(current, { tree, myid, lastZxid }, target, work)
+      const objections = await objectionsTo(current, tree, myid, lastZxid, target, work)
       const holders = current.filter((member) => !objections.has(member))
       const leader = current.find((member) => stateOf(member) === 'leading' && objections.has(member))
       if (leader !== undefined || !isQuorum(voters, new Set(idsOf(holders)))) {

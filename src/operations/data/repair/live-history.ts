@@ -47,12 +47,6 @@ export interface ServerTree {
   children(path: string): Promise<readonly string[]>
 }
 
-export interface StoppedMember {
-  readonly tree: MemberTree
-  readonly myid: number
-  readonly lastZxid: bigint
-}
-
 export interface Objection {
   readonly evidence: string
   /** Set if the server is verified to have every write except these. */
@@ -62,7 +56,9 @@ export interface Objection {
 /** Returns a reason for each server that is not known to have the member's writes. Throws `server.*`, `input.*`. */
 export async function objectionsTo(
   servers: readonly ObservedMember[],
-  { tree, myid, lastZxid }: StoppedMember,
+  tree: MemberTree,
+  myid: number,
+  lastZxid: bigint,
   target: Target,
   work: RepairContext,
 ): Promise<ReadonlyMap<ObservedMember, Objection>> {
@@ -131,11 +127,7 @@ function historyOnServer(
       zxid: answer?.zxid ?? 0n,
       stat: (path) => session.exists(path).catch(handleReadError),
       read: (path) => readZnode(session, path),
-      children: (path) =>
-        session.children(path).then(
-          ({ names }) => names,
-          (error) => (isCode(error, 'server.no-auth', 'server.no-node') ? [] : Promise.reject(error)),
-        ),
+      children: async (path) => (await session.children(path).catch(handleReadError))?.names ?? [],
     }
     return compareWithServer(tree, server, work)
   })

@@ -10,15 +10,12 @@ import { snapshotFile } from '../../../datadir/data-files.ts'
 import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import type { Examination } from '../doctor/doctor.ts'
 
-export async function namedZxids(examination: Pick<Examination, 'serverPaths' | 'start'>): Promise<readonly bigint[]> {
+export async function namedZxids(examination: Examination): Promise<readonly bigint[]> {
   const existingZxids = snapshotFilesIn(examination.start.listings.snapshots).map(({ nameZxid }) => nameZxid)
   return [...existingZxids, ...(await quarantinedZxids(examination))]
 }
 
-export async function quarantinedZxids({
-  serverPaths,
-  start,
-}: Pick<Examination, 'serverPaths' | 'start'>): Promise<readonly bigint[]> {
+export async function quarantinedZxids({ serverPaths, start }: Examination): Promise<readonly bigint[]> {
   const bundles = await listBundles(serverPaths.dataDir)
   const since = await lastWritten(start, bundles)
   const zxids: bigint[] = []

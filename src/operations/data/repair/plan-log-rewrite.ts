@@ -1,13 +1,12 @@
 /* Remedies that rewrite logs, using their own valid records or those of another member. */
 import { existsSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import type { FileChange } from '../../../change/files/swap-files.ts'
 import { logFile } from '../../../datadir/data-files.ts'
 import { makeLogName } from '../../../datadir/names.ts'
 import { fillDirectory } from '../../../datadir/new-directory.ts'
 import type { ByteFix } from '../../../formats/txnlog/wrong-byte.ts'
 import { hex64, maxOf } from '../../../support/bigint.ts'
-import { LOSES_NOTHING, type Loss, reversibleStep } from '../../../support/change.ts'
+import { LOSES_NOTHING, type Loss, refusal, reversibleStep } from '../../../support/change.ts'
 import { type FileDraft, type Piece, writeDrafts, writePieces } from '../../log/repair/drafts.ts'
 import { planPatch } from '../../log/repair/patch.ts'
 import { draftsOf, HEADER, salvageFindings, stepsOf } from '../../log/repair/salvage-drafts.ts'
@@ -15,35 +14,22 @@ import { salvageAll } from '../../log/repair/salvaged.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import type { RepairOperation } from '../doctor/remedy.ts'
 import { namedZxids } from './named-zxids.ts'
-import { lossOf, quarantineStep, type RepairContext, type RepairPlan, refusedPlan, writingPlan } from './plan.ts'
+import {
+  lossOf,
+  quarantineStep,
+  type RepairContext,
+  type RepairPlan,
+  refusedPlan,
+  replacementChanges,
+  writingPlan,
+} from './plan.ts'
 
-/** Replaces the old logs with the new ones, and removes the old logs whose names are not reused. */
-export function replacementChanges(
-  logs: readonly string[],
-  names: readonly string[],
-  from: string,
-  stagingDir: string,
-): FileChange[] {
-  return [
-    ...names.map((name): FileChange => {
-      return { kind: 'put', target: join(stagingDir, name), source: join(from, name), own: true }
-    }),
-    ...logs.filter((file) => !names.includes(basename(file))).map((target): FileChange => ({ kind: 'remove', target })),
-  ]
-}
-
-export function findNameConflict(
-  names: readonly string[],
-  logs: readonly string[],
-  stagingDir: string,
-): string | undefined {
+/** Refuses new logs that would overwrite a log which they do not replace. */
+export function nameConflict(names: readonly string[], logs: readonly string[], into: string): RepairPlan | undefined {
   const own = new Set(logs.map((file) => basename(file)))
-  return names.find((name) => !own.has(name) && existsSync(join(stagingDir, name)))
-}
-
-export function nameTaken(name: string): RepairPlan {
+  const name = names.find((one) => !own.has(one) && existsSync(join(into, one)))
   const why = `${name} already exists: two logs begin with the same zxid`
-  return refusedPlan({ code: 'refused.same-name', why, counterexample: { name } }, LOSES_NOTHING)
+  return name === undefined ? undefined : refusedPlan(refusal('same-name', why, { name }), LOSES_NOTHING)
 }
 
 /** Repairs only the framing around verified records. */
@@ -55,8 +41,8 @@ export async function planFraming(
   const salvaged = await salvageAll(logs.map(logFile), work)
   const drafts = draftsOf(salvaged)
   const names = drafts.map(({ name }) => name)
-  const other = findNameConflict(names, logs, serverPaths.logs)
-  if (other !== undefined) return nameTaken(other)
+  const conflict = nameConflict(names, logs, serverPaths.logs)
+  if (conflict !== undefined) return conflict
   return writingPlan({
     steps: stepsOf(drafts, [], serverPaths.logs),
     findings: salvaged.flatMap(salvageFindings).filter(({ code }) => code === 'log.mended'),
@@ -94,7 +80,8 @@ export function planTrim(
   { signal }: RepairContext,
 ): RepairPlan {
   const name = makeLogName(firstZxid)
-  if (findNameConflict([name], [file], serverPaths.logs) !== undefined) return nameTaken(name)
+  const conflict = nameConflict([name], [file], serverPaths.logs)
+  if (conflict !== undefined) return conflict
   const pieces: readonly Piece[] = [HEADER, { kind: 'range', file, from: offset, to: statSync(file).size }]
   const detail = `${basename(file)} from ${hex64(firstZxid)} on (byte ${offset})`
   return writingPlan({
@@ -150,9 +137,9 @@ export async function planLogPatch(
   const change = await plan(join(stagingDir, 'logs'))
   const writeSteps = change.plan.steps.filter(({ action }) => action === 'write')
   const names = writeSteps.map(({ target }) => basename(target))
-  const other = findNameConflict(names, logs, serverPaths.logs)
+  const conflict = nameConflict(names, logs, serverPaths.logs)
   if (change.refused !== null) return refusedPlan(change.refused, LOSES_NOTHING, change.findings)
-  if (other !== undefined) return nameTaken(other)
+  if (conflict !== undefined) return conflict
   const isLossless = !change.findings.some(({ code }) => code === 'log.lost')
   const { loses } = change.plan
   const open = loses.firstZxid !== null && loses.lastZxid === null

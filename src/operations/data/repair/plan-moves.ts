@@ -11,7 +11,15 @@ import { isShort } from '../doctor/proposals.ts'
 import type { RepairOperation } from '../doctor/remedy.ts'
 import { type SimulationResult, simulate } from './apply.ts'
 import { quarantinedZxids } from './named-zxids.ts'
-import { lossOf, quarantineStep, type RepairContext, type RepairPlan, refusedPlan, type Step } from './plan.ts'
+import {
+  lossOf,
+  movingPlan,
+  quarantineStep,
+  type RepairContext,
+  type RepairPlan,
+  refusedPlan,
+  removal,
+} from './plan.ts'
 
 type MoveOperation = RepairOperation & { readonly kind: 'quarantine' | 'rename' }
 
@@ -27,29 +35,27 @@ export async function planMoves(
   const renames = operation.kind === 'rename' ? operation.moves : []
   const taken = renames.find(({ to }) => existsSync(to) && !renames.some(({ from }) => from === to))
   if (taken !== undefined) return refusedPlan(refusal('target-exists', `${taken.to} already exists`), LOSES_NOTHING)
-  const changes = changesOf(operation)
   const { start } = examination
   const wanted = await requiredZxid(operation, examination)
   // The epoch files are repaired last, once the data is intact.
   const isNext = after.reason?.startsWith('data.epoch-') || after.reason !== start.refusal?.code
-  const isFixed = after.serves || isNext || after.file !== nameOf(start.refusal?.file)
+  const isFixed = after.serves || isNext || after.file !== (start.refusal?.file ? basename(start.refusal.file) : null)
   const last = after.lastZxid ?? wanted
   const toQuarantine = operation.kind === 'quarantine' ? operation.files : operation.toQuarantine
-  const steps = [...renames.map(renameStep), ...toQuarantine.map((file) => quarantineStep(file, sizeOf(file)))]
-  const common = { steps, findings: [], writes: false, stageChanges: () => Promise.resolve(changes) }
+  const renameSteps = renames.map(({ from, to }) => reversibleStep('rename', from, `to ${to}`))
+  const steps = [...renameSteps, ...toQuarantine.map((file) => quarantineStep(file, sizeOf(file)))]
+  const common = movingPlan(steps, changesOf(operation))
   // Files without data may be quarantined even if that alone does not fix the start.
   const areAllEmpty =
     operation.kind === 'quarantine' && operation.files.every((file) => isShort({ file }) || isDirectorySync(file))
   if (!isFixed && !areAllEmpty) {
     const why = `a server would still not start after this repair: ${after.reason}${after.file === null ? '' : ` (${after.file})`}`
-    const refused = refusal('no-help', why, { reason: after.reason, file: after.file })
-    return { ...common, loses: LOSES_NOTHING, refused, reaches: null, mustStartCleanly: false }
+    return { ...common, refused: refusal('no-help', why, { reason: after.reason, file: after.file }) }
   }
   // Another fault prevents the start. It is reported after the repair.
   if (!after.serves) {
     const uncounted = `transactions that cannot be checked until ${after.reason} is repaired`
-    const loses = areAllEmpty ? LOSES_NOTHING : { ...LOSES_NOTHING, uncounted }
-    return { ...common, loses, refused: null, reaches: null, mustStartCleanly: false }
+    return areAllEmpty ? common : { ...common, loses: { ...LOSES_NOTHING, uncounted } }
   }
   const before = examination.result.loss
   const isNew = (loss: Loss) =>
@@ -63,7 +69,6 @@ export async function planMoves(
   return {
     ...common,
     loses,
-    refused: null,
     reaches: after.lastZxid,
     leavesGap: after.losses.some(({ firstZxid }) => firstZxid === null || firstZxid <= last),
     mustStartCleanly: lossless && after.losses.length === 0,
@@ -86,14 +91,14 @@ async function includeOlderBadSnapshots(
 }
 
 function changesOf(operation: MoveOperation): readonly FileChange[] {
-  if (operation.kind === 'quarantine') return operation.files.map((target) => ({ kind: 'remove', target }))
+  if (operation.kind === 'quarantine') return operation.files.map(removal)
   return [
     ...operation.moves.flatMap(({ from, to }): FileChange[] => [
       { kind: 'put', target: to, source: from, own: false },
       // A file that is the destination of another move is replaced, not removed.
-      ...(operation.moves.some((move) => move.to === from) ? [] : [{ kind: 'remove', target: from } as const]),
+      ...(operation.moves.some((move) => move.to === from) ? [] : [removal(from)]),
     ]),
-    ...operation.toQuarantine.map((target): FileChange => ({ kind: 'remove', target })),
+    ...operation.toQuarantine.map(removal),
   ]
 }
 
@@ -113,15 +118,7 @@ async function requiredZxid(operation: MoveOperation, examination: Examination):
   return zxids.reduce(maxOf, currentZxid)
 }
 
-function renameStep({ from, to }: { from: string; to: string }): Step {
-  return reversibleStep('rename', from, `to ${to}`)
-}
-
 function sizeOf(file: string): string {
   const stat = lstatSync(file, { throwIfNoEntry: false })
   return stat === undefined || stat.isDirectory() ? 'directory' : `${stat.size} B`
-}
-
-function nameOf(file: string | undefined): string | null {
-  return file === undefined ? null : basename(file)
 }

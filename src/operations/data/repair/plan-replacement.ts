@@ -2,7 +2,6 @@
 
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import type { FileChange } from '../../../change/files/swap-files.ts'
 import { LEFTOVER, UNDO_DIRECTORY } from '../../../change/files/undo-bundle.ts'
 import { logFile } from '../../../datadir/data-files.ts'
 import { logsIn, type NamedLog, snapshotsIn } from '../../../datadir/startup/listing.ts'
@@ -10,6 +9,7 @@ import { lastIntactZxid } from '../../../datadir/startup/unread-logs.ts'
 import { hex64, maxOf, minOf } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, type Loss, reversibleStep } from '../../../support/change.ts'
 import { isKind } from '../../../support/errors.ts'
+import { makeFinding } from '../../../support/finding.ts'
 import { planChop } from '../../log/repair/chop.ts'
 import { lossAfter, omittedRecords } from '../../log/repair/omitted.ts'
 import { planBuild } from '../../snapshot/build/build.ts'
@@ -20,14 +20,17 @@ import { namedZxids } from './named-zxids.ts'
 import {
   lossOf,
   lossOfWrites,
+  movingPlan,
   quarantineStep,
   type RepairContext,
   type RepairPlan,
   recheckProof,
   refusedPlan,
+  removal,
+  replacementChanges,
   writingPlan,
 } from './plan.ts'
-import { cutLoss, findNameConflict, nameTaken, replacementChanges } from './plan-log-rewrite.ts'
+import { cutLoss, nameConflict } from './plan-log-rewrite.ts'
 
 /** Truncates the logs after the last verified record. Newer snapshots are quarantined, as they would undo that. */
 export async function planTruncation(
@@ -43,7 +46,8 @@ export async function planTruncation(
   const covered: string[] = []
   // The last zxid of each additional log that would restore the truncated transactions.
   const copies = new Map<string, bigint>()
-  const danglingLogs = start.logs.map(({ file }) => file).filter((file) => !existsSync(file))
+  const files = start.logs.map(({ file }) => file)
+  const danglingLogs = files.filter((file) => !existsSync(file))
   for (const log of start.logs) {
     const { file, nameZxid } = log
     if (danglingLogs.includes(file)) continue
@@ -53,7 +57,7 @@ export async function planTruncation(
       if (last !== null && last > cut) copies.set(file, last)
     } else if (one === undefined ? nameZxid > cut : one.firstZxid === null || one.firstZxid > cut) {
       // An old log that the server does not open may be empty.
-      if (one !== undefined || nameZxid > cut) droppedLogs.push(file)
+      droppedLogs.push(file)
     } else if (one !== undefined && (one.lastZxid! > cut || (one.tail === 'damaged' && one.lastZxid === cut))) {
       truncatedLogs.push(file)
     } else if (file === start.refusal?.file && cut === start.picked?.snapshot?.nameZxid) {
@@ -63,17 +67,15 @@ export async function planTruncation(
   }
   const snapshots = snapshotsIn(start.listings.snapshots, true).filter(({ nameZxid }) => nameZxid > cut)
   const plan = (logPaths: readonly string[], output: string) => planChop({ ...work, logPaths, toZxid: cut, output })
-  const touched = [...truncatedLogs, ...droppedLogs].sort(
-    (a, b) => start.logs.findIndex(({ file }) => file === a) - start.logs.findIndex(({ file }) => file === b),
-  )
+  const touched = files.filter((file) => truncatedLogs.includes(file) || droppedLogs.includes(file))
   const { loses } = (await plan(touched, join(directory, 'all'))).plan
   const cuts = truncatedLogs.length === 0 ? undefined : await plan(truncatedLogs, join(directory, 'logs'))
   if (cuts?.refused) return refusedPlan(cuts.refused, loses, cuts.findings)
   const writeSteps = (cuts?.plan.steps ?? []).map(({ n: _, ...step }) => step)
   const names = writeSteps.map(({ target }) => basename(target))
   const all = [...truncatedLogs, ...covered, ...droppedLogs, ...danglingLogs, ...copies.keys()]
-  const other = findNameConflict(names, all, serverPaths.logs)
-  if (other !== undefined) return nameTaken(other)
+  const conflict = nameConflict(names, all, serverPaths.logs)
+  if (conflict !== undefined) return conflict
   const { runs, znodes } = await omittedRecords([...covered, ...touched].map(logFile), cut, work)
   const known = [
     ...runs.map(({ lastZxid }) => lastZxid),
@@ -100,10 +102,7 @@ export async function planTruncation(
     stageChanges: async (stagingPath) => {
       const output = join(stagingPath, 'logs')
       if (truncatedLogs.length > 0) await (await plan(truncatedLogs, output)).apply()
-      return [
-        ...replacementChanges(all, names, output, serverPaths.logs),
-        ...snapshots.map(({ file }): FileChange => ({ kind: 'remove', target: file })),
-      ]
+      return replacementChanges([...all, ...snapshots.map(({ file }) => file)], names, output, serverPaths.logs)
     },
   })
 }
@@ -150,13 +149,7 @@ export async function planRebuild(
     stageChanges: async (directory) => {
       const output = join(directory, 'built')
       await (await plan(output)).apply()
-      const put: FileChange = {
-        kind: 'put',
-        target: join(serverPaths.snapshots, name),
-        source: join(output, 'version-2', name),
-        own: true,
-      }
-      return [put, ...toQuarantine.map((target): FileChange => ({ kind: 'remove', target }))]
+      return replacementChanges(toQuarantine, [name], join(output, 'version-2'), serverPaths.snapshots)
     },
   })
 }
@@ -225,31 +218,21 @@ export async function planResync(
   const proofResult = await proof?.({ lastZxid: last, examination })
   const toQuarantine = [...files, ...marked]
   const verifiedLoss = proofResult?.safe ? LOSES_NOTHING : proofResult?.lacking && lossOfWrites(proofResult.lacking)
+  const steps = toQuarantine.map((file) =>
+    quarantineStep(file, basename(file) === 'initialize' ? 'allows voting without data' : 'resynced from the leader'),
+  )
+  const message =
+    proofResult?.evidence ??
+    `safe only if a quorum without this member has its writes up to ${hex64(last)} and stays up until it has rejoined; a higher zxid does not prove that, but --connect checks it`
+  const remedy =
+    'Start the member with -Dzookeeper.db.autocreate=false (3.6 and later), so that it does not vote before it has the data. Remove the flag once the member is following.'
   return {
-    steps: toQuarantine.map((file) =>
-      quarantineStep(file, basename(file) === 'initialize' ? 'allows voting without data' : 'resynced from the leader'),
-    ),
+    ...movingPlan(steps, toQuarantine.map(removal)),
     loses:
       toQuarantine.length === 0 || last === 0n
         ? LOSES_NOTHING
         : (verifiedLoss ?? lossOf(first, last, { txns, znodes, bytes })),
-    findings: [
-      {
-        code: 'data.resync',
-        severity: 'warning',
-        message:
-          proofResult?.evidence ??
-          `safe only if a quorum without this member has its writes up to ${hex64(last)} and stays up until it has rejoined; a higher zxid does not prove that, but --connect checks it`,
-        file: serverPaths.dir,
-        remedy:
-          'Start the member with -Dzookeeper.db.autocreate=false (3.6 and later), so that it does not vote before it has the data. Remove the flag once the member is following.',
-      },
-    ],
-    refused: null,
-    reaches: null,
-    mustStartCleanly: false,
-    writes: false,
+    findings: [makeFinding('data.resync', 'warning', message, { file: serverPaths.dir, remedy })],
     ...(verifiedLoss && { stillSafe: recheckProof(proof!, { lastZxid: last, examination }, proofResult?.lacking) }),
-    stageChanges: () => Promise.resolve(toQuarantine.map((target): FileChange => ({ kind: 'remove', target }))),
   }
 }

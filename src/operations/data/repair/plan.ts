@@ -1,5 +1,6 @@
+import { basename, join } from 'node:path'
 import type { FileChange } from '../../../change/files/swap-files.ts'
-import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { ascending } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, type Loss, type PlanStep, type Refusal, reversibleStep } from '../../../support/change.ts'
@@ -7,7 +8,7 @@ import type { Finding } from '../../../support/finding.ts'
 import type { MissingWrite } from '../../../tree/verdict/history.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
 
-export type RepairContext = Omit<ReadLogsOptions, 'logPaths'>
+export type RepairContext = ReadOptions
 
 export type Step = Omit<PlanStep, 'n'>
 
@@ -49,9 +50,25 @@ export function writingPlan(parts: Pick<RepairPlan, 'steps' | 'stageChanges'> & 
   }
 }
 
+/** A plan that only moves files. By default it loses nothing, and another fault may still prevent the start. */
+export function movingPlan(steps: readonly Step[], changes: readonly FileChange[]): RepairPlan {
+  return writingPlan({ steps, mustStartCleanly: false, writes: false, stageChanges: async () => changes })
+}
+
 export function refusedPlan(refused: Refusal, loses: Loss, findings: readonly Finding[] = []): RepairPlan {
-  const none = { steps: [], reaches: null, mustStartCleanly: false, writes: false } as const
-  return { ...none, loses, findings, refused, stageChanges: () => Promise.resolve([]) }
+  return { ...movingPlan([], []), loses, findings, refused }
+}
+
+export const removal = (target: string): FileChange => ({ kind: 'remove', target })
+
+/** Puts the new files from `from` into `into`, and removes the old files whose names are not reused. */
+export function replacementChanges(old: readonly string[], names: string[], from: string, into: string): FileChange[] {
+  return [
+    ...names.map(
+      (name): FileChange => ({ kind: 'put', target: join(into, name), source: join(from, name), own: true }),
+    ),
+    ...old.filter((file) => !names.includes(basename(file))).map(removal),
+  ]
 }
 
 export function quarantineStep(file: string, why: string): Step {

@@ -8,7 +8,7 @@
  *    the new ones are swapped in (apply.ts), and the doctor runs again.
  */
 import { changeLockFor, type RunLocked } from '../../../change/files/change-lock.ts'
-import { type OfflineChange, runningServerRefusal } from '../../../change/files/guard.ts'
+import { type OfflineChange, runningRefusalAt } from '../../../change/files/guard.ts'
 import { staleOutsideTarget, staleTargetReason, undoCommand } from '../../../change/files/undo-bundle.ts'
 import { bundleState } from '../../../change/files/undo-state.ts'
 import { targetFlags } from '../../../config/inventory/target.ts'
@@ -16,25 +16,23 @@ import { unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
 import { findServerPaths } from '../../../datadir/startup/server-paths.ts'
 import type { LiveOptions } from '../../../ensemble/observe-target.ts'
 import {
-  type Change,
   emptyPlan,
   idleChange,
   LOSES_NOTHING,
   makePlan,
-  type Plan,
   refusal,
   refusedChange,
   reversibleStep,
+  throwIfRefused,
   withNotes,
 } from '../../../support/change.ts'
-import { ZkopsError } from '../../../support/errors.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { releaseFor } from '../../config/lint.ts'
 import { type Examination, examine, remainingError, withLogDir } from '../doctor/doctor.ts'
 import type { Proposal, RepairOperation } from '../doctor/remedy.ts'
 import { UNFINISHED, unfinishedBundles } from '../doctor/unfinished.ts'
 import { planEpochRepair } from '../epoch/repair.ts'
-import { type ApplyOptions, applyPlan, finishBundle, requireNoServer, stagingDirectory } from './apply.ts'
+import { type ApplyOptions, applyPlan, finishBundle, locationOf, stagingDirectory } from './apply.ts'
 import { choose, losslessAlternative } from './choose.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
@@ -64,36 +62,48 @@ export interface RepairChange {
 
 /** Throws `usage` for a remedy that was not proposed, and `input.*`. */
 export async function planRepair(given: RepairOptions): Promise<RepairChange> {
+  const change = await planChange(given)
+  return { change, typed: change.typed ?? null }
+}
+
+async function planChange(given: RepairOptions): Promise<OfflineChange> {
   const options = withLogDir(given)
   const { dataDir, snapshots, logs } = findServerPaths(options, releaseFor(options.server))
   const runLocked = await changeLockFor(dataDir, [snapshots, logs])
   const examination = await examine(options)
   options.onExamined?.(examination, null)
   const unfinished = await planFinish(examination, options)
-  if (unfinished !== undefined)
-    return { change: { ...unfinished, apply: () => runLocked(unfinished.apply) }, typed: null }
+  if (unfinished !== undefined) return { ...unfinished, apply: () => runLocked(unfinished.apply) }
+  const noRepair = emptyPlan('data repair', baseOf(examination, null, null))
   const unknown = unknownRefusal(examination.unknowns)
-  if (unknown !== undefined) return { change: refusedChange(noRepair(examination), unknown), typed: null }
+  if (unknown !== undefined) return refusedChange(noRepair, unknown)
   const chosen = choose(examination, options)
-  if (chosen === undefined) return { change: noOpChange(examination), typed: null }
-  if (chosen.operation === null) return { change: externalCommandRefusal(chosen, examination), typed: null }
+  if (chosen === undefined) {
+    // Without a remedy, the repair succeeds only if there is no error either.
+    const { findings } = examination.result
+    const error = remainingError(examination.result)
+    if (error === undefined) return idleChange(noRepair, findings)
+    return refusedChange(noRepair, refusal('no-help', `data repair has no remedy for ${error.code}`), findings)
+  }
+  if (chosen.operation === null) {
+    const why = `data repair cannot apply this remedy, which loses ${chosen.loses}. Run: ${chosen.command} (${chosen.why})`
+    return refusedChange(noRepair, refusal('other-command', why))
+  }
   const { serverPaths, settings } = examination
   const { juteMaxbuffer } = settings
   const work: RepairContext = { juteMaxbuffer, signal: options.signal, progress: options.progress }
-  const location = { directory: serverPaths.dir, snapshots: serverPaths.snapshots, logs: serverPaths.logs }
+  const location = locationOf(serverPaths)
   if (chosen.operation.kind === 'epochs') {
     const { directories, logDirs } = chosen.operation
     const { live, acceptLoss } = options
     const running = live && (await (await import('./ensemble-proof.ts')).runningMembers(live, examination, work))
     const consent = { acceptLoss, running, command: commandOf(chosen, options) }
     const copy = options.remote && location
-    const change = await planEpochRepair({ ...work, ...consent, directories, logDirs, copy, firstOnly: true })
-    return { change, typed: change.typed ?? null }
+    return planEpochRepair({ ...work, ...consent, directories, logDirs, copy, firstOnly: true })
   }
   if (chosen.operation.kind === 'seed') {
     const { zookeeper } = chosen.operation
-    const change = await planSeed({ ...work, location, zookeeper, acceptLoss: options.acceptLoss })
-    return { change, typed: change.typed ?? null }
+    return planSeed({ ...work, location, zookeeper, acceptLoss: options.acceptLoss })
   }
   const repairPlan = await planOperation(chosen.operation, examination, work, options)
   return planWithConsent(chosen, repairPlan, examination, options, { ...work, runLocked })
@@ -111,7 +121,9 @@ async function planOperation(
 ): Promise<RepairPlan> {
   // --member always selects an ensemble, but a standalone server has no other member to query.
   const isAlone = options.remote !== undefined && examination.serverPaths.role === 'standalone'
-  const proof = isAlone ? undefined : await proofOf(options, work)
+  // The check is imported only for a live ensemble, because nothing else in a repair needs the network.
+  const liveProof = options.live && (await import('./ensemble-proof.ts')).ensembleProof(options.live, work)
+  const proof = isAlone ? undefined : (liveProof ?? options.proof)
   const dirPath = stagingDirectory(examination.serverPaths.dataDir)
   switch (operation.kind) {
     case 'quarantine':
@@ -132,12 +144,6 @@ async function planOperation(
     case 'resync':
       return planResync(examination, work, proof)
   }
-}
-
-/** The check is imported only for a live ensemble, because nothing else in a repair needs the network. */
-async function proofOf({ proof, live }: RepairOptions, work: RepairContext): Promise<EnsembleProof | undefined> {
-  if (live === undefined) return proof
-  return (await import('./ensemble-proof.ts')).ensembleProof(live, work)
 }
 
 /** Discarded transactions do not count as lost if a quorum of the other members has them. */
@@ -163,7 +169,7 @@ async function planWithConsent(
   examination: Examination,
   options: RepairOptions,
   { runLocked, ...work }: RepairContext & { readonly runLocked: RunLocked },
-): Promise<RepairChange> {
+): Promise<OfflineChange> {
   const { code } = chosen
   const command = commandOf(chosen, options)
   const { steps, loses } = repairPlan
@@ -174,17 +180,14 @@ async function planWithConsent(
   const typed = isLoss(loses) ? rangeOf(loses, examination.serverPaths.dir) : null
   const plan = makePlan({
     kind: 'data repair',
-    base: baseOf(examination, code, repairPlan),
+    base: baseOf(examination, code, repairPlan.reaches),
     steps,
     loses,
     undo: 'The original files are kept in zkops-undo next to version-2; zkops data undo restores them.',
   })
   const { serverPaths } = examination
-  const refused =
-    repairPlan.refused ??
-    (await runningServerRefusal(serverPaths.dir, [serverPaths.snapshots, serverPaths.logs])) ??
-    null
-  if (refused !== null) return { change: refusedChange(plan, refused, findings), typed }
+  const refused = repairPlan.refused ?? (await runningRefusalAt(locationOf(serverPaths))) ?? null
+  if (refused !== null) return { ...refusedChange(plan, refused, findings), typed }
   const provable =
     serverPaths.role === 'quorum' &&
     ['resync', 'truncate', 'quarantine', 'rename'].includes(chosen.operation?.kind ?? '') &&
@@ -193,49 +196,18 @@ async function planWithConsent(
   // A refused plan is still shown, so that the user can consent to it.
   const consentRefusal = typed === null || options.acceptLoss ? null : needsConsent(loses, typed, command, provable)
   const apply = () => {
-    if (consentRefusal !== null) throw new ZkopsError('refused.loss', consentRefusal.why)
+    throwIfRefused(consentRefusal)
     return runLocked((unchanged) => applyPlan(repairPlan, examination, options, { ...work, unchanged }))
   }
   const better = losslessAlternative(chosen, examination.proposals)
   const notes = better === undefined ? [] : [`another remedy loses nothing: ${better.command} (${better.why})`]
   const directories = [serverPaths.snapshots, serverPaths.logs]
-  return { change: { plan: withNotes(plan, notes), refused: consentRefusal, findings, directories, apply }, typed }
+  return { plan: withNotes(plan, notes), refused: consentRefusal, findings, directories, apply, typed }
 }
 
-function baseOf({ serverPaths, result }: Examination, remedy: string | null, { reaches }: Pick<RepairPlan, 'reaches'>) {
+function baseOf({ serverPaths, result }: Examination, remedy: string | null, reaches: bigint | null) {
   const { server, role, outcome, reason, lastZxid } = result.prediction
-  return {
-    directory: serverPaths.dir,
-    snapshots: serverPaths.snapshots,
-    logs: serverPaths.logs,
-    server,
-    role,
-    remedy,
-    before: { outcome, reason, lastZxid },
-    reaches,
-  }
-}
-
-/** Without a remedy, the repair succeeds only if there is no error either. */
-function noOpChange(examination: Examination): Change {
-  const { findings } = examination.result
-  const error = remainingError(examination.result)
-  if (error === undefined) return idleChange(noRepair(examination), findings)
-  return refusedChange(
-    noRepair(examination),
-    refusal('no-help', `data repair has no remedy for ${error.code}`),
-    findings,
-  )
-}
-
-function noRepair(examination: Examination): Plan {
-  return emptyPlan('data repair', baseOf(examination, null, { reaches: null }))
-}
-
-/** Refuses a remedy that needs another command. */
-function externalCommandRefusal({ command, loses, why }: Proposal, examination: Examination): Change {
-  const reason = `data repair cannot apply this remedy, which loses ${loses}. Run: ${command} (${why})`
-  return refusedChange(noRepair(examination), refusal('other-command', reason))
+  return { ...locationOf(serverPaths), server, role, remedy, before: { outcome, reason, lastZxid }, reaches }
 }
 
 /** Plans the remaining steps of an interrupted change, if there is one. */
@@ -246,7 +218,7 @@ async function planFinish(examination: Examination, options: RepairOptions): Pro
   const { state } = await bundleState(bundle)
   const plan = makePlan({
     kind: 'data repair',
-    base: { ...baseOf(examination, UNFINISHED, { reaches: null }), bundle: bundle.id, state },
+    base: { ...baseOf(examination, UNFINISHED, null), bundle: bundle.id, state },
     steps: bundle.entries.map(({ target, fresh }) =>
       reversibleStep(fresh === null ? 'move away' : 'write', target, `part of the interrupted ${bundle.kind}`),
     ),
@@ -258,12 +230,12 @@ async function planFinish(examination: Examination, options: RepairOptions): Pro
   const staleFile = await staleOutsideTarget(bundle)
   const refused =
     staleFile === undefined
-      ? await runningServerRefusal(serverPaths.dir, [serverPaths.snapshots, serverPaths.logs])
+      ? await runningRefusalAt(locationOf(serverPaths))
       : refusal('changed', staleTargetReason(bundle, staleFile), { file: staleFile })
   if (refused !== undefined) return refusedChange(plan, refused, [finding])
   const apply = async () => {
-    await requireNoServer(serverPaths)
-    return finishBundle(bundle, { reaches: null }, options)
+    throwIfRefused(await runningRefusalAt(locationOf(serverPaths)))
+    return finishBundle(bundle, null, options)
   }
   return { plan, refused: null, findings: [finding], directories: [serverPaths.snapshots, serverPaths.logs], apply }
 }

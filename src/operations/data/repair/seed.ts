@@ -9,11 +9,10 @@
  * Unlike this command, a server with snapshot.trust.empty does not notice missing logs.
  */
 
-import { rm, rmdir } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
+import { basename, join } from 'node:path'
 import { type AssertUnchanged, changeLockFor } from '../../../change/files/change-lock.ts'
-import { type OfflineChange, runningServerRefusal } from '../../../change/files/guard.ts'
-import { applySwap, type FileChange, prepareSwap, removeLeftovers } from '../../../change/files/swap-files.ts'
+import { type OfflineChange, runningRefusalAt } from '../../../change/files/guard.ts'
+import { applySwap, prepareSwap } from '../../../change/files/swap-files.ts'
 import { undoCommand } from '../../../change/files/undo-bundle.ts'
 import { rootOf } from '../../../datadir/data-files.ts'
 import { examineSnapshot } from '../../../datadir/read/examine-snapshot.ts'
@@ -36,6 +35,7 @@ import {
   refusal,
   refusedChange,
   reversibleStep,
+  throwIfRefused,
 } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -45,9 +45,9 @@ import { planBuild } from '../../snapshot/build/build.ts'
 import type { BuildProof } from '../../snapshot/build/proof.ts'
 import { accessChecks } from '../access-check.ts'
 import { unfinishedRefusal } from '../doctor/unfinished.ts'
-import { requireNoServer, stagingDirectory } from './apply.ts'
+import { stagingDirectory, withStaging } from './apply.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
-import { quarantineStep, type RepairContext } from './plan.ts'
+import { quarantineStep, type RepairContext, replacementChanges } from './plan.ts'
 
 export interface SeedOptions extends RepairContext {
   readonly location: DataLocation
@@ -56,16 +56,10 @@ export interface SeedOptions extends RepairContext {
   readonly acceptLoss?: boolean
 }
 
-export interface SeedChange extends OfflineChange {
-  /** The zxid range that has to be confirmed, or null if nothing is lost. */
-  readonly typed?: string | null
-}
-
 /** Throws `input.*` for an unreadable file or directory. */
-export async function planSeed(options: SeedOptions): Promise<SeedChange> {
-  const { directory, snapshots, logs } = options.location
-  const running = await runningServerRefusal(directory, [snapshots, logs])
-  if (running === undefined) return planOnStopped(options, stagingDirectory(rootOf(snapshots)))
+export async function planSeed(options: SeedOptions): Promise<OfflineChange> {
+  const running = await runningRefusalAt(options.location)
+  if (running === undefined) return planOnStopped(options, stagingDirectory(rootOf(options.location.snapshots)))
   // A user must learn that the seed is impossible before stopping the server for it.
   const scratch = await temporaryDirectory('zkops-seed-')
   const { plan, refused } = await planOnStopped(options, scratch.directory).finally(() => scratch.remove())
@@ -75,7 +69,7 @@ export async function planSeed(options: SeedOptions): Promise<SeedChange> {
 
 const LACKS_TRANSACTIONS: ReadonlySet<string> = new Set(['refused.hole', 'refused.incomplete', 'refused.no-logs'])
 
-async function planOnStopped(options: SeedOptions, staging: string): Promise<SeedChange> {
+async function planOnStopped(options: SeedOptions, staging: string): Promise<OfflineChange> {
   const { location } = options
   const root = rootOf(location.snapshots)
   const runLocked = await changeLockFor(root, [location.snapshots, location.logs])
@@ -84,7 +78,11 @@ async function planOnStopped(options: SeedOptions, staging: string): Promise<See
     throw new ZkopsError('input.unreadable', `cannot list ${location.snapshots}`, { file: location.snapshots })
   }
   const snapshots = snapshotFilesIn(dirPath)
-  const none = emptyPlan('data seed', baseOf(location))
+  const none = emptyPlan('data seed', {
+    directory: location.directory,
+    snapshots: location.snapshots,
+    logs: location.logs,
+  })
   const refuse = (refused: Refusal, findings: readonly Finding[] = []) => refusedChange(none, refused, findings)
   const blocked = await unfinishedRefusal(root)
   if (blocked !== undefined) return refuse(blocked)
@@ -113,7 +111,7 @@ async function planOnStopped(options: SeedOptions, staging: string): Promise<See
   const refused = typed === null || options.acceptLoss ? null : needsConsent(loses, typed, commandOf(options))
   const plan = makePlan({
     kind: 'data seed',
-    base: { ...baseOf(location), proof: built.plan.base.proof },
+    base: { ...none.base, proof: built.plan.base.proof },
     steps: [
       reversibleStep('write', join(location.snapshots, name), step!.detail),
       ...toQuarantine.map((file) => quarantineStep(file, 'no server can read this snapshot')),
@@ -128,7 +126,7 @@ async function planOnStopped(options: SeedOptions, staging: string): Promise<See
     directories: [location.snapshots, location.logs],
     findings: [...logOnlyFindings(location.layout), ...built.findings],
     apply: async () => {
-      if (refused !== null) throw new ZkopsError('refused.loss', refused.why)
+      throwIfRefused(refused)
       return runLocked((unchanged) => apply(plan, name, toQuarantine, root, { ...options, unchanged }))
     },
   }
@@ -140,10 +138,6 @@ function commandOf({ location: { snapshots, logs }, zookeeper, juteMaxbuffer }: 
     ...(zookeeper === undefined ? [] : [`--zookeeper ${quoted(zookeeper)}`]),
     ...(juteMaxbuffer === DEFAULT_JUTE_MAXBUFFER ? [] : [`--jute-maxbuffer ${juteMaxbuffer}`]),
   ].join(' ')
-}
-
-function baseOf({ directory, snapshots, logs }: DataLocation): Plan['base'] {
-  return { directory, snapshots, logs }
 }
 
 /** Plans a build from the logs alone, by passing an empty snapshot directory. */
@@ -183,27 +177,16 @@ async function apply(
   { unchanged, ...options }: SeedOptions & { readonly unchanged: AssertUnchanged },
 ): Promise<Applied> {
   const { location, signal } = options
-  const noServer = () => requireNoServer({ ...location, dir: location.directory })
-  await noServer()
-  const dirPath = stagingDirectory(root)
-  await removeLeftovers(dirname(dirPath))
-  try {
+  throwIfRefused(await runningRefusalAt(location))
+  return withStaging(root, async (dirPath) => {
     const output = join(dirPath, 'built')
     const { verified } = await (await build(options, output)).apply()
-    const source = join(output, 'version-2', name)
     // The build may have taken a long time, so check again.
-    await noServer()
+    throwIfRefused(await runningRefusalAt(location))
     await unchanged()
     await createLikeParent(location.snapshots)
-    const bundle = await prepareSwap(
-      root,
-      'data seed',
-      [
-        { kind: 'put', target: join(location.snapshots, name), source, own: true },
-        ...toQuarantine.map((target): FileChange => ({ kind: 'remove', target })),
-      ],
-      signal,
-    )
+    const changes = replacementChanges(toQuarantine, [name], join(output, 'version-2'), location.snapshots)
+    const bundle = await prepareSwap(root, 'data seed', changes, signal)
     await applySwap(bundle)
     const reach = await reachOf(location, { ...options, depth: 'whole' })
     const ok = reach.snapshot !== null && basename(reach.snapshot.file) === name
@@ -214,8 +197,5 @@ async function apply(
       journal: bundle.directory,
       undo: undoCommand(bundle),
     }
-  } finally {
-    await rm(dirPath, { recursive: true, force: true })
-    await rmdir(dirname(dirPath)).catch(() => {})
-  }
+  })
 }

@@ -21,7 +21,7 @@ import { noClientPort, sessionEndpoint } from '../../../net/observe/source.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Check } from '../../../support/change.ts'
 import { clock } from '../../../support/clock.ts'
-import { isCode, isKind, ZkopsError } from '../../../support/errors.ts'
+import { ignoreCodes, isCode, isKind, ZkopsError } from '../../../support/errors.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import { loadedBy } from '../doctor/running.ts'
 import { observeMembers, type SaveContext, simulateStart } from './members.ts'
@@ -67,10 +67,7 @@ async function sendFailingWrites(
   const connect = hostPort({ host: observed.address.host, port: at.port })
   const path = `/zkops-save-tree-${randomUUID().slice(0, 8)}/none`
   await withSession({ ...access, connect, signal }, async (session) => {
-    const fail = (): Promise<void> =>
-      session.delete(path, IMPOSSIBLE_VERSION).catch((error) => {
-        if (!isCode(error, 'server.no-node')) throw error
-      })
+    const fail = (): Promise<void> => session.delete(path, IMPOSSIBLE_VERSION).catch(ignoreCodes('server.no-node'))
     for (let sent = 0; sent < count; sent += WINDOW) {
       const writes = Array.from({ length: Math.min(WINDOW, count - sent) }, fail)
       await Promise.all([...writes, clock.sleep((1000 * WINDOW) / WRITES_PER_SECOND, signal)])

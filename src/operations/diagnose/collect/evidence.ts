@@ -40,11 +40,7 @@ export function openBundles(directories: readonly string[]): BundleEvidence {
     origins: new Map(bundles.flatMap(originsOf)),
     notes: (logs) => bundles.flatMap((bundle) => collectionNotes(bundle, new Set(logs.map(({ file }) => file)))),
     health: { ensemble: latest.ensemble, ...latest.health },
-    lint: (members) =>
-      lintBundle(
-        latest,
-        members.flatMap(({ version }) => version ?? []),
-      ),
+    lint: (members) => lintBundle(latest, members),
     present,
     hostFindings: hostFindings(latest, present),
     hosts: latest.members.map((member) => hostFacts(latest, member)),

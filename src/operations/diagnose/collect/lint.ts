@@ -7,6 +7,7 @@ import { parseJvmFlags } from '../../../config/jvm-env.ts'
 import { type Member, settingsOf } from '../../../config/member.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease, type Release, releaseOf } from '../../../config/release.ts'
 import { predictVerdict, type Verdict } from '../../../config/verdict/verdict.ts'
+import type { Facts } from '../../../serverlog/events.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { ruleFindings } from '../../config/lint.ts'
 import { isCause } from '../order.ts'
@@ -25,9 +26,9 @@ export interface BundleLint {
 /** Every name resolves to this address, which RFC 5737 reserves for documentation. */
 const ANY_HOST = { address: '192.0.2.1' }
 
-/** `versions` are the releases found in the logs. Findings that cannot explain an outage are downgraded to info. */
-export function lintBundle(bundle: Bundle, versions: readonly string[]): BundleLint {
-  const logged = new Set(versions.flatMap((version) => nearestRelease(version)?.name ?? []))
+/** `servers` are those in the logs. Findings that cannot explain an outage are downgraded to info. */
+export function lintBundle(bundle: Bundle, servers: readonly Pick<Facts, 'version'>[]): BundleLint {
+  const logged = new Set(servers.flatMap(({ version = '' }) => nearestRelease(version)?.name ?? []))
   const release =
     nearestRelease(logged.size === 1 ? [...logged][0]! : (bundle.zookeeper ?? '')) ?? releaseOf(DEFAULT_RELEASE_LINE)!
   const judged = bundle.members.flatMap((collected) => judgeMember(bundle, collected, release))

@@ -1,15 +1,60 @@
-/* Remedies for epoch files that contradict the data. Either the files or the data can be the wrong side. */
+/* The findings and remedies for epoch files. */
+
 import { rootOf } from '../../../datadir/data-files.ts'
-import { readEpochFiles } from '../../../datadir/startup/epoch/files.ts'
+import { numberIn, readEpochFiles } from '../../../datadir/startup/epoch/files.ts'
 import { epochAcceptance } from '../../../datadir/startup/epoch/foreign.ts'
 import { signedEpochOf } from '../../../datadir/startup/epoch/start.ts'
+import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import { untrustedEpochReason } from '../../../datadir/startup/member-start.ts'
-import { ENSEMBLE_DATA, peerEpochs } from '../epoch/foreign-data.ts'
-import { type RemedyContext, repairProposal } from './proposals.ts'
+import type { Start } from '../../../datadir/startup/predict.ts'
+import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
+import { maxOf } from '../../../support/bigint.ts'
+import { isKind } from '../../../support/errors.ts'
+import type { Finding } from '../../../support/finding.ts'
+import {
+  ENSEMBLE_DATA,
+  foreignDataFindings,
+  type MemberEpochs,
+  peerEpochs,
+  readMembers,
+  suspiciousEpochs,
+} from '../epoch/inspect.ts'
+import { quarantine, type RemedyContext } from './proposals.ts'
 import { startWithout } from './quarantine-loss.ts'
 import { NOTHING, type Proposal, repairCommand } from './remedy.ts'
-import { membersAt } from './suspicious-epochs.ts'
+import { readOptions } from './repairable.ts'
+
+/* Finds epoch files that a member accepts silently but that cause harm later. epoch check calls them suspicious. */
+
+/** `peers` are the paths as the user passed them. */
+export async function suspiciousEpochFindings(
+  { epochs, refusal, lastZxid, replayed, empty }: Start,
+  { dir, snapshots }: ServerPaths,
+  peers: readonly string[],
+  options: JudgeOptions,
+): Promise<readonly Finding[]> {
+  if (epochs === null) return []
+  const others = await membersAt(peers, options)
+  const reach = { lastZxid: maxOf(0n, BigInt.asIntN(64, lastZxid ?? replayed?.lastZxid ?? 0n)), empty }
+  const member = { location: { directory: dir }, files: await readEpochFiles(snapshots), reach }
+  return refusal === null ? suspiciousEpochs(member, others) : foreignDataFindings(member, others)
+}
+
+/** Omits the peers for which only logs are available. */
+async function membersAt(peers: readonly string[], options: JudgeOptions): Promise<readonly MemberEpochs[]> {
+  const members: MemberEpochs[] = []
+  for (const peer of peers) {
+    try {
+      members.push(...(await readMembers({ ...readOptions(options), directories: [peer] }, 'quick')))
+    } catch (error) {
+      if (!isKind(error, 'input')) throw error
+    }
+  }
+  return members.filter(({ files }) => numberIn(files.accepted) !== null)
+}
+
+/* Remedies for epoch files that contradict the data. Either the files or the data can be the wrong side. */
 
 /** `resync` ranks after the epoch repair, unless the data may be from another ensemble. */
 export async function epochProposals(
@@ -47,8 +92,8 @@ async function quarantineAbove(epoch: bigint, context: RemedyContext): Promise<r
     .filter(({ nameZxid }) => signedEpochOf(nameZxid) > epoch)
     .map(({ file }) => file)
   const { start, losses } = await startWithout(context, files)
-  if (files.length === 0 || start.refusal !== null || start.empty || losses.length > 0) return []
+  if (start.refusal !== null || start.empty || losses.length > 0) return []
   const why = `quarantines the files of later epochs, so that the member starts from its data of epoch ${epoch}`
   const loses = `this member's copy of the data after epoch ${epoch}`
-  return [repairProposal(context, 'epoch.foreign-data', { kind: 'quarantine', files }, loses, why)]
+  return quarantine(context, 'epoch.foreign-data', files, why, loses)
 }
