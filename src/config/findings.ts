@@ -125,8 +125,8 @@ export const OTHER_FINDINGS = {
     source: 'FileKeyStoreLoader',
   },
   'config.store-unreadable': {
-    summary: 'A key or trust store is corrupt.',
-    cause: 'The file was truncated, or transferred in text mode.',
+    summary: 'A server cannot use a key or trust store.',
+    cause: 'The file is corrupt, or has the wrong type, key format or key usage.',
     evidence: 'The part that could not be read.',
     remedy: 'Recreate the store.',
     source: 'FileKeyStoreLoader',
@@ -139,7 +139,7 @@ export const OTHER_FINDINGS = {
     source: 'zkops config lint',
   },
   'config.store-no-key': {
-    summary: 'A key store contains no private key.',
+    summary: 'A key store contains no private key for its certificate.',
     cause: 'The trust store was configured as the key store, or only the certificate was imported.',
     evidence: 'The store.',
     remedy: 'Import the private key and its certificate chain into the store.',

@@ -32,6 +32,8 @@ export interface Member {
   readonly settings: ReadonlyMap<string, Setting>
   /** `-D` flags by full property name. */
   readonly flags: ReadonlyMap<string, Setting>
+  /** The server may have JVM flags that are not in `flags`. */
+  readonly hasUnknownFlags?: boolean
   readonly jvm: JvmEnv | null
   readonly dynamic: { readonly file: string; readonly settings: readonly Setting[] } | null
   readonly ensemble: Ensemble

@@ -278,6 +278,7 @@ export const RULE_CASES: readonly RuleCase[] = [
     code: 'kerberos-reconfig',
     all: ['quorum.auth.enableSasl=true', 'quorum.auth.kerberos.servicePrincipal=zkquorum/_HOST'],
   },
+  { code: 'sasl-login', all: ['sessionRequireClientSASLAuth=true'] },
   { code: 'forwarded-for', all: ['IPAuthenticationProvider.usexforwardedfor=true'] },
   {
     code: 'plain-and-tls',

@@ -1,67 +1,60 @@
-/* Opens a member's key stores and trust stores with the configured passwords. */
-
-import type { X509Certificate } from 'node:crypto'
-import { unbracketed } from '../../support/host-port.ts'
+/* Reads a member's key stores and trust stores on this machine, with the configured passwords. */
+import { attempt } from '../../support/errors.ts'
 import { LIMITS } from '../../support/limits.ts'
-import { ipv4, ipv6 } from '../java/inet.ts'
-import { type Member, memberId, type Setting, settingOf } from '../member.ts'
-import { type OpenedStore, openStore } from './open-store.ts'
+import { type Member, settingOf } from '../member.ts'
+import type { Release } from '../release.ts'
+import {
+  type ConfiguredStore,
+  configuredStores,
+  judgeStore,
+  type MemberStore,
+  type StoreEvidence,
+} from '../security/store.ts'
+import { openStore, pemCertificates, privateKeys, storeKind } from './open-store.ts'
 import { readBytes } from './server-view.ts'
 
-export type StoreRole = 'keyStore' | 'trustStore'
-
-/** `ssl.` applies to client connections, and `ssl.quorum.` to quorum connections and the AdminServer. */
-export type StorePrefix = 'ssl.' | 'ssl.quorum.'
-
-export interface MemberStore {
-  readonly prefix: StorePrefix
-  readonly role: StoreRole
-  readonly location: Setting
-  readonly outcome: OpenedStore | { readonly state: 'missing' | 'password-file'; readonly why: string }
+export function storesOf(member: Member, release?: Release): readonly MemberStore[] {
+  return configuredStores(member, release).map((store) =>
+    judgeStore(member, store, readLocalStore(member, store), release),
+  )
 }
 
-export function storesOf(member: Member): readonly MemberStore[] {
-  const roles = ['keyStore', 'trustStore'] as const
-  return (['ssl.', 'ssl.quorum.'] as const).flatMap((prefix) => roles.flatMap((role) => storeAt(member, prefix, role)))
+export function readLocalStore(member: Member, { name, role, location }: ConfiguredStore): StoreEvidence {
+  const bytes = readBytes(location.value, LIMITS.certificate)
+  if (typeof bytes === 'string') return unread('missing', 'the file', bytes)
+  const path = settingOf(member, `${name}.passwordPath`)?.value
+  const stored = path ? readBytes(path, LIMITS.password) : undefined
+  if (typeof stored === 'string') return unread('password-file', `the file named by ${name}.passwordPath`, stored)
+  // The server removes one line feed, and keeps a carriage return.
+  return examineStore(
+    bytes,
+    role,
+    stored?.toString().replace(/\n$/, '') ?? settingOf(member, `${name}.password`)?.value ?? '',
+  )
 }
 
-function storeAt(member: Member, prefix: StorePrefix, role: StoreRole, name: string = prefix + role): MemberStore[] {
-  const location = settingOf(member, `${name}.location`)
-  if (location === undefined) return []
-  return [{ prefix, role, location, outcome: openConfiguredStore(member, name, location) }]
+/** The server's user may be able to read a file that zkops cannot. */
+export function unread(state: 'missing' | 'password-file', file: string, problem: string): StoreEvidence {
+  const why = `cannot open ${file} (${problem})`
+  return { outcome: { state, why }, gap: problem === 'missing' || problem === 'directory' ? undefined : why }
 }
 
-/** Like `storesOf`, plus the 3.10 key store for outgoing quorum connections, whose certificate expires separately. */
-export function expiringStoresOf(member: Member): readonly MemberStore[] {
-  return [...storesOf(member), ...storeAt(member, 'ssl.quorum.', 'keyStore', 'ssl.quorum.client.keyStore')]
-}
-
-function openConfiguredStore(member: Member, store: string, { value: file }: Setting): MemberStore['outcome'] {
-  const bytes = readBytes(file, LIMITS.certificate)
-  if (typeof bytes === 'string') return { state: 'missing', why: `cannot open ${file} (${bytes})` }
-  const password = passwordOf(member, store)
-  if (password === undefined) {
-    return { state: 'password-file', why: `cannot read the file named by ${store}.passwordPath` }
-  }
-  return openStore(bytes, password)
-}
-
-/** Like the server, reads a password file without its line ending. */
-function passwordOf(member: Member, store: string): string | undefined {
-  const path = settingOf(member, `${store}.passwordPath`)?.value
-  if (path === undefined) return settingOf(member, `${store}.password`)?.value ?? ''
-  const bytes = readBytes(path, LIMITS.password)
-  return typeof bytes === 'string' ? undefined : bytes.toString().replace(/\r?\n$/, '')
-}
-
-/** Returns the host in the member's own server entry. */
-export function ownHost(member: Member): string | undefined {
-  const id = memberId(member)
-  return id === null ? undefined : member.ensemble.servers.get(id)?.addresses[0]?.host
-}
-
-/** Matches a host against the certificate's subject alternative names, or else against its common name. */
-export function matchesHost(certificate: X509Certificate, host: string): boolean {
-  const literal = ipv4(host) ?? ipv6(unbracketed(host))
-  return (literal === undefined ? certificate.checkHost(host) : certificate.checkIP(literal)) !== undefined
+export function examineStore(bytes: Buffer, role: ConfiguredStore['role'], password: string): StoreEvidence {
+  const kind = storeKind(bytes)
+  const text = kind === 'PEM' ? bytes.toString('latin1') : ''
+  const pem = /-----BEGIN (\w*) ?PRIVATE KEY-----\s+(.{0,24})/.exec(text)
+  const outcome = kind === 'PEM' ? pemCertificates(text, pem !== null) : openStore(bytes, password)
+  const gap =
+    kind !== 'JKS' && /[^ -~]/.test(password) && outcome.state === 'opened'
+      ? 'Java may reject a password that is not ASCII'
+      : undefined
+  if (role === 'trustStore' || outcome.state !== 'opened') return { outcome, kind, gap }
+  const pemKey = pem ? { label: pem[1]!, header: pem[2]!, hasPassword: password !== '' } : undefined
+  const withKey = kind === 'PEM' ? openStore(bytes, password) : outcome
+  if (withKey.state !== 'opened') return { outcome: withKey, kind, pemKey }
+  const key = attempt((): StoreEvidence['key'] => {
+    const [first] = privateKeys(withKey, bytes, password, [password])
+    return first === undefined ? 'locked' : outcome.own[0]?.checkPrivateKey(first) ? 'matches' : 'differs'
+  })
+  return { outcome, kind, pemKey, key, gap }
 }

@@ -6,10 +6,11 @@ import { isJks, readJks } from '../../formats/keystore/jks.ts'
 import { legacyCipherOf } from '../../formats/keystore/legacy-cipher.ts'
 import { readPkcs12 } from '../../formats/keystore/pkcs12.ts'
 import { getOrInsert } from '../../support/group.ts'
+import { expiryOf, missingUsage } from '../security/certificate.ts'
 
 /* Opens a PEM, PKCS12 or JKS key store or trust store. Private keys are not extracted. */
 
-type StoreKind = 'PEM' | 'PKCS12' | 'JKS'
+export type StoreKind = 'PEM' | 'PKCS12' | 'JKS'
 
 export type OpenedStore =
   | {
@@ -21,7 +22,7 @@ export type OpenedStore =
       readonly own: readonly X509Certificate[]
       /** The certificates that Java trusts if the file is used as a trust store. */
       readonly trusted: readonly X509Certificate[]
-      readonly hasKey: boolean
+      readonly keyCount: number
       /** The keys of a PKCS12 store, still encrypted. Reading the store again would repeat a slow key derivation. */
       readonly privateKeys?: readonly StoredKey[]
     }
@@ -34,13 +35,17 @@ interface StoreFailure {
   readonly hint?: string
 }
 
+export function storeKind(bytes: Uint8Array): StoreKind | null {
+  // 0x30 is the DER tag of a SEQUENCE.
+  return isJks(bytes) ? 'JKS' : Buffer.from(bytes).includes('-----BEGIN ') ? 'PEM' : bytes[0] === 0x30 ? 'PKCS12' : null
+}
+
 /** `unchecked` skips the integrity check of a JKS store, whose certificates are not encrypted. */
 export function openStore(bytes: Uint8Array, password: string, unchecked = false): OpenedStore {
-  if (isJks(bytes)) return openJks(bytes, password, unchecked)
-  const text = Buffer.from(bytes).toString('latin1')
-  if (text.includes('-----BEGIN ')) return openPem(text, password)
-  // 0x30 is the DER tag of a SEQUENCE.
-  if (bytes[0] === 0x30) return openPkcs12(bytes, password)
+  const kind = storeKind(bytes)
+  if (kind === 'JKS') return openJks(bytes, password, unchecked)
+  if (kind === 'PEM') return openPem(Buffer.from(bytes).toString('latin1'), password)
+  if (kind === 'PKCS12') return openPkcs12(bytes, password)
   return { state: 'unknown', why: 'unsupported store type: expected PEM, PKCS12 or JKS' }
 }
 
@@ -54,7 +59,7 @@ function openJks(bytes: Uint8Array, password: string, unchecked: boolean): Opene
     chains: keys.map(({ certificates }) => certificates),
     trusted: [...trusted, ...keys.flatMap(({ certificates }) => certificates.slice(0, 1))],
     others: trusted,
-    hasKey: keys.length > 0,
+    keyCount: keys.length,
   })
 }
 
@@ -74,8 +79,7 @@ function keyError(key: string, passphrase: string): string | undefined {
 }
 
 function openPem(text: string, password: string): OpenedStore {
-  const blocks = [...pemBlocks(text)]
-  const key = blocks.find(({ name }) => name.endsWith('PRIVATE KEY'))?.pem
+  const key = [...pemBlocks(text)].find(({ name }) => name.endsWith('PRIVATE KEY'))?.pem
   const why = key === undefined ? undefined : keyError(key, password)
   if (why !== undefined) {
     const cipher = legacyCipherOf(key!)
@@ -90,9 +94,16 @@ function openPem(text: string, password: string): OpenedStore {
       ? { state: 'password', why: 'incorrect password for the private key' }
       : { state: 'damaged', why }
   }
-  const certificates = blocks.filter(({ name }) => name === 'CERTIFICATE').map(({ pem }) => Buffer.from(pem, 'latin1'))
-  const hasKey = key !== undefined
-  return storeOf('PEM', { chains: hasKey ? [certificates] : [], trusted: certificates, others: certificates, hasKey })
+  return pemCertificates(text, key !== undefined)
+}
+
+export function certificateBlocks(text: string): readonly Buffer[] {
+  return [...pemBlocks(text)].filter(({ name }) => name === 'CERTIFICATE').map(({ pem }) => Buffer.from(pem, 'latin1'))
+}
+
+export function pemCertificates(text: string, hasKey: boolean): OpenedStore {
+  const all = certificateBlocks(text)
+  return storeOf('PEM', { chains: hasKey ? [all] : [], trusted: all, others: all, keyCount: Number(hasKey) })
 }
 
 /** Stops at the first block that has no END line. */
@@ -120,7 +131,7 @@ function openPkcs12(bytes: Uint8Array, password: string): OpenedStore {
     chains: own.map((one) => encoded([one, ...rest.filter(({ trusted }) => !trusted)])),
     trusted: encoded([...rest.filter(({ trusted }) => trusted), ...own]),
     others: encoded(rest),
-    hasKey: keys.length > 0,
+    keyCount: keys.length,
   })
   return opened.state === 'opened' ? { ...opened, privateKeys: store.privateKeys } : opened
 }
@@ -130,10 +141,10 @@ interface StoreContents {
   readonly chains: readonly (readonly Uint8Array[])[]
   readonly trusted: readonly Uint8Array[]
   readonly others: readonly Uint8Array[]
-  readonly hasKey: boolean
+  readonly keyCount: number
 }
 
-function storeOf(kind: StoreKind, { chains, trusted, others, hasKey }: StoreContents): OpenedStore {
+export function storeOf(kind: StoreKind, { chains, trusted, others, keyCount }: StoreContents): OpenedStore {
   const byFingerprint = new Map<string, X509Certificate>()
   const read = (encoded: Uint8Array): X509Certificate => {
     const certificate = readCertificate(encoded)
@@ -142,14 +153,14 @@ function storeOf(kind: StoreKind, { chains, trusted, others, hasKey }: StoreCont
   try {
     const all = [...chains.flat(), ...others].map(read)
     const own = issuerChain((chains[0] ?? []).map(read))
-    return { state: 'opened', kind, certificates: [...new Set(all)], own, trusted: trusted.map(read), hasKey }
+    return { state: 'opened', kind, certificates: [...new Set(all)], own, trusted: trusted.map(read), keyCount }
   } catch (error) {
     return { state: 'damaged', why: `invalid certificate: ${(error as Error).message}` }
   }
 }
 
 /** Builds the issuer chain of the first certificate. Unrelated certificates are omitted. */
-export function issuerChain([first, ...rest]: readonly X509Certificate[]): readonly X509Certificate[] {
+function issuerChain([first, ...rest]: readonly X509Certificate[]): readonly X509Certificate[] {
   if (first === undefined) return []
   const chain = [first]
   for (;;) {
@@ -175,12 +186,11 @@ export type OpenedKey =
 
 /** Keys are tried with `keyPassword`, then with the store's password. */
 export function openKey(bytes: Uint8Array, password: string, keyPassword: string | null): OpenedKey {
-  const isPem = Buffer.from(bytes).includes('-----BEGIN ')
   const passwords = keyPassword === null ? [password] : [keyPassword, password]
-  const storePassword = isPem ? passwords[0]! : password
+  const storePassword = storeKind(bytes) === 'PEM' ? passwords[0]! : password
   const store = openStore(bytes, storePassword)
   if (store.state !== 'opened') return store
-  if (!store.hasKey) return { state: 'empty', why: 'it contains no private key' }
+  if (store.keyCount === 0) return { state: 'empty', why: 'it contains no private key' }
   try {
     const keys = privateKeys(store, bytes, storePassword, passwords)
     if (keys.length === 0) return { state: 'key-password', why: 'the private key has another password than the store' }
@@ -193,7 +203,7 @@ export function openKey(bytes: Uint8Array, password: string, keyPassword: string
   }
 }
 
-function privateKeys(
+export function privateKeys(
   { kind, privateKeys: storedKeys }: Extract<OpenedStore, { state: 'opened' }>,
   bytes: Uint8Array,
   storePassword: string,
@@ -224,9 +234,7 @@ function identitiesOf(key: KeyObject, certificates: readonly X509Certificate[]):
     }))
 }
 
-const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2'
-
 /** A store may also hold an expired certificate, or one that is only for servers. */
 function isUsable({ chain: [leaf] }: Identity): boolean {
-  return Date.parse(leaf!.validTo) > Date.now() && (leaf!.keyUsage?.includes(CLIENT_AUTH) ?? true)
+  return expiryOf(leaf!) > Date.now() && missingUsage(leaf!, 'client') === undefined
 }

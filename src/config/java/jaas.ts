@@ -6,7 +6,7 @@
  *   module  = class ("required" | "requisite" | "sufficient" | "optional") (key "=" value)* ";"
  *   value   = word | string in double or single quotes, with the escapes of java.io.StreamTokenizer
  *
- * Comments are those of Java. Unlike Java, this parser also accepts `#` comments, unquoted paths and numbers, and a
+ * Comments are those of Java. Unless it is strict, this parser also accepts `#` comments, unquoted paths and numbers, and a
  * missing semicolon next to a closing brace. Errors never quote the input, because any token may be a password.
  */
 
@@ -34,9 +34,9 @@ class JaasSyntaxError extends Error {
   }
 }
 
-export function parseJaas(text: string): JaasFile {
+export function parseJaas(text: string, isStrict = false): JaasFile {
   try {
-    return { sections: readSections(new Tokens(text)) }
+    return { sections: readSections(new Tokens(text, isStrict)) }
   } catch (error) {
     if (error instanceof JaasSyntaxError) return { error: error.message, line: error.line }
     throw error
@@ -50,7 +50,7 @@ function readSections(tokens: Tokens): ReadonlyMap<string, readonly JaasModule[]
     tokens.expect('"{" after the section name', '{')
     const modules: JaasModule[] = []
     while (!tokens.skip('}')) modules.push(readModule(tokens))
-    tokens.skip(';')
+    if (!tokens.skip(';') && tokens.isStrict) throw new JaasSyntaxError('expected ";" after the section', line)
     if (sections.has(name)) throw new JaasSyntaxError('a section with this name is already defined', line)
     sections.set(name, modules)
   }
@@ -65,7 +65,7 @@ function readModule(tokens: Tokens): JaasModule {
     throw new JaasSyntaxError(`expected ${flags}`, flag.line)
   }
   const options = new Map<string, string>()
-  while (!tokens.skip(';') && tokens.next.kind !== '}') {
+  while (!tokens.skip(';') && (tokens.isStrict || tokens.next.kind !== '}')) {
     const key = tokens.expect('an option or ";"', 'word', 'string')
     tokens.expect('"=" after the option name', '=')
     options.set(key.text, tokens.expect('a value after "="', 'word', 'string').text)
@@ -76,8 +76,10 @@ function readModule(tokens: Tokens): JaasModule {
 class Tokens {
   private readonly source: Iterator<Token, Token>
   next: Token
-  constructor(text: string) {
-    this.source = tokenize(text)
+  readonly isStrict: boolean
+  constructor(text: string, isStrict: boolean) {
+    this.isStrict = isStrict
+    this.source = tokenize(text, isStrict)
     this.next = this.source.next().value
   }
   skip(kind: Token['kind']): boolean {
@@ -92,13 +94,15 @@ class Tokens {
   }
 }
 
-function* tokenize(input: string): Generator<Token, Token> {
+function* tokenize(input: string, isStrict: boolean): Generator<Token, Token> {
   const text = input.replace(/\r\n?/g, '\n')
   const pattern = /(\s+|\/\/[^\n]*|#[^\n]*)|(\/\*)|([{};=])|(["'])|(?:[^\s{};="'/]|\/(?![/*]))+/y
   let line = 1
   for (let at = 0; at < text.length; ) {
     pattern.lastIndex = at
     const [matched, blank, comment, mark, quote] = pattern.exec(text)!
+    if (isStrict && !/^(?:\s|\/[/*]|[{};="]|(?![\d.])[\w$*.\xa0-\uffff-]+$)/.test(matched))
+      throw new JaasSyntaxError('expected a word, a value in double quotes or a Java comment', line)
     let end = at + matched.length
     if (comment !== undefined) {
       end = text.indexOf('*/', end) + 2

@@ -1,6 +1,7 @@
 /* Lint rules about how clients and servers are authenticated and audited. */
 
-import { isOn, settingOf } from '../member.ts'
+import { isOn, type Member, settingOf } from '../member.ts'
+import { jaasPath, judgeLogins } from '../security/login.ts'
 import { memberRule, type Rule } from './rule.ts'
 
 export const AUTHENTICATION_RULES: readonly Rule[] = [
@@ -24,6 +25,23 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
           setting: principal,
           message: 'members added by reconfig are rejected until the others have restarted',
         }
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-X20',
+    code: 'config.sasl-login',
+    level: 'HIGH',
+    summary: 'SASL is enabled, but logins cannot succeed.',
+    cause: 'fips-mode blocks DIGEST-MD5, or the JAAS file is invalid or lacks a section, user or password.',
+    evidence: 'The fault; never a password. Without --check-files, the JAAS file is not read and this is a note.',
+    remedy: 'Correct the JAAS file. For DIGEST-MD5, set fips-mode=false.',
+    source: 'SecurityUtils, ServerCnxnFactory, SaslQuorumAuthServer',
+    *check(member, { release, facts, members }) {
+      const evidence = (config: Member) => ({ config, release, jaas: facts.jaas?.get(jaasPath(config) ?? '') })
+      for (const one of judgeLogins(evidence(member), members.filter((peer) => peer !== member).map(evidence))) {
+        if (one.answer === 'yes' || (one.answer === 'unknown' && one.remedy === undefined)) continue
+        yield { message: one.why, remedy: one.remedy && `${one.remedy}.`, level: one.answer === 'no' ? 'HIGH' : 'LOW' }
       }
     },
   }),

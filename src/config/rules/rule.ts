@@ -1,6 +1,7 @@
 /* The types and helpers of lint rules. The rules of one subject share a file, which is listed in index.ts. */
 import type { Finding, FindingDetails, FindingExplanation } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
+import type { JaasFile } from '../java/jaas.ts'
 import { normalizeSettingValue } from '../keys/meaning.ts'
 import { displaySettingValue, effectiveOf, type Member, type Setting, settingOf } from '../member.ts'
 import type { Release } from '../release.ts'
@@ -45,6 +46,8 @@ export interface Facts {
   readonly zones: ReadonlyMap<bigint, string>
   /** Addresses that host names resolve to. */
   readonly addresses: ReadonlyMap<string, readonly string[]>
+  /** The JAAS files that were read, by path. */
+  readonly jaas?: ReadonlyMap<string, JaasFile>
 }
 
 export const NO_FACTS: Facts = {

@@ -3,8 +3,11 @@
  * prove nothing: they outlive their certificates, and each uses a certificate in only one of its two roles.
  */
 import type { X509Certificate } from 'node:crypto'
+import { isTrusted, oneLine, type Side } from '../../config/security/certificate.ts'
+import { BASIC_POLICY, judgePeer } from '../../config/security/peer.ts'
+import { type MemberStore, storeFor } from '../../config/security/store.ts'
+import { type Problem, undecided, worstOf } from '../../config/security/verdict.ts'
 import { groupBy } from '../../support/group.ts'
-import { certificationPath, dateProblem, isTrusted, isValidForRole, oneLine } from '../certificate.ts'
 import { nameList } from './model.ts'
 import type { QuorumTls } from './quorum-tls.ts'
 
@@ -14,6 +17,7 @@ export interface HandshakeFault {
   /** The members whose connections with it would fail. */
   readonly peers: readonly number[]
   readonly message: string
+  readonly remedy?: string | undefined
   /** The files on the member's disk do not have the fault. */
   readonly repairedByRestart: boolean
 }
@@ -24,6 +28,8 @@ export interface HandshakeReport {
   readonly faults: readonly HandshakeFault[]
   /** The members that could not be fully checked, with the reason. */
   readonly unchecked: ReadonlyMap<number, string>
+  /** The likely faults among the unchecked members, with their remedies. */
+  readonly warnings: ReadonlyMap<number, string>
 }
 
 type Protocol = 'TLS' | 'plaintext'
@@ -35,18 +41,12 @@ interface Endpoint {
   readonly restarted: boolean
   readonly dials: Protocol | null
   readonly accepts: readonly Protocol[] | null
-  readonly chain: Certificates | null
-  /** Describes the origin of the chain in messages. */
-  readonly source: string
-  readonly trusted: Certificates | null
-  readonly unusable: string | undefined
   readonly unknown: string | undefined
 }
 
-interface Problem {
+interface PairProblem extends Omit<Problem, 'fault'> {
   readonly member: number
   readonly peer: number
-  readonly text: string
 }
 
 /** Assumes that `restarted` members use their files on disk, and the others their current election port state. */
@@ -55,19 +55,22 @@ export function judgeHandshakes(
   restarted: readonly number[],
   now: number = Date.now(),
 ): HandshakeReport {
-  const { passed, problems, unchecked } = judgePairs(evidence, restarted, now)
-  const faults = [...groupBy(problems, ({ member, text }) => `${member} ${text}`).values()].map((group) => {
-    const { member, text } = group[0]!
+  const { problems, ...report } = judgePairs(evidence, restarted, now)
+  const faults = [...groupBy(problems, ({ member, why }) => `${member} ${why}`).values()].map((group) => {
+    const { member, why, remedy } = group[0]!
     const peers = [...new Set(group.map(({ peer }) => peer))].sort((a, b) => a - b)
     const after = judgePairs(evidence, [...restarted, member], now)
     return {
       member,
       peers,
-      message: `server ${member} ${text}, so its connections with ${nameList(peers.map(String))} would fail`,
-      repairedByRestart: !after.unchecked.has(member) && !after.problems.some((one) => one.member === member),
+      remedy,
+      message: `server ${member} ${why}, so its connections with ${nameList(peers.map(String))} would fail`,
+      repairedByRestart:
+        storesOf(evidence.find(({ id }) => id === member)!).every((store) => store?.certificates) &&
+        !after.problems.some((one) => one.member === member),
     }
   })
-  return { passed, faults, unchecked }
+  return { ...report, faults }
 }
 
 function judgePairs(evidence: readonly QuorumTls[], restarted: readonly number[], now: number) {
@@ -79,7 +82,13 @@ function judgePairs(evidence: readonly QuorumTls[], restarted: readonly number[]
   )
   const judged = pairs.map(({ from, to }) => ({ from, to, problems: problemsOf(from, to, now) }))
   const passed = judged.filter(({ from, to, problems }) => problems.length === 0 && !from.unknown && !to.unknown).length
-  return { passed, problems: judged.flatMap(({ problems }) => problems), unchecked }
+  const all = judged.flatMap(({ problems }) => problems)
+  const warnings = new Map<number, string>()
+  for (const { member, why, remedy } of all.filter(({ answer }) => answer === 'unknown')) {
+    if (!unchecked.has(member)) unchecked.set(member, `it ${why}`)
+    if (remedy !== undefined) warnings.set(member, `server ${member} ${why}. ${remedy}`)
+  }
+  return { passed, problems: all.filter(({ answer }) => answer === 'no'), unchecked, warnings }
 }
 
 /** An observer with the higher id opens the connection itself, and observers do not connect to each other. */
@@ -87,28 +96,22 @@ const connects = (from: QuorumTls, to: QuorumTls): boolean =>
   from !== to && (to.votes || (from.votes && to.id < from.id))
 
 const AMBIGUOUS_PROTOCOL_REASON = 'with portUnification, a probe does not show whether it connects with TLS'
-const UNKNOWN_ENDPOINT = { dials: null, accepts: null, chain: null, source: '', trusted: null, unusable: undefined }
+const UNKNOWN_ENDPOINT = { dials: null, accepts: null }
+
+/** The key store and trust store that a member with quorum TLS needs. */
+const storesOf = ({ disk }: QuorumTls): readonly (MemberStore | undefined)[] =>
+  disk !== null && !disk.sslQuorum && !disk.portUnification
+    ? []
+    : (['keyStore', 'trustStore'] as const).map((role) => storeFor(disk?.stores ?? [], 'server', role))
 
 function afterRestart(member: QuorumTls): Endpoint {
   const { disk } = member
   if (disk === null) return { ...UNKNOWN_ENDPOINT, member, restarted: true, unknown: 'its zoo.cfg cannot be read' }
-  const { sslQuorum, portUnification, keyStore, trustStore } = disk
+  const { sslQuorum, portUnification } = disk
   const dials = sslQuorum ? 'TLS' : 'plaintext'
-  const stores = sslQuorum || portUnification ? [keyStore, trustStore] : []
-  const [unusable, unknown] = (['unusable', 'unknown'] as const).map(
-    (state) => stores.flatMap((store) => (store.state === state ? store.why : []))[0],
-  )
-  return {
-    member,
-    restarted: true,
-    dials,
-    unusable,
-    unknown,
-    accepts: portUnification ? ['TLS', 'plaintext'] : [dials],
-    chain: keyStore.state === 'read' ? keyStore.certificates : null,
-    source: keyStore.state === 'read' ? `would load a certificate from ${keyStore.file}` : '',
-    trusted: trustStore.state === 'read' ? trustStore.certificates : null,
-  }
+  const loaded = worstOf(storesOf(member).map((store) => store?.verdict ?? undecided('missing', 'a store is not set')))
+  const unknown = loaded.answer === 'yes' ? undefined : loaded.why
+  return { member, restarted: true, dials, unknown, accepts: portUnification ? ['TLS', 'plaintext'] : [dials] }
 }
 
 /** The trust store in memory cannot be inspected, so the one on disk is used instead. */
@@ -116,14 +119,11 @@ function running(member: QuorumTls): Endpoint {
   const { port, disk } = member
   const known = { ...UNKNOWN_ENDPOINT, member, restarted: false }
   if (port === null) return { ...known, unknown: 'it does not answer, or its election port is unknown' }
-  const trusted = disk?.trustStore.state === 'read' ? disk.trustStore.certificates : null
-  if (port.protocol === 'unseen') return { ...known, trusted, unknown: 'its election port did not answer a handshake' }
+  const trusted = storeFor(disk?.stores ?? [], 'server', 'trustStore')?.certificates ?? null
+  if (port.protocol === 'unseen') return { ...known, unknown: 'its election port did not answer a handshake' }
   if (port.protocol === 'plain') return { ...known, dials: 'plaintext', accepts: ['plaintext'], unknown: undefined }
   return {
     ...known,
-    trusted,
-    chain: presented(member),
-    source: 'presents a certificate',
     // If a port accepts both TLS and plaintext, the protocol of the server's outgoing connections is unknown.
     dials: port.protocol === 'tls' ? 'TLS' : null,
     accepts: port.protocol === 'tls' ? ['TLS'] : ['TLS', 'plaintext'],
@@ -139,7 +139,7 @@ function running(member: QuorumTls): Endpoint {
 const presented = ({ port }: QuorumTls): Certificates | null =>
   port?.served?.state === 'tls' ? port.served.chain : null
 
-function problemsOf(from: Endpoint, to: Endpoint, now: number): readonly Problem[] {
+function problemsOf(from: Endpoint, to: Endpoint, now: number): readonly PairProblem[] {
   if (from.dials !== null && to.accepts !== null && !to.accepts.includes(from.dials)) {
     const [mismatched, other] = to.restarted && !from.restarted ? [to, from] : [from, to]
     const text = `${mismatched.restarted ? 'would use' : 'uses'} ${mismatched.dials} for quorum traffic, unlike its peers (sslQuorum)`
@@ -147,37 +147,36 @@ function problemsOf(from: Endpoint, to: Endpoint, now: number): readonly Problem
   }
   if (from.dials === 'plaintext' || (from.dials === null && !to.restarted)) return []
   if (from.dials === null && to.accepts?.includes('plaintext') !== false) return []
-  const checksClient = to.member.disk?.verifiesClients !== false && from.member.disk?.hasClientStore !== true
-  return [...verify(to, 'server', from, now), ...(checksClient ? verify(from, 'client', to, now) : [])]
+  return [...verify(to, 'server', from, now), ...verify(from, 'client', to, now)]
 }
 
-const blame = (culprit: Endpoint, peer: Endpoint, text: string): Problem => ({
-  member: culprit.member.id,
-  peer: peer.member.id,
-  text,
-})
-
-/** Checks what Java's trust manager checks, except host names and revocation. */
-function verify(owner: Endpoint, role: 'server' | 'client', verifier: Endpoint, now: number): readonly Problem[] {
-  const { chain, source, unusable } = owner
-  if (unusable !== undefined) return [blame(owner, verifier, `could not load its TLS stores (${unusable})`)]
-  if (chain?.[0] === undefined) return []
-  const trusted = effectiveTrustStore(verifier, owner)
-  if (trusted !== null && !isTrusted(chain, trusted)) {
-    const issuer = oneLine(chain.at(-1)!.issuer)
-    return verifier.restarted
-      ? [blame(verifier, owner, `would load a trust store without the issuer ${issuer}`)]
-      : [blame(owner, verifier, `${source} whose issuer ${issuer} is not trusted`)]
-  }
-  const [outdated] = certificationPath(chain, trusted).flatMap((one) => dateProblem(one, now) ?? [])
-  if (outdated !== undefined) return [blame(owner, verifier, `${source} that ${outdated}`)]
-  return isValidForRole(chain[0], role)
-    ? []
-    : [blame(owner, verifier, `${source} without the extended key usage ${role}Auth`)]
+function blame(culprit: Endpoint, peer: Endpoint, why: string, cause?: Problem): PairProblem {
+  return { answer: 'no', ...cause, member: culprit.member.id, peer: peer.member.id, why }
 }
 
-/** If the store on disk rejects a running peer, it is probably not the store in memory. */
-function effectiveTrustStore({ restarted, trusted }: Endpoint, owner: Endpoint): Certificates | null {
-  const current = presented(owner.member)
-  return restarted || trusted === null || current === null || isTrusted(current, trusted) ? trusted : null
+function verify(owner: Endpoint, side: Side, verifier: Endpoint, now: number): readonly PairProblem[] {
+  const stores = owner.member.disk?.stores ?? []
+  const loaded = worstOf(owner.restarted ? stores.map(({ verdict }) => verdict) : [])
+  if (loaded.answer === 'no') return [blame(owner, verifier, `could not load its TLS stores (${loaded.why})`, loaded)]
+  const gaps = loaded.answer === 'yes' ? [] : [blame(owner, verifier, `has an unverified store, ${loaded.why}`, loaded)]
+  const keyStore = storeFor(stores, side, 'keyStore')
+  // A port does not present the separate certificate for outgoing connections.
+  const current = keyStore?.sides.includes('server') === false ? null : presented(owner.member)
+  const chain = owner.restarted ? keyStore?.certificates : current
+  if (chain?.[0] === undefined) return gaps
+  const { disk } = verifier.member
+  const stored =
+    storeFor(disk?.stores ?? [], side === 'server' ? 'client' : 'server', 'trustStore')?.certificates ?? null
+  // If the store on disk rejects a running peer, it is probably not the store in memory.
+  const trusted =
+    verifier.restarted || stored === null || current === null || isTrusted(current, stored) ? stored : null
+  const view = { policy: disk?.policy ?? BASIC_POLICY, trusted, peer: disk?.peers.get(owner.member.id) }
+  const [problem] = judgePeer(chain, side, view, now)
+  if (problem === undefined) return gaps
+  if (problem.fault === 'untrusted' && verifier.restarted)
+    return [blame(verifier, owner, `would load a trust store without the issuer ${oneLine(chain.at(-1)!.issuer)}`)]
+  const source = owner.restarted
+    ? `would load a certificate from ${keyStore!.location.value}`
+    : 'presents a certificate'
+  return [...gaps, blame(owner, verifier, `${source} that ${problem.why}`, problem)]
 }

@@ -1,15 +1,19 @@
 /* Collects the evidence on quorum TLS: what each member presents now, and what it would load at its next start. */
 
-import type { StoreRole } from '../../config/files/member-store.ts'
-import { type Member, settingOf } from '../../config/member.ts'
+import type { Member } from '../../config/member.ts'
+import type { Release } from '../../config/release.ts'
+import { type PeerHost, type TlsPolicy, tlsPolicy } from '../../config/security/peer.ts'
+import type { MemberStore } from '../../config/security/store.ts'
 import type { ReachOptions } from '../../net/reach.ts'
 import type { Executor } from '../../net/remote/command.ts'
-import { interrupted, ZkopsError } from '../../support/errors.ts'
+import { interrupted } from '../../support/errors.ts'
 import type { HostPort } from '../../support/host-port.ts'
-import { type MemberHost, memberHost } from '../member-host.ts'
+import type { MemberHost } from '../member-host.ts'
+import { resolvePeers } from '../security/peer-hosts.ts'
+import { readStores, remoteHost } from '../security/stores.ts'
 import { type ElectionPort, probeElectionPort, relayedChain } from './election-port.ts'
+import { type HandshakeReport, judgeHandshakes } from './handshakes.ts'
 import { isEnabled } from './member-config.ts'
-import { type QuorumStore, readQuorumStore } from './quorum-stores.ts'
 
 export interface TlsMember {
   readonly id: number
@@ -17,6 +21,7 @@ export interface TlsMember {
   readonly votes?: boolean
   /** The zoo.cfg for the member's next start, with the JVM flags if they are known. Null if it cannot be read. */
   readonly config: Member | null
+  readonly release: Release
   /** Null if the member is not running, or the address is unknown. */
   readonly election: HostPort | null
   /** Null if its files are on this machine. */
@@ -26,12 +31,9 @@ export interface TlsMember {
 export interface TlsOnDisk {
   readonly sslQuorum: boolean
   readonly portUnification: boolean
-  /** Whether the member requests a certificate from connecting peers. */
-  readonly verifiesClients: boolean
-  /** Whether the member uses separate client and server certificates (3.10). */
-  readonly hasClientStore: boolean
-  readonly keyStore: QuorumStore
-  readonly trustStore: QuorumStore
+  readonly policy: TlsPolicy
+  readonly stores: readonly MemberStore[]
+  readonly peers: ReadonlyMap<number, PeerHost>
 }
 
 export interface QuorumTls {
@@ -51,9 +53,9 @@ export async function observeQuorumTls(members: readonly TlsMember[], options: R
   if (!members.some(({ config }) => isEnabled(config, 'sslQuorum'))) return []
   const evidence = await Promise.all(
     members.map(async (member): Promise<QuorumTls> => {
-      const { id, votes = true, config, executor } = member
-      const host = executor?.exec == null ? null : memberHost(executor.exec, executor, options.signal)
-      const [port, disk] = await Promise.all([portOf(member, host, options), config && diskOf(config, host)])
+      const { id, votes = true, executor } = member
+      const host = remoteHost(executor, options.signal)
+      const [port, disk] = await Promise.all([portOf(member, host, options), diskOf(member, members, host, options)])
       return { id, votes, port, disk }
     }),
   )
@@ -73,19 +75,27 @@ async function portOf(member: TlsMember, host: MemberHost | null, options: Reach
   return served.state === 'tls' ? { protocol: unified ? 'both' : 'tls', served } : direct
 }
 
-async function diskOf(config: Member, host: MemberHost | null): Promise<TlsOnDisk> {
-  const read = (role: StoreRole): Promise<QuorumStore> =>
-    readQuorumStore(config, role, host).catch((error) => {
-      if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
-      return { state: 'unknown', why: error.message }
-    })
-  const [keyStore, trustStore] = await Promise.all([read('keyStore'), read('trustStore')])
-  return {
-    sslQuorum: isEnabled(config, 'sslQuorum'),
-    portUnification: isEnabled(config, 'portUnification'),
-    verifiesClients: settingOf(config, 'ssl.quorum.clientAuth')?.value.toLowerCase() !== 'none',
-    hasClientStore: settingOf(config, 'ssl.quorum.client.keyStore.location') !== undefined,
-    keyStore,
-    trustStore,
-  }
+async function diskOf(
+  { config, release }: TlsMember,
+  members: readonly TlsMember[],
+  host: MemberHost | null,
+  { signal }: ReachOptions,
+): Promise<TlsOnDisk | null> {
+  if (config === null) return null
+  const [stores, peers] = await Promise.all([
+    readStores(config, release, host, 'ssl.quorum.'),
+    resolvePeers([config, ...members.flatMap((one) => one.config ?? [])], host, signal),
+  ])
+  const [sslQuorum, portUnification] = [isEnabled(config, 'sslQuorum'), isEnabled(config, 'portUnification')]
+  return { sslQuorum, portUnification, policy: tlsPolicy(config, release), stores, peers }
+}
+
+/** Judges the handshakes after a restart of all members. Without `election`, no port is probed. */
+export async function judgeStoresOnDisk(
+  members: readonly TlsMember[],
+  signal: AbortSignal,
+): Promise<HandshakeReport & { readonly evidence: readonly QuorumTls[] }> {
+  const evidence = await observeQuorumTls(members, { timeoutMs: 0, routes: null, signal })
+  const ids = members.map(({ id }) => id)
+  return { ...judgeHandshakes(evidence, ids), evidence }
 }

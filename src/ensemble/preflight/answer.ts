@@ -17,6 +17,7 @@ export const QUESTIONS = {
   'config-directory': 'the server can write a new dynamic file',
   'quorum-tls': 'quorum TLS handshakes succeed',
   'client-tls': 'the client TLS stores can be opened',
+  logins: 'SASL logins can succeed',
   data: 'the members have the same data',
 } as const
 
@@ -34,6 +35,7 @@ export const REFUSALS = {
   'config-read-only': 'config-read-only',
   'quorum-tls': 'quorum-tls',
   'client-port': 'stores',
+  login: 'config',
   'data-differs': 'data-differs',
 } as const satisfies Record<string, CodeName<'refused'>>
 
@@ -103,7 +105,8 @@ export function firstRefusal(answers: readonly Answer[], accept: readonly string
 /** The faults and the warnings, each as a sentence about one server or the ensemble. */
 export function warningsOf(answers: readonly Answer[]): readonly { server: number | null; message: string }[] {
   return answers.flatMap((one) => {
-    const message = one.answer === 'no' ? one.problem : one.warning
+    const message =
+      one.answer !== 'no' ? one.warning : one.fault === 'login' ? `${one.problem}. ${one.remedy}` : one.problem
     return message === undefined ? [] : [{ server: one.server, message }]
   })
 }

@@ -8,6 +8,7 @@ import { readLauncherEnv } from '../../config/files/launcher-env.ts'
 import { type PropertiesFile, parseProperties } from '../../config/java/properties.ts'
 import { isOn, type Member, settingOf, settingsOf } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
+import { jaasPath } from '../../config/security/login.ts'
 import { predictVerdict, type ServerView } from '../../config/verdict/verdict.ts'
 import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { utf8 } from '../../net/remote/frame.ts'
@@ -53,6 +54,7 @@ export function nextStartOf(id: number, survey: Survey | undefined, newConfig?: 
     properties,
     settings,
     flags: new Map(flags.map(([key, value]) => [key, { key, value, file, line: 0 }])),
+    hasUnknownFlags: !survey.flagsComplete,
     jvm: launcherEnv(survey, file),
     dynamic: dynamicFile === undefined ? null : { file: dynamicFile, settings: stored ?? [] },
     ensemble: readEnsemble(entries ?? []),
@@ -152,11 +154,7 @@ const CLIENT_STORES = ['ssl.keyStore.location', 'ssl.trustStore.location'] as co
 
 type Configured = Pick<NextStart, 'config'>
 
-/** A leading "=" tells Java to use only this file. */
-const jaasFiles = ({ config }: Configured): readonly string[] => {
-  const file = config.flags.get('java.security.auth.login.config')?.value.replace(/^=?(file:\/*(?=\/))?/, '')
-  return file === undefined ? [] : [file]
-}
+const jaasFiles = ({ config }: Configured): readonly string[] => [jaasPath(config) ?? []].flat()
 
 export function servesClientTls({ config }: Configured, release: Release): boolean {
   const inEntry = [...config.ensemble.servers.values()].some(({ secureClient }) => secureClient != null)

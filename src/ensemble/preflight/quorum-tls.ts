@@ -36,8 +36,15 @@ export function judgeQuorumTls(evidence: readonly QuorumTls[], restarts: readonl
   if (faults.length === 0) {
     const states = ids.length === 0 ? [[]] : ids.map((_, i) => ids.slice(0, i + 1))
     const gaps = states.map((restarted) => judgeHandshakes(evidence, restarted).unchecked)
+    const { warnings } = judgeHandshakes(evidence, ids)
     const answers = evidence.map(({ id }) =>
-      answerFor(id, passIfExamined(gaps.map((unchecked) => ({ subject: `server ${id}`, gap: unchecked.get(id) })))),
+      answerFor(
+        id,
+        passIfExamined(
+          gaps.map((unchecked) => ({ subject: `server ${id}`, gap: unchecked.get(id) })),
+          warnings.get(id),
+        ),
+      ),
     )
     // Starting a member that is not serving cannot cause a loss of quorum.
     const [risk] = steps.flatMap((step) => step.faults)
@@ -50,7 +57,7 @@ export function judgeQuorumTls(evidence: readonly QuorumTls[], restarts: readonl
   const isRepairedByOneRestart = faultsOfStep({ id: member, leads: true, serving: true }, []).length === 0
   const remedy =
     persistent !== undefined
-      ? `Correct the stores or settings of server ${member}`
+      ? (persistent.remedy ?? `Correct the stores or settings of server ${member}`)
       : isRepairedByOneRestart
         ? `Its files on disk are valid, so restart server ${member} first with "zkops roll restart --servers ${member}"`
         : 'The files on disk are valid, so restarting all members repairs this, but clients wait until a quorum has been restarted'

@@ -194,8 +194,8 @@ async function runOptionalChecks(
   let facts = NO_FACTS
   if (checkFiles) {
     const { checkAllFiles } = await import('./check-files.ts')
-    const checked = checkAllFiles(members)
-    facts = { ...facts, directories: checked.directories }
+    const checked = checkAllFiles(members, release)
+    facts = { ...facts, directories: checked.directories, jaas: checked.jaas }
     findings.push(...checked.findings)
     const { checkDirectories } = await import('./check-directories.ts')
     for (const member of members) {

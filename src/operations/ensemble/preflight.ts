@@ -6,11 +6,11 @@
 import type { ServerLine } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
 import { routesOf } from '../../ensemble/access.ts'
-import { checkClientStores } from '../../ensemble/network/client-stores.ts'
 import { observeQuorumTls, type TlsMember } from '../../ensemble/network/quorum-tls.ts'
 import { type Answer, checkItem, no, passIfExamined, unknown } from '../../ensemble/preflight/answer.ts'
 import { judgeMember, type MemberEvidence, nextStartFor } from '../../ensemble/preflight/judge.ts'
 import { judgeQuorumTls, type Restart, type TlsVerdict } from '../../ensemble/preflight/quorum-tls.ts'
+import { checkClientStores, checkLogins, forEnsemble } from '../../ensemble/security/next-start.ts'
 import type { SessionAuth } from '../../ensemble/session.ts'
 import { mustAvoidWrites } from '../../ensemble/stop/write-guard.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
@@ -44,26 +44,32 @@ export async function preflight(request: PreflightRequest): Promise<Preflight> {
   const own = members.filter(({ id }) => judged.includes(id)).flatMap((one) => judgeMember(one, members, target))
   // The comparison opens sessions, which can end a server whose directory was deleted.
   const comparesData = !own.some((one) => one.answer === 'no' && one.stop?.isOnlyCopy)
-  const [evidence, data, stores] = await Promise.all([
+  const [evidence, data, stores, logins] = await Promise.all([
     observeQuorumTls(connected.map(tlsMember), { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }),
     comparesData ? checkDataConsistency(request) : [],
     Promise.all(restarted.map((one) => checkClientStores(one, signal))),
+    checkLogins(
+      members,
+      restarted.map(({ id }) => id),
+      signal,
+    ),
   ])
   const tls = judgeQuorumTls(evidence, restarts)
-  return { ...tls, answers: [own, ...stores, tls.answers, data].flat() }
+  const security = [...stores, logins, tls.answers].flat().map((one) => forEnsemble(one, target.flags))
+  return { ...tls, answers: [own, security, data].flat() }
 }
 
 function tlsMember(member: PreflightMember): TlsMember {
-  const { id, votes, answer, observed, expected, executor, entry } = member
+  const { id, votes, answer, observed, expected, executor, entry, release } = member
   const next = nextStartFor(member)
   const lists = [answer?.membership, typeof next === 'string' ? null : next.list, expected]
   const [address] = [...lists.map((list) => list?.servers.get(BigInt(id))), entry].flatMap(
     (one) => one?.addresses ?? [],
   )
   const config = typeof next === 'string' ? null : next.config
-  if (answer === null || address?.electionPort == null) return { id, votes, executor, config, election: null }
+  if (answer === null || address?.electionPort == null) return { id, votes, executor, config, release, election: null }
   const host = hostKind(address.host) === 'wildcard' ? observed.address.host : address.host
-  return { id, votes, executor, config, election: { host, port: address.electionPort } }
+  return { id, votes, executor, config, release, election: { host, port: address.electionPort } }
 }
 
 async function checkDataConsistency(request: PreflightRequest): Promise<Answer | []> {

@@ -1,28 +1,31 @@
 /* The preflight checks that need no probe, for each running member whose host was surveyed. */
 import { isOn, settingOf } from '../../config/member.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease } from '../../config/release.ts'
+import { jaasPath } from '../../config/security/login.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
-import type { CommandTarget } from '../../ensemble/member-command.ts'
+import type { TlsMember } from '../../ensemble/network/quorum-tls.ts'
 import { memberKey, type Overview, votingMembers } from '../../ensemble/overview.ts'
-import { type Answer, unknown } from '../../ensemble/preflight/answer.ts'
+import { type Answer, no, unknown } from '../../ensemble/preflight/answer.ts'
 import { judgeMember, nextStartFor } from '../../ensemble/preflight/judge.ts'
-import { isAfterStart, nextStartOf, predatesConfig, SLACK_MS } from '../../ensemble/preflight/next-start.ts'
+import { isAfterStart, predatesConfig, SLACK_MS } from '../../ensemble/preflight/next-start.ts'
+import type { HostedMember } from '../../ensemble/security/next-start.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { isKeeper } from '../../net/observe/keeper.ts'
-import { idOf, type ObservedMember } from '../../net/observe/model.ts'
+import { idOf } from '../../net/observe/model.ts'
 
 /** Both maps are keyed by `memberKey`. `target` selects the ensemble in a printed command. */
-function judgeNextStarts(
+export async function nextStartsOf(
   { members, membership }: Overview,
   surveys: ReadonlyMap<string, Survey>,
-  target: CommandTarget,
-): ReadonlyMap<string, readonly Answer[]> {
+  target: Target,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, readonly Answer[]>> {
   const voters = votingMembers(members, membership)
   const known = members.flatMap((member) => {
     const { answer } = member
     const isStandalone = answer?.state === 'standalone'
     // A standalone server has the id 0, which srvr does not report.
-    const [id, key] = [idOf(member) ?? (isStandalone ? 0 : null), memberKey(member)]
+    const [id, key] = [idOf(member) ?? (isStandalone || members.length === 1 ? 0 : null), memberKey(member)]
     if (id === null || isKeeper(member)) return []
     const survey = surveys.get(key)
     const reported = nearestRelease(answer?.version ?? '')
@@ -36,6 +39,9 @@ function judgeNextStarts(
       answer,
       release,
       survey,
+      executor: target.servers.find((server) => server.id === id) ?? null,
+      config: typeof next === 'string' ? null : next.config,
+      election: null,
       hasRelease: reported !== undefined,
       votes: isStandalone || voters.includes(member),
       expected: answer?.membership ?? membership,
@@ -43,58 +49,52 @@ function judgeNextStarts(
       usesTls: enables('sslQuorum'),
     }
   })
+  const security = await checkSecurity(known, target, signal)
   const judged = known.flatMap((member): (readonly [string, readonly Answer[]])[] => {
     if (member.survey === undefined) return []
     const answers = judgeMember(member, known, target)
+    const own = security.filter(({ server }) => server === member.id)
     // A member that does not serve reports no release, but may still have the only copy.
-    if (!member.hasRelease) return [[member.key, answers.filter((one) => one.answer === 'no' && one.stop)]]
+    if (!member.hasRelease) return [[member.key, [...answers.filter((one) => one.answer === 'no' && one.stop), ...own]]]
     const tls: Answer = { ...unknown('a handshake is a probe'), question: 'quorum-tls', server: member.id }
-    return [[member.key, member.usesTls ? [...answers, tls] : answers]]
+    return [[member.key, [...answers, ...own, ...(member.usesTls ? [tls] : [])]]]
   })
   return new Map(judged)
 }
 
-/** Adds the TLS stores on disk, which no handshake tests: a server may keep using those that it loaded at its start. */
-export async function nextStartsOf(
-  overview: Overview,
-  surveys: ReadonlyMap<string, Survey>,
-  target: Target,
-  signal: AbortSignal,
-): Promise<ReadonlyMap<string, readonly Answer[]>> {
-  const judged = judgeNextStarts(overview, surveys, target)
-  const entries = overview.members.map(async (member) => {
-    const key = memberKey(member)
-    const stores = await changedClientStores(member, surveys.get(key), target, signal)
-    return [key, [...(judged.get(key) ?? []), ...stores]] as const
-  })
-  return new Map(await Promise.all(entries))
+type KnownMember = HostedMember & TlsMember & { readonly hasRelease: boolean }
+
+/** Opening a store can start keytool, so it is opened only if it, or zoo.cfg, has changed since the server started. */
+function hasChangedStores({ survey, config, answer }: KnownMember, prefix: string): boolean {
+  if (survey === undefined || config === null || (answer === null && survey.process === undefined)) return false
+  const { files, absent, paths } = survey
+  // The server itself rewrites zoo.cfg with each new dynamic file.
+  const isEdited = predatesConfig(survey) && files.config!.modifiedMs! > (files.dynamic?.modifiedMs ?? 0) + SLACK_MS
+  return ['keyStore', 'trustStore']
+    .flatMap((role) => settingOf(config, `${prefix}${role}.location`)?.value ?? [])
+    .some((path) => isEdited || absent.includes(path) || isAfterStart(survey, paths.get(path)?.changedMs))
 }
 
-const LOCATIONS = ['ssl.keyStore.location', 'ssl.trustStore.location']
-
-/** Opens the client stores only if they, or zoo.cfg, have changed since the server started. */
-async function changedClientStores(
-  member: ObservedMember,
-  survey: Survey | undefined,
-  { servers }: Target,
+/** Judges the stores and JAAS files on disk: a server may keep using those that it loaded at its start. */
+async function checkSecurity(
+  members: readonly KnownMember[],
+  { flags }: Target,
   signal: AbortSignal,
 ): Promise<readonly Answer[]> {
-  const { answer } = member
-  const id = idOf(member) ?? 0
-  // A server whose only port fails its handshakes reports no release.
-  const [next, release] = [nextStartOf(id, survey), nearestRelease(answer?.version ?? DEFAULT_RELEASE_LINE)]
-  if (typeof next === 'string' || release === undefined || (answer === null && next.survey.process === undefined))
-    return []
-  const { config, dynamic } = next.survey.files
-  // The server itself rewrites zoo.cfg with each new dynamic file.
-  const isEdited = predatesConfig(survey) && config!.modifiedMs! > (dynamic?.modifiedMs ?? 0) + SLACK_MS
-  const hasChanged = (path: string): boolean =>
-    isEdited || next.survey.absent.includes(path) || isAfterStart(survey, next.survey.paths.get(path)?.changedMs)
-  if (!LOCATIONS.flatMap((key) => settingOf(next.config, key)?.value ?? []).some(hasChanged)) return []
-  const { checkClientStores } = await import('../../ensemble/network/client-stores.ts')
-  const executor = servers.find((server) => server.id === id) ?? null
-  return checkClientStores(
-    { id, answer, release, survey, executor, votes: false, expected: null, storesMembership: false },
-    signal,
-  )
+  const serving = members.filter(({ hasRelease }) => hasRelease)
+  const clients = members.filter((one) => hasChangedStores(one, 'ssl.'))
+  const peers = serving.some((one) => hasChangedStores(one, 'ssl.quorum.')) ? serving : []
+  const logins = serving.filter(({ config }) => config && jaasPath(config)).map(({ id }) => id)
+  if (clients.length + peers.length + logins.length === 0) return []
+  const { checkClientStores, checkLogins, forEnsemble } = await import('../../ensemble/security/next-start.ts')
+  const { judgeStoresOnDisk } = await import('../../ensemble/network/quorum-tls.ts')
+  const [{ faults }, ...answers] = await Promise.all([
+    judgeStoresOnDisk(peers, signal),
+    checkLogins(serving, logins, signal),
+    ...clients.map((one) => checkClientStores(one, signal)),
+  ])
+  const quorum = faults.map(({ member: server, message, remedy = 'Correct the stores' }): Answer => {
+    return { ...no('quorum-tls', message, remedy), question: 'quorum-tls', server }
+  })
+  return [...answers.flat(), ...quorum].map((one) => forEnsemble(one, flags))
 }

@@ -36,7 +36,7 @@ import { findPendingDrafts, readSavedDrafts, savedFilesDirectory, saveFiles } fr
 import { acceptFlags, lintDrafts } from './lint-drafts.ts'
 import { configOf, readConfig, readMemberFile } from './member-config.ts'
 import { releaseFor } from './preflight.ts'
-import { digestLoginFindings, saslSwitchRefusal } from './quorum-sasl.ts'
+import { saslSwitchRefusal } from './quorum-sasl.ts'
 import { judgeReplacement } from './replaceable.ts'
 import type { KindData, RollEnv, RollKind, RollKindOf } from './work.ts'
 
@@ -142,12 +142,7 @@ export function configKind(
       removesClientPort: options.removesClientPort,
       refused: forbidden ?? linted.refused ?? replaceable!.refused,
       undo: `zkops roll config ${quoted(`${savedDirectory}/old`)}${env.flags}${acceptFlags([...accepted])}`,
-      findings: [
-        ...linted.findings,
-        ...(replaceable?.findings ?? []),
-        ...rewriteFindings(changed),
-        ...digestLoginFindings(changed, env),
-      ],
+      findings: [...linted.findings, ...(replaceable?.findings ?? []), ...rewriteFindings(changed)],
       repairs: changed.flatMap(({ id, pending }) => (pending === undefined ? [] : [id])),
       begin: () => saveFiles(savedDirectory, changed),
       checks: async (members) => checksOf(members, changed),

@@ -5,6 +5,7 @@ import { knownServers, nextList, runningList, votesIn } from '../../change/resta
 import { rollAccess } from '../../change/restart/sessions.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease, type Release } from '../../config/release.ts'
+import { BLOCKED_DIGEST } from '../../config/security/login.ts'
 import {
   type Answer,
   examinedIfPassed,
@@ -186,7 +187,12 @@ export function preflightNotes(answers: readonly Answer[]): readonly string[] {
 
 export function preflightFindings(answers: readonly Answer[], view: RollView): readonly Finding[] {
   const warnings = warningsOf(answers).map(({ server, message }) =>
-    rollFinding('roll.preflight', 'warning', message, server === null ? {} : { member: String(server) }),
+    rollFinding(
+      message.includes(BLOCKED_DIGEST) ? 'roll.upgrade-sasl' : 'roll.preflight',
+      'warning',
+      message,
+      server === null ? {} : { member: String(server) },
+    ),
   )
   const unchecked = view.members.filter(({ id }) =>
     answers.some(

@@ -1,5 +1,6 @@
 /* Checks what a release requires of each member's Java runtime and settings. Pure. */
 import { isTrue } from '../../config/java/values.ts'
+import { REFUSES_DIGEST } from '../../config/patch-releases.ts'
 import { DEFAULT_PROMETHEUS_PORT, lacksPrometheusPort } from '../../config/prometheus.ts'
 import { purgeIntervalOf } from '../../config/purge-interval.ts'
 import { isSince, minimumJava, type Release, releaseOf, releasesIn } from '../../config/release.ts'
@@ -12,9 +13,6 @@ import type { RollEnv } from './work.ts'
 
 type RequirementsEnv = Pick<RollEnv, 'accept' | 'flags'>
 type Runtimes = readonly MemberRuntime[]
-
-/** The first release whose fips-mode, which is on by default, refuses SASL logins with DIGEST-MD5. */
-export const REFUSES_DIGEST = '3.9.6'
 
 export function hasRequirements(to: Release): boolean {
   return isSince(to, REFUSES_DIGEST)

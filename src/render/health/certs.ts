@@ -1,4 +1,4 @@
-import type { CertificateView } from '../../ensemble/certificate.ts'
+import type { CertificateView } from '../../config/security/certificate.ts'
 import type { CertsResult, PortCertificates, StoreCertificates } from '../../operations/health/certs/check.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { orDash } from '../common/amounts.ts'
@@ -14,7 +14,8 @@ export function certsText(result: CertsResult, style: Style): string {
   const status = color[STATUS_COLORS[result.status]](result.status.toUpperCase())
   const name = result.ensemble === null ? 'files' : printable(result.ensemble)
   const shown = ports.filter(({ state }) => state === 'tls').length
-  const rows = [...ports.flatMap(portRows), ...stores.flatMap(storeRows)]
+  const caller = result.caller.map((one) => ['-', 'zkops (client)', ...cells(one)])
+  const rows = [...ports.flatMap(portRows), ...stores.flatMap(storeRows), ...caller]
   return [
     `${color.bold(name)}: ${status}: ${shown} of ${ports.length} ports present certificates, ${stores.length} stores\n`,
     findingsText(findings, style),

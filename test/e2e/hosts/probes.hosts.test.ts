@@ -54,7 +54,7 @@ describeOnHosts('probes', () => {
       for (const id of ensemble.ids) await ensemble.host(id).block({ from: ensemble.operator, ports: [2888, 3888] })
       await loadCertificate(ensemble.host(3), authority, 'no serverAuth')
       expect(await run('roll restart --servers 1 --dry-run', 5)).toContain(
-        'server 3 presents a certificate without the extended key usage serverAuth',
+        'server 3 presents a certificate that lacks the key usage serverAuth',
       )
     })
   })

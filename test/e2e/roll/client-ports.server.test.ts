@@ -34,8 +34,8 @@ test.each(FULL ? [0, 3] : [0])('a broken TLS port is refused or rolled back (%i 
     expect(verified).toContainEqual(passed('the client ports work'))
   }
 
-  // Only a handshake shows that the store has another type.
-  const { stopped, rollback } = await set('ssl.keyStore.type=PEM', 6)
+  // Only a handshake shows that the protocol does not exist.
+  const { stopped, rollback } = await set('ssl.enabledProtocols=TLSv9', 6)
   expect(stopped).toMatchObject({ code: 'stopped.client-port', step: 1, hint: expect.stringContaining('Rolled back') })
   const [ca, cert, key] = [certificates.ca, certificates.clientCert, certificates.clientKey].map((one) =>
     readFileSync(one),
@@ -48,7 +48,7 @@ test.each(FULL ? [0, 3] : [0])('a broken TLS port is refused or rolled back (%i 
   expect((await set('ssl.keyStore.password=incorrect', 5)).refused.code).toBe('refused.stores')
   if (!FULL) return
 
-  await set('ssl.keyStore.type=PEM --no-rollback', 6)
+  await set('ssl.enabledProtocols=TLSv9 --no-rollback', 6)
   expect((await execute(deployment, 'zkops roll resume --rollback', 6)).rollback).toMatchObject({ serving: true })
   const { verified } = await set('secureClientPort= --set secureClientPortAddress=', 0)
   expect(verified).toContainEqual(passed('the client ports work'))

@@ -22,8 +22,9 @@ test('one step is refused, and the printed phases succeed', { timeout: 240_000 }
   const { result } = await roll(ensemble, ['config', ...all.flatMap((setting) => ['--set', setting]), ...EXECUTE])
   const printed = result.refused.why.match(/(?<=--set )\S+/g)
   expect(printed).toEqual(all)
-  const { remedy } = result.findings.find(({ code }) => code === 'roll.upgrade-sasl')
-  for (const setting of [remedy.match(/--set (\S+)/)[1], ...printed]) {
+  const first = await roll(ensemble, ['config', '--set', printed[0], '--dry-run'])
+  const { message } = first.result.findings.find(({ code }) => code === 'roll.upgrade-sasl')
+  for (const setting of [message.match(/--set ([\w=-]+)/)[1], ...printed]) {
     const { exitCode, text } = await roll(ensemble, ['config', '--set', setting, ...EXECUTE])
     expect(exitCode, text).toBe(0)
   }

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { afterAll, expect, test } from 'vitest'
 import { judgeHandshakes } from '../../../src/ensemble/network/handshakes.ts'
 import type { QuorumTls } from '../../../src/ensemble/network/quorum-tls.ts'
-import { type CertificateDefect, createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
+import { type CertificateDefect, createOpensslCa, tlsOnDisk } from '../../helpers/certificates/quorum-tls.ts'
 
 const authority = createOpensslCa()
 afterAll(() => authority[Symbol.dispose]())
@@ -20,12 +20,7 @@ function member(id: number, given = {}): QuorumTls {
     votes,
     port: { protocol, served: protocol === 'tls' || protocol === 'both' ? { state: 'tls', chain: memory } : null },
     disk: {
-      sslQuorum: true,
-      portUnification: false,
-      verifiesClients: true,
-      hasClientStore: false,
-      keyStore: { state: 'read', file: '/key.pem', certificates: disk },
-      trustStore: { state: 'read', file: '/trust.pem', certificates: trusted },
+      ...tlsOnDisk(disk, trusted),
       ...settings,
     },
   } as never
@@ -35,7 +30,7 @@ const judged = (third, restarted: number[] = [], others = {}) =>
   judgeHandshakes([member(1, others), member(2, others), member(3, third)], restarted)
 
 test('valid certificates pass in both directions', () => {
-  expect(judged({}, [3])).toEqual({ passed: 6, faults: [], unchecked: new Map() })
+  expect(judged({}, [3])).toEqual({ passed: 6, faults: [], unchecked: new Map(), warnings: new Map() })
 })
 
 test.each<[CertificateDefect, string]>([
@@ -84,7 +79,10 @@ test('sslQuorum must agree with the running peers, unless their ports accept bot
 
 test('a missing key usage that no connection needs is not a fault', () => {
   expect(judged({ memory: issue('no serverAuth'), votes: false }).faults).toEqual([])
-  expect(judged({ memory: issue('no clientAuth') }, [], { settings: { verifiesClients: false } }).faults).toEqual([])
+  expect(
+    judged({ memory: issue('no clientAuth') }, [], { settings: { policy: { clientAuth: 'none', verifiesNames: [] } } })
+      .faults,
+  ).toEqual([])
 })
 
 test('unknown data is reported as unchecked, but a store that cannot be loaded is a fault', () => {
@@ -93,7 +91,7 @@ test('unknown data is reported as unchecked, but a store that cannot be loaded i
     faults: [],
     unchecked: new Map([[3, expect.any(String)]]),
   })
-  const keyStore = (state: string) => judged({ settings: { keyStore: { state, why: 'why' } } }, [3])
-  expect(keyStore('unknown')).toMatchObject({ faults: [], unchecked: new Map([[3, 'why']]) })
-  expect(keyStore('unusable').faults).toMatchObject([{ member: 3, peers: [1, 2] }])
+  const keyStore = (answer: string) => judged({ settings: tlsOnDisk(null, CA, { answer, why: 'why' }) }, [3])
+  expect(keyStore('unknown')).toMatchObject({ faults: [], unchecked: new Map([[3, expect.stringContaining('why')]]) })
+  expect(keyStore('no').faults).toMatchObject([{ member: 3, peers: [1, 2] }])
 })

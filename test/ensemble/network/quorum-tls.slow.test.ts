@@ -10,7 +10,7 @@ import { afterAll, expect, test } from 'vitest'
 import { loadMember } from '../../../src/config/files/load.ts'
 import { type MemberHost, memberHost } from '../../../src/ensemble/member-host.ts'
 import { relayedChain } from '../../../src/ensemble/network/election-port.ts'
-import { readQuorumStore } from '../../../src/ensemble/network/quorum-stores.ts'
+import { readStores } from '../../../src/ensemble/security/stores.ts'
 import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
 
 const authority = createOpensslCa()
@@ -35,27 +35,28 @@ const host: MemberHost = {
   async run(script, input) {
     const result = await shell.run(script, input)
     expect(`${script}${result.stdout}`).not.toMatch(/PRIVATE KEY|s3cret/)
+    for (const line of pem.split('\n').slice(1, 3)) expect(String(result.stdout)).not.toContain(line)
     return result
   },
 }
 
-function read(name: string, password = '', through: MemberHost | null = host) {
+async function read(name: string, password = '', through: MemberHost | null = host) {
   const text = `ssl.quorum.keyStore.location=${join(directory, name)}\nssl.quorum.keyStore.password=${password}\n`
-  return readQuorumStore(loadMember('zoo.cfg', Buffer.from(text)).member, 'keyStore', through)
+  return (await readStores(loadMember('zoo.cfg', Buffer.from(text)).member, undefined, through))[0]
 }
 
 test('the chain of a PEM store is read without its key', async () => {
   for (const through of [host, null]) {
     expect(await read('key.pem', '', through)).toMatchObject({ certificates: [own, { subject: 'CN=ca' }] })
-    expect(await read('absent.pem', '', through)).toMatchObject({ state: 'unusable' })
+    expect(await read('absent.pem', '', through)).toMatchObject({ verdict: { answer: 'no' } })
   }
-  expect(await read('elsewhere/key.pem')).toMatchObject({ state: 'unknown' })
+  expect(await read('elsewhere/key.pem')).toMatchObject({ verdict: { answer: 'unknown' } })
 })
 
 test('keytool reads a PKCS12 store on its host', async () => {
   execFileSync('openssl', 'pkcs12 -export -in key.pem -passout pass:s3cret -out key.p12'.split(' '), { cwd: directory })
   expect(await read('key.p12', 's3cret')).toMatchObject({ certificates: [own, { subject: 'CN=ca' }] })
-  expect(await read('key.p12', 'incorrect')).toMatchObject({ state: 'unusable' })
+  expect(await read('key.p12', 'incorrect')).toMatchObject({ verdict: { answer: 'no' } })
 })
 
 test.for(['TLSv1.2', 'TLSv1.3'] as const)('a member relays a handshake of %s', async (maxVersion) => {

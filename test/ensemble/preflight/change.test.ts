@@ -7,7 +7,7 @@ import { judgeQuorumTls } from '../../../src/ensemble/preflight/quorum-tls.ts'
 import { preflight } from '../../../src/operations/ensemble/preflight.ts'
 import { checkMemberData } from '../../../src/znodes/members/gate.ts'
 import { list, listing, surveyedMember } from '../../helpers/builders/preflight-member.ts'
-import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
+import { createOpensslCa, tlsOnDisk } from '../../helpers/certificates/quorum-tls.ts'
 
 vi.mock('../../../src/ensemble/network/quorum-tls.ts', () => ({ observeQuorumTls: vi.fn(async () => []) }))
 vi.mock('../../../src/znodes/members/gate.ts', () => ({ checkMemberData: vi.fn(async () => ({ answer: 'yes' })) }))
@@ -85,14 +85,7 @@ function evidenceOf(states) {
       state in UNSEEN_PORTS
         ? UNSEEN_PORTS[state]
         : { protocol: state === 'U' ? 'both' : 'tls', served: { state: 'tls', chain: state === 'M' ? EXPIRED : GOOD } },
-    disk: {
-      sslQuorum: true,
-      portUnification: false,
-      verifiesClients: true,
-      hasClientStore: false,
-      keyStore: { state: 'read', file: '/key.pem', certificates: state === 'D' ? EXPIRED : GOOD },
-      trustStore: { state: 'read', file: '/trust.pem', certificates: CA },
-    },
+    disk: tlsOnDisk(state === 'D' ? EXPIRED : GOOD, CA),
   }))
 }
 

@@ -3,14 +3,17 @@ import { X509Certificate } from 'node:crypto'
 import fc from 'fast-check'
 import { afterAll, expect, test, vi } from 'vitest'
 import { probeElectionPort } from '../../../src/ensemble/network/election-port.ts'
-import { readQuorumStore } from '../../../src/ensemble/network/quorum-stores.ts'
+import { readStores } from '../../../src/ensemble/security/stores.ts'
 import { preflight } from '../../../src/operations/ensemble/preflight.ts'
 import * as given from '../../helpers/builders/preflight-member.ts'
-import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
+import { createOpensslCa, tlsOnDisk } from '../../helpers/certificates/quorum-tls.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 
 vi.mock('../../../src/ensemble/network/election-port.ts', () => ({ probeElectionPort: vi.fn() }))
-vi.mock('../../../src/ensemble/network/quorum-stores.ts', () => ({ readQuorumStore: vi.fn() }))
+vi.mock('../../../src/ensemble/security/stores.ts', () => ({ readStores: vi.fn(), remoteHost: () => null }))
+vi.mock('../../../src/ensemble/security/peer-hosts.ts', () => ({
+  resolvePeers: async () => new Map([1, 2, 3].map((id) => [id, { host: 'zk', address: '127.0.0.1' }])),
+}))
 vi.mock('../../../src/znodes/members/gate.ts', () => ({ checkMemberData: async () => ({ answer: 'yes' }) }))
 
 const { append, DENIED, deploy, edit, list, listing, move, names, storeDynamic, UNKNOWN_ACCESS } = given
@@ -110,11 +113,7 @@ async function answersAbout(fault, hidden: readonly string[], usesTls: boolean) 
       ? { protocol: 'unseen', served: null }
       : { protocol: 'tls', served: { state: 'tls', chain: certificate } }
   })
-  vi.mocked(readQuorumStore).mockImplementation(async (_, role) => ({
-    state: 'read',
-    file: role,
-    certificates: role === 'keyStore' ? GOOD : CA,
-  }))
+  vi.mocked(readStores).mockResolvedValue(tlsOnDisk(GOOD, CA).stores)
   const { signal } = new AbortController()
   const { answers } = await preflight({
     target: { servers: [] },

@@ -16,7 +16,7 @@ export interface OpensslCa extends Disposable {
   ): string
 }
 
-const CONFIG = `[ca]
+export const CA_CONFIG = `[ca]
 default_ca=own
 [own]
 database=index
@@ -36,7 +36,7 @@ export function createOpensslCa(commonName = 'ca'): OpensslCa {
   const cwd = mkdtempSync(join(tmpdir(), 'zkops-authority-'))
   const openssl = (args: string): unknown => execFileSync('openssl', args.split(' '), { cwd, stdio: 'pipe' })
   const read = (name: string): string => readFileSync(join(cwd, name), 'utf8')
-  writeFileSync(join(cwd, 'config'), CONFIG)
+  writeFileSync(join(cwd, 'config'), CA_CONFIG)
   writeFileSync(join(cwd, 'index'), '')
   for (const name of ['ca', 'foreign']) {
     openssl(
@@ -58,5 +58,26 @@ export function createOpensslCa(commonName = 'ca'): OpensslCa {
       return read('key') + read('certificate')
     },
     [Symbol.dispose]: () => rmSync(cwd, { recursive: true, force: true }),
+  }
+}
+
+/** The evidence of a member with quorum TLS whose stores have these certificates. Host names are not verified. */
+export function tlsOnDisk(chain: unknown, trusted: unknown, verdict: object = { answer: 'yes' }) {
+  const sides = ['server', 'client']
+  return {
+    sslQuorum: true,
+    portUnification: false,
+    policy: { clientAuth: 'need', verifiesNames: [] },
+    peers: new Map(),
+    stores: [
+      { role: 'keyStore', sides, location: { value: '/key.pem' }, certificates: chain, verdict },
+      {
+        role: 'trustStore',
+        sides,
+        location: { value: '/trust.pem' },
+        certificates: trusted,
+        verdict: { answer: 'yes' },
+      },
+    ],
   }
 }

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { loadMember } from '../../../src/config/files/load.ts'
 import { openStore } from '../../../src/config/files/open-store.ts'
+import { releaseOf } from '../../../src/config/release.ts'
 import { readJks } from '../../../src/formats/keystore/jks.ts'
 import { readPkcs12 } from '../../../src/formats/keystore/pkcs12.ts'
 import { checkAllFiles } from '../../../src/operations/config/check-files.ts'
@@ -44,7 +45,7 @@ beforeAll(() => {
   }
   // as Java 8 and openssl 1 made them: RC2 and Triple DES
   pair('PKCS12', 'old.p12', '-J-Dkeystore.pkcs12.legacy')
-  writeFileSync(join(stage, 'other.bin'), 'neither of them')
+  writeFileSync(join(stage, 'other.bcfks'), 'neither of them')
   run(
     'openssl',
     ...['pkcs12', '-in', 'key.p12', '-passin', 'pass:secret', '-passout', 'pass:secret', '-out', 'key.pem'],
@@ -65,7 +66,7 @@ describe('stores', () => {
     ['old.p12', 'PKCS12', true, 1],
   ] as const)('%s opens', (file, kind, hasKey, count) => {
     const opened = open(file)
-    expect(opened).toMatchObject({ state: 'opened', kind, hasKey })
+    expect(opened).toMatchObject({ state: 'opened', kind, keyCount: Number(hasKey) })
     expect(opened.state === 'opened' && opened.certificates).toHaveLength(count)
   })
 
@@ -116,7 +117,7 @@ describe('--check-files', () => {
     writeFileSync(config, `${[...directories, 'server.1=zk1.example.org:2888:3888', ...lines].join('\n')}\n`)
     chmodSync(config, 0o600)
     for (const file of ['key.jks', 'old.jks', 'soon.jks', 'key.p12', 'key.pem']) chmodSync(join(stage, file), 0o600)
-    return checkAllFiles([loadMember(config).member]).findings.map(({ code }) => code)
+    return checkAllFiles([loadMember(config).member], releaseOf('3.8')).findings.map(({ code }) => code)
   }
   const store = (name: string, file: string, password = 'secret') => [
     `ssl.quorum.${name}.location=${stage}/${file}`,
@@ -126,7 +127,7 @@ describe('--check-files', () => {
   test('a data directory without version-2 counts as existing and empty', () => {
     const config = join(stage, 'zoo.cfg')
     writeFileSync(config, `dataDir=${stage}/data\ndataLogDir=${stage}/nowhere\n`)
-    const { directories } = checkAllFiles([loadMember(config).member])
+    const { directories } = checkAllFiles([loadMember(config).member], releaseOf('3.8'))
     expect(directories.get(`${stage}/data`)).toMatchObject({ exists: true, logs: 0, snapshots: 0 })
     expect(directories.get(`${stage}/nowhere`)).toMatchObject({ exists: false, logs: 0 })
   })
@@ -135,7 +136,6 @@ describe('--check-files', () => {
     expect(codes()).toEqual([])
     expect(codes(...store('keyStore', 'key.jks'), ...store('trustStore', 'trust.jks'))).toEqual([])
     expect(codes(...store('keyStore', 'key.p12'))).toEqual([])
-    expect(codes(...store('keyStore', 'key.pem'))).toEqual([])
   })
 
   test.each([
@@ -145,7 +145,8 @@ describe('--check-files', () => {
     ['config.store-no-key', () => store('keyStore', 'trust.jks')],
     ['config.certificate-expired', () => store('keyStore', 'old.jks')],
     ['config.certificate-expires', () => store('keyStore', 'soon.jks')],
-    ['config.store-not-checked', () => store('trustStore', 'other.bin')],
+    ['config.store-not-checked', () => store('keyStore', 'key.pem')],
+    ['config.store-not-checked', () => store('trustStore', 'other.bcfks')],
     ['config.certificate-host', () => [...store('keyStore', 'key.jks'), 'server.1=zk2.example.org:2888:3888']],
   ])('%s', (code, lines) => {
     expect(codes(...lines())).toContain(code)
@@ -162,7 +163,7 @@ describe('--check-files', () => {
     const config = join(stage, 'zoo.cfg')
     writeFileSync(config, `dataDir=${stage}/data\nssl.keyStore.password=secret\n`)
     chmodSync(config, 0o644)
-    const { findings } = checkAllFiles([loadMember(config).member])
+    const { findings } = checkAllFiles([loadMember(config).member], releaseOf('3.8'))
     expect(findings.map(({ code }) => code)).toEqual(['config.world-readable'])
     expect(JSON.stringify(findings)).not.toContain('secret')
   })

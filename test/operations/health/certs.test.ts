@@ -91,7 +91,7 @@ function member(id: number, lines: readonly string[], hosts: readonly string[] =
 const quorumStores = (key: string, trust: string) => [
   `ssl.quorum.keyStore.location=${key}`,
   `ssl.quorum.trustStore.location=${trust}`,
-  'ssl.quorum.keyStore.password=secret',
+  `ssl.quorum.keyStore.password=${key.endsWith('.pem') ? '' : 'secret'}`,
   'ssl.quorum.trustStore.password=secret',
 ]
 
@@ -170,7 +170,7 @@ describe('certificates in stores', () => {
 
   test('a server-only certificate is invalid for quorum TLS', { tags: ['slow'] }, async () => {
     const openssl = (...args: readonly string[]) => execFileSync('openssl', args, { cwd: stage, stdio: 'ignore' })
-    writeFileSync(join(stage, 'only.ext'), 'subjectAltName=DNS:localhost\nextendedKeyUsage=serverAuth\n')
+    writeFileSync(join(stage, 'only.ext'), 'subjectAltName=DNS:localhost,IP:127.0.0.1\nextendedKeyUsage=serverAuth\n')
     const request = ['-newkey', 'rsa:1024', '-nodes', '-subj', '/CN=only', '-keyout', 'only.key', '-out', 'only.csr']
     openssl('req', ...request)
     const by = ['-CA', 'ca.pem', '-CAkey', 'ca.key', '-CAcreateserial', '-days', '2', '-extfile', 'only.ext']

@@ -1,4 +1,4 @@
-import { appendFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { afterAll, expect, test, vi } from 'vitest'
 import { tlsKind } from '../../../src/operations/roll/tls.ts'
 import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
@@ -39,8 +39,11 @@ test.each([
   const [keyStore, trustStore] = [`${hosts.dir}/{id}/key.pem`, `${hosts.dir}/ca.pem`]
   writeFileSync(trustStore, authority.trustStore)
   for (const id of [1, 2, 3]) {
-    writeFileSync(hosts.path(id, 'key.pem'), authority.issue('zk', { address: null }))
-    appendFileSync(hosts.path(id), setting)
+    writeFileSync(hosts.path(id, 'key.pem'), authority.issue('localhost', { address: null }))
+    writeFileSync(
+      hosts.path(id),
+      readFileSync(hosts.path(id), 'utf8').replaceAll('=127.0.0.1:', '=localhost:') + setting,
+    )
   }
   const kind = tlsKind({ off: false, keyStore, trustStore }, () => {})
   const { refused } = await hosts.plan(kind, { exec: 'sh -c' })

@@ -37,9 +37,10 @@ export function lintOutput(
   const contents = new Map(files.map(({ name, text }) => [join(output, name), text]))
   const verdicts = new Map(members.map(({ id }) => memberVerdict(id, join(output, String(id)), contents, release)))
   const accepted = new Set(profile.accepts.map(({ code }) => code))
-  const findings = ruleFindings(verdicts, release, { ...NO_FACTS, zones: zonesOf(members) }).filter(
-    ({ code, severity }) => severity !== 'info' && !accepted.has(code),
-  )
+  const findings = ruleFindings(verdicts, release, { ...NO_FACTS, zones: zonesOf(members) })
+    // No login has been tried on a new ensemble, so a likely failure is a warning.
+    .map((one): Finding => (one.code === 'config.sasl-login' ? { ...one, severity: 'warning', level: 'MEDIUM' } : one))
+    .filter(({ code, severity }) => severity !== 'info' && !accepted.has(code))
   return groupCommonFindings(findings, members.length).map((group) => {
     const { file: _file, member: _member, ...common } = group[0]!
     return group.length === 1 ? group[0]! : common

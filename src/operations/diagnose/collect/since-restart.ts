@@ -14,6 +14,9 @@ import { bundleWriter } from './writer.ts'
 
 const TIMEOUT_MS = 10_000
 const LOG_BYTES = 1 << 20
+/** Without quorum SASL, a SASL fault affects only clients, unless it ends the start. */
+const QUORUM_SASL = /^\s*quorum\.auth\.enableSasl\W+true/im
+const START_FAILURE = /JAAS|SASL configuration|LoginException|exiting abnormally|[Ll]earner/
 
 /** Returns the likely cause of the failure, redacted, or undefined if the logs show none. Throws `interrupted`. */
 export async function loggedCause(
@@ -31,8 +34,10 @@ export async function loggedCause(
     const origins = logs.map(({ file, timeZone }) => [join(directory, file), { ...origin, timeZone }] as const)
     const options = { timeZone: undefined, signal, progress: noProgress }
     const { history, completeSince } = await readServerLogs(findInputs([]), options, new Map(origins))
+    const hasQuorumSasl = QUORUM_SASL.test(surveyed.survey?.files.config?.content ?? '')
     const cause = logFindings(history, leaderlessPeriods(history, completeSince), undefined)
       .map(({ finding }) => finding)
+      .filter(({ code, excerpt = '' }) => code !== 'diagnose.sasl' || hasQuorumSasl || START_FAILURE.test(excerpt))
       .find((finding) => isCause(finding) && !isSymptom(finding.code) && !finding.recovered)
     return cause && { ...cause, file: logs.find(({ file }) => join(directory, file) === cause.file)!.source }
   } finally {

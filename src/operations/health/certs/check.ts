@@ -6,19 +6,25 @@
  *   3. Check validity dates, host names and trust, and compare the served certificates with the stored ones.
  */
 
-import type { X509Certificate } from 'node:crypto'
-import { type MemberStore, storesOf } from '../../../config/files/member-store.ts'
-import { openStore } from '../../../config/files/open-store.ts'
-import { type Member, memberId } from '../../../config/member.ts'
+import { storesOf } from '../../../config/files/member-store.ts'
+import { memberId } from '../../../config/member.ts'
+import { nearestRelease } from '../../../config/release.ts'
+import { type CertificateView, certificateView } from '../../../config/security/certificate.ts'
+import { configuredStores, type MemberStore } from '../../../config/security/store.ts'
 import { routesOf, tlsMaterial } from '../../../ensemble/access.ts'
-import { type CertificateView, certificateView } from '../../../ensemble/certificate.ts'
 import { type FoundTarget, findTarget, type LiveOptions } from '../../../ensemble/inventory/target.ts'
-import { targetName } from '../../../ensemble/observe-target.ts'
+import { observeFound, targetName } from '../../../ensemble/observe-target.ts'
+import { nextStartFor } from '../../../ensemble/preflight/judge.ts'
+import { resolvePeers } from '../../../ensemble/security/peer-hosts.ts'
+import { readStores, remoteHost } from '../../../ensemble/security/stores.ts'
+import { surveyHost } from '../../../ensemble/survey/survey.ts'
 import { servedChain } from '../../../net/served-chain.ts'
+import { nullOnFailure } from '../../../support/errors.ts'
 import { type Finding, hasError } from '../../../support/finding.ts'
 import type { Count, IsoTime } from '../../../support/json-types.ts'
+import { certificatesIn } from './found-chains.ts'
 import { judgeCertificates } from './judge.ts'
-import { configsOf, remoteConfigs, type TlsPort, tlsPorts } from './sources.ts'
+import { configsOf, type MemberFiles, type TlsPort, tlsPorts } from './sources.ts'
 
 export interface CertsOptions extends LiveOptions {
   /** Configuration files or directories. With these, ports are checked only if a flag also selects an ensemble. */
@@ -60,6 +66,11 @@ export interface CertsResult {
   readonly at: IsoTime
   readonly ports: readonly PortCertificates[]
   readonly stores: readonly StoreCertificates[]
+  /**
+   * @description The client certificate that zkops presents, followed by its issuers.
+   * @optional
+   */
+  readonly caller: readonly CertificateView[]
   readonly findings: readonly Finding[]
 }
 
@@ -68,23 +79,15 @@ export interface ProbedPort extends TlsPort {
   readonly served: Awaited<ReturnType<typeof servedChain>>
 }
 
-export interface OwnStore extends MemberStore {
-  readonly member: number | null
-  readonly config: string
-  /** The host in the member's own `server.N` entry. */
-  readonly host: string | null
-  /** Whether the member is a participant. */
-  readonly voter: boolean
-}
-
 /** Throws `usage.*` and `input.*`. Ports that do not respond are part of the result. */
 export async function checkCertificates(options: CertsOptions, now = Date.now()): Promise<CertsResult> {
   const { files, quorumTls, signal } = options
   const found = await liveTarget(options)
   const target = found?.target ?? null
-  const configs = configsOf(files, target)
+  const { members, release } = await readMembers(files, found, signal)
+  const configs = members.map(({ config }) => config)
   const material = await tlsMaterial(target?.tls ?? null)
-  const wanted = target === null ? [] : tlsPorts(target, configs, quorumTls, await remoteConfigs(target, signal))
+  const wanted = target === null ? [] : tlsPorts(target, configs, quorumTls)
   const probed = await Promise.all(
     wanted.map(async (port): Promise<ProbedPort> => {
       const endpoint = { host: port.host, port: port.port, tls: material }
@@ -96,13 +99,17 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
   )
   // The AdminServer does not have to use TLS.
   const ports = probed.filter(({ certain, served }) => certain || served.state === 'tls')
-  const stores = configs.flatMap(ownStores)
+  const stores = members.flatMap((member) => member.stores.map((store) => storeView(member, store, now)))
+  const caller = certificatesIn(material?.cert)
   const findings = judgeCertificates({
     ...options,
     ports,
-    stores,
+    members,
+    release,
+    caller,
+    flags: target?.flags,
     now,
-    trusted: material?.ca === undefined ? null : caCertificatesIn(material.ca),
+    trusted: material?.ca === undefined ? null : certificatesIn(material.ca),
     servername: material?.servername ?? null,
     unchecked: target === null ? [] : target.servers.map(({ id }) => id).filter((id) => !hasQuorumPort(wanted, id)),
   })
@@ -111,18 +118,33 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
     status: statusOf(findings, ports, stores),
     at: new Date(now).toISOString(),
     ports: ports.map((port) => portView(port, now)),
-    stores: stores.map((store) => storeView(store, now)),
+    stores,
+    caller: caller.map((one) => certificateView(one, now)),
     findings: [...findings, ...(found?.findings ?? [])],
   }
 }
 
-/** The stores in a member's configuration, with the member's id, host and role. */
-export function ownStores(member: Member): readonly OwnStore[] {
-  const id = memberId(member)
-  const line = id === null ? undefined : member.ensemble.servers.get(id)
-  const owner = { member: id === null ? null : Number(id), config: member.file }
-  const entry = { host: line?.addresses[0]?.host ?? null, voter: line?.role === 'participant' }
-  return storesOf(member).map((store) => ({ ...store, ...owner, ...entry }))
+/** Reads the files on this machine, and those of the other members through `exec`. */
+async function readMembers(files: readonly string[], found: FoundTarget | null, signal: AbortSignal) {
+  const local = configsOf(files, found?.target ?? null)
+  const servers = found?.target.servers.filter(({ exec }) => exec !== null) ?? []
+  const remote = servers.map(async (server) => {
+    const { survey } = await surveyHost(server, { signal, port: server.ports.client ?? server.ports.secure })
+    const next = nextStartFor({ id: server.id, survey })
+    return typeof next === 'string' ? [] : { config: next.config, host: remoteHost(server, signal) }
+  })
+  const all = [...local.map((config) => ({ config, host: null })), ...(await Promise.all(remote)).flat()]
+  const hasStores = all.some(({ config }) => configuredStores(config).length > 0)
+  const observed = found && hasStores ? await observeFound(found, { signal }).catch(nullOnFailure) : null
+  const reported = observed?.overview.members.find(({ answer }) => answer?.version)?.answer?.version
+  const release = nearestRelease(reported ?? found?.target.zookeeper ?? '')
+  const members = all.map(async ({ config, host }): Promise<MemberFiles> => {
+    const stores = host === null ? storesOf(config, release) : await readStores(config, release, host)
+    const peers = found && hasStores ? await resolvePeers([config], host, signal) : new Map()
+    const id = memberId(config)
+    return { id: id === null ? null : Number(id), config, isLocal: host === null, stores, peers }
+  })
+  return { members: await Promise.all(members), release }
 }
 
 const hasQuorumPort = (ports: readonly TlsPort[], id: number): boolean =>
@@ -134,15 +156,10 @@ async function liveTarget(options: CertsOptions): Promise<FoundTarget | null> {
   return files.length > 0 && !named ? null : findTarget(options)
 }
 
-function caCertificatesIn(pem: string | Buffer): readonly X509Certificate[] {
-  const opened = openStore(Buffer.from(pem), '')
-  return opened.state === 'opened' ? opened.trusted : []
-}
-
 function statusOf(
   findings: readonly Finding[],
   ports: readonly ProbedPort[],
-  stores: readonly OwnStore[],
+  stores: readonly StoreCertificates[],
 ): CertsResult['status'] {
   if (hasError(findings)) return 'critical'
   if (findings.some(({ severity }) => severity === 'warning')) return 'warning'
@@ -157,11 +174,11 @@ function portView({ member, kind, host, port, served }: ProbedPort, now: number)
   return { ...endpoint, protocol, refusedUs, reason: null, chain: served.chain.map((one) => certificateView(one, now)) }
 }
 
-function storeView({ member, config, location, outcome }: OwnStore, now: number): StoreCertificates {
+function storeView({ id, config }: MemberFiles, { location, outcome }: MemberStore, now: number): StoreCertificates {
   const opened = outcome.state === 'opened' ? outcome : null
   return {
-    member,
-    config,
+    member: id,
+    config: config.file,
     key: location.key,
     file: location.value,
     kind: opened?.kind ?? null,

@@ -43,7 +43,7 @@ export const CERTS_FINDINGS = {
     source: 'signature verification of the chain against the trust stores',
   },
   'certs.usage': {
-    summary: 'A certificate lacks a required extended key usage.',
+    summary: 'A certificate lacks a required key usage.',
     cause: 'The certificate is for servers only or clients only, but members act as both toward each other.',
     evidence: 'The missing usages.',
     remedy: 'Issue a certificate with serverAuth and clientAuth.',
@@ -65,14 +65,14 @@ export const CERTS_FINDINGS = {
   },
   'certs.store': {
     summary: 'A key or trust store cannot be used.',
-    cause: 'The file is missing or corrupt, the password is wrong, or the store contains no key.',
+    cause: 'The file is missing or corrupt, its password, type or key format is wrong, or it has no matching key.',
     evidence: 'The file and the error.',
     remedy: 'Fix the store before the member restarts; otherwise the member will fail to start or be unreachable.',
     source: 'the file, opened with the configured password',
   },
   'certs.store-unknown': {
     summary: 'A key or trust store cannot be read by zkops.',
-    cause: 'The store type (BCFKS) or its encryption is not supported.',
+    cause: 'Its type (BCFKS) or encryption is not supported, access is denied, or its host lacks keytool or openssl.',
     evidence: 'The file and the reason.',
     remedy: 'Inspect the store with keytool -list -v.',
     source: 'the file',

@@ -1,14 +1,26 @@
 /* Certificates with the ports and files in which they were found, and a helper for their findings. */
 
 import type { X509Certificate } from 'node:crypto'
+import { pemCertificates } from '../../../config/files/open-store.ts'
+import type { Release } from '../../../config/release.ts'
+import type { Side } from '../../../config/security/certificate.ts'
+import { ownHost } from '../../../config/security/peer.ts'
+import type { MemberStore } from '../../../config/security/store.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
-import type { OwnStore, ProbedPort } from './check.ts'
+import type { ProbedPort } from './check.ts'
 import { type CERTS_FINDINGS, certsFinding } from './findings.ts'
+import type { MemberFiles } from './sources.ts'
 
 export interface CertificateCheckInput {
   readonly ports: readonly ProbedPort[]
-  readonly stores: readonly OwnStore[]
+  readonly members: readonly MemberFiles[]
+  /** Undefined if neither the servers nor the inventory name it. */
+  readonly release: Release | undefined
+  /** The chain that zkops presents. */
+  readonly caller: readonly X509Certificate[]
+  /** The flags that select the ensemble. */
+  readonly flags: string | undefined
   readonly now: number
   readonly warnMs: number
   readonly criticalMs: number
@@ -27,6 +39,8 @@ export interface FoundChain {
   readonly where: string
   readonly file: string | null
   readonly kind: ProbedPort['kind']
+  /** The sides of a connection on which it is presented. */
+  readonly sides: readonly Side[]
   /** The leaf certificate comes first. */
   readonly chain: readonly X509Certificate[]
   /** The host name that is used to reach the member. */
@@ -37,25 +51,51 @@ export interface FoundChain {
 type Report = Pick<Finding, 'severity' | 'message'> & {
   readonly code: keyof typeof CERTS_FINDINGS
   readonly member: number | null
-  readonly file?: string | null
+  readonly file?: string | null | undefined
   readonly evidence?: Finding['evidence']
+  readonly remedy?: string | undefined
 }
 
-export function finding({ code, severity, message, member, file, evidence }: Report): Finding {
-  return certsFinding(code, severity, message, { file: file ?? undefined, member: member?.toString(), evidence })
+export function finding({ code, severity, message, member, file, evidence, remedy }: Report): Finding {
+  const details = { file: file ?? undefined, member: member?.toString(), evidence }
+  return certsFinding(code, severity, message, remedy ? { ...details, remedy: `${remedy}.` } : details)
 }
 
-export function chainAtPort({ member, kind, host, port, served }: ProbedPort): readonly FoundChain[] {
-  if (served.state !== 'tls') return []
-  const where = `${kind} port ${host}:${port}`
-  return [{ member, where, file: null, kind, chain: served.chain, host, voter: true }]
+export const CALLER = 'client certificate of zkops'
+
+export function certificatesIn(pem: string | Buffer | undefined): readonly X509Certificate[] {
+  const opened = pemCertificates(String(pem ?? ''), false)
+  return opened.state === 'opened' ? opened.certificates : []
 }
 
-export function chainInStore(store: OwnStore): readonly FoundChain[] {
-  const { member, prefix, role, location, outcome, host, voter } = store
-  if (role !== 'keyStore' || outcome.state !== 'opened' || outcome.own.length === 0) return []
-  const kind = prefix === 'ssl.' ? 'client' : 'quorum'
-  return [{ member, where: location.value, file: location.value, kind, chain: outcome.own, host, voter }]
+export const isQuorum = ({ kind }: Pick<FoundChain, 'kind'>): boolean => kind === 'quorum' || kind === 'election'
+
+export function allChains({ ports, members, caller, servername }: CertificateCheckInput): readonly FoundChain[] {
+  const hasClientKeys = members.some(({ stores }) => stores.some(({ name }) => name.endsWith('client.keyStore')))
+  const served = ports.map(({ member, kind, host, port, served }): FoundChain => {
+    const sides: Side[] = isQuorum({ kind }) && !hasClientKeys ? ['server', 'client'] : ['server']
+    const chain = served.state === 'tls' ? served.chain : []
+    const name = kind === 'admin' ? null : kind === 'client' ? (servername ?? host) : host
+    return { member, where: `${kind} port ${host}:${port}`, file: null, kind, sides, chain, host: name, voter: true }
+  })
+  const stored = members.flatMap(({ id, config, stores }) =>
+    chainsInStores(stores, id, ownHost(config), config.ensemble.servers.get(BigInt(id ?? -1))?.role === 'participant'),
+  )
+  const own = { member: null, where: CALLER, file: null, kind: 'client', host: null, voter: false } as const
+  return [...served, ...stored, { ...own, sides: ['client'] as const, chain: caller }].filter(({ chain }) => chain[0])
+}
+
+export function chainsInStores(
+  stores: readonly MemberStore[],
+  member: number | null,
+  host: string | null,
+  voter: boolean,
+): readonly FoundChain[] {
+  return stores.flatMap(({ prefix, role, sides, location, outcome, certificates }) => {
+    if (role !== 'keyStore' || outcome.state !== 'opened') return []
+    const [kind, file] = [prefix === 'ssl.' ? 'client' : 'quorum', location.value] as const
+    return { member, where: file, file, kind, sides: certificates ? sides : [], chain: outcome.own, host, voter }
+  })
 }
 
 /** Groups the occurrences by member and certificate. */

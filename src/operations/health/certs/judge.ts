@@ -1,51 +1,43 @@
 /* Finds certificate problems: per certificate, per member, and between members. */
 import type { X509Certificate } from 'node:crypto'
-import { matchesHost } from '../../../config/files/member-store.ts'
-import {
-  DAY_MS,
-  dateProblem,
-  expiryOf,
-  isValidForRole,
-  namesOf,
-  oneLine,
-  startOf,
-} from '../../../ensemble/certificate.ts'
+import { DAY_MS, dateProblem, expiryOf, oneLine, startOf } from '../../../config/security/certificate.ts'
 import { bySeverity, type Finding } from '../../../support/finding.ts'
 import { certsFinding } from './findings.ts'
 import {
+  allChains,
   byCertificate,
+  CALLER,
   type CertificateCheckInput,
-  chainAtPort,
-  chainInStore,
   type FoundChain,
   finding,
 } from './found-chains.ts'
-import { badStores, sameDayExpiries, staleCertificates, trustFindings } from './judge-members.ts'
+import { badStores, rejections, sameDayExpiries, staleCertificates } from './judge-members.ts'
 
 export function judgeCertificates(one: CertificateCheckInput): readonly Finding[] {
-  const foundChains = [...one.ports.flatMap(chainAtPort), ...one.stores.flatMap(chainInStore)]
+  const foundChains = allChains(one)
   const findings = [
-    ...expiries(one, foundChains),
-    ...names(one, foundChains),
-    ...usages(foundChains),
-    ...weakKeys(foundChains),
-    ...trustFindings(one, foundChains),
+    ...renewalFindings(one, foundChains),
+    ...expiredAuthorities(one),
+    ...rejections(one, foundChains),
     ...staleCertificates(one),
     ...badStores(one),
     ...failedPorts(one),
-    ...sameDayExpiries(one, foundChains),
-    ...uncheckedPorts(one, foundChains),
+    ...uncheckedPorts(one),
   ]
   return findings.sort(bySeverity)
+}
+
+type Thresholds = Pick<CertificateCheckInput, 'now' | 'warnMs' | 'criticalMs'>
+
+/** The reasons to replace a certificate that do not depend on who verifies it. */
+export function renewalFindings(thresholds: Thresholds, chains: readonly FoundChain[]): readonly Finding[] {
+  return [...expiries(thresholds, chains), ...weakKeys(chains), ...sameDayExpiries(thresholds.now, chains)]
 }
 
 /** A finding about a file already names that file. */
 const locationText = (where: string, file: string | null): string => (file === null ? ` (${where})` : '')
 
-function* expiries(
-  { stores, now, warnMs, criticalMs }: CertificateCheckInput,
-  foundChains: readonly FoundChain[],
-): Generator<Finding> {
+function* expiries({ now, warnMs, criticalMs }: Thresholds, foundChains: readonly FoundChain[]): Generator<Finding> {
   for (const { certificate, at } of byCertificate(foundChains)) {
     const issue = validity(certificate, now, warnMs, criticalMs)
     if (issue === undefined) continue
@@ -58,13 +50,18 @@ function* expiries(
       member,
       file,
       evidence,
+      remedy: locations[0] === CALLER ? 'Renew the certificate: monitoring and rolls depend on it' : undefined,
     })
   }
-  for (const { member, role, location, outcome } of stores) {
+}
+
+function* expiredAuthorities({ members, now }: CertificateCheckInput): Generator<Finding> {
+  const all = members.flatMap(({ id, stores }) => stores.map((store) => ({ ...store, member: id })))
+  for (const { member, role, location, outcome } of all) {
     if (role !== 'trustStore' || outcome.state !== 'opened') continue
     for (const certificate of outcome.trusted) {
-      const issue = validity(certificate, now, warnMs, criticalMs)
-      if (issue?.code !== 'certs.expired') continue
+      const issue = validity(certificate, now, 0, 0)
+      if (issue === undefined) continue
       const message = `${issue.message}, but Java does not check the dates of certificates in a trust store`
       yield finding({ ...issue, severity: 'info', message, member, file: location.value })
     }
@@ -90,41 +87,6 @@ function validity(certificate: X509Certificate, now: number, warnMs: number, cri
 function daysText(ms: number): string {
   const days = Math.floor(ms / DAY_MS)
   return days === 1 ? '1 day' : days > 0 ? `${days} days` : `${Math.max(1, Math.floor(ms / 3_600_000))} h`
-}
-
-function* names({ servername }: CertificateCheckInput, foundChains: readonly FoundChain[]): Generator<Finding> {
-  const reported = new Set<string>()
-  for (const { member, where, file, kind, chain, host } of foundChains) {
-    const wanted = kind === 'client' && file === null ? (servername ?? host) : host
-    const [own] = chain
-    if (kind === 'admin' || wanted === null || own === undefined || matchesHost(own, wanted)) continue
-    const key = `${member} ${wanted} ${own.fingerprint256}`
-    if (reported.has(key)) continue
-    reported.add(key)
-    // Clients do not normally connect through the loopback name.
-    const severity = kind === 'client' && servername === null && isLoopback(wanted) ? 'info' : 'warning'
-    const message = `the certificate of ${oneLine(own.subject)} is not valid for ${wanted}${locationText(where, file)}`
-    const evidence = { host: wanted, names: namesOf(own) }
-    yield finding({ code: 'certs.host', severity, message, member, file, evidence })
-  }
-}
-
-const isLoopback = (host: string): boolean => /^(localhost|127\.[\d.]+|\[?::1\]?)$/.test(host)
-
-function* usages(foundChains: readonly FoundChain[]): Generator<Finding> {
-  for (const { certificate, at } of byCertificate(
-    foundChains.map((one) => ({ ...one, chain: one.chain.slice(0, 1) })),
-  )) {
-    const peers = at.some(({ kind }) => kind === 'quorum' || kind === 'election')
-    const missing = [
-      ...(isValidForRole(certificate, 'server') ? [] : ['serverAuth']),
-      ...(!peers || isValidForRole(certificate, 'client') ? [] : ['clientAuth']),
-    ]
-    if (missing.length === 0) continue
-    const [{ member, file, where }] = at as [FoundChain]
-    const message = `the certificate of ${oneLine(certificate.subject)} lacks the extended key usage ${missing.join(' and ')}${locationText(where, file)}`
-    yield finding({ code: 'certs.usage', severity: 'error', message, member, file, evidence: { lacks: missing } })
-  }
 }
 
 const MIN_KEY_BITS: Readonly<Record<string, number>> = { rsa: 2048, dsa: 2048 }
@@ -155,11 +117,8 @@ function* failedPorts({ ports }: CertificateCheckInput): Generator<Finding> {
   }
 }
 
-function* uncheckedPorts(
-  { unchecked: ids, ports, stores }: CertificateCheckInput,
-  foundChains: readonly FoundChain[],
-): Generator<Finding> {
-  if (foundChains.length === 0 && stores.length === 0 && ports.length === 0) {
+function* uncheckedPorts({ unchecked: ids, ports, members }: CertificateCheckInput): Generator<Finding> {
+  if (ports.length === 0 && members.every(({ stores }) => stores.length === 0)) {
     yield certsFinding('certs.none', 'info', 'no port or store is known to use TLS')
   }
   if (ids.length === 0) return

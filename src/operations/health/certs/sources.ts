@@ -9,8 +9,10 @@ import { loadMember } from '../../../config/files/load.ts'
 import { configsAt, requireReadable } from '../../../config/files/read-member.ts'
 import type { TargetServer } from '../../../config/inventory/target.ts'
 import { type Member, memberId } from '../../../config/member.ts'
+import type { PeerHost } from '../../../config/security/peer.ts'
+import type { MemberStore } from '../../../config/security/store.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
-import { isEnabled, remoteConfig } from '../../../ensemble/network/member-config.ts'
+import { isEnabled } from '../../../ensemble/network/member-config.ts'
 import type { Count } from '../../../support/json-types.ts'
 
 export type PortKind = 'client' | 'quorum' | 'election' | 'admin'
@@ -36,29 +38,24 @@ export function configsOf(files: readonly string[], target: Target | null): read
   return [...named, ...localServers.map(({ config }) => loadMember(config!).member)]
 }
 
-/** The files read through `exec`, by server id. They show which ports use TLS, but their stores are not fetched. */
-export async function remoteConfigs(target: Target, signal: AbortSignal): Promise<ReadonlyMap<number, Member>> {
-  const configs = await Promise.all(target.servers.map((server) => remoteConfig(server, signal)))
-  return new Map(configs.flatMap((config, i) => (config === null ? [] : [[target.servers[i]!.id, config] as const])))
+export interface MemberFiles {
+  readonly id: number | null
+  readonly config: Member
+  readonly isLocal: boolean
+  readonly stores: readonly MemberStore[]
+  readonly peers: ReadonlyMap<number, PeerHost>
 }
 
 const DEFAULT_ADMIN_PORT = 8080
 
-export function tlsPorts(
-  target: Target,
-  configs: readonly Member[],
-  quorumTls: boolean,
-  remote: ReadonlyMap<number, Member> = new Map(),
-): readonly TlsPort[] {
-  const known = [...configs, ...remote.values()]
-  const all = quorumTls || known.some((member) => isEnabled(member, 'sslQuorum'))
+export function tlsPorts(target: Target, configs: readonly Member[], quorumTls: boolean): readonly TlsPort[] {
+  const all = quorumTls || configs.some((member) => isEnabled(member, 'sslQuorum'))
   if (target.servers.length === 0) {
     const clients = target.tls === null ? [] : target.connect
     return clients.map(({ host, port }) => ({ member: null, kind: 'client', host, port, certain: true }))
   }
-  const https = known.some(usesHttps)
-  const configOf = (id: number): Member | undefined =>
-    configs.find((member) => memberId(member) === BigInt(id)) ?? remote.get(id)
+  const https = configs.some(usesHttps)
+  const configOf = (id: number): Member | undefined => configs.find((member) => memberId(member) === BigInt(id))
   return target.servers.flatMap((server) => portsOf(server, configOf(server.id), all, https))
 }
 
@@ -72,10 +69,14 @@ function portsOf(
   const https = config !== undefined && usesHttps(config)
   const admin = ports.admin ?? (https ? DEFAULT_ADMIN_PORT : null)
   const unified = config !== undefined && isEnabled(config, 'client.portUnification') ? ports.client : null
+  const inEntry = config?.ensemble.servers.get(BigInt(id))?.secureClient?.port
+  const secure = Number(config?.settings.get('secureClientPort')?.value) || inEntry
   const portEntry = (kind: PortKind, address: string, port: number | null, certain = true): readonly TlsPort[] =>
     port === null ? [] : [{ member: id, kind, host: address, port, certain }]
   return [
     ...portEntry('client', clientHost, ports.secure ?? unified),
+    // A port that only zoo.cfg names may be unpublished, or bound to another address.
+    ...portEntry('client', clientHost, ports.secure === null ? (secure ?? null) : null, false),
     ...(own || allQuorum
       ? [...portEntry('quorum', host, ports.quorum), ...portEntry('election', host, ports.election)]
       : []),

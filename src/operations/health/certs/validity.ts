@@ -1,13 +1,14 @@
 /* Certificate expiry dates for frequent checks, from client ports, AdminServer ports and key stores. */
 
 import type { X509Certificate } from 'node:crypto'
-import { expiringStoresOf } from '../../../config/files/member-store.ts'
+import { storesOf } from '../../../config/files/member-store.ts'
 import { type Member, memberId } from '../../../config/member.ts'
+import { expiryOf, oneLine, startOf } from '../../../config/security/certificate.ts'
 import { routesOf, tlsMaterial } from '../../../ensemble/access.ts'
-import { expiryOf, oneLine, startOf } from '../../../ensemble/certificate.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import { servedChain } from '../../../net/served-chain.ts'
 import { groupBy } from '../../../support/group.ts'
+import { CALLER, certificatesIn } from './found-chains.ts'
 import { type TlsPort, tlsPorts } from './sources.ts'
 
 export interface CertificateValidity {
@@ -16,6 +17,8 @@ export interface CertificateValidity {
   readonly subject: string
   readonly fromMs: number
   readonly toMs: number
+  /** zkops itself presents the certificate. */
+  readonly isCaller?: boolean
 }
 
 /** A client port whose handshake the caller has already made and judged. */
@@ -30,9 +33,9 @@ export async function clientCertificates(
   probed: readonly ProbedPort[] = [],
 ): Promise<readonly CertificateValidity[]> {
   const ports = tlsPorts(target, configs, false)
-    .filter(({ kind }) => kind === 'client' || kind === 'admin')
+    .filter(({ kind, certain }) => (kind === 'client' && certain) || kind === 'admin')
     .filter(({ host, port }) => !probed.some((one) => one.host === host && one.port === port))
-  const material = ports.length === 0 ? null : await tlsMaterial(target.tls)
+  const material = await tlsMaterial(target.tls)
   const options = { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }
   const served = await Promise.all(
     ports.map(async ({ member, kind, host, port }) => {
@@ -46,7 +49,8 @@ export async function clientCertificates(
   const known = probed.flatMap(({ member, host, port, chain }) =>
     chain.map((one) => validityOf(member, `client port ${host}:${port}`, one)),
   )
-  return mergeDuplicates([...known, ...served.flat(), ...configs.flatMap(storeValidities)])
+  const caller = certificatesIn(material?.cert).map((one) => ({ ...validityOf(null, CALLER, one), isCaller: true }))
+  return mergeDuplicates([...caller, ...known, ...served.flat(), ...configs.flatMap(storeValidities)])
 }
 
 /** Merges the occurrences of each certificate of a member into one entry. */
@@ -58,7 +62,7 @@ function mergeDuplicates(all: readonly CertificateValidity[]): readonly Certific
 
 function storeValidities(config: Member): readonly CertificateValidity[] {
   const id = memberId(config)
-  return expiringStoresOf(config).flatMap(({ role, location, outcome }) => {
+  return storesOf(config).flatMap(({ role, location, outcome }) => {
     const own = outcome.state === 'opened' && role === 'keyStore' ? outcome.own : []
     return own.map((one) => validityOf(id === null ? null : Number(id), location.value, one))
   })

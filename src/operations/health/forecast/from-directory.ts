@@ -1,7 +1,8 @@
 import { loadMember } from '../../../config/files/load.ts'
-import { expiringStoresOf } from '../../../config/files/member-store.ts'
+import { storesOf } from '../../../config/files/member-store.ts'
 import { type Member, numberOf, settingOf } from '../../../config/member.ts'
 import { NEWEST_RELEASE_LINE, releaseOf } from '../../../config/release.ts'
+import { expiryOf, startOf } from '../../../config/security/certificate.ts'
 import { findSnapshots } from '../../../datadir/data-files.ts'
 import type { ReadableSnapshot, ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import { usableSnapshot } from '../../../datadir/read/usable-snapshot.ts'
@@ -10,7 +11,6 @@ import type { LayoutOptions } from '../../../datadir/resolve/layout.ts'
 import { hasData, storeAt } from '../../../datadir/resolve/stores.ts'
 import { dataEntries } from '../../../datadir/startup/listing.ts'
 import { timeAtZxid, type ZxidTime, zxidTimes } from '../../../datadir/startup/zxid-times.ts'
-import { expiryOf, startOf } from '../../../ensemble/certificate.ts'
 import { openInput } from '../../../input/open.ts'
 import { diskSize } from '../../../io/disk-size.ts'
 import { isKind, ZkopsError } from '../../../support/errors.ts'
@@ -186,7 +186,7 @@ function cumulativeBytes(files: readonly { readonly atMs: number | null; readonl
 
 function certificates(member: Member | null, now: number): readonly ForecastInput[] {
   if (member === null) return []
-  return expiringStoresOf(member).flatMap(({ role, location, outcome }) => {
+  return storesOf(member).flatMap(({ role, location, outcome }) => {
     const own = outcome.state === 'opened' && role === 'keyStore' ? outcome.own[0] : undefined
     return own === undefined ? [] : [certificateInput(location.value, startOf(own), expiryOf(own), now)]
   })

@@ -15,7 +15,7 @@ export const TIME_RULES: readonly Rule[] = [
     perMember: true,
     expectedInMaintenance: false,
     *check({ at, certificates, members }, { warn, critical }) {
-      for (const { member: id, where, subject, fromMs, toMs } of certificates) {
+      for (const { member: id, where, subject, fromMs, toMs, isCaller } of certificates) {
         const daysLeft = (toMs - at.getTime()) / DAY_MS
         const invalid = daysLeft < 0 || fromMs > at.getTime()
         const severity = critical !== null && daysLeft < critical ? 'error' : 'warning'
@@ -26,7 +26,8 @@ export const TIME_RULES: readonly Rule[] = [
         yield {
           severity: invalid ? 'error' : severity,
           message: `the certificate of ${subject} ${description} (${where})`,
-          member: members.find(({ address }) => address.id === id),
+          member: isCaller ? undefined : members.find(({ address }) => address.id === id),
+          ...(isCaller && { remedy: 'Renew the certificate: monitoring and rolls cannot connect without it.' }),
           evidence: { where, subject, validTo: expiry, daysLeft: rounded(daysLeft) },
         }
       }

@@ -1,7 +1,9 @@
 /* The representation of a certificate in results, and checks of individual certificates. */
 import type { X509Certificate } from 'node:crypto'
-import { attempt } from '../support/errors.ts'
-import type { IsoTime } from '../support/json-types.ts'
+import { attempt } from '../../support/errors.ts'
+import { unbracketed } from '../../support/host-port.ts'
+import type { IsoTime } from '../../support/json-types.ts'
+import { ipv4, ipv6 } from '../java/inet.ts'
 
 export interface CertificateView {
   readonly subject: string
@@ -41,20 +43,41 @@ export const expiryOf = ({ validTo }: X509Certificate): number => Date.parse(val
 /** Formats a name as `CN=zk1, O=Example`. A certificate may have no subject. */
 export const oneLine = (name: string | undefined): string => (name ?? '').replaceAll('\n', ', ')
 
+export function alternativeNames({ subjectAltName }: X509Certificate): readonly string[] {
+  return (subjectAltName ?? '').split(', ').flatMap((one) => /^(?:DNS|IP Address):(.+)$/.exec(one)?.[1] ?? [])
+}
+
 /** The subject alternative names. The common name counts only if there are none. */
-export function namesOf({ subjectAltName, subject }: X509Certificate): readonly string[] {
-  const names = (subjectAltName ?? '').split(', ').flatMap((one) => /^(?:DNS|IP Address):(.+)$/.exec(one)?.[1] ?? [])
-  const common = /^CN=(.+)$/m.exec(subject ?? '')?.[1]
+export function namesOf(certificate: X509Certificate): readonly string[] {
+  const names = alternativeNames(certificate)
+  const common = /^CN=(.+)$/m.exec(certificate.subject ?? '')?.[1]
   return names.length > 0 || common === undefined ? names : [common]
+}
+
+export const addressOf = (host: string): string | undefined => ipv4(host) ?? ipv6(unbracketed(host))
+
+/** HTTPS takes the common name for a host name if there is no DNS name. ZooKeeper takes it if there is no name at all. */
+export function matchesHost(certificate: X509Certificate, host: string, asHttps = true): boolean {
+  const address = addressOf(host)
+  if (address !== undefined) return (asHttps ? alternativeNames : namesOf)(certificate).map(addressOf).includes(address)
+  // Unlike Java, OpenSSL ignores a wildcard that is followed by a single label.
+  if (namesOf(certificate).includes(host.replace(/^[^.]+(?=\.)/, '*'))) return true
+  const subject = asHttps || alternativeNames(certificate).length === 0 ? 'default' : 'never'
+  return certificate.checkHost(host, { subject }) !== undefined
 }
 
 const ANY_USE = '2.5.29.37.0'
 const USES = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' } as const
 
-/** A certificate without an extended key usage is valid for both roles. */
-export function isValidForRole(certificate: X509Certificate, role: keyof typeof USES): boolean {
-  const { keyUsage } = certificate
-  return keyUsage === undefined || keyUsage.includes(USES[role]) || keyUsage.includes(ANY_USE)
+export type Side = keyof typeof USES
+
+/** Matches the DER of a keyUsage extension whose first bit is clear. Node exposes only the extended key usage. */
+const CANNOT_SIGN = /0603551d0f(?:0101ff)?040[45]030[23]0[0-7][0-7]/
+
+/** A certificate without usages is valid for both sides. */
+export function missingUsage({ keyUsage, raw }: X509Certificate, side: Side): string | undefined {
+  if (keyUsage !== undefined && !keyUsage.includes(USES[side]) && !keyUsage.includes(ANY_USE)) return `${side}Auth`
+  return CANNOT_SIGN.test(raw.toString('hex')) ? 'digitalSignature' : undefined
 }
 
 /**
@@ -65,7 +88,8 @@ export function isTrusted(chain: readonly X509Certificate[], trusted: readonly X
   const isAnchorOf = (one: X509Certificate, anchor: X509Certificate) =>
     anchor.fingerprint256 === one.fingerprint256 ||
     (one.checkIssued(anchor) && attempt(() => one.verify(anchor.publicKey)))
-  return chain.some((one) => trusted.some((anchor) => isAnchorOf(one, anchor)))
+  const last = chain.findIndex((one) => trusted.some((anchor) => isAnchorOf(one, anchor)))
+  return last !== -1 && chain.slice(1, last + 1).every(({ ca }) => ca)
 }
 
 /**

@@ -1,0 +1,122 @@
+/* Decides whether a member accepts the certificate of a peer (PKIXValidator, ZKTrustManager). Pure. */
+import type { X509Certificate } from 'node:crypto'
+import { isOn, type Member, memberId, settingOf } from '../member.ts'
+import { hasBehavior } from '../patch-releases.ts'
+import { isSince, type Release } from '../release.ts'
+import { hostKind } from '../topology.ts'
+import {
+  addressOf,
+  alternativeNames,
+  certificationPath,
+  dateProblem,
+  isTrusted,
+  matchesHost,
+  missingUsage,
+  namesOf,
+  oneLine,
+  type Side,
+} from './certificate.ts'
+import type { StorePrefix } from './store.ts'
+import { fails, type Problem, undecided, type Verdict, WORKS } from './verdict.ts'
+
+export interface TlsPolicy {
+  readonly clientAuth: string
+  /** The sides of a connection whose host names are verified. */
+  readonly verifiesNames: readonly Side[]
+  /** In fips-mode, Java verifies the names instead of ZooKeeper. */
+  readonly isFips: boolean
+  readonly usesReverseDns: boolean
+}
+
+/** The host in a peer's `server.N` entry, with the results of the verifying member's forward and reverse lookup. */
+export interface PeerHost {
+  readonly host: string
+  readonly address?: string | undefined
+  readonly reverseName?: string | undefined
+}
+
+export interface Verifier {
+  readonly policy: TlsPolicy
+  /** If null, the issuer is not judged. */
+  readonly trusted: readonly X509Certificate[] | null
+  readonly peer: PeerHost | undefined
+}
+
+/** What can be assumed about a client, or about a member whose configuration is unknown. */
+export const BASIC_POLICY: TlsPolicy = { clientAuth: 'need', verifiesNames: [], isFips: false, usesReverseDns: false }
+
+/** The host in the member's own `server.N` entry, unless that is a wildcard address. */
+export function ownHost(member: Member): string | null {
+  const host = member.ensemble.servers.get(memberId(member) ?? -1n)?.addresses[0]?.host
+  return host === undefined || hostKind(host) === 'wildcard' ? null : host
+}
+
+export function tlsPolicy(config: Member, release: Release, prefix: StorePrefix = 'ssl.quorum.'): TlsPolicy {
+  const setting = (key: string): string | undefined => settingOf(config, prefix + key)?.value.toLowerCase()
+  const isFips = isSince(release, '3.8.2') && isOn(config, 'fips-mode', release)
+  const isExempt =
+    prefix === 'ssl.' ||
+    !['sslQuorum', 'portUnification'].some((key) => isOn(config, key, release)) ||
+    setting('context.supplier.class') !== undefined ||
+    (isFips && !hasBehavior(release, 'verifiesHostsInFipsMode'))
+  const skipsClients = isSince(release, '3.9.4') && setting('clientHostnameVerification') === 'false'
+  const reverseDns = isSince(release, '3.8.6 3.9.5') ? setting('allowReverseDnsLookup') : undefined
+  return {
+    clientAuth: setting('clientAuth') ?? 'need',
+    verifiesNames:
+      isExempt || setting('hostnameVerification') === 'false' ? [] : skipsClients ? ['server'] : ['server', 'client'],
+    isFips,
+    usesReverseDns: !isFips && (reverseDns === undefined ? release.minor < 10 : reverseDns === 'true'),
+  }
+}
+
+/** `side` is the role of the chain's owner. Each reason continues "a certificate that". Revocation is not judged. */
+export function judgePeer(
+  chain: readonly X509Certificate[],
+  side: Side,
+  verifier: Verifier,
+  now: number,
+): readonly Problem[] {
+  const { policy, trusted } = verifier
+  // A Java client sends a certificate only if the server names one of its issuers.
+  const isSent =
+    side === 'server' || (trusted?.some(({ subject }) => chain.some(({ issuer }) => issuer === subject)) ?? true)
+  if (side === 'client' && (policy.clientAuth === 'none' || (policy.clientAuth === 'want' && !isSent))) return []
+  const issuer = oneLine(chain.at(-1)!.issuer)
+  const [outdated] = certificationPath(chain, trusted).flatMap((one) => dateProblem(one, now) ?? [])
+  const usage = missingUsage(chain[0]!, side)
+  return [
+    trusted === null || (isSent && isTrusted(chain, trusted))
+      ? WORKS
+      : fails('untrusted', `cannot be verified: ${issuer} is not trusted`),
+    outdated === undefined ? WORKS : fails('expired', outdated),
+    usage === undefined ? WORKS : fails('usage', `lacks the key usage ${usage}`),
+    policy.verifiesNames.includes(side) ? judgeName(chain[0]!, side, verifier) : WORKS,
+  ].filter((one) => one.answer !== 'yes')
+}
+
+function judgeName(leaf: X509Certificate, side: Side, { policy, peer }: Verifier): Verdict {
+  const { isFips, usesReverseDns } = policy
+  const names = isFips ? alternativeNames(leaf) : namesOf(leaf)
+  if (side === 'client' && !usesReverseDns && !names.some(addressOf)) {
+    const remedy =
+      'Add the address as a subject alternative name, or first run "zkops roll config --set ssl.quorum.clientHostnameVerification=false" (3.9.4 and later)'
+    return fails('host', 'lists no IP address, although peers verify the address from which a member connects', remedy)
+  }
+  if (peer === undefined) return undecided('host', 'could not be compared with a server.N entry')
+  // Connections to every loopback address come from the first one.
+  const isLoopback = side === 'client' && (peer.address ?? addressOf(peer.host))?.startsWith('127.')
+  const { host, address, reverseName } = isLoopback
+    ? { ...peer, address: '127.0.0.1', reverseName: (peer.address === '127.0.0.1' && peer.reverseName) || 'localhost' }
+    : peer
+  const reverse = usesReverseDns && (side === 'client' || addressOf(host)) ? [reverseName] : []
+  const dialed = isFips ? [host] : [host, address]
+  const candidates = [...(side === 'server' ? dialed : [address ?? addressOf(host)]), ...reverse]
+  if (candidates.some((name) => name !== undefined && matchesHost(leaf, name, isFips))) return WORKS
+  if (address === undefined && candidates.includes(undefined))
+    return undecided('host', `could not be compared with ${host}, which was not resolved`)
+  const wanted = candidates[0]!
+  const remedy = `Add ${wanted} to the certificate as a subject alternative name`
+  // A host with several addresses may connect from another one than that of its entry.
+  return (side === 'server' || isLoopback ? fails : undecided)('host', `is not valid for ${wanted}`, remedy)
+}

@@ -1,0 +1,176 @@
+/* Decides whether a server can use a key store or trust store (X509Util, PemReader). Pure. */
+import type { X509Certificate } from 'node:crypto'
+import { groupBy } from '../../support/group.ts'
+import { quoted } from '../../support/shell-words.ts'
+import type { OpenedStore, StoreKind } from '../files/open-store.ts'
+import { type Member, type Setting, settingOf } from '../member.ts'
+import { hasBehavior } from '../patch-releases.ts'
+import type { Release } from '../release.ts'
+import type { Side } from './certificate.ts'
+import { fails, undecided, type Verdict, WORKS, worstOf } from './verdict.ts'
+
+/** `ssl.` applies to client connections, and `ssl.quorum.` to quorum connections and the AdminServer. */
+export type StorePrefix = 'ssl.' | 'ssl.quorum.'
+
+export interface ConfiguredStore {
+  /** The common part of its keys, such as `ssl.quorum.keyStore`. */
+  readonly name: string
+  readonly prefix: StorePrefix
+  readonly role: 'keyStore' | 'trustStore'
+  /** The sides of a connection on which the member uses the store. */
+  readonly sides: readonly Side[]
+  readonly location: Setting
+}
+
+export interface StoreEvidence {
+  readonly outcome: OpenedStore | { readonly state: 'missing' | 'password-file'; readonly why: string }
+  /** The type of the content. It is null if the content is of no known type. */
+  readonly kind?: StoreKind | null
+  /** `label` is the word before PRIVATE KEY, and `header` the first Base64 characters of an encrypted key. */
+  readonly pemKey?: { readonly label: string; readonly header: string; readonly hasPassword: boolean } | undefined
+  /** Whether the private key can be decrypted and belongs to the certificate. */
+  readonly key?: 'matches' | 'differs' | 'locked' | undefined
+  /** Why the evidence is incomplete. */
+  readonly gap?: string | undefined
+}
+
+export interface MemberStore extends ConfiguredStore, Pick<StoreEvidence, 'outcome'> {
+  readonly verdict: Verdict
+  /** The chain that a key store presents, or the certificates that a trust store trusts. Null if unknown. */
+  readonly certificates: readonly X509Certificate[] | null
+}
+
+export function configuredStores(member: Member, release?: Release): readonly ConfiguredStore[] {
+  const locationOf = (name: string): Setting | undefined => settingOf(member, `${name}.location`)
+  const storesOf = (prefix: StorePrefix, role: ConfiguredStore['role'], all: readonly Side[]) => {
+    // Since 3.10, a member can have a separate key for outgoing connections, and a trust store for incoming ones.
+    const separate = role === 'keyStore' ? 'client' : 'server'
+    const hasSeparate = (release?.minor ?? 10) >= 10 && locationOf(`${prefix}${separate}.${role}`)?.value
+    const names = groupBy(all, (side) =>
+      hasSeparate && side === separate ? `${prefix}${side}.${role}` : prefix + role,
+    )
+    return [...names].flatMap(([name, sides]) =>
+      locationOf(name)?.value ? [{ name, prefix, role, sides, location: locationOf(name)! }] : [],
+    )
+  }
+  const roles = ['keyStore', 'trustStore'] as const
+  // The AdminServer may be the only user of the quorum stores.
+  const isAdminOnly =
+    settingOf(member, 'admin.forceHttps')?.value === 'true' && settingOf(member, 'sslQuorum')?.value !== 'true'
+  return [
+    ...roles.flatMap((role) => storesOf('ssl.', role, ['server'])),
+    ...roles.flatMap((role) => storesOf('ssl.quorum.', role, isAdminOnly ? ['server'] : ['server', 'client'])),
+  ]
+}
+
+/** `stores` have the same prefix. */
+export function storeFor(
+  stores: readonly MemberStore[],
+  side: Side,
+  role: MemberStore['role'],
+): MemberStore | undefined {
+  return stores.find((store) => store.role === role && store.sides.includes(side))
+}
+
+export function judgeStore(
+  member: Member,
+  store: ConfiguredStore,
+  evidence: StoreEvidence,
+  release?: Release,
+): MemberStore {
+  const { outcome } = evidence
+  const setting = (key: string): string | undefined => settingOf(member, key)?.value || undefined
+  // A setting that zoo.cfg lacks may be in a JVM flag that is not visible.
+  const dependingOn = (keys: readonly string[], verdict: Verdict): Verdict =>
+    verdict.answer === 'no' && member.hasUnknownFlags && !keys.some((key) => setting(`${store.name}.${key}`))
+      ? { ...verdict, answer: 'unknown' }
+      : verdict
+  const type = setting(`${store.name}.type`)?.toUpperCase() ?? TYPES[store.location.value.replace(/.*\./, '.')]
+  const hasProvider = (setting(`${store.prefix}authProvider`) ?? 'x509') !== 'x509'
+  if (
+    (type === 'BCFKS' && outcome.state !== 'missing') ||
+    hasProvider ||
+    setting(`${store.prefix}context.supplier.class`)
+  )
+    return {
+      ...store,
+      outcome,
+      certificates: null,
+      verdict: undecided('format', `${store.location.value}: a third-party provider loads the store`),
+    }
+  const content = worstOf([judgePemKey(store, evidence), judgeContent(store, evidence)])
+  const found = worstOf([
+    dependingOn(['type'], judgeType(store, type, evidence)),
+    content.answer === 'no' && content.fault === 'password'
+      ? dependingOn(['password', 'passwordPath'], content)
+      : content,
+  ])
+  const verdict = found.answer === 'yes' ? found : { ...found, why: `${store.location.value}: ${found.why}` }
+  return { ...store, outcome, verdict, certificates: certificatesOf(store, evidence, release) }
+}
+
+function certificatesOf(
+  { role }: ConfiguredStore,
+  { outcome }: StoreEvidence,
+  release?: Release,
+): MemberStore['certificates'] {
+  if (outcome.state !== 'opened') return null
+  if (role === 'keyStore') return outcome.keyCount === 1 && outcome.own.length > 0 ? outcome.own : null
+  if (outcome.trusted.length === 0) return null
+  const keepsAll = outcome.kind !== 'PEM' || release === undefined || hasBehavior(release, 'trustsEqualSubjects')
+  return keepsAll ? outcome.trusted : [...new Map(outcome.trusted.map((one) => [one.subject, one])).values()]
+}
+
+const TYPES: Readonly<Record<string, string>> = { '.jks': 'JKS', '.pem': 'PEM', '.p12': 'PKCS12', '.bcfks': 'BCFKS' }
+
+/** Java reads JKS and PKCS12 under either name. */
+function judgeType({ name }: ConfiguredStore, type: string | undefined, { kind }: StoreEvidence): Verdict {
+  if (kind == null || (kind === 'PEM' ? type === 'PEM' : type === 'JKS' || type === 'PKCS12')) return WORKS
+  const why = type
+    ? `the server would read this ${kind} store as ${type}`
+    : 'the server does not know this file extension'
+  return fails('format', why, `Set ${name}.type=${kind}`)
+}
+
+const PBES2 = Buffer.from('2a864886f70d01050d', 'hex')
+
+function judgePemKey({ name, role, location }: ConfiguredStore, { pemKey }: StoreEvidence): Verdict {
+  if (pemKey === undefined || role !== 'keyStore') return WORKS
+  const { label, header, hasPassword } = pemKey
+  const convert = `Replace the key in the store with the output of "openssl pkcs8 -topk8 ${hasPassword ? '-v1 PBE-SHA1-3DES' : '-nocrypt'} -in ${quoted(location.value)}"`
+  if (label === '' && hasPassword)
+    return fails('password', 'a password is set, but the key is not encrypted', `Remove the password of ${name}`)
+  if (label === '') return WORKS
+  if (label !== 'ENCRYPTED') return fails('format', `the ${label} key is not in PKCS8 format`, convert)
+  if (!hasPassword) return fails('password', 'the key is encrypted, but no password is set')
+  const isPbes2 = Buffer.from(header, 'base64').includes(PBES2)
+  return isPbes2 ? undecided('format', 'the key is encrypted with PBES2, which Java 17 cannot read', convert) : WORKS
+}
+
+const FAULTS = { missing: 'missing', 'password-file': 'password', password: 'password', damaged: 'format' } as const
+
+function judgeContent({ role }: ConfiguredStore, { outcome, kind, key, gap }: StoreEvidence): Verdict {
+  if (outcome.state === 'unknown') return (kind === null ? fails : undecided)('format', outcome.why)
+  if (outcome.state !== 'opened') return (gap ? undecided : fails)(FAULTS[outcome.state], outcome.why)
+  const examined = gap ? undecided('format', gap) : WORKS
+  if (role === 'trustStore')
+    return outcome.trusted.length > 0
+      ? examined
+      : fails('format', 'the store contains no certificate that Java treats as trusted')
+  if (outcome.keyCount === 0) return fails('no-key', 'the store contains no private key')
+  if (outcome.keyCount > 1) return undecided('format', 'the store has several keys')
+  if (outcome.own.length === 0) return fails('no-key', 'the store contains no certificate for its key')
+  if (key === 'locked') return fails('password', 'incorrect password for the private key')
+  if (key === 'differs')
+    return fails(
+      'no-key',
+      'the private key does not belong to the first certificate',
+      'Store the key with its own certificate, followed by the issuers',
+    )
+  const { asymmetricKeyType: type, asymmetricKeyDetails: details } = outcome.own[0]!.publicKey
+  if (kind === 'PEM' && type?.startsWith('ed')) return fails('format', `the server cannot read ${type} keys from PEM`)
+  const isCommon =
+    type === 'rsa' ? details!.modulusLength! >= 1024 : /^(prime256v|secp(384|521)r)1$/.test(details?.namedCurve ?? '')
+  if (!isCommon) return undecided('format', `support for this ${type} key depends on the Java version`)
+  return key === undefined ? undecided('format', gap ?? 'the private key was not examined') : examined
+}

@@ -1,0 +1,34 @@
+/* The answers to whether a store, a certificate or a login will work. */
+
+type StoreFault = 'missing' | 'password' | 'format' | 'no-key'
+
+export interface Problem {
+  readonly answer: 'no' | 'unknown'
+  readonly fault: StoreFault | 'untrusted' | 'expired' | 'usage' | 'host' | 'login'
+  readonly why: string
+  /** An unknown answer has a remedy only if a failure is likely, and is then a warning. */
+  readonly remedy?: string | undefined
+}
+
+export type Verdict = { readonly answer: 'yes' } | Problem
+
+export const WORKS: Verdict = { answer: 'yes' }
+
+export function fails(fault: Problem['fault'], why: string, remedy?: string): Problem {
+  return { answer: 'no', fault, why, remedy }
+}
+
+export function undecided(fault: Problem['fault'], why: string, remedy?: string): Problem {
+  return { answer: 'unknown', fault, why, remedy }
+}
+
+/** Returns the first failure, or else the first warning, or else the first unknown answer. */
+export function worstOf(verdicts: readonly Verdict[]): Verdict {
+  const all = verdicts.filter((one) => one.answer !== 'yes')
+  return all.find(({ answer }) => answer === 'no') ?? all.find(({ remedy }) => remedy) ?? all[0] ?? WORKS
+}
+
+/** Adds the flags that select the ensemble to the command in a remedy. */
+export function withFlags(text: string, flags = ''): string {
+  return text.replace(/"zkops roll config --set [\w.=-]+(?=")/, (command) => command + flags)
+}

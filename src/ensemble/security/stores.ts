@@ -1,0 +1,92 @@
+/* Reads and judges a member's key stores and trust stores. Private keys stay on the member's host. */
+import { isAbsolute } from 'node:path'
+import { examineStore, readLocalStore, unread } from '../../config/files/member-store.ts'
+import { certificateBlocks, pemCertificates, storeOf } from '../../config/files/open-store.ts'
+import { type Member, settingOf } from '../../config/member.ts'
+import type { Release } from '../../config/release.ts'
+import {
+  type ConfiguredStore,
+  configuredStores,
+  judgeStore,
+  type MemberStore,
+  type StoreEvidence,
+  type StorePrefix,
+} from '../../config/security/store.ts'
+import type { Executor } from '../../net/remote/command.ts'
+import { packagedScript } from '../../net/remote/script.ts'
+import { nullOnFailure } from '../../support/errors.ts'
+import { quoted } from '../../support/shell-words.ts'
+import { type MemberHost, memberHost } from '../member-host.ts'
+
+/** Null if the member's files are on this machine. */
+export function remoteHost(executor: Executor | null, signal: AbortSignal): MemberHost | null {
+  return executor?.exec == null ? null : memberHost(executor.exec, executor, signal)
+}
+
+const unknown = (why: string): StoreEvidence => ({ outcome: { state: 'unknown', why } })
+
+/** Throws `interrupted`. */
+export function readStores(
+  config: Member,
+  release: Release | undefined,
+  host: MemberHost | null,
+  prefix?: StorePrefix,
+): Promise<readonly MemberStore[]> {
+  const read = async (store: ConfiguredStore): Promise<StoreEvidence> => {
+    const paths = [store.location.value, settingOf(config, `${store.name}.passwordPath`)?.value || '/']
+    if (!paths.every(isAbsolute)) return unknown('its path or passwordPath is relative')
+    return host === null ? readLocalStore(config, store) : readRemoteStore(config, store, host)
+  }
+  const stores = configuredStores(config, release).filter((store) => store.prefix === (prefix ?? store.prefix))
+  return Promise.all(
+    stores.map(async (store) =>
+      judgeStore(config, store, (await read(store).catch(nullOnFailure)) ?? unknown('cannot read the file'), release),
+    ),
+  )
+}
+
+async function readRemoteStore(config: Member, store: ConfiguredStore, host: MemberHost): Promise<StoreEvidence> {
+  const file = store.location.value
+  const setting = (key: string): string => settingOf(config, `${store.name}.${key}`)?.value ?? ''
+  const holdsKey = configuredStores(config).some(({ role, location }) => role === 'keyStore' && location.value === file)
+  const args = [file, setting('passwordPath'), holdsKey ? 'key' : ''].map(quoted).join(' ')
+  const text = (
+    await host.run(`set -- ${args}\n${packagedScript('store')}`, `${setting('password')}\n`)
+  ).stdout.toString()
+  const [answer, detail = ''] = text.split(/\s/, 2)
+  if (answer === 'missing') return unread(answer, 'the file', detail)
+  if (answer === 'password-file') return unread(answer, `the file named by ${store.name}.passwordPath`, detail)
+  if (answer === 'pem') return pemEvidence(text, detail === 'password')
+  if (answer === 'keytool') return keytoolEvidence(text)
+  if (answer !== 'binary') return unknown('keytool is needed on its host')
+  const bytes = await host.read(file)
+  return typeof bytes === 'string'
+    ? unread('missing', 'the file', bytes)
+    : examineStore(bytes, store.role, setting('password'))
+}
+
+function pemEvidence(text: string, hasPassword: boolean): StoreEvidence {
+  const found = /^key:(\w*):(\S*)/m.exec(text)
+  const outcome = pemCertificates(text, found !== null)
+  if (found === null || outcome.state !== 'opened') return { outcome, kind: 'PEM' }
+  const evidence = { outcome, kind: 'PEM', pemKey: { label: found[1]!, header: found[2]!, hasPassword } } as const
+  if (/bad decrypt|wrong password|pbe crypt error|decrypt_d2i.*decode error/.test(text))
+    return { ...evidence, key: 'locked' }
+  if (!text.includes('-----END PUBLIC KEY')) return evidence
+  const expected = String(outcome.own[0]?.publicKey.export({ type: 'spki', format: 'pem' }))
+  return { ...evidence, key: text.replaceAll('\r', '').includes(expected) ? 'matches' : 'differs' }
+}
+
+/** keytool and openssl refuse to store a key with the certificate of another. */
+function keytoolEvidence(text: string): StoreEvidence {
+  if (text.includes('password was incorrect')) return { outcome: { state: 'password', why: 'incorrect password' } }
+  if (/keystore format|EOFException|but is empty/.test(text))
+    return { outcome: { state: 'damaged', why: 'the store is corrupt' } }
+  const kind = /^Keystore type: (\w+)/m.exec(text)?.[1]?.toUpperCase()
+  if (kind !== 'JKS' && kind !== 'PKCS12') return unknown('keytool cannot read the file')
+  const entries = text.split(/^Alias name: /m).slice(1)
+  const chains = entries.filter((entry) => /^Entry type: PrivateKeyEntry/m.test(entry)).map(certificateBlocks)
+  const trusted = entries.flatMap((entry) => certificateBlocks(entry).slice(0, 1))
+  const key = text.includes('Cannot recover key') ? 'locked' : 'matches'
+  return { outcome: storeOf(kind, { chains, trusted, others: trusted, keyCount: chains.length }), kind, key }
+}
