@@ -2,10 +2,20 @@
 
 import { posix } from 'node:path'
 import type { Int } from '../support/json-types.ts'
-import { canonicalServer, type Ensemble, type ServerLine } from './ensemble.ts'
+import { deriveValue } from './effective.ts'
+import { canonicalServer, type Ensemble, isEntryKey, type ServerLine } from './ensemble.ts'
+import type { JvmEnv } from './jvm-env.ts'
 import { normalizeSettingValue } from './keys/meaning.ts'
-import { aliasOf, defaultOf, keySpec } from './keys/table.ts'
-import { displaySettingValue, effectiveOf, type Member, memberId, numberOf, type Setting, settingOf } from './member.ts'
+import { keySpec } from './keys/table.ts'
+import {
+  configuredKeys,
+  displaySettingValue,
+  effectiveOf,
+  type Member,
+  memberId,
+  type Setting,
+  settingOf,
+} from './member.ts'
 import type { Release } from './release.ts'
 
 export interface Side {
@@ -22,84 +32,70 @@ export interface Difference {
   readonly b: Side
 }
 
+export interface ComparedValue {
+  /** Secrets are hidden. */
+  readonly side: Side
+  /** Equal for equivalent values, and null if the key has no value. */
+  readonly meaning: string | null
+  readonly setting?: Setting | undefined
+}
+
+const JVM_OPTIONS = new Map<string, (jvm: JvmEnv) => string | number | null>([
+  ['-Xmx', (jvm) => jvm.heapBytes],
+  ['-Xms', (jvm) => jvm.startHeapBytes],
+  ['-XX:MaxDirectMemorySize', (jvm) => jvm.directBytes],
+  ['JVM flags', (jvm) => jvm.others.toSorted().join(' ')],
+])
+
 /** Ignores order, comments, different spellings of equal values, and defaults that are set explicitly. */
 export function compareMembers(a: Member, b: Member, release: Release): readonly Difference[] {
-  const keys = new Set([a, b].flatMap(keysOf))
-  const settings = [...keys].flatMap((key) => {
-    const [left, right] = [sideOf(a, key, release), sideOf(b, key, release)]
-    const same = normalizedSetting(key, left.value, a) === normalizedSetting(key, right.value, b)
-    return same ? [] : [{ key, a: redactSide(key, left), b: redactSide(key, right) }]
+  return comparedKeys([a, b]).flatMap((key) => {
+    const [left, right] = [comparedValue(a, key, release), comparedValue(b, key, release)]
+    return left.meaning === right.meaning ? [] : [{ key, a: left.side, b: right.side }]
   })
-  return [...settings, ...jvmDifferences(a, b)]
 }
 
-function keysOf(member: Member): readonly string[] {
-  const flags = [...member.flags.keys()].map((name) => name.replace(/^zookeeper\./, ''))
-  const members = [...(member.dynamic?.settings ?? [])].map(({ key }) => key)
-  // It does not matter which file holds the membership.
-  const settings = [...member.settings.keys()].filter((key) => key !== 'dynamicConfigFile')
-  return [...settings, ...members, ...flags.filter((key) => keySpec(key) !== undefined || aliasOf(key) === undefined)]
+/** The keys and JVM options that can differ. It does not matter which file holds the membership. */
+export function comparedKeys(members: readonly Member[]): readonly string[] {
+  const keys = members.flatMap((one) => [
+    ...configuredKeys(one),
+    ...(one.dynamic?.settings ?? []).map(({ key }) => key),
+  ])
+  const options = members.filter(({ jvm }) => jvm !== null).length > 1 ? JVM_OPTIONS.keys() : []
+  return [...new Set([...keys, ...options])].filter((key) => key !== 'dynamicConfigFile')
 }
 
-function sideOf(member: Member, key: string, release: Release): Side {
-  const setting =
-    memberSetting(member, key) ??
-    settingOf(member, key) ??
-    member.flags.get(key) ??
-    member.flags.get(`zookeeper.${key}`)
-  if (setting !== undefined) return { value: setting.value, file: setting.file, line: setting.line }
-  const spec = keySpec(key)
-  return { value: spec === undefined ? null : defaultOf(spec, release), file: null, line: null }
+export function comparedValue(member: Member, key: string, release: Release): ComparedValue {
+  const { jvm, flags } = member
+  if (jvm !== null && JVM_OPTIONS.has(key)) {
+    const value = JVM_OPTIONS.get(key)!(jvm)?.toString() ?? null
+    return { side: { value, file: jvm.file, line: null }, meaning: value }
+  }
+  // The parser reads multiAddress.enabled itself, but its flag works too.
+  const flag =
+    key === 'multiAddress.enabled' ? flags.get(`zookeeper.${key}`) : keySpec(key) ? undefined : flags.get(key)
+  const setting = dynamicEntry(member, key) ?? settingOf(member, key) ?? flag
+  const value = setting?.value ?? effectiveOf(member, key, release)
+  const isUnset = value === null || (value === '-1' && key.endsWith('SessionTimeout'))
+  const inEffect = isUnset ? (deriveValue(key, member, release)?.value ?? null) : value
+  const server = setting && serverOf(key, member.ensemble)
+  const meaning = server ? canonicalServer(server) : inEffect && normalizeSettingValue(key, inEffect)
+  return { side: sideOf(value && displaySettingValue(key, value), setting), meaning, setting }
 }
 
-/** Returns the entry in the dynamic file, if there is one. */
-function memberSetting({ dynamic, ensemble }: Member, key: string): Setting | undefined {
-  if (dynamic === null) return undefined
-  if (key.startsWith('server.')) return serverOf(key, ensemble)?.setting
-  return /^(group|weight)/.test(key) ? dynamic.settings.find((one) => one.key === key) : undefined
+function sideOf(value: string | null, setting: Setting | undefined): Side {
+  return { value, file: setting?.file ?? null, line: setting?.line ?? null }
 }
 
-function redactSide(key: string, side: Side): Side {
-  return side.value === null ? side : { ...side, value: displaySettingValue(key, side.value) }
-}
-
-/** Normalizes a value, so that equivalent values compare equal. */
-function normalizedSetting(key: string, value: string | null, member: Member): string | null {
-  if (value === null) return key === 'dataLogDir' ? (settingOf(member, 'dataDir')?.value ?? null) : null
-  const server = serverOf(key, member.ensemble)
-  if (server !== undefined) return canonicalServer(server)
-  if (key.startsWith('group.'))
-    return value
-      .split(':')
-      .filter(Boolean)
-      .map(Number)
-      .sort((x, y) => x - y)
-      .join(':')
-  return normalizeSettingValue(key, value)
+function dynamicEntry({ dynamic, ensemble }: Member, key: string): Setting | undefined {
+  if (dynamic === null || !isEntryKey(key)) return undefined
+  return serverOf(key, ensemble)?.setting ?? dynamic.settings.find((one) => one.key === key)
 }
 
 function serverOf(key: string, { servers }: Ensemble): ServerLine | undefined {
   const id = /^server\.([+-]?\d+)$/.exec(key)?.[1]
   const server = id === undefined ? undefined : servers.get(BigInt(id.replace('+', '')))
   return server?.setting.key === key ? server : undefined
-}
-
-function jvmDifferences(a: Member, b: Member): readonly Difference[] {
-  if (a.jvm === null || b.jvm === null) return []
-  const flags = [
-    ['-Xmx', a.jvm.heapBytes, b.jvm.heapBytes],
-    ['-Xms', a.jvm.startHeapBytes, b.jvm.startHeapBytes],
-    ['-XX:MaxDirectMemorySize', a.jvm.directBytes, b.jvm.directBytes],
-    ['JVM flags', [...a.jvm.others].sort().join(' '), [...b.jvm.others].sort().join(' ')],
-  ] as const
-  const side = (value: string | number | null, file: string): Side => ({
-    value: value === null ? null : String(value),
-    file,
-    line: null,
-  })
-  return flags.flatMap(([key, left, right]) =>
-    left === right ? [] : [{ key, a: side(left, a.jvm!.file), b: side(right, b.jvm!.file) }],
-  )
 }
 
 export interface RunningValues {
@@ -114,11 +110,6 @@ export interface RunningValues {
   readonly cwd?: string | undefined
 }
 
-interface ConfiguredValue {
-  readonly value: string | null
-  readonly setting: Setting | undefined
-}
-
 /** Compares only the settings that the member reports. */
 export function compareRunning(member: Member, running: RunningValues, release: Release): readonly Difference[] {
   const own = member.ensemble.servers.get(memberId(member) ?? BigInt(running.id ?? -1))
@@ -127,7 +118,7 @@ export function compareRunning(member: Member, running: RunningValues, release: 
     const configured = reported === undefined ? undefined : configuredValue(key, member, own, release)
     if (reported === undefined || configured === undefined) return []
     if (configured.value !== null && isInEffect(key, configured.value, reported, running.cwd)) return []
-    return [{ key, a: configuredSide(configured), b: { value: reported, file: running.name, line: null } }]
+    return [{ key, a: configured, b: { value: reported, file: running.name, line: null } }]
   })
   return [...settings, ...(running.membership === null ? [] : membershipDifferences(member, running))]
 }
@@ -141,10 +132,6 @@ function isInEffect(key: string, configured: string, reported: string, cwd: stri
 
 const isDirectory = (key: string): boolean => key === 'dataDir' || key === 'dataLogDir'
 
-function configuredSide({ value, setting }: ConfiguredValue): Side {
-  return { value, file: setting?.file ?? null, line: setting?.line ?? null }
-}
-
 /** Converts a reported value to its zoo.cfg form. Returns undefined if it has none. */
 function runningValue(key: string, raw: string): string | undefined {
   if (isDirectory(key)) return raw.replace(/\/version-2\/?$/, '')
@@ -154,36 +141,19 @@ function runningValue(key: string, raw: string): string | undefined {
 }
 
 /** Returns the configured value or the default, or undefined for a key that is not compared. */
-function configuredValue(
-  key: string,
-  member: Member,
-  own: ServerLine | undefined,
-  release: Release,
-): ConfiguredValue | undefined {
-  const setting = settingOf(member, key)
-  const plain = { value: effectiveOf(member, key, release), setting }
-  if (key === 'clientPort')
-    return own?.client == null ? plain : { value: String(own.client.port), setting: own.setting }
-  if (key === 'quorumPort' || key === 'electionPort') {
-    const port = own?.addresses[0]?.[key] ?? null
-    return port === null ? undefined : { value: String(port), setting: own!.setting }
-  }
-  if (key === 'peerType') return own === undefined ? undefined : { value: own.role, setting: own.setting }
-  if (key === 'dataLogDir')
-    return setting === undefined ? { value: effectiveOf(member, 'dataDir', release), setting } : plain
-  if (key === 'minSessionTimeout') return ticks(2, plain, member, release)
-  if (key === 'maxSessionTimeout') return ticks(20, plain, member, release)
-  return COMPARED.includes(key) ? plain : undefined
+function configuredValue(key: string, member: Member, own: ServerLine | undefined, release: Release): Side | undefined {
+  const { quorumPort, electionPort } = own?.addresses[0] ?? {}
+  const entry = { quorumPort, electionPort, clientPort: own?.client?.port, peerType: own?.role }
+  const inEntry = new Map(Object.entries(entry)).get(key)
+  if (inEntry != null) return sideOf(String(inEntry), own!.setting)
+  const { meaning, setting } = comparedValue(member, key, release)
+  return REPORTED.includes(key) ? sideOf(meaning, setting) : undefined
 }
 
-const COMPARED = ['tickTime', 'initLimit', 'syncLimit', 'maxClientCnxns', 'dataDir', 'secureClientPort', 'electionAlg']
-
-/** A value of -1 is equivalent to an unset key. */
-function ticks(number: number, plain: ConfiguredValue, member: Member, release: Release): ConfiguredValue {
-  if (plain.value !== null && plain.value !== '-1') return plain
-  const tick = numberOf(member, 'tickTime', release)
-  return { value: tick === null ? null : String(number * tick), setting: plain.setting }
-}
+const REPORTED = [
+  ...['tickTime', 'initLimit', 'syncLimit', 'minSessionTimeout', 'maxSessionTimeout', 'maxClientCnxns'],
+  ...['dataDir', 'dataLogDir', 'clientPort', 'secureClientPort', 'electionAlg'],
+]
 
 function membershipDifferences(member: Member, { name, membership }: RunningValues): readonly Difference[] {
   const configuredServers = member.ensemble.servers
@@ -195,7 +165,7 @@ function membershipDifferences(member: Member, { name, membership }: RunningValu
     const text = (line: ServerLine | undefined) =>
       line === undefined ? null : canonicalServer(withClient ? line : { ...line, client: null })
     if (text(file) === text(live)) return []
-    const a = configuredSide({ value: file?.setting.value ?? null, setting: file?.setting })
+    const a = sideOf(file?.setting.value ?? null, file?.setting)
     return [{ key: `server.${id}`, a, b: { value: live?.setting.value ?? null, file: name, line: null } }]
   })
 }

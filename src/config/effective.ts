@@ -1,8 +1,17 @@
 /* The effective value and origin of each of a member's settings. */
 
 import type { Int } from '../support/json-types.ts'
+import type { ServerLine } from './ensemble.ts'
 import { defaultOf, isReadBy, KEYS, keySpec } from './keys/table.ts'
-import { displaySettingValue, type Member, memberId, type Setting, settingOf } from './member.ts'
+import {
+  configuredKeys,
+  displaySettingValue,
+  effectiveOf,
+  type Member,
+  memberId,
+  type Setting,
+  settingOf,
+} from './member.ts'
 import type { Release } from './release.ts'
 
 export interface EffectiveValue {
@@ -23,11 +32,8 @@ export interface EffectiveValue {
 /** Returns the explicit settings in file order, followed by all other keys that the release reads. */
 export function effectiveValues(member: Member, release: Release): readonly EffectiveValue[] {
   const fileSettings = [...member.settings.values(), ...(member.dynamic?.settings ?? [])]
-  const flags = [...member.flags.values()].filter(({ key }) => isEffectiveFlag(key, member, release))
-  const values = [
-    ...fileSettings.map((setting) => fromFile(setting, member, release)),
-    ...flags.map((setting) => fromFlag(setting, release)),
-  ]
+  const flags = configuredKeys(member).flatMap((key) => fromFlag(key, member, release) ?? [])
+  const values = [...fileSettings.map((setting) => fromFile(setting, member, release)), ...flags]
   const explicitKeys = new Set(values.map(({ key }) => key))
   const rest = KEYS.filter((spec) => spec.place !== 'member' && !explicitKeys.has(spec.name) && isReadBy(spec, release))
   return [...values, ...rest.map(({ name }) => fromDefault(name, member, release))]
@@ -54,31 +60,27 @@ function fromFile(setting: Setting, member: Member, release: Release): Effective
   }
 }
 
-/** True for a flag that the server reads and the file does not override. */
-function isEffectiveFlag(property: string, member: Member, release: Release): boolean {
-  const key = property.replace(/^zookeeper\./, '')
-  const spec = keySpec(key)
-  if (spec === undefined || !isReadBy(spec, release)) return false
-  return spec.place === 'flag' ? property === key : spec.place === 'passed' && !member.settings.has(key)
-}
-
-function fromFlag({ key: property, value, file, line }: Setting, release: Release): EffectiveValue {
-  const key = property.replace(/^zookeeper\./, '')
-  const common = { key, value: displaySettingValue(key, value), origin: 'flag', file, line } as const
-  return { ...common, default: defaultOf(keySpec(key)!, release), used: true, note: null }
+/** Undefined unless the server reads a flag for the key, and the file does not override it. */
+function fromFlag(key: string, member: Member, release: Release): EffectiveValue | undefined {
+  const [spec, flag] = [keySpec(key), settingOf(member, key)]
+  if (!spec || !flag || flag === member.settings.get(key) || !isReadBy(spec, release)) return undefined
+  const common = { key, value: displaySettingValue(key, flag.value), file: flag.file, line: flag.line }
+  return { ...common, origin: 'flag', default: defaultOf(spec, release), used: true, note: null }
 }
 
 function fromDefault(key: string, member: Member, release: Release): EffectiveValue {
   const defaultValue = defaultOf(keySpec(key)!, release)
-  const found = deriveValue(key, member, release)
+  const found = deriveValue(key, member, release, member.ensemble.servers.get(memberId(member) ?? -1n))
   const common = { key, file: null, line: null, default: defaultValue, used: true } as const
   if (found === undefined) return { ...common, value: defaultValue, origin: 'default', note: null }
   return { ...common, value: found.value, origin: 'derived', note: found.from }
 }
 
-function deriveValue(key: string, member: Member, release: Release): { value: string; from: string } | undefined {
-  const own = member.ensemble.servers.get(memberId(member) ?? -1n)
-  const tick = Number(settingOf(member, 'tickTime')?.value ?? defaultOf(keySpec('tickTime')!, release))
+type DerivedValue = Readonly<Record<'value' | 'from', string>>
+
+/** The value that an unset key takes from other keys, or from `own`, the member's server entry. */
+export function deriveValue(key: string, member: Member, release: Release, own?: ServerLine): DerivedValue | undefined {
+  const tick = Number(effectiveOf(member, 'tickTime', release))
   const dataDir = settingOf(member, 'dataDir')?.value
   if (key === 'dataLogDir' && dataDir !== undefined) return { value: dataDir, from: 'dataDir' }
   if (key === 'minSessionTimeout' && Number.isFinite(tick)) return { value: String(2 * tick), from: '2 ticks' }

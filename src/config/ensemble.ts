@@ -22,26 +22,21 @@ export interface Ensemble {
   readonly weights: ReadonlyMap<bigint, bigint>
 }
 
+export const isEntryKey = (key: string): boolean => /^(server\.|group|weight)/.test(key)
+
 export function readEnsemble(settings: Iterable<Setting>): Ensemble {
   const servers = new Map<bigint, ServerLine>()
   const groups = new Map<bigint, readonly bigint[]>()
   const weights = new Map<bigint, bigint>()
   const unreadable: Setting[] = []
   for (const setting of settings) {
-    const kind = /^(server\.|group|weight)/.exec(setting.key)?.[1]
-    if (kind === undefined) continue
+    const { key, value } = setting
+    if (!isEntryKey(key)) continue
     try {
-      const id = parseInt64(setting.key.slice(setting.key.indexOf('.') + 1))
-      if (kind === 'server.') servers.set(id, serverLine(id, setting))
-      else if (kind === 'group')
-        groups.set(
-          id,
-          setting.value
-            .split(':')
-            .filter(Boolean)
-            .map((one) => parseInt64(one)),
-        )
-      else weights.set(id, parseInt64(setting.value))
+      const id = parseInt64(key.slice(key.indexOf('.') + 1))
+      if (key.startsWith('server.')) servers.set(id, serverLine(id, setting))
+      else if (key.startsWith('group')) groups.set(id, value.match(/[^:]+/g)?.map((one) => parseInt64(one)) ?? [])
+      else weights.set(id, parseInt64(value))
     } catch (error) {
       if (!(error instanceof JavaError)) throw error
       unreadable.push(setting)
@@ -83,6 +78,15 @@ export function canonicalServer({ addresses, role, client, secureClient }: Omit<
   const secure = secureClient == null ? '' : `${client === null ? ';' : ''};${addressText(secureClient)}`
   const hosts = addresses.map(peerAddress)
   return `${hosts.sort().join('|')}:${role}${client === null ? '' : `;${addressText(client)}`}${secure}`
+}
+
+/** The servers, groups and weights in a sorted form that is equal for equivalent memberships. */
+export function canonicalEntries({ servers, groups, weights }: Ensemble): readonly string[] {
+  return [
+    ...[...servers].map(([id, line]) => `server.${id}=${canonicalServer(line)}`),
+    ...[...groups].map(([id, ids]) => `group.${id}=${ids.toSorted().join(':')}`),
+    ...[...weights].flatMap(([id, weight]) => (weight === 1n ? [] : [`weight.${id}=${weight}`])),
+  ].sort()
 }
 
 /**

@@ -197,6 +197,13 @@ export const OTHER_FINDINGS = {
     remedy: 'Raise maxSessionTimeout on every member.',
     source: 'ZooKeeperServer.processConnectRequest',
   },
+  'config.not-secured': {
+    summary: 'Clients or servers connect without TLS or without authentication.',
+    cause: 'Both are off by default. This note never changes the exit code, even with --fail-on info.',
+    evidence: 'The key that enables the feature.',
+    remedy: 'Unless the network is trusted, follow: zkops help secure-an-ensemble',
+    source: "Administrator's Guide: Encryption, Authentication, Authorization Options",
+  },
   'config.versions-differ': {
     summary: 'Members run different releases.',
     cause: 'An upgrade is unfinished.',

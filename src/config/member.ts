@@ -55,11 +55,18 @@ export function settingsOf(file: string, properties: PropertiesFile): readonly S
   }))
 }
 
+/** The keys that a member sets in its file or by flags. Those of flags lose the prefix `zookeeper.`. */
+export function configuredKeys({ settings, flags }: Member): readonly string[] {
+  return [...new Set([...settings.keys(), ...[...flags.keys()].map((name) => name.replace(/^zookeeper\./, ''))])]
+}
+
 /** Looks up a key in the member's file and JVM flags. The file takes precedence where both work. */
 export function settingOf(member: Member, key: string): Setting | undefined {
-  const spec = keySpec(key)
-  if (spec?.place === 'flag') return member.flags.get(key)
-  return member.settings.get(key) ?? (spec?.place === 'passed' ? member.flags.get(`zookeeper.${key}`) : undefined)
+  const place = keySpec(key)?.place ?? 'passed'
+  if (place === 'flag') return member.flags.get(key)
+  const setting = member.settings.get(key) ?? (place === 'passed' ? member.flags.get(`zookeeper.${key}`) : undefined)
+  // Only this property also works without the prefix.
+  return setting ?? (key === 'fsync.warningthresholdms' ? member.flags.get(key) : undefined)
 }
 
 /** Returns the configured value or else the default, or null if there is neither. */

@@ -17,12 +17,20 @@ const SINCE = {
   missingAclsMessage: '3.4.13 3.5.4',
   /** Refuses to start with logs but no snapshot (ZOOKEEPER-2325). */
   requiresSnapshot: '3.5.3',
+  /** Changes its membership without deadlocks or crashes (ZOOKEEPER-2982 and others). */
+  reconfiguresSafely: '3.5.5',
   /** Reads snapshot.trust.empty (ZOOKEEPER-3056). */
   readsTrustEmpty: '3.5.6',
   /** Replays the logs under snapshot.trust.empty (ZOOKEEPER-3644). */
   trustEmptyReplays: '3.5.7',
   /** Adds zookeeper.jute.maxbuffer.extrasize to jute.maxbuffer instead of 1024 bytes. */
   readsExtraSize: '3.5.7',
+  /** A leader does not publish its server list while reconfig is disabled. */
+  keepsListPrivate: '3.5.10 3.6.4',
+  /** Applies a create2 inside a multi (ZOOKEEPER-4026). */
+  appliesMultiCreate2: '3.7.2 3.8.2 3.9.0',
+  /** Loses no transactions in a DIFF sync (ZOOKEEPER-4785). */
+  syncsDiffSafely: '3.8.5 3.9.2',
   /** Looks up the ACL of a znode when it replays a transaction on it. */
   looksUpAcls: '3.8.4 3.9.2',
   /** Caps jute.maxbuffer plus the extra size instead of overflowing (ZOOKEEPER-4843). */
@@ -45,6 +53,13 @@ const SINCE = {
   missingAclsSpelling: '3.10.0',
 } as const
 
-export function hasBehavior(release: Release, behavior: keyof typeof SINCE): boolean {
+export type Behavior = keyof typeof SINCE
+
+export function hasBehavior(release: Release, behavior: Behavior): boolean {
   return isSince(release, SINCE[behavior])
 }
+
+/** Members that run this release use dataDir and dataLogDir for each other's files (ZOOKEEPER-2960). */
+export const SWAPS_DIRECTORIES = '3.4.11'
+/** This release can lose data (ZOOKEEPER-4925). */
+export const LOSES_DATA = '3.9.3'

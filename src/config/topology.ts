@@ -3,7 +3,7 @@ import { bracketed, unbracketed } from '../support/host-port.ts'
 import { type Ensemble, readEnsemble, type ServerLine, votersOf } from './ensemble.ts'
 import { ipv4, ipv6, isLoopback } from './java/inet.ts'
 import { isTrue } from './java/values.ts'
-import { type Member, memberId, settingOf } from './member.ts'
+import { configuredKeys, type Member, memberId, settingOf } from './member.ts'
 import { isSince, type Release } from './release.ts'
 import type { Facts } from './rules/rule.ts'
 
@@ -52,15 +52,18 @@ export function isAdminOptIn(release: Release): boolean {
 }
 
 /** The AdminServer keys that a member sets in its file or by flags, except admin.enableServer. */
-export function adminSettings({ settings, flags }: Member): readonly string[] {
-  const keys = [...settings.keys(), ...[...flags.keys()].map((flag) => flag.replace(/^zookeeper\./, ''))]
-  return [...new Set(keys)].filter((key) => key.startsWith('admin.') && key !== 'admin.enableServer')
+export function adminSettings(member: Member): readonly string[] {
+  return configuredKeys(member).filter((key) => key.startsWith('admin.') && key !== 'admin.enableServer')
+}
+
+/** `enabled` is the value of admin.enableServer. */
+export function runsAdminServer(enabled: string | undefined, release: Release): boolean {
+  return release.minor > 4 && (isAdminOptIn(release) ? isTrue(enabled) : enabled !== 'false')
 }
 
 /** Returns the bind address of the AdminServer, or null if it is disabled. */
 export function adminAddress(member: Member, release: Release): string | null {
-  const enabled = settingOf(member, 'admin.enableServer')?.value
-  if (release.minor < 5 || (isAdminOptIn(release) ? !isTrue(enabled) : enabled === 'false')) return null
+  if (!runsAdminServer(settingOf(member, 'admin.enableServer')?.value, release)) return null
   return settingOf(member, 'admin.serverAddress')?.value ?? '0.0.0.0'
 }
 

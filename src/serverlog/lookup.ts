@@ -40,6 +40,7 @@ const WITHOUT_CONTEXT: readonly (readonly [RegExp, string, ...string[]])[] = [
     'data.snapshot-oversized',
     'diagnose.oversized-packet',
   ],
+  [/multiRead (?:operation count|response size)/i, 'server.bad-arguments'],
   [/Len error/i, 'diagnose.oversized-packet'],
   [/Too many connections/i, 'diagnose.connection-limit'],
   [/Refusing session request|client must try another server/i, 'diagnose.client-ahead'],

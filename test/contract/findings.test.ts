@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { INDEX, indexText } from '../../scripts/collect-catalogues.mjs'
 import { releaseOf } from '../../src/config/release.ts'
+import { changesBetween } from '../../src/config/upgrade/changes.ts'
 import { errorCodeOf } from '../../src/net/client/errors.ts'
 import { explain, listExplanations } from '../../src/operations/meta/explain.ts'
-import { trapsBetween } from '../../src/operations/roll/traps.ts'
 import { ROOT } from '../helpers/cli/run.ts'
 
 test('every code has a summary, a cause, evidence, a remedy and a source', async () => {
@@ -86,7 +86,7 @@ test('every upgrade problem that refuses a rolling upgrade has a refusal entry',
   const releases = ['3.4.5', '3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.4', '3.9.3', '3.9.4'].map(
     (name) => releaseOf(name)!,
   )
-  const traps = releases.flatMap((from) => releases.flatMap((to) => trapsBetween(from, to)))
+  const traps = releases.flatMap((from) => releases.flatMap((to) => changesBetween(from, to)))
   const refusals = traps
     .filter(({ severity }) => severity === 'error')
     .map(({ code }) => code.replace('roll.', 'refused.'))

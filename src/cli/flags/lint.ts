@@ -32,7 +32,8 @@ export const LINT_POLICY = {
 
 export function reachesLevel(findings: readonly Finding[], threshold: (typeof THRESHOLDS)[number]): boolean {
   const failing: readonly string[] = THRESHOLDS.slice(0, THRESHOLDS.indexOf(threshold) + 1)
-  return findings.some(({ level, severity }) => failing.includes(level?.toLowerCase() ?? severity))
+  const faults = findings.filter(({ code }) => code !== 'config.not-secured')
+  return faults.some(({ level, severity }) => failing.includes(level?.toLowerCase() ?? severity))
 }
 
 /** Without paths, the members' own files are linted. With paths, --ensemble only selects what they are compared with. */

@@ -26,6 +26,7 @@ export default class ConfigConvert extends ChangeCommand {
   }
   static override flags = {
     zookeeper: zookeeperRelease({ summary: 'ZooKeeper release or release line (default: 3.9).' }),
+    'from-release': zookeeperRelease({ summary: 'Release that runs now (default: any that supports the settings).' }),
     to: Flags.option({
       summary: 'Membership location: a dynamic file, or zoo.cfg (default: unchanged).',
       options: ['dynamic', 'static'] as const,
@@ -42,6 +43,7 @@ export default class ConfigConvert extends ChangeCommand {
     const { change, diffs, members, order } = planConvert({
       path: args.config,
       zookeeper: flags.zookeeper,
+      from: flags['from-release'],
       layout: flags.to ?? 'as-is',
       output: flags.output,
       confDir: flags['conf-dir'],

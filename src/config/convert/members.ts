@@ -3,6 +3,7 @@
  * address that 3.5 and later expect.
  */
 import { bracketed } from '../../support/host-port.ts'
+import { isEntryKey } from '../ensemble.ts'
 import { formatEntry } from '../java/properties.ts'
 import { type Member, memberId, type Setting } from '../member.ts'
 import type { Release } from '../release.ts'
@@ -45,7 +46,7 @@ const DYNAMIC = 'zoo.cfg.dynamic'
 const CLIENT_ADDRESS_REASON = 'since 3.5, the client address is part of the server entry'
 
 function linesOf({ settings, dynamic }: Member): readonly Setting[] {
-  return [...settings.values(), ...(dynamic?.settings ?? [])].filter(({ key }) => /^(server\.|group|weight)/.test(key))
+  return [...settings.values(), ...(dynamic?.settings ?? [])].filter(({ key }) => isEntryKey(key))
 }
 
 type ConvertValue = (setting: Setting) => string

@@ -12,7 +12,7 @@
 import type { Finding } from '../../support/finding.ts'
 import { hostPort, unbracketed } from '../../support/host-port.ts'
 import { isSecretName } from '../../support/secrets.ts'
-import { normalizeHost, readEnsemble, type ServerLine } from '../ensemble.ts'
+import { isEntryKey, normalizeHost, readEnsemble, type ServerLine } from '../ensemble.ts'
 import { formatEntry } from '../java/properties.ts'
 import { flagAssignment, flagFileName } from '../jvm-env.ts'
 import { keySpec } from '../keys/table.ts'
@@ -164,12 +164,8 @@ export function joinerFiles(joiner: Joiner, inputs: JoinerInputs): readonly Join
 export function membershipLines({ settings, dynamic, ensemble }: Member): readonly Setting[] {
   const entries = new Map([...ensemble.servers.values()].map(({ setting }) => [setting.key, setting]))
   return [...settings.values(), ...(dynamic?.settings ?? [])]
-    .filter(({ key }) => isMembership(key))
+    .filter(({ key }) => isEntryKey(key))
     .map((setting) => entries.get(setting.key) ?? setting)
-}
-
-function isMembership(key: string): boolean {
-  return /^(server\.|group|weight)/.test(key)
 }
 
 /** Copies the base's zoo.cfg except for per-member settings, keeping comments and order. `lines` are static entries. */
@@ -180,7 +176,7 @@ function zooCfg(
 ): Uint8Array {
   // The server entry specifies the client address and the role.
   const isPerMemberKey = (key: string) =>
-    ['clientPort', 'clientPortAddress', 'peerType'].includes(key) || isMembership(key)
+    ['clientPort', 'clientPortAddress', 'peerType'].includes(key) || isEntryKey(key)
   const edits = new Map<string, string | null>(reboundSettings(base, line))
   for (const key of base.settings.keys()) if (isPerMemberKey(key)) edits.set(key, null)
   if (line.role === 'observer') edits.set('peerType', 'observer')

@@ -7,17 +7,10 @@ import { normalizeSettingValue } from '../keys/meaning.ts'
 import { effectiveOf, type Member, memberId } from '../member.ts'
 import type { Release } from '../release.ts'
 import { RULES } from '../rules/index.ts'
-import { NO_FACTS, type Rule } from '../rules/rule.ts'
+import { CRITICAL_KEYS, findMismatches, SHARED_KEYS } from '../rules/mismatches.ts'
+import { NO_FACTS } from '../rules/rule.ts'
 import { unreachableLoopback, wildcardEntries } from '../topology.ts'
 import type { Joiner, JoinerInputs } from './joiner.ts'
-
-const SHARED_SETTING_RULES: readonly Rule[] = [
-  'config.tick-differs',
-  'config.members-differ',
-  'config.reconfig-differs',
-  'config.jute-maxbuffer-differs',
-  'config.server-lists-differ',
-].map((code) => RULES.find((rule) => rule.code === code)!)
 
 /** A setting that a running member reports. */
 export interface LiveSetting {
@@ -128,7 +121,8 @@ function ungroupedVoterRefusal({ id, line }: Joiner): Refusal | undefined {
 /** If the members disagree on a shared setting, there is no value to copy. */
 function membersDisagree(members: readonly Member[], release: Release): Refusal | undefined {
   const context = { release, exactRelease: false, members, verdicts: new Map(), facts: NO_FACTS }
-  const issues = SHARED_SETTING_RULES.flatMap((rule) => [...rule.check(context)])
+  const issues = [...CRITICAL_KEYS, ...SHARED_KEYS].flatMap((key) => findMismatches(members, key, release))
+  issues.push(...RULES.find(({ code }) => code === 'config.server-lists-differ')!.check(context))
   if (issues.length === 0) return undefined
   const differences = issues.map(({ member, message }) => `${member.file}: ${message}`)
   const reason = `the members' files disagree on shared settings, so the settings for the new member are ambiguous: ${differences[0]}`

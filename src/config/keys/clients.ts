@@ -23,6 +23,8 @@ const PARSER_KEYS = keySpecs('own', 'QuorumPeerConfig.parseProperties', [
   ],
 ])
 
+const MULTI_READ_LIMIT = { min: 0, implied: '0' }
+
 const PASSED = keySpecs('passed', 'ServerCnxnFactory, ZooKeeperServer, BlueThrottle, RequestThrottler', [
   ['maxCnxns', 'int', '0', '3.6.0', 'Total connections per client port; 0: no limit.', { min: 0 }],
   [
@@ -44,14 +46,14 @@ const PASSED = keySpecs('passed', 'ServerCnxnFactory, ZooKeeperServer, BlueThrot
   ],
   ['largeRequestThreshold', 'int bytes', '-1', '3.6.0', 'Size at which a request counts as large; -1: disabled.'],
   ['largeRequestMaxBytes', 'int bytes', '104857600', '3.6.0', 'Maximum total size of large requests in flight.'],
-  ['multiRead.maxOps', 'int', '1000', '3.9.7', 'Maximum operations in one multiRead request; 0: no limit.', { min: 0 }],
+  ['multiRead.maxOps', 'int', '1000', '3.9.7', 'Maximum operations in a multiRead; 0: no limit.', MULTI_READ_LIMIT],
   [
     'multiRead.maxResponseBytes',
     'long bytes',
     '67108864',
     '3.9.7',
     'Maximum size of the response to a multiRead request; 0: no limit.',
-    { min: 0 },
+    MULTI_READ_LIMIT,
   ],
   [
     'connection_throttle_tokens',

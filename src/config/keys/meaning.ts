@@ -10,9 +10,10 @@ export function normalizeSettingValue(key: string, value: string): string {
   if (type === 'boolean') return value.toLowerCase()
   if (type === 'path') return javaPath(value)
   if (type !== 'list') return value
-  return value
-    .split(',')
-    .map((one) => one.trim())
-    .sort()
-    .join(',')
+  const items = key.startsWith('group.') ? (value.match(/[^:]+/g) ?? []).map(Number) : listItems(value)
+  return items.toSorted().join(',')
+}
+
+export function listItems(value = ''): readonly string[] {
+  return value.split(',').flatMap((item) => item.trim() || [])
 }

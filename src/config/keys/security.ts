@@ -51,7 +51,7 @@ const PASSED = keySpecs(
       'true',
       '3.8.2',
       'Restricts TLS to what FIPS allows; Java then verifies server host names itself. Since 3.9.6, it also blocks DIGEST-MD5 logins.',
-      { defaults: { '3.8': 'false' } },
+      { defaults: { '3.8': 'false' }, implied: 'false' },
     ],
     ['client.portUnification', 'boolean', 'false', '3.5.7', 'The client port accepts both TLS and plaintext.'],
     [
@@ -112,7 +112,7 @@ function tls(prefix: string, connections: string, since: string): readonly KeySp
       'false',
       '3.9.5',
       'Uses reverse DNS to find a host name when only an address is known.',
-      { defaults: prefix === 'ssl.quorum.' ? { '3.9': 'true' } : {} },
+      { defaults: prefix === 'ssl.quorum.' ? { '3.9': 'true' } : {}, implied: 'true' },
     ],
     ['crl', 'boolean', 'false', '3.5.5', 'Enables certificate revocation lists.'],
     ['ocsp', 'boolean', 'false', '3.5.5', 'OCSP.'],

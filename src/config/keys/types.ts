@@ -30,6 +30,8 @@ export interface KeySpec {
   readonly default: string | null
   /** The release lines and releases with a different default. A release takes precedence over its release line. */
   readonly defaults: Readonly<Partial<Record<ReleaseLine | `${ReleaseLine}.${number}`, string | null>>>
+  /** The value that describes the releases that do not read the key, if the default does not. */
+  readonly implied?: string
   /** The recommended range. The server does not enforce it. */
   readonly min: number | null
   readonly max: number | null
@@ -50,7 +52,7 @@ export type KeyRow = readonly [
   defaultValue: string | null,
   since: string,
   what: string,
-  more?: Partial<Pick<KeySpec, 'place' | 'until' | 'defaults' | 'min' | 'max' | 'aliases' | 'source'>>,
+  more?: Partial<Pick<KeySpec, 'place' | 'until' | 'defaults' | 'implied' | 'min' | 'max' | 'aliases' | 'source'>>,
 ]
 
 export function keySpecs(place: KeyScope, source: string, rows: readonly KeyRow[]): readonly KeySpec[] {

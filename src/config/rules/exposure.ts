@@ -1,5 +1,6 @@
 /* Lint rules about what a client can do without a login. */
 
+import { listItems } from '../keys/meaning.ts'
 import { isOn, settingOf } from '../member.ts'
 import { isSince } from '../release.ts'
 import { adminAddress, adminSettings, hostKind, isAdminOptIn } from '../topology.ts'
@@ -33,7 +34,7 @@ export const EXPOSURE_RULES: readonly Rule[] = [
       'The AdminServer listens on all addresses without HTTPS and client certificates. It exposes the configuration file and all system properties, including passwords.',
     evidence: 'The AdminServer address.',
     remedy:
-      'Set admin.serverAddress=127.0.0.1, or admin.forceHttps=true and admin.needClientAuth=true, or admin.enableServer=false.',
+      'Set admin.serverAddress=127.0.0.1 or admin.enableServer=false; checks from other hosts then need mntr and conf in 4lw.commands.whitelist. Or set admin.forceHttps=true and admin.needClientAuth=true.',
     source: 'JettyAdminServer; Commands',
     *check(member, { release }) {
       const address = adminAddress(member, release)
@@ -102,7 +103,7 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     source: 'FourLetterCommands',
     *check(member) {
       const setting = settingOf(member, '4lw.commands.whitelist')
-      const words = setting?.value.split(',').map((word) => word.trim()) ?? []
+      const words = listItems(setting?.value)
       const risky = words.filter((word) => RISKY.has(word))
       if (risky.length === 0) return
       const isExpensive = risky.some((word) => EXPENSIVE.has(word))
@@ -126,7 +127,7 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     *check(member, { release }) {
       const setting = settingOf(member, '4lw.commands.whitelist')
       if (!isSince(release, '3.4.10 3.5.3') || (setting === undefined && release.minor === 4)) return
-      const words = setting?.value.split(',').map((word) => word.trim()) ?? []
+      const words = listItems(setting?.value)
       if (words.includes('*') || words.includes('mntr') || adminAddress(member, release) !== null) return
       const isOffByDefault = isAdminOptIn(release) && settingOf(member, 'admin.enableServer') === undefined
       yield {

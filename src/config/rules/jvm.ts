@@ -2,9 +2,9 @@
 
 import { didYouMean } from '../../support/did-you-mean.ts'
 import { isFlagKnown, type JvmEnv } from '../jvm-env.ts'
-import { isReadBy, KEYS, keySpec, propertyOf } from '../keys/table.ts'
+import { aliasOf, isReadBy, KEYS, keySpec, propertyOf } from '../keys/table.ts'
 import type { Diagnostic } from '../launcher/shell.ts'
-import { settingOf } from '../member.ts'
+import { configuredKeys, type Member, settingOf } from '../member.ts'
 import { minimumJava, type Release } from '../release.ts'
 import { type Issue, type LintContext, memberRule, type Rule } from './rule.ts'
 
@@ -19,18 +19,18 @@ function issuesOf(diagnostics: readonly Diagnostic[] | undefined, prefix: string
   }))
 }
 
-/** Finds the properties that differ only in case from one that servers read. */
-function miscasedProperties({ properties, file }: JvmEnv): readonly Omit<Issue, 'member'>[] {
-  const known = KEYS.flatMap((spec) => propertyOf(spec) ?? [])
-  return [...properties].flatMap(([name, flag]) => {
-    const intended = known.find((property) => property.toLowerCase() === name.toLowerCase())
-    if (intended === undefined || known.includes(name)) return []
-    return {
-      file: flag.file ?? file,
-      message: `no server reads -D${name}: property names are case-sensitive`,
-      evidence: { line: flag.line },
-      remedy: `Rename the flag to -D${intended}.`,
-    }
+/** Finds the properties that resemble a key, but have the wrong case or prefix. */
+function unreadProperties(member: Member): readonly Omit<Issue, 'member'>[] {
+  return [...member.flags].flatMap(([name, flag]) => {
+    const key = name.replace(/^zookeeper\./i, '')
+    const spec = KEYS.find((one) => one.name.toLowerCase() === key.toLowerCase()) ?? aliasOf(key)
+    const intended = /^authProvider\./.test(key) ? `zookeeper.${key}` : spec && propertyOf(spec)
+    // Launchers often pass both spellings.
+    const isRedundant = settingOf(member, spec?.name ?? key)?.value === flag.value
+    if (!intended || intended === name || isRedundant) return []
+    const cause = intended.toLowerCase() === name.toLowerCase() ? ': property names are case-sensitive' : ''
+    const [message, remedy] = [`no server reads -D${name}${cause}`, `Rename the flag to -D${intended}.`]
+    return { file: flag.file, message, evidence: { line: flag.line }, remedy }
   })
 }
 
@@ -104,12 +104,12 @@ export const JVM_RULES: readonly Rule[] = [
     level: 'MEDIUM',
     summary: 'JVM flags do not reach the server as written.',
     cause:
-      'The launcher does not use the variable or file, a later line overwrites it, the assignment is invalid, or a property name has the wrong case.',
+      'The launcher does not use the variable or file, a later line overwrites it, the assignment is invalid, or a property name has the wrong case or prefix.',
     evidence: 'The file and line of the flags.',
     remedy:
       'Write each assignment as SERVER_JVMFLAGS="$SERVER_JVMFLAGS -Dname=value". Debian\'s package reads conf/environment, and its init script passes only JAVA_OPTS.',
     source: 'zkEnv.sh, zkServer.sh',
-    check: ({ jvm }) => (jvm === null ? [] : [...issuesOf(jvm.ignored, ''), ...miscasedProperties(jvm)]),
+    check: (member) => [...issuesOf(member.jvm?.ignored, ''), ...unreadProperties(member)],
   }),
   memberRule({
     id: 'L-J03',
@@ -137,12 +137,11 @@ export const JVM_RULES: readonly Rule[] = [
     remedy: 'Correct the class name. If the class is your own, add it to the class path and ignore this finding.',
     source: 'ServerCnxnFactory.createFactory, WatchManagerFactory, ProviderRegistry',
     *check(member, { release }) {
-      const properties = [...member.flags.keys()].map((name) => name.replace(/^zookeeper\./, ''))
-      for (const key of new Set([...member.settings.keys(), ...properties])) {
+      for (const key of configuredKeys(member)) {
         const classes = bundledClasses(key, release).map((name) => PACKAGE + name)
         if (classes.length === 0) continue
         const spec = keySpec(key)
-        const setting = settingOf(member, key) ?? member.flags.get(`zookeeper.${key}`)
+        const setting = settingOf(member, key)
         if (setting === undefined || (spec !== undefined && !isReadBy(spec, release))) continue
         const { value } = setting
         // Classes of other vendors may be on the server's class path.

@@ -2,11 +2,14 @@
 
 import { didYouMean } from '../../support/did-you-mean.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { integerProperty } from '../java/values.ts'
+import { isEntryKey } from '../ensemble.ts'
+import { integerProperty, JavaError } from '../java/values.ts'
 import { isFlagKnown } from '../jvm-env.ts'
 import { aliasOf, isKnownKey, KEYS, keySpec } from '../keys/table.ts'
 import { displaySettingValue, type Member, type Setting, settingOf, settingsOf } from '../member.ts'
 import { DEFAULT_PROMETHEUS_PORT, NO_PROMETHEUS_PORT } from '../prometheus.ts'
+import type { Release } from '../release.ts'
+import { consumedAs, readStatic } from '../verdict/static-keys.ts'
 import { flagRemedy } from './flag-remedy.ts'
 import { filesRule, memberRule, type Rule } from './rule.ts'
 
@@ -27,8 +30,27 @@ function remedyFor(member: Member, serverError: string): string | undefined {
   return 'The name does not resolve on this machine. Correct it, or run lint where it resolves.'
 }
 
+/** The setting whose value gives this error. A message such as `For input string: "60s"` does not name it. */
+function rejectedSetting({ settings, ensemble }: Member, serverError: string, release: Release): Setting | undefined {
+  const givesError = ({ key, value }: Setting): boolean => {
+    try {
+      readStatic(key, value, consumedAs(key, release) ?? 'text', release)
+      return false
+    } catch (error) {
+      return error instanceof JavaError && error.message === serverError
+    }
+  }
+  const input = /^For input string: "(.+)"/.exec(serverError)?.[1]
+  const containsInput = ({ key, value }: Setting): boolean => input !== undefined && `${key}=${value}`.includes(input)
+  return [...settings.values()].find(givesError) ?? ensemble.unreadable.find(containsInput)
+}
+
 /** Limits the spelling suggestions. A file with more unknown keys than this is not a configuration. */
 const MAX_SUGGESTIONS = 100
+
+/** Many guides recommend requireClientAuthScheme, which no release has read. */
+const REQUIRE_SASL =
+  'Clients can connect without a login. To require one, replace the key with sessionRequireClientSASLAuth=true (3.6 and later).'
 
 const NAMES = KEYS.map(({ name }) => name)
 
@@ -55,12 +77,9 @@ export const PARSING_RULES: readonly Rule[] = [
           continue
         }
         const message = `ZooKeeper ${release.name} rejects this file: ${serverError}`
-        yield {
-          member,
-          message,
-          remedy: remedyFor(member, serverError ?? ''),
-          evidence: { serverError, zookeeper: release.name },
-        }
+        const setting = rejectedSetting(member, serverError ?? '', release)
+        const remedy = remedyFor(member, serverError ?? '')
+        yield { member, setting, message, remedy, evidence: { serverError, zookeeper: release.name } }
       }
     },
   }),
@@ -79,7 +98,7 @@ export const PARSING_RULES: readonly Rule[] = [
       for (const setting of member.settings.values()) {
         const { key } = setting
         if (keySpec(key) !== undefined || aliasOf(key) !== undefined || key.startsWith('zookeeper.')) continue
-        if (/^(server\.|group|weight)/.test(key)) continue
+        if (isEntryKey(key)) continue
         if (/^servers?\.?\d+$/i.test(key)) {
           const id = key.replace(/\D/g, '')
           const message = `${key} is not read as a member: expected server.${id}`
@@ -97,7 +116,8 @@ export const PARSING_RULES: readonly Rule[] = [
         const suggestion = remainingSuggestions-- > 0 ? didYouMean(key, NAMES) : undefined
         if (suggestion === undefined && isKnownKey(key)) continue
         const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`
-        const remedy = suggestion === undefined ? undefined : `Rename the key to ${suggestion}, or remove the line.`
+        const rename = suggestion && `Rename the key to ${suggestion}, or remove the line.`
+        const remedy = key === 'requireClientAuthScheme' ? REQUIRE_SASL : rename
         yield {
           setting,
           message: `no server reads ${key}${hint}`,

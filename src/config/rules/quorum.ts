@@ -4,7 +4,8 @@ import { isQuorum, votersOf } from '../ensemble.ts'
 import { effectiveOf, isOn, settingOf } from '../member.ts'
 import { isSince } from '../release.ts'
 import { isEnsembleMember, isMembershipUnknown } from '../topology.ts'
-import { ensembleRule, filesRule, findMismatches, memberRule, type Rule } from './rule.ts'
+import { findMismatches } from './mismatches.ts'
+import { ensembleRule, filesRule, memberRule, type Rule } from './rule.ts'
 
 /** Limits the size of the ensemble, because the rule simulates every failure. */
 const MAX_VOTERS = 255

@@ -1,6 +1,7 @@
 /* Lint rules about the known faults of specific releases. */
 
 import { isOn } from '../member.ts'
+import { hasBehavior, LOSES_DATA } from '../patch-releases.ts'
 import { isSince } from '../release.ts'
 import { filesRule, memberRule, type Rule } from './rule.ts'
 
@@ -32,9 +33,8 @@ export const RELEASE_RULES: readonly Rule[] = [
     evidence: 'The release.',
     remedy: 'Use 3.9.4 or later.',
     source: 'ZOOKEEPER-4925',
-    *check({ members: [member], release, exactRelease }) {
-      if (member === undefined || !exactRelease || !(release.minor === 9 && release.patch === 3)) return
-      yield { member, message: '3.9.3 can lose data; use 3.9.4 or later' }
+    *check({ members: [member], release: { name } }) {
+      if (member && name === LOSES_DATA) yield { member, message: `${name} can lose data; use 3.9.4 or later` }
     },
   }),
   filesRule({
@@ -47,11 +47,8 @@ export const RELEASE_RULES: readonly Rule[] = [
     remedy: 'Use 3.8.5, 3.9.2 or later; not 3.9.3.',
     source: 'ZOOKEEPER-4785',
     *check({ members: [member], release, exactRelease }) {
-      if (member === undefined || !exactRelease) return
-      const { minor, patch } = release
-      if (minor < 8 || (minor === 8 && patch < 5) || (minor === 9 && patch < 2)) {
-        yield { member, message: `${release.name} can lose transactions in a DIFF sync` }
-      }
+      if (member === undefined || !exactRelease || hasBehavior(release, 'syncsDiffSafely')) return
+      yield { member, message: `${release.name} can lose transactions in a DIFF sync` }
     },
   }),
   filesRule({
@@ -80,13 +77,11 @@ export const RELEASE_RULES: readonly Rule[] = [
     evidence: 'The release.',
     remedy: 'Upgrade before changing members at run time.',
     source: 'ZOOKEEPER-2982 and others',
-    *check(member, { release, exactRelease }) {
-      if (exactRelease && release.minor === 5 && release.patch < 5 && isOn(member, 'reconfigEnabled', release)) {
-        yield {
-          setting: member.settings.get('reconfigEnabled'),
-          message: `${release.name} has deadlocks and crashes in reconfiguration`,
-        }
-      }
+    *check(member, { release }) {
+      if (release.minor < 5 || hasBehavior(release, 'reconfiguresSafely') || !isOn(member, 'reconfigEnabled', release))
+        return
+      const setting = member.settings.get('reconfigEnabled')
+      yield { setting, message: `${release.name} has deadlocks and crashes in reconfiguration` }
     },
   }),
 ]

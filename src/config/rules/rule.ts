@@ -1,9 +1,7 @@
 /* The types and helpers of lint rules. The rules of one subject share a file, which is listed in index.ts. */
 import type { Finding, FindingDetails, FindingExplanation } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
 import type { JaasFile } from '../java/jaas.ts'
-import { normalizeSettingValue } from '../keys/meaning.ts'
-import { displaySettingValue, effectiveOf, type Member, type Setting, settingOf } from '../member.ts'
+import type { Member, Setting } from '../member.ts'
 import type { Release } from '../release.ts'
 import type { Verdict } from '../verdict/verdict.ts'
 
@@ -137,35 +135,4 @@ export function memberRule({ check, ...metadata }: Definition<MemberCheck>): Rul
 /** Creates a rule that compares members, and therefore needs at least two. */
 export function ensembleRule({ check, ...metadata }: Definition): Rule {
   return filesRule({ ...metadata, check: (context) => (context.members.length < 2 ? [] : check(context)) })
-}
-
-/** Returns the members outside the largest group, each with its value. */
-export function minorities(groups: ReadonlyMap<string, readonly Member[]>): readonly (readonly [string, Member])[] {
-  const bySize = [...groups].sort(([, a], [, b]) => b.length - a.length)
-  return bySize.slice(1).flatMap(([value, members]) => members.map((member) => [value, member] as const))
-}
-
-/** Returns the most common value. */
-export function majority(groups: ReadonlyMap<string, readonly Member[]>): string {
-  return [...groups].sort(([, a], [, b]) => b.length - a.length)[0]?.[0] ?? ''
-}
-
-const NOT_SET = 'not set'
-
-/** Reports the members whose effective value for a key differs from the most common one. */
-export function* findMismatches(members: readonly Member[], key: string, release: Release): Generator<Issue> {
-  const groups = groupBy(members, (member) => {
-    const value = effectiveOf(member, key, release)
-    return value === null ? NOT_SET : normalizeSettingValue(key, value)
-  })
-  if (groups.size < 2) return
-  const majorityValue = displaySettingValue(key, majority(groups))
-  for (const [normalizedValue, member] of minorities(groups)) {
-    const value = displaySettingValue(key, normalizedValue)
-    const message =
-      value === majorityValue
-        ? `${key} differs from most members`
-        : `${key} is ${value} here and ${majorityValue} on most members`
-    yield { member, setting: settingOf(member, key), key, message, evidence: { value, others: majorityValue } }
-  }
 }

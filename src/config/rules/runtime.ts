@@ -2,12 +2,12 @@
 
 import { votersOf } from '../ensemble.ts'
 import { juteLimit } from '../jute-limit.ts'
-import { isFlagKnown } from '../jvm-env.ts'
 import { defaultOf, keySpec } from '../keys/table.ts'
 import { isOn, numberOf, settingOf } from '../member.ts'
 import { isSince } from '../release.ts'
 import { isAdminOptIn } from '../topology.ts'
-import { ensembleRule, filesRule, findMismatches, memberRule, type Rule } from './rule.ts'
+import { findMismatches } from './mismatches.ts'
+import { ensembleRule, filesRule, memberRule, type Rule } from './rule.ts'
 
 const LITERALS: Readonly<Record<string, { readonly words: readonly string[]; readonly effect: string }>> = {
   leaderServes: { words: ['yes', 'no'], effect: 'the leader serves clients' },
@@ -57,10 +57,7 @@ export const RUNTIME_RULES: readonly Rule[] = [
     evidence: 'The value on each member.',
     remedy: 'Use the same value on every server and client.',
     source: 'BinaryInputArchive.checkLength, "Unreasonable length"',
-    *check({ members, release }) {
-      const known = members.filter(({ jvm }) => isFlagKnown(jvm, '-Djute.maxbuffer='))
-      yield* findMismatches(known, 'jute.maxbuffer', release)
-    },
+    check: ({ members, release }) => findMismatches(members, 'jute.maxbuffer', release),
   }),
   memberRule({
     id: 'L-M08',

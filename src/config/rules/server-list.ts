@@ -1,11 +1,12 @@
 /* Lint rules about the ids and hosts of the server list. */
 
 import { groupBy } from '../../support/group.ts'
-import { canonicalServer, type Ensemble, votersOf } from '../ensemble.ts'
+import { canonicalEntries, type Ensemble, votersOf } from '../ensemble.ts'
 import { ipv4, ipv6 } from '../java/inet.ts'
 import { isOn, type Member, memberId } from '../member.ts'
 import { advertisedHosts, hostKind, isEnsembleMember } from '../topology.ts'
-import { ensembleRule, filesRule, majority, memberRule, minorities, type Rule } from './rule.ts'
+import { outliers } from './mismatches.ts'
+import { ensembleRule, filesRule, memberRule, type Rule } from './rule.ts'
 
 /** myid is in dataDir, so it usually disappears with the data. */
 export const MISSING_MYID =
@@ -24,13 +25,7 @@ function withOwnHost(member: Member, hosts: ReadonlyMap<bigint, string>): Ensemb
 }
 
 /** Client addresses are omitted, because they may differ between the members' files. */
-function linesOf({ servers, groups, weights }: Ensemble): readonly string[] {
-  return [
-    ...[...servers.values()].map((server) => `server.${server.id}=${canonicalServer({ ...server, client: null })}`),
-    ...[...groups].map(([id, ids]) => `group.${id}=${ids.map(String).sort().join(':')}`),
-    ...[...weights].map(([id, weight]) => `weight.${id}=${weight}`),
-  ].sort()
-}
+const linesOf = (ensemble: Ensemble): readonly string[] => canonicalEntries(ensemble).map((one) => one.split(';')[0]!)
 
 /** The maximum number of differences that are listed individually. */
 const MAX_DIFFERENCES = 20
@@ -143,12 +138,10 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
       const hosts = advertisedHosts(members)
       // A dynamic file that could not be read is reported by another finding.
       const known = members.filter(({ dynamic }) => dynamic?.settings.length !== 0)
-      const lists = groupBy(known, (member) => linesOf(withOwnHost(member, hosts)).join('\n'))
-      const majorityList = lists.get(majority(lists))?.[0]
-      for (const [, member] of minorities(lists)) {
-        const split = disjoint(majorityList!.ensemble, member.ensemble)
-        const differences = differencesOf(withOwnHost(majorityList!, hosts), withOwnHost(member, hosts))
-        const message = `the server list differs from that of ${majorityList!.file}: ${differences.join('; ')}`
+      for (const [member, majorityList] of outliers(known, (one) => linesOf(withOwnHost(one, hosts)).join('\n'))) {
+        const split = disjoint(majorityList.ensemble, member.ensemble)
+        const differences = differencesOf(withOwnHost(majorityList, hosts), withOwnHost(member, hosts))
+        const message = `the server list differs from that of ${majorityList.file}: ${differences.join('; ')}`
         const riskNote = split ? '; two leaders at once are possible' : ''
         yield {
           member,

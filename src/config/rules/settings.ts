@@ -1,22 +1,13 @@
 /* Lint rules about mistakes that can affect any known key. */
 
 import { integerProperty } from '../java/values.ts'
+import { listItems } from '../keys/meaning.ts'
 import { isReadBy, keySpec } from '../keys/table.ts'
 import type { KeySpec } from '../keys/types.ts'
-import { displaySettingValue, type Setting } from '../member.ts'
+import { configuredKeys, displaySettingValue, settingOf } from '../member.ts'
 import { isSince } from '../release.ts'
-import { ensembleRule, findMismatches, memberRule, type Rule } from './rule.ts'
-
-/** tickTime, reconfigEnabled and jute.maxbuffer have separate rules. */
-const SHARED_KEYS = [
-  ...['initLimit', 'syncLimit', 'minSessionTimeout', 'maxSessionTimeout', 'maxClientCnxns', 'globalOutstandingLimit'],
-  ...['standaloneEnabled', 'sslQuorum', 'portUnification', 'quorum.auth.enableSasl', 'quorum.auth.learnerRequireSasl'],
-  ...['quorum.auth.serverRequireSasl', 'ssl.quorum.protocol', 'ssl.quorum.hostnameVerification', 'ssl.clientAuth'],
-  ...['skipACL', 'digest.enabled', 'forceSync', 'snapCount', 'preAllocSize', 'multiAddress.enabled', 'fips-mode'],
-  ...['extendedTypesEnabled', 'enforce.auth.enabled', 'enforce.auth.schemes', 'enforceQuota', 'electionAlg'],
-  ...['DigestAuthenticationProvider.superDigest', 'DigestAuthenticationProvider.digestAlg', 'ensembleAuthName'],
-  ...['serverCnxnFactory', 'localSessionsEnabled', 'jute.maxbuffer.extrasize', '4lw.commands.whitelist'],
-]
+import { allMismatches } from './mismatches.ts'
+import { ensembleRule, memberRule, type Rule } from './rule.ts'
 
 /** Keys whose range is checked by a separate rule. */
 const CHECKED_BY_OTHER_RULES = new Set([
@@ -24,19 +15,21 @@ const CHECKED_BY_OTHER_RULES = new Set([
   ...['autopurge.purgeInterval', 'autopurge.snapRetainCount'],
 ])
 
-/** Returns the spec that applies to a setting, which depends on whether it is a JVM flag or a file entry. */
-function specOf(setting: Setting, flags: ReadonlyMap<string, Setting>): KeySpec | undefined {
-  if (flags.get(setting.key) !== setting) {
-    const spec = keySpec(setting.key)
-    return spec?.place === 'flag' || spec?.place === 'member' ? undefined : spec
-  }
-  const spec = keySpec(setting.key.replace(/^zookeeper\./, ''))
-  const property = spec?.place === 'passed' ? `zookeeper.${spec.name}` : spec?.name
-  return property === setting.key ? spec : undefined
-}
+/** The entries that FourLetterCommands knows. It ignores all others. */
+const WHITELIST_ENTRY = /^(\*|conf|cons|crst|dirs|dump|envi|gtmk|hash|isro|mntr|ruok|srst|srvr|stat|stmk|wch[cps])$/
 
-function problemWith(spec: KeySpec, value: string) {
-  const { name, type, place, min, max } = spec
+function problemWith({ name, type, place, min, max }: KeySpec, value: string) {
+  if (name === '4lw.commands.whitelist') {
+    const entries = listItems(value).filter((entry) => !WHITELIST_ENTRY.test(entry))
+    const message = `${name} has entries that are not commands and allow nothing: '${entries.join("', '")}'`
+    const remedy = 'List lower-case commands with commas and without quotes, such as srvr,mntr,ruok,conf.'
+    return entries.length === 0 ? undefined : { message, remedy, evidence: { value, entries } }
+  }
+  if (/ssl\.(quorum\.)?(protocol|enabledProtocols)$/.test(name)) {
+    const obsolete = listItems(value).filter((protocol) => /^(SSLv[23]|TLSv1(\.[01])?)$/.test(protocol))
+    const message = `${name} allows obsolete protocols, which current Java releases disable: ${obsolete.join(', ')}`
+    return obsolete.length === 0 ? undefined : { message, remedy: 'Use only TLSv1.2 or TLSv1.3.', evidence: { value } }
+  }
   if (type === 'boolean') {
     if (/^(true|false)$/i.test(value)) return undefined
     return { message: `${name}=${value} is neither true nor false`, evidence: { value }, level: 'HIGH' } as const
@@ -91,9 +84,7 @@ export const SETTING_RULES: readonly Rule[] = [
     evidence: 'The value on each member.',
     remedy: 'Use the same value on every member; change one member at a time.',
     source: "Administrator's Guide: Configuration Parameters; zkops help reconfig",
-    *check({ members, release }) {
-      for (const key of SHARED_KEYS) yield* findMismatches(members, key, release)
-    },
+    check: allMismatches,
   }),
   memberRule({
     id: 'E5',
@@ -123,9 +114,9 @@ export const SETTING_RULES: readonly Rule[] = [
     remedy: 'Use a value that "zkops config explain KEY" describes.',
     source: 'QuorumPeerConfig; the classes that read the properties',
     *check(member) {
-      for (const setting of [...member.settings.values(), ...member.flags.values()]) {
-        const spec = specOf(setting, member.flags)
-        const problem = spec === undefined ? undefined : problemWith(spec, setting.value)
+      for (const key of configuredKeys(member)) {
+        const [spec, setting] = [keySpec(key), settingOf(member, key)]
+        const problem = spec && setting && spec.place !== 'member' ? problemWith(spec, setting.value) : undefined
         if (problem !== undefined) yield { setting, ...problem }
       }
     },

@@ -2,7 +2,8 @@
 
 import { numberOf, settingOf } from '../member.ts'
 import { domainsOf, isEnsembleMember } from '../topology.ts'
-import { ensembleRule, findMismatches, memberRule, type Rule } from './rule.ts'
+import { findMismatches } from './mismatches.ts'
+import { ensembleRule, memberRule, type Rule } from './rule.ts'
 
 export const TIMEOUT_RULES: readonly Rule[] = [
   memberRule({

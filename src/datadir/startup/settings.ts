@@ -2,7 +2,7 @@
 
 import { isTrue } from '../../config/java/values.ts'
 import { juteLimit } from '../../config/jute-limit.ts'
-import { hasBehavior } from '../../config/patch-releases.ts'
+import { hasBehavior, SWAPS_DIRECTORIES } from '../../config/patch-releases.ts'
 import { isSince, type Release } from '../../config/release.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import { RULE, rulesOf } from '../../tree/rules.ts'
@@ -100,7 +100,7 @@ export function directoriesByUse<T>(
   dataDir: T,
   dataLogDir: T,
 ): { snapshots: T; logs: T } {
-  const isSwapped = role === 'quorum' && release.minor === 4 && release.patch === 11
+  const isSwapped = role === 'quorum' && release.name === SWAPS_DIRECTORIES
   return isSwapped ? { snapshots: dataLogDir, logs: dataDir } : { snapshots: dataDir, logs: dataLogDir }
 }
 

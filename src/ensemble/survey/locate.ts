@@ -98,5 +98,5 @@ export function directoryConflict(given: MemberPaths, survey: Survey): string | 
 export function whyUnknown({ files: { config } }: Survey): string {
   if (config === undefined) return 'no readable configuration on its host matches its myid and client port'
   if (config.status === 'read') return `${config.path} sets no dataDir that can be located`
-  return `${config.path} ${config.status === 'missing' ? 'does not exist' : 'cannot be read'}`
+  return `${config.path} ${config.status === 'missing' ? 'does not exist' : 'cannot be read'}${config.error ? `: ${config.error}` : ''}`
 }

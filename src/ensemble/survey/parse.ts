@@ -18,6 +18,7 @@ import { READ, SEARCH, UNKNOWN, WRITE } from '../../datadir/access/permissions.t
 import { reservedBytesFor } from '../../datadir/access/space.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 import type { ScriptResult } from '../../net/remote/script.ts'
+import { LIMITS } from '../../support/limits.ts'
 import { flagsIn, flagsOfCommand, variablesOf, withEnvironment } from './flags.ts'
 import {
   type ClockReading,
@@ -183,7 +184,8 @@ export function parseSurvey(
   }
 }
 
-function fileOf({ detail, body, error }: Section): RemoteFile {
+function fileOf({ detail, body, error: failure }: Section): RemoteFile {
+  const error = body.length > LIMITS.configuration.bytes ? 'the file exceeds 16 MiB' : failure
   const [, status, seconds, path = ''] = /^(\w+) (\d*) (.*)/.exec(detail) ?? []
   return {
     path,

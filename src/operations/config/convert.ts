@@ -13,23 +13,28 @@ import { type ConvertedMember, convertMember } from '../../config/convert/conver
 import { convertFinding } from '../../config/convert/findings.ts'
 import type { Layout } from '../../config/convert/members.ts'
 import { rollingOrder } from '../../config/convert/order.ts'
+import { keysOf } from '../../config/file-membership.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { modeForCopies } from '../../config/files/read-by-others.ts'
 import { configsAt, requireReadable } from '../../config/files/read-member.ts'
 import { readBytes } from '../../config/files/server-view.ts'
 import { parseLauncherEnv } from '../../config/jvm-env.ts'
-import { displaySettingValue, type Member, memberId, settingOf } from '../../config/member.ts'
-import type { Release } from '../../config/release.ts'
-import { isAdminOptIn } from '../../config/topology.ts'
+import { keySpec } from '../../config/keys/table.ts'
+import { configuredKeys, displaySettingValue, type Member, memberId, settingOf } from '../../config/member.ts'
+import { isSince, RELEASE_LINES, type Release, releasesIn } from '../../config/release.ts'
+import { changesBetween } from '../../config/upgrade/changes.ts'
 import { verdictInMemory } from '../../config/verdict/memory-view.ts'
 import { type Change, type Refusal, refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import type { Finding } from '../../support/finding.ts'
+import { bySeverity, type Finding } from '../../support/finding.ts'
+import { groupBy } from '../../support/group.ts'
 import { releaseFor } from './lint.ts'
 
 export interface ConvertOptions {
   readonly path: string
   readonly zookeeper: string | undefined
+  /** The release that the members run now. */
+  readonly from?: string | undefined
   readonly layout: Layout
   /** The output directory, or undefined to convert in place. */
   readonly output: string | undefined
@@ -75,7 +80,7 @@ export function planConvert(options: ConvertOptions): PlannedConvert {
   })
   const drafts = converted.flatMap((one) => draftsOf(one, output !== undefined))
   const base = { from: inputPath, zookeeper: release.line, layout }
-  const findings = converted.flatMap((one) => [...findingsOf(one, release)])
+  const findings = converted.flatMap((one) => [...releaseFindings(one, options, release), ...findingsOf(one)])
   const change = createWriteChange('config convert', drafts, base, output ?? dirname(others[0]!.file), findings)
   const refused = refusal(converted, options, release)
   if (refused !== undefined) {
@@ -180,16 +185,35 @@ function verdictOf(member: Member, dynamicFile: string, { zooCfg, dynamic, env }
   return verdictInMemory(files, release)
 }
 
-function* findingsOf({ member, result }: Converted, release: Release): Generator<Finding> {
+/** Without `from`, only the settings are compared, with each release that the files may be written for. */
+function releaseFindings(
+  { member, result }: Converted,
+  { from, zookeeper, layout }: ConvertOptions,
+  to: Release,
+): Finding[] {
+  if (from === undefined && zookeeper === undefined && layout !== 'as-is') return []
+  const written = keysOf(result.zooCfg)
+  const lookUp = (key: string): string | undefined => written.get(key) ?? settingOf(member, key)?.value
+  const sources = from === undefined ? possibleSources(member, to) : [releaseFor(from)]
+  const changes = sources.flatMap((source) => changesBetween(source, releasesIn(to).at(-1)!, lookUp))
+  return [...groupBy(changes, ({ key, message }) => (from === undefined ? key : message)).values()].map((same) => {
+    const finding = { ...same.toSorted(bySeverity)[0]!, file: member.file }
+    return finding.evidence?.set === 'admin.enableServer=true' ? { ...finding, code: 'convert.admin-off' } : finding
+  })
+}
+
+/** The earlier release lines that support all of a member's settings, or else the nearest later one. */
+function possibleSources(member: Member, to: Release): readonly Release[] {
+  const specs = configuredKeys(member).flatMap((key) => keySpec(key) ?? [])
+  const hasClientAddress = [...member.ensemble.servers.values()].some(({ client }) => client !== null)
+  const lines = RELEASE_LINES.map(releaseFor).filter(
+    (line) => specs.every(({ since }) => isSince(line, since)) && (line.minor > 4 || !hasClientAddress),
+  )
+  return lines[0]!.minor > to.minor ? [lines[0]!] : lines.filter(({ minor }) => minor < to.minor)
+}
+
+function* findingsOf({ member, result }: Converted): Generator<Finding> {
   const { file, dynamic, ensemble } = member
-  const isAdminOff =
-    isAdminOptIn(release) &&
-    settingOf(member, 'admin.enableServer') === undefined &&
-    !result.changes.some(({ key }) => key.endsWith('admin.enableServer'))
-  if (isAdminOff) {
-    const message = `${release.name} starts no AdminServer without admin.enableServer=true`
-    yield convertFinding('convert.admin-off', 'warning', message, { file })
-  }
   for (const { key, before } of result.changes.filter(({ takesEffect }) => takesEffect)) {
     const message = `${key}=${displaySettingValue(key, before!)} now takes effect`
     yield convertFinding('convert.takes-effect', 'warning', message, { file, key })

@@ -24,6 +24,7 @@ import {
   type Release,
   releaseOf,
 } from '../../config/release.ts'
+import { absentSecurity } from '../../config/rules/absent-security.ts'
 import { RULES } from '../../config/rules/index.ts'
 import { type Facts, type Issue, lintFinding, NO_FACTS, type Rule, zonesOf } from '../../config/rules/rule.ts'
 import { predictVerdict, type Verdict } from '../../config/verdict/verdict.ts'
@@ -127,6 +128,7 @@ export async function lintConfigs(options: LintOptions): Promise<LintResult> {
     ...dynamic.flatMap((one) => ruleFindings(own([one]), release).filter(isMembershipFinding)),
     ...[...extra.findings, ...(live?.findings(release) ?? [])].map(withRemedy),
     ...patchFindings(members, release),
+    ...members.flatMap((member) => absentSecurity(member, release)),
   ]
   const rejected = [...own(loaded).values()].find(({ accepted }) => !accepted)
   // Ignoring a cause does not ignore its consequences.

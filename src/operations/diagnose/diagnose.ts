@@ -186,9 +186,8 @@ async function lintFindings(
   const { lintConfigs } = await import('../config/lint.ts')
   const releases = new Set(members.flatMap(({ version }) => nearestRelease(version ?? '')?.name ?? []))
   const zookeeper = releases.size === 1 ? [...releases][0] : undefined
-  return (
-    await lintConfigs({ paths: configPaths, zookeeper, checkFiles: false, resolve: false, detect: false, signal })
-  ).findings
+  const options = { paths: configPaths, zookeeper, checkFiles: false, resolve: false, detect: false, signal }
+  return (await lintConfigs(options)).findings.filter(({ code }) => code !== 'config.not-secured')
 }
 
 function eventOf({ time, member, kind, run, line, text, code, peer, count, until }: MemberEvent): TimelineEvent {

@@ -1,4 +1,6 @@
 /* Describes each server from its log and its data directory. */
+
+import { SWAPS_DIRECTORIES } from '../../config/patch-releases.ts'
 import type { Fact } from '../../datadir/resolve/fact.ts'
 import type { Member } from '../../serverlog/members.ts'
 import type { ExaminedDirectory } from './directories.ts'
@@ -23,8 +25,7 @@ export function describeClient({ name, events, files }: Member): DiagnosedClient
 /** What the log does not show is taken from the data directory. */
 function serverOf(member: Partial<Member>, examined: ExaminedDirectory | undefined): DiagnosedServer {
   const { id = examined?.server ?? null, version, role, states = [], lastTime = Number.NaN, files = [] } = member
-  // Members of 3.4.11 use each directory for the other one's files (ZOOKEEPER-2960).
-  const isSwapped = version === '3.4.11' && role === 'quorum' && member.dataLogDir !== undefined
+  const isSwapped = version === SWAPS_DIRECTORIES && role === 'quorum' && member.dataLogDir !== undefined
   const [dataDir, dataLogDir] = isSwapped ? [member.dataLogDir, member.dataDir] : [member.dataDir, member.dataLogDir]
   const state = states.findLast(
     ({ kind }, i) => kind !== 'serving' || !/leading|following|observing/.test(states[i - 1]?.kind ?? ''),

@@ -1,5 +1,7 @@
 /* Findings for failed starts. */
-import { isSince, nearestRelease } from '../../config/release.ts'
+
+import { hasBehavior } from '../../config/patch-releases.ts'
+import { nearestRelease } from '../../config/release.ts'
 import { phraseOf } from '../../serverlog/advice/advice.ts'
 import type { History, MemberEvent } from '../../serverlog/members.ts'
 import { groupBy } from '../../support/group.ts'
@@ -81,7 +83,7 @@ function sequelText(later: readonly MemberEvent[]): string {
 /** Releases that delete an empty newest log fail on an empty one only if it is older, which is rare. */
 function codeOf({ code, member }: MemberEvent): string {
   const release = nearestRelease(member.version ?? '')
-  return code === 'log.empty' && release !== undefined && isSince(release, '3.9.3') ? 'log.header-short' : code!
+  return code === 'log.empty' && release && hasBehavior(release, 'deletesEmptyLog') ? 'log.header-short' : code!
 }
 
 function reasonOf(code: string, { text }: MemberEvent): string {

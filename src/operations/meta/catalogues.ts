@@ -19,6 +19,7 @@ export const CATALOGUES: readonly (readonly [areas: readonly string[], load: () 
   [['joiner'], async () => (await import('../../config/joiner/findings.ts')).JOINER_FINDINGS],
   [['detect', 'generate'], async () => (await import('../../config/profiles/findings.ts')).DETECT_FINDINGS],
   [['detect', 'generate'], async () => (await import('../../config/profiles/findings.ts')).GENERATE_FINDINGS],
+  [['roll'], async () => (await import('../../config/upgrade/findings.ts')).UPGRADE_FINDINGS],
   [['story', 'znode'], async () => (await import('../../datadir/history/findings.ts')).HISTORY_FINDINGS],
   [['story', 'znode'], async () => (await import('../../datadir/history/findings.ts')).DELETION_FINDINGS],
   [['tree'], async () => (await import('../../datadir/read/tree-findings.ts')).TREE_FINDINGS],

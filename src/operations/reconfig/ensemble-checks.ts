@@ -4,7 +4,8 @@
  */
 
 import { holderText, isStaleHolder } from '../../change/ensemble/lock-znode.ts'
-import { isSince, releaseOf } from '../../config/release.ts'
+import { hasBehavior } from '../../config/patch-releases.ts'
+import { releaseOf } from '../../config/release.ts'
 import { QUESTIONS } from '../../ensemble/preflight/answer.ts'
 import { sharedDifferences } from '../../ensemble/shared-settings.ts'
 import { epochOf } from '../../formats/zxid.ts'
@@ -82,7 +83,9 @@ function pre1(seen: EnsembleObservation, change: PlannedChange, { degraded, mixe
   const all = [...members, ...change.joiners.map(({ member }) => member)].filter(({ answer }) => answer !== null)
   const versions = new Map(all.flatMap((member) => [[nameOf(member), member.answer!.version] as const]))
   const releases = [...new Set([...versions.values()].filter((version) => version !== null))]
-  const old = releases.map(releaseOf).find((release) => release !== undefined && !isSince(release, '3.5.5'))
+  const old = releases
+    .map(releaseOf)
+    .find((release) => release !== undefined && !hasBehavior(release, 'reconfiguresSafely'))
   if (old !== undefined) {
     const why = `${old.name}: before 3.5.5, a membership change can hang servers or leave them with different configurations. Upgrade first (zkops roll upgrade)`
     return refused('PRE1', about, why, 'refused.release')

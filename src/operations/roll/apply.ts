@@ -36,7 +36,7 @@ import { maintenanceOf } from '../../ensemble/state/silence.ts'
 import { undoCommand } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { secondsText } from '../../support/duration.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { requirePaths } from './paths.ts'
 import { requirePreflight, surveyMembers } from './preflight.ts'
 import { type Attempt, checksAfterStop, handleFailure, restartMember, type Step } from './step.ts'
@@ -132,6 +132,12 @@ async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<
   const halt = await steps(left.map(() => ({ gate })))
   const failure =
     halt && (await handleFailure(halt.error, halt.step === undefined ? undefined : attempt, work, journal))
+  let closed = 0
+  for (const { action, run } of failure === null ? (kind.closing ?? []) : []) {
+    if ((await run().catch(nullOnFailure)) === null) break
+    closed++
+    await journal.step('done', work.steps.length + closed, action)
+  }
   if (failure === null) await journal.end('done', `${rolled.length} members`)
   // No member is left changed, so the journal must not block other changes.
   else if (failure.isUndone && left.length === work.steps.length) await journal.end('aborted', 'rolled back')
@@ -139,7 +145,7 @@ async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<
   const waitedMs = rolled.reduce((sum, one) => sum + one.commandsMs + one.readyMs + one.settleMs, 0)
   return {
     // A resumed roll may have only the verification left.
-    stepsDone: nothingLeft ? 1 : rolled.length,
+    stepsDone: nothingLeft ? 1 : rolled.length + closed,
     verified:
       failure === null
         ? [...(await verifyRoll(work, rolled)), ...comparisonChecks(compared), lockCheck(lock)]

@@ -10,6 +10,15 @@
 
 import { resolve } from 'node:path'
 import type { RollMember } from '../../change/restart/view.ts'
+import {
+  DYNAMIC_FILE,
+  isMembershipKey,
+  isMovedByServer,
+  keysOf,
+  listsSameMembers,
+  membershipText,
+  withCurrentMembership,
+} from '../../config/file-membership.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { configsAt, requireReadable } from '../../config/files/read-member.ts'
 import { parseProperties } from '../../config/java/properties.ts'
@@ -22,15 +31,6 @@ import type { Finding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { type ConfigDiff, diffOf } from './config-diff.ts'
 import { changedKeys, checksOf, draftPhase, type MemberDraft, memberOf, refusal, settingMismatches } from './draft.ts'
-import {
-  DYNAMIC_FILE,
-  isMembershipKey,
-  isMovedByServer,
-  keysOf,
-  listsSameMembers,
-  membershipText,
-  withCurrentMembership,
-} from './file-membership.ts'
 import { rollFinding } from './findings.ts'
 import { findPendingDrafts, readSavedDrafts, savedFilesDirectory, saveFiles } from './kept-files.ts'
 import { acceptFlags, lintDrafts } from './lint-drafts.ts'

@@ -5,6 +5,7 @@
 
 import { realpath, stat } from 'node:fs/promises'
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
+import { keysOf } from '../../config/file-membership.ts'
 import { isLocalHost, type MemberHost, memberHost, SUDO_EXEC } from '../../ensemble/member-host.ts'
 import { locateMember, whyUnknown } from '../../ensemble/survey/locate.ts'
 import { entersContainer } from '../../ensemble/verify-executors.ts'
@@ -14,7 +15,6 @@ import { ZkopsError } from '../../support/errors.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { keysOf } from './file-membership.ts'
 import type { RollEnv } from './work.ts'
 
 export interface MemberConfig {

@@ -7,6 +7,7 @@ import { journalName, unfinishedJournals } from '../../change/ensemble/find.ts'
 import { isInProgress, type Journal } from '../../change/ensemble/journal.ts'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { unfinishedRefusal } from '../../change/ensemble/unfinished.ts'
+import { planStepOf } from '../../change/install/job.ts'
 import { inRestartOrder, refusalOf } from '../../change/restart/gates.ts'
 import { DOWNTIME, isLeaving, rolloutObserver } from '../../change/restart/rollout.ts'
 import {
@@ -140,7 +141,7 @@ async function changeOf(
       settleMs,
       ...kind.base,
     },
-    steps: steps.map((step) => planStep(step, roll)),
+    steps: steps.length === 0 ? [] : planSteps(steps, roll),
     loses: LOSES_NOTHING,
     undo:
       kind.undo ??
@@ -189,11 +190,12 @@ function ensembleRefusal(
   return { ...refused, why: `${refused.why}: zkops roll restart --servers ${id}${flags}` }
 }
 
+export function planSteps(steps: readonly RollStep[], roll: Unplanned): readonly Omit<PlanStep, 'n'>[] {
+  return [...steps.map((step) => planStep(step, roll)), ...(roll.kind.closing ?? []).map(planStepOf)]
+}
+
 /** The plan step quotes its commands verbatim. */
-export function planStep(
-  { phase, id }: RollStep,
-  { kind, actions, members, observer }: Unplanned,
-): Omit<PlanStep, 'n'> {
+function planStep({ phase, id }: RollStep, { kind, actions, members, observer }: Unplanned): Omit<PlanStep, 'n'> {
   const { verb, detail, actions: phaseActions } = kind.phases[phase]!
   const member = members.find((one) => one.id === id)!
   const commands = (phaseActions?.(member) ?? actions.restart(actionMember(member))).map(({ text }) => text)

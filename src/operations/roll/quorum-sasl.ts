@@ -1,8 +1,8 @@
 /* Members with quorum SASL can connect only to those that are at most one of its three phases apart. */
 
+import { enables } from '../../config/file-membership.ts'
 import type { Refusal } from '../../support/change.ts'
 import { type MemberDraft, memberOf, refusal } from './draft.ts'
-import { enables } from './file-membership.ts'
 import type { RollEnv } from './work.ts'
 
 const PHASES = ['quorum.auth.enableSasl', 'quorum.auth.learnerRequireSasl', 'quorum.auth.serverRequireSasl']

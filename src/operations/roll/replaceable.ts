@@ -1,6 +1,7 @@
 /* Checks that a member's zoo.cfg can be replaced, and that the new file will last and keep its secrets. */
 
 import { actionMember } from '../../change/restart/view.ts'
+import { keysOf } from '../../config/file-membership.ts'
 import { factOf, factsScript, regeneratedFrom } from '../../ensemble/config-source.ts'
 import { readMyId } from '../../ensemble/member-host.ts'
 import { nameList } from '../../ensemble/network/model.ts'
@@ -9,7 +10,6 @@ import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { isSecretName } from '../../support/secrets.ts'
 import { changedKeys, type MemberDraft, memberOf, refusal } from './draft.ts'
-import { keysOf } from './file-membership.ts'
 import { rollFinding } from './findings.ts'
 import { accessAdvice, hostOf } from './member-config.ts'
 import type { RollEnv } from './work.ts'

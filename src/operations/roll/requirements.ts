@@ -1,8 +1,6 @@
 /* Checks what a release requires of each member's Java runtime and settings. Pure. */
 import { isTrue } from '../../config/java/values.ts'
 import { REFUSES_DIGEST } from '../../config/patch-releases.ts'
-import { DEFAULT_PROMETHEUS_PORT, lacksPrometheusPort } from '../../config/prometheus.ts'
-import { purgeIntervalOf } from '../../config/purge-interval.ts'
 import { isSince, minimumJava, type Release, releaseOf, releasesIn } from '../../config/release.ts'
 import { isAdminOptIn } from '../../config/topology.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
@@ -24,10 +22,8 @@ export function checkRequirements(runtimes: Runtimes, to: Release, env: Requirem
     runtimes.filter(({ member }) => !isSince(releaseOf(member.version ?? '') ?? releaseOf('3.4')!, since))
   const digest = digestLogins(before(REFUSES_DIGEST), to, env)
   if (!isAdminOptIn(to)) return { refused: null, findings: digest }
-  const old = before('3.10.0')
-  const java = checkJava(old, to, env)
-  const settings = [...adminServer(old, to, env), ...digest, ...purgeInterval(old, to), ...metricsPort(old, to, env)]
-  return { ...java, findings: [...java.findings, ...settings] }
+  const java = checkJava(before('3.10.0'), to, env)
+  return { ...java, findings: [...java.findings, ...digest] }
 }
 
 const namesOf = (runtimes: Runtimes): string => runtimes.map(({ member }) => member.name).join(', ')
@@ -55,19 +51,6 @@ function checkJava(runtimes: Runtimes, to: Release, { accept }: RequirementsEnv)
   return { refused: { code: 'refused.java-version', why, counterexample: { server: member.id, java } }, findings }
 }
 
-function adminServer(runtimes: Runtimes, to: Release, { flags }: RequirementsEnv): readonly Finding[] {
-  // Older releases run the AdminServer unless the value is exactly "false".
-  const affected = runtimes.filter(({ properties }) => {
-    const value = properties.get('zookeeper.admin.enableServer')
-    return value !== 'false' && !isTrue(value)
-  })
-  if (affected.length === 0) return []
-  const state = affected.every(({ propertiesSeen }) => propertiesSeen) ? 'is not set' : 'could not be confirmed'
-  const message = `ZooKeeper ${to.name} starts its AdminServer only with admin.enableServer=true, which ${state} on ${namesOf(affected)}. Without it, metrics, session lists and digests are available only through whitelisted four-letter commands`
-  const remedy = `Before the upgrade, run: zkops roll config --set admin.enableServer=true${flags}`
-  return [rollFinding('roll.upgrade-admin', 'warning', message, { evidence: { members: idsOf(affected) }, remedy })]
-}
-
 function digestLogins(runtimes: Runtimes, to: Release, { flags }: RequirementsEnv): readonly Finding[] {
   const inFipsMode = runtimes.filter(({ properties }) => isTrue(properties.get('zookeeper.fips-mode') ?? 'true'))
   const withJaas = inFipsMode.filter(({ properties }) => properties.has('java.security.auth.login.config'))
@@ -80,25 +63,4 @@ function digestLogins(runtimes: Runtimes, to: Release, { flags }: RequirementsEn
   const remedy = `If the JAAS file uses DigestLoginModule, first run: zkops roll config --set fips-mode=false${flags}`
   const evidence = { members: idsOf(affected) }
   return [rollFinding('roll.upgrade-sasl', withJaas.length > 0 ? 'warning' : 'info', message, { evidence, remedy })]
-}
-
-function purgeInterval(runtimes: Runtimes, to: Release): readonly Finding[] {
-  const affected = runtimes.filter(({ properties }) => {
-    const interval = purgeIntervalOf(properties.get('zookeeper.autopurge.purgeInterval') ?? '0')
-    return interval !== undefined && interval.writtenMs !== interval.effectiveMs
-  })
-  if (affected.length === 0) return []
-  const message = `autopurge.purgeInterval of ${namesOf(affected)} overflows in ${to.name}, which can stop purging`
-  return [rollFinding('roll.upgrade-purge', 'warning', message, { evidence: { members: idsOf(affected) } })]
-}
-
-function metricsPort(runtimes: Runtimes, to: Release, { flags }: RequirementsEnv): readonly Finding[] {
-  const affected = runtimes.filter(({ properties }) =>
-    lacksPrometheusPort((key) => properties.get(`zookeeper.${key}`), to),
-  )
-  if (affected.length === 0) return []
-  const message = `ZooKeeper ${to.name} does not start with the Prometheus provider unless metricsProvider.httpPort or httpsPort is set, and neither is set on ${namesOf(affected)}`
-  const remedy = `Before the upgrade, run: zkops roll config --set metricsProvider.httpPort=${DEFAULT_PROMETHEUS_PORT}${flags}`
-  const evidence = { members: idsOf(affected) }
-  return [rollFinding('roll.upgrade-metrics', 'warning', message, { evidence, remedy })]
 }

@@ -35,7 +35,7 @@ import { checkedPlan, checkRoll, type RollEvidence, type RollJudgement, refusedR
 import { resumedConfig } from './config.ts'
 import { envOf } from './env.ts'
 import { pendingRollout, surveyMembers } from './preflight.ts'
-import { checkExecutors, planStep, withRollout } from './prepare.ts'
+import { checkExecutors, planSteps, withRollout } from './prepare.ts'
 import { restartKind } from './restart.ts'
 import { resumedTls } from './tls.ts'
 import { resumedUpgrade } from './upgrade.ts'
@@ -101,8 +101,7 @@ export async function prepareResume(options: ResumeRollOptions, context: TaskCon
   }
   // A corrected --exec applies to the undo as well.
   const undo = journal.plan.undo.replace(` --exec ${quoted(originalExec ?? '')}`, () => ` --exec ${quoted(exec ?? '')}`)
-  const remaining = left.map((step) => planStep(step, roll))
-  const plan = resumePlan('roll resume', base, remaining, undo)
+  const plan = resumePlan('roll resume', base, planSteps(left, roll), undo)
   // A rollout may have restarted a member that has left since.
   const missing = deployed === undefined ? ids.filter((id) => !members.some((member) => member.id === id)) : []
   const blocked = runningRefusal(journal) ?? membershipChangedRefusal(view, configuration, missing)

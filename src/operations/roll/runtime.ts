@@ -6,6 +6,7 @@
  */
 import { surveyOf } from '../../change/restart/failed-start.ts'
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
+import { keysOf } from '../../config/file-membership.ts'
 import { accessOf } from '../../ensemble/access.ts'
 import { systemProperties } from '../../ensemble/survey/flags.ts'
 import { queryAdmin } from '../../net/admin/admin-server.ts'
@@ -14,7 +15,6 @@ import type { Executor } from '../../net/remote/command.ts'
 import { installedJavaMajor } from '../../sandbox/programs.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import { javaMajor } from '../../support/java-version.ts'
-import { keysOf } from './file-membership.ts'
 import type { RollEnv } from './work.ts'
 
 export interface MemberRuntime {
@@ -25,8 +25,8 @@ export interface MemberRuntime {
   readonly properties: ReadonlyMap<string, string>
   /** The running JVM was inspected, so a property that is absent is not set. */
   readonly propertiesSeen: boolean
-  /** The member compresses its snapshots, or its newest one is compressed. */
-  readonly compresses?: boolean
+  /** The member compresses its snapshots, or its newest one is compressed. Undefined if that is unknown. */
+  readonly compresses?: boolean | undefined
 }
 
 /** Null if the member has no `exec`. */
@@ -61,7 +61,8 @@ export async function runtimesOf(members: readonly RollMember[], env: RollEnv): 
     const snapshots = host?.dataDir?.dataFiles?.filter(({ name }) => name.startsWith('snapshot.'))
     const newest = snapshots?.toSorted((a, b) => a.modifiedMs - b.modifiedMs).at(-1)?.name ?? ''
     const method = properties.get('zookeeper.snapshot.compression.method') ?? ''
-    const compresses = /\.(gz|snappy)$/.test(newest) || /^(gz|snappy)$/.test(method)
+    const isCompressed = /\.(gz|snappy)$/.test(newest) || /^(gz|snappy)$/.test(method)
+    const compresses = isCompressed || (propertiesSeen && snapshots !== undefined ? false : undefined)
     return { member, java: java ?? null, properties, propertiesSeen, compresses }
   }
   return Promise.all(members.map(runtimeOf))

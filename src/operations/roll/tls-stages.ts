@@ -1,8 +1,8 @@
 /* The stages between plaintext and quorum TLS, and the stage that a member is in. */
 import type { RollMember, RollView } from '../../change/restart/view.ts'
+import { enables } from '../../config/file-membership.ts'
 import { type ElectionPort, probeElectionPort } from '../../ensemble/network/election-port.ts'
 import type { ReachOptions } from '../../net/reach.ts'
-import { enables } from './file-membership.ts'
 
 export type Stage = 0 | 1 | 2 | 3
 

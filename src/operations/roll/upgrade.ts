@@ -1,7 +1,7 @@
 /*
  * `roll upgrade`: upgrades or downgrades the members one at a time.
  *
- * 1. Every member reports its release. A downgrade must be one that traps.ts allows.
+ * 1. Every member reports its release. A downgrade must be one that `downgradeRefusal` allows.
  * 2. Known problems between the two releases are reported, and those that would lose data block the upgrade. Each
  *    member must have the Java version that the release requires.
  * 3. Data directories on this machine are checked for whether the new release would start on them.
@@ -9,26 +9,29 @@
  *    command (--exec, in which {to} is the release). For a sandbox, zkops installs it once the plan is confirmed.
  */
 
-import { inventoryChange, inventoryFile } from '../../change/install/inventory.ts'
+import { inventoryFile, inventoryPhases } from '../../change/install/inventory.ts'
 import { actionMember, type RollMember, votersIn } from '../../change/restart/view.ts'
 import { isNewerLine, NEWEST_RELEASE_LINE, nearestRelease, type Release, releaseOf } from '../../config/release.ts'
+import { changesBetween } from '../../config/upgrade/changes.ts'
+import { DOWNGRADE, downgradeRefusal } from '../../config/upgrade/downgrade.ts'
 import { type MemberAction, memberActions } from '../../ensemble/member-actions.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
 import type { Installation } from '../../sandbox/locate.ts'
 import { resolveRelease } from '../../sandbox/releases.ts'
 import type { SandboxSpec } from '../../sandbox/state.ts'
 import { type Check, type Refusal, undoCommand } from '../../support/change.ts'
-import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { attemptUnless, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
 import { compareVersions, type Version, versionOf } from '../../support/version.ts'
 import { releaseFor } from '../config/lint.ts'
 import { rollFinding } from './findings.ts'
+import { releaseFor as assumedRelease } from './preflight.ts'
 import { checkRequirements, hasRequirements } from './requirements.ts'
 import { type MemberRuntime, runtimesOf } from './runtime.ts'
-import { DOWNGRADE, downgradeRefusal, trapsBetween } from './traps.ts'
+import { upgradeChanges } from './upgrade-changes.ts'
 import { checkDirectories } from './upgrade-data.ts'
-import type { KindData, Reversal, RollEnv, RollKindOf, RollWork } from './work.ts'
+import type { KindData, Reversal, RollEnv, RollKind, RollKindOf, RollWork } from './work.ts'
 
 /** `to` is a release or a release line. A resumed roll passes the `from` of its journal. Throws `usage`. */
 export function upgradeKind(to: string, progress: Progress, recorded?: string): RollKindOf<'roll upgrade'> {
@@ -39,19 +42,21 @@ export function upgradeKind(to: string, progress: Progress, recorded?: string): 
     // A sandbox can only install known releases.
     if (actions.sandbox !== null) releaseFor(to)
     const pending = members.filter((member) => !runs(member, version))
-    const traps = trapsOf(pending, release)
     const unknown = unknownReleases(pending, version, env)
     const runtimes = await runtimesOf(pending, env)
     // The --exec of an upgrade installs the release, so the remedies must not repeat it.
     const forRemedies = { ...env, flags: env.found.target.flags }
+    const sources = runtimes.map((one) => ({ ...one, from: assumedRelease(one.member, env) }))
+    const traps = upgradeChanges(sources, release, forRemedies.flags)
     const required = checkRequirements(hasRequirements(release) ? runtimes : [], release, forRemedies)
-    const running = runtimes.map(({ member, compresses }) => ({ ...member, compresses: compresses === true }))
+    const running = runtimes.map(({ member, compresses }) => ({ ...member, compresses }))
     const data = await checkDirectories(pending, release, env, progress)
     const { sandbox } = actions
     const undo = undoOf(pending, to, env)
     // An ensemble keeps serving after a failed step, but an only server has to go back at once.
     const canRevert = votersIn(env.observer.first).length === 1 && undoCommand(undo) !== null
     const from = recorded ?? (canRevert ? releaseOf(pending[0]!.version ?? '')?.name : undefined)
+    const inventory = recordRelease(release, version, env)
     let found: Promise<Installation> | undefined
     const install = async () => {
       found ??= installRelease(release, progress, env.signal)
@@ -85,7 +90,8 @@ export function upgradeKind(to: string, progress: Progress, recorded?: string): 
             runs(member, version) ? undefined : `it runs ${member.version ?? 'an unknown release'}, not ${to}`,
         },
       ],
-      checks: async (all) => [releaseCheck(all, version), ...(await recordRelease(release, version, env))],
+      closing: inventory?.closing(),
+      checks: async (all) => [releaseCheck(all, version), ...(inventory ? [inventory.check()] : [])],
     }
   }
 }
@@ -125,15 +131,19 @@ function releaseCheck(members: readonly RollMember[], to: Version): Check {
   return { check: 'the release', ok: members.every((member) => runs(member, to)), detail: reported }
 }
 
-/** Updates an inventory that names another release, once all members run this one. */
-async function recordRelease({ line }: Release, to: Version, { found, observer }: RollEnv): Promise<readonly Check[]> {
-  const [file, listed] = [inventoryFile(found.target), versionOf(found.target.zookeeper ?? '')]
-  if (file === undefined || listed === undefined || compareVersions(listed, to) === 0) return []
-  if (!(await observer.poll()).members.every((member) => runs(member, to))) return []
+/** Updates an inventory that names another release, if all members will run this one. */
+function recordRelease({ line }: Release, to: Version, { found: { target }, observer, members }: RollEnv) {
+  const [file, listed] = [inventoryFile(target), versionOf(target.zookeeper ?? '')]
+  const isComplete = observer.first.members.every((one) => runs(one, to) || members.some(({ id }) => id === one.id))
+  if (file === undefined || listed === undefined || compareVersions(listed, to) === 0 || !isComplete) return undefined
   const zookeeper = listed.patch === null || isNewerLine(to.name) ? line : to.name
-  const update = async () => inventoryChange(found.target, { fields: { zookeeper } }).apply()
-  const ok = (await update().catch(nullOnFailure)) && true
-  return [{ check: 'the inventory', ok, detail: `${file} ${ok ? 'has' : 'needs'} zookeeper: "${zookeeper}"` }]
+  const closing = (): RollKind['closing'] =>
+    attemptUnless(ZkopsError, () => inventoryPhases(target, { fields: { zookeeper } }, `record release ${zookeeper}`))
+  const check = (): Check => {
+    const ok = closing()?.length === 0 || null
+    return { check: 'the inventory', ok, detail: `${file} ${ok ? 'has' : 'needs'} zookeeper: "${zookeeper}"` }
+  }
+  return { closing, check }
 }
 
 /** A server records the real path of its dynamic file, so a switched link to the release does not change it. */
@@ -151,7 +161,7 @@ function undoOf(pending: readonly RollMember[], to: string, env: RollEnv): strin
   if (from === undefined || others.length > 0) return 'roll each member back to its previous release with --servers'
   const refusalWith = (accept: readonly string[]): Refusal | null =>
     downgradeRefusal([{ id: 0, version: to }], from, accept)
-  if (refusalWith([DOWNGRADE]) !== null || trapRefusal(trapsBetween(nearestRelease(to)!, releaseOf(from)!)) !== null)
+  if (refusalWith([DOWNGRADE]) !== null || trapRefusal(changesBetween(nearestRelease(to)!, releaseOf(from)!)) !== null)
     return `not possible: a return to ${from} is refused. Take a backup first`
   const servers =
     pending.length === env.observer.first.members.length ? '' : ` --servers ${pending.map(({ id }) => id).join(',')}`
@@ -182,17 +192,6 @@ function unknownReleases(pending: readonly RollMember[], to: Version, { observer
   if (risky === undefined || accept.includes('unknown-release')) return { refused: null, findings }
   const why = `${describe(risky)}. If this is not a downgrade, pass --accept unknown-release`
   return { refused: { code: 'refused.unknown-release', why, counterexample: { server: risky.id } }, findings: [] }
-}
-
-/** Reports each trap once, however many members it affects. */
-function trapsOf(members: readonly RollMember[], to: Release): readonly Finding[] {
-  const releases = new Set(members.flatMap(({ version }) => version ?? []))
-  const all = [...releases].flatMap((version) => {
-    const from = releaseOf(version)
-    return from === undefined ? [] : trapsBetween(from, to)
-  })
-  const unique = new Map(all.map((trap) => [trap.message, trap]))
-  return [...unique.values()].map(({ code, severity, message }) => rollFinding(code, severity, message))
 }
 
 function trapRefusal(traps: readonly Finding[]): Refusal | null {

@@ -1,6 +1,7 @@
 /* The types that describe a roll: its members, its steps, and what each kind of roll adds to a restart. */
 
 import type { Journal } from '../../change/ensemble/journal.ts'
+import type { Phase } from '../../change/install/job.ts'
 import type { RestartEnv, RestartWork } from '../../change/restart/commands.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
 import type { Release } from '../../config/release.ts'
@@ -71,6 +72,8 @@ export interface RollKind<K extends KindName = KindName> {
   readonly undo?: string
   /** Called once, after confirmation and before the journal is created. */
   readonly begin?: () => Promise<void>
+  /** Local steps after the last restart. One that fails does not stop the roll, so `checks` must report it. */
+  readonly closing?: readonly Phase[] | undefined
   readonly checks?: (members: readonly RollMember[]) => Promise<readonly Check[]>
 }
 

@@ -30,8 +30,9 @@ export const SERVER_ERRORS = errorCatalogue(SHARED, {
   },
   'server.bad-arguments': {
     summary: 'The request has invalid arguments.',
-    cause: 'The server or the client library rejected a path, version or server entry.',
-    remedy: 'Correct the value that the message names.',
+    cause: 'A path, version or server entry is invalid. Since 3.9.7, a multiRead may also exceed a limit.',
+    remedy:
+      'Correct the value that the message names. Split a multiRead, or raise multiRead.maxOps (default: 1000) or multiRead.maxResponseBytes (default: 64 MiB).',
   },
   'server.bad-version': {
     summary: 'The version of the znode does not match.',

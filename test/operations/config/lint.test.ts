@@ -256,3 +256,97 @@ test.each([
   write('zoo.cfg', config(rest))
   expect(codes(await lint({ zookeeper: '3.10' })).includes(code)).toBe(isReported)
 })
+
+async function findingsWith(code: string, options: Partial<LintOptions> = {}): Promise<LintResult['findings']> {
+  return (await lint(options)).findings.filter((one) => one.code === `config.${code}`)
+}
+
+/** Words that start with a dash are JVM flags. A member without any has no java.env. */
+function writeSettings(directory: string, words: string, servers = SERVERS): void {
+  const flags = words.split(' ').filter((word) => word.startsWith('-'))
+  write(
+    `${directory}/zoo.cfg`,
+    config(
+      servers +
+        words
+          .split(' ')
+          .filter((word) => !flags.includes(word))
+          .join('\n'),
+    ),
+  )
+  write(`${directory}/myid`, directory)
+  if (flags.length > 0) write(`${directory}/java.env`, `SERVER_JVMFLAGS="${flags.join(' ')}"\n`)
+}
+
+describe('differences between members', () => {
+  const JAAS = 'java.security.auth.login.config'
+  const SASL = 'sessionRequireClientSASLAuth'
+  async function differing(most: string, third: string, servers = SERVERS): Promise<readonly unknown[]> {
+    for (const id of ['1', '2', '3']) writeSettings(id, id === '3' ? third : most, servers)
+    return (await findingsWith('members-differ')).flatMap(({ severity, key }) => (severity === 'info' ? [] : key))
+  }
+
+  test.each([
+    [`${SASL}=true authProvider.1=x.Y -D${JAAS}=/a -Xmx8g`, '-Xmx512m', [SASL, 'authProvider.1', JAAS, '-Xmx']],
+    ['autopurge.purgeInterval=1', 'autopurge.purgeInterval=24', ['autopurge.purgeInterval']],
+    ['secureClientPort=2281', '', ['secureClientPort']],
+    ['-Dzookeeper.snapCount=50000', '-DsnapCount=50000', ['snapCount']],
+    ['snapCount=50000 maxSessionTimeout=40000', '-Dzookeeper.snapCount=50000', []],
+    [`-D${JAAS}=/a -Xmx8g -Dhost=a`, `-D${JAAS}=/b -Xmx7900m -Dhost=b -Dzookeeper.db.autocreate=false`, []],
+    [`-D${JAAS}=/a -Xmx8g`, '', []],
+    ['ssl.keyStore.password=a', 'ssl.keyStore.passwordPath=/b dataLogDir=/c admin.serverPort=1 clientPort=2181', []],
+  ])('%j and %j differ in %j', async (most, third, keys) => expect(await differing(most, third)).toEqual(keys))
+
+  test('an observer may be tuned differently, but needs the same logins', async () => {
+    const servers = SERVERS.replace(/;2181\n$/, ':observer;2181\n')
+    expect(await differing(`${SASL}=true -Xmx8g`, 'peerType=observer maxCnxns=9 -Xmx2g', servers)).toEqual([SASL])
+  })
+})
+
+test.each([
+  ['4lw.commands.whitelist="mntr,ruok,conf"', 'wrong-value', `'"mntr', 'conf"'`],
+  ['4lw.commands.whitelist=mntr,ruok\tconf,stats,', 'wrong-value', "'ruok\tconf', 'stats'"],
+  ['-Dzookeeper.4lw.commands.whitelist=MNTR', 'wrong-value', "'MNTR'"],
+  ['ssl.enabledProtocols=TLSv1,TLSv1.2', 'wrong-value', 'disable: TLSv1 '],
+  ['-D4lw.commands.whitelist=ruok -Dfsync.warningthresholdms=9', 'jvm-flag-ignored', 'to -Dzookeeper.4lw.commands'],
+  ['-Dzookeeper.jute.maxbuffer=9', 'jvm-flag-ignored', 'to -Djute.maxbuffer'],
+  ['requireClientAuthScheme=sasl', 'unknown-key', 'sessionRequireClientSASLAuth=true'],
+])('%j gives %s', async (words, code, text) => {
+  writeSettings('1', words)
+  const texts = (await findingsWith(code)).map(({ message, remedy }) => `${message} ${remedy}`)
+  expect(texts).toEqual([expect.stringContaining(text)])
+})
+
+test.each(['maxSessionTimeout=60s', 'weight.1=60s'])('the rejection of %s names its key and line', async (line) => {
+  writeSettings('1', `cnxTimeout=60s ${line}`)
+  expect(await findingsWith('rejected')).toMatchObject([{ key: line.split('=')[0], evidence: { line: 9 } }])
+})
+
+test.each([
+  ['', SERVERS, ['quorum TLS', 'quorum authentication', 'client TLS', 'client authentication']],
+  ['clientPort=2181', '', ['client TLS', 'client authentication']],
+  ['sslQuorum=true secureClientPort=2281', SERVERS, ['client authentication']],
+  [
+    'sslQuorum=true ssl.quorum.clientAuth=none enforce.auth.enabled=true',
+    SERVERS,
+    ['quorum authentication', 'client TLS'],
+  ],
+  ['sslQuorum=true', SERVERS.replaceAll(';', ';;'), []],
+])('absent security is noted for %j, and fails no run', async (words, servers, absent) => {
+  writeSettings('1', words, servers)
+  const notes = await findingsWith('not-secured', { zookeeper: '3.10' })
+  expect(notes.map(({ message }) => /^no (\w+ \w+)/.exec(message)![1])).toEqual(absent)
+  expect(reachesLevel(notes, 'info')).toBe(false)
+})
+
+test.each([
+  ['', ['--zookeeper', '3.9'], ['roll.upgrade-admin', 'roll.upgrade-words']],
+  ['admin.enableServer=false', ['--zookeeper', '3.9'], []],
+  ['', ['--zookeeper', '3.9', '--from-release', '3.8'], []],
+  ['', ['--zookeeper', '3.9', '--from-release', '3.10'], ['roll.upgrade-admin']],
+  ['', ['--to', 'dynamic'], []],
+])('config convert of %j with %j warns of %j', async (words, flags, expected) => {
+  writeSettings('1', `clientPort=2181 ${words}`, SERVERS.replaceAll(';2181', ''))
+  const { stdout } = await zkops(['config', 'convert', root, '--dry-run', ...flags])
+  expect(stdout.match(/(?<=^warning )[\w.-]+/gm) ?? []).toEqual(expected)
+})

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { releaseOf } from '../../../src/config/release.ts'
 import type { Judgement } from '../../../src/ensemble/verify-executors.ts'
 import { checkRequirements, hasRequirements } from '../../../src/operations/roll/requirements.ts'
+import { upgradeChanges } from '../../../src/operations/roll/upgrade-changes.ts'
 import { javaMajor } from '../../../src/support/java-version.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
 
@@ -27,11 +28,18 @@ function check({
 }: Case): Judgement {
   const runtimes = rollView({ states: 'FLF' }).members.map((member, i) => ({
     member: { ...member, version: from },
+    from: releaseOf(from ?? '3.9')!,
     java: java[i] ?? null,
     properties: new Map(Object.entries(properties)),
     propertiesSeen: seen,
   }))
-  return checkRequirements(runtimes, releaseOf(to)!, { accept, flags: ' --ensemble prod' })
+  const flags = ' --ensemble prod'
+  const { refused, findings } = checkRequirements(runtimes, releaseOf(to)!, { accept, flags })
+  const changes = upgradeChanges(runtimes, releaseOf(to)!, flags)
+  return {
+    refused,
+    findings: [...findings, ...changes.filter(({ code }) => /admin|purge|metrics|not-seen/.test(code))],
+  }
 }
 
 function warnings(one: Case): readonly string[] {
@@ -68,11 +76,11 @@ test.each([
 test('settings that could not be read are reported as not confirmed', () => {
   expect(check({ seen: false }).findings).toMatchObject([
     { code: 'roll.upgrade-java' },
+    { code: 'roll.upgrade-sasl', severity: 'info', message: expect.stringContaining('not checked') },
     {
       message: expect.stringContaining('could not be confirmed'),
       remedy: expect.stringContaining('zkops roll config --set admin.enableServer=true --ensemble prod'),
     },
-    { code: 'roll.upgrade-sasl', severity: 'info', message: expect.stringContaining('not checked') },
   ])
 })
 
@@ -112,4 +120,9 @@ test.each([
   ['', undefined],
 ])('the Java version %j has the major version %s', (text, major) => {
   expect(javaMajor(text)).toBe(major)
+})
+
+test('a downgrade to 3.5 says that the compression of snapshots is unknown', () => {
+  expect(warnings({ to: '3.5.10' })).toEqual(['roll.data-not-seen'])
+  expect(warnings({ to: '3.6.4' })).toEqual([])
 })

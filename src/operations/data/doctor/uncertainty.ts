@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
+import { SWAPS_DIRECTORIES } from '../../../config/patch-releases.ts'
 import { type Release, releaseRanges, releasesIn } from '../../../config/release.ts'
 import type { Unknown } from '../../../datadir/resolve/fact.ts'
 import { unknownFinding } from '../../../datadir/resolve/findings.ts'
@@ -50,9 +51,6 @@ interface Trials {
 
 type Options = ServerPathOptions & Pick<ServerPaths, 'layout'> & Omit<JudgeOptions, 'settings'>
 type Outcome = Omit<Alternative, 'servers'>
-
-/** Members of this release write their epoch files and snapshots into dataLogDir. */
-const SWAPS_DIRECTORIES = '3.4.11'
 
 /** Simulates the start for each possible release and role, so that the verdict does not depend on an assumption. */
 export async function tryStarts(options: Options, { releases, role }: ServerFacts): Promise<Trials> {

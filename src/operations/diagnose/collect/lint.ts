@@ -1,10 +1,10 @@
 /* Lints the configurations in a bundle. Their paths and host names refer to the members and are not resolved here. */
 import { join } from 'node:path'
+import { keysOf } from '../../../config/file-membership.ts'
 import { loadMember } from '../../../config/files/load.ts'
 import { readBytes } from '../../../config/files/server-view.ts'
-import { parseProperties } from '../../../config/java/properties.ts'
 import { parseJvmFlags } from '../../../config/jvm-env.ts'
-import { type Member, settingsOf } from '../../../config/member.ts'
+import type { Member } from '../../../config/member.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease, type Release, releaseOf } from '../../../config/release.ts'
 import { predictVerdict, type Verdict } from '../../../config/verdict/verdict.ts'
 import type { Facts } from '../../../serverlog/events.ts'
@@ -58,7 +58,7 @@ function judgeMember(
   const copy = (kind: MemberFile): string => join(directory, copyOf(collected.id, kind))
   const bytes = readBytes(copy('config'))
   if (statusOf('config') !== 'read' || typeof bytes === 'string') return []
-  const settings = new Map(settingsOf('', parseProperties(bytes)).map(({ key, value }) => [key, value]))
+  const settings = keysOf(bytes)
   const dynamicFile = settings.get('dynamicConfigFile')
   const isKnown = (kind: MemberFile): boolean => statusOf(kind) === 'read' || statusOf(kind) === 'missing'
   if (dynamicFile !== undefined && !isKnown('dynamic')) return []

@@ -1,15 +1,17 @@
 /* Derives from a survey which members must restart, and with which new settings. */
 
 import type { RollMember } from '../../../change/restart/view.ts'
-import { canonicalServer, type Ensemble, peerAddress } from '../../../config/ensemble.ts'
+import { canonicalEntries, peerAddress } from '../../../config/ensemble.ts'
+import { DYNAMIC_FILE } from '../../../config/file-membership.ts'
 import { DEFAULT_PORTS, type InventoryServer } from '../../../config/inventory/inventory.ts'
-import { isSince, releaseOf } from '../../../config/release.ts'
+import { isReadBy, keySpec } from '../../../config/keys/table.ts'
+import { hasBehavior } from '../../../config/patch-releases.ts'
+import { releaseOf } from '../../../config/release.ts'
 import { SUPER_DIGEST_KEY, superDigest } from '../../../config/super-digest.ts'
 import { wildcardEntries, withPeerHosts } from '../../../config/topology.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
 import { type CodeName, ZkopsError } from '../../../support/errors.ts'
 import { quoted } from '../../../support/shell-words.ts'
-import { DYNAMIC_FILE } from '../../roll/file-membership.ts'
 import type { MemberSurvey, Survey } from './survey.ts'
 
 export interface Restart extends MemberSurvey {
@@ -125,8 +127,8 @@ function digestOf({ user, password }: Login, survey: MemberSurvey): string {
   if (!/^[^:\s]+$/.test(user))
     throw new ZkopsError('usage', `invalid user "${user}": expected a name without colons or spaces`)
   const release = releaseOf(survey.member.version ?? '')
-  const configurable = release === undefined || isSince(release, '3.7.0')
-  const algorithm = configurable ? settingOf(survey, 'DigestAuthenticationProvider.digestAlg') : undefined
+  const key = 'DigestAuthenticationProvider.digestAlg'
+  const algorithm = release === undefined || isReadBy(keySpec(key)!, release) ? settingOf(survey, key) : undefined
   try {
     return superDigest(user, password, algorithm?.replace(/^SHA$/i, 'SHA1'))
   } catch (cause) {
@@ -173,8 +175,8 @@ function planServerList(own: MemberSurvey, survey: Survey, listed: readonly Inve
     return refuse(member, 'wildcard-host', why)
   }
   for (const other of known) {
-    const otherEntries = entriesOf(withPeerHosts(other.membership!, lists, listed))
-    const extra = entriesOf(resolved).find((entry) => !otherEntries.includes(entry))
+    const otherEntries = canonicalEntries(withPeerHosts(other.membership!, lists, listed))
+    const extra = canonicalEntries(resolved).find((entry) => !otherEntries.includes(entry))
     if (extra === undefined) continue
     const why = `${member.name} has ${extra}, but ${other.member.name} does not. With reconfigEnabled the leader's list replaces the others, so make the lists equal first`
     return refuse(member, 'members-differ', why)
@@ -192,14 +194,5 @@ function firstEntry({ id, address }: RollMember, listed: readonly InventoryServe
 /** Older leaders may publish their list even with reconfig disabled, before their own entry has been corrected. */
 function keepsListPrivate({ member: { version, state } }: MemberSurvey): boolean {
   const release = releaseOf(version ?? '')
-  if (release === undefined || state === 'standalone') return true
-  return isSince(release, release.minor === 5 ? '3.5.10' : '3.6.4')
-}
-
-function entriesOf({ servers, groups, weights }: Ensemble): readonly string[] {
-  return [
-    ...[...servers].map(([id, line]) => `server.${id}=${canonicalServer(line)}`),
-    ...[...groups].map(([id, ids]) => `group.${id}=${ids.toSorted().join(':')}`),
-    ...[...weights].flatMap(([id, weight]) => (weight === 1n ? [] : [`weight.${id}=${weight}`])),
-  ]
+  return release === undefined || state === 'standalone' || hasBehavior(release, 'keepsListPrivate')
 }

@@ -1,6 +1,7 @@
 /* `reconfig enable` as a rolling configuration change, which supplies the lint, the journal and the rollback. */
 
 import { downtimeNotes, type RollMember, type RollView } from '../../../change/restart/view.ts'
+import { DYNAMIC_FILE, keysOf } from '../../../config/file-membership.ts'
 import { parseProperties } from '../../../config/java/properties.ts'
 import { rewriteProperties } from '../../../config/rewrite.ts'
 import { hostKind } from '../../../config/topology.ts'
@@ -11,7 +12,6 @@ import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { configKind, resumedConfig } from '../../roll/config.ts'
 import type { ConfigDiff } from '../../roll/config-diff.ts'
-import { DYNAMIC_FILE, keysOf } from '../../roll/file-membership.ts'
 import { readConfig, runOnMember } from '../../roll/member-config.ts'
 import type { KindData, RollEnv, RollKind, RollKindOf } from '../../roll/work.ts'
 import { linesOf } from '../current-state.ts'

@@ -5,7 +5,8 @@ import { inRestartOrder, refusalOf } from '../../../change/restart/gates.ts'
 import { DOWNTIME } from '../../../change/restart/rollout.ts'
 import { actionMember, observerOf, type RollView, votersIn } from '../../../change/restart/view.ts'
 import { formatEntry } from '../../../config/java/properties.ts'
-import { isSince, releaseOf } from '../../../config/release.ts'
+import { hasBehavior } from '../../../config/patch-releases.ts'
+import { releaseOf } from '../../../config/release.ts'
 import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
 import type { FoundTarget, SecretPrompt, Target } from '../../../ensemble/inventory/target.ts'
 import { memberActions } from '../../../ensemble/member-actions.ts'
@@ -102,7 +103,7 @@ function unchanged(
 
 function releaseRefusal({ overview }: RollView): Refusal | null {
   const releases = overview.members.flatMap(({ answer }) => releaseOf(answer?.version ?? '') ?? [])
-  const old = releases.find((release) => !isSince(release, '3.5.5'))
+  const old = releases.find((release) => !hasBehavior(release, 'reconfiguresSafely'))
   if (old === undefined) return null
   const why = `a member runs ${old.name}, and reconfig needs 3.5.5 or later. Upgrade first: see "zkops roll upgrade --help"`
   return { code: 'refused.release', why, counterexample: null }

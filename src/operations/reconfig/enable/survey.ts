@@ -2,9 +2,9 @@
 
 import { surveyOf } from '../../../change/restart/failed-start.ts'
 import type { RollMember } from '../../../change/restart/view.ts'
+import { keysOf } from '../../../config/file-membership.ts'
 import { type Membership, membershipOf } from '../../../net/observe/membership.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
-import { keysOf } from '../../roll/file-membership.ts'
 import { readConfig } from '../../roll/member-config.ts'
 import { reportedProperties } from '../../roll/runtime.ts'
 import type { RollEnv } from '../../roll/work.ts'

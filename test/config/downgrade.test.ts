@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { RELEASE_LINES, releaseOf, releasesIn } from '../../../src/config/release.ts'
-import { downgradeRefusal } from '../../../src/operations/roll/traps.ts'
+import { RELEASE_LINES, releaseOf, releasesIn } from '../../src/config/release.ts'
+import { downgradeRefusal } from '../../src/config/upgrade/downgrade.ts'
 
 function verdict(version: string, to: string, compresses = false): string {
   const isRefused = (accept: readonly string[]): boolean =>

@@ -4,11 +4,10 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
-import { canonicalServer, type Ensemble, readEnsemble, type ServerLine } from '../../config/ensemble.ts'
-import { parseProperties } from '../../config/java/properties.ts'
-import { settingsOf } from '../../config/member.ts'
-import { rewriteProperties } from '../../config/rewrite.ts'
-import { membershipOf } from '../../net/observe/membership.ts'
+import { canonicalEntries, type Ensemble, isEntryKey, readEnsemble } from './ensemble.ts'
+import { parseProperties } from './java/properties.ts'
+import { settingsOf } from './member.ts'
+import { rewriteProperties } from './rewrite.ts'
 
 export const DYNAMIC_FILE = 'dynamicConfigFile'
 
@@ -18,7 +17,7 @@ export const keysOf = (bytes: Uint8Array): ReadonlyMap<string, string> =>
 
 export const enables = (bytes: Uint8Array, key: string): boolean => keysOf(bytes).get(key)?.toLowerCase() === 'true'
 
-export const isMembershipKey = (key: string): boolean => key === DYNAMIC_FILE || /^(server\.|group|weight)/.test(key)
+export const isMembershipKey = (key: string): boolean => key === DYNAMIC_FILE || isEntryKey(key)
 
 /** Whether the server may drop this key when it rewrites zoo.cfg. */
 export const isMovedByServer = (key: string): boolean =>
@@ -26,9 +25,10 @@ export const isMovedByServer = (key: string): boolean =>
 
 /** A file's members, groups and weights in canonical form, or undefined if it has none or an invalid entry. */
 export function membershipText(bytes: Uint8Array): string | undefined {
-  const lines = [...keysOf(bytes)].map(([key, value]) => `${key}=${value}`)
-  const membership = membershipOf(lines, 'file')
-  return membership?.unreadable.length === 0 ? membership.text : undefined
+  const ensemble = readEnsemble(settingsOf('', parseProperties(bytes)))
+  return ensemble.servers.size > 0 && ensemble.unreadable.length === 0
+    ? canonicalEntries(ensemble).join('\n')
+    : undefined
 }
 
 /** Replaces the membership in `bytes` with the dynamic file that `current` refers to, if it refers to one. */
@@ -43,19 +43,10 @@ export function withCurrentMembership(bytes: Uint8Array, current: Uint8Array): U
 }
 
 /** Whether the static list in a zoo.cfg has these members. Without a client address in it, zoo.cfg sets the port. */
-export function listsSameMembers(bytes: Uint8Array, { servers, groups, weights }: Ensemble): boolean {
+export function listsSameMembers(bytes: Uint8Array, ensemble: Ensemble): boolean {
   const own = readEnsemble(settingsOf('', parseProperties(bytes)))
-  const isListed = (line: ServerLine): boolean => {
-    const other = servers.get(line.id)
-    return (
-      other !== undefined &&
-      canonicalServer({ ...line, client: line.client ?? other.client }) === canonicalServer(other)
-    )
-  }
-  return (
-    servers.size > 0 &&
-    servers.size === own.servers.size &&
-    [...own.servers.values()].every(isListed) &&
-    isDeepStrictEqual([groups, weights], [own.groups, own.weights])
-  )
+  const servers = new Map(own.servers)
+  for (const [id, line] of servers)
+    servers.set(id, { ...line, client: line.client ?? ensemble.servers.get(id)?.client ?? null })
+  return servers.size > 0 && isDeepStrictEqual(canonicalEntries({ ...own, servers }), canonicalEntries(ensemble))
 }

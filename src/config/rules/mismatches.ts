@@ -1,0 +1,85 @@
+/* Finds the members that differ from the others, with the comparison of `config diff`. */
+
+import { groupBy } from '../../support/group.ts'
+import { exactSizeText } from '../../support/size.ts'
+import { comparedKeys, comparedValue } from '../compare.ts'
+import { isPublicSetting } from '../disclosure.ts'
+import { isFlagKnown } from '../jvm-env.ts'
+import { aliasOf, isReadBy, keySpec } from '../keys/table.ts'
+import { displaySettingValue, effectiveOf, type Member, memberId } from '../member.ts'
+import type { Release } from '../release.ts'
+import type { Issue, LintContext } from './rule.ts'
+
+/** Even an observer or a new member must have the same values for these keys. */
+export const SHARED_KEYS: readonly string[] = [
+  ...['initLimit', 'syncLimit', 'minSessionTimeout', 'maxSessionTimeout', 'maxClientCnxns', 'globalOutstandingLimit'],
+  ...['standaloneEnabled', 'sslQuorum', 'portUnification', 'quorum.auth.enableSasl', 'quorum.auth.learnerRequireSasl'],
+  ...['quorum.auth.serverRequireSasl', 'ssl.quorum.protocol', 'ssl.quorum.hostnameVerification', 'ssl.clientAuth'],
+  ...['skipACL', 'digest.enabled', 'forceSync', 'snapCount', 'preAllocSize', 'multiAddress.enabled', 'fips-mode'],
+  ...['extendedTypesEnabled', 'enforce.auth.enabled', 'enforce.auth.schemes', 'enforceQuota', 'electionAlg'],
+  ...['DigestAuthenticationProvider.superDigest', 'DigestAuthenticationProvider.digestAlg', 'ensembleAuthName'],
+  ...['serverCnxnFactory', 'localSessionsEnabled', 'jute.maxbuffer.extrasize', '4lw.commands.whitelist'],
+]
+/** The same holds for these, which have lint rules of their own. */
+export const CRITICAL_KEYS: readonly string[] = ['tickTime', 'reconfigEnabled', 'jute.maxbuffer']
+const SECURITY_KEY = /auth|sasl|superUser/i
+/** These keys follow from a member's role, host, stores, launcher or first start. */
+const PER_MEMBER_KEY =
+  /^(peerType|clientPort$|dataDir|dataLogDir|quorumListenOnAllIPs|snapshot\.trust|jmx\.)|Store\.(password|type)|(Threads|autocreate|[pP]rincipal)$/
+/** The default of zkEnv.sh. */
+const DEFAULT_HEAP_BYTES = 1000 * 2 ** 20
+
+/** Pairs each member outside the largest group of equal values with a member of that group. */
+export function outliers(members: readonly Member[], by: (member: Member) => string): readonly [Member, Member][] {
+  const [largest, ...others] = [...groupBy(members, by).values()].sort((a, b) => b.length - a.length)
+  return others.flat().map((member) => [member, largest![0]!])
+}
+
+/** Observers are sized and tuned for their own load, so most keys are compared only within a role. */
+export function allMismatches({ members, release }: LintContext): readonly Issue[] {
+  const roleOf = (one: Member): string =>
+    one.ensemble.servers.get(memberId(one) ?? -1n)?.role ?? effectiveOf(one, 'peerType', release)!.toLowerCase()
+  const roles = [...groupBy(members, roleOf).values()]
+  return comparedKeys(members).flatMap((key) => {
+    if (key === '-Xmx') return roles.flatMap(heapMismatches)
+    const spec = keySpec(key)
+    const hasEffect =
+      spec === undefined ? isPublicSetting(key) && !aliasOf(key) : spec.place !== 'member' && isReadBy(spec, release)
+    if (!hasEffect || PER_MEMBER_KEY.test(key) || CRITICAL_KEYS.includes(key)) return []
+    const groups = SHARED_KEYS.includes(key) || SECURITY_KEY.test(key) ? [members] : roles
+    return groups.flatMap((group) => findMismatches(group, key, release))
+  })
+}
+
+/** Paths, hosts and ports belong to one member, so only their presence is compared. */
+export function findMismatches(members: readonly Member[], key: string, release: Release): readonly Issue[] {
+  const values = new Map(members.map((member) => [member, comparedValue(member, key, release)]))
+  const settingIn = (member: Member): Issue['setting'] => values.get(member)!.setting
+  const isLocal = ['path', 'host', 'port'].includes(keySpec(key)?.type ?? '')
+  const textOf = (member: Member): string => {
+    const { meaning } = values.get(member)!
+    return meaning === null ? 'not set' : isLocal ? 'set' : meaning
+  }
+  // A member whose flags are unknown may have the flag that another one has.
+  const flag = members.map(settingIn).find((setting, i) => setting && setting !== members[i]!.settings.get(key))
+  const known = members.filter((one) => !flag || settingIn(one) || isFlagKnown(one.jvm, `-D${flag.key}=`))
+  return outliers(known, textOf).map((pair) => {
+    const [value, others] = pair.map((one) => displaySettingValue(key, textOf(one)))
+    const message =
+      value === others ? `${key} differs from most members` : `${key} is ${value} here and ${others} on most members`
+    return { member: pair[0], setting: settingIn(pair[0]), key, message, evidence: { value, others } }
+  })
+}
+
+/** A heap is often a share of its host's memory, so a difference below a factor of two is only a note. */
+function heapMismatches(members: readonly Member[]): readonly Issue[] {
+  const bytesOf = ({ jvm }: Member): number => jvm!.heapBytes ?? DEFAULT_HEAP_BYTES
+  const textOf = (one: Member): string => (one.jvm!.heapBytes === null ? 'not set' : exactSizeText(bytesOf(one)))
+  const known = members.filter(({ jvm }) => jvm?.heapBytes != null || isFlagKnown(jvm, '-Xmx'))
+  return outliers(known, textOf).map(([member, usual]) => {
+    const [value, others] = [textOf(member), textOf(usual)]
+    const level = Math.abs(Math.log2(bytesOf(member) / bytesOf(usual))) < 1 ? 'LOW' : undefined
+    const message = `-Xmx is ${value} here and ${others} on most members`
+    return { member, file: member.jvm!.file, key: '-Xmx', level, message, evidence: { value, others } }
+  })
+}

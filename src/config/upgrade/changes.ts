@@ -1,0 +1,75 @@
+/* What changes between two releases, in either direction (see docs/roll.md). An error blocks an upgrade. Pure. */
+
+import type { Finding } from '../../support/finding.ts'
+import { groupBy } from '../../support/group.ts'
+import { type Behavior, hasBehavior, LOSES_DATA } from '../patch-releases.ts'
+import { isSince, type Release, releaseRanges, releasesIn } from '../release.ts'
+import { upgradeFinding } from './findings.ts'
+import { type LookUp, settingChanges } from './settings.ts'
+
+/**
+ * For a release line, returns the changes of all its releases, and errors that affect only some of them as warnings.
+ * A change that depends on the member's settings has a `key`.
+ */
+export function changesBetween(from: Release, to: Release, lookUp: LookUp = () => undefined): readonly Finding[] {
+  const targets = releasesIn(to)
+  const all = targets.flatMap((target) =>
+    [...knownProblems(from, target), ...settingChanges(from, target, lookUp)].map((finding) => ({ target, finding })),
+  )
+  return [...groupBy(all, ({ finding }) => finding.message).values()].map((same) => {
+    const { finding } = same[0]!
+    const affectsAll = same.length === targets.length
+    const name = affectsAll ? to.name : releaseRanges(same.map(({ target }) => target))
+    const severity = finding.severity === 'error' && !affectsAll ? 'warning' : finding.severity
+    return { ...finding, severity, message: finding.message.replace('{to}', name) }
+  })
+}
+
+/** In messages, `{to}` stands for the affected target releases. */
+function* knownProblems(from: Release, to: Release): Generator<Finding> {
+  const crosses = (minor: number): boolean => from.minor < minor !== to.minor < minor
+  const changes = (behavior: Behavior): boolean => hasBehavior(from, behavior) !== hasBehavior(to, behavior)
+  const bug = (message: string): Finding => upgradeFinding('roll.upgrade-bug', 'warning', message)
+  if (from.minor === 4 && (to.minor > 6 || from.patch < 6)) {
+    const message =
+      from.patch < 6
+        ? `${from.name} and {to} cannot run in the same ensemble: upgrade to 3.4.14 first`
+        : `a direct upgrade from ${from.name} to {to} is untested: upgrade to 3.5.10 or 3.6.4 first`
+    yield upgradeFinding('roll.upgrade-path', 'error', message)
+  }
+  if (to.name === LOSES_DATA) {
+    const message = `${to.name} can lose data in a snapshot that is written during transactions (ZOOKEEPER-4925): use 3.9.4 or later`
+    yield upgradeFinding('roll.upgrade-release', 'error', message)
+  }
+  if (!hasBehavior(to, 'syncsDiffSafely'))
+    yield bug('{to} can lose transactions when a member syncs by DIFF (ZOOKEEPER-4785: fixed in 3.8.5, 3.9.2)')
+  if (!isSince(to, '3.5.10 3.6.3'))
+    yield bug('in {to}, members can diverge after an interrupted sync (ZOOKEEPER-3642: fixed in 3.5.10, 3.6.3)')
+  if (!isSince(to, '3.5.7'))
+    yield bug('{to} can lose data if the transaction log disk is full (ZOOKEEPER-3701: fixed in 3.5.7, 3.6.0)')
+  if (changes('requiresSnapshot') && hasBehavior(to, 'requiresSnapshot')) {
+    const message = `since 3.5, a member with logs but no snapshot does not start ("No snapshot found, but there are log entries"): a ${from.line} member with few transactions has no snapshot`
+    yield upgradeFinding('roll.upgrade-no-snapshot', 'warning', message)
+  }
+  if (changes('appliesMultiCreate2')) {
+    const message = hasBehavior(to, 'appliesMultiCreate2')
+      ? `a leader that runs {to} accepts create2 inside a multi, which ${from.name} members apply only partially (ZOOKEEPER-4026). The leader is upgraded last. Restart a failed member with ${from.name} only while the leader still runs the old release`
+      : `{to} applies only part of a multi that contains a create2, which ${from.name} accepts (ZOOKEEPER-4026). After the downgrade, compare the data with a backup`
+    yield upgradeFinding('roll.upgrade-multi', 'warning', message)
+  }
+  if (crosses(6))
+    yield upgradeFinding('roll.upgrade-digests', 'info', 'mixed releases can report false digest mismatches')
+  if (changes('refusesGaps')) {
+    const effect = hasBehavior(to, 'refusesGaps') ? 'does not start on' : 'ignores'
+    yield upgradeFinding('roll.upgrade-gaps', 'info', `unlike ${from.name}, {to} ${effect} a gap in the logs`)
+  }
+  if (crosses(8)) {
+    const [library, file] = to.minor < 8 ? ['log4j', 'logback.xml'] : ['logback', 'log4j.properties']
+    yield upgradeFinding('roll.upgrade-logging', 'info', `{to} logs with ${library}: a custom ${file} has no effect`)
+  }
+  if (from.minor < to.minor) {
+    const message =
+      'enable new features (multiAddress, TTL znodes, snapshot compression, TLS) in a separate rolling restart, after all members run the new release'
+    yield upgradeFinding('roll.upgrade-features', 'info', message)
+  }
+}

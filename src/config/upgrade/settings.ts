@@ -1,0 +1,95 @@
+/* How the meaning of a member's settings changes between two releases, derived from the key table. Pure. */
+
+import type { Finding, FindingDetails } from '../../support/finding.ts'
+import { isTrue } from '../java/values.ts'
+import { defaultOf, isReadBy, KEYS, keySpec } from '../keys/table.ts'
+import type { KeySpec } from '../keys/types.ts'
+import { hasBehavior } from '../patch-releases.ts'
+import { DEFAULT_PROMETHEUS_PORT, lacksPrometheusPort } from '../prometheus.ts'
+import { purgeIntervalOf } from '../purge-interval.ts'
+import type { Release } from '../release.ts'
+import { hostKind, runsAdminServer } from '../topology.ts'
+import { upgradeFinding } from './findings.ts'
+
+/** Returns the value that a member sets for a key, in its file or by a flag. */
+export type LookUp = (key: string) => string | undefined
+
+const ADMIN = 'admin.enableServer'
+const METRICS_PORT = 'metricsProvider.httpPort'
+const PURGE = 'autopurge.purgeInterval'
+
+/** `evidence.set` is the line of zoo.cfg that keeps the old behavior. */
+function keep(key: string, value: string): FindingDetails {
+  const set = `${key}=${value}`
+  return { key, evidence: { set }, remedy: `To keep the old behavior, set ${set}.` }
+}
+
+/** In messages, `{to}` stands for the target release. */
+export function* settingChanges(from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
+  const [hadAdmin, hasAdmin] = [from, to].map((release) => runsAdminServer(lookUp(ADMIN), release))
+  if (hadAdmin !== hasAdmin) {
+    const address = lookUp('admin.serverAddress') ?? '0.0.0.0'
+    const message = hasAdmin
+      ? `{to} starts an AdminServer on ${address}, port ${lookUp('admin.serverPort') ?? 8080}, which by default needs no login`
+      : '{to} starts no AdminServer, so metrics, session lists and digests are available only through whitelisted four-letter commands'
+    const isIntended = hasAdmin && (hostKind(address) === 'loopback' || isTrue(lookUp(ADMIN)))
+    const details = to.minor > 4 ? keep(ADMIN, String(hadAdmin)) : { key: ADMIN, remedy: 'Monitor with mntr.' }
+    yield upgradeFinding('roll.upgrade-admin', isIntended ? 'info' : 'warning', message, details)
+  }
+  if (lacksPrometheusPort(lookUp, to) && !lacksPrometheusPort(lookUp, from)) {
+    const message = `{to} does not start with the Prometheus provider unless ${METRICS_PORT} or httpsPort is set`
+    yield upgradeFinding('roll.upgrade-metrics', 'warning', message, keep(METRICS_PORT, DEFAULT_PROMETHEUS_PORT))
+  }
+  const interval = purgeIntervalOf(lookUp(PURGE) ?? '0')
+  if (from.minor < 10 && to.minor >= 10 && interval?.writtenMs !== interval?.effectiveMs) {
+    const message = `${PURGE} overflows in {to}, which can stop purging`
+    yield upgradeFinding('roll.upgrade-purge', 'warning', message, { key: PURGE })
+  }
+  if (verifiesQuorumHosts(from, lookUp) !== verifiesQuorumHosts(to, lookUp)) {
+    const isLost = verifiesQuorumHosts(from, lookUp)
+    const message = `with quorum TLS, {to} ${isLost ? 'does not verify' : 'verifies'} host names, which depends on fips-mode before 3.9.6`
+    const details = isLost
+      ? keep('fips-mode', 'false')
+      : { key: 'fips-mode', remedy: 'Run "zkops health certs" first.' }
+    yield upgradeFinding(
+      'roll.upgrade-defaults',
+      isLost && isTrue(lookUp('sslQuorum')) ? 'warning' : 'info',
+      message,
+      details,
+    )
+  }
+  for (const spec of KEYS) if (spec.name !== ADMIN) yield* keyChange(spec, from, to, lookUp)
+}
+
+function verifiesQuorumHosts(release: Release, lookUp: LookUp): boolean {
+  const fips = keySpec('fips-mode')!
+  const isFips = isReadBy(fips, release) && isTrue(lookUp(fips.name) ?? defaultOf(fips, release)!)
+  return !isFips || hasBehavior(release, 'verifiesHostsInFipsMode')
+}
+
+function* keyChange(spec: KeySpec, from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
+  const { name: key, implied, place } = spec
+  const [value, isRead] = [lookUp(key), isReadBy(spec, to)]
+  if (value !== undefined) {
+    if (isRead === isReadBy(spec, from) || value === (implied ?? spec.default)) return
+    const message = `{to} ${isRead ? 'applies' : 'ignores'} ${key}, unlike ${from.name}`
+    yield upgradeFinding('roll.upgrade-defaults', isRead || spec.until !== null ? 'info' : 'warning', message, { key })
+    return
+  }
+  const [before, after] = [from, to].map((release) => (isReadBy(spec, release) ? defaultOf(spec, release) : implied))
+  const isUnused = key.startsWith('metricsProvider.') && lookUp('metricsProvider.className') === undefined
+  if (before == null || after == null || before === after || isUnused) return
+  const message = `the default of ${key} changes from "${before}" in ${from.name} to "${after}" in {to}`
+  if (key === '4lw.commands.whitelist' && after === 'srvr') {
+    const effect = `${message}, which refuses other four-letter commands such as ruok and mntr`
+    yield upgradeFinding('roll.upgrade-words', 'warning', effect, keep(key, 'srvr,mntr,ruok,conf,isro'))
+  } else {
+    const flag = { key, remedy: `To keep the old behavior, pass the JVM flag -D${key}=${before}.` }
+    yield upgradeFinding(
+      'roll.upgrade-defaults',
+      'info',
+      message,
+      !isRead ? { key } : place === 'flag' ? flag : keep(key, before),
+    )
+  }
+}

@@ -1,0 +1,50 @@
+/* Reports the changes between two releases for the members of a roll. Pure. */
+
+import { keySpec } from '../../config/keys/table.ts'
+import { type Release, releaseOf } from '../../config/release.ts'
+import { changesBetween } from '../../config/upgrade/changes.ts'
+import type { Finding } from '../../support/finding.ts'
+import { groupBy } from '../../support/group.ts'
+import { quoted } from '../../support/shell-words.ts'
+import { rollFinding } from './findings.ts'
+import type { MemberRuntime } from './runtime.ts'
+
+type Runtime = MemberRuntime & { readonly from: Release }
+
+const namesOf = (runtimes: readonly Runtime[]): string => runtimes.map(({ member }) => member.name).join(', ')
+
+function lookUp({ properties }: Runtime, key: string): string | undefined {
+  return properties.get(keySpec(key)?.place === 'flag' ? key : `zookeeper.${key}`)
+}
+
+/** Reports each change once. If a member reports no release, `from` is assumed, and only its settings are compared. */
+export function upgradeChanges(runtimes: readonly Runtime[], to: Release, flags: string): readonly Finding[] {
+  const all = runtimes.flatMap((runtime) =>
+    changesBetween(runtime.from, to, (key) => lookUp(runtime, key))
+      .filter(({ key }) => key !== undefined || releaseOf(runtime.member.version ?? '') !== undefined)
+      .map((finding) => ({ ...runtime, finding })),
+  )
+  const findings = [...groupBy(all, ({ finding }) => finding.severity + finding.message).values()].map(
+    (same): Finding => {
+      const { key, message, evidence, ...finding } = same[0]!.finding
+      if (key === undefined) return same[0]!.finding
+      const unset = same.every(({ propertiesSeen }) => propertiesSeen) ? 'is not set' : 'could not be confirmed'
+      const state = lookUp(same[0]!, key) === undefined ? unset : 'is set'
+      const command = `zkops roll config --set ${quoted(String(evidence?.set))}${flags}`
+      return {
+        ...finding,
+        message: `${message}; ${key} ${state} on ${namesOf(same)}`,
+        evidence: { ...evidence, key, members: same.map(({ member }) => member.id) },
+        ...(evidence?.set === undefined ? {} : { remedy: `To keep the old behavior, first run: ${command}` }),
+      }
+    },
+  )
+  const unchecked = runtimes.filter(
+    ({ from, compresses }) => to.minor === 5 && from.minor > 5 && compresses === undefined,
+  )
+  if (unchecked.length === 0) return findings
+  const message = `${to.name} cannot read compressed snapshots, and those of ${namesOf(unchecked)} were not checked`
+  const remedy =
+    'Check that snapshot.compression.method is not set, and that no newest snapshot ends in .gz or .snappy.'
+  return [...findings, rollFinding('roll.data-not-seen', 'warning', message, { remedy })]
+}
