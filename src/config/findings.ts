@@ -188,6 +188,13 @@ export const OTHER_FINDINGS = {
     remedy: 'Correct one of the server entries.',
     source: 'QuorumCnxManager',
   },
+  'config.not-secured': {
+    summary: 'Clients or servers connect without TLS or without authentication.',
+    cause: 'Both are off by default. This note never changes the exit code, even with --fail-on info.',
+    evidence: 'The key that enables the feature.',
+    remedy: 'Unless the network is trusted, follow: zkops help secure-an-ensemble',
+    source: "Administrator's Guide: Encryption, Authentication, Authorization Options",
+  },
   // No check reports these two. They are released, so `explain` and `--ignore` accept them.
   'config.session-timeout-cut': {
     summary: 'Clients get shorter session timeouts than they request.',
@@ -196,13 +203,6 @@ export const OTHER_FINDINGS = {
     evidence: 'Both values.',
     remedy: 'Raise maxSessionTimeout on every member.',
     source: 'ZooKeeperServer.processConnectRequest',
-  },
-  'config.not-secured': {
-    summary: 'Clients or servers connect without TLS or without authentication.',
-    cause: 'Both are off by default. This note never changes the exit code, even with --fail-on info.',
-    evidence: 'The key that enables the feature.',
-    remedy: 'Unless the network is trusted, follow: zkops help secure-an-ensemble',
-    source: "Administrator's Guide: Encryption, Authentication, Authorization Options",
   },
   'config.versions-differ': {
     summary: 'Members run different releases.',

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { newestOf, RELEASE_LINES, releaseOf, releasesIn } from '../../src/config/release.ts'
 import { changesBetween } from '../../src/config/upgrade/changes.ts'
+import { explainCodeOrMessage } from '../../src/operations/meta/explain.ts'
 
 const traps = (from: string, to: string) =>
   changesBetween(releaseOf(from)!, releaseOf(to)!)
@@ -63,4 +64,11 @@ test('a default that changes is reported in both directions, unless the key is s
   const keys = (from: string, to: string): unknown => settings(from, to).map((one) => one.split(/[ =]/)[1])
   const releases = [...RELEASE_LINES.map(newestOf), '3.9.1', '3.9.5']
   for (const a of releases) for (const b of releases) expect(keys(a, b)).toEqual(keys(b, a))
+})
+
+test.each([
+  'multiRead operation count 1001 exceeds the configured maximum of 1000',
+  'KeeperErrorCode = BadArguments for multiRead response size exceeds the configured maximum of 67108864',
+])('explain names the limits of 3.9.7 for "%s"', async (message) => {
+  expect((await explainCodeOrMessage(message)).remedy).toContain('multiRead.maxOps')
 })

@@ -64,7 +64,7 @@ export const RULE_CASES: readonly RuleCase[] = [
   { code: 'ineffective-key', first: ['readonlymode.enabled=true'] },
   { code: 'jute-maxbuffer-in-file', first: ['jute.maxbuffer=4000000'] },
   { code: 'duplicate-key', first: ['+maxClientCnxns=50', '+maxClientCnxns=60'] },
-  { code: 'flag-overridden', first: ['maxCnxns=5'], firstEnv: ['-Dzookeeper.maxCnxns=6'] },
+  { code: 'flag-overridden', first: ['maxCnxns=5'], firstEnv: ['-Dzookeeper.maxCnxns=6'], also: ['members-differ'] },
   { code: 'myid', files: { myid: null }, also: ['rejected'] },
   { code: 'myid', files: { myid: '1 ' }, also: ['rejected'] },
   { code: 'myid', files: { myid: '9' } },
@@ -156,7 +156,7 @@ export const RULE_CASES: readonly RuleCase[] = [
     members: [...more(4), 'group.1=1:2:3', 'group.2=4'],
     also: ['two-domains', 'reconfig-disabled'],
   },
-  { code: 'oracle', first: ['oraclePath=/zk/oracle'] },
+  { code: 'oracle', first: ['oraclePath=/zk/oracle'], also: ['members-differ'] },
   { code: 'oracle', all: ['oraclePath=/zk/oracle'], members: MEMBERS.slice(0, 2), also: ['myid'] },
   { code: 'multi-address-old', release: '3.5', env: ['-Dzookeeper.multiAddress.enabled=true'], also: ['*'] },
 
@@ -228,7 +228,7 @@ export const RULE_CASES: readonly RuleCase[] = [
   { code: 'out-of-memory', env: ['-XX:-HeapDumpOnOutOfMemoryError'] },
   { code: 'pause-monitor', all: ['-jvm.pause.monitor'] },
   { code: 'leader-serves', all: ['leaderServes=no'] },
-  { code: 'literal', first: ['leaderServes=false'] },
+  { code: 'literal', first: ['leaderServes=false'], also: ['members-differ'] },
   { code: 'literal', all: ['skipACL=true'] },
 
   { code: 'skip-acl', all: ['skipACL=yes', 'reconfigEnabled=false'], also: ['reconfig-disabled'] },

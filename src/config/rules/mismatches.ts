@@ -55,6 +55,7 @@ export function allMismatches({ members, release }: LintContext): readonly Issue
 export function findMismatches(members: readonly Member[], key: string, release: Release): readonly Issue[] {
   const values = new Map(members.map((member) => [member, comparedValue(member, key, release)]))
   const settingIn = (member: Member): Issue['setting'] => values.get(member)!.setting
+  if (!members.some(settingIn)) return []
   const isLocal = ['path', 'host', 'port'].includes(keySpec(key)?.type ?? '')
   const textOf = (member: Member): string => {
     const { meaning } = values.get(member)!

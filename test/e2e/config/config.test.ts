@@ -58,7 +58,10 @@ describe('lint', () => {
   test('a directory of members is clean, with a note on substituted files', { tags: ['slow'] }, async () => {
     write({ ...member(1), ...member(2), ...member(3) })
     const { exitCode, result } = await json<LintResult>('lint', 'members')
-    expect(result.findings.map(({ code }) => code)).toEqual(Array(6).fill('config.read-beside'))
+    expect(result.findings.map(({ code }) => code)).toEqual([
+      ...Array(6).fill('config.read-beside'),
+      ...Array(12).fill('config.not-secured'),
+    ])
     expect(result).toMatchObject({ zookeeper: '3.9', accepted: true, serverError: null })
     expect(result.files).toEqual([1, 2, 3].map((id) => `members/${id}/zoo.cfg`))
     expect(result.verdicts).toHaveLength(21)

@@ -125,3 +125,17 @@ test.runIf(FULL).each([
     await down(await findSandbox(name), { keepData: false })
   }
 })
+
+test.runIf(FULL)('a downgrade from 3.10 starts the AdminServer, as announced', async () => {
+  await using ensemble = await startEnsemble({ members: 1, zookeeper: '3.9.7', adminServer: true })
+  const flags = ['--accept', 'downtime', '--accept', 'downgrade', ...EXECUTE]
+  for (const [to, text, answers] of [
+    ['3.10.0', 'starts no AdminServer', false],
+    ['3.9.7', 'starts an AdminServer', true],
+  ] as const) {
+    const rolled = await roll(ensemble, ['upgrade', '--to', to, ...flags])
+    expect(rolled.exitCode, rolled.text).toBe(0)
+    expect(findingOf(rolled, 'roll.upgrade-admin').message).toContain(text)
+    await expect.poll(() => adminAnswers(ensemble), { timeout: 30_000 }).toEqual([answers])
+  }
+})

@@ -216,3 +216,14 @@ describe('without config in the inventory', () => {
     expect(diagnosed).toMatchObject({ configSource: 'guessed', dataLogDir: { path: data } })
   })
 })
+
+test('a long configuration is read to its end, or counts as unreadable', async () => {
+  const { config } = install()
+  const read = async (mebibytes: number) => {
+    writeFileSync(config, `${`${'#'.repeat(1023)}\n`.repeat(1024 * mebibytes)}tickTime=2s\n`)
+    const { status, content } = (await survey({ config })).files.config!
+    return [status, content.endsWith('tickTime=2s\n')]
+  }
+  expect(await read(2)).toEqual(['read', true])
+  expect(await read(16)).toEqual(['failed', false])
+})

@@ -25,6 +25,7 @@ const plan = (over: Partial<ConvertOptions> = {}) =>
   planConvert({
     path: join(root, 'zoo.cfg'),
     zookeeper: undefined,
+    from: over.zookeeper ?? '3.9',
     layout: 'as-is',
     output: undefined,
     confDir: undefined,

@@ -181,8 +181,8 @@ test.each([
 
 test('a finding of all members is reported once', async () => {
   writeMembers((id) => config() + (id === 2 ? 'forceSync=no\n' : ''))
-  const result = await lint()
-  const { stdout } = await zkops(['config', 'lint', '.', '--verbose'], { cwd: root })
+  const result = await lint({ ignore: ['not-secured'] })
+  const { stdout } = await zkops(['config', 'lint', '.', '--verbose', '--ignore', 'not-secured'], { cwd: root })
   expect(stdout.match(/\[config\.[\w-]+\]/g)).toHaveLength(codes(result).length)
   expect(stdout).toMatch(/^all 3 members .*\n2\/zoo\.cfg\n.*force-sync/s)
   const { results } = JSON.parse(sarifText(result, [], '1')).runs[0]

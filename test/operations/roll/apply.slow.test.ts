@@ -12,6 +12,7 @@ import { configBuilder, configKind } from '../../../src/operations/roll/config.t
 import { prepareRoll } from '../../../src/operations/roll/prepare.ts'
 import { restartKind } from '../../../src/operations/roll/restart.ts'
 import { prepareResume } from '../../../src/operations/roll/resume.ts'
+import { upgradeKind } from '../../../src/operations/roll/upgrade.ts'
 import type { RollApplied, RollKindOf, RollOptions, RollPhase } from '../../../src/operations/roll/work.ts'
 import { ZkopsError } from '../../../src/support/errors.ts'
 import { noProgress } from '../../../src/support/progress.ts'
@@ -326,4 +327,25 @@ test('by default, a member may take minutes to return after its command was cut 
   })
   const applied = await rolled(ensemble, reboot, { servers: [1], waitMs: undefined })
   expect([order(applied), applied.stopped]).toEqual([[1], undefined])
+})
+
+test('an upgrade records its release in the inventory in a planned step, once it covers all members', async () => {
+  await using ensemble = await FakeEnsemble.start('zookeeper: "3.8"')
+  const upgrade: RollKindOf = async (env) => ({
+    ...(await upgradeKind('3.9.5', noProgress)(env)),
+    phases: (await doing((id) => ensemble.restart(id, '3.9.5'))(env)).phases,
+  })
+  const roll = async (servers: readonly number[]): Promise<readonly unknown[]> => {
+    const change = await prepareRoll(
+      { live: { inventory: ensemble.inventory }, ...OPTIONS, servers },
+      context(),
+      upgrade,
+    )
+    const { stepsDone, verified } = await change.apply()
+    const release = /zookeeper: "(.*)"/.exec(readFileSync(ensemble.inventory, 'utf8'))![1]
+    const isVerified = verified.find(({ check }) => check === 'the inventory')?.ok
+    return [change.plan.steps.map(({ action }) => action), stepsDone, release, isVerified]
+  }
+  expect(await roll([1, 3])).toEqual([['restart', 'restart'], 2, '3.8', undefined])
+  expect(await roll([2])).toEqual([['restart', 'update'], 2, '3.9', true])
 })
