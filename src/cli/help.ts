@@ -100,6 +100,9 @@ function unknownCommand(config: Config, argv: readonly string[]): ZkopsError {
 function suggestion(config: Config, words: readonly string[]): string {
   const first = words[0]!
   if (first === 'cron') return 'Run "zkops health check --changes" from cron: see "zkops help monitoring".'
+  if (/^znode (cp|mv|copy|move|rename)\b/.test(words.join(' '))) {
+    return 'Copy with "zkops znode export SOURCE -o - | zkops znode import - --to TARGET --execute". For a move, then use "zkops znode rm".'
+  }
   const known = [...config.commandIDs, ...config.topics.map((topic) => topic.name)].map((id) => id.replaceAll(':', ' '))
   const suffixMatches = known.includes(first)
     ? []

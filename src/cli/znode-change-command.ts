@@ -1,6 +1,7 @@
 import { conflictsText, type PreparedZnodes, previewText, type ZnodeChangeDetails } from '../render/znode/change.ts'
 import type { ChangeResult, PlanResult } from '../support/change.ts'
 import { ChangeCommand } from './change-command.ts'
+import type { ChangeFlags } from './flags/znode-change.ts'
 
 export type ZnodeChangeResult = (PlanResult | ChangeResult) & ZnodeChangeDetails
 
@@ -11,6 +12,12 @@ export abstract class ZnodeChangeCommand extends ChangeCommand {
   static override baseFlags = ChangeCommand.baseFlags
 
   static override needsServer = true
+
+  /** `subtree` is the parsed path argument of a change that includes its descendants. */
+  protected changeOptions({ accept = [], rate, ...flags }: ChangeFlags, subtree: string | false = false) {
+    const hasTrailingSlash = subtree !== false && this.argv.includes(`${subtree}/`)
+    return { accept, rate, packetBytes: flags['jute-maxbuffer'], progress: this.progress, hasTrailingSlash }
+  }
 
   /** `confirmation` is the text that the user must type to confirm. A failed check after the change gives exit code 1. */
   protected async applyPrepared(

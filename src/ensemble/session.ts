@@ -79,20 +79,19 @@ function announceConnection(event: ConnectionEvent): void {
   else if (event.announced) announce(`reconnected to ${event.server}${event.readOnly ? ' in read-only mode' : ''}`)
 }
 
+export const flagsWithoutChroot = ({ flags, connect }: Target): string =>
+  flags.replace(/ --connect ('[^']*'|\S+)/, () => ` --connect ${quoted(connect.map(hostPort).join(','))}`)
+
 /** If the chroot does not exist, every path is missing, so the error names the chroot instead. */
 async function missingChroot(error: unknown, session: Session, target: Target): Promise<ZkopsError | null> {
-  const { chroot, connect, source, flags } = target
+  const { chroot, source } = target
   if (chroot === null || !isCode(error, 'input.no-znode', 'server.no-node')) return null
   if ((await session.exists(chroot).catch(() => undefined)) !== null) return null
-  const flagsWithoutChroot = flags.replace(
-    / --connect ('[^']*'|\S+)/,
-    () => ` --connect ${quoted(connect.map(hostPort).join(','))}`,
-  )
   return new ZkopsError(error.code, `the chroot ${chroot} does not exist on the servers`, {
     hint:
       source.kind === 'inventory'
         ? `Correct the path at the end of connect in ${source.file}.`
-        : `Correct the path at the end of --connect. To list the top-level znodes, run: zkops znode ls /${flagsWithoutChroot}`,
+        : `Correct the path at the end of --connect. To list the top-level znodes, run: zkops znode ls /${flagsWithoutChroot(target)}`,
   })
 }
 

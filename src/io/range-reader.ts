@@ -1,3 +1,4 @@
+import { ZkopsError } from '../support/errors.ts'
 import { type ByteSource, openSource } from './byte-source.ts'
 
 /** Reads ascending ranges of a file. Offsets refer to the decompressed data. */
@@ -15,10 +16,10 @@ export async function openRanges(file: string, signal: AbortSignal): Promise<Ran
   return rangesOf(file, await openSource(file, signal))
 }
 
-/** Reads ranges from an open source that is positioned at its start. */
-export function rangesOf(file: string, source: Pick<ByteSource, 'read' | 'close'>): RangeReader {
+/** Reads ranges from an open source that is positioned at byte `start`. */
+export function rangesOf(file: string, source: Pick<ByteSource, 'read' | 'close'>, start = 0): RangeReader {
   const buffer = new Uint8Array(CHUNK_BYTES)
-  let at = 0
+  let at = start
   let left = buffer.subarray(0, 0)
   /** Returns at most `count` bytes, refilling the buffer if it is empty. */
   const next = async (count: number): Promise<Uint8Array> => {
@@ -33,7 +34,10 @@ export function rangesOf(file: string, source: Pick<ByteSource, 'read' | 'close'
       if (from < at) throw new Error(`cannot read ${file} at byte ${from}: already at byte ${at}`)
       while (at < to) {
         const piece = await next(at < from ? from - at : to - at)
-        if (piece.length === 0) throw new Error(`${file} ends at byte ${at}, before byte ${to}`)
+        if (piece.length === 0) {
+          const details = { file, offset: at, hint: 'Run the command again, or run it on a copy of the file.' }
+          throw new ZkopsError('input.changed', `${file} ends at byte ${at}, before byte ${to}`, details)
+        }
         if (at > from) await write(piece)
       }
     },

@@ -2,6 +2,8 @@
  * Finds the znodes that match all given criteria. Cheap criteria are tested first. Values are read only for znodes that
  * pass all other tests, in one sequential pass over each file.
  */
+
+import { isUtf8 } from 'node:buffer'
 import { createContext, Script } from 'node:vm'
 import { aclPattern, byReference } from '../formats/snapshot/filter.ts'
 import { NODE_KINDS, type NodeKind, nodeKind } from '../formats/snapshot/node.ts'
@@ -10,6 +12,8 @@ import { systemErrorCode, ZkopsError } from '../support/errors.ts'
 import { checkAmbiguousId } from '../support/id64.ts'
 import { pathGlob } from '../support/path-glob.ts'
 import { pipelined } from '../support/pipelined.ts'
+import { plural } from '../support/plural.ts'
+import { warn } from '../support/warn.ts'
 import { isAbsent, requireFound, type Scan, type TreeSource, type Znode } from './source.ts'
 
 export type { NodeKind }
@@ -38,6 +42,8 @@ export interface FindCriteria {
 const MATCH_MS = 1000
 const BATCH_VALUES = 1000
 const BATCH_UNITS = 1 << 20
+/** The first bytes of gzip, zlib, zstd and Snappy streams. */
+const COMPRESSED = /^(1f8b08|78(01|5e|9c|da)|28b52ffd|82534e41)/
 
 /** Sorted by path. Throws the errors of `requireFound`, and `usage` for an invalid or slow regular expression. */
 export async function* findZnodes(source: TreeSource, criteria: FindCriteria): AsyncGenerator<Znode> {
@@ -49,16 +55,18 @@ export async function* findInBatches(source: TreeSource, criteria: FindCriteria)
   const matches = criteria.data === undefined ? undefined : compileMatcher(criteria.data)
   const scan = source.scan(criteria.below, { acl: criteria.acl !== undefined })
   let remaining = criteria.limit ?? Number.POSITIVE_INFINITY
+  let compressed = 0
   for await (const { nodes, sorted } of candidates(source, scan, criteria)) {
-    const found = matches === undefined ? nodes : await filterByValue(scan, nodes, matches)
+    const found = matches === undefined ? nodes : await filterByValue(scan, nodes, matches, () => compressed++)
     const ordered = sorted && matches === undefined ? found : sortByPath(scan, found)
     const count = Math.min(remaining, ordered.length)
     for (let from = 0; from < count; from += BATCH_VALUES) {
       yield ordered.slice(from, Math.min(count, from + BATCH_VALUES)).map((node) => scan.znode(node))
     }
     remaining -= count
-    if (remaining === 0) return
+    if (remaining === 0) break
   }
+  if (compressed > 0) warn(`--data did not search the content of ${plural(compressed, 'compressed value')}.`)
 }
 
 /** Yields the znodes that pass the cheap tests, in batches that follow each other in path order. */
@@ -117,7 +125,7 @@ export function cheapTest<Handle>(
   }
 }
 
-async function filterByValue(scan: Scan, nodes: readonly unknown[], matches: Matcher): Promise<readonly unknown[]> {
+async function filterByValue(scan: Scan, nodes: readonly unknown[], matches: Matcher, onCompressed: () => void) {
   const found: unknown[] = []
   let batch: { readonly node: unknown; readonly text: string }[] = []
   let units = 0
@@ -130,6 +138,7 @@ async function filterByValue(scan: Scan, nodes: readonly unknown[], matches: Mat
   }
   for await (const { index, bytes } of scan.values(nodes)) {
     if (bytes === null) continue
+    if (!isUtf8(bytes) && COMPRESSED.test(Buffer.from(bytes.subarray(0, 4)).toString('hex'))) onCompressed()
     const text = textOf(bytes)
     batch.push({ node: nodes[index], text })
     units += text.length

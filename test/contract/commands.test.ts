@@ -70,6 +70,10 @@ describe('command dispatch', () => {
     [['generate'], 'Did you mean zkops config generate?'],
     [['repair', 'data-dir'], 'Did you mean zkops data repair or zkops epoch repair?'],
     [['cron'], 'Run "zkops health check --changes" from cron: see "zkops help monitoring".'],
+    [
+      ['znode', 'cp'],
+      'Copy with "zkops znode export SOURCE -o - | zkops znode import - --to TARGET --execute". For a move, then use "zkops znode rm".',
+    ],
     [['config', 'qqqqqqqq'], 'Did you mean zkops config?'],
     [['qqqqqq'], 'See zkops --help.'],
   ])('unknown command %j', { tags: ['slow'] }, async (args, hint) => {

@@ -11,7 +11,7 @@ import type { Identity, MultiOp, Session } from '../../net/client/types.ts'
 import { KEEPER_ROOT } from '../../net/observe/keeper.ts'
 import { ignoreCodes, isKind } from '../../support/errors.ts'
 import { childPath } from '../../support/znode-path.ts'
-import { type AclPattern, identityText, PERM } from './acl.ts'
+import { aclSummary, identityText, PERM } from './acl.ts'
 import { aclDifference } from './acl-edit.ts'
 import type { Connection } from './connection.ts'
 import { srvrReportsKeeper } from './keeper.ts'
@@ -29,7 +29,7 @@ export interface Access {
   /** Whether the ACL is known to grant all of `perms`. */
   grants(acl: readonly Acl[], perms: number): boolean
   /** Replaces `auth` entries with the caller's known identities, for comparison with a stored ACL. */
-  expand<Entry extends AclPattern>(acl: readonly Entry[]): readonly Entry[]
+  expand(acl: readonly Acl[]): readonly Acl[]
   /** Whether the server allows the action on `path`. `acl` is that of the parent for `create` and `delete`. */
   allows(action: Action, path: string, acl: readonly Acl[]): Promise<boolean>
   /** Whether the caller may create and delete children of `path`, which has the ACL `acl`. */
@@ -95,7 +95,7 @@ export async function accessOf(connection: Connection, digestAlgorithm?: string)
     expand: (acl) =>
       acl.flatMap((entry) =>
         entry.scheme === 'auth' && logins.length > 0
-          ? logins.map(({ scheme, user }) => ({ ...entry, scheme, id: user }))
+          ? logins.map(({ scheme, user }) => ({ perms: entry.perms, scheme, id: user }))
           : entry,
       ),
     allows: async (action, path, acl) =>
@@ -132,6 +132,9 @@ export async function accessOf(connection: Connection, digestAlgorithm?: string)
 export function locksOut(access: Pick<Access, 'grants'>, before: readonly Acl[], after: readonly Acl[]): boolean {
   return aclDifference(before, after).some(({ perms }) => !access.grants(after, perms & (PERM.read | PERM.admin)))
 }
+
+export const denialText = (action: Action, path: string, acl: readonly Acl[]): string =>
+  `no ${action.toUpperCase()} permission on ${path}, whose ACL is ${aclSummary(acl)}`
 
 function codeOf(error: unknown): string {
   if (isTransient(error) || !isKind(error as unknown, 'server')) throw error

@@ -26,7 +26,7 @@ export type AclPattern = Omit<Acl, 'perms'> & { readonly perms?: number | undefi
 const ENTRY_FORM = 'expected scheme:id:perms, such as world:anyone:r, with perms from c, d, r, w and a'
 const DIGEST_FORM = 'expected digest:USER:HASH:PERMS, where HASH is the Base64 digest of USER:PASSWORD'
 const DIGEST_HINT =
-  'With "znode setacl", leave out the hash and pass --digest-password-file. For your own --auth-user, write auth::cdrwa. To compute a hash, run: printf %s USER:PASSWORD | openssl sha1 -binary | base64'
+  'With "znode setacl", leave out the hash and pass --digest-password-file. In a whole ACL, auth::cdrwa stands for your own login. To compute a hash, run: printf %s USER:PASSWORD | openssl sha1 -binary | base64'
 
 /** The entry is not repeated in the message, because it may hold a password. */
 const invalidEntry = (index: number, cause: string, hint?: string): ZkopsError =>
@@ -40,8 +40,8 @@ export function parsePatterns(text: string): readonly AclPattern[] {
   return entries.map((entry, index) => {
     const [, scheme, id = '', letters] =
       /^(auth):()([cdrwa]+)$/i.exec(entry) ?? /^([\w-]+):(.*?)(?::([cdrwa]*))?$/is.exec(entry) ?? []
-    if (scheme === undefined || (id === '' && scheme !== 'auth')) throw invalidEntry(index, ENTRY_FORM)
-    if (['world', 'sasl', 'auth'].includes(scheme) && letters === undefined && id.includes(':'))
+    const hasInvalidPerms = letters === undefined && /^(world|sasl):.*:/.test(entry)
+    if (scheme === undefined || (id === '' && scheme !== 'auth') || hasInvalidPerms)
       throw invalidEntry(index, ENTRY_FORM)
     if (scheme === 'world' && id !== 'anyone') throw invalidEntry(index, 'the only id of the scheme world is "anyone"')
     if (scheme === 'digest' && !/^[^:]+(:[A-Za-z0-9+/]{22,}={0,2})?$/.test(id))

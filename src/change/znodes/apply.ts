@@ -32,10 +32,8 @@ const GROUPS = [
 ] as const
 
 /** `skipped`: the paths that were not written. */
-async function verifyEdits(
-  { connection, edits, progress, isHarmless }: ZnodeWork,
-  skipped: ReadonlySet<string>,
-): Promise<Check[]> {
+async function verifyEdits(work: ZnodeWork, skipped: ReadonlySet<string>): Promise<Check[]> {
+  const { connection, edits, progress, isHarmless } = work
   await connection.recover()
   const total = PHASES.reduce((sum, phase) => sum + edits.phases[phase].count, 0)
   progress.start('verify', total, 'items')
@@ -47,11 +45,11 @@ async function verifyEdits(
     return { values, stats: op === 'setacl' || op === 'create' ? await readAcls(connection, batch, values) : [] }
   }
   for (const { check, phases, state } of GROUPS) {
-    const verdicts = {
-      ok: tally<string>(),
-      differs: tally<string>(),
-      denied: tally<string>(),
-      expired: tally<string>(),
+    const verdicts: Record<Verdict, Tally<string>> = {
+      ok: tally(),
+      differs: tally(),
+      denied: tally(),
+      expired: tally(),
     }
     for (const phase of phases) {
       for await (const [batch, { values, stats }] of pipelined(batches(edits.read(phase), skipped), read, IN_FLIGHT)) {
@@ -225,11 +223,8 @@ async function runSteps(work: ZnodeWork, { journal, steps }: Run): Promise<Appli
   const first = conflicts.first[initialConflicts]
   const example = first === undefined ? '' : ` (${newConflicts > 1 ? 'first: ' : ''}${first.path}: ${first.reason})`
   const conflictText = `${plural(newConflicts, 'znode')} no longer matched the plan${example}`
-  if (
-    resumed === undefined &&
-    writer.written + lateWriter.written + advancer.written === 0 &&
-    (halt !== null || newConflicts > 0)
-  ) {
+  const written = writer.written + lateWriter.written + advancer.written
+  if (resumed === undefined && written === 0 && (halt !== null || newConflicts > 0)) {
     await removeRecord(journal.file)
     const hint = 'No changes were made. Run the command again to plan from the current state.'
     throw halt?.error ?? new ZkopsError('refused.conflict', conflictText, { hint })
@@ -252,7 +247,7 @@ async function runSteps(work: ZnodeWork, { journal, steps }: Run): Promise<Appli
     const hint = 'All other writes were applied. Review the conflicts. To include them, run the same command again.'
     return { ...applied, verified, stopped: { code: 'stopped.conflict', why: conflictText, hint } }
   }
-  await journal.end('done', `${plural(writer.written, 'write')} in the last run`)
+  await journal.end('done', `${plural(writer.written + lateWriter.written, 'write')} in the last run`)
   return { ...applied, verified }
 }
 

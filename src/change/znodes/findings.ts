@@ -76,9 +76,22 @@ export const ZNODE_CHANGE_FINDINGS = {
     summary: 'Some selected znodes are not deleted.',
     cause: 'They have children that are not selected, or they are ephemerals of running sessions, which --prune keeps.',
     evidence: 'The number of such znodes, and the first one.',
-    remedy:
-      'Filters judge each znode alone. To delete or keep whole subtrees, run "zkops znode rm --recursive" on each path that should go.',
+    remedy: 'Filters judge each znode alone. To include the descendants, end --match with **, as in "/ci/test-**".',
     source: 'KeeperException.NotEmpty',
+  },
+  'znode.empty-argument': {
+    summary: 'An empty shell variable may have widened the change.',
+    cause: 'A path that ends with a slash selects the whole subtree, and an empty --data matches every value.',
+    evidence: 'The argument.',
+    remedy: 'Check the variables in the command. If the selection is intended, omit the slash or --data.',
+    source: 'zkops help znodes',
+  },
+  'znode.newer-value': {
+    summary: 'The import overwrites values that are newer than the exported ones.',
+    cause: 'Clients have written these znodes since, and --on-conflict overwrite reverts their writes.',
+    evidence: 'The number of znodes with another value and a later mtime, and the first one.',
+    remedy: 'Pass --on-conflict skip to keep them. To change only ACLs, use "zkops znode setacl".',
+    source: 'zkops help znodes',
   },
   'znode.not-compared': {
     summary: 'Some znodes could not be compared completely.',

@@ -1,7 +1,7 @@
 /* Turns the desired and live states of znodes, given in tree order, into edits. Memory use depends on the depth. */
 
 import { parentPath } from '../../support/znode-path.ts'
-import type { Access } from './access.ts'
+import { type Access, denialText } from './access.ts'
 import { isMasked, OPEN, PERM, sameAcl, withoutMasked } from './acl.ts'
 import { type BranchOptions, createBranch, type DesiredState, type Frame, noteSequence } from './branch.ts'
 import { type Connection, withChroot } from './connection.ts'
@@ -77,7 +77,7 @@ export function createPlanner(
   async function allowed(action: Parameters<Access['allows']>[0], path: string, aclFrame: Frame): Promise<boolean> {
     // An unreadable ACL may still grant the permission, so the write is attempted.
     if (aclFrame.acl === undefined || (await access.allows(action, path, aclFrame.acl))) return true
-    record(observed.denied, { path, reason: `no ${action.toUpperCase()} permission on ${aclFrame.path}` })
+    record(observed.denied, { path, reason: denialText(action, aclFrame.path, aclFrame.acl) })
     return false
   }
 

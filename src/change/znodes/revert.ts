@@ -72,12 +72,7 @@ export async function revert(planner: Planner, history: PathHistory, live: LiveZ
 }
 
 /** Reverts only the identities that an edit of ACL entries has changed. A znode that is gone needs no undo. */
-export async function revertEntries(
-  planner: Planner,
-  history: PathHistory,
-  live: LiveZnode,
-  access: Access,
-): Promise<void> {
+export async function revertEntries(planner: Planner, history: PathHistory, live: LiveZnode, access: Access) {
   const conflict = (reason: string): void => record(planner.observed.conflicts, { path: live.path, reason })
   if (live.state === 'missing') return
   if (!isFound(live) || (isMasked(live.acl) && !(await access.allows('admin', live.path, live.acl))))

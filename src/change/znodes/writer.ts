@@ -97,6 +97,8 @@ interface Pending {
   readonly index: number
 }
 
+const editsOf = (pending: readonly Pending[]): Edit[] => pending.map(({ edit }) => edit)
+
 export function createWriter({ connection, undo, rate, packetBytes, conflicts, isHarmless }: WriterOptions): Writer {
   const skipped = new Set<string>()
   let batchBytes = packetBytes / PACKET_SHARE
@@ -161,10 +163,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts, i
     const recheck = async (pending: readonly Pending[]): Promise<Pending[]> => {
       if (failures === 0 && pending[0]!.edit.op === 'create') return [...pending]
       if (failures > 0) await connection.recover()
-      const states = await readStates(
-        connection,
-        pending.map(({ edit }) => edit),
-      )
+      const states = await readStates(connection, editsOf(pending))
       return pending.filter((one, index) => {
         const live = states[index]!
         if (failures > 0 && isApplied(one.edit, live)) return false
@@ -179,7 +178,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts, i
     // No request can be made conditional on the creation zxid, so it is compared again after the slow disk write.
     let pendingEdits = await recheck(all)
     while (pendingEdits.length > 0) {
-      const edits = pendingEdits.map(({ edit }) => edit)
+      const edits = editsOf(pendingEdits)
       const replies = Promise.allSettled(
         useMulti ? [sendMulti(connection, edits)] : edits.map((edit) => sendOne(connection, edit)),
       )

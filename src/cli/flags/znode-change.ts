@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import type { Progress } from '../../support/progress.ts'
 import { checkPath, parseZnodePath } from '../../support/znode-path.ts'
 import { ACCEPT_LOSS, requireConfirmation } from './accept-loss.ts'
 import { COMMA_SEPARATED, directoryFlag, type FlagValues, fileFlag, juteMaxbuffer } from './common.ts'
@@ -47,11 +46,7 @@ export function checkConfirmedPath(confirmedPath: string | undefined, path: stri
 
 export const ZNODE_CHANGE = { ...RATE, 'jute-maxbuffer': juteMaxbuffer, ...LIVE }
 
-type ChangeFlags = FlagValues<typeof ZNODE_CHANGE> & { readonly accept?: readonly string[] | undefined }
-
-export function changeOptions(flags: ChangeFlags, progress: Progress) {
-  return { accept: flags.accept ?? [], rate: flags.rate, packetBytes: flags['jute-maxbuffer'], progress }
-}
+export type ChangeFlags = FlagValues<typeof ZNODE_CHANGE> & { readonly accept?: readonly string[] | undefined }
 
 // --config selects the running ensemble in these commands, so --from takes the zoo.cfg of the source.
 const { config: _, ...SOURCE_TREE } = TREE_FILES

@@ -37,6 +37,7 @@ export default class BackupCreate extends ZkopsCommand {
     ...DATA_DIR_FLAGS,
     server: Flags.integer({
       summary: 'Id of the member in zkops.yaml to back up (default: the first reachable one).',
+      aliases: ['member'],
       min: 0,
     }),
     admin: Flags.string({ summary: 'AdminServer to take a snapshot from.', helpValue: '<host:port>' }),

@@ -3,7 +3,7 @@ import { parseAcl } from '../../change/znodes/acl.ts'
 import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/base-command.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
-import { accept, changeOptions, VALUE, VALUE_ARG, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
+import { accept, VALUE, VALUE_ARG, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { readValue } from '../../operations/znode/change/value-input.ts'
 import { planCreate } from '../../operations/znode/create.ts'
@@ -49,7 +49,7 @@ export default class ZnodeCreate extends ZnodeChangeCommand {
   async run(): Promise<ZnodeChangeResult> {
     const { args, flags } = await this.parse(ZnodeCreate)
     const options = {
-      ...changeOptions(flags, this.progress),
+      ...this.changeOptions(flags),
       path: args.znode,
       parents: flags.parents,
       container: flags.container,

@@ -38,6 +38,7 @@ export default class ZnodeDiff extends ZkopsCommand {
   static override flags = {
     path: path('Subtree to compare (default: that of the export, or /).'),
     'path-b': path('Subtree of B, if it has another path than in A.'),
+    'no-ephemerals': Flags.boolean({ summary: 'Ignore ephemeral znodes, which an import does not copy.' }),
     format: textOrJsonl(),
     at: TREE.at,
     'at-a': pointInTimeFlag({ summary: 'Point in time for A, if both sides are data directories.', helpGroup: 'TREE' }),
@@ -65,6 +66,7 @@ export default class ZnodeDiff extends ZkopsCommand {
       repository: { endpoint: flags['s3-endpoint'], identity: flags.identity },
       path: flags.path,
       pathB: flags['path-b'],
+      skipsEphemerals: flags['no-ephemerals'],
       rate: flags.rate,
       edited: flags.accept !== undefined,
       live: liveOptions(flags),

@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/base-command.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
-import { accept, changeOptions, parseWritablePath, ZNODE_CHANGE } from '../../cli/flags/znode-change.ts'
+import { accept, parseWritablePath, ZNODE_CHANGE } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { planImport } from '../../operations/znode/import.ts'
 import { openExport } from '../../znodes/stream/export-read.ts'
@@ -43,7 +43,7 @@ export default class ZnodeImport extends ZnodeChangeCommand {
   async run(): Promise<ZnodeChangeResult> {
     const { args, flags } = await this.parse(ZnodeImport)
     const file = await openExport(args.file, { edited: flags.accept?.includes('edited') === true, signal: this.signal })
-    const options = { ...changeOptions(flags, this.progress), file, to: flags.to, onConflict: flags['on-conflict'] }
+    const options = { ...this.changeOptions(flags), file, to: flags.to, onConflict: flags['on-conflict'] }
     return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await planImport(connection, options), flags),
     )

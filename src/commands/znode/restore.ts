@@ -4,15 +4,7 @@ import { example } from '../../cli/base-command.ts'
 import { BACKUP_SOURCE } from '../../cli/flags/backup.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
-import {
-  accept,
-  CONFIRM,
-  changeOptions,
-  checkConfirmedPath,
-  FROM,
-  ZNODE_CHANGE,
-  ZNODE_PATH,
-} from '../../cli/flags/znode-change.ts'
+import { accept, CONFIRM, checkConfirmedPath, FROM, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { openInput } from '../../input/open.ts'
 import { planRestore, rethrowSourceError } from '../../operations/znode/restore.ts'
@@ -50,19 +42,13 @@ export default class ZnodeRestore extends ZnodeChangeCommand {
 
   async run(): Promise<ZnodeChangeResult> {
     const { args, flags } = await this.parse(ZnodeRestore)
-    const { signal, progress } = this
     checkConfirmedPath(flags.confirm, args.znode, false)
     const source = { config: undefined, location: flags.from, live: liveOptions(flags), isForLive: true }
     const input = await openInput({ ...this.input(flags), ...source }, 'tree')
     const tree = await openOfflineTree(input).catch((error: unknown) => rethrowSourceError(error, flags.from))
-    const options = {
-      ...changeOptions(flags, progress),
-      path: args.znode,
-      tree,
-      prune: flags.prune,
-      showSecrets: flags['show-secrets'],
-    }
-    return withConnection(liveOptions(flags), liveContext(signal), async (connection) =>
+    const { prune, 'show-secrets': showSecrets } = flags
+    const options = { ...this.changeOptions(flags, args.znode), path: args.znode, tree, prune, showSecrets }
+    return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await planRestore(connection, options), flags),
     )
   }

@@ -4,14 +4,7 @@ import { example } from '../../cli/base-command.ts'
 import { SELECTION } from '../../cli/flags/common.ts'
 import { criteriaOf, FIND } from '../../cli/flags/find.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
-import {
-  accept,
-  CONFIRM,
-  changeOptions,
-  checkConfirmedPath,
-  ZNODE_CHANGE,
-  ZNODE_PATH,
-} from '../../cli/flags/znode-change.ts'
+import { accept, CONFIRM, checkConfirmedPath, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { planRemove } from '../../operations/znode/remove.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -56,12 +49,9 @@ export default class ZnodeRm extends ZnodeChangeCommand {
     if (!recursive && (keepRoot || hasFilters)) {
       throw new ZkopsError('usage', `${keepRoot ? '--keep-root requires' : 'filters require'} --recursive`)
     }
-    checkConfirmedPath(
-      flags.confirm,
-      args.znode,
-      recursive && flags.execute && !flags['dry-run'] && '--recursive with --execute',
-    )
-    const options = { ...changeOptions(flags, this.progress), recursive, keepRoot, criteria }
+    const needsConfirmation = recursive && flags.execute && !flags['dry-run']
+    checkConfirmedPath(flags.confirm, args.znode, needsConfirmation && '--recursive with --execute')
+    const options = { ...this.changeOptions(flags, recursive && args.znode), recursive, keepRoot, criteria }
     return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await planRemove(connection, options), flags, recursive ? args.znode : null),
     )

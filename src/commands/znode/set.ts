@@ -3,7 +3,7 @@ import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/base-command.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
-import { changeOptions, VALUE, VALUE_ARG, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
+import { VALUE, VALUE_ARG, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { readValue } from '../../operations/znode/change/value-input.ts'
 import { planSet } from '../../operations/znode/set.ts'
@@ -37,13 +37,9 @@ export default class ZnodeSet extends ZnodeChangeCommand {
         hint: 'Pass it as an argument, "-" for standard input, --file, --null or --edit.',
       })
     }
-    const options = {
-      ...changeOptions(flags, this.progress),
-      path: args.znode,
-      data,
-      ifVersion: flags['if-version'],
-      showSecrets: flags['show-secrets'],
-    }
+    const { 'if-version': ifVersion, 'show-secrets': showSecrets } = flags
+    const isFromFile = args.data === '-' || flags.file !== undefined
+    const options = { ...this.changeOptions(flags), path: args.znode, data, isFromFile, ifVersion, showSecrets }
     return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await planSet(connection, options), flags),
     )

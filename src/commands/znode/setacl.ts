@@ -4,14 +4,7 @@ import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/base-command.ts'
 import { fileFlag, REPEATABLE } from '../../cli/flags/common.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
-import {
-  accept,
-  CONFIRM,
-  changeOptions,
-  checkConfirmedPath,
-  ZNODE_CHANGE,
-  ZNODE_PATH,
-} from '../../cli/flags/znode-change.ts'
+import { accept, CONFIRM, checkConfirmedPath, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { aclRequest } from '../../operations/znode/change/acl-input.ts'
 import { readValue } from '../../operations/znode/change/value-input.ts'
@@ -22,7 +15,7 @@ const identity = Flags.custom<string>({ helpValue: '<scheme:id>' })
 export default class ZnodeSetAcl extends ZnodeChangeCommand {
   static override summary = 'Set or edit the ACL of a znode or subtree on a running ensemble.'
   static override description = [
-    'Replace the whole ACL, or change single identities with --add, --remove and --replace. Entries are written as in zkCli, such as world:anyone:r or sasl:kafka:cdrwa. The entry auth::cdrwa stands for the caller\'s own login. The old ACLs are saved first, and "zkops znode undo" sets them again.',
+    'Replace the whole ACL, or change single identities with --add, --remove and --replace. Entries are written as in zkCli, such as world:anyone:r or sasl:kafka:cdrwa. In a whole ACL, auth::cdrwa stands for all logins of the caller. The old ACLs are saved first, and "zkops znode undo" sets them again.',
     'Refused (exit 5) if an ACL would be empty, or, without --accept lockout, if the caller would lack READ or ADMIN permission.',
   ].join('\n\n')
   static override examples = [
@@ -59,7 +52,8 @@ export default class ZnodeSetAcl extends ZnodeChangeCommand {
     const text = await readValue({ argument: args.acl, file: flags.file, null: false }, this.signal)
     const request = aclRequest(text == null ? undefined : new TextDecoder().decode(text), flags)
     const { recursive, 'digest-algorithm': digestAlgorithm } = flags
-    const options = { ...changeOptions(flags, this.progress), path: args.znode, request, recursive, digestAlgorithm }
+    const path = args.znode
+    const options = { ...this.changeOptions(flags, recursive && path), path, request, recursive, digestAlgorithm }
     return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await planSetAcl(connection, options), flags),
     )

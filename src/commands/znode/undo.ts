@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/base-command.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
-import { accept, changeOptions, ZNODE_CHANGE } from '../../cli/flags/znode-change.ts'
+import { accept, ZNODE_CHANGE } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { type ChangeList, listChanges } from '../../operations/znode/change/recorded.ts'
 import { planUndo } from '../../operations/znode/undo.ts'
@@ -35,7 +35,7 @@ export default class ZnodeUndo extends ZnodeChangeCommand {
   async run(): Promise<ZnodeChangeResult | ChangeList> {
     const { args, flags } = await this.parse(ZnodeUndo)
     const printNote = (text: string) => this.note(printable(text))
-    const options = { ...changeOptions(flags, this.progress), id: args.id, parents: flags.parents, notify: printNote }
+    const options = { ...this.changeOptions(flags), id: args.id, parents: flags.parents, notify: printNote }
     return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) => {
       if (!flags.list) return this.applyPrepared(await planUndo(connection, options), flags)
       const list = await listChanges(connection)

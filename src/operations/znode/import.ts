@@ -1,4 +1,5 @@
 import { sameAcl, withoutMasked } from '../../change/znodes/acl.ts'
+import { CREATED } from '../../change/znodes/conditions.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { tallyWarning, znodeFinding } from '../../change/znodes/findings.ts'
 import {
@@ -51,6 +52,7 @@ export async function planImport(connection: Connection, options: ImportOptions)
   if (refused !== undefined) return prepare(planning, { refused })
   const redacted = tally<string>()
   const skipped = tally<string>()
+  const newer = tally<string>()
   let omitted: string | undefined
 
   async function* rebasedRecords(): AsyncGenerator<ZnodeRecord> {
@@ -82,6 +84,8 @@ export async function planImport(connection: Connection, options: ImportOptions)
     const reason = live.unreadable && earlier.hasRestrictiveAcl(live.path) ? undefined : differenceOf(content, live)
     const writable = isFound(live) && !live.unreadable && !isEphemeral(live)
     if (writable && (earlier.isProvisional(live) || (reason !== undefined && onConflict === 'overwrite'))) {
+      const isNewer = live.stat.mtime > Date.parse(wanted.mtime ?? header.exportedAt) && !earlier.isProvisional(live)
+      if (isNewer && !sameData(content.data, live.data)) record(newer, live.path)
       await planner.update(live, content)
       continue
     }
@@ -103,7 +107,9 @@ export async function planImport(connection: Connection, options: ImportOptions)
   return prepare(planning, {
     refused,
     base: { export: header, onConflict },
+    isHarmless: (conflict) => !isWithin(conflict.path, path) && conflict.reason === CREATED,
     findings: [
+      ...tallyWarning('znode.newer-value', newer, `this overwrites the newer value of ${tallyText(newer)}`),
       ...tallyWarning('znode.redacted', redacted, omission),
       ...(file.hasLowCounters() ? [znodeFinding('znode.sequence-unknown', 'warning', LOW_COUNTERS, { path })] : []),
     ],

@@ -1,4 +1,5 @@
 import type { Connection } from '../../change/znodes/connection.ts'
+import { znodeFinding } from '../../change/znodes/findings.ts'
 import { type FoundZnode, isFound, type LiveZnode, record } from '../../change/znodes/model.ts'
 import { batchesOf, readStats, withValues } from '../../change/znodes/read.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
@@ -19,19 +20,15 @@ export interface RemoveOptions extends ChangeOptions {
   readonly criteria: FindCriteria
 }
 
+const ROOT_REFUSAL = 'cannot delete or empty the root znode /. Name a subtree, without a chroot if necessary'
+
 export async function planRemove(connection: Connection, options: RemoveOptions): Promise<PreparedZnodes> {
   const { recursive, keepRoot, criteria } = options
   const { below: path, limit, olderThan, newerThan, owner, ownerHexReading: _, ...rest } = criteria
   // An age resolves to a different time in every run, so the key records only whether one was specified.
   const key = { recursive, keepRoot, limit, ...rest, owner: String(owner), times: [!olderThan, !newerThan] }
   const planning = await openPlanContext(connection, { kind: 'znode rm', path, key, limit }, options)
-  const refused =
-    path === '/'
-      ? refusal(
-          'protected-path',
-          'cannot delete or empty the root znode /. Name a subtree, without a chroot if necessary',
-        )
-      : systemRefusal(connection, path)
+  const refused = path === '/' ? refusal('protected-path', ROOT_REFUSAL) : systemRefusal(connection, path)
   if (refused !== undefined) return prepare(planning, { refused })
   const [root] = await readStats(connection, [path])
   if (root!.state === 'missing' && planning.resumed === undefined) throw noZnode(path)
@@ -42,9 +39,11 @@ export async function planRemove(connection: Connection, options: RemoveOptions)
   }
   await select(planning, recursive ? walkSubtree(connection, path) : [root!], options)
   await planning.planner.finish()
-  const deletes = planning.edits.phases.delete.count
+  const findings = planning.edits.phases.delete.count === 0 ? [] : await ownerFindings(planning)
+  const emptyFilter = '--data is empty, so it matches every value'
+  if (criteria.data === '') findings.push(znodeFinding('znode.empty-argument', 'warning', emptyFilter, { path }))
   return prepare(planning, {
-    findings: deletes === 0 ? [] : await ownerFindings(planning),
+    findings,
     notes: [
       keepRoot && `${path} is kept, with its value, ACL and sequence counter.`,
       limit !== undefined && `--limit allows ${plural(limit, 'delete')} in all runs of this change.`,

@@ -4,6 +4,7 @@ import { readZnode } from '../../change/znodes/read.ts'
 import { dataHash } from '../../change/znodes/undo-file.ts'
 import { secretIn } from '../../formats/payload/secrets.ts'
 import { refusal } from '../../support/change.ts'
+import { warn } from '../../support/warn.ts'
 import { noZnode } from '../../znodes/live/znode.ts'
 import { refuseSecret } from '../../znodes/value.ts'
 import { type ChangeOptions, openPlanContext, systemRefusal } from './change/plan-context.ts'
@@ -15,6 +16,8 @@ export interface SetOptions extends ChangeOptions {
   readonly path: string
   /** Undefined opens the editor. */
   readonly data: Uint8Array | null | undefined
+  /** The value comes from a file or standard input, which a failed command leaves empty. */
+  readonly isFromFile: boolean
   readonly ifVersion: number | undefined
   readonly showSecrets: boolean
 }
@@ -46,6 +49,9 @@ export async function planSet(connection: Connection, options: SetOptions): Prom
   }
   await planning.planner.update(live, { data })
   if (planning.edits.phases.set.count === 0) return prepare(planning)
+  if (options.isFromFile && data?.length === 0 && live.stat.dataLength > 0) {
+    warn(`the input is empty, so this erases the value of ${path}. To revert the write, use "zkops znode undo".`)
+  }
   return prepare(planning, {
     detail: `, replacing version ${version}`,
     diff: valueDiff(real, live.data, data!, showSecrets),

@@ -33,7 +33,7 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
   const request = { kind: 'znode undo', path: data.path, key: id, undoes: id, parents }
   const planning = await openPlanContext(connection, request, { ...options, accept })
   const editsEntries = plan.base.editsEntries === true
-  const base = { change: id, ...(editsEntries ? { editsEntries } : {}) }
+  const base = { change: id, ...(editsEntries && { editsEntries }) }
   const match = await recorded.match(change)
   if (match === 'other' && !accept.includes('wrong-ensemble')) {
     const why = `change ${id} was made on ${ensemble}, and nothing shows that this is the same ensemble. If it is, pass --accept wrong-ensemble`

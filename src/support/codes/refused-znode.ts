@@ -41,7 +41,7 @@ export const ZNODE_REFUSALS = errorCatalogue(SHARED, {
   'refused.permission': {
     summary: 'An ACL does not allow the change.',
     cause: 'The caller may not make a write, or may not read content that has to be saved for the undo.',
-    remedy: 'Pass --auth-user and the password of a user with the required permission, for example super.',
+    remedy: 'Log in with the required permission, for example as super: pass --auth-user, --jaas or --tls-cert.',
   },
   'refused.protected-path': {
     summary: 'The path is the root or belongs to the servers.',

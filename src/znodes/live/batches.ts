@@ -1,7 +1,7 @@
 /* Reads many znodes with few requests, and keeps each reply small. */
 import { lazyStat } from '../../formats/wire/multi-stat.ts'
 import type { LazyStat, ReadOp, ReadResult } from '../../net/client/session.ts'
-import { type ErrorCode, isCode, ZkopsError } from '../../support/errors.ts'
+import { type ErrorCode, ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
 import type { Absent } from '../source.ts'
 import type { TreeReads } from './reads.ts'
 
@@ -60,21 +60,22 @@ export function batchReader(session: TreeReads): BatchReader {
     return parts.length === 1 ? readTogether(paths) : (await Promise.all(parts.map(readTogether))).flat()
   }
 
+  const statField = async (path: string, field: 'dataLength' | 'numChildren'): Promise<number> =>
+    (await session.exists(path).catch(ignoreCodes('server.no-node', 'server.no-auth')))?.[field] ?? 0
+
   /** The largest of the sampled value sizes. The sample positions vary, so that periodic patterns are detected. */
   const sample = async (paths: readonly string[]): Promise<number> => {
     const step = Math.min(SAMPLE_EVERY, paths.length)
     const sizes: Promise<number>[] = []
     for (let from = 0; from < paths.length; from += step) {
       const path = paths[from + ((offset += 7) % Math.min(step, paths.length - from))]!
-      sizes.push(session.exists(path).then((stat) => stat?.dataLength ?? 0, zeroIfAbsent))
+      sizes.push(statField(path, 'dataLength'))
     }
     return Math.max(...(await Promise.all(sizes)))
   }
 
-  const hasWideParent = async (paths: readonly string[]): Promise<boolean> => {
-    const count = (path: string) => session.exists(path).then((stat) => stat?.numChildren ?? 0, zeroIfAbsent)
-    return (await Promise.all(paths.map(count))).some((children) => children >= MANY_CHILDREN)
-  }
+  const hasWideParent = async (paths: readonly string[]): Promise<boolean> =>
+    (await Promise.all(paths.map((path) => statField(path, 'numChildren')))).some((count) => count >= MANY_CHILDREN)
 
   const values = (paths: readonly string[], size: number) =>
     read(
@@ -115,15 +116,8 @@ export function batchReader(session: TreeReads): BatchReader {
 
 const codeOf = (result: ReadResult): ErrorCode => (result.type === 'error' ? result.code : 'server.answer')
 
-function zeroIfAbsent(error: unknown): number {
-  absentFor(error)
-  return 0
-}
-
 function absent(code: ErrorCode, path: string): Absent {
-  if (code === 'server.no-node') return 'missing'
-  if (code === 'server.no-auth') return 'unreadable'
-  throw new ZkopsError(code, `cannot read ${path}: the server answered with ${code}`)
+  return absentFor(new ZkopsError(code, `cannot read ${path}: the server answered with ${code}`))
 }
 
 function split(paths: readonly string[], size: number): readonly (readonly string[])[] {

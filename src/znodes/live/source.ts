@@ -128,9 +128,8 @@ export async function withLiveTree<T>(
   checkPath(path)
   return withConnection(options, { ...context, readOnly: true, sync }, async (connection) => {
     if (sync && connection.isStale()) throw cannotSync()
-    return work(
-      liveTree({ ...connection, session: treeReads(connection) }, progress, rateLimiter(rate, context.signal)),
-    )
+    const limiter = rateLimiter(rate, context.signal)
+    return work(liveTree({ ...connection, session: treeReads(connection) }, progress, limiter))
   })
 }
 
@@ -165,8 +164,7 @@ export function liveTree(
   const childPaths = async (path: string): Promise<Iterable<string>> => {
     await limiter.take()
     const listed = requireFound(source, path, await request(path, session.children))
-    const finding = wideFinding(path, listed.stat.numChildren)
-    if (finding !== undefined) wide.set(path, finding)
+    recordFindings({ path, stat: listed.stat })
     const names = sortedByBytes(listed.names)
     const parts: string[] = []
     for (let from = 0; from < names.length; from += JOINED_NAMES)
@@ -174,7 +172,7 @@ export function liveTree(
     return pathsIn(path, parts)
   }
   const reader = batchReader(session)
-  const recordFindings = ({ path, stat }: Pick<VisitedZnode, 'path' | 'stat'>): void => {
+  const recordFindings = ({ path, stat }: { path: string; stat: Pick<ZnodeStat, 'numChildren'> | null }): void => {
     if (stat === null) unreadable.add(path)
     const finding = stat === null ? undefined : wideFinding(path, stat.numChildren)
     if (finding !== undefined) wide.set(path, finding)

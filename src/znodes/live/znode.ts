@@ -4,9 +4,11 @@ import type { AclTable } from '../../formats/snapshot/acls.ts'
 import type { AclList } from '../../formats/txnlog/types.ts'
 import type { Acl } from '../../net/client/session.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { type Finding, makeFinding } from '../../support/finding.ts'
+import { type Finding, findingFactory } from '../../support/finding.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { ZNODE_FINDINGS } from './findings.ts'
+
+const liveFinding = findingFactory(ZNODE_FINDINGS)
 
 /** The ACLs that were read, indexed by the reference that znodes carry. */
 interface LiveAcls extends AclTable {
@@ -26,14 +28,11 @@ export function liveAcls(): LiveAcls {
     ref: (acl) =>
       getOrInsert(refs, JSON.stringify(acl), () => {
         const ref = BigInt(refs.size + 1)
-        lists.set(ref, acl === null ? null : acl.map(entryOf))
+        const list = acl?.map(({ perms, scheme, id }) => ({ perms, scheme: Buffer.from(scheme), id: Buffer.from(id) }))
+        lists.set(ref, list ?? null)
         return ref
       }),
   }
-}
-
-function entryOf({ perms, scheme, id }: Acl): { perms: number; scheme: Uint8Array; id: Uint8Array } {
-  return { perms, scheme: Buffer.from(scheme), id: Buffer.from(id) }
 }
 
 const SURROGATE = /[\ud800-\udfff]/
@@ -46,10 +45,9 @@ export function sortedByBytes(names: readonly string[]): string[] {
 
 export function notReadable(paths: readonly string[]): readonly Finding[] {
   if (paths.length === 0) return []
-  const code = 'znode.not-readable'
   const path = sortedByBytes(paths)[0]!
   const message = `no permission to read ${paths.length} ${paths.length === 1 ? 'znode' : 'znodes'} (first: ${path})`
-  return [{ code, severity: 'warning', message, path, remedy: ZNODE_FINDINGS[code].remedy }]
+  return [liveFinding('znode.not-readable', 'warning', message, { path })]
 }
 
 export function noAccess(path: string): ZkopsError {
@@ -70,9 +68,7 @@ export function cannotSync(): ZkopsError {
 }
 
 export function readOnlyFinding(): Finding {
-  const code = 'znode.read-only'
-  const message = 'the server is in read-only mode, so its data may be stale'
-  return { code, severity: 'warning', message, remedy: ZNODE_FINDINGS[code].remedy }
+  return liveFinding('znode.read-only', 'warning', 'the server is in read-only mode, so its data may be stale')
 }
 
 /** The default response size limit of clients (jute.maxbuffer). */
@@ -83,9 +79,7 @@ const LIKELY_NAME_BYTES = 48
 /** Warns about a long child list before it is requested. */
 export function wideFinding(path: string, numChildren: number): Finding | undefined {
   if (numChildren * LIKELY_NAME_BYTES <= PACKET_BYTES) return undefined
-  const code = 'znode.wide'
   const message = `${path} has ${numChildren} children: the child list may exceed the packet limit of clients (jute.maxbuffer)`
-  const remedy = ZNODE_FINDINGS[code].remedy
   const evidence = { children: numChildren, jutemaxbuffer: PACKET_BYTES }
-  return makeFinding(code, 'warning', message, { path, remedy, evidence })
+  return liveFinding('znode.wide', 'warning', message, { path, evidence })
 }

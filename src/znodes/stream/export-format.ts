@@ -29,6 +29,9 @@ export interface ExportHeader {
   readonly exportedAt: string
 }
 
+export const DIRECTORY_HINT =
+  'Name a file: zkops does not copy directories. For Solr, use "solr zk upconfig" or "solr zk downconfig".'
+
 export const MAX_TTL_MS = 2 ** 40 - 1
 
 /** A record without a value is written as redacted. */
@@ -73,7 +76,7 @@ function savedCounter(stat: unknown): SavedCounter | undefined {
   return isInt32(numChildren) && numChildren >= 0 ? { value: counterOf({ cversion, numChildren }) } : undefined
 }
 
-/** Returns the reason if the line is invalid. Of the stat, only the sequence counter and the data version are read. */
+/** Returns the reason if the line is invalid. Of the stat, only the sequence counter, data version and mtime are read. */
 export function recordOf(fields: Readonly<Record<string, unknown>>): ZnodeRecord | string {
   const problem = pathProblem(fields.path)
   if (problem !== undefined) return problem
@@ -92,5 +95,6 @@ export function recordOf(fields: Readonly<Record<string, unknown>>): ZnodeRecord
   }
   const data = decodeData(fields.data)
   if (data === undefined) return '"data" must be null, or have an "encoding" of utf8 or base64 and a valid "value"'
-  return { path, type, ttlMs, acl, data, counter, version }
+  const mtime = isRecord(fields.stat) && typeof fields.stat.mtime === 'string' ? fields.stat.mtime : undefined
+  return { path, type, ttlMs, acl, data, counter, version, mtime }
 }

@@ -12,7 +12,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import { extractedArchiveOf } from '../../support/extracted-archives.ts'
 import { statOf } from '../../support/file-status.ts'
 import { isWithin, parentPath } from '../../support/znode-path.ts'
-import { EXPORT_VERSION, type ExportHeader, pathProblem, recordOf } from './export-format.ts'
+import { DIRECTORY_HINT, EXPORT_VERSION, type ExportHeader, pathProblem, recordOf } from './export-format.ts'
 import type { ZnodeRecord } from './record.ts'
 
 export interface ExportFile {
@@ -79,7 +79,10 @@ export async function openExport(path: string, options: ReadExportOptions): Prom
 
 /** An archive has already been extracted to a directory. Throws `input.export` unless it contains exactly one file. */
 async function onlyFileIn(path: string): Promise<string> {
-  if (extractedArchiveOf(path) === undefined || !statOf(path)?.isDirectory()) return path
+  if (path === '-' || !statOf(path)?.isDirectory()) return path
+  if (extractedArchiveOf(path) === undefined) {
+    throw new ZkopsError('input.unreadable', `${path} is a directory`, { file: path, hint: DIRECTORY_HINT })
+  }
   const entries = await readdir(path, { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name))
   if (files.length === 1) return files[0]!

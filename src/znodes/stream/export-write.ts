@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { syncDirectory } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
-import { EXPORT_VERSION, type ExportHeader, znodeLine } from './export-format.ts'
+import { DIRECTORY_HINT, EXPORT_VERSION, type ExportHeader, znodeLine } from './export-format.ts'
 import type { ZnodeRecord } from './record.ts'
 
 const CHUNK_UNITS = 256 << 10
@@ -27,14 +27,11 @@ export async function* exportChunks(header: ExportHeader, records: AsyncIterable
   yield Buffer.from(`${text}${JSON.stringify({ end: true, znodes, sha256: hash.update(text).digest('hex') })}\n`)
 }
 
-function targetExists(file: string): ZkopsError {
-  const hint = 'Pass another --output, or remove the file.'
-  return new ZkopsError('refused.target-exists', `${file} already exists`, { file, hint })
-}
-
 /** Throws `refused.target-exists`. */
 export async function checkNewFile(file: string): Promise<void> {
-  if (await lstat(file).then(Boolean, () => false)) throw targetExists(file)
+  const found = await lstat(file).catch(() => undefined)
+  const hint = found?.isDirectory() ? DIRECTORY_HINT : 'Pass another --output, or remove the file.'
+  if (found !== undefined) throw new ZkopsError('refused.target-exists', `${file} already exists`, { file, hint })
 }
 
 /** The file has mode 0600, and is compressed if its name ends in .gz. Throws `refused.target-exists`, `stopped.output`. */
@@ -54,7 +51,9 @@ export async function writeExportFile(file: string, chunks: AsyncIterable<Buffer
   } catch (error) {
     const code = systemErrorCode(error)
     if (code === undefined || error instanceof ZkopsError) throw error
-    const hint = 'Check that its directory exists, is writable and has free space.'
+    const hint = file.endsWith('/')
+      ? DIRECTORY_HINT
+      : 'Check that its directory exists, is writable and has free space.'
     throw new ZkopsError('stopped.output', `cannot write ${file} (${code})`, { file, hint, cause: error })
   } finally {
     await rm(temporary, { force: true }).catch(() => {})

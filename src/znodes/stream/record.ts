@@ -24,8 +24,9 @@ export interface ZnodeRecord {
   readonly unreadable?: boolean | undefined
   readonly stat?: RecordStat | undefined
   readonly counter?: SavedCounter | undefined
-  /** The data version. It is separate from `stat`, which is not loaded from export files. */
+  /** The data version and the mtime are separate from `stat`, which is not loaded from export files. */
   readonly version?: number | undefined
+  readonly mtime?: string | undefined
 }
 
 /** Pairs the items of two streams in tree order by their path. */

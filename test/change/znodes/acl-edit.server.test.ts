@@ -17,7 +17,7 @@ const OTHER = digestId('other')
 const NEW_PASSWORD = ['--digest-password-file', 'new.pw']
 const ADD_NEW = ['-r', '--add', 'digest:app', '--like', 'digest:app', ...NEW_PASSWORD, ...AS_APP]
 const DROP_OLD = ['-r', '--replace', 'digest:app', '--with', 'digest:app', ...NEW_PASSWORD, ...AS_APP]
-const CLOSE = ['-r', '--replace', 'world:anyone', '--with', 'auth:', ...AS_APP]
+const CLOSE = ['-r', '--replace', 'world:anyone', '--with', OLD, ...AS_APP]
 
 describe.each(FULL ? ['3.4.14', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (zookeeper) => {
   let ensemble: TestEnsemble
@@ -27,7 +27,8 @@ describe.each(FULL ? ['3.4.14', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (zookeeper
   let serial = 0
 
   beforeAll(async () => {
-    ensemble = await startEnsemble({ zookeeper, members: 0 })
+    const properties = { 'authProvider.1': 'org.apache.zookeeper.server.auth.SASLAuthenticationProvider' }
+    ensemble = await startEnsemble({ zookeeper, members: 0, properties })
     java = await javaClient(ensemble)
   })
   afterAll(async () => {
@@ -129,6 +130,25 @@ describe.each(FULL ? ['3.4.14', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (zookeeper
     expect(await cli.execute('setacl', root, ...CLOSE)).toMatchObject({ ...DONE, id: stopped.id })
     expect(await cli.execute('undo', ...AS_APP)).toMatchObject(DONE)
     expect(await acls()).toEqual([OPEN_ACL, OPEN_ACL])
+  })
+
+  test('rejects an edit that would grant more when it is repeated', async () => {
+    await java.create(root, '', `${OLD}:31`)
+    const edit = ['--replace', 'world:anyone', '--with', OTHER, '--add', 'world:anyone:r', ...AS_APP]
+    expect(await cli.execute('setacl', root, ...edit)).toMatchObject({ exitCode: 2 })
+    expect(await acls()).toEqual([`${OLD}:31`])
+  })
+
+  test.skipIf(zookeeper === '3.4.14')('the superuser hands a subtree to a SASL user', async () => {
+    await createWide(java, root, 1)
+    const args = ['setacl', root, '-r', '--replace', 'world:anyone', '--with', 'sasl:app', '--execute']
+    expect(await cli.json(args)).toMatchObject(refusedAs('lockout'))
+    const env = { ZKOPS_PASSWORD: (await ensemble.password()).trim() }
+    expect(await cli.json([...args, '--auth-user', 'super'], { env })).toMatchObject(DONE)
+    expect(await acls()).toEqual(['sasl:app:31', 'sasl:app:31'])
+    await java.setAcl(root, 'sasl:app:31,world:anyone:1')
+    const { refused } = await cli.execute('set', root, 'v', ...AS_APP)
+    expect(refused?.why).toMatch(/ACL is sasl:app:cdrwa,world:anyone:r\. This session is ip:\S+ and digest:app.*--jaas/)
   })
 
   test('refuses an empty ACL, and never takes a masked hash for the result', async () => {

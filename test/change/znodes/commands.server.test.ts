@@ -2,10 +2,11 @@
 import { cpSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { deflateSync, gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { base64, digestId, type JavaClient, javaClient, OPEN_ACL } from '../../helpers/clients/java-client.ts'
-import { AS_APP, createSample, createWide, removal, znodeCli } from '../../helpers/commands/znode.ts'
+import { AS_APP, createSample, createWide, removal, writeProxy, znodeCli } from '../../helpers/commands/znode.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { isolatedCopy, scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
@@ -204,6 +205,77 @@ describe.each(['3.4.14', '3.9.7'])('ZooKeeper %s', (zookeeper) => {
     expect(acls).toEqual(Array(4).fill(`${digestId('app')}:31,world:anyone:1`))
     expect(await cli.execute('undo', ...AS_APP)).toMatchObject(DONE)
     expect(await java.dump(root)).toEqual(before)
+  })
+
+  once('empty input and empty variables warn, and are still applied', async () => {
+    await createWide(java, root, 2)
+    expect((await cli.text(['set', root, '', '--dry-run'])).stderr).toBe('')
+    const erased = await cli.text(['set', root, '-', '--execute'], { input: '' })
+    expect(erased).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('the input is empty') })
+    expect(codes(await cli.json([...removal(root), '--dry-run']))).toEqual([])
+    expect(codes(await cli.json([...removal(root), '--data', '', '--dry-run']))).toEqual(['znode.empty-argument'])
+    expect(await cli.execute(...removal(`${root}/`))).toMatchObject({
+      ...DONE,
+      findings: [{ code: 'znode.empty-argument' }],
+    })
+  })
+
+  once('import warns only of values that were written after the export', async () => {
+    await createWide(java, root, 2)
+    await cli.json(['export', root, '--output', 'e.jsonl'])
+    const file = join(directory, 'e.jsonl')
+    writeFileSync(file, readFileSync(file, 'utf8').replace('value 0', 'edited'))
+    await sleep(5)
+    await java.set(`${root}/n0001`, 'newer')
+    const result = await cli.execute('import', file, '--accept', 'edited', '--on-conflict', 'overwrite')
+    const message = `this overwrites the newer value of the znode ${root}/n0001`
+    expect(result).toMatchObject({ ...DONE, counts: { set: 2 }, findings: [{ code: 'znode.newer-value', message }] })
+  })
+
+  once('find counts the compressed values that it did not search', async () => {
+    const text = 'x^host-1 '.repeat(20)
+    await java.create(root, text)
+    await java.create(`${root}/gzip`, gzipSync(text))
+    await java.create(`${root}/zlib`, deflateSync(text))
+    const stderr = expect.stringContaining('2 compressed values')
+    expect(await cli.text(['find', root, '--data', 'host-1'])).toMatchObject({
+      exitCode: 0,
+      stdout: `${root}\n`,
+      stderr,
+    })
+  })
+
+  once('import and export name the tool for directories', async () => {
+    await java.create(root)
+    for (const args of [
+      ['import', directory],
+      ['export', root, '-o', directory],
+      ['export', root, '-o', 'new/'],
+    ]) {
+      expect((await cli.text(args)).stderr).toContain('solr zk upconfig')
+    }
+  })
+
+  once('a parent that another client creates first is no conflict, and the undo keeps it', async () => {
+    const ports = [ensemble.status.servers[0]!.clientPort]
+    await using proxy = await writeProxy(ports, async (n) => void (n === 1 && (await java.create(root))))
+    const connect = ['--connect', proxy.address]
+    expect(await cli.execute('create', `${root}/a/b`, 'v', '-p', ...connect)).toMatchObject(DONE)
+    expect(await cli.execute('create', `${root}/a/b`, 'v', '-p')).toMatchObject(refusedAs('conflict'))
+    expect(await cli.execute('undo', ...connect)).toMatchObject(DONE)
+    expect(Object.keys(await java.dump(root))).toEqual(['/'])
+  })
+
+  once('a piped copy is equal without ephemerals, and a long value shows its difference', async () => {
+    await java.create(root, `${'a'.repeat(500)}old`)
+    await java.create(`${root}/session`, '', OPEN_ACL, 'EPHEMERAL')
+    const { stdout: input } = await cli.text(['export', root, '-o', '-'])
+    expect(await cli.json(['import', '-', '--to', `${root}c`, '--execute'], { input })).toMatchObject(DONE)
+    const diff = ['diff', 'live', '--path', root, '--path-b', `${root}c`]
+    expect(await cli.json(diff)).toMatchObject({ exitCode: 1, removed: 1 })
+    expect(await cli.json([...diff, '--no-ephemerals'])).toMatchObject({ exitCode: 0 })
+    await java.set(root, `${'a'.repeat(500)}new`)
+    expect((await cli.text(diff)).stdout).toMatch(/anew.* -> .*aold/)
   })
 
   test('a type that the server lacks is refused', async () => {

@@ -33,12 +33,14 @@ export function aclRequest(text: string | undefined, flags: AclFlags): AclReques
   ]
   const isEdit = add.length + remove.length > 0
   if (isEdit && text !== undefined) throw usage('a whole ACL cannot be combined with --add, --remove or --replace')
-  if (!isEdit && text === undefined)
-    throw usage('missing ACL: pass entries such as world:anyone:cdrwa, --file, --add, --remove or --replace')
+  if (!isEdit && text === undefined) throw usage('missing ACL: pass its entries, --file, --add, --remove or --replace')
   if (add.some((one) => one.perms === undefined && one.like === undefined)) {
     throw usage('invalid --add: expected scheme:id:perms with perms from c, d, r, w and a, or scheme:id with --like')
   }
-  if ([...add, ...remove].some(({ perms }) => perms === 0)) throw usage('invalid ACL entry: the perms are empty')
+  const named = [...add, ...remove, like, replaced]
+  if (named.some((one) => one?.perms === 0)) throw usage('invalid ACL entry: the perms are empty')
+  // Only the server knows what auth stands for.
+  if (named.some((one) => one?.scheme === 'auth')) throw usage('cannot edit auth: name the identity, such as sasl:USER')
   if (attempt(() => superDigest('user', 'password', algorithm)) === undefined)
     throw usage(`invalid --digest-algorithm "${algorithm}": expected a name such as SHA1 or SHA3-256`)
 
@@ -46,9 +48,7 @@ export function aclRequest(text: string | undefined, flags: AclFlags): AclReques
   const hashed = text !== undefined ? parsePatterns(text) : add.some(isHashless) ? add : remove
   const users = [...new Set(hashed.filter(isHashless).map(({ id }) => id))]
   if (file !== undefined && users.length !== 1)
-    throw usage(
-      '--digest-password-file needs exactly one digest:USER without a hash, in the ACL, --add, --with or --remove',
-    )
+    throw usage('--digest-password-file needs one digest:USER, without hash')
   const password = file === undefined ? undefined : passwordIn(file)
   if (password === '' && hashed !== remove) throw usage('invalid --digest-password-file: the first line is empty')
   const digest = password === undefined ? undefined : superDigest(users[0]!, password, algorithm)

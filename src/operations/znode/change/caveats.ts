@@ -1,42 +1,45 @@
 /* The refusals, findings and notes that follow from what a planner has observed. */
 
-import { tallyWarning } from '../../../change/znodes/findings.ts'
+import { tallyWarning, znodeFinding } from '../../../change/znodes/findings.ts'
 import { type Conflict, type Tally, tallyText } from '../../../change/znodes/model.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
+import { flagsWithoutChroot } from '../../../ensemble/session.ts'
 import { LOSES_NOTHING, type Loss, type Refusal, refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hostPort } from '../../../support/host-port.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import type { PlanContext } from './plan-context.ts'
 
 /** A note that does not apply is false, or undefined if its condition is a flag that was not passed. */
 export type Notes = readonly (string | false | undefined)[]
 
-const LOGIN = 'Pass --auth-user with a user who has that permission'
-
 export function conflictText({ count, first: [first] }: Tally<Conflict>): string {
   return `${first!.path}: ${first!.reason}${count > 1 ? ` (and ${count - 1} more)` : ''}`
 }
 
-function chrootRefusal({ chroot, connect, flags }: Target, parent: string): Refusal {
-  const unrooted = flags.replace(
-    / --connect ('[^']*'|\S+)/,
-    () => ` --connect ${quoted(connect.map(hostPort).join(','))}`,
-  )
+function chrootRefusal(target: Target, parent: string): Refusal {
+  const unrooted = flagsWithoutChroot(target)
   const advice =
-    unrooted === flags
+    unrooted === target.flags
       ? 'Create it over a connection without the chroot'
       : `To create it, run: zkops znode create ${quoted(parent)} --parents${unrooted}`
-  return refusal('conflict', `the parent ${parent} of the chroot ${chroot} does not exist. ${advice}`)
+  return refusal('conflict', `the parent ${parent} of the chroot ${target.chroot} does not exist. ${advice}`)
 }
 
-export function observedRefusal({ observed, accept, packetBytes, connection }: PlanContext): Refusal | undefined {
+export function observedRefusal({
+  observed,
+  accept,
+  packetBytes,
+  connection,
+  access,
+}: PlanContext): Refusal | undefined {
   const { unreadable, denied, tooLarge, masked, unsupported, missingAboveChroot: above } = observed
+  const caller = access.names.length === 0 ? '' : `This session is ${access.names.join(' and ')}. `
+  const login = `${caller}Log in with that permission: pass --auth-user for a digest entry, --jaas for sasl, or --tls-cert for x509`
   if (above !== undefined) return chrootRefusal(connection.target, above)
   if (unreadable.count > 0) {
-    return refusal('permission', `cannot save ${tallyText(unreadable)} for the undo: no READ permission. ${LOGIN}`)
+    return refusal('permission', `cannot save ${tallyText(unreadable)} for the undo: no READ permission. ${login}`)
   }
-  if (denied.count > 0) return refusal('permission', `cannot write ${conflictText(denied)}. ${LOGIN}`)
+  if (denied.count > 0) return refusal('permission', `cannot write ${conflictText(denied)}. ${login}`)
   if (tooLarge.count > 0 && !accept.includes('value-too-large')) {
     const why = `the request for ${tallyText(tooLarge)} would exceed ${packetBytes} bytes. If the servers have a higher jute.maxbuffer, pass --jute-maxbuffer`
     return refusal('value-too-large', why)
@@ -55,19 +58,19 @@ export function observedRefusal({ observed, accept, packetBytes, connection }: P
 /** What an undo cannot bring back. It has every overwritten value, because unreadable znodes are refused. */
 export function observedLoss({ observed }: PlanContext): Loss {
   const { ephemerals, masked } = observed
-  const loss = { ...LOSES_NOTHING, znodes: ephemerals.first }
-  return masked.count === 0
-    ? loss
-    : { ...loss, uncounted: `the masked digest entries in the ACL of ${tallyText(masked)}` }
+  const uncounted = `the masked digest entries in the ACL of ${tallyText(masked)}`
+  return { ...LOSES_NOTHING, znodes: ephemerals.first, ...(masked.count > 0 && { uncounted }) }
 }
 
-export function observedFindings({ observed }: PlanContext): Finding[] {
+export function observedFindings({ observed, hasTrailingSlash, data: { path } }: PlanContext): Finding[] {
   const { ephemerals, skippedEphemerals, masked, notEmpty } = observed
   const deleted = `this deletes ${tallyText(ephemerals, 'ephemeral znode')}, which an undo will not recreate. With znode rm, --kind persistent keeps them`
   const skipped = `${tallyText(skippedEphemerals, 'ephemeral znode')} will not be recreated`
   const lost = `the masked digest entries in the ACL of ${tallyText(masked)} cannot be restored`
   const kept = `${tallyText(notEmpty)} will not be deleted, because children remain. Children that match are still deleted`
+  const slash = `the path "${path}/" ends with a slash, so the change applies to all of ${path}`
   return [
+    ...(hasTrailingSlash ? [znodeFinding('znode.empty-argument', 'warning', slash, { path })] : []),
     ...tallyWarning('znode.ephemeral', ephemerals, deleted),
     ...tallyWarning('znode.ephemeral', skippedEphemerals, skipped),
     ...tallyWarning('znode.masked-acl', masked, lost),

@@ -51,7 +51,7 @@ export function counterRefusal({ edits: { counters } }: PlanContext): Refusal | 
     return refusal('sequence-counter', why)
   }
   if (denied.count === 0) return undefined
-  const why = `${gapText(denied.first[0]!)}, and advancing a sequence counter needs CREATE and DELETE permission. Pass --auth-user with a user who has both, ${choice}`
+  const why = `${gapText(denied.first[0]!)}, and advancing a sequence counter needs CREATE and DELETE permission. Log in as a user who has both, ${choice}`
   return refusal('sequence-counter', why)
 }
 

@@ -23,6 +23,7 @@ export interface ChangeOptions {
   readonly packetBytes: number
   /** The servers' digestAlg (default: SHA1). */
   readonly digestAlgorithm?: string | undefined
+  readonly hasTrailingSlash?: boolean
   readonly progress: Progress
 }
 

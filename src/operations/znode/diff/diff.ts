@@ -61,6 +61,7 @@ export interface DiffOptions extends SideOptions, Pick<OpenTreeOptions, 'juteMax
   readonly shared: Omit<SideRequest, 'location'>
   readonly path: string | undefined
   readonly pathB: string | undefined
+  readonly skipsEphemerals?: boolean
   readonly onDifference: (difference: ZnodeDifference) => void
 }
 
@@ -123,6 +124,7 @@ async function compare(a: Side, b: Side, options: DiffOptions): Promise<ZnodeDif
     signal.throwIfAborted()
     // The other side's znodes below an unreadable one are neither added nor removed.
     if (hidden !== undefined && isWithin(at, hidden)) continue
+    if (options.skipsEphemerals && [before, after].every((one) => one === null || one.type === 'ephemeral')) continue
     const both = before !== null && after !== null
     if (both && (before.unreadable || after.unreadable)) hidden = at
     const fields = both ? changedFields(before, after, a.hasTypes && b.hasTypes) : []

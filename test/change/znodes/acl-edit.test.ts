@@ -1,0 +1,83 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { locksOut } from '../../../src/change/znodes/access.ts'
+import { aclSummary, parseAcl } from '../../../src/change/znodes/acl.ts'
+import { AccessChanges, type AclEdit, editAcl, revertEdit } from '../../../src/change/znodes/acl-edit.ts'
+import type { Acl } from '../../../src/change/znodes/model.ts'
+import { aclRequest } from '../../../src/operations/znode/change/acl-input.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+
+/** The digests of app:pw and app:new. */
+const OLD = 'digest:app:ZUmrOH+NqIBTBJgKHGgQPRrLd34='
+const NEW = 'digest:app:F6NZvpKMHZsgQ+kj6xE/hKLA8/8='
+
+const edited = (acl: string, flags: Parameters<typeof aclRequest>[1]) =>
+  editAcl(parseAcl(acl), aclRequest(undefined, flags) as AclEdit)
+
+test.each([
+  ['sasl:a:r', { add: ['sasl:a:w', 'sasl:b:r'] }, 'sasl:a:rw,sasl:b:r'],
+  ['sasl:a:r,sasl:a:w', { add: ['sasl:a:w'] }, 'sasl:a:r,sasl:a:w'],
+  ['sasl:a:r,sasl:a:w', { add: ['sasl:b'], like: 'sasl:a' }, 'sasl:a:r,sasl:a:w,sasl:b:rw'],
+  ['sasl:c:r', { replace: 'sasl:a', with: 'sasl:b:rw' }, 'sasl:c:r'],
+  ['sasl:a:r,sasl:b:w', { replace: 'sasl:a', with: 'sasl:b' }, 'sasl:b:rw'],
+  ['x509:CN=a,O=b:ra', { replace: 'x509:CN=a,O=b', with: 'x509:CN=c,O=b' }, 'x509:CN=c,O=b:ra'],
+  ['world:anyone:cdrwa,sasl:a:', { remove: ['world:anyone:cdwa'] }, 'world:anyone:r,sasl:a:'],
+  [`${OLD}:r,${NEW}:w,ip:::1:r`, { remove: ['ip:::1,digest:app'] }, ''],
+  [`${OLD}:r`, { remove: ['digest:ap'] }, 'digest:app:(hash):r'],
+])('edits %s with %j', (acl, flags, result) => expect(aclSummary(edited(acl, flags))).toBe(result))
+
+test('a password file completes the new digest, or else selects the one to remove', () => {
+  const file = join(scratchDirectory(), 'pw')
+  writeFileSync(file, 'new\r\n')
+  const flags = { 'digest-password-file': file }
+  expect(aclRequest('digest:app:r', flags)).toEqual({ acl: parseAcl(`${NEW}:r`) })
+  expect(edited(`${OLD}:r,${NEW}:r`, { ...flags, remove: ['digest:app'] })).toEqual(parseAcl(`${OLD}:r`))
+  expect(edited(`${OLD}:r`, { ...flags, remove: ['digest:app'], add: ['digest:app:w'] })).toEqual(parseAcl(`${NEW}:w`))
+  writeFileSync(file, '')
+  expect(() => aclRequest('digest:app:r', flags)).toThrow('the first line is empty')
+})
+
+test.each([
+  [{}, 'missing ACL'],
+  [{ add: ['sasl:a'] }, 'invalid --add'],
+  [{ add: ['digest:app:r'] }, 'HASH'],
+  [{ add: ['auth::r'] }, 'name the identity'],
+  [{ remove: ['sasl:'] }, 'expected scheme:id'],
+  [{ remove: ['sasl:a:'] }, 'perms are empty'],
+  [{ replace: 'sasl:a', with: 'sasl:b:rx' }, 'expected scheme:id'],
+  [{ replace: 'sasl:a:r', with: 'sasl:b' }, 'invalid --replace'],
+  [{ add: ['digest:a:r', 'digest:b:r'], 'digest-password-file': 'pw' }, 'needs one digest:USER'],
+  [{ add: ['sasl:a:r'], 'digest-algorithm': 'none' }, 'invalid --digest-algorithm'],
+])('rejects %j', (flags, message) => expect(() => aclRequest(undefined, flags)).toThrow(message))
+
+test.each([
+  ['sasl:b:rw,sasl:c:r', 'sasl:c:r,sasl:a:rw'],
+  ['sasl:a:rw,sasl:c:r', 'sasl:a:rw,sasl:c:r'],
+  ['sasl:b:r', undefined],
+  ['sasl:c:r', undefined],
+])('reverts a replacement in %s', (current, result) => {
+  expect(revertEdit(parseAcl(current), parseAcl('sasl:a:rw'), parseAcl('sasl:b:rw'))).toEqual(
+    result && parseAcl(result),
+  )
+})
+
+test.each([
+  ['sasl:me:ra', false],
+  ['sasl:me:rw,sasl:b:ra', true],
+  ['sasl:b:rwa', true],
+])('judges whether %s locks out the caller', (after, result) => {
+  const grants = (acl: readonly Acl[], perms: number) =>
+    ((acl.find(({ id }) => id === 'me')?.perms ?? 0) & perms) === perms
+  expect(locksOut({ grants }, parseAcl('sasl:me:rwa,sasl:b:ra'), parseAcl(after))).toBe(result)
+})
+
+test('says who gains and loses access, without hashes', () => {
+  const changes = new AccessChanges()
+  for (const path of ['/a', '/b']) changes.add(path, parseAcl(`${OLD}:r,sasl:a:rw`), parseAcl(`${NEW}:r,sasl:a:r`))
+  expect(changes.notes()).toEqual([
+    'digest:app (added password) gains r on 2 znodes (first: /a).',
+    'digest:app (removed password) loses r on 2 znodes (first: /a).',
+    'sasl:a loses w on 2 znodes (first: /a).',
+  ])
+})
