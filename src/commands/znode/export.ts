@@ -66,7 +66,8 @@ export default class ZnodeExport extends ZkopsCommand {
           )
         : await exportOffline(await openInput({ ...this.input(flags), ...source }, 'tree'), from, options)
     if (output === '-') this.reportAfterOutput(result.findings)
-    else process.exitCode = treeExitCode(result.findings)
-    return this.present(result, exportText)
+    else this.present(result, exportText)
+    process.exitCode = treeExitCode(result.findings)
+    return result
   }
 }

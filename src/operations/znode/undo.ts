@@ -39,15 +39,14 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
     const why = `change ${id} was made on ${ensemble}, and nothing shows that this is the same ensemble. If it is, pass --accept wrong-ensemble`
     return prepare(planning, { base, refused: refusal('wrong-ensemble', why) })
   }
-  const { journals } = recorded
-  const undone = undoneBy(change, journals)
+  const undone = undoneBy(change, recorded.journals)
   if (undone !== undefined) {
     options.notify(
       `Change ${id} was already undone by ${undone.id}. To choose another, run: zkops znode undo --list${baseConnection.target.flags}`,
     )
     return prepare(planning, { base: { ...base, undoneBy: undone.id } })
   }
-  const laterUndos = journals.filter((one) => one.data.undoes !== null && one.startedAt > startedAt)
+  const laterUndos = recorded.journals.filter((one) => one.data.undoes !== null && one.startedAt > startedAt)
   const histories = pathHistories(change, laterUndos, connection.signal)
   for await (const [history, live] of lookUp(connection, histories, ({ bytes }) => bytes)) {
     planning.tick()

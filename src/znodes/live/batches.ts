@@ -116,9 +116,8 @@ export function batchReader(session: TreeReads): BatchReader {
 
 const codeOf = (result: ReadResult): ErrorCode => (result.type === 'error' ? result.code : 'server.answer')
 
-function absent(code: ErrorCode, path: string): Absent {
-  return absentFor(new ZkopsError(code, `cannot read ${path}: the server answered with ${code}`))
-}
+const absent = (code: ErrorCode, path: string): Absent =>
+  absentFor(new ZkopsError(code, `cannot read ${path}: the server answered with ${code}`))
 
 function split(paths: readonly string[], size: number): readonly (readonly string[])[] {
   const parts: (readonly string[])[] = []

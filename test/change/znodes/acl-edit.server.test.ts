@@ -167,3 +167,14 @@ describe.each(FULL ? ['3.4.14', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (zookeeper
     expect(await acls()).toEqual([`world:anyone:1,${NEW}:31`])
   })
 })
+
+test.runIf(FULL)('a password works on servers with another digestAlg', async () => {
+  const properties = { 'DigestAuthenticationProvider.digestAlg': 'SHA3-256' }
+  await using ensemble = await startEnsemble({ zookeeper: '3.9.7', members: 0, properties })
+  const directory = scratchDirectory()
+  writeFileSync(join(directory, 'new.pw'), 'new\n')
+  const cli = znodeCli(directory, ensemble.connect)
+  await cli.execute('create', '/a', 'v', '--acl', 'auth::cdrwa', ...AS_APP)
+  expect(await cli.execute('setacl', '/a', ...ADD_NEW, '--digest-algorithm', 'SHA3-256')).toMatchObject(DONE)
+  expect((await cli.text(['get', '/a', ...AS_APP, '--password-file', 'new.pw'])).stdout).toBe('v')
+})
