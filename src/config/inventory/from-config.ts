@@ -4,7 +4,7 @@ import type { Ensemble } from '../ensemble.ts'
 import { type Member, memberId, settingOf } from '../member.ts'
 import { hostKind } from '../topology.ts'
 import type { Address } from './connect.ts'
-import { DEFAULT_PORTS } from './inventory.ts'
+import { DEFAULT_PORTS, serverOf } from './inventory.ts'
 import { clientAddresses, NO_TARGET_SETTINGS, type TargetBase, type TargetServer } from './target.ts'
 
 /** Values that server entries lack, taken from the settings of one member. */
@@ -35,10 +35,7 @@ export function serversOf({ servers, groups, weights }: Ensemble, defaults: Memb
     const group = [...groups].find(([, ids]) => ids.includes(id))?.[0]
     const weight = weights.get(id)
     return {
-      id: Number(id),
-      host,
-      role,
-      zone: null,
+      ...serverOf({ id: Number(id), host, role }, {}),
       addresses: others.map((one) => `${one.host}:${one.quorumPort}:${one.electionPort}`),
       clientHost: hostKind(clientHost) === 'wildcard' ? host : clientHost,
       ports: {
@@ -52,12 +49,6 @@ export function serversOf({ servers, groups, weights }: Ensemble, defaults: Memb
       weight: weight === undefined ? null : Number(weight),
       dataDir: usesDefaults ? defaults.dataDir : null,
       dataLogDir: usesDefaults ? defaults.dataLogDir : null,
-      config: null,
-      exec: null,
-      restart: null,
-      stop: null,
-      start: null,
-      disable: null,
     }
   })
 }

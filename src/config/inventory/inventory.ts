@@ -194,7 +194,7 @@ function portCredentials({ auth, tls, clientConfig }: RawCredentials): Inventory
   }
 }
 
-function serverOf(rawServer: RawServer, defaults: Raw<RawServerDefaults>): InventoryServer {
+export function serverOf(rawServer: RawServer, defaults: Raw<RawServerDefaults>): InventoryServer {
   const ports = { ...defaults.ports, ...rawServer.ports }
   const { quorum, election, client, secure, admin } = ports
   const inheritedField = (key: 'dataDir' | 'dataLogDir' | 'config' | 'exec') => rawServer[key] ?? defaults[key] ?? null

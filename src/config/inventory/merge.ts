@@ -27,6 +27,7 @@ export interface DiscoveredEnsemble {
   readonly fields?: Readonly<Record<string, unknown>>
 }
 
+const PORT_NAMES = ['quorum', 'election', 'client', 'secure', 'admin'] as const
 const HEADER_COMMENT = ' The ensembles that zkops manages. "zkops schema inventory" describes every field.'
 
 export function newInventory(discovered: DiscoveredEnsemble): string {
@@ -75,17 +76,13 @@ function putEnsemble(document: Document, raw: RawEnsemble | undefined, discovere
   if (raw === undefined) document.setIn(path, document.createNode({}))
   const entry = mapAt(document, path)
   if (discovered.zookeeper !== null && raw?.zookeeper === undefined) entry.set('zookeeper', discovered.zookeeper)
-  if (discovered.servers.length === 0) {
-    if (discovered.connect !== null) entry.set('connect', discovered.connect)
-    for (const [key, one] of Object.entries(discovered.fields ?? {}))
-      entry.set(key, document.createNode(one, { flow: true }))
-    return
+  if (discovered.servers.length === 0 && discovered.connect !== null) entry.set('connect', discovered.connect)
+  for (const server of discovered.servers) {
+    if (!entry.has('servers')) entry.set('servers', new YAMLSeq())
+    const list = entry.get('servers')
+    if (!isSeq(list)) throw aliasError(path.join('.'))
+    putServer(document, list, { ...raw, ...common }, server, discovered.exact === true)
   }
-  if (!entry.has('servers')) entry.set('servers', new YAMLSeq())
-  const list = document.getIn([...path, 'servers'])
-  if (!isSeq(list)) throw aliasError(path.join('.'))
-  const all = { ...raw, ...common }
-  for (const server of discovered.servers) putServer(document, list, all, server, discovered.exact === true)
   for (const [key, one] of Object.entries({ ...common, ...discovered.fields }))
     entry.set(key, document.createNode(one, { flow: true }))
 }
@@ -97,7 +94,7 @@ function commonFields({ servers }: DiscoveredEnsemble): Pick<RawEnsemble, 'ports
   const shared = <T>(select: (server: InventoryServer) => T) =>
     servers.every((one) => select(one) === select(first)) ? select(first) : null
   const ports: Record<string, number | null> = Object.fromEntries(
-    (['quorum', 'election', 'client', 'secure', 'admin'] as const).flatMap((name) => {
+    PORT_NAMES.flatMap((name) => {
       const port = shared((server) => server.ports[name])
       return port == null || port === (DEFAULT_PORTS as Record<string, number>)[name] ? [] : [[name, port]]
     }),
@@ -126,11 +123,8 @@ function putServer(
   const missing = [...differences(current!, desired)]
   const isKnown = exact || (desired.ports.secure !== null && current!.ports.client === DEFAULT_PORTS.client)
   if (isKnown && desired.ports.client === null && current!.ports.client !== null) missing.push(['ports.client', null])
-  if (at === -1) {
-    list.add(document.createNode(nestPorts([['id', id], ['host', host], ...missing]), { flow: true }))
-    return
-  }
-  const entry = list.items[at] as YAMLMap
+  if (at === -1) list.add(document.createNode({ id, host }, { flow: true }))
+  const entry = list.items.at(at) as YAMLMap
   for (const [key, value] of missing) {
     const [field, port] = key.split('.') as [string, string?]
     if (port === undefined) entry.set(field, document.createNode(value, { flow: true }))
@@ -149,7 +143,6 @@ type Field = readonly [key: string, value: unknown]
 function differences(current: InventoryServer, desired: InventoryServer): readonly Field[] {
   const fields = (server: InventoryServer): readonly Field[] => {
     const { host, clientHost, addresses, role, group, weight, ports, dataDir, dataLogDir } = server
-    const { quorum, election, client, secure, admin } = ports
     return Object.entries({
       host,
       clientHost: clientHost === host ? null : clientHost,
@@ -157,15 +150,11 @@ function differences(current: InventoryServer, desired: InventoryServer): readon
       role,
       group,
       weight,
-      'ports.quorum': quorum,
-      'ports.election': election,
-      'ports.client': client,
-      'ports.secure': secure,
-      'ports.admin': admin,
       dataDir,
       dataLogDir,
       clientAddress: server.clientAddress,
       config: server.config,
+      ...Object.fromEntries(PORT_NAMES.map((name) => [`ports.${name}`, ports[name]])),
     })
   }
   const before = new Map(fields(current))
@@ -174,23 +163,13 @@ function differences(current: InventoryServer, desired: InventoryServer): readon
   )
 }
 
-function nestPorts(fields: readonly Field[]): Readonly<Record<string, unknown>> {
-  const ports = fields.flatMap(([key, value]) => (key.startsWith('ports.') ? [[key.slice(6), value]] : []))
-  return {
-    ...Object.fromEntries(fields.filter(([key]) => !key.startsWith('ports.'))),
-    ...(ports.length === 0 ? {} : { ports: Object.fromEntries(ports) }),
-  }
-}
-
 function mapAt(document: Document, path: readonly string[]): YAMLMap {
   const node = document.getIn(path, true)
   if (isMap(node)) return node
   // YAML parses an empty entry as null.
-  if (isScalar(node) && node.value === null) {
-    document.setIn(path, document.createNode({}))
-    return document.getIn(path, true) as YAMLMap
-  }
-  throw aliasError(path.join('.'))
+  if (!isScalar(node) || node.value !== null) throw aliasError(path.join('.'))
+  document.setIn(path, document.createNode({}))
+  return document.getIn(path, true) as YAMLMap
 }
 
 function aliasError(subject: string): ZkopsError {

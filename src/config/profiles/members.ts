@@ -82,13 +82,9 @@ export function newMembers(servers: readonly MemberSpec[]): readonly NewMember[]
       .flatMap((address) => address?.host ?? [])
       .find((host) => !HOST.test(host))
     if (invalid !== undefined) {
-      throw new ZkopsError(
-        'usage',
-        `invalid host "${invalid}" for server ${one.id}: expected a host name or IP address`,
-        {
-          hint: 'Give each member its own id, for example --server 1=zk1 2=zk2 3=zk3.',
-        },
-      )
+      const message = `invalid host "${invalid}" for server ${one.id}: expected a host name or IP address`
+      const hint = 'Give each member its own id, for example --server 1=zk1 2=zk2 3=zk3.'
+      throw new ZkopsError('usage', message, { hint })
     }
     const hostMembers = neighbours.length
     const onHost = hostMembers > 1 ? portOffset : null

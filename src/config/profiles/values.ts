@@ -88,25 +88,25 @@ function fileValues(member: NewMember, paths: MemberPaths, inputs: ValueInputs):
   const init = initLimit(profile, tickTime, facts)
   const heap = heapSize(profile, facts).value
   const resized = [
-    ...optionalSizedSetting('snapCount', settings.snapCount && snapCount(settings.snapCount.value, facts)),
-    ...optionalSizedSetting('syncLimit', settings.syncLimit && syncLimit(settings.syncLimit.value, tickTime, facts)),
-    ...optionalSizedSetting('maxCnxns', settings.maxCnxns && connectionLimit(settings.maxCnxns.value, facts)),
+    ...sizedSetting('snapCount', settings.snapCount && snapCount(settings.snapCount.value, facts)),
+    ...sizedSetting('syncLimit', settings.syncLimit && syncLimit(settings.syncLimit.value, tickTime, facts)),
+    ...sizedSetting('maxCnxns', settings.maxCnxns && connectionLimit(settings.maxCnxns.value, facts)),
   ]
   const given = Object.entries(settings).map(([key, { value, why }]) => ({ ...targetOfKey(key), value, why }))
   return [
     setting('dataDir', paths.dataDir, dataDirReason(inputs)),
     ...(paths.logDir === null ? [] : [setting('dataLogDir', paths.logDir, logDirReason(inputs))]),
     ...given.filter(({ key }) => key === 'tickTime'),
-    ...(settings.initLimit === undefined ? [sizedSetting('initLimit', init)] : []),
+    ...(settings.initLimit === undefined ? sizedSetting('initLimit', init) : []),
     ...given.flatMap((one) => (one.key === 'tickTime' ? [] : (resized.find(({ key }) => key === one.key) ?? one))),
     ...(init.value > LONG_INIT_LIMIT_TICKS
       ? [setting('connectToLearnerMasterLimit', '10', 'Detects a dead leader quickly despite the long initLimit.')]
       : []),
     setting('admin.serverPort', String(member.adminPort ?? ADMIN_PORT + (member.onHost ?? 0)), adminReason(member)),
     ...(inputs.metrics ? metricsValues(member) : []),
-    ...optionalSizedSetting('globalOutstandingLimit', heapBoundLimit(heap, 1000)),
-    ...optionalSizedSetting('maxResponseCacheSize', heapBoundLimit(heap, 400)),
-    ...optionalSizedSetting('maxGetChildrenResponseCacheSize', heapBoundLimit(heap, 400)),
+    ...sizedSetting('globalOutstandingLimit', heapBoundLimit(heap, 1000)),
+    ...sizedSetting('maxResponseCacheSize', heapBoundLimit(heap, 400)),
+    ...sizedSetting('maxGetChildrenResponseCacheSize', heapBoundLimit(heap, 400)),
   ]
 }
 
@@ -245,12 +245,8 @@ function setting(key: string, value: string, why: string): GeneratedValue {
   return { key, value, place: 'zoo.cfg', why }
 }
 
-function sizedSetting(key: string, { value, why }: SizedValue): GeneratedValue {
-  return setting(key, String(value), `${why[0]!.toUpperCase()}${why.slice(1)}.`)
-}
-
-function optionalSizedSetting(key: string, found: SizedValue | undefined): readonly GeneratedValue[] {
-  return found === undefined ? [] : [sizedSetting(key, found)]
+function sizedSetting(key: string, sized: SizedValue | undefined): readonly GeneratedValue[] {
+  return sized ? [setting(key, String(sized.value), `${sized.why[0]!.toUpperCase()}${sized.why.slice(1)}.`)] : []
 }
 
 function flag(key: string, value: string, why: string): GeneratedValue {

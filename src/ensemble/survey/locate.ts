@@ -41,7 +41,10 @@ export async function locateMember(
     if (failure !== undefined) throw failure
     return { ...memberPaths(given, survey), survey: survey! }
   }
-  let located = await locate(server.ports.client ?? server.ports.secure)
+  const { client, secure } = server.ports
+  let located = await locate(client ?? secure)
+  // The plaintext port may only be the inventory's default.
+  if (located.config === null && client !== null && secure !== null) located = await locate(secure)
   // A container has one server, and may publish its client port under another number.
   if (located.config === null && containerOf(server) !== undefined) located = await locate('any')
   const { state, files, imageDirectories = [] } = located.survey

@@ -4,7 +4,7 @@ import type { Ensemble } from '../../../config/ensemble.ts'
 import { parseConnect } from '../../../config/inventory/connect.ts'
 import { INVENTORY_FINDINGS } from '../../../config/inventory/findings.ts'
 import { serversOf } from '../../../config/inventory/from-config.ts'
-import { DEFAULT_PORTS, type InventoryServer, inventoryEnsemble } from '../../../config/inventory/inventory.ts'
+import { DEFAULT_PORTS, type InventoryServer, serverOf } from '../../../config/inventory/inventory.ts'
 import type { DiscoveredEnsemble } from '../../../config/inventory/merge.ts'
 import { podOf } from '../../../config/inventory/pod.ts'
 import { hostKind } from '../../../config/topology.ts'
@@ -140,8 +140,7 @@ function legacyServers(members: readonly RunningMember[]): readonly InventorySer
     if (id === null || quorum === null) return []
     const ports = { quorum, election: election ?? DEFAULT_PORTS.election, client: null }
     const role = settings.get('peerType') === '1' ? 'observer' : 'participant'
-    const { servers } = inventoryEnsemble('', { servers: [{ id, host, ports, role }] })
-    return [withReportedSettings(servers[0]!, member)]
+    return [withReportedSettings(serverOf({ id, host, ports, role }, {}), member)]
   })
 }
 

@@ -14,7 +14,7 @@ import { configsAt, requireReadable } from '../../../config/files/read-member.ts
 import { parseConnect } from '../../../config/inventory/connect.ts'
 import type { CredentialOptions } from '../../../config/inventory/credentials.ts'
 import { memberDefaults, serversOf, standaloneAddress } from '../../../config/inventory/from-config.ts'
-import { type InventoryServer, inventoryEnsemble } from '../../../config/inventory/inventory.ts'
+import { type InventoryServer, serverOf } from '../../../config/inventory/inventory.ts'
 import { type DiscoveredEnsemble, mergedInventory, newInventory } from '../../../config/inventory/merge.ts'
 import { isTlsOnly } from '../../../config/joiner/joiner.ts'
 import { type Member, memberId } from '../../../config/member.ts'
@@ -135,8 +135,7 @@ function withExecutor(known: DiscoveredEnsemble, executor: Readonly<Record<strin
     })
   }
   const ports = known.isSecure ? { client: null, secure: only!.port } : { client: only!.port }
-  const { servers } = inventoryEnsemble(known.name, { servers: [{ id: 1, host: only!.host, ports }] })
-  return { ...known, connect: null, servers, fields }
+  return { ...known, connect: null, servers: [serverOf({ id: 1, host: only!.host, ports }, {})], fields }
 }
 
 function withCredentials(known: DiscoveredEnsemble, options: CredentialOptions): DiscoveredEnsemble {
