@@ -132,7 +132,7 @@ function putServer(
       const own = entry.get(field, true)
       if (own === undefined) entry.set(field, document.createNode({}, { flow: true }))
       else if (!isMap(own)) throw aliasError(`${field} of server ${id}`)
-      entry.setIn([field, port], value)
+      entry.setIn([field, port], value ?? document.createNode(null))
     }
   }
 }
@@ -183,12 +183,9 @@ interface YamlStyle {
   readonly indentSeq: boolean
 }
 
-const STYLES: readonly YamlStyle[] = [
-  { flowCollectionPadding: false, indentSeq: true },
-  { flowCollectionPadding: true, indentSeq: true },
-  { flowCollectionPadding: false, indentSeq: false },
-  { flowCollectionPadding: true, indentSeq: false },
-]
+const STYLES: readonly YamlStyle[] = [true, false].flatMap((indentSeq) =>
+  [false, true].map((flowCollectionPadding) => ({ flowCollectionPadding, indentSeq })),
+)
 
 /** Selects the YAML style that changes the fewest lines of the file. */
 function styleOf(text: string, document: Document): YamlStyle {

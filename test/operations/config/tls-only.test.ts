@@ -117,6 +117,13 @@ describe.each([
   })
 })
 
+test("the jobs of an adopted member name that member's file", async () => {
+  const file = '/opt/kafka/config/zookeeper.properties'
+  const adopted = new Map([[1n, { ...loadMember(config(';2181')).member, file }]])
+  const text = await generate({ inventory: BOTH, adopted, extras: ['cron', 'timer'], backup: { repo: '/backups' } })
+  expect(new Set(text.match(/(?<=(--config|backup create|backup archive) )\/\S+/g))).toEqual(new Set([file]))
+})
+
 test('a profile does not close the port of a running member', async () => {
   const adopted = new Map([[1n, loadMember(config(';2181')).member]])
   await expect(generate({ inventory: BOTH, set: ['clientPort='], adopted })).rejects.toMatchObject(

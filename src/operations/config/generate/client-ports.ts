@@ -1,5 +1,6 @@
 /* Generated members without a plaintext client port: which they are, and whether clients and jobs reach them. */
 
+import type { TargetBase } from '../../../config/inventory/target.ts'
 import { completeJoiner, isTlsOnly } from '../../../config/joiner/joiner.ts'
 import type { Member } from '../../../config/member.ts'
 import { type MemberSpec, withoutPlainPort } from '../../../config/profiles/members.ts'
@@ -16,11 +17,11 @@ export function withClientPorts(spec: MemberSpec, closes: boolean, adopted?: Rea
   throw new ZkopsError('usage', `cannot close the port of running server ${id}: see "zkops help secure-an-ensemble"`)
 }
 
-/** `hasClientTls` is true if the inventory has the TLS settings for the jobs. Throws `usage`. */
+/** The jobs get their TLS settings from `inventory`. Throws `usage`. */
 export function checkClientPorts(
   generated: readonly GeneratedMember[],
   extras: readonly Extra[],
-  hasClientTls: boolean,
+  inventory: TargetBase | undefined,
 ): void {
   const tlsOnly = generated.filter(({ member }) => member.line.client === null)
   const closed = tlsOnly.find((one) => secureAddress(one) === null)
@@ -35,7 +36,7 @@ export function checkClientPorts(
       const hint = `Omit --with ${extra}, or keep the plaintext port and restrict access to it.`
       rejectExtra(extra, `${lead}, but the container probes need a plaintext client port`, hint)
     }
-    if (!hasClientTls || !generated.every(secureAddress)) {
+    if (!(inventory?.tls ?? inventory?.clientConfig) || !generated.every(secureAddress)) {
       const hint = 'Pass --inventory with tls or clientConfig, and ports: {client: null, secure: PORT}.'
       rejectExtra(extra, `${lead}, so the health check needs TLS settings and a TLS port on every member`, hint)
     }

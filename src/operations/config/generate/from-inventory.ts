@@ -8,6 +8,7 @@ import { readInventory } from '../../../ensemble/inventory/read.ts'
 import { withPaths } from '../../../ensemble/inventory/target.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { groupBy } from '../../../support/group.ts'
 import { homeDirectory } from '../../../support/user.ts'
 
 export interface InventoryMembers {
@@ -16,8 +17,6 @@ export interface InventoryMembers {
   readonly settings: readonly string[]
   readonly zookeeper: string | null
   readonly findings: readonly Finding[]
-  /** The inventory has the TLS settings of a client. */
-  readonly hasClientTls?: boolean
   /** The ensemble, with absolute paths. */
   readonly inventory?: TargetBase
   readonly hasOtherEnsembles?: boolean
@@ -27,19 +26,19 @@ export interface InventoryMembers {
 export function inventoryMembers(file: string, name: string | undefined): InventoryMembers {
   const inventory = readInventory(file)
   const ensemble = inventory.ensemble(name ?? null)
-  const { name: chosen, servers, zookeeper, tls, clientConfig } = ensemble
+  const { name: chosen, servers, zookeeper } = ensemble
   if (servers.length === 0) {
     throw new ZkopsError('usage', `${file} lists no servers for ensemble ${chosen}`, {
       file,
       hint: 'List the members under "servers".',
     })
   }
-  const [members, hasClientTls] = [servers.map(memberOf), (tls ?? clientConfig) !== undefined]
+  const members = servers.map(memberOf)
   const forJobs = {
     inventory: withPaths(baseOfEnsemble(file, ensemble), file, homeDirectory()),
     hasOtherEnsembles: inventory.names.length > 1,
   }
-  return { ...forJobs, members, settings: groupsOf(servers), zookeeper, findings: inventory.findings, hasClientTls }
+  return { ...forJobs, members, settings: groupsOf(servers), zookeeper, findings: inventory.findings }
 }
 
 function memberOf(server: InventoryServer): MemberSpec {
@@ -60,11 +59,10 @@ function memberOf(server: InventoryServer): MemberSpec {
 }
 
 function groupsOf(servers: readonly InventoryServer[]): readonly string[] {
-  const groups = new Map<number, readonly number[]>()
-  for (const { id, group } of servers) if (group !== null) groups.set(group, [...(groups.get(group) ?? []), id])
+  const groups = [...groupBy(servers, ({ group }) => group)].filter(([group]) => group !== null)
   const weights = servers.filter(({ weight }) => weight !== null)
   return [
-    ...[...groups].map(([group, ids]) => `group.${group}=${ids.join(':')}`),
+    ...groups.map(([group, members]) => `group.${group}=${members.map(({ id }) => id).join(':')}`),
     ...weights.map(({ id, weight }) => `weight.${id}=${weight}`),
   ]
 }

@@ -173,9 +173,10 @@ export function planGenerate(options: GenerateOptions): Generated {
       ? adoptedPaths(running, paths)
       : memberPathsOf(member, hasOneDirectory ? { ...paths, logDir: null } : paths)
     const values = valuesFor(member, own, inputs)
-    return { member, paths: own, values: running ? adoptedValues(running, values, chosen) : values }
+    const confName = running?.file.match(/(?<=\/)[\w.@+-]+$/)?.[0]
+    return { member, confName, paths: own, values: running ? adoptedValues(running, values, chosen) : values }
   })
-  checkClientPorts(generated, options.extras, wanted.hasClientTls === true)
+  checkClientPorts(generated, options.extras, wanted.inventory)
   const shared = { release, profile: profile.name, openFiles: openFiles(profile, facts), zookeeperHome }
   const installers = generated.map((one) =>
     memberInstaller({ ...shared, ...one, unit: units?.get(Number(one.member.id)) }),

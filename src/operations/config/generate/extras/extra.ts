@@ -6,6 +6,7 @@ import type { TargetBase } from '../../../../config/inventory/target.ts'
 import type { NewMember } from '../../../../config/profiles/members.ts'
 import { JVM_BYTES, MIB } from '../../../../config/profiles/sizing.ts'
 import type { GeneratedValue, MemberPaths, ValueInputs } from '../../../../config/profiles/values.ts'
+import { hostKind } from '../../../../config/topology.ts'
 import { ZkopsError } from '../../../../support/errors.ts'
 import { hostPort } from '../../../../support/host-port.ts'
 import { confFileNames, type NewFile } from '../files.ts'
@@ -17,6 +18,7 @@ export type Extra = (typeof EXTRAS)[number]
 export interface GeneratedMember {
   readonly member: NewMember
   readonly paths: MemberPaths
+  readonly confName?: string | undefined
   readonly values: readonly GeneratedValue[]
 }
 
@@ -61,13 +63,14 @@ export function connectString({ generated, inventory }: ExtraInputs): string {
   const usesTls = generated.some(({ member }) => member.line.client === null)
   const addresses = generated.map((one) => {
     const { host, port } = (usesTls ? secureAddress(one) : one.member.line.client)!
-    return hostPort({ host: isWildcardAddress(host) ? one.member.line.addresses[0]!.host : host, port })
+    return hostPort({ host: hostKind(host) === 'wildcard' ? one.member.line.addresses[0]!.host : host, port })
   })
   return addresses.join(',')
 }
 
-function isWildcardAddress(host: string): boolean {
-  return ['0.0.0.0', '::', '0:0:0:0:0:0:0:0'].includes(host)
+/** The template values that locate a member's configuration. That of an adopted member may have another name. */
+export function configOf({ paths, confName = 'zoo.cfg' }: GeneratedMember): Record<'confDir' | 'confName', string> {
+  return { confDir: paths.confDir, confName }
 }
 
 /** Throws `usage`. */
@@ -106,7 +109,7 @@ export function startScript({ confDir, dataDir, logDir }: MemberPaths, { release
 export function probeScript({ member, paths }: GeneratedMember): string {
   const { host, port } = member.line.client!
   return rendered('container/probe.sh', {
-    clientHost: isWildcardAddress(host) ? '127.0.0.1' : host,
+    clientHost: hostKind(host) === 'wildcard' ? '127.0.0.1' : host,
     clientPort: port,
     confDir: paths.confDir,
   })

@@ -9,7 +9,7 @@ import { commandOn, scriptCommand } from '../../install-command.ts'
 import type { NewFile } from '../files.ts'
 import { checkedPath } from '../options.ts'
 import { rendered } from '../templates.ts'
-import { connectString, type Extra, type ExtraInputs, file, type GeneratedMember, jobName } from './extra.ts'
+import { configOf, connectString, type Extra, type ExtraInputs, file, type GeneratedMember, jobName } from './extra.ts'
 import { podHost } from './kubernetes.ts'
 
 export interface BackupTarget {
@@ -59,7 +59,7 @@ function cron(inputs: ExtraInputs, { args }: Repository): readonly NewFile[] {
     ...generated.map((one, index) => {
       const job = jobName('zkops-backup', one)
       const minute = (index * CRON_STAGGER_MINUTES) % CRON_PERIOD_MINUTES
-      const values = { id: String(one.member.id), confDir: one.paths.confDir, job, minute, repository }
+      const values = { id: String(one.member.id), ...configOf(one), job, minute, repository }
       return file(`${values.id}/${job}`, rendered('cron/zkops-backup', values))
     }),
   ]
@@ -76,9 +76,9 @@ function timer(inputs: ExtraInputs, { args, directory }: Repository): readonly N
     file(`${expire}.service`, rendered('timer/zkops-backup-expire.service', { name, repository })),
     file(`${expire}.timer`, rendered('timer/zkops-backup-expire.timer', { name })),
     ...generated.map((one) => {
-      const { confDir, dataDir, logDir } = one.paths
+      const { dataDir, logDir } = one.paths
       const mounts = [dataDir, logDir, directory].filter((path) => path !== null).join(' ')
-      const values = { id: String(one.member.id), confDir, mounts, repository }
+      const values = { id: String(one.member.id), ...configOf(one), mounts, repository }
       const unit = `${values.id}/${jobName('zkops-archive', one)}.service`
       return file(unit, rendered('timer/zkops-archive.service', values))
     }),
@@ -156,11 +156,11 @@ function withRecipient(text: string, mailTo: string | undefined): string {
 }
 
 /** The jobs do not create the repository, because an unmounted volume looks like a first use. */
-export function repositoryStep({ member, paths }: GeneratedMember, { repo, endpoint }: BackupTarget): string {
+export function repositoryStep(one: GeneratedMember, { repo, endpoint }: BackupTarget): string {
   const flags = ['--repo', repo, ...(endpoint === undefined ? [] : ['--s3-endpoint', endpoint])].join(' ')
-  const command = `sudo -H -u zookeeper zkops backup create ${paths.confDir}/zoo.cfg ${flags}`
+  const command = `sudo -H -u zookeeper zkops backup create ${one.paths.confDir}/${configOf(one).confName} ${flags}`
   const lead = 'Give the user zookeeper write access to the repository, and create it (add --recipient to encrypt it)'
-  return `${lead}: ${commandOn(member.line.addresses[0]!.host, command)}`
+  return `${lead}: ${commandOn(one.member.line.addresses[0]!.host, command)}`
 }
 
 /** Returns one step for each member's jobs, then one for each ensemble-wide job. Only pending files are included. */

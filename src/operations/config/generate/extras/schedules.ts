@@ -1,7 +1,7 @@
 /* cron jobs and systemd timers: the health check on one machine, and a purge and a disk check on each member's host. */
 import type { NewFile } from '../files.ts'
 import { rendered } from '../templates.ts'
-import { connectString, file, type GeneratedMember, jobName, type MakeExtra, valueFor } from './extra.ts'
+import { configOf, connectString, file, type GeneratedMember, jobName, type MakeExtra, valueFor } from './extra.ts'
 
 /** The interval between the members' purges, so that they do not all read their snapshots at once. */
 const STEP_MINUTES = 10
@@ -37,13 +37,13 @@ export const timer: MakeExtra = (inputs) => {
 
 function memberCronJob(template: string, one: GeneratedMember, values: Values): NewFile {
   const [id, job] = [String(one.member.id), jobName(template, one)]
-  return file(`${id}/${job}`, rendered(`cron/${template}`, { ...values, id, job, confDir: one.paths.confDir }))
+  return file(`${id}/${job}`, rendered(`cron/${template}`, { ...values, id, job, ...configOf(one) }))
 }
 
 function memberTimer(template: string, one: GeneratedMember, values: Values): readonly NewFile[] {
   const [id, job] = [String(one.member.id), jobName(template, one)]
   return [
-    file(`${id}/${job}.service`, rendered(`timer/${template}.service`, { ...values, id, confDir: one.paths.confDir })),
+    file(`${id}/${job}.service`, rendered(`timer/${template}.service`, { ...values, id, ...configOf(one) })),
     file(`${id}/${job}.timer`, rendered(`timer/${template}.timer`, { id })),
   ]
 }
