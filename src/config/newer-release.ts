@@ -34,26 +34,13 @@ export function assumeRelease(given: string | undefined): AssumedRelease {
 
 /** Selects the newest release line if a file has a key that was introduced after the default release line. */
 export function inferRelease(members: readonly Member[]): AssumedRelease {
-  const isNew = (key: string): boolean => {
-    const spec = keySpec(key)
-    return (
-      spec !== undefined &&
-      !isSince(releaseOf(DEFAULT_RELEASE_LINE)!, spec.since) &&
-      isReadBy(spec, releaseOf(NEWEST_RELEASE_LINE)!)
-    )
-  }
+  const isNew = (key: string): boolean => !isSince(releaseOf(DEFAULT_RELEASE_LINE)!, keySpec(key)?.since ?? '3.4')
   const setting = members.flatMap(({ settings }) => [...settings.values()]).find(({ key }) => isNew(key))
   if (setting === undefined) return { zookeeper: undefined, findings: [] }
   const { key, file, line } = setting
-  const finding: Finding = {
-    code: 'config.release-inferred',
-    severity: 'info',
-    file,
-    key,
-    evidence: { line },
-    message: `the rules of ${NEWEST_RELEASE_LINE} were applied, because ${DEFAULT_RELEASE_LINE} ignores ${key}`,
-    remedy: 'Pass the release of the servers with --zookeeper.',
-  }
+  const message = `the rules of ${NEWEST_RELEASE_LINE} were applied, because ${DEFAULT_RELEASE_LINE} ignores ${key}`
+  const remedy = 'Pass the release of the servers with --zookeeper.'
+  const finding = makeFinding('config.release-inferred', 'info', message, { file, key, evidence: { line }, remedy })
   return { zookeeper: NEWEST_RELEASE_LINE, findings: [finding] }
 }
 

@@ -4,8 +4,6 @@
  */
 import { isSince, type Release } from './release.ts'
 
-export const REFUSES_DIGEST = '3.9.6'
-
 const SINCE = {
   /** The error for a low acceptedEpoch names the two epochs in the right order. */
   acceptedEpochMessage: '3.4.7 3.5.2',
@@ -42,7 +40,7 @@ const SINCE = {
   /** Does not log in to a peer with DIGEST-MD5 in fips-mode. */
   fipsSendsNoDigest: '3.8.6 3.9.5',
   /** Refuses logins with DIGEST-MD5 in fips-mode. */
-  fipsRefusesDigest: REFUSES_DIGEST,
+  fipsRefusesDigest: '3.9.6',
   /** Trusts every certificate of a PEM trust store, and not only the last of each subject. */
   trustsEqualSubjects: '3.8.7 3.9.6',
   /** Verifies the host names of quorum members in fips-mode too. */

@@ -7,7 +7,7 @@ import { statOf } from '../../support/file-status.ts'
 import type { Finding } from '../../support/finding.ts'
 import { LIMITS, readBoundedInput } from '../../support/limits.ts'
 import { readEnsemble } from '../ensemble.ts'
-import { parseProperties } from '../java/properties.ts'
+import { type PropertiesFile, parseProperties } from '../java/properties.ts'
 import { JavaError, javaTrim, parseInt64 } from '../java/values.ts'
 import type { JvmEnv } from '../jvm-env.ts'
 import { type Member, type MyId, type Setting, settingsOf } from '../member.ts'
@@ -46,22 +46,29 @@ export function loadMember(
     pathOverrides,
     known: typeof bytes === 'string' ? new Map() : new Map([[file, bytes]]),
   })
-  const settings = settingsOf(file, properties)
-  const dynamic = readDynamic(dynamicFile, view, pathOverrides)
   const member: Member = {
-    file,
-    properties,
-    settings: new Map(settings.map((setting) => [setting.key, setting])),
-    flags: flagSettings(jvm),
-    jvm,
-    dynamic,
-    // Be lenient and accept entries from both files.
-    ensemble: readEnsemble([...settings, ...(dynamic?.settings ?? [])]),
+    ...buildMember(file, properties, jvm, readDynamic(dynamicFile, view, pathOverrides)),
     myid: readMyId(dataDir, view),
     hasNextDynamicFile: contents === undefined && existsSync(`${file}.dynamic.next`),
     writable: contents !== undefined || view.writable(file),
   }
   return { member, view, problem: typeof bytes === 'string' ? bytes : null, findings }
+}
+
+/** A member whose files are in memory. Server entries are accepted from both files. */
+export function buildMember(
+  file: string,
+  properties: PropertiesFile,
+  jvm: JvmEnv | null,
+  dynamic: Member['dynamic'],
+  id?: number | bigint,
+): Member {
+  const entries = settingsOf(file, properties)
+  const settings = new Map(entries.map((setting) => [setting.key, setting]))
+  const ensemble = readEnsemble([...entries, ...(dynamic?.settings ?? [])])
+  const myid: MyId = id === undefined ? { state: 'missing' } : { state: 'id', id: BigInt(id) }
+  const flags = flagSettings(jvm)
+  return { file, properties, settings, flags, jvm, dynamic, ensemble, myid, hasNextDynamicFile: false, writable: true }
 }
 
 const NO_ADJACENT_FILES = { pathOverrides: new Map<string, string>(), findings: [] as readonly Finding[] }

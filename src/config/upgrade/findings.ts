@@ -73,6 +73,13 @@ export const UPGRADE_FINDINGS = {
     remedy: 'First set admin.enableServer to true or false with "zkops roll config".',
     source: 'AdminServerFactory',
   },
+  'roll.upgrade-sasl': {
+    summary: 'SASL logins with DIGEST-MD5 fail after an upgrade, or after quorum SASL is enabled.',
+    cause: 'Since 3.9.6, a server refuses DIGEST-MD5 in fips-mode, which is on by default. Kerberos is not affected.',
+    evidence: 'The members that use a JAAS file without fips-mode=false, or whose system properties could not be read.',
+    remedy: 'If the JAAS file uses DigestLoginModule, set fips-mode=false with "zkops roll config" first.',
+    source: 'SecurityUtils.createSaslServer',
+  },
   'roll.upgrade-purge': {
     summary: 'The purge interval overflows in the new release.',
     cause: '3.10 stores autopurge.purgeInterval as 32-bit milliseconds, which hold at most 596 hours.',
@@ -90,7 +97,7 @@ export const UPGRADE_FINDINGS = {
   'roll.upgrade-defaults': {
     summary: 'A default, or the effect of a setting, changes with the release.',
     cause: 'The two releases have different defaults for a key that is not set, or only one of them reads a key.',
-    evidence: 'The key, and its value in both releases.',
+    evidence: 'The key, and the setting that keeps the old behavior.',
     remedy: 'Check that nothing depends on the old behavior. "zkops config explain KEY" describes a key.',
     source: 'ZooKeeperServer, ContainerManager, X509Util',
   },

@@ -14,6 +14,7 @@ import { upgradeFinding } from './findings.ts'
 /** Returns the value that a member sets for a key, in its file or by a flag. */
 export type LookUp = (key: string) => string | undefined
 
+export const JAAS_FILE = 'java.security.auth.login.config'
 const ADMIN = 'admin.enableServer'
 const METRICS_PORT = 'metricsProvider.httpPort'
 const PURGE = 'autopurge.purgeInterval'
@@ -45,26 +46,25 @@ export function* settingChanges(from: Release, to: Release, lookUp: LookUp): Gen
     const message = `${PURGE} overflows in {to}, which can stop purging`
     yield upgradeFinding('roll.upgrade-purge', 'warning', message, { key: PURGE })
   }
-  if (verifiesQuorumHosts(from, lookUp) !== verifiesQuorumHosts(to, lookUp)) {
-    const isLost = verifiesQuorumHosts(from, lookUp)
-    const message = `with quorum TLS, {to} ${isLost ? 'does not verify' : 'verifies'} host names, which depends on fips-mode before 3.9.6`
-    const details = isLost
-      ? keep('fips-mode', 'false')
-      : { key: 'fips-mode', remedy: 'Run "zkops health certs" first.' }
-    yield upgradeFinding(
-      'roll.upgrade-defaults',
-      isLost && isTrue(lookUp('sslQuorum')) ? 'warning' : 'info',
-      message,
-      details,
-    )
-  }
+  yield* fipsChanges(from, to, lookUp)
   for (const spec of KEYS) if (spec.name !== ADMIN) yield* keyChange(spec, from, to, lookUp)
 }
 
-function verifiesQuorumHosts(release: Release, lookUp: LookUp): boolean {
-  const fips = keySpec('fips-mode')!
-  const isFips = isReadBy(fips, release) && isTrue(lookUp(fips.name) ?? defaultOf(fips, release)!)
-  return !isFips || hasBehavior(release, 'verifiesHostsInFipsMode')
+function* fipsChanges(from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
+  const key = 'fips-mode'
+  const isFips = (one: Release): boolean =>
+    isReadBy(keySpec(key)!, one) && isTrue(lookUp(key) ?? defaultOf(keySpec(key)!, one)!)
+  const refusesDigest = (one: Release): boolean => isFips(one) && hasBehavior(one, 'fipsRefusesDigest')
+  const skipsHosts = (one: Release): boolean => isFips(one) && !hasBehavior(one, 'verifiesHostsInFipsMode')
+  if (refusesDigest(to) && !refusesDigest(from) && lookUp(JAAS_FILE) !== undefined) {
+    const message = 'if the JAAS file uses DigestLoginModule, {to} refuses its DIGEST-MD5 logins unless fips-mode=false'
+    yield upgradeFinding('roll.upgrade-sasl', 'warning', message, keep(key, 'false'))
+  }
+  if (skipsHosts(from) === skipsHosts(to)) return
+  const message = `unlike ${from.name}, {to} ${skipsHosts(to) ? 'skips' : 'applies'} host name verification in quorum TLS`
+  const severity = skipsHosts(to) && isTrue(lookUp('sslQuorum')) ? 'warning' : 'info'
+  const details = skipsHosts(to) ? keep(key, 'false') : { key, remedy: 'Check that certificates name their hosts.' }
+  yield upgradeFinding('roll.upgrade-defaults', severity, message, details)
 }
 
 function* keyChange(spec: KeySpec, from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
@@ -85,11 +85,7 @@ function* keyChange(spec: KeySpec, from: Release, to: Release, lookUp: LookUp): 
     yield upgradeFinding('roll.upgrade-words', 'warning', effect, keep(key, 'srvr,mntr,ruok,conf,isro'))
   } else {
     const flag = { key, remedy: `To keep the old behavior, pass the JVM flag -D${key}=${before}.` }
-    yield upgradeFinding(
-      'roll.upgrade-defaults',
-      'info',
-      message,
-      !isRead ? { key } : place === 'flag' ? flag : keep(key, before),
-    )
+    const details = !isRead ? { key } : place === 'flag' ? flag : keep(key, before)
+    yield upgradeFinding('roll.upgrade-defaults', 'info', message, details)
   }
 }

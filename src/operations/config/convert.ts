@@ -196,7 +196,9 @@ function releaseFindings(
   const lookUp = (key: string): string | undefined => written.get(key) ?? settingOf(member, key)?.value
   const sources = from === undefined ? possibleSources(member, to) : [releaseFor(from)]
   const changes = sources.flatMap((source) => changesBetween(source, releasesIn(to).at(-1)!, lookUp))
-  return [...groupBy(changes, ({ key, message }) => (from === undefined ? key : message)).values()].map((same) => {
+  return [
+    ...groupBy(changes, ({ code, key, message }) => (from === undefined ? key && `${code} ${key}` : message)).values(),
+  ].map((same) => {
     const finding = { ...same.toSorted(bySeverity)[0]!, file: member.file }
     return finding.evidence?.set === 'admin.enableServer=true' ? { ...finding, code: 'convert.admin-off' } : finding
   })

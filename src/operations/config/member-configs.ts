@@ -1,10 +1,8 @@
 /* Loads the configurations of an ensemble's members through their `exec`. Paths are shown as HOST:PATH. */
 
 import { posix } from 'node:path'
-import { readEnsemble } from '../../config/ensemble.ts'
-import { flagSettings, type LoadedMember, readMyId } from '../../config/files/load.ts'
+import { buildMember, type LoadedMember, readMyId } from '../../config/files/load.ts'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
-import type { Member } from '../../config/member.ts'
 import { lintFinding } from '../../config/rules/rule.ts'
 import { factsScript, regeneratedFrom } from '../../ensemble/config-source.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
@@ -83,13 +81,8 @@ function loadSurveyed({ id, host }: InventoryServer, survey: Survey, path: strin
     file: `${host}:${next.config.dynamic.file}`,
     settings: next.config.dynamic.settings.map((one) => ({ ...one, file: `${host}:${one.file}` })),
   }
-  const member: Member = {
-    ...next.config,
-    jvm,
-    flags: flagSettings(jvm),
-    dynamic,
-    ensemble: readEnsemble([...next.config.settings.values(), ...(dynamic?.settings ?? [])]),
-    myid: readMyId('', view),
-  }
+  const { properties, writable, hasNextDynamicFile } = next.config
+  const myId = readMyId('', view)
+  const member = { ...buildMember(file, properties, jvm, dynamic), writable, hasNextDynamicFile, myid: myId }
   return { member, view, problem: null, findings: [] }
 }

@@ -1,3 +1,4 @@
+import { UPGRADE_FINDINGS } from '../../config/upgrade/findings.ts'
 import { type FindingCatalogue, findingFactory } from '../../support/finding.ts'
 
 export const ROLL_FINDINGS = {
@@ -103,13 +104,6 @@ export const ROLL_FINDINGS = {
     remedy: 'Install Java 17 or later on each member, and make its start script use it.',
     source: 'the class file version of ZooKeeper 3.10.0',
   },
-  'roll.upgrade-sasl': {
-    summary: 'SASL logins with DIGEST-MD5 fail after an upgrade, or after quorum SASL is enabled.',
-    cause: 'Since 3.9.6, a server refuses DIGEST-MD5 in fips-mode, which is on by default. Kerberos is not affected.',
-    evidence: 'The members that use a JAAS file without fips-mode=false, or whose system properties could not be read.',
-    remedy: 'If the JAAS file uses DigestLoginModule, set fips-mode=false with "zkops roll config" first.',
-    source: 'SecurityUtils.createSaslServer',
-  },
   'roll.upgrade-patch': {
     summary: 'Only some releases of the line start on the data of a member without loss.',
     cause: '--to names a release line, and its patch releases treat these data files differently.',
@@ -133,4 +127,4 @@ export const ROLL_FINDINGS = {
   },
 } satisfies FindingCatalogue
 
-export const rollFinding = findingFactory(ROLL_FINDINGS)
+export const rollFinding = findingFactory({ ...ROLL_FINDINGS, ...UPGRADE_FINDINGS })

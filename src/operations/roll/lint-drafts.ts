@@ -2,10 +2,9 @@
 
 import { dirname, isAbsolute, join } from 'node:path'
 import type { RollMember } from '../../change/restart/view.ts'
-import { readEnsemble } from '../../config/ensemble.ts'
 import { DYNAMIC_FILE, keysOf } from '../../config/file-membership.ts'
 import { readLauncherEnv } from '../../config/files/launcher-env.ts'
-import { type LoadedMember, loadMember } from '../../config/files/load.ts'
+import { buildMember, type LoadedMember, loadMember } from '../../config/files/load.ts'
 import { parseProperties } from '../../config/java/properties.ts'
 import type { JvmEnv } from '../../config/jvm-env.ts'
 import { settingsOf } from '../../config/member.ts'
@@ -151,12 +150,7 @@ async function loadDraft(
     const usesDynamic = dynamicFile !== undefined && settings.has(DYNAMIC_FILE)
     return {
       ...loaded,
-      member: {
-        ...loaded.member,
-        myid: { state: 'id', id: BigInt(id) },
-        dynamic: usesDynamic ? { file: dynamicFile, settings: entries } : null,
-        ensemble: readEnsemble([...settings.values(), ...(usesDynamic ? entries : [])]),
-      },
+      member: buildMember(file, properties, jvm, usesDynamic ? { file: dynamicFile, settings: entries } : null, id),
       view: {
         ...loaded.view,
         properties: (path) => (path === file ? properties : path === dynamicFile ? dynamic : 'missing'),

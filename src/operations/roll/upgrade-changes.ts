@@ -3,6 +3,7 @@
 import { keySpec } from '../../config/keys/table.ts'
 import { type Release, releaseOf } from '../../config/release.ts'
 import { changesBetween } from '../../config/upgrade/changes.ts'
+import { JAAS_FILE } from '../../config/upgrade/settings.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -13,8 +14,15 @@ type Runtime = MemberRuntime & { readonly from: Release }
 
 const namesOf = (runtimes: readonly Runtime[]): string => runtimes.map(({ member }) => member.name).join(', ')
 
-function lookUp({ properties }: Runtime, key: string): string | undefined {
+/** A member whose JVM was not inspected may have a JAAS file. */
+function lookUp({ properties, propertiesSeen }: Runtime, key: string): string | undefined {
+  if (key === JAAS_FILE && !propertiesSeen) return 'unknown'
   return properties.get(keySpec(key)?.place === 'flag' ? key : `zookeeper.${key}`)
+}
+
+function unlessAssumed(finding: Finding, { properties }: Runtime): Finding {
+  if (finding.code !== 'roll.upgrade-sasl' || properties.has(JAAS_FILE)) return finding
+  return { ...finding, severity: 'info', message: `the use of SASL was not checked: ${finding.message}` }
 }
 
 /** Reports each change once. If a member reports no release, `from` is assumed, and only its settings are compared. */
@@ -22,7 +30,7 @@ export function upgradeChanges(runtimes: readonly Runtime[], to: Release, flags:
   const all = runtimes.flatMap((runtime) =>
     changesBetween(runtime.from, to, (key) => lookUp(runtime, key))
       .filter(({ key }) => key !== undefined || releaseOf(runtime.member.version ?? '') !== undefined)
-      .map((finding) => ({ ...runtime, finding })),
+      .map((finding) => ({ ...runtime, finding: unlessAssumed(finding, runtime) })),
   )
   const findings = [...groupBy(all, ({ finding }) => finding.severity + finding.message).values()].map(
     (same): Finding => {

@@ -27,7 +27,7 @@ import { compareVersions, type Version, versionOf } from '../../support/version.
 import { releaseFor } from '../config/lint.ts'
 import { rollFinding } from './findings.ts'
 import { releaseFor as assumedRelease } from './preflight.ts'
-import { checkRequirements, hasRequirements } from './requirements.ts'
+import { checkJava } from './requirements.ts'
 import { type MemberRuntime, runtimesOf } from './runtime.ts'
 import { upgradeChanges } from './upgrade-changes.ts'
 import { checkDirectories } from './upgrade-data.ts'
@@ -44,11 +44,10 @@ export function upgradeKind(to: string, progress: Progress, recorded?: string): 
     const pending = members.filter((member) => !runs(member, version))
     const unknown = unknownReleases(pending, version, env)
     const runtimes = await runtimesOf(pending, env)
-    // The --exec of an upgrade installs the release, so the remedies must not repeat it.
-    const forRemedies = { ...env, flags: env.found.target.flags }
     const sources = runtimes.map((one) => ({ ...one, from: assumedRelease(one.member, env) }))
-    const traps = upgradeChanges(sources, release, forRemedies.flags)
-    const required = checkRequirements(hasRequirements(release) ? runtimes : [], release, forRemedies)
+    // The --exec of an upgrade installs the release, so the remedies must not repeat it.
+    const traps = upgradeChanges(sources, release, env.found.target.flags)
+    const required = checkJava(runtimes, release, env.accept)
     const running = runtimes.map(({ member, compresses }) => ({ ...member, compresses }))
     const data = await checkDirectories(pending, release, env, progress)
     const { sandbox } = actions

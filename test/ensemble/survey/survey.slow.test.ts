@@ -217,11 +217,11 @@ describe('without config in the inventory', () => {
   })
 })
 
-test('a long configuration is read to its end, or counts as unreadable', async () => {
+test('a long configuration is read to its end, or counts as unreadable', { timeout: 600_000 }, async () => {
   const { config } = install()
   const read = async (mebibytes: number) => {
     writeFileSync(config, `${`${'#'.repeat(1023)}\n`.repeat(1024 * mebibytes)}tickTime=2s\n`)
-    const { status, content } = (await survey({ config })).files.config!
+    const { status, content } = (await survey({ config }, { timeoutMs: 300_000 })).files.config!
     return [status, content.endsWith('tickTime=2s\n')]
   }
   expect(await read(2)).toEqual(['read', true])

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { releaseOf } from '../../../src/config/release.ts'
 import type { Judgement } from '../../../src/ensemble/verify-executors.ts'
-import { checkRequirements, hasRequirements } from '../../../src/operations/roll/requirements.ts'
+import { checkJava } from '../../../src/operations/roll/requirements.ts'
 import { upgradeChanges } from '../../../src/operations/roll/upgrade-changes.ts'
 import { javaMajor } from '../../../src/support/java-version.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
@@ -34,11 +34,11 @@ function check({
     propertiesSeen: seen,
   }))
   const flags = ' --ensemble prod'
-  const { refused, findings } = checkRequirements(runtimes, releaseOf(to)!, { accept, flags })
+  const { refused, findings } = checkJava(runtimes, releaseOf(to)!, accept)
   const changes = upgradeChanges(runtimes, releaseOf(to)!, flags)
   return {
     refused,
-    findings: [...findings, ...changes.filter(({ code }) => /admin|purge|metrics|not-seen/.test(code))],
+    findings: [...findings, ...changes.filter(({ code }) => /admin|sasl|purge|metrics|not-seen/.test(code))],
   }
 }
 
@@ -76,11 +76,11 @@ test.each([
 test('settings that could not be read are reported as not confirmed', () => {
   expect(check({ seen: false }).findings).toMatchObject([
     { code: 'roll.upgrade-java' },
-    { code: 'roll.upgrade-sasl', severity: 'info', message: expect.stringContaining('not checked') },
     {
       message: expect.stringContaining('could not be confirmed'),
       remedy: expect.stringContaining('zkops roll config --set admin.enableServer=true --ensemble prod'),
     },
+    { code: 'roll.upgrade-sasl', severity: 'info', message: expect.stringContaining('not checked') },
   ])
 })
 
@@ -94,9 +94,8 @@ test('a JAAS file in fips-mode and a purge interval that overflows get warnings'
 })
 
 test('an upgrade to release line 3.9 warns of the DIGEST-MD5 logins that its later releases refuse', () => {
-  expect(hasRequirements(releaseOf('3.9')!)).toBe(true)
   expect(check({ to: '3.9', from: '3.8.6', properties: JAAS }).findings).toMatchObject([
-    { code: 'roll.upgrade-sasl', severity: 'warning', message: expect.stringContaining('3.9.6 or later refuses') },
+    { code: 'roll.upgrade-sasl', severity: 'warning', message: expect.stringContaining('3.9.6 to 3.9.7 refuses') },
   ])
 })
 

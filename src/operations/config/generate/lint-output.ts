@@ -1,8 +1,8 @@
 /* Lints generated files in memory, before they are written. Nothing on this machine affects the result. */
 
 import { join } from 'node:path'
-import { readEnsemble } from '../../../config/ensemble.ts'
-import { flagSettings } from '../../../config/files/load.ts'
+import { keysOf } from '../../../config/file-membership.ts'
+import { buildMember } from '../../../config/files/load.ts'
 import { parseProperties } from '../../../config/java/properties.ts'
 import { parseJvmEnv } from '../../../config/jvm-env.ts'
 import { type Member, settingsOf } from '../../../config/member.ts'
@@ -67,24 +67,11 @@ function memberVerdict(
   const envFile = join(directory, 'java.env')
   const zooCfg = Buffer.from(contents.get(file)!)
   const bytes = Buffer.from(contents.get(dynamicFile) ?? '')
-  const properties = parseProperties(zooCfg)
-  const settings = new Map(settingsOf(file, properties).map((setting) => [setting.key, setting]))
-  const path = settings.get('dynamicConfigFile')?.value
+  const path = keysOf(zooCfg).get('dynamicConfigFile')
   const dynamic =
     path === undefined ? null : { file: dynamicFile, settings: settingsOf(dynamicFile, parseProperties(bytes)) }
   const jvm = parseJvmEnv(envFile, contents.get(envFile)!)
-  const member: Member = {
-    file,
-    properties,
-    settings,
-    dynamic,
-    jvm,
-    flags: flagSettings(jvm),
-    ensemble: readEnsemble([...settings.values(), ...(dynamic?.settings ?? [])]),
-    myid: { state: 'id', id },
-    hasNextDynamicFile: false,
-    writable: true,
-  }
+  const member = buildMember(file, parseProperties(zooCfg), jvm, dynamic, id)
   const flags = new Map([...jvm.properties].map(([name, { value }]) => [name, value]))
   const inMemoryFiles = {
     path: file,

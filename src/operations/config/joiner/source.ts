@@ -1,8 +1,7 @@
 /* The configuration that a joiner's files are copied from: local files, or a member's files read through its executor. */
 
 import { dirname, join, resolve } from 'node:path'
-import { readEnsemble } from '../../../config/ensemble.ts'
-import { flagSettings, loadMember } from '../../../config/files/load.ts'
+import { buildMember, loadMember } from '../../../config/files/load.ts'
 import { modeForCopies } from '../../../config/files/read-by-others.ts'
 import { configsAt, requireReadable } from '../../../config/files/read-member.ts'
 import { readBytes } from '../../../config/files/server-view.ts'
@@ -97,15 +96,9 @@ export async function remoteSource(
   if (!find('config')) return `${config} does not exist on server ${id}`
   const companions = COMPANION_NAMES.filter(find).map((name) => ({ name, bytes: bytesOf(name) }))
   const { member } = requireReadable(loadMember(config, bytesOf('config')))
-  const ensemble = readEnsemble([
-    ...member.settings.values(),
-    ...settingsOf(config, parseProperties(bytesOf('dynamic'))),
-  ])
-  const jvm = launcherOf(companions)
+  const dynamic = { file: config, settings: settingsOf(config, parseProperties(bytesOf('dynamic'))) }
   return {
-    members: [
-      { ...member, ensemble, jvm, flags: flagSettings(jvm), dynamic: null, myid: { state: 'id', id: BigInt(id) } },
-    ],
+    members: [{ ...buildMember(config, member.properties, launcherOf(companions), dynamic, id), dynamic: null }],
     companions,
     // The files may contain secrets, and their original mode is unknown.
     mode: 0o600,
