@@ -225,3 +225,31 @@ test('diagnose reports lost data until it is back, and leaves the state file unc
   await fill()
   expect(await diagnose(inventory)).not.toContain('error health.tree-shrank')
 })
+
+test.runIf(FULL)('a follower that crashes between all checks is reported even if no counter is lower', async () => {
+  await using ensemble = await startEnsemble({ members: 3 })
+  const inventory = inventoryOf(ensemble)
+  const { id } = ensemble.status.servers.find(({ state }) => state === 'following')!
+  await check(inventory, { only: ['restarted'] })
+  for (let i = 0; i < 3; i++) {
+    await ensemble.kill(id)
+    await ensemble.start(id)
+    const { findings } = await check(inventory, { only: ['restarted'] })
+    expect(findings).toMatchObject([{ code: 'health.restarted', member: String(id) }])
+  }
+  expect((await check(inventory, { only: ['restarted'] })).findings).toEqual([])
+})
+
+test.runIf(FULL)('a generated job uses the TLS port, certificate and thresholds of the inventory', async () => {
+  await using server = await startSecured({})
+  const [inventory, output] = [join(directory, 'job.yaml'), join(directory, 'job')]
+  const servers = [{ id: 1, host: HOST, ports: { secure: server.secure } }]
+  const thresholds = { 'certificate-expiry': { critical: null } }
+  writeFileSync(inventory, JSON.stringify({ ensembles: { prod: { tls, timeout: '20s', thresholds, servers } } }))
+  await zkops(
+    `config generate --profile dev --inventory ${inventory} --with cron --output ${output} --execute`.split(' '),
+  )
+  const [, line] = /zkops zkops (.*) --splay/.exec(readFileSync(`${output}/cron/zkops-health-zookeeper`, 'utf8'))!
+  const { stdout } = await zkops(line!.replace('/var/lib/zkops', output).split(' '))
+  expect(stdout).toMatch(/^new: health.certificate-expiry .*^warning health.certificate-expiry.* standalone /ms)
+})

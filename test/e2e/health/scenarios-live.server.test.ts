@@ -154,7 +154,8 @@ test('garbage, endless or missing responses and a wrong password do not change t
     ...SKIP_LOAD_RULES,
   ])
   expect(verdict).toMatchObject({ exitCode: 1, status: 'warning' })
-  expect([...verdict.codes].sort()).toEqual(odd.map((place) => `health.member-down ${place}`).sort())
+  expect(verdict.codes).toEqual(['health.members-differ'])
+  for (const place of odd) expect(verdict.result.findings[0]!.message).toContain(place)
   expect(verdict.result.quorum).toEqual({ voters: 3, needed: 2, serving: 3, canLose: 1 })
   const wrong = ['--connect', at(ensemble, 2), '--auth-user', 'super', ...SKIP_LOAD_RULES]
   const env = { ZKOPS_PASSWORD: 'wrong' }

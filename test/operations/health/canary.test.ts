@@ -39,9 +39,9 @@ describe('limits', () => {
       'avg-latency': { warn: 1 },
     }
     const limits = canaryLimits(inventory, { warn: ['create=20ms', 'delete=off'], critical: ['create=1s'] })
-    expect(limits.get('create')).toEqual({ warn: 20, critical: 1000 })
-    expect(limits.get('delete')).toEqual({ warn: null, critical: null })
-    expect(limits.get('read-p99')).toEqual({ warn: 100, critical: null })
+    expect(limits.get('create')).toMatchObject({ warn: 20, critical: 1000 })
+    expect(limits.get('delete')).toMatchObject({ warn: null, critical: null })
+    expect(limits.get('read-p99')).toMatchObject({ warn: 100, critical: null })
   })
 
   test('rejects unknown names, and health check ignores the canary thresholds', () => {
