@@ -82,7 +82,9 @@ function* keyChange(spec: KeySpec, from: Release, to: Release, lookUp: LookUp): 
   const message = `the default of ${key} changes from "${before}" in ${from.name} to "${after}" in {to}`
   if (key === '4lw.commands.whitelist' && after === 'srvr') {
     const effect = `${message}, which refuses other four-letter commands such as ruok and mntr`
-    yield upgradeFinding('roll.upgrade-words', 'warning', effect, keep(key, 'srvr,mntr,ruok,conf,isro'))
+    const set = `${key}=srvr,mntr,ruok,conf,isro`
+    const remedy = `Allow the commands that your monitoring uses, as in ${set}.`
+    yield upgradeFinding('roll.upgrade-words', 'warning', effect, { key, evidence: { set }, remedy })
   } else {
     const flag = { key, remedy: `To keep the old behavior, pass the JVM flag -D${key}=${before}.` }
     const details = !isRead ? { key } : place === 'flag' ? flag : keep(key, before)

@@ -43,7 +43,7 @@ export function upgradeChanges(runtimes: readonly Runtime[], to: Release, flags:
         ...finding,
         message: `${message}; ${key} ${state} on ${namesOf(same)}`,
         evidence: { ...evidence, key, members: same.map(({ member }) => member.id) },
-        ...(evidence?.set === undefined ? {} : { remedy: `To keep the old behavior, first run: ${command}` }),
+        ...(evidence?.set === undefined ? {} : { remedy: `${finding.remedy} First run: ${command}` }),
       }
     },
   )
