@@ -110,7 +110,8 @@ export interface Replayed {
     /** `header` is the transaction header as servers log it. */
     readonly firstMismatch: { readonly zxid: bigint; readonly header: string } | null
   }
-  readonly snapshotDigest: 'right' | 'wrong' | null
+  /** `stale`: the snapshot was written during a transaction. The server logs a mismatch, but all later digests match. */
+  readonly snapshotDigest: 'right' | 'wrong' | 'stale' | null
 }
 
 export interface ReplayFrom {
@@ -237,6 +238,7 @@ export async function replayLogs(
   const state = kernel.state()
   const compared = settings.digests ? state.compared : 0
   if (awaited !== null && state.snapshotDigest !== 'waiting') snapshotMatches ??= state.snapshotDigest === 'right'
+  const mismatch = compared > 0 && state.mismatches === 0 ? 'stale' : 'wrong'
   return {
     logs: read,
     refusal,
@@ -245,7 +247,7 @@ export async function replayLogs(
     applied: state.applied,
     hasUnexplainedFailures: state.ignored.noNode > 0 && (compared === 0 || state.mismatches + state.undigested > 0),
     digests: { compared, mismatches: settings.digests ? state.mismatches : 0, firstMismatch },
-    snapshotDigest: snapshotMatches === null ? null : snapshotMatches ? 'right' : 'wrong',
+    snapshotDigest: snapshotMatches === null ? null : snapshotMatches ? 'right' : mismatch,
   }
 }
 

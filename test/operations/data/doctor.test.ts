@@ -352,6 +352,16 @@ test('without a usable snapshot, builds one from complete logs, or up to the dam
   expect(here!.command).toContain(` --output ${v.dir}-restored`)
 })
 
+test("a snapshot's wrong digest is no fault if the digests of later transactions match", async () => {
+  const v = victim()
+  ENTRIES.find(({ what }) => what.includes('a wrong digest'))!.damage(v)
+  const result = await doctor(v.dir)
+  expect(result.prediction).toMatchObject({ digestMatches: true, message: expect.stringContaining('not matching') })
+  expect([isHealthyResult(result), result.remedies]).toEqual([true, []])
+  rmSync(join(v.version2, 'log.4a'))
+  expect((await doctor(v.dir)).prediction.digestMatches).toBe(false)
+})
+
 test('reports a later log without digests that follows logs with digests', async () => {
   const v = victim()
   const foreign = new DamagedDirectory(join(FIXTURES, '3.5.10/ensemble/server.1/datalog')).log().bytes

@@ -74,7 +74,8 @@ export function messageOf(
   if (refusal !== null) return refusal.message
   const mismatch = replayed?.digests.firstMismatch ?? null
   if (mismatch !== null) return `First digest mismatch on txn: ${mismatch.header}`
-  const mismatchedSnapshotDigest = replayed?.snapshotDigest === 'wrong' ? picked?.snapshot?.digest : undefined
+  const isLogged = replayed?.snapshotDigest === 'wrong' || replayed?.snapshotDigest === 'stale'
+  const mismatchedSnapshotDigest = isLogged ? picked?.snapshot?.digest : undefined
   if (mismatchedSnapshotDigest) return `Digests are not matching. Value is Zxid. Value:${mismatchedSnapshotDigest.zxid}`
   const skippedSnapshots = picked?.unloaded ?? []
   const reported =
