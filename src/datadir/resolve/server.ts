@@ -40,13 +40,18 @@ export async function resolveServer(layout: Layout, options: ServerOptions = {})
   const { server, jvmFlags = [], signal } = options
   const config = loadConfig(layout)
   const properties = systemProperties({ config, layout }, jvmFlags, releaseOf(NEWEST_RELEASE_LINE)!)
+  const found: ServerFacts['releases'] =
+    server === undefined ? await inferReleases(layout, properties, signal) : given([server], '--server')
+  // 3.9 writes the same files as 3.10, but rejects a TLS address in a server entry.
+  const hasTlsEntry = [...(config?.member.ensemble.servers.values() ?? [])].some((line) => line.secureClient)
+  const is310 = server === undefined && hasTlsEntry && found.value.includes('3.10')
   return {
     dataDir: layout.dataDir,
     dataLogDir: layout.dataLogDir,
     config: layout.config,
     myid: resolveMyid(layout),
     role: resolveRole(layout, config, options.role),
-    releases: server === undefined ? await inferReleases(layout, properties, signal) : given([server], '--server'),
+    releases: is310 ? inferred(['3.10'], 'the TLS address in a server entry') : found,
     jvmFlags: resolveJvmFlags(config?.member.jvm ?? layout.jvm ?? null, jvmFlags),
   }
 }
