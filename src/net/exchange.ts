@@ -75,11 +75,12 @@ export async function converse(
   endpoint: Endpoint,
   what: string,
   options: ExchangeOptions,
-  start: (socket: Duplex) => void,
+  start: (socket: Duplex, transport: Transport) => void,
+  use: TransportUse = 'request',
 ): Promise<void> {
   const [where, maxBytes] = [hostPort(endpoint), options.maxBytes ?? MAX_RESPONSE_BYTES]
   if (options.signal?.aborted) throw interrupted()
-  const { socket, transport } = await openSocket(endpoint, 'request', options)
+  const { socket, transport } = await openSocket(endpoint, use, options)
   return new Promise((resolve, reject) => {
     let size = 0
     let hasFailed = false
@@ -101,7 +102,7 @@ export async function converse(
     onAbort(options.signal, abort)
     socket.on(endpoint.tls == null ? 'connect' : 'secureConnect', () => {
       if (transport.localPort !== undefined) options.onLocalPort?.(transport.localPort)
-      start(socket)
+      start(socket, transport)
     })
     socket.on('data', (chunk: Buffer) => {
       size += chunk.length

@@ -1,26 +1,45 @@
 /*
- * Opens and closes a session in one round trip. A quorum must commit a new session, and servers grant one before they
+ * Opens and closes a session. A quorum must commit a new session, and servers grant one before they
  * ask for a login. With local sessions it only shows that the server still serves.
  */
+import type { Duplex } from 'node:stream'
 import { requestFrame } from '../../formats/wire/frames.ts'
 import { connectFrame, NEW_SESSION, readConnectReply } from '../../formats/wire/handshake.ts'
 import { CLOSE_SESSION } from '../../formats/wire/requests.ts'
 import { isCode } from '../../support/errors.ts'
-import { converse, type Endpoint, type ExchangeOptions, exchange, StalledError } from '../exchange.ts'
+import { converse, type Endpoint, type ExchangeOptions, StalledError } from '../exchange.ts'
+import type { Transport } from '../transport.ts'
+import { Connection } from './builtin/connection.ts'
+import { saslLogin } from './builtin/login.ts'
+import type { SessionOptions } from './types.ts'
 
-function sessionRequest(): Buffer {
+type ProbeOptions = ExchangeOptions & { readonly [key in 'sasl' | 'tls']?: SessionOptions[key] | undefined }
+
+/** A server that requires SASL logs an error unless a login precedes the close. `watch` sees the connected socket. */
+function openAndClose(endpoint: Endpoint, options: ProbeOptions, watch: (socket: Duplex) => void): Promise<void> {
   const connect = connectFrame({ ...NEW_SESSION, timeoutMs: 10_000, readOnly: false })
-  return Buffer.concat([connect, requestFrame(1, CLOSE_SESSION)])
+  const close = requestFrame(1, CLOSE_SESSION)
+  // With TLS settings, credentials never use plaintext.
+  const sasl = options.tls != null && endpoint.tls == null ? null : options.sasl
+  const start = async (socket: Duplex, transport: Transport): Promise<unknown> => {
+    watch(socket)
+    if (sasl == null) return socket.write(Buffer.concat([connect, close]))
+    const connection = new Connection({ socket, transport }, { ...endpoint, name: endpoint.host }, false, 4096)
+    await Promise.allSettled([connection.roundTrip(connect).then(() => saslLogin(connection, sasl))])
+    return connection.send(close)
+  }
+  return converse(endpoint, 'a session request', { ...options, maxBytes: 4096 }, start, sasl ? 'stream' : 'request')
 }
 
 /** Returns the id of the server that granted the session, which is the highest byte of the session id. */
 export async function probeSession(
   endpoint: Endpoint,
-  options: ExchangeOptions,
+  options: ProbeOptions,
 ): Promise<number | 'timeout' | 'rejected'> {
   try {
-    const reply = await exchange(endpoint, sessionRequest(), 'a session request', { ...options, maxBytes: 4096 })
-    const { timeoutMs, sessionId } = readConnectReply(reply.subarray(4))
+    const chunks: Buffer[] = []
+    await openAndClose(endpoint, options, (socket) => socket.on('data', (chunk) => chunks.push(chunk)))
+    const { timeoutMs, sessionId } = readConnectReply(Buffer.concat(chunks).subarray(4))
     return timeoutMs > 0 ? Number(BigInt.asUintN(64, sessionId) >> 56n) : 'rejected'
   } catch (error) {
     options.signal?.throwIfAborted()
@@ -34,13 +53,13 @@ export async function probeSession(
  */
 export async function timeSession(
   endpoint: Endpoint,
-  options: ExchangeOptions,
+  options: ProbeOptions,
 ): Promise<{ readonly ms: number; readonly outcome: 'granted' | 'closed' | 'timeout' } | undefined> {
   const started = performance.now()
   const at: { sent?: number; replied?: number } = {}
-  const end = await converse(endpoint, 'a session request', { ...options, maxBytes: 4096 }, (socket) => {
+  const end = await openAndClose(endpoint, options, (socket) => {
     at.sent = performance.now()
-    socket.on('data', () => (at.replied ??= performance.now())).write(sessionRequest())
+    socket.on('data', () => (at.replied ??= performance.now()))
   }).then(
     () => 'closed' as const,
     (error) => (error instanceof StalledError ? 'timeout' : undefined),

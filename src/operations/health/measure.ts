@@ -94,7 +94,7 @@ async function fastestSession(
   { address }: ObservedMember,
   limitMs: number,
   deadline: number,
-  { tls, routes, signal }: ObserveOptions,
+  { tls, sasl, routes, signal }: ObserveOptions,
 ): Promise<number | undefined> {
   const endpoint = clientEndpoint({ address, tls })
   if (endpoint === null) return undefined
@@ -103,7 +103,7 @@ async function fastestSession(
   while (times.length < SESSIONS && times.every((ms) => ms >= limitMs) && remainingTimeoutMs({ deadline }) > limitMs) {
     const timed = await timeSession(
       { host: address.host, ...endpoint },
-      { timeoutMs: remainingTimeoutMs({ deadline }), routes, signal },
+      { timeoutMs: remainingTimeoutMs({ deadline }), tls, sasl, routes, signal },
     )
     if (timed === undefined || timed.outcome === 'closed') break
     // An attempt that was interrupted by the deadline provides only a lower bound.

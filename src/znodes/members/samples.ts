@@ -4,7 +4,7 @@ import { memberKey } from '../../ensemble/overview.ts'
 import { type Digests, readDigests } from '../../net/observe/digests.ts'
 import { resample } from '../../net/observe/ensemble.ts'
 import { type ObservedMember, type ObserveOptions, stateOf } from '../../net/observe/model.ts'
-import { clientEndpoint } from '../../net/observe/source.ts'
+import { trySession } from '../../net/observe/source.ts'
 import { clock } from '../../support/clock.ts'
 import { judgeData, type MemberEvidence } from '../../tree/verdict/verdict.ts'
 
@@ -65,12 +65,8 @@ export async function currentMismatches(
 ): Promise<readonly Mismatches[]> {
   const hasMismatches = members.map((member) => (mismatchesOf(member) ?? 0) > 0)
   if (!hasMismatches.includes(true)) return members.map((member) => ({ mismatches: mismatchesOf(member) ?? undefined }))
-  const { probeSession } = await import('../../net/client/session-probe.ts')
   const granted = await Promise.all(
-    members.map(async ({ address }, i) => {
-      const at = hasMismatches[i] ? clientEndpoint({ address, tls: options.tls }) : null
-      return at !== null && typeof (await probeSession({ host: address.host, ...at }, options)) === 'number'
-    }),
+    members.map(async ({ address }, i) => hasMismatches[i] && typeof (await trySession(address, options)) === 'number'),
   )
   const later = await resample(members, options)
   const leader = members.find((member, i) => stateOf(member) === 'leading' && stateOf(later[i]!) === 'leading')

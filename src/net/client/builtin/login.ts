@@ -64,7 +64,7 @@ export async function logIn(connection: Connection, options: SessionOptions, sig
   }
 }
 
-async function saslLogin(connection: Connection, mechanism: SaslMechanism): Promise<void> {
+export async function saslLogin(connection: Connection, mechanism: SaslMechanism): Promise<void> {
   const failed = (why: string, cause?: unknown): ZkopsError =>
     new ZkopsError('server.auth-failed', `the ${mechanism.name} login to ${connection.where} failed: ${why}`, {
       hint: SASL_HINT,
