@@ -103,7 +103,7 @@ function tls(prefix: string, connections: string, since: string): readonly KeySp
       'clientHostnameVerification',
       'boolean',
       String(prefix === 'ssl.quorum.'),
-      '3.8.6 3.9.4',
+      '3.9.4',
       'Verifies the host name in client certificates.',
     ],
     [
