@@ -160,7 +160,9 @@ async function planRestore(
   const { fetched, draft } = restored
   const { output } = options
   const { base, loses, epoch, highestEpoch, ...parts } = restoreParts(catalog, restored, wanted ? 0 : null, options)
-  const release = releaseFor(options.zookeeper ?? (draft.content.tree.lookup('/zookeeper/config') ? undefined : '3.4'))
+  const release = releaseFor(
+    options.zookeeper ?? wanted?.zookeeper ?? (draft.content.tree.lookup('/zookeeper/config') ? undefined : '3.4'),
+  )
   const { generated = [], refused: rejected = null } =
     (wanted && generateMembers(wanted, release, options, draft.required, bundleId(KIND))) ?? {}
   const launcher = wanted === undefined ? launcherTexts(draft.required) : []

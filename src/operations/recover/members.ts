@@ -106,7 +106,7 @@ export function wantedMembers(
     listing,
     plain: source === plain,
     members,
-    zookeeper: wanted.zookeeper,
+    zookeeper: wanted.zookeeper ?? (joiners.some(({ line }) => line.secureClient) ? '3.10' : null),
     findings: [...wanted.findings, ...joiners.flatMap(({ line }) => plainPortFindings(base, line))],
     joiners,
     groups: wanted.settings.map((text) => {

@@ -101,6 +101,7 @@ describe.each([
   test('passes it to restored and recovered members', () => {
     for (const options of [{ servers: ['5=zk5'] }, { inventory: CLOSED }, { inventory: BOTH }])
       expectTlsOnly(recovered(options)[0]!)
+    expect(wantedMembers({ from, servers: ['5=zk5'] }).zookeeper).toBe(suffix ? '3.10' : null)
     expect(recovered({ servers: ['5=zk5', '6=zk5'] })[1]).toMatch(/^secureClientPort=2282$|;;2282$/m)
   })
 
