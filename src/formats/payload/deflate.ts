@@ -5,6 +5,7 @@
  * Output is limited to 16 MiB.
  */
 import { constants, gunzipSync, inflateSync } from 'node:zlib'
+import { systemErrorCode } from '../../support/errors.ts'
 import { trimPartialCharacter } from './text.ts'
 import type { CompressedPayload, Decoded } from './types.ts'
 
@@ -20,7 +21,7 @@ export function readGzip(bytes: Uint8Array, inner: ReadInner): CompressedPayload
     const value = gunzipSync(bytes, { maxOutputLength: MAX_DECOMPRESSED_BYTES })
     return { kind: 'gzip', bytes: value.length, value: inner(value) }
   } catch (error) {
-    if (!isTooLarge(error)) return { kind: 'gzip', error: (error as Error).message }
+    if (systemErrorCode(error) !== 'ERR_BUFFER_TOO_LARGE') return { kind: 'gzip', error: (error as Error).message }
     const value = gunzipSync(bytes.subarray(0, SAFE_BYTES), { finishFlush: constants.Z_SYNC_FLUSH })
     return decodeTruncated('gzip', value, inner)
   }
@@ -39,12 +40,9 @@ export function readZlib(bytes: Uint8Array, inner: ReadInner): CompressedPayload
     }
     return engine.bytesWritten === bytes.length ? { kind: 'zlib', bytes: value.length, value: inner(value) } : null
   } catch (error) {
-    if (!isTooLarge(error)) return null
-    return decodeTruncated(
-      'zlib',
-      inflateSync(bytes.subarray(0, SAFE_BYTES), { finishFlush: constants.Z_SYNC_FLUSH }),
-      inner,
-    )
+    if (systemErrorCode(error) !== 'ERR_BUFFER_TOO_LARGE') return null
+    const value = inflateSync(bytes.subarray(0, SAFE_BYTES), { finishFlush: constants.Z_SYNC_FLUSH })
+    return decodeTruncated('zlib', value, inner)
   }
 }
 
@@ -56,8 +54,4 @@ export function decodeTruncated(
 ): CompressedPayload {
   const value = trimPartialCharacter(bytes)
   return { kind, bytes: value.length, truncated: true, value: inner(value) }
-}
-
-function isTooLarge(error: unknown): boolean {
-  return (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE'
 }

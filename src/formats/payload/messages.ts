@@ -6,7 +6,7 @@ import { decodeActiveNodeInfo, decodeActiveRmInfo, decodeEpoch, decodeStoreVersi
 import { readHbaseFrame } from './hbase-frame.ts'
 import { exactInteger } from './integer.ts'
 import { messageDecoder, numberedFields } from './protobuf.ts'
-import type { Decoded, ExactInteger, MessageFields } from './types.ts'
+import type { Decoded, MessageFields } from './types.ts'
 
 /*
  * The messages that HBase stores in znodes, with the fields that operators need.    HBase: ZooKeeper.proto, HBase.proto
@@ -80,52 +80,16 @@ export interface ServerName {
 }
 
 /** `master` and `backup-masters/SERVER`. The info port is null if the web UI is off. */
-export function decodeMaster(data: Uint8Array): { server: ServerName; infoPort: number | null } | null {
-  const message = decode('Master', data)
-  return message && { server: serverName(message.server), infoPort: infoPort(message.infoPort) }
-}
+export const decodeMaster = decoderOf('Master', (one) => ({ server: serverName(one.server), infoPort: infoPort(one) }))
 
 /** `meta-region-server`. The state is in lower case, such as `open`, which HBase also assumes if there is none. */
-export function decodeMetaRegionServer(data: Uint8Array): { state: string; server: ServerName } | null {
-  const message = decode('MetaRegionServer', data)
-  if (message === null) return null
-  const state = message.state === undefined ? 'open' : stateName(REGION_STATES, message.state)
-  return { state, server: serverName(message.server) }
-}
+export const decodeMetaRegionServer = decoderOf('MetaRegionServer', ({ state, server }) => ({
+  state: state === undefined ? 'open' : stateName(REGION_STATES, state),
+  server: serverName(server),
+}))
 
 /** `hbaseid`. */
-export function decodeClusterId(data: Uint8Array): { clusterId: string } | null {
-  return decode('ClusterId', data)
-}
-
-/** `running`. */
-function decodeClusterUp(data: Uint8Array): { startDate: string } | null {
-  return decode('ClusterUp', data)
-}
-
-/** `rs/SERVER`. */
-function decodeRegionServerInfo(data: Uint8Array): { version: string | null; infoPort: number | null } | null {
-  const message = decode('RegionServerInfo', data)
-  return message && { version: message.versionInfo?.version ?? null, infoPort: infoPort(message.infoPort) }
-}
-
-/** `table/TABLE`. */
-function decodeTableState(data: Uint8Array): { state: string } | null {
-  const message = decode('State', data)
-  return message && { state: stateName(TABLE_STATES, message.state ?? 0) }
-}
-
-/** `balancer`, `normalizer`, `snapshot-cleanup`, `switch/split` and `switch/merge`. */
-function decodeSwitch(data: Uint8Array): { enabled: boolean } | null {
-  const message = decode('Switch', data)
-  return message && { enabled: message.enabled ?? false }
-}
-
-/** `splitWAL/TASK`. */
-function decodeSplitLogTask(data: Uint8Array): { state: string; server: ServerName } | null {
-  const message = decode('SplitLogTask', data)
-  return message && { state: stateName(TASK_STATES, message.state), server: serverName(message.server) }
-}
+export const decodeClusterId = decoderOf('ClusterId', (message) => message)
 
 /** `namespace/NAME`, which has the frame but no `PBUF`. */
 function decodeNamespace(data: Uint8Array): { name: string } | null {
@@ -133,27 +97,36 @@ function decodeNamespace(data: Uint8Array): { name: string } | null {
   return frame && decodeMessage('Namespace', frame.body)
 }
 
-/** `replication/peers/ID`. The peer's configuration is not decoded, because it can contain credentials. */
-function decodeReplicationPeer(data: Uint8Array): { clusterKey: string | null; endpoint: string | null } | null {
-  const message = decode('ReplicationPeer', data)
-  return message && { clusterKey: message.clusterKey ?? null, endpoint: message.endpoint ?? null }
-}
-
 /** `replication/peers/ID/peer-state`. */
-export function decodePeerState(data: Uint8Array): { state: string } | null {
-  const message = decode('State', data)
-  return message && { state: stateName(PEER_STATES, message.state ?? 0) }
-}
+export const decodePeerState = decoderOf('State', ({ state = 0 }) => ({ state: stateName(PEER_STATES, state) }))
 
-/** `replication/rs/SERVER/QUEUE/WAL`. */
-function decodeWalPosition(data: Uint8Array): { position: ExactInteger } | null {
-  const message = decode('WalPosition', data)
-  return message && { position: exactInteger(BigInt(message.position)) }
-}
+const decodeClusterUp = decoderOf('ClusterUp', (message) => message)
+const decodeTableState = decoderOf('State', ({ state = 0 }) => ({ state: stateName(TABLE_STATES, state) }))
+const decodeSwitch = decoderOf('Switch', ({ enabled = false }) => ({ enabled }))
+const decodeWalPosition = decoderOf('WalPosition', ({ position }) => ({ position: exactInteger(BigInt(position)) }))
 
-function decode<Name extends keyof Messages>(name: Name, data: Uint8Array): Messages[Name] | null {
-  const frame = readHbaseFrame(data)
-  return frame?.magic ? decodeMessage(name, frame.body) : null
+const decodeRegionServerInfo = decoderOf('RegionServerInfo', (message) => ({
+  version: message.versionInfo?.version ?? null,
+  infoPort: infoPort(message),
+}))
+
+const decodeSplitLogTask = decoderOf('SplitLogTask', ({ state, server }) => ({
+  state: stateName(TASK_STATES, state),
+  server: serverName(server),
+}))
+
+/** The peer's configuration is not decoded, because it can contain credentials. */
+const decodeReplicationPeer = decoderOf('ReplicationPeer', ({ clusterKey, endpoint }) => ({
+  clusterKey: clusterKey ?? null,
+  endpoint: endpoint ?? null,
+}))
+
+function decoderOf<Name extends keyof Messages, T>(name: Name, convert: (message: Messages[Name]) => T) {
+  return (data: Uint8Array): T | null => {
+    const frame = readHbaseFrame(data)
+    const message = frame?.magic ? decodeMessage(name, frame.body) : null
+    return message === null ? null : convert(message)
+  }
 }
 
 /** HBase uses -1 for a missing port or start code. */
@@ -161,7 +134,7 @@ function serverName({ host, port, startCode }: RawServerName): ServerName {
   return { host, port: (port ?? -1) | 0, startCode: Number(BigInt.asIntN(64, BigInt(startCode ?? -1))) }
 }
 
-function infoPort(port: number | undefined): number | null {
+function infoPort({ infoPort: port }: { readonly infoPort?: number }): number | null {
   return port === undefined || port <= 0 ? null : port
 }
 

@@ -12,19 +12,8 @@ import type { Decoded } from './types.ts'
 
 type Classifier = (text: string, path: string, data: Uint8Array) => Verdict
 
-interface SecretLocation {
-  /** Begins with a slash and has at least nine bytes. */
-  readonly part: string
-  readonly holds: string
-  readonly judge: Classifier
-}
-
-/** By default the entire value is a secret, as for keys and tokens. */
-const location = (part: string, holds: string, classify: Classifier = () => true): SecretLocation => ({
-  part,
-  holds,
-  judge: classify,
-})
+/** `part` begins with a slash and has at least nine bytes. Without a classifier, the entire value is a secret. */
+type SecretLocation = readonly [part: string, holds: string, classify?: Classifier]
 
 /** Other applications keep plain settings under `/config`, so only JSON is treated as Kafka's. */
 const kafkaConfig =
@@ -56,30 +45,30 @@ const LEDGER_PATH = /\/(\d{2,4}\/\d{4}\/L\d{4}|ledgers\/L\d{10})$/
 const DDL_SECRET = 'a ClickHouse statement with credentials'
 
 const LOCATIONS: readonly SecretLocation[] = [
-  location('/config/users/', 'Kafka SCRAM credentials', kafkaConfig(/SCRAM-/)),
-  location('/config/brokers/', 'Kafka broker passwords', kafkaConfig(/password|secret|jaas\.config|keystore\.key/i)),
-  location('/delegation_token/tokens/', 'a Kafka delegation token', kafkaToken),
-  location('/security.json', 'Solr credentials', securityVerdict),
-  location('/solr.xml', 'a password in solr.xml', configVerdict),
-  location('/configs/', 'a password in a Solr config set', configVerdict),
-  location('/task_queue/', DDL_SECRET, ddlVerdict),
-  location('/metadata/', DDL_SECRET, definitionVerdict),
-  location('/access/uuid/', DDL_SECRET, definitionVerdict),
-  location('/admin/clusters/', 'the credentials of a Pulsar cluster', pulsarVerdict),
-  location('/admin/policies/', 'credentials in Pulsar policies', pulsarVerdict),
-  location('/admin/topic-policies/', 'credentials in Pulsar policies', pulsarVerdict),
-  location('/admin/configuration', 'credentials in the configuration of Pulsar brokers', pulsarConfiguration),
-  location('/RMDTSecretManagerRoot/', 'YARN delegation tokens or master keys', (_, path) => !YARN_COUNTER.test(path)),
-  location('/AMRMTokenSecretManagerRoot', 'YARN master keys'),
-  location('/ProxyCARoot/', 'the YARN proxy CA'),
-  location('/RMAppRoot/', 'the credentials of a YARN application'),
-  location('/ZKDTSMMasterKeyRoot/', 'a Hadoop token signing key'),
-  location('/ZKDTSMTokensRoot/', 'a Hadoop delegation token'),
-  location('/tokenauth/keys/', 'an HBase token signing key'),
+  ['/config/users/', 'Kafka SCRAM credentials', kafkaConfig(/SCRAM-/)],
+  ['/config/brokers/', 'Kafka broker passwords', kafkaConfig(/password|secret|jaas\.config|keystore\.key/i)],
+  ['/delegation_token/tokens/', 'a Kafka delegation token', kafkaToken],
+  ['/security.json', 'Solr credentials', securityVerdict],
+  ['/solr.xml', 'a password in solr.xml', configVerdict],
+  ['/configs/', 'a password in a Solr config set', configVerdict],
+  ['/task_queue/', DDL_SECRET, ddlVerdict],
+  ['/metadata/', DDL_SECRET, definitionVerdict],
+  ['/access/uuid/', DDL_SECRET, definitionVerdict],
+  ['/admin/clusters/', 'the credentials of a Pulsar cluster', pulsarVerdict],
+  ['/admin/policies/', 'credentials in Pulsar policies', pulsarVerdict],
+  ['/admin/topic-policies/', 'credentials in Pulsar policies', pulsarVerdict],
+  ['/admin/configuration', 'credentials in the configuration of Pulsar brokers', pulsarConfiguration],
+  ['/RMDTSecretManagerRoot/', 'YARN delegation tokens or master keys', (_, path) => !YARN_COUNTER.test(path)],
+  ['/AMRMTokenSecretManagerRoot', 'YARN master keys'],
+  ['/ProxyCARoot/', 'the YARN proxy CA'],
+  ['/RMAppRoot/', 'the credentials of a YARN application'],
+  ['/ZKDTSMMasterKeyRoot/', 'a Hadoop token signing key'],
+  ['/ZKDTSMTokensRoot/', 'a Hadoop delegation token'],
+  ['/tokenauth/keys/', 'an HBase token signing key'],
   // This matches a ledger inside an undecoded transaction, where the value does not start with the header.
-  location('/ledgers/', LEDGER_SECRET, (text) => /BookieMetadataFormatVersion\t[23]/.test(text)),
-  location('/credentials/', 'Storm topology credentials', storm),
-  location('/secretkeys/', 'Storm secret keys', storm),
+  ['/ledgers/', LEDGER_SECRET, (text) => /BookieMetadataFormatVersion\t[23]/.test(text)],
+  ['/credentials/', 'Storm topology credentials', storm],
+  ['/secretkeys/', 'Storm secret keys', storm],
 ]
 
 const YARN_COUNTER = /\/RMDTSequentialNumber$/
@@ -95,7 +84,7 @@ function pulsarConfiguration(text: string, path: string): Verdict {
  */
 const STRIDE = 7
 const SAMPLES = new Uint8Array(1 << 13)
-const PARTS = LOCATIONS.map(({ part }) => new Uint8Array(Buffer.from(part)))
+const PARTS = LOCATIONS.map(([part]) => new Uint8Array(Buffer.from(part)))
 for (const part of PARTS) {
   for (let offset = 0; offset < STRIDE; offset++) SAMPLES[sampleAt(part, offset)]! |= 1 << offset
 }
@@ -167,8 +156,8 @@ export function secretIn(path: Uint8Array | null, data: Uint8Array | null | unde
   if (/^\s*(\{\s*\}\s*)?$/.test(text)) return undefined
   if (LEDGER_PATH.test(name)) return describeSecret(LEDGER_SECRET, 'unparsable')
   if (isDdlEntry(path, 0, path.length)) return describeSecret(DDL_SECRET, ddlVerdict(text, name))
-  for (const { part, holds, judge: classify } of LOCATIONS) {
-    const verdict = name.includes(part) && classify(text, name, data)
+  for (const [part, holds, classify] of LOCATIONS) {
+    const verdict = name.includes(part) && (classify?.(text, name, data) ?? true)
     if (verdict !== false) return describeSecret(holds, verdict)
   }
   return name.endsWith('.sql') ? describeSecret(DDL_SECRET, definitionVerdict(text)) : undefined

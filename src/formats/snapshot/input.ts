@@ -6,7 +6,8 @@ import type { AclList } from '../txnlog/types.ts'
 import type { AclTable } from './acls.ts'
 import { FIRST_FREE, NODE_STOP, ROW, ROW_WORDS, type SnapshotKernel } from './kernel/kernel.ts'
 import { AFTER_DATA_BYTES } from './node.ts'
-import type { NodeBatch, ReadProblem } from './scan.ts'
+import type { NodeBatch, ReadProblem, SnapshotEnd } from './scan.ts'
+import { readTrailer } from './trailer.ts'
 
 /** How much of the data after the znodes is kept. */
 const AFTER_BYTES = 64 << 10
@@ -37,7 +38,6 @@ export class SnapshotInput {
   private summed = FIRST_FREE
   private adler = 1
   private last = new Uint8Array()
-  acl: { ref: bigint; list: AclList; longest: number } = { ref: 0n, list: null, longest: 0 }
 
   /** With `readAt`, `peek` can read far ahead without buffering the bytes in between. */
   constructor(kernel: SnapshotKernel, read: ReadBytes, chunkBytes: number, readAt?: ReadAt) {
@@ -129,20 +129,15 @@ export class SnapshotInput {
     return { bytes: Buffer.concat(pieces), short: left > 0 }
   }
 
-  /** Reads one entry of the ACL table into `acl`. Returns the problem if that fails. */
-  async aclEntry(maxLength: number): Promise<Pick<ReadProblem, 'kind' | 'value'> | undefined> {
+  /** Reads one entry of the ACL table. Returns the problem if that fails. */
+  async aclEntry(maxLength: number): Promise<{ ref: bigint; list: AclList } | Pick<ReadProblem, 'kind' | 'value'>> {
     for (;;) {
       const reader = juteReader(this.kernel.bytes(), this.at, this.fill)
       try {
         const ref = reader.long()
         const list = readAcls(reader)
-        const longest = (list ?? []).reduce(
-          (maxLength, { scheme, id }) => Math.max(maxLength, scheme?.length ?? 0, id?.length ?? 0),
-          0,
-        )
-        this.acl = { ref, list: list && copyAcls(list), longest }
         this.at = reader.at
-        return undefined
+        return { ref, list: list && copyAcls(list) }
       } catch (error) {
         if (!(error instanceof FormatError)) throw error
         if (error.problem !== 'short') return { kind: 'length', value: this.intAt(error.offset) }
@@ -186,7 +181,7 @@ export class SnapshotInput {
   }
 
   /** Returns up to AFTER_BYTES of the remaining input. */
-  async after(): Promise<{ bytes: Uint8Array; adler: number; more: boolean; offset: number }> {
+  private async after(): Promise<{ bytes: Uint8Array; adler: number; more: boolean; offset: number }> {
     this.before = 0
     this.sum()
     const more = await this.need(AFTER_BYTES + 1)
@@ -195,16 +190,14 @@ export class SnapshotInput {
     return { bytes, adler: this.adler, more, offset: this.offset }
   }
 
-  /** Reads to the end of the input and returns its size. */
-  async readToEnd(): Promise<number> {
+  /** Reads to the end of the input. `hasTrailer` means that the position is after the end marker of the znodes. */
+  async finish(hasTrailer: boolean): Promise<Pick<SnapshotEnd, 'bytes' | 'trailer' | 'after' | 'lastBytes'>> {
+    const after = hasTrailer ? await this.after() : null
     this.before = 0
     do this.at = this.fill
     while (await this.more())
-    return this.offset
-  }
-
-  lastBytes(): Uint8Array {
-    return this.last
+    const trailer = after && { ...readTrailer(after.bytes, after.adler), offset: after.offset }
+    return { bytes: this.offset, trailer, after, lastBytes: this.last }
   }
 
   private sum(): void {

@@ -12,9 +12,10 @@
  * SnapshotEnd.
  */
 import { CHUNK_BYTES, type ReadBytes } from '../kernel/kernel.ts'
+import { readLogHeader } from '../txnlog/header.ts'
 import type { AclList } from '../txnlog/types.ts'
 import { type AclTable, aclTable } from './acls.ts'
-import { readSnapshotHeader, SNAPSHOT_HEADER_BYTES, SNAPSHOT_MAGIC, type SnapshotHeader } from './header.ts'
+import { SNAPSHOT_HEADER_BYTES, SNAPSHOT_MAGIC, type SnapshotHeader } from './header.ts'
 import { type ReadAt, SnapshotInput } from './input.ts'
 import { NODE_STOP, type NodeSummary, type SnapshotKernel } from './kernel/kernel.ts'
 import type { NodeLines } from './kernel/lines.ts'
@@ -22,7 +23,7 @@ import type { UsageCounter } from './kernel/usage.ts'
 import type { NodeRows } from './node.ts'
 import { isPlausibleNode, UNCHECKED_BYTES } from './plausible.ts'
 import { SESSION_BYTES, type SessionTable, sessionTable } from './sessions.ts'
-import { readTrailer, type Trailer } from './trailer.ts'
+import type { Trailer } from './trailer.ts'
 
 /** Znodes in the kernel's memory, valid until the next part is requested. */
 export interface NodeBatch extends NodeRows {
@@ -115,28 +116,13 @@ export async function* scanSnapshot(
   let longAcl: AclLocation | null = null
   let nodes = 0
   const end = async (problem: ReadProblem | null): Promise<SnapshotEnd> => {
-    const after = problem === null ? await input.after() : null
-    const bytes = await input.readToEnd()
-    return {
-      bytes,
-      header,
-      sessions,
-      acls: acls.count,
-      nodes,
-      nullAcl,
-      nullAclText,
-      longAcl,
-      problem,
-      trailer: after === null ? null : { ...readTrailer(after.bytes, after.adler), offset: after.offset },
-      after,
-      summary: kernel.summary(),
-      lastBytes: input.lastBytes(),
-    }
+    const front = { header, sessions, acls: acls.count, nullAcl, nullAclText, longAcl }
+    return { ...front, nodes, problem, ...(await input.finish(problem === null)), summary: kernel.summary() }
   }
   const truncated = (section: Section): ReadProblem => ({ kind: 'truncated', section, offset: input.offset })
 
   if (!(await input.need(SNAPSHOT_HEADER_BYTES))) return end(truncated('header'))
-  const start = readSnapshotHeader(input.take(SNAPSHOT_HEADER_BYTES))
+  const start = readLogHeader(input.take(SNAPSHOT_HEADER_BYTES))
   if (start.magic !== SNAPSHOT_MAGIC) return end({ kind: 'magic', section: 'header', offset: 0, value: start.magic })
   header = start
   yield { kind: 'header', header }
@@ -155,14 +141,15 @@ export async function* scanSnapshot(
   for (let left = input.int(); left > 0; left--) {
     const offset = input.offset
     const full = entries.length === MAX_ENTRIES
-    const problem = full ? ({ kind: 'length', value: left } as const) : await input.aclEntry(maxStringBytes)
-    if (problem !== undefined) {
+    const entry = full ? ({ kind: 'length', value: left } as const) : await input.aclEntry(maxStringBytes)
+    if ('kind' in entry) {
       acls = aclTable(entries)
       yield { kind: 'acls', acls }
-      return end({ ...problem, section: 'acls', offset })
+      return end({ ...entry, section: 'acls', offset })
     }
-    const { ref, list, longest } = input.acl
-    if (longest > options.limit) longAcl ??= { offset, ref }
+    const { ref, list } = entry
+    const isTooLong = list?.some(({ scheme, id }) => Math.max(scheme?.length ?? 0, id?.length ?? 0) > options.limit)
+    if (isTooLong) longAcl ??= { offset, ref }
     if (list === null) nullAcl ??= { offset, ref }
     else if (list.some(({ scheme, id }) => scheme === null || id === null)) nullAclText ??= { offset, ref }
     entries.push([ref, list])

@@ -10,9 +10,10 @@
  * The caller compresses the stream, with gzip or in the format of SnappyOutputStream (../compression/snappy.ts).
  */
 import { juteWriter } from '../jute/writer.ts'
+import { writeLogHeader } from '../txnlog/header.ts'
 import { writeAcls } from '../txnlog/txn/acl.ts'
 import type { AclList } from '../txnlog/types.ts'
-import { type SnapshotHeader, writeSnapshotHeader } from './header.ts'
+import { SNAPSHOT_MAGIC, type SnapshotHeader } from './header.ts'
 import { FIRST_FREE, type SnapshotKernel } from './kernel/kernel.ts'
 import type { Session } from './sessions.ts'
 import type { DigestBlock } from './trailer.ts'
@@ -84,7 +85,7 @@ export function snapshotWriter(
   }
   return {
     begin({ header = { version: 2, dbId: -1n }, sessions, sessionCount, acls }) {
-      output.bytes(writeSnapshotHeader(header))
+      output.bytes(writeLogHeader(header.dbId, SNAPSHOT_MAGIC, header.version))
       output.int(sessionCount)
       for (const { id, timeoutMs } of sessions) {
         output.long(id)

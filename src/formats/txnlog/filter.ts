@@ -9,19 +9,19 @@ import type { Text, TxnBody } from './types.ts'
 
 /** All specified conditions must match. Bounds are inclusive. */
 export interface TxnFilter {
-  readonly fromZxid?: bigint
-  readonly toZxid?: bigint
-  readonly sinceMs?: number
-  readonly untilMs?: number
+  readonly fromZxid?: bigint | undefined
+  readonly toZxid?: bigint | undefined
+  readonly sinceMs?: number | undefined
+  readonly untilMs?: number | undefined
   /** Matches if any path does, including those in a multi and those that a closeSession removes. */
-  readonly path?: (path: string) => boolean
+  readonly path?: ((path: string) => boolean) | undefined
   /** Op codes. Null matches all unknown types. */
-  readonly types?: ReadonlySet<number | null>
-  readonly session?: bigint
+  readonly types?: ReadonlySet<number | null> | undefined
+  readonly session?: bigint | undefined
   /** Failed requests only: error records, and multis with a failed operation. */
-  readonly errors?: boolean
+  readonly errors?: boolean | undefined
   /** The minimum size of the complete record. */
-  readonly minBytes?: number
+  readonly minBytes?: number | undefined
 }
 
 /** Returns a predicate for record `i` of a batch. */
@@ -51,18 +51,9 @@ export function recordFilter(filter: TxnFilter): (batch: RecordBatch, i: number)
 
 /** Every path that a transaction refers to. */
 export function pathsOf(body: TxnBody): readonly Text[] {
-  switch (body.kind) {
-    case 'multi':
-      return (body.ops ?? []).flatMap((op) => pathsOf(op.body))
-    case 'closeSession':
-      return body.paths ?? []
-    case 'error':
-    case 'createSession':
-    case 'unknown':
-      return []
-    default:
-      return [body.path]
-  }
+  if (body.kind === 'multi') return (body.ops ?? []).flatMap((op) => pathsOf(op.body))
+  if (body.kind === 'closeSession') return body.paths ?? []
+  return 'path' in body ? [body.path] : []
 }
 
 /** The paths that a transaction writes. A check in a multi only compares a version. */

@@ -103,21 +103,11 @@ const INSIDE_MULTI: ReadonlySet<number> = new Set([
 
 /** Returns the operations in the order in which they apply. A closeSession has none. */
 export function appliedOps(type: number, body: TxnBody): readonly AppliedOp[] {
-  switch (body.kind) {
-    case 'error':
-    case 'createSession':
-    case 'closeSession':
-    case 'unknown':
-      return []
-    case 'multi': {
-      if (isFailedMulti(body)) return []
-      const ops = body.ops ?? []
-      const end = ops.findIndex((op) => !INSIDE_MULTI.has(op.type) || op.body.kind === 'unknown')
-      return end === -1 ? ops : ops.slice(0, end)
-    }
-    default:
-      return [{ type, body }]
-  }
+  if (body.kind !== 'multi') return 'path' in body ? [{ type, body }] : []
+  if (isFailedMulti(body)) return []
+  const ops = body.ops ?? []
+  const end = ops.findIndex((op) => !INSIDE_MULTI.has(op.type) || op.body.kind === 'unknown')
+  return end === -1 ? ops : ops.slice(0, end)
 }
 
 export function isFailedMulti(body: TxnBody): boolean {

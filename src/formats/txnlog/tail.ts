@@ -80,14 +80,9 @@ interface EndContext {
 
 /** The finding for a log that could be decompressed only up to `end`. */
 export function decompressionFinding(file: string, { message }: Error, end: Pick<LogEnd, 'bytes'>): Finding {
-  return {
-    code: 'log.compression',
-    severity: 'error',
-    message: `${message}: the rest of the log is unknown`,
-    file,
-    offset: end.bytes,
-    remedy: "Use another copy of the file, or another member's log (zkops log patch).",
-  }
+  const remedy = "Use another copy of the file, or another member's log (zkops log patch)."
+  const details = { file, offset: end.bytes, remedy }
+  return makeFinding('log.compression', 'error', `${message}: the rest of the log is unknown`, details)
 }
 
 /** The findings for the end of a log. Empty if it ends cleanly. */

@@ -8,9 +8,10 @@
  */
 import { FormatError } from '../../errors.ts'
 import { juteReader } from '../../jute/reader.ts'
+import { readLogHeader } from '../../txnlog/header.ts'
 import { copyAcls, readAcls } from '../../txnlog/txn/acl.ts'
 import type { AclList } from '../../txnlog/types.ts'
-import { readSnapshotHeader, SNAPSHOT_HEADER_BYTES, SNAPSHOT_MAGIC } from '../header.ts'
+import { SNAPSHOT_HEADER_BYTES, SNAPSHOT_MAGIC } from '../header.ts'
 import type { PeekedBytes, SnapshotInput } from '../input.ts'
 import { AFTER_DATA_BYTES, STAT } from '../node.ts'
 import { nodeEnd, peekNode, plausiblePath, plausibleStat } from '../plausible.ts'
@@ -82,7 +83,7 @@ class FrontReader {
 
   async header(): Promise<Front['header']> {
     if (!(await this.input.need(SNAPSHOT_HEADER_BYTES))) return 'mended'
-    const { magic, version, dbId } = readSnapshotHeader(this.input.kernel.bytes().subarray(this.input.at))
+    const { magic, version, dbId } = readLogHeader(this.input.kernel.bytes().subarray(this.input.at))
     return magic === SNAPSHOT_MAGIC && version === 2 && dbId === -1n ? 'whole' : 'mended'
   }
 

@@ -6,7 +6,6 @@ import { CHUNK_BYTES, type ReadBytes } from '../../kernel/kernel.ts'
 import { SnapshotInput } from '../input.ts'
 import type { SnapshotKernel } from '../kernel/kernel.ts'
 import type { SnapshotEnd, SnapshotScanOptions } from '../scan.ts'
-import { readTrailer } from '../trailer.ts'
 import { type Front, readFront } from './front.ts'
 import { type LostRange, type NodeRun, NodeSurvey, type NodeSurveyOptions } from './node-survey.ts'
 
@@ -40,17 +39,6 @@ export async function surveySnapshot(
     lastAcl: front.lists.reduce((last, [ref]) => Math.max(last, Number(ref)), 0),
   })
   const ended = await nodes.run()
-  const after = ended ? await input.after() : null
-  const bytes = await input.readToEnd()
-  return {
-    front,
-    nodesAt,
-    hasRoot: nodes.hasRoot,
-    runs: nodes.runs,
-    lost: nodes.lost,
-    lostParents: nodes.lostParents,
-    trailer: after === null ? null : { ...readTrailer(after.bytes, after.adler), offset: after.offset },
-    after,
-    bytes,
-  }
+  const { hasRoot, runs, lost, lostParents } = nodes
+  return { front, nodesAt, hasRoot, runs, lost, lostParents, ...(await input.finish(ended)) }
 }
