@@ -4,10 +4,10 @@
  */
 
 import { type Stats, statSync } from 'node:fs'
-import { type FileHandle, lchown, mkdir, open, rename, rm } from 'node:fs/promises'
+import { lchown, mkdir, open, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { writeFully } from '../io/pieces.ts'
-import { syncDirectory } from '../io/replace-file.ts'
+import { backgroundSyncs, syncDirectory } from '../io/replace-file.ts'
 import { isKind, systemErrorCode, writeFailure, ZkopsError } from '../support/errors.ts'
 import { warn } from '../support/warn.ts'
 import { rootOf } from './data-files.ts'
@@ -105,21 +105,18 @@ export async function newDirectory(directory: string, access?: Access): Promise<
         await createDirectory(dirname(file))
         const handle = await open(file, 'wx', (mode ?? access?.file ?? 0o666) & mask)
         if (owner !== undefined) await handle.chown(owner.uid, owner.gid).catch(warnOfOwner)
-        const backgroundSync = startBackgroundSync(handle)
+        const syncs = backgroundSyncs(handle, SYNC_EVERY_BYTES)
         try {
           await fill(async (bytes) => {
             writeFully(handle.fd, bytes)
-            backgroundSync.wrote(bytes.length)
+            syncs.wrote(bytes.length)
           })
         } catch (error) {
-          await backgroundSync.end().catch(() => {})
+          // Closing waits for a sync that is in progress.
           await handle.close()
           throw error
         }
-        const synced = backgroundSync
-          .end()
-          .then(() => handle.sync())
-          .finally(() => handle.close())
+        const synced = syncs.finish().finally(() => handle.close())
         // The error is handled where the promise is awaited.
         synced.catch(() => {})
         syncing.push(synced)
@@ -179,28 +176,6 @@ async function publish(staging: string, target: string): Promise<boolean> {
   } catch (error) {
     if (['ENOTEMPTY', 'EEXIST', 'ENOTDIR'].includes(systemErrorCode(error) ?? '')) return false
     throw error
-  }
-}
-
-/** Flushes in the background during a write. `end` throws any flush error, since the OS reports it only once. */
-function startBackgroundSync(handle: FileHandle): { wrote(bytes: number): void; end(): Promise<void> } {
-  let unsyncedBytes = 0
-  let syncing: Promise<void> | undefined
-  let failure: unknown
-  return {
-    wrote(bytes) {
-      unsyncedBytes += bytes
-      if (unsyncedBytes < SYNC_EVERY_BYTES || syncing !== undefined) return
-      unsyncedBytes = 0
-      syncing = handle.datasync().then(
-        () => void (syncing = undefined),
-        (error) => void (failure = error),
-      )
-    },
-    async end() {
-      await syncing
-      if (failure !== undefined) throw failure
-    },
   }
 }
 

@@ -67,18 +67,13 @@ async function* gunzipWithRecovery(read: Read, reopen: Reopen | undefined): Asyn
     if (!isZlibError(error) || reopen === undefined) throw error
     const reopened = await reopen()
     try {
-      yield* skipBytes(yieldedBytes, gunzipUntilError(readChunks(reopened.read)))
+      for await (const piece of gunzipUntilError(readChunks(reopened.read))) {
+        if (piece.length > yieldedBytes) yield piece.subarray(yieldedBytes)
+        yieldedBytes = Math.max(0, yieldedBytes - piece.length)
+      }
     } finally {
       await reopened.close()
     }
-  }
-}
-
-async function* skipBytes(skip: number, pieces: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let left = skip
-  for await (const piece of pieces) {
-    if (piece.length > left) yield piece.subarray(left)
-    left = Math.max(0, left - piece.length)
   }
 }
 

@@ -3,7 +3,6 @@ import { fileError, systemErrorCode, withFileErrors } from '../support/errors.ts
 
 /** Random access to a file that another process is writing. */
 export interface GrowingFile {
-  readonly file: string
   /** Reads from `position` into the start of `into` and returns the byte count. */
   read(into: Uint8Array, position: number): number
   /** The current size in bytes. */
@@ -18,7 +17,6 @@ export function openGrowing(file: string): GrowingFile {
   const fd = withFileErrors(file, () => openSync(file, 'r'))
   const identity = identityOf(withFileErrors(file, () => fstatSync(fd)))
   return {
-    file,
     read: (into, position) => withFileErrors(file, () => readSync(fd, into, 0, into.length, position)),
     size: () => withFileErrors(file, () => fstatSync(fd).size),
     named() {

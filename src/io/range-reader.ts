@@ -1,5 +1,6 @@
 import { ZkopsError } from '../support/errors.ts'
 import { type ByteSource, openSource } from './byte-source.ts'
+import { CHUNK_BYTES } from './pieces.ts'
 
 /** Reads ascending ranges of a file. Offsets refer to the decompressed data. */
 export interface RangeReader {
@@ -7,9 +8,6 @@ export interface RangeReader {
   copy(from: number, to: number, write: (bytes: Uint8Array) => Promise<void>): Promise<void>
   close(): Promise<void>
 }
-
-/** Fits in the CPU cache between read and write, which is twice as fast as 4 MiB and varies less. */
-const CHUNK_BYTES = 256 << 10
 
 /** Throws `input.missing`, `input.unreadable`. */
 export async function openRanges(file: string, signal: AbortSignal): Promise<RangeReader> {

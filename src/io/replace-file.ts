@@ -3,7 +3,7 @@
  * crash leaves either the old or the new content, and at most a hidden temporary file.
  */
 import { constants, type Stats } from 'node:fs'
-import { link, open, readFile, realpath, rename, rm, stat } from 'node:fs/promises'
+import { type FileHandle, link, open, readFile, realpath, rename, rm, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
 
@@ -93,9 +93,25 @@ export async function copyAttributes(
 /** Makes the creations and renames in a directory durable. */
 export async function syncDirectory(directory: string): Promise<void> {
   const handle = await open(directory, 'r')
-  try {
-    await handle.sync()
-  } finally {
-    await handle.close()
+  await handle.sync().finally(() => handle.close())
+}
+
+/** Syncs while a file is being written. The kernel reports a failed write only once, so `finish` throws any error. */
+export function backgroundSyncs(handle: FileHandle, everyBytes = 0) {
+  let unsyncedBytes = 0
+  let running: Promise<void> | undefined
+  return {
+    wrote(bytes = 0): void {
+      unsyncedBytes += bytes
+      if (unsyncedBytes < everyBytes || running !== undefined) return
+      unsyncedBytes = 0
+      running = handle.datasync().then(() => void (running = undefined))
+      // A rejected promise stays in `running`, where `finish` awaits it.
+      running.catch(() => {})
+    },
+    async finish(): Promise<void> {
+      await running
+      await handle.sync()
+    },
   }
 }

@@ -17,11 +17,9 @@
 import { readdir } from 'node:fs/promises'
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { resolveRealPath } from '../../datadir/target-checks.ts'
-import { fileError, systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { ignoreCodes, throwFileError, ZkopsError } from '../../support/errors.ts'
 import { LIMITS, readTextFile } from '../../support/limits.ts'
 import { quoted } from '../../support/shell-words.ts'
-
-/* The paths in an undo bundle. Paths inside the data directory are stored relative to it. */
 
 /** Throws for a relative path that escapes the directory. */
 export function resolveBundlePath(root: string, path: string): string {
@@ -149,13 +147,8 @@ export async function unreadableBundles(root: string): Promise<readonly Unreadab
 
 async function scanBundles(root: string): Promise<readonly (Bundle | UnreadableBundle)[]> {
   const dir = join(root, UNDO_DIRECTORY)
-  let names: readonly string[]
-  try {
-    names = (await readdir(dir)).filter((name) => !name.startsWith('.')).sort()
-  } catch (error) {
-    if (systemErrorCode(error) === 'ENOENT' || systemErrorCode(error) === 'ENOTDIR') return []
-    throw fileError(error, dir)
-  }
+  const entries = await readdir(dir).catch(throwFileError(dir)).catch(ignoreCodes('input.missing'))
+  const names = (entries ?? []).filter((name) => !name.startsWith('.')).sort()
   const bundles: (Bundle | UnreadableBundle)[] = []
   for (const name of names) {
     const bundle = await readBundle(join(dir, name), name)

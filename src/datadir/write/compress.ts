@@ -1,7 +1,5 @@
 import { type Compression, releaseAfterUse } from '../../io/decompress.ts'
-import { feed } from '../../io/pieces.ts'
-
-const PIECE = 256 << 10
+import { CHUNK_BYTES, feed } from '../../io/pieces.ts'
 
 /** Compresses the pieces of a snapshot as a server does. A piece is valid until the next one is requested. */
 export async function* compressPieces(
@@ -12,7 +10,7 @@ export async function* compressPieces(
   if (compression === 'none') yield* pieces
   else if (compression === 'gzip') {
     const { createGzip } = await import('node:zlib')
-    const gzip = createGzip({ chunkSize: PIECE })
+    const gzip = createGzip({ chunkSize: CHUNK_BYTES })
     feed(gzip, pieces).catch((error) => gzip.destroy(error))
     yield* releaseAfterUse(gzip)
   } else {

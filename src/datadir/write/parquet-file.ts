@@ -7,7 +7,7 @@ import { groupEncoder, StreamWriter } from '../../formats/parquet/encoder.ts'
 import { MAGIC, parquetFooter } from '../../formats/parquet/footer.ts'
 import type { GroupMetadata, ParquetOutput, RowGroup } from '../../formats/parquet/types.ts'
 import { writeFully } from '../../io/pieces.ts'
-import { syncDirectory, writeError } from '../../io/replace-file.ts'
+import { backgroundSyncs, syncDirectory, writeError } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { limitHeapGrowth } from '../../support/heap-growth.ts'
 import { readAndClose } from '../../support/limits.ts'
@@ -52,7 +52,7 @@ async function parquetOutput(handle: FileHandle, createdBy: string): Promise<Ope
     add(group) {
       if (coreCount() > 1 && !hasLargePage(group)) thread ??= startEncoderThread(handle.fd)
       writeGroup(group)
-      syncs.start()
+      syncs.wrote()
     },
     finish(group) {
       writeGroup(group)
@@ -68,24 +68,6 @@ async function parquetOutput(handle: FileHandle, createdBy: string): Promise<Ope
 
 function hasLargePage({ chunks }: RowGroup): boolean {
   return chunks.some(({ pages }) => pages.some(({ values }) => values.byteLength > LARGE_PAGE_BYTES))
-}
-
-/** Syncs while later groups are encoded. The kernel reports a failed write only once, so no error may be dropped. */
-function backgroundSyncs(handle: FileHandle): { start(): void; finish(): Promise<void> } {
-  let running: Promise<void> | undefined
-  return {
-    start() {
-      running ??= handle.datasync().then(() => {
-        running = undefined
-      })
-      // A rejected promise stays in `running`, where `finish` awaits it.
-      running.catch(() => {})
-    },
-    async finish() {
-      await running
-      await handle.sync()
-    },
-  }
 }
 
 export interface ParquetFileOptions {
