@@ -187,8 +187,6 @@ function pathForProcess(pid: number, path: string): string {
 
 /** Returns device and inode, which are equal for all paths of a directory; undefined if it is inaccessible. */
 async function identity(directory: string): Promise<string | undefined> {
-  return stat(directory).then(
-    ({ dev, ino }) => `${dev}:${ino}`,
-    () => undefined,
-  )
+  const found = await stat(directory).catch(() => undefined)
+  return found && `${found.dev}:${found.ino}`
 }

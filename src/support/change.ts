@@ -23,6 +23,8 @@ export function reversibleStep(action: string, target: string, detail: string): 
   return { action, target, detail, reversible: true }
 }
 
+export const MAX_LOSS_ZNODES = 1000
+
 /** The exact data that a change discards. */
 export interface Loss {
   readonly txns: Count

@@ -28,7 +28,7 @@ export interface AuditInfo {
   readonly ambiguous: boolean
 }
 
-export type AuditJoin = (event: ZnodeEvent) => AuditInfo
+type AuditJoin = (event: ZnodeEvent) => AuditInfo
 
 type Actor = Pick<AuditRecord, 'user' | 'ip' | 'timeMs'>
 

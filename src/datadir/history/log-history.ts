@@ -10,10 +10,10 @@
 import { TXN_HEADER_BYTES, txnAt } from '../../formats/txnlog/decode.ts'
 import { FIELD, OP } from '../../formats/txnlog/ops.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
-import { checkStoredPath } from '../../support/znode-path.ts'
+import { checkStoredPath, childPath } from '../../support/znode-path.ts'
 import type { PayloadDecoder } from '../read/decode-payloads.ts'
 import type { LogBatch, ReadLogsOptions } from '../read/read-logs.ts'
-import type { AuditInfo, AuditJoin } from './audit.ts'
+import type { AuditInfo } from './audit.ts'
 import { pathRows } from './path-rows.ts'
 import {
   emptyResultFinding,
@@ -67,11 +67,12 @@ const EVENTS_PER_BATCH = 256
 export async function* logHistory(
   options: LogHistoryOptions,
 ): AsyncGenerator<HistoryEvents | HistoryLogEnd | HistoryDone> {
-  const { path, recursive, window, limit = Number.POSITIVE_INFINITY } = options
+  const { path, recursive, window, audit, signal, limit = Number.POSITIVE_INFINITY } = options
   checkStoredPath(path)
-  const watched = isWatched(path, recursive)
+  const prefix = childPath(path, '')
+  const watched = (name: string): boolean => name === path || (recursive && name.startsWith(prefix))
   const znodes = watchZnodes({ ...options, watched })
-  const join = await auditJoin(options, watched)
+  const join = audit.length === 0 ? undefined : await (await import('./audit.ts')).readAudit(audit, watched, signal)
   // The decoder is imported on demand, because it needs zlib.
   const decoder = options.decode ? { decode: (await import('../../formats/payload/decode.ts')).decodePayload } : {}
   const findPathRows = pathRows(path, recursive)
@@ -133,20 +134,6 @@ function* rowsToRead(
 /** Whether a closeSession has no path list: its header is followed by nothing, or only a digest (decode.ts). */
 function lacksPathList(view: DataView, at: number, length: number): boolean {
   return length === TXN_HEADER_BYTES || (length === TXN_HEADER_BYTES + 12 && view.getInt32(at + FIELD.body) === 2)
-}
-
-async function auditJoin(
-  { audit, signal }: LogHistoryOptions,
-  watched: (path: string) => boolean,
-): Promise<AuditJoin | undefined> {
-  if (audit.length === 0) return undefined
-  const { readAudit } = await import('./audit.ts')
-  return readAudit(audit, watched, signal)
-}
-
-function isWatched(path: string, recursive: boolean): (path: string) => boolean {
-  const childPrefix = path === '/' ? '/' : `${path}/`
-  return (name) => name === path || (recursive && name.startsWith(childPrefix))
 }
 
 type SessionTracker = ReturnType<typeof createSessionTracker>

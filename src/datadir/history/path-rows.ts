@@ -2,6 +2,8 @@
  * Finds the records of a batch that may name a path, without decoding them, by searching the whole batch for the bytes
  * of the path.
  */
+
+import { juteWriter } from '../../formats/jute/writer.ts'
 import type { RecordBatch } from '../../formats/txnlog/scan.ts'
 
 /** Returns rows in ascending order. False positives are possible, because the bytes may occur in another field. */
@@ -10,9 +12,10 @@ export type PathRows = (batch: RecordBatch) => readonly number[]
 /** With `recursive`, descendants of the path match too. */
 export function pathRows(path: string, recursive: boolean): PathRows {
   if (recursive && path === '/') return ({ count }) => Array.from({ length: count }, (_, row) => row)
-  const text = Buffer.from(path)
+  const field = juteWriter()
+  field.text(path)
   // An exact match is preceded by the length of the path.
-  const needle = recursive ? text : Buffer.concat([lengthField(text.length), text])
+  const needle = field.result().subarray(recursive ? 4 : 0)
   return ({ kernel: { find }, table, count }) => {
     const end = endOfRow(table, count - 1)
     const rows: number[] = []
@@ -23,12 +26,6 @@ export function pathRows(path: string, recursive: boolean): PathRows {
     }
     return rows
   }
-}
-
-function lengthField(length: number): Buffer {
-  const field = Buffer.alloc(4)
-  field.writeInt32BE(length)
-  return field
 }
 
 function endOfRow(table: Uint32Array, row: number): number {

@@ -27,8 +27,8 @@ import type { Count, Int } from '../../support/json-types.ts'
 import { noProgress } from '../../support/progress.ts'
 import { snapshotSkipReason } from '../candidate-snapshot.ts'
 import type { SnapshotFile } from '../data-files.ts'
+import type { TreeProof } from './open-tree.ts'
 import { type ReadableSnapshot, type ReadSnapshotOptions, readSnapshot, type SnapshotDone } from './read-snapshot.ts'
-import type { TreeProof } from './tree-proof.ts'
 
 export interface VerifySnapshotResult {
   readonly verdict: 'valid' | 'damaged'
@@ -197,17 +197,10 @@ function digestFindings(file: string, digest: VerifiedDigest | null, utf8Digest:
     return [makeFinding('snapshot.digest-mismatch', 'error', message, { file, zxid, remedy })]
   }
   if (match !== true || computed === utf8Digest) return []
-  return [
-    {
-      code: 'snapshot.digest-charset',
-      severity: 'info',
-      message: 'the digest matches only if non-ASCII characters in paths are read as "?"',
-      file,
-      zxid,
-      remedy:
-        'Start all servers with -Dfile.encoding=UTF-8. Servers with different encodings report a digest mismatch for this tree.',
-    },
-  ]
+  const message = 'the digest matches only if non-ASCII characters in paths are read as "?"'
+  const remedy =
+    'Start all servers with -Dfile.encoding=UTF-8. Servers with different encodings report a digest mismatch for this tree.'
+  return [makeFinding('snapshot.digest-charset', 'info', message, { file, zxid, remedy })]
 }
 
 function nameFindings({ file, namedForm, stray }: SnapshotFile, compression: Compression): Finding[] {

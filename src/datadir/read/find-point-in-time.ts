@@ -13,8 +13,6 @@ import { coverageText, coversTime, type LogSpan, logCoverage } from './log-cover
 import type { ReadLogsOptions } from './read-logs.ts'
 import type { RestorePoint } from './restore-point.ts'
 
-/* Resolves an ambiguous value of --at. The rules are the same for files and for backups. */
-
 interface PointInTimeSource extends ReadLogsOptions {
   /** The snapshot or snapshot directory. */
   readonly location?: string | undefined
@@ -43,7 +41,7 @@ async function resolvePointInTime(pointInTime: PointInTime, source: PointInTimeS
   return disambiguate(pointInTime, { exists: (one) => known.has(one), spans: span === null ? [] : [span] })
 }
 
-/** Returns an unambiguous point in time. Throws `usage.ambiguous-id`. */
+/** Resolves an ambiguous value of --at, for files and for backups. Throws `usage.ambiguous-id`. */
 export function disambiguate(given: PointInTime, { exists, spans }: Coverage): ResolvedPointInTime {
   const { localMs, hexReading, unixMs, ...pointInTime } = given
   const { timeMs } = pointInTime

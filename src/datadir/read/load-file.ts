@@ -1,10 +1,13 @@
-/* Loads a snapshot file into a tree. */
+/* Loads a snapshot file into a tree, or only the part that a command reads. */
+
+import { stat } from 'node:fs/promises'
 import { FormatError } from '../../formats/errors.ts'
-import { openSource } from '../../io/byte-source.ts'
+import { openSource, resolveStdinPath } from '../../io/byte-source.ts'
 import { isCode, type ZkopsError } from '../../support/errors.ts'
 import { MAX_TREE_BYTES } from '../../tree/capacity.ts'
 import { type LoadedSnapshot, loadSnapshot } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
+import type { SnapshotFile } from '../data-files.ts'
 
 /** A znode takes less than twice its size in the file, so the tree of a smaller file always fits. */
 const SIZE_CHECK_THRESHOLD_BYTES = MAX_TREE_BYTES / 2
@@ -25,4 +28,49 @@ export async function loadFile(tree: Tree, file: string, signal: AbortSignal): P
   } finally {
     await source.close()
   }
+}
+
+/** A part of a tree: a znode and its ancestors. */
+export interface TreeFocus {
+  readonly path: string
+  /** Includes the children of the znode. */
+  readonly children: boolean
+  /** Smaller files are loaded completely. Tests lower this threshold. */
+  readonly minBytes?: number
+}
+
+interface FocusOptions {
+  readonly focus?: TreeFocus | undefined
+  readonly juteMaxbuffer: number
+  readonly signal: AbortSignal
+}
+
+/** Below these sizes the whole tree is small, and loading it takes about as long as starting a second kernel. */
+const MIN_PLAIN_BYTES = 16 << 20
+const MIN_COMPRESSED_BYTES = 1 << 20
+
+/**
+ * Loads only the focus into an empty tree. Returns undefined, with the tree still empty, if the whole snapshot has to be
+ * loaded. `isFinal` returns true if no transaction will be applied to the tree.
+ */
+export async function loadFocus(
+  tree: Tree,
+  snapshot: SnapshotFile,
+  { focus, juteMaxbuffer, signal }: FocusOptions,
+  isFinal: () => Promise<boolean> = async () => true,
+): Promise<LoadedSnapshot | undefined> {
+  if (focus === undefined) return undefined
+  const minBytes = focus.minBytes ?? (snapshot.namedForm === 'none' ? MIN_PLAIN_BYTES : MIN_COMPRESSED_BYTES)
+  if (((await rereadableSize(snapshot.file)) ?? -1) < minBytes || !(await isFinal())) return undefined
+  const { loadPartial } = await import('./partial-tree.ts')
+  const loaded = await loadPartial(tree, snapshot, focus, { juteMaxbuffer, signal })
+  if (loaded === undefined) tree.kernel.reset()
+  return loaded
+}
+
+/** The size of a file that can be read more than once. Undefined for a pipe, and for a file that cannot be opened. */
+export async function rereadableSize(file: string): Promise<number | undefined> {
+  const resolvedFile = resolveStdinPath(file)
+  const found = resolvedFile === '-' ? undefined : await stat(resolvedFile).catch(() => undefined)
+  return found?.isFile() ? found.size : undefined
 }

@@ -13,19 +13,19 @@ import { hex64 } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
+import type { Count } from '../../support/json-types.ts'
 import { isLatest } from '../../support/point-in-time.ts'
 import type { LoadedSnapshot } from '../../tree/load.ts'
-import { type ReplayProof, startReplay } from '../../tree/replay.ts'
+import { type Mismatch, type ReplayProof, startReplay } from '../../tree/replay.ts'
 import { createTree, type Tree } from '../../tree/tree.ts'
 import { findSnapshots, snapshotFile } from '../data-files.ts'
 import type { DataInput } from '../resolve/input.ts'
 import { findPointInTime } from './find-point-in-time.ts'
-import { loadFile } from './load-file.ts'
+import { loadFile, loadFocus, type TreeFocus } from './load-file.ts'
 import { restoreVerified } from './proved-restore.ts'
 import type { Rejected, Restored } from './restore.ts'
 import type { RestorePoint } from './restore-point.ts'
 import { treeFinding } from './tree-findings.ts'
-import { loadFocus, type TreeFocus } from './tree-focus.ts'
 import { REACHED, type TreeReach, treeReach, treeTimeMs } from './tree-reach.ts'
 
 export interface OpenTreeOptions extends DataInput {
@@ -201,4 +201,35 @@ export function damagedSnapshot(file: string, why: string, offset: number | unde
     offset,
     hint: `For details, run: zkops snapshot verify ${file}`,
   })
+}
+
+/** The result of verifying a tree against the digests in the logs and the snapshot. */
+export interface TreeProof {
+  /** @description The first transaction replayed; null if there is none. */
+  readonly fromZxid: bigint | null
+  readonly toZxid: bigint
+  readonly txns: Count
+  /** @description Number of transaction digests compared. */
+  readonly checked: Count
+  /** @description Transactions after the last digest that change the tree and have no digest. */
+  readonly undigested: Count
+  /** The result of checking the snapshot's own digest. */
+  readonly snapshotDigest: OpenTree['replay']['snapshotDigest']
+  readonly firstMismatch: Pick<Mismatch, 'zxid' | 'path'> | null
+}
+
+/** Returns null if the files have no digests. */
+export function treeProof({ tree, digests, replay }: OpenTree): TreeProof | null {
+  const { fromZxid, toZxid, txns, checked, snapshotDigest, firstMismatch } = replay
+  // An empty digest block verifies nothing.
+  if (!digests || (checked === 0 && snapshotDigest === 'empty')) return null
+  return {
+    fromZxid,
+    toZxid,
+    txns,
+    checked,
+    undigested: tree.kernel.state().undigested,
+    snapshotDigest,
+    firstMismatch: firstMismatch === null ? null : { zxid: firstMismatch.zxid, path: firstMismatch.path },
+  }
 }

@@ -18,8 +18,8 @@ import { noProgress } from '../../support/progress.ts'
 import type { LoadedSnapshot } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
 import type { SnapshotFile } from '../data-files.ts'
+import type { TreeFocus } from './load-file.ts'
 import { type ReadSnapshotOptions, readSnapshot } from './read-snapshot.ts'
-import type { TreeFocus } from './tree-focus.ts'
 
 const IRREGULAR = NODE_FLAG.parentNotOpen | NODE_FLAG.overLimit | NODE_FLAG.noSlash
 /** Limits the memory used to detect duplicate paths. Longer child lists are checked in chunks of this size. */

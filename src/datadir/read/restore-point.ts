@@ -4,8 +4,8 @@ import { FIELD } from '../../formats/txnlog/ops.ts'
 import { type RecordBatch, zxidAt } from '../../formats/txnlog/scan.ts'
 import { noProgress } from '../../support/progress.ts'
 import { type LogFile, logsFrom } from '../data-files.ts'
+import { rereadableSize } from './load-file.ts'
 import { readLogFiles } from './read-logs.ts'
-import { rereadableSize } from './tree-focus.ts'
 
 /** The last point at which transactions are applied. Every condition that is set must hold. */
 export interface RestorePoint {

@@ -23,11 +23,10 @@ import { type ReplayProof, startReplay } from '../../tree/replay.ts'
 import { createTree, type Tree, type TreeOptions } from '../../tree/tree.ts'
 import { findLogs, findSnapshots, type LogFile, logsFrom, type SnapshotFile, whyNotAFile } from '../data-files.ts'
 import { judgedInChain } from '../startup/replaced-damage.ts'
-import { loadFile } from './load-file.ts'
+import { loadFile, loadFocus, type TreeFocus } from './load-file.ts'
 import { type LogBatch, type ReadOptions, readLogFiles } from './read-logs.ts'
 import { hasLaterTxns, type RestorePoint, recordsUpTo } from './restore-point.ts'
 import { snapshotZxid } from './snapshot-zxid.ts'
-import { loadFocus, type TreeFocus } from './tree-focus.ts'
 import { orderCheck } from './zxid-order.ts'
 
 export interface RestoreOptions extends ReadOptions {

@@ -62,15 +62,12 @@ function leakedReplay(tree: Tree, leak: Leak): ApplyRows {
       const wasDeleted = stat !== undefined && statAt(path)?.czxid !== stat.czxid
       if (wasDeleted) leak.paths.get(stat.ephemeralOwner)?.delete(path)
     }
-    if (body.kind === 'closeSession') deleteLeaked(tree, leak, session, zxid)
+    if (body.kind === 'closeSession') {
+      for (const path of stringSetOrder(leak.paths.get(session) ?? [])) deletePath(tree, leak, path, zxid)
+      leak.paths.delete(session)
+    }
     return next
   }
-}
-
-/** When a session ends, a server deletes every path that it has recorded for that session. */
-function deleteLeaked(tree: Tree, leak: Leak, session: bigint, zxid: bigint): void {
-  for (const path of stringSetOrder(leak.paths.get(session) ?? [])) deletePath(tree, leak, path, zxid)
-  leak.paths.delete(session)
 }
 
 /** Returns whether the znode existed. */
@@ -146,15 +143,11 @@ export async function replayLogs(
   let started = false
 
   for (const [i, log] of logs.entries()) {
-    if (options.denied?.has(log.file)) {
-      refusal = deniedRefusal('data.unreadable', log.file)
-      break
-    }
-    let source: Awaited<ReturnType<typeof openSource>>
-    try {
-      source = await openSource(log.file, signal)
-    } catch (error) {
-      refusal = openFailureRefusal(error, log)
+    const source = options.denied?.has(log.file)
+      ? deniedRefusal('data.unreadable', log.file)
+      : await openSource(log.file, signal).catch((error) => openFailureRefusal(error, log))
+    if ('code' in source) {
+      refusal = source
       break
     }
     const before = kernel.state()

@@ -83,7 +83,10 @@ export async function* selectRecords(
   let flaws: Finding[] = []
   for await (const part of parts) {
     if (part.kind === 'end') {
-      yield endOf(part, part.log === last, [...flaws, ...unknownTypes(part.log, unknown)])
+      const { log, end, findings } = part
+      const passed = [...flaws, ...unknownTypes(log, unknown)]
+      const readable = passed.length === 0 && isReadable(part, log === last)
+      yield { kind: 'end', log, end, findings: [...findings, ...passed], readable }
       unknown.clear()
       flaws = []
       continue
@@ -152,35 +155,19 @@ function flawFinding(batch: LogBatch): Finding {
   return checksumFinding({ file: batch.log.file, offset: batch.table[0]! + batch.base, zxid: zxidAt(batch, 0) })
 }
 
-function endOf(done: LogDone, isLast: boolean, passed: readonly Finding[]): DumpEnd {
-  const { log, end, findings } = done
-  const readable = passed.length === 0 && isReadable(done, isLast)
-  return { kind: 'end', log, end, findings: [...findings, ...passed], readable }
-}
-
 /** The filter flags of the command line. */
-export interface DumpSelection extends HistoryWindow {
+export interface DumpSelection extends HistoryWindow, Pick<TxnFilter, 'session' | 'errors' | 'minBytes'> {
   readonly path?: string | undefined
   readonly type?: readonly string[] | undefined
-  readonly session?: bigint | undefined
-  readonly errors?: boolean | undefined
-  readonly minBytes?: number | undefined
 }
 
 /** Throws `usage` for an unknown transaction type. */
 export function dumpFilter(selection: DumpSelection): TxnFilter {
   const { fromZxid, toZxid, since, until, path, type, session, errors, minBytes } = selection
-  return {
-    ...(fromZxid === undefined ? {} : { fromZxid }),
-    ...(toZxid === undefined ? {} : { toZxid }),
-    ...(since === undefined ? {} : { sinceMs: since.getTime() }),
-    ...(until === undefined ? {} : { untilMs: until.getTime() }),
-    ...(path === undefined ? {} : { path: pathGlob(path) }),
-    ...(type === undefined ? {} : { types: new Set(type.map(opCode)) }),
-    ...(session === undefined ? {} : { session }),
-    ...(errors ? { errors } : {}),
-    ...(minBytes === undefined ? {} : { minBytes }),
-  }
+  const range = { fromZxid, toZxid, sinceMs: since?.getTime(), untilMs: until?.getTime() }
+  const glob = path === undefined ? undefined : pathGlob(path)
+  const types = type && new Set(type.map(opCode))
+  return { ...range, path: glob, types, session, errors: errors || undefined, minBytes }
 }
 
 function opCode(name: string): number | null {

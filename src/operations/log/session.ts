@@ -19,6 +19,7 @@ import {
   readLogHistory,
 } from '../../datadir/history/read-history.ts'
 import { mayDelete } from '../../datadir/history/walk-ops.ts'
+import type { RecordLocation } from '../../datadir/history/watched-znodes.ts'
 import { type SessionEnd, sessionEnd } from '../../datadir/history/znode-events.ts'
 import type { LogBatch, ReadLogsOptions } from '../../datadir/read/read-logs.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
@@ -36,11 +37,7 @@ export interface LogSessionOptions extends ReadLogsOptions {
   readonly limit?: number | undefined
 }
 
-/** The location of a record. */
-interface LocatedTxn extends TxnPoint {
-  readonly file: string
-  readonly offset: number
-}
+type LocatedTxn = TxnPoint & RecordLocation
 
 export interface SessionSummary extends HistoryRange {
   readonly kind: 'life'
@@ -139,7 +136,7 @@ function trackSession(session: bigint) {
   let errors = 0
   let unlisted = false
 
-  const own = ({ header, body }: Txn, location: { readonly file: string; readonly offset: number }) => {
+  const own = ({ header, body }: Txn, location: RecordLocation) => {
     const { zxid, timeMs, cxid, type } = header
     txns++
     types.set(type, (types.get(type) ?? 0) + 1)
@@ -156,12 +153,13 @@ function trackSession(session: bigint) {
   return {
     /** The ephemeral znodes that currently exist. */
     ephemerals: ephemerals.living,
-    apply(txn: Txn, location: { readonly file: string; readonly offset: number }, isOwn: boolean): void {
+    apply(txn: Txn, location: RecordLocation, isOwn: boolean): void {
       ephemerals.apply(txn)
       if (isOwn) own(txn, location)
     },
     result(range: HistoryRange, recordsOmitted: number): SessionSummary {
       const { ephemerals: listed, omitted } = ephemerals.result()
+      const byCount = [...types].sort((a, b) => b[1] - a[1] || a[0] - b[0])
       const findings: Finding[] = []
       if (txns === 0) findings.push(emptyResultFinding(`no transactions of session ${hex64(session)}`, range))
       if (unlisted) findings.push(unlistedFinding(session))
@@ -171,7 +169,7 @@ function trackSession(session: bigint) {
         created,
         ended,
         txns,
-        byType: [...types].sort(byCount).map(([type, count]) => ({ type: opName(type) ?? 'unknown', count })),
+        byType: byCount.map(([type, count]) => ({ type: opName(type) ?? 'unknown', count })),
         errors,
         first,
         last,
@@ -183,10 +181,6 @@ function trackSession(session: bigint) {
       }
     },
   }
-}
-
-function byCount(a: readonly [number, number], b: readonly [number, number]): number {
-  return b[1] - a[1] || a[0] - b[0]
 }
 
 function unlistedFinding(session: bigint): Finding {

@@ -1,8 +1,7 @@
 /* snapshot show: summarizes a tree and how far it is verified. */
 
 import { basename } from 'node:path'
-import type { OpenTree } from '../../datadir/read/open-tree.ts'
-import { type TreeProof, treeProof } from '../../datadir/read/tree-proof.ts'
+import { type OpenTree, type TreeProof, treeProof } from '../../datadir/read/open-tree.ts'
 import type { NodeKind } from '../../formats/snapshot/node.ts'
 import { openInput, type TreeOptions } from '../../input/open.ts'
 import { openSource } from '../../io/byte-source.ts'

@@ -40,10 +40,7 @@ async function isStale({ file }: SnapshotFile, input: DataInput): Promise<boolea
 
 async function verifyAtPoint(input: DataInput, options: VerifySnapshotOptions): Promise<VerifySnapshotResult> {
   // Imported lazily, because most runs replay no logs.
-  const [{ openTree }, { treeProof }] = await Promise.all([
-    import('../../datadir/read/open-tree.ts'),
-    import('../../datadir/read/tree-proof.ts'),
-  ])
+  const { openTree, treeProof } = await import('../../datadir/read/open-tree.ts')
   const opened = await openTree(input).catch(damagedFile)
   if (typeof opened === 'string') return examineAlone(opened, options)
   if (opened.snapshot === null) {

@@ -7,7 +7,8 @@
  *       znodes     107 (persistent 90, ephemeral 10, container 3, ttl 3)
  *       ...
  */
-import type { TreeProof } from '../../datadir/read/tree-proof.ts'
+
+import type { TreeProof } from '../../datadir/read/open-tree.ts'
 import type { ShownSnapshot, ShownTree } from '../../operations/snapshot/show.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { countOf, countText, sizeText } from '../common/amounts.ts'

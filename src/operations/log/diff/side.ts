@@ -41,7 +41,7 @@ export interface RecordAt {
 export class Side {
   /** The path as specified. */
   readonly where: string
-  private readonly open: OpenLogs
+  readonly logs: number
   /** The zxids of this side's snapshots. */
   private readonly snapshots: readonly bigint[]
   readonly sameAt: bigint
@@ -64,7 +64,7 @@ export class Side {
   private constructor(where: string, open: OpenLogs, snapshots: readonly bigint[], sameAt: bigint) {
     this.sameAt = sameAt
     this.where = where
-    this.open = open
+    this.logs = open.logs.length
     this.snapshots = snapshots
     this.parts = open.read({ passUnknown: true })
     this.order = orderCheck(snapshots)
@@ -83,10 +83,6 @@ export class Side {
   /** Whether a snapshot was found next to the logs or in the specified snapshot directory. */
   get hasSnapshots(): boolean {
     return this.snapshots.length > 0
-  }
-
-  get logs(): number {
-    return this.open.logs.length
   }
 
   get gaps(): readonly Gap[] {

@@ -6,11 +6,9 @@ import { textOf, writtenPaths } from '../../../formats/txnlog/filter.ts'
 import { type RecordBatch, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { maxOf, minOf } from '../../../support/bigint.ts'
-import { LOSES_NOTHING, type Loss } from '../../../support/change.ts'
+import { LOSES_NOTHING, type Loss, MAX_LOSS_ZNODES } from '../../../support/change.ts'
 import { type Run, readRun } from './runs.ts'
 import { salvageWithRaisedLimit } from './salvaged.ts'
-
-const MAX_ZNODES = 1000
 
 export interface OmittedRecords extends Pick<Loss, 'znodes' | 'bytes'> {
   /** The runs of valid records that extend past the truncation point, in zxid order. */
@@ -33,13 +31,13 @@ export async function omittedRecords(
       if (run.lastZxid <= counted) continue
       runs.push(run)
       bytes += run.to - run.from
-      if (znodes.size >= MAX_ZNODES && run.firstZxid > counted) continue
+      if (znodes.size >= MAX_LOSS_ZNODES && run.firstZxid > counted) continue
       for await (const batch of readRun(survey.log.file, run, options)) {
         for (let i = 0; i < batch.count; i++) {
           if (zxidAt(batch, i) <= counted) bytes -= batch.table[2 * i + 1]! + 13
           else addWrittenPaths(znodes, batch, i)
         }
-        if (znodes.size >= MAX_ZNODES) break
+        if (znodes.size >= MAX_LOSS_ZNODES) break
       }
     }
   }
@@ -49,9 +47,9 @@ export async function omittedRecords(
 
 /** Adds the paths that a record writes, until the list of a loss is full. */
 export function addWrittenPaths(znodes: Set<string>, batch: RecordBatch, row: number): void {
-  if (znodes.size >= MAX_ZNODES) return
+  if (znodes.size >= MAX_LOSS_ZNODES) return
   for (const path of writtenPaths(txnAt(batch, row).body)) {
-    if (path !== null && znodes.size < MAX_ZNODES) znodes.add(textOf(path))
+    if (path !== null && znodes.size < MAX_LOSS_ZNODES) znodes.add(textOf(path))
   }
 }
 
@@ -80,7 +78,7 @@ export function joinLosses(earlier: Loss, later: Loss): Loss {
     txns: earlier.txns + later.txns,
     firstZxid: earlier.firstZxid ?? later.firstZxid,
     lastZxid: later.firstZxid === null ? earlier.lastZxid : later.lastZxid,
-    znodes: [...new Set([...earlier.znodes, ...later.znodes])].slice(0, MAX_ZNODES),
+    znodes: [...new Set([...earlier.znodes, ...later.znodes])].slice(0, MAX_LOSS_ZNODES),
     bytes: earlier.bytes + later.bytes,
   }
 }

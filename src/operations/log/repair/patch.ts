@@ -22,15 +22,24 @@ import { type Change, makePlan, type Refusal, refusedChange } from '../../../sup
 import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { gapBetween } from './chain.ts'
 import { draftsChange } from './drafts.ts'
-import { findGaps, isLost, type LocatedGap, type LostStart, lossOf, lostStart } from './gaps.ts'
+import {
+  type DamagedTail,
+  findDamagedTail,
+  findGaps,
+  isLost,
+  type LocatedGap,
+  type LostStart,
+  lossOf,
+  lostEndFinding,
+  lostStart,
+  mayHaveLostTxns,
+} from './gaps.ts'
 import { orderLogs } from './in-order.ts'
-import { type DamagedTail, findDamagedTail, lostEndFinding, mayHaveLostTxns, withTailLoss } from './open-end.ts'
 import {
   addRecord,
   type Fill,
-  fillEnd,
-  fillStart,
   isSamePayload,
+  matchPeerRecords,
   type PeerFill,
   payloadAt,
   type RangePiece,
@@ -84,7 +93,7 @@ export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
     kind: 'log patch',
     base: { logs: logs.map(({ file }) => file), peers: options.peers },
     steps: filled === 0 ? [] : stepsOf(drafts, others, options.output),
-    loses: withTailLoss(lossOf(missing, salvaged), end?.open),
+    loses: lossOf(missing, salvaged, end?.open),
     undo: `The input logs are not changed; ${removalOf(options.output)}.`,
   })
   const firstMissing = missing[0] ?? (end?.open === undefined ? undefined : { after: end.open.after, before: null })
@@ -107,7 +116,8 @@ async function repairTail(salvaged: readonly SalvagedLog[], options: PatchOption
   const damaged = await findDamagedTail(salvaged, options)
   if (damaged === undefined) return undefined
   for (const peer of options.peers) {
-    const fill = await fillEnd(peer, damaged, options)
+    const last = await payloadAt(damaged.last, options.signal)
+    const fill = await matchPeerRecords(peer, { ...damaged, last }, options)
     if (fill === undefined) continue
     const rest = { ...damaged, after: fill.lastZxid, from: fill.to }
     return { damaged, fill, open: (await mayHaveLostTxns(rest, options)) ? rest : undefined }
@@ -115,10 +125,11 @@ async function repairTail(salvaged: readonly SalvagedLog[], options: PatchOption
   return { damaged, open: damaged, fill: undefined }
 }
 
+/** Finds a peer that has matching copies of all records that are missing before the first valid one. */
 async function findStartFill(start: LostStart, options: PatchOptions): Promise<PeerFill | undefined> {
   for (const peer of options.peers) {
-    const fill = await fillStart(peer, start, options)
-    if (fill !== undefined) return fill
+    const fill = await matchPeerRecords(peer, { ...start.damaged, after: start.after, last: null }, options)
+    if (fill?.to === start.damaged.to && gapBetween(fill.lastZxid, start.before) === undefined) return fill
   }
   return undefined
 }

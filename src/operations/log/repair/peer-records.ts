@@ -6,8 +6,7 @@ import { openInput } from '../../../input/open.ts'
 import { openRanges, type RangeReader } from '../../../io/range-reader.ts'
 import { gapBetween } from './chain.ts'
 import type { LogDraft } from './drafts.ts'
-import type { LostStart } from './gaps.ts'
-import type { DamagedTail } from './open-end.ts'
+import type { DamagedTail } from './gaps.ts'
 import type { RecordLocation } from './runs.ts'
 
 /** Records that fill a gap or extend the end of a log. */
@@ -59,18 +58,6 @@ export interface PeerFill extends Fill {
   readonly to: number
 }
 
-/** Finds the peer's copies of the damaged end. Returns undefined if it has none or its history differs. */
-export async function fillEnd(peer: string, end: DamagedTail, options: ReadOptions): Promise<PeerFill | undefined> {
-  return matchPeerRecords(peer, { ...end, last: await payloadAt(end.last, options.signal) }, options)
-}
-
-/** Finds the records missing before the first valid one. Returns undefined unless `peer` has matching copies of all. */
-export async function fillStart(peer: string, start: LostStart, options: ReadOptions): Promise<PeerFill | undefined> {
-  const { damaged, after, before } = start
-  const fill = await matchPeerRecords(peer, { ...damaged, after, last: null }, options)
-  return fill?.to === damaged.to && gapBetween(fill.lastZxid, before) === undefined ? fill : undefined
-}
-
 interface DamagedRange extends Pick<DamagedTail, 'file' | 'from' | 'to' | 'after'> {
   /** The payload of the record with zxid `after`, or null if there is none. */
   readonly last: Buffer | null
@@ -78,9 +65,9 @@ interface DamagedRange extends Pick<DamagedTail, 'file' | 'from' | 'to' | 'after
 
 /**
  * A damaged record often retains its length and checksum, so the peer's record with the same zxid, length and checksum
- * at the same position in the sequence is the original.
+ * at the same position in the sequence is the original. Returns undefined if the peer has no such record.
  */
-async function matchPeerRecords(
+export async function matchPeerRecords(
   peer: string,
   damaged: DamagedRange,
   options: ReadOptions,

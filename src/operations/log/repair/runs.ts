@@ -8,7 +8,7 @@ import { decompressedBytes, startReading } from '../../../datadir/read/decompres
 import type { ReadLogsOptions, ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import type { Kernel } from '../../../formats/kernel/kernel.ts'
-import { LOG_HEADER_BYTES, type LogHeader, readLogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
+import { type LogHeader, readLogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
 import { FIELD } from '../../../formats/txnlog/ops.ts'
 import { payloadLimit, type RecordBatch, scanLog, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { type Damage, type RepairedRecord, type SurveyEnd, surveyLog } from '../../../formats/txnlog/survey.ts'
@@ -170,7 +170,7 @@ export async function* readRun(
   run: Run,
   { juteMaxbuffer, signal }: Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>,
 ): AsyncGenerator<RecordBatch> {
-  const header = readLogHeader(writeLogHeader().subarray(0, LOG_HEADER_BYTES))
+  const header = readLogHeader(writeLogHeader())
   const source = await openSource(file, signal)
   try {
     let at = 0

@@ -20,9 +20,8 @@ import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
 import { type Change, makePlan, refusal, refusedChange } from '../../../support/change.ts'
 import { draftsChange } from './drafts.ts'
-import { findGaps, isFirstRecordDamaged, isLost, lossOf, lostStart } from './gaps.ts'
+import { findDamagedTail, findGaps, isFirstRecordDamaged, isLost, lossOf, lostEndFinding, lostStart } from './gaps.ts'
 import { orderLogs } from './in-order.ts'
-import { findDamagedTail, lostEndFinding, withTailLoss } from './open-end.ts'
 import { isIntactLog } from './runs.ts'
 import { draftsOf, lostGapFinding, quarantineDrafts, salvageFindings, stepsOf } from './salvage-drafts.ts'
 import { salvageWithRaisedLimit } from './salvaged.ts'
@@ -65,7 +64,7 @@ export async function planSalvage(baseOptions: SalvageOptions): Promise<Change> 
     kind: 'log salvage',
     base: { logs: logs.map(({ file }) => file) },
     steps: needed && ordered.refused === undefined ? stepsOf(logDrafts, others, options.output) : [],
-    loses: withTailLoss(lossOf(missing, salvaged), end),
+    loses: lossOf(missing, salvaged, end),
     undo: `The input logs are not changed; ${removalOf(options.output)}.`,
   })
   if (refused !== undefined) return refusedChange(plan, refused, findings)

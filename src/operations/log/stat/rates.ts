@@ -123,7 +123,8 @@ export function rateMeter(): RateMeter {
     },
     result() {
       endSecond()
-      return series(buckets, widthOf(step), untimed, seconds.peak(), minutes.peak())
+      const { mean, ...rest } = series(buckets, widthOf(step), untimed)
+      return { mean, peakSecond: seconds.peak(), peakMinute: minutes.peak(), ...rest }
     },
   }
 }
@@ -152,16 +153,10 @@ function peakMeter(unitSeconds: number): { add(unit: number, txns: number): void
   }
 }
 
-function series(
-  buckets: ReadonlyMap<number, Counts>,
-  width: number,
-  untimed: number,
-  peakSecond: Peak | null,
-  peakMinute: Peak | null,
-): Rates {
+function series(buckets: ReadonlyMap<number, Counts>, width: number, untimed: number): Omit<Rates, `peak${string}`> {
   const sorted = [...buckets].sort(([a], [b]) => a - b)
   const all = sorted.reduce((sum, [, { txns }]) => sum + txns, 0)
-  if (all === 0) return { mean: null, peakSecond, peakMinute, bucketSeconds: 1, buckets: [], outside: untimed }
+  if (all === 0) return { mean: null, bucketSeconds: 1, buckets: [], outside: untimed }
   const inside = withoutOutliers(sorted, all)
   const first = inside[0]![0] * width
   const end = (inside.at(-1)![0] + 1) * width
@@ -181,7 +176,7 @@ function series(
   }
   const mean = Math.round((displayedTxns / (end - first)) * 1000) / 1000
   const outside = untimed + all - displayedTxns
-  return { mean, peakSecond, peakMinute, bucketSeconds: displayWidth, buckets: shown, outside }
+  return { mean, bucketSeconds: displayWidth, buckets: shown, outside }
 }
 
 /** Keeps the buckets of the middle 98% of the records, plus a margin of the same span on each side. */

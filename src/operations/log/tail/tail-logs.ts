@@ -237,6 +237,6 @@ export async function* tailLogs(options: TailLogOptions): AsyncGenerator<DumpBat
   const open = await openLogs({ ...options, logPaths: [options.location] })
   const { records, ends, unmatched } = await lastRecords(open, options.lines, options)
   for (const record of records) yield* withDecoder(record, options)
-  for (const { findings, readable } of ends) yield { kind: 'note', findings, readable }
-  if (unmatched.length > 0) yield { kind: 'note', findings: unmatched, readable: true }
+  for (const { findings, readable } of ends) yield note(findings, readable)
+  if (unmatched.length > 0) yield note(unmatched)
 }

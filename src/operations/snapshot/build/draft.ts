@@ -17,7 +17,6 @@ import { type ReachInput, type TreeReach, treeReach, treeTimeMs } from '../../..
 import { DAMAGED_LOGS } from '../../../datadir/startup/log-refusals.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { SUFFIX } from '../../../datadir/write/compress.ts'
-import { type Dropped, dropSessions } from '../../../datadir/write/drop-sessions.ts'
 import { type RequiredProperty, requiredProperties, treeRequirements } from '../../../datadir/write/server-needs.ts'
 import { blocksOf, releaseRefusal, startsWithConfig } from '../../../datadir/write/target.ts'
 import type { SnapshotContent } from '../../../datadir/write/tree-bytes.ts'
@@ -32,7 +31,7 @@ import { isoTime } from '../../../support/time.ts'
 import type { Tree } from '../../../tree/tree.ts'
 import { joinLosses, lossAfter, omittedRecords } from '../../log/repair/omitted.ts'
 import type { Run } from '../../log/repair/runs.ts'
-import { editTree, hasEdits, type TreeEdits } from './edits.ts'
+import { type Dropped, dropSessions, editTree, hasEdits, type TreeEdits } from './edits.ts'
 import { type BuildProof, missingTxns, proofOf, type RestoreRisk, restoreRisks } from './proof.ts'
 
 /** The default globalOutstandingLimit, which bounds the proposals that a leader has in flight. */

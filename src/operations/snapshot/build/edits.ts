@@ -1,8 +1,9 @@
-/* Offline changes to a restored tree: emptying a parent, and resetting the ACLs of a subtree. */
+/* Offline changes to a restored tree: emptying a parent, resetting the ACLs of a subtree, and dropping sessions. */
 import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
 import { nodeKind } from '../../../formats/snapshot/node.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
 import { hex64 } from '../../../support/bigint.ts'
+import { type Loss, MAX_LOSS_ZNODES } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { plural } from '../../../support/plural.ts'
 import { childIndex, rowOf, type Tree } from '../../../tree/tree.ts'
@@ -23,7 +24,6 @@ export interface EditedTree {
   readonly notes: readonly string[]
 }
 
-const MAX_LISTED_ZNODES = 1000
 const CONFIG = '/zookeeper/config'
 const REQUIRED_PARENTS = ['/', '/zookeeper']
 
@@ -62,10 +62,7 @@ export function editTree(tree: Tree, zxid: bigint, edits: TreeEdits): EditedTree
   for (const path of [...new Set(empty)].sort()) {
     const [parent, ...descendants] = subtreeRows(tree, path)
     if (parent === undefined) continue
-    for (const row of descendants) {
-      if (removed.znodes.length < MAX_LISTED_ZNODES) removed.znodes.push(textOf(kernel.pathOf(row)))
-      removed.bytes += Math.max(0, kernel.value(row).length)
-    }
+    countRemoved(tree, descendants, removed)
     for (const row of descendants.toReversed()) kernel.deleteRow(row, zxid)
     notes.push(...emptiedNotes(tree, path, descendants.length))
   }
@@ -106,4 +103,31 @@ function subtreeRows(tree: Tree, path: string): readonly number[] {
   const rows = [top]
   for (const row of rows) children.push(row, rows)
   return rows
+}
+
+/** The sessions and ephemerals that were removed. */
+export interface Dropped extends Pick<Loss, 'znodes' | 'bytes'> {
+  readonly sessions: number
+  /** The number of ephemerals. */
+  readonly count: number
+}
+
+/** Deletes every ephemeral, as a starting server does for unknown sessions. */
+export function dropSessions(tree: Tree, zxid: bigint): Dropped {
+  const { kernel } = tree
+  const sessions = kernel.sessions()
+  // A session id of server 255 can look like a TTL.
+  const isEphemeral = (owner: bigint): boolean => nodeKind(owner) === 'ephemeral' || sessions.has(owner)
+  const rows = [...kernel.rows()].filter((row) => isEphemeral(kernel.ownerOf(row)))
+  const removed = { znodes: [] as string[], bytes: 0 }
+  countRemoved(tree, rows, removed)
+  for (const row of rows) kernel.deleteRow(row, zxid)
+  return { sessions: sessions.size, count: rows.length, znodes: removed.znodes.sort(), bytes: removed.bytes }
+}
+
+function countRemoved({ kernel }: Tree, rows: readonly number[], removed: { znodes: string[]; bytes: number }): void {
+  for (const row of rows) {
+    if (removed.znodes.length < MAX_LOSS_ZNODES) removed.znodes.push(textOf(kernel.pathOf(row)))
+    removed.bytes += Math.max(0, kernel.value(row).length)
+  }
 }

@@ -50,27 +50,21 @@ import { plural } from '../../../support/plural.ts'
 import { type BlockPlan, blockPlan, blocksOf } from './blocks.ts'
 import { countSelection, type Selection, type SelectionCounts, type Selector, selector } from './selection.ts'
 
-export interface ConvertedContent {
-  readonly snapshot: ReadableSnapshot
-  readonly selector: Selector
-  readonly dropSessions: boolean
-  /** Returns the trailer blocks, given the digest of the written znodes. */
-  blocks(digest: bigint): SnapshotBlocks
-}
-
-/** Each chunk is valid until the next one is requested. Throws `input.*`. */
+/** `blocks` gets the digest of the written znodes. Each chunk is valid until the next is requested. Throws `input.*`. */
 async function* convertedBytes(
-  { snapshot, selector, dropSessions, blocks }: ConvertedContent,
+  snapshot: ReadableSnapshot,
+  selection: Selection,
+  blocks: (digest: bigint) => SnapshotBlocks,
   options: ReadSnapshotOptions,
 ): AsyncGenerator<Uint8Array> {
   const pieces: Uint8Array[] = []
   const writer = snapshotWriter(createSnapshotKernel(), (piece) => pieces.push(piece))
-  const gather = keptNodeCollector(selector)
+  const gather = keptNodeCollector(selector(selection))
   let header: SnapshotHeader | undefined
   let sessions = sessionTable(new Uint8Array())
   for await (const part of readSnapshot(snapshot, options)) {
     if (part.kind === 'header') header = part.header
-    else if (part.kind === 'sessions') sessions = dropSessions ? sessions : part.sessions
+    else if (part.kind === 'sessions') sessions = selection.dropSessions ? sessions : part.sessions
     else if (part.kind === 'acls') {
       const acls = [...part.acls.refs()].map((ref) => [ref, part.acls.list(ref)!] as const)
       const start = { sessions: iterateSessions(sessions), sessionCount: sessions.count, acls }
@@ -159,15 +153,10 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
   const planned = { output, sizes: [census.keptBytes + SESSION_BYTES * kept], isCompressed: compression !== 'none' }
   const note = `${output} is not a data directory: a server loads ${name} only from the version-2 directory in its dataDir`
   return directoryChange(withNotes(plan, [note]), findings, planned, async () => {
-    const content = {
-      snapshot,
-      selector: selector(selection),
-      dropSessions: selection.dropSessions,
-      blocks: (digest: bigint) => blocksOf(blocks, census.block, digest),
-    }
+    const pieces = convertedBytes(snapshot, selection, (digest) => blocksOf(blocks, census.block, digest), options)
     return fillDirectory(options, accessOf([snapshot.file, ...logs]), async (directory) => {
       await directory.write(name, async (write) => {
-        for await (const piece of compressPieces(convertedBytes(content, options), compression)) await write(piece)
+        for await (const piece of compressPieces(pieces, compression)) await write(piece)
       })
       const isAsPlanned = ({ nodes, sessions, nameZxid, digest }: VerifySnapshotResult) =>
         nodes === census.nodes && sessions === kept && nameZxid === zxid && digest?.match !== false

@@ -9,6 +9,7 @@ import { AFTER_DATA_BYTES, type NodeKind, nodeKind, pathAt, STAT } from '../../.
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import type { DigestBlock } from '../../../formats/snapshot/trailer.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
+import { MAX_LOSS_ZNODES } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { checkStoredPath } from '../../../support/znode-path.ts'
@@ -127,13 +128,11 @@ export interface SelectionCounts {
   readonly keptBytes: number
   readonly removed: number
   readonly removedBytes: number
-  /** The paths of the first MAX_ZNODES removed znodes. */
+  /** The paths of the first MAX_LOSS_ZNODES removed znodes. */
   readonly removedZnodes: readonly string[]
   readonly unmatchedPath: string | undefined
   readonly block: DigestBlock | null
 }
-
-const MAX_ZNODES = 1000
 
 /** Reads the snapshot to its end. Throws `input.*`. */
 export async function countSelection(
@@ -144,10 +143,7 @@ export async function countSelection(
   const chosen = selector(selection)
   const keptByKind = { persistent: 0, ephemeral: 0, container: 0, ttl: 0 }
   const removedZnodes: string[] = []
-  let nodes = 0
-  let keptBytes = 0
-  let removed = 0
-  let removedBytes = 0
+  const totals = { nodes: 0, keptBytes: 0, removed: 0, removedBytes: 0 }
   let block: DigestBlock | null = null
   // The sums are local, because V8 boxes a captured number on the heap at every update.
   const count = (batch: NodeBatch): void => {
@@ -164,25 +160,16 @@ export async function countSelection(
       }
       removedInBatch++
       bytes += aclAt - batch.table[row * ROW_WORDS + ROW.dataAt]! - 4
-      if (removedZnodes.length < MAX_ZNODES) removedZnodes.push(textOf(pathAt(batch, row)))
+      if (removedZnodes.length < MAX_LOSS_ZNODES) removedZnodes.push(textOf(pathAt(batch, row)))
     }
-    nodes += batch.count - removedInBatch
-    keptBytes += keptInBatch
-    removed += removedInBatch
-    removedBytes += bytes
+    totals.nodes += batch.count - removedInBatch
+    totals.keptBytes += keptInBatch
+    totals.removed += removedInBatch
+    totals.removedBytes += bytes
   }
   for await (const part of readSnapshot(file, { ...options, digest: false, progress: noProgress })) {
     if (part.kind === 'nodes') count(part)
     else if (part.kind === 'end') block = part.end.trailer?.digest ?? null
   }
-  return {
-    keptByKind,
-    nodes,
-    keptBytes,
-    removed,
-    removedBytes,
-    removedZnodes,
-    unmatchedPath: chosen.unmatchedPath(),
-    block,
-  }
+  return { ...totals, keptByKind, removedZnodes, unmatchedPath: chosen.unmatchedPath(), block }
 }

@@ -82,12 +82,10 @@ export async function choose(intact: Intact, zxid: bigint, options: OlderOptions
   const loggedDigest = checksums.tree ? null : await logDigest(zxid, { ...options, logPaths: options.logs })
   const proof = proofOf(intact, preview, zxid, loggedDigest)
   const unfilled = { content: intactOnly, preview, proof, filled: null, notFilled: null }
-  if (proof.verdict === 'complete' || options.from.length === 0) {
-    return { ...unfilled, content: withBlocks(intactOnly, intact, preview, proof, zxid) }
-  }
+  if (proof.verdict === 'complete' || options.from.length === 0) return withBlocks(unfilled, intact, zxid)
   const older = await olderTree(zxid, options)
   const filled = typeof older === 'string' ? older : await fill(intactOnly, intact, older, zxid, loggedDigest, options)
-  return typeof filled === 'string' ? { ...unfilled, notFilled: filled } : filled
+  return typeof filled === 'string' ? { ...unfilled, notFilled: filled } : withBlocks(filled, intact, zxid)
 }
 
 async function fill(
@@ -117,8 +115,7 @@ async function fill(
     const replaced = comparison.changed.size + comparison.other
     const added = preview.nodes - comparison.seen.reduce((sum, one) => sum + one, 0)
     const filled = { older, comparison, replayed: true, added, replaced }
-    const blocks = withBlocks(content, intact, preview, proof, zxid)
-    return { content: blocks, preview, proof, filled, notFilled: null }
+    return { content, preview, proof, filled, notFilled: null }
   }
   const rows = missingRows(older, intact, comparison.seen)
   const root = intact.survey.hasRoot ? null : restored.tree.kernel.find(new Uint8Array())
@@ -133,7 +130,7 @@ async function fill(
   if (proof === null) return `${risk}, and no stored digest matches after copying the missing znodes`
   const added = [...rows.values()].reduce((sum, rangeRows) => sum + rangeRows.length, root === null ? 0 : 1)
   const filled = { older, comparison, replayed: false, added, replaced: comparison.changed.size }
-  return { content: withBlocks(content, intact, preview, proof, zxid), preview, proof, filled, notFilled: null }
+  return { content, preview, proof, filled, notFilled: null }
 }
 
 function proofOf(intact: Intact, preview: Preview, zxid: bigint, loggedDigest: LogDigest | null): Proof {
@@ -204,15 +201,9 @@ function replayProof({ proof }: OlderReplay): Proof {
 }
 
 /** Adds the trailer blocks that are known to be correct. Unverified content gets no digest. */
-function withBlocks(
-  content: SalvagedContent,
-  intact: Intact,
-  preview: Preview,
-  proof: Proof,
-  zxid: bigint,
-): SalvagedContent {
-  const { checksums } = intact
-  if (proof.verdict !== 'complete') return content
+function withBlocks(choice: Choice, { checksums }: Intact, zxid: bigint): Choice {
+  const { content, preview, proof } = choice
+  if (proof.verdict !== 'complete') return choice
   const originalDigest = checksums.digest ?? (proof.by === 'digest' ? checksums.storedDigest : null)
   // A replay yields the tree at exactly that zxid.
   const isRebuilt =
@@ -222,7 +213,7 @@ function withBlocks(
   const last = digest === null ? null : digest.zxid > 0n ? digest.zxid : zxid
   // With default settings, a server cannot read a last zxid without a digest.
   const lastZxid = digest !== null && checksums.hasLastZxid ? (checksums.lastZxid ?? last) : null
-  return { ...content, blocks: { digest, lastZxid } }
+  return { ...choice, content: { ...content, blocks: { digest, lastZxid } } }
 }
 
 /** Replaces the lost ACLs with CLOSED_ACL. */

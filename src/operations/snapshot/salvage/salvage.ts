@@ -26,6 +26,7 @@ import {
   emptyPlan,
   idleChange,
   LOSES_NOTHING,
+  MAX_LOSS_ZNODES,
   makePlan,
   type Refusal,
   refusal,
@@ -33,7 +34,6 @@ import {
   reversibleStep,
 } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import type { Finding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
 import { type Choice, choose, restrictLostAcls } from './choose.ts'
 import { runParts } from './content.ts'
@@ -51,8 +51,6 @@ export interface SalvageSnapshotOptions extends OlderOptions {
   readonly acceptLoss: boolean
 }
 
-const MAX_ZNODES = 1000
-
 /** Throws `input.*` if an input file is missing or unreadable. */
 export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Promise<Change> {
   const { file, output } = options
@@ -61,8 +59,9 @@ export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Prom
     throw new ZkopsError('usage', `${file} is a directory: pass the damaged snapshot file`)
   }
   const snapshot = snapshotFile(file)
-  const examined = await examineSnapshot(snapshot, { ...options, digest: true })
-  if (examined.isIntact) return nothingToDo(options, examined.result.findings)
+  const { isIntact, result } = await examineSnapshot(snapshot, { ...options, digest: true })
+  if (isIntact)
+    return idleChange(emptyPlan('snapshot salvage', { snapshot: file }, 'Nothing was changed.'), result.findings)
   const intact = await findIntactParts(snapshot, options)
   const zxid = snapshotZxid({ ...snapshot, ...intact.checksums })
   const choice = await choose(intact, zxid, options)
@@ -109,10 +108,6 @@ export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Prom
 }
 
 const VERIFIED_BY_VERDICT = { complete: true, replayed: null, unproved: null, incomplete: false } as const
-
-function nothingToDo({ file }: SalvageSnapshotOptions, findings: readonly Finding[]): Change {
-  return idleChange(emptyPlan('snapshot salvage', { snapshot: file }, 'Nothing was changed.'), findings)
-}
 
 /** Returns the undefined ACLs. In a fuzzy snapshot with an intact table, they were created later and are not lost. */
 function lostAcls({ survey }: Intact, { preview }: Choice, zxid: bigint): ReadonlyMap<bigint, number> {
@@ -172,7 +167,7 @@ function lossOf({ survey }: Intact, { filled, proof }: Choice) {
   if (filled !== null || proof.verdict === 'complete') return LOSES_NOTHING
   const { lost, lostParents, hasRoot } = survey
   const damagedPaths = lost.flatMap(({ claimedPath }) => claimedPath ?? [])
-  const znodes = [...new Set([...(hasRoot ? [] : ['/']), ...lostParents, ...damagedPaths])].slice(0, MAX_ZNODES)
+  const znodes = [...new Set([...(hasRoot ? [] : ['/']), ...lostParents, ...damagedPaths])].slice(0, MAX_LOSS_ZNODES)
   const bytes = lost.reduce((sum, { from, to }) => sum + to - from, 0)
   return { ...LOSES_NOTHING, znodes, bytes, uncounted: 'znodes of which the damaged file has no trace' }
 }
