@@ -15,10 +15,6 @@ export type CheckedResult = (PlanResult | ChangeResult) & { readonly prechecks: 
 
 /** A command that changes a live ensemble. A failed check after the change gives exit code 1. */
 export abstract class OnlineChangeCommand extends ChangeCommand {
-  // The manifest generator reads only a command and its direct base class.
-  static override enableJsonFlag = true
-  static override baseFlags = ChangeCommand.baseFlags
-
   static override needsServer = true
 
   /** Adds the other fields of `prepared` to the result. With `output`, the plan is saved instead of applied. */

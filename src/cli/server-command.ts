@@ -1,9 +1,11 @@
 import * as Args from '@oclif/core/args'
-import type { Command } from '@oclif/core/command'
 import { sandboxText } from '../render/sandbox/sandbox.ts'
-import type { Progress } from '../support/progress.ts'
+import type { TaskContext } from '../support/progress.ts'
 import { ZkopsCommand } from './base-command.ts'
 import { defaultDuration, duration } from './flags/common.ts'
+
+type Status = Parameters<typeof sandboxText>[0]
+type ActOptions = TaskContext & { words: readonly string[]; timeoutMs: number; zookeeper: string | undefined }
 
 /** A command that acts on the servers of a sandbox. Its arguments are the sandbox name, then server ids. */
 export abstract class ServerCommand extends ZkopsCommand {
@@ -18,20 +20,10 @@ export abstract class ServerCommand extends ZkopsCommand {
     timeout: duration({ summary: 'Maximum time to wait for the servers.', ...defaultDuration('120s') }),
   }
 
-  /** Prints the status of the sandbox and returns it. */
-  protected show<Status extends Parameters<typeof sandboxText>[0]>(status: Status): Status {
-    return this.present(status, sandboxText)
-  }
-
-  protected async options(command: Command.Class): Promise<{
-    words: readonly string[]
-    timeoutMs: number
-    zookeeper: string | undefined
-    progress: Progress
-    signal: AbortSignal
-  }> {
-    const { argv, flags } = await this.parse(command)
-    const { timeout, zookeeper } = flags as unknown as { timeout: number; zookeeper?: string }
-    return { words: argv as string[], timeoutMs: timeout, zookeeper, progress: this.progress, signal: this.signal }
+  /** Passes the parsed arguments to `act`, and prints and returns the resulting status. */
+  protected async apply(act: (options: ActOptions) => Promise<Status>): Promise<Status> {
+    const { argv, flags } = await this.parse<{ timeout: number; zookeeper?: string }, object, object>()
+    const options = { words: argv as string[], timeoutMs: flags.timeout, zookeeper: flags.zookeeper, ...this.context }
+    return this.present(await act(options), sandboxText)
   }
 }

@@ -7,10 +7,6 @@ export type ZnodeChangeResult = (PlanResult | ChangeResult) & ZnodeChangeDetails
 
 /** A command that changes znodes. It prints a preview of the first writes and conflicts before the plan. */
 export abstract class ZnodeChangeCommand extends ChangeCommand {
-  // The manifest generator reads only a command and its direct base class.
-  static override enableJsonFlag = true
-  static override baseFlags = ChangeCommand.baseFlags
-
   static override needsServer = true
 
   /** `subtree` is the parsed path argument of a change that includes its descendants. */

@@ -1,21 +1,19 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
+import { inGroup, textFlag } from './common.ts'
 
 /** Flags for changes that can lose data if the user accepts the loss. */
-export const ACCEPT_LOSS = {
+export const ACCEPT_LOSS = inGroup('CHANGE', {
   'accept-loss': Flags.boolean({
     summary:
       'Accept the data loss or unverified data that the plan reports. Applying the plan then requires confirmation.',
-    helpGroup: 'CHANGE',
   }),
-  confirm: Flags.string({
-    summary:
-      'Confirmation for --accept-loss --execute: the output directory, or the zxid range that a repair discards.',
-    helpValue: '<text>',
-    helpGroup: 'CHANGE',
-  }),
-}
+  confirm: textFlag(
+    'Confirmation for --accept-loss --execute: the output directory, or the zxid range that a repair discards.',
+    '<text>',
+  ),
+})
 
 /** Throws `usage` if --accept-loss and --execute are passed and --confirm does not match `target`. */
 export function checkConfirmed(

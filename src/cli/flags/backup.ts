@@ -1,33 +1,20 @@
 import * as Flags from '@oclif/core/flags'
-import { fileFlag } from './common.ts'
+import { fileFlag, inGroup, textFlag } from './common.ts'
+import type { InputFlags } from './input.ts'
 
-const GROUP = { helpGroup: 'REPOSITORY' } as const
-
-export const REPO = {
-  repo: Flags.string({
-    summary: 'Backup repository: a directory or s3://bucket/prefix.',
-    helpValue: '<repo>',
-    ...GROUP,
-  }),
-  's3-endpoint': Flags.string({
-    summary: 'URL of an S3-compatible service, such as MinIO.',
-    helpValue: '<url>',
-    ...GROUP,
-  }),
-}
+export const REPO = inGroup('REPOSITORY', {
+  repo: textFlag('Backup repository: a directory or s3://bucket/prefix.', '<repo>'),
+  's3-endpoint': textFlag('URL of an S3-compatible service, such as MinIO.', '<url>'),
+})
 
 /** For commands that read the data in a repository, and not only its metadata. */
-export const IDENTITY = {
-  identity: fileFlag({ summary: 'File with the age identity (private key) of an encrypted repository.', ...GROUP }),
-}
+export const IDENTITY = inGroup('REPOSITORY', {
+  identity: fileFlag({ summary: 'File with the age identity (private key) of an encrypted repository.' }),
+})
 
-export const TIMELINE = {
-  timeline: Flags.integer({
-    summary: 'Timeline to read (default: the newest that has the point in time).',
-    ...GROUP,
-    min: 1,
-  }),
-}
+export const TIMELINE = inGroup('REPOSITORY', {
+  timeline: Flags.integer({ summary: 'Timeline to read (default: the newest that has the point in time).', min: 1 }),
+})
 
 export const BACKUP_SOURCE = {
   ...REPO,
@@ -36,13 +23,8 @@ export const BACKUP_SOURCE = {
   ...TIMELINE,
 }
 
-interface RepositoryFlags {
-  readonly repo: string | undefined
-  readonly 's3-endpoint'?: string | undefined
-  readonly identity?: string | undefined
+type RepositoryFlags = Pick<InputFlags, 'repo' | 's3-endpoint' | 'identity' | 'ensemble' | 'inventory'> & {
   readonly recipient?: string[] | undefined
-  readonly ensemble?: string | undefined
-  readonly inventory?: string | undefined
 }
 
 /** Converts the flags to options for `backupSettings`. */

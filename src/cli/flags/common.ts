@@ -54,6 +54,8 @@ export const size = Flags.custom<number>({
   parse: async (input) => parseSizeBytes(input),
 })
 
+export const textFlag = (summary: string, helpValue: string) => Flags.string({ summary, helpValue })
+
 // Shell completion derives the kind of path from these placeholders.
 export const directoryFlag = Flags.custom<string>({ helpValue: '<dir>' })
 export const fileFlag = Flags.custom<string>({ helpValue: '<file>' })
@@ -167,3 +169,8 @@ export const SERVER_USER = Flags.string({
   summary: "Name or uid of the server's user (default: that of its process, systemd unit or dataDir).",
   helpValue: '<user>',
 })
+
+/** Lists flags under one heading of the help. */
+export function inGroup<Set extends Record<string, object>>(helpGroup: string, flags: Set): Set {
+  return Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, { ...flag, helpGroup }])) as never
+}

@@ -1,10 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
-import type { ParsedTime } from '../../support/time.ts'
 import { BACKUP_SOURCE } from './backup.ts'
-import { configFlag, time, znodePath } from './common.ts'
-import { type InputFlags, inputOf, MEMBER } from './input.ts'
+import { configFlag, type FlagValues, time, znodePath } from './common.ts'
+import { inputOf, MEMBER } from './input.ts'
 import { heavyFlag, liveContext, liveOptions, ZNODE_FLAGS } from './live.ts'
 import { TREE_FILES } from './tree.ts'
 
@@ -43,15 +42,7 @@ export const HISTORY = {
 
 export const WATCHES = { heavy: heavyFlag('List watches even if a member has more than 100,000.') }
 
-export type InspectFlags = InputFlags &
-  Parameters<typeof liveOptions>[0] & {
-    readonly root: string | undefined
-    readonly sync: boolean
-    readonly heavy?: boolean
-    readonly history?: boolean
-    readonly since?: ParsedTime | undefined
-    readonly limit?: number | undefined
-  }
+export type InspectFlags = FlagValues<typeof INSPECT> & Partial<FlagValues<typeof HISTORY & typeof WATCHES>>
 
 /** The other flags of TREE_FILES have a default, or also apply to a running ensemble. */
 const OFFLINE_FLAGS = ['history', ...Object.keys({ ...BACKUP_SOURCE, ...TREE_FILES })].filter(

@@ -5,6 +5,7 @@ import { parseZnodePath } from '../../support/znode-path.ts'
 import { askSecret } from '../terminal/ask-secret.ts'
 import { ADMIN_SERVER, adminOptions } from './admin-server.ts'
 import { duration, type FlagValues, fileFlag } from './common.ts'
+import { MEMBERS } from './input.ts'
 
 const CONNECTION = { helpGroup: 'CONNECTION' } as const
 
@@ -42,10 +43,7 @@ export const LIVE = {
   ensemble: flag('Ensemble in zkops.yaml (default: ZKOPS_ENSEMBLE, then the default or only ensemble).', '<name>'),
   connect: flag('Client addresses of the servers.', '<host:port,…>'),
   config: flag('Configuration file that lists the servers.', '<zoo.cfg>'),
-  inventory: flag(
-    'Inventory file (default: zkops.yaml in the working directory, a parent directory or ~/.config/zkops).',
-    '<zkops.yaml>',
-  ),
+  inventory: { ...MEMBERS.inventory, ...CONNECTION },
   ...LOGIN,
   ...JAVA_CLIENT,
   ...TLS,
@@ -67,7 +65,8 @@ export function liveOptions(flags: LiveFlags) {
     authUser: flags['auth-user'],
     authScheme: flags['auth-scheme'],
     passwordFile: flags['password-file'],
-    ...securityOptions(flags),
+    ...credentialFileOptions(flags),
+    admin: adminOptions(flags),
   }
 }
 
@@ -90,7 +89,7 @@ export const RUNNING = {
 /** Returns undefined if no members are to be queried. Throws `usage`. */
 export function runningOptions(flags: Pick<LiveFlags, keyof typeof RUNNING>) {
   const { ensemble, connect, inventory, timeout } = flags
-  const security = securityOptions(flags)
+  const security = { ...credentialFileOptions(flags), admin: adminOptions(flags) }
   if ((ensemble ?? connect ?? inventory) !== undefined)
     return { ensemble, connect, inventory, timeoutMs: timeout, ...security }
   const given = Object.keys({ ...TLS, ...JAVA_CLIENT, ...ADMIN_SERVER }).find(
@@ -99,10 +98,6 @@ export function runningOptions(flags: Pick<LiveFlags, keyof typeof RUNNING>) {
   if (given === undefined) return undefined
   const subject = given in TLS ? 'the --tls-* flags require' : `--${given} requires`
   throw new ZkopsError('usage', `${subject} --connect or --ensemble`)
-}
-
-function securityOptions(flags: Pick<LiveFlags, keyof typeof RUNNING>) {
-  return { ...credentialFileOptions(flags), admin: adminOptions(flags) }
 }
 
 export function credentialFileOptions(flags: Pick<LiveFlags, keyof typeof CREDENTIAL_FILES>) {

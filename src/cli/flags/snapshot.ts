@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { COMMA_SEPARATED, formatFlag, pathPattern, SELECTION, sessionId } from './common.ts'
+import { COMMA_SEPARATED, formatFlag, inGroup, pathPattern, SELECTION, sessionId, textFlag } from './common.ts'
 import { PARQUET_OUTPUT, RAW_CSV, valueFlags } from './value.ts'
 
 /** The argument of all commands that read one snapshot. */
@@ -23,16 +23,14 @@ export const kindFlag = (kinds: readonly string[]) =>
   })
 
 /** Filters for a dump, in addition to path and kind. */
-export const NODE_SELECTION = {
-  owner: sessionId({ summary: 'Session id that owns the znodes (ephemeralOwner).', ...SELECTION }),
-  acl: Flags.string({
-    summary:
-      'Pattern for an ACL entry, as scheme:id or scheme:id:perms; "undefined" selects znodes whose ACL is missing.',
-    helpValue: '<glob>',
-    ...SELECTION,
-  }),
-  limit: Flags.integer({ summary: 'Maximum number of znodes to print.', min: 0, ...SELECTION }),
-}
+export const NODE_SELECTION = inGroup('SELECTION', {
+  owner: sessionId({ summary: 'Session id that owns the znodes (ephemeralOwner).' }),
+  acl: textFlag(
+    'Pattern for an ACL entry, as scheme:id or scheme:id:perms; "undefined" selects znodes whose ACL is missing.',
+    '<glob>',
+  ),
+  limit: Flags.integer({ summary: 'Maximum number of znodes to print.', min: 0 }),
+})
 
 /** Flags that control how znode values are printed. */
 export const NODE_VALUES = valueFlags(40)

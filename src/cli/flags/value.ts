@@ -39,15 +39,9 @@ export const PARQUET_OUTPUT = {
   output: fileFlag({ summary: 'File to write with --format parquet. An earlier export is replaced.' }),
 }
 
-interface ParquetFlags {
-  readonly format: string
-  readonly output: string | undefined
-  readonly 'show-secrets': boolean
-}
-
 /** The file to export to; undefined for other formats. Throws `usage` unless both flags or neither are given. */
 export function parquetOutputOf(
-  flags: ParquetFlags,
+  flags: FlagValues<typeof PARQUET_OUTPUT & typeof SECRETS> & { readonly format: string },
 ): { readonly file: string; readonly isPrivate: boolean } | undefined {
   const { format, output } = flags
   if (format === 'parquet' && (!output || output === '-')) {

@@ -1,16 +1,14 @@
 /* Shows a stream of updates on the full screen until the user quits. */
+
+import type { TopFrame } from '../../render/ensemble/top.ts'
 import { openScreen, type ScreenSize } from './screen.ts'
 
-export interface ScrollExtent {
-  /** `page` is the number of lines per scroll page, and `hiddenLines` is the number of lines that do not fit. */
-  readonly page: number
-  readonly hiddenLines: number
-}
+export type ScrollExtent = Omit<TopFrame, 'lines'>
 
 export interface LiveScreenOptions<Update> {
   readonly updates: AsyncIterable<Update>
   /** `update` is undefined until the first update arrives. */
-  readonly frame: (update: Update | undefined, size: ScreenSize) => ScrollExtent & { readonly lines: readonly string[] }
+  readonly frame: (update: Update | undefined, size: ScreenSize) => TopFrame
   /** Handles a key press. Returns false to quit. */
   readonly key: (name: string, extent: ScrollExtent) => boolean
   /** While paused, new updates are discarded. */

@@ -3,6 +3,7 @@ import { guardLocalChange } from '../../change/files/unseen-server.ts'
 import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
+import { textFlag } from '../../cli/flags/common.ts'
 import { DOCTOR, DOCTOR_INPUT_ARG, doctorOptions, expandJvmFlags } from '../../cli/flags/doctor.ts'
 import { LOGIN, liveContext, liveOptions, RUNNING, runningOptions } from '../../cli/flags/live.ts'
 import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
@@ -31,10 +32,7 @@ export default class DataRepair extends ChangeCommand {
       min: 1,
       exclusive: ['remedy'],
     }),
-    remedy: Flags.string({
-      summary: 'Code of the remedy in the output of data doctor, such as log.header-short.',
-      helpValue: '<code>',
-    }),
+    remedy: textFlag('Code of the remedy in the output of data doctor, such as log.header-short.', '<code>'),
     ...MEMBER_CHANGE,
     ...RUNNING,
     ...LOGIN,

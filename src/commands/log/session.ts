@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { DATA_DIR_FLAGS, MEMBER } from '../../cli/flags/input.ts'
-import { DEFAULT_JSON_LIMIT, LOG_HISTORY_FLAGS, LOG_INPUTS_ARG } from '../../cli/flags/log.ts'
+import { DEFAULT_JSON_LIMIT, LOG_HISTORY_FLAGS, LOG_INPUTS_ARG, TXN_DATA } from '../../cli/flags/log.ts'
 import { valueOptions } from '../../cli/flags/value.ts'
 import { resolveSelection } from '../../datadir/read/log-selection.ts'
 import { openInput } from '../../input/open.ts'
@@ -41,7 +41,7 @@ export default class LogSession extends ZkopsCommand {
     ...DATA_DIR_FLAGS,
     ...MEMBER,
     // Matches log dump, whose line format this command uses.
-    'data-width': Flags.integer({ summary: 'Maximum characters of a value in text output.', min: 0, default: 40 }),
+    'data-width': TXN_DATA['data-width'],
   }
 
   protected override exitsOnClosedPipe = true

@@ -1,7 +1,6 @@
-import * as Flags from '@oclif/core/flags'
 import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { requireConfirmation } from '../../cli/flags/accept-loss.ts'
+import { ACCEPT_LOSS, requireConfirmation } from '../../cli/flags/accept-loss.ts'
 import { DATA_DIRECTORIES } from '../../cli/flags/input.ts'
 import { installOptions } from '../../cli/flags/install.ts'
 import { RECOVER, recoverOptions } from '../../cli/flags/recover.ts'
@@ -30,11 +29,10 @@ export default class RecoverApply extends ChangeCommand {
   static override args = { places: DATA_DIRECTORIES }
   static override flags = {
     ...RECOVER,
-    confirm: Flags.string({
+    confirm: {
+      ...ACCEPT_LOSS.confirm,
       summary: 'Confirmation for --execute: the --output directory, or with --install the name of the ensemble.',
-      helpValue: '<text>',
-      helpGroup: 'CHANGE',
-    }),
+    },
   }
 
   async run(): Promise<(PlanResult | ChangeResult) & { readonly next: readonly string[] }> {

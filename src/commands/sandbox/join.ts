@@ -1,4 +1,3 @@
-import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ServerCommand } from '../../cli/server-command.ts'
@@ -16,9 +15,7 @@ export default class SandboxJoin extends ZkopsCommand {
   static override related = ['reconfig add', 'sandbox up', 'sandbox status', 'sandbox logs']
   static override completion = { name: 'sandbox' } as const
   static override needsServer = true
-  static override args = {
-    name: Args.string({ description: 'sandbox name (default: the only sandbox)' }),
-  }
+  static override args = { name: ServerCommand.args.name }
   static override flags = {
     observer: Flags.boolean({ summary: 'Join as a non-voting observer.' }),
     timeout: ServerCommand.flags.timeout,

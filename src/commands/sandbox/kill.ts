@@ -10,6 +10,6 @@ export default class SandboxKill extends ServerCommand {
   static override related = ['sandbox pause', 'sandbox resume', 'sandbox stop', 'sandbox start']
 
   async run(): Promise<SandboxStatus> {
-    return this.show(await sandboxAct('kill', await this.options(SandboxKill)))
+    return this.apply((options) => sandboxAct('kill', options))
   }
 }

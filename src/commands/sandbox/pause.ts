@@ -10,6 +10,6 @@ export default class SandboxPause extends ServerCommand {
   static override related = ['sandbox kill', 'sandbox resume', 'sandbox stop', 'sandbox start']
 
   async run(): Promise<SandboxStatus> {
-    return this.show(await sandboxAct('pause', await this.options(SandboxPause)))
+    return this.apply((options) => sandboxAct('pause', options))
   }
 }

@@ -9,6 +9,6 @@ export default class SandboxResume extends ServerCommand {
   static override related = ['sandbox kill', 'sandbox pause', 'sandbox stop', 'sandbox start']
 
   async run(): Promise<SandboxStatus> {
-    return this.show(await sandboxAct('resume', await this.options(SandboxResume)))
+    return this.apply((options) => sandboxAct('resume', options))
   }
 }

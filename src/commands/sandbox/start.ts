@@ -18,6 +18,6 @@ export default class SandboxStart extends ServerCommand {
   }
 
   async run(): Promise<SandboxStatus> {
-    return this.show(await sandboxAct('start', await this.options(SandboxStart)))
+    return this.apply((options) => sandboxAct('start', options))
   }
 }

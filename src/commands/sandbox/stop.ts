@@ -10,6 +10,6 @@ export default class SandboxStop extends ServerCommand {
   static override related = ['sandbox kill', 'sandbox pause', 'sandbox resume', 'sandbox start']
 
   async run(): Promise<SandboxStatus> {
-    return this.show(await sandboxAct('stop', await this.options(SandboxStop)))
+    return this.apply((options) => sandboxAct('stop', options))
   }
 }

@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { BACKUP_SOURCE } from '../../cli/flags/backup.ts'
-import { directoryFlag, REPEATABLE, TIME_ZONE } from '../../cli/flags/common.ts'
+import { directoryFlag, REPEATABLE, TIME_ZONE, textFlag } from '../../cli/flags/common.ts'
 import { inputOf } from '../../cli/flags/input.ts'
 import { TREE } from '../../cli/flags/tree.ts'
 import { ServerCommand } from '../../cli/server-command.ts'
@@ -29,14 +29,11 @@ export default class SandboxUp extends ZkopsCommand {
     static: Flags.boolean({
       summary: 'Use a static configuration with default settings: no reconfig, superuser or whitelist.',
     }),
-    zookeeper: Flags.string({
-      summary: 'ZooKeeper release or release line (default: 3.9).',
-      helpValue: '<3.9.5>',
-    }),
+    zookeeper: textFlag('ZooKeeper release or release line (default: 3.9).', '<3.9.5>'),
     'zookeeper-home': directoryFlag({
       summary: 'Extracted distribution to run (default: ZOOKEEPER_HOME, unless --zookeeper is passed).',
     }),
-    name: Flags.string({ summary: 'Sandbox name.', helpValue: '<name>' }),
+    name: textFlag('Sandbox name.', '<name>'),
     dir: directoryFlag({ summary: 'Directory for the sandbox files. Must be new or empty.' }),
     property: Flags.string({
       summary: 'Setting to add to every zoo.cfg. Repeatable.',

@@ -144,6 +144,14 @@ export function checksText(verified: readonly Check[], style: Style): string {
   return `${lines(shown)}${shown.length === checks.length ? '' : summary}${nextText}`
 }
 
+/** Prints the results of the checks, then the findings. */
+export function verifiedText(
+  { verified, findings }: Pick<ChangeResult, 'verified' | 'findings'>,
+  style: Style,
+): string {
+  return checksText(verified, style) + findingsText(findings, style)
+}
+
 /** The instruction to stop a removed server (POST7), the state in which a roll has stopped and warnings are never a count. */
 const isPlainPass = ({ check, ok, detail }: Check): boolean =>
   ok === true &&
