@@ -16,6 +16,11 @@ export function csvLine(values: readonly unknown[], options: CsvOptions = {}): s
   return `${values.map((value) => csvField(value, options)).join(',')}\r\n`
 }
 
+/** The line with these fields of a JSON object. */
+export function csvRow(names: readonly string[], json: Readonly<Record<string, unknown>>, options: CsvOptions): string {
+  return `${names.map((name) => csvField(json[name], options)).join(',')}\r\n`
+}
+
 /** Formats a CSV field (RFC 4180). Data becomes text or `base64:…`, and other objects become JSON. */
 export function csvField(value: unknown, options: CsvOptions = {}): string {
   const text = cellText(value, options)

@@ -100,16 +100,19 @@ export function findingText(finding: Finding, style: Style): string {
 }
 
 /** Formats findings that share a code and remedy: each message once with all its locations, then the remedy. */
-function groupText(group: readonly Finding[], { color }: Style): string {
-  const { severity, code, remedy } = group[0]!
-  const headlines = [...groupBy(group, ({ message }) => message)].map(([message, same]) => {
-    const locations = locationsText(same)
-    const locationText = locations === '' ? '' : color.dim(` (${printable(locations)})`)
-    return `${color[SEVERITY_COLORS[severity]](severity)} ${code}: ${printable(message)}${locationText}\n`
-  })
+function groupText(group: readonly Finding[], style: Style): string {
+  const { remedy } = group[0]!
+  const byMessage = [...groupBy(group, ({ message }) => message).values()]
+  const headlines = byMessage.map((same) => `${headline(same[0]!, locationsText(same), style)}\n`)
   const detail = (label: string, text: string | undefined): string =>
-    text === undefined ? '' : `  ${color.bold(label)} ${printable(text)}\n`
+    text === undefined ? '' : `  ${style.color.bold(label)} ${printable(text)}\n`
   return headlines.join('') + detail('servers:', serversOf(group[0]!)) + detail('remedy:', remedy)
+}
+
+/** The first line of a finding. `locations` may be empty. */
+export function headline({ severity, code, message }: Finding, locations: string, { color }: Style): string {
+  const locationText = locations === '' ? '' : color.dim(` (${printable(locations)})`)
+  return `${color[SEVERITY_COLORS[severity]](severity)} ${code}: ${printable(message)}${locationText}`
 }
 
 function locationsText(findings: readonly Finding[]): string {

@@ -1,6 +1,6 @@
 /*
  * A short diff of a znode's data. Text is compared by lines, and JSON by the lines of its indented form. Other data is
- * shown as its size and a hex excerpt. Control characters are escaped, and long lines are truncated.
+ * shown as its size and a hex excerpt. Control characters are escaped, and lines are truncated to `width`.
  */
 import { isUtf8 } from 'node:buffer'
 import { parseJson } from '../../formats/payload/json.ts'
@@ -13,26 +13,21 @@ const MAX_LINES = 20
 const MAX_BYTES = 256 << 10
 const MAX_INDENTED = 1 << 22
 
-export interface DiffForm {
-  /** The maximum number of characters per line. */
-  readonly width: number
-}
-
 /** Both values must be known. Null means null data. */
-export function dataDiff(before: Uint8Array | null, after: Uint8Array | null, form: DiffForm): DiffLine[] {
+export function dataDiff(before: Uint8Array | null, after: Uint8Array | null, width: number): DiffLine[] {
   if (before !== null && after !== null && textOrNull(before) === null && textOrNull(after) === null) {
-    return bounded(binaryDiff(before, after, form), form)
+    return bounded(binaryDiff(before, after, width), width)
   }
   const [left, right] = [prettyLines(before), prettyLines(after)]
   // If two JSON values differ only in whitespace, compare their original text.
   const pretty = left !== null && right !== null && left.join('\n') !== right.join('\n')
-  const lines = pretty ? lineDiff(left, right) : lineDiff(linesOf(before, form), linesOf(after, form))
-  return bounded(trimCommonPrefix(lines, form), form)
+  const lines = pretty ? lineDiff(left, right) : lineDiff(linesOf(before, width), linesOf(after, width))
+  return bounded(trimCommonPrefix(lines, width), width)
 }
 
 /** The lines that differ between two decoded values. */
-export function decodedDiff(before: readonly string[], after: readonly string[], form: DiffForm): DiffLine[] {
-  return bounded(trimCommonPrefix(lineDiff(before, after), form), form)
+export function decodedDiff(before: readonly string[], after: readonly string[], width: number): DiffLine[] {
+  return bounded(trimCommonPrefix(lineDiff(before, after), width), width)
 }
 
 /** Formats one side of a diff, using the decoded lines in `decoded` if any. Empty if `data` is absent or unknown. */
@@ -40,17 +35,17 @@ export function dataSide(
   sign: DiffLine['sign'],
   data: Uint8Array | null | undefined,
   decoded: readonly string[] | null,
-  form: DiffForm,
+  width: number,
 ): DiffLine[] {
   if (data === undefined) return []
-  const lines = decoded ?? linesOf(data, form)
+  const lines = decoded ?? linesOf(data, width)
   return bounded(
     lines.map((text) => ({ sign, text })),
-    form,
+    width,
   )
 }
 
-function linesOf(data: Uint8Array | null, { width }: DiffForm): string[] {
+function linesOf(data: Uint8Array | null, width: number): string[] {
   if (data === null) return ['null']
   if (data.length === 0) return ['""']
   const text = textOrNull(data)
@@ -59,7 +54,7 @@ function linesOf(data: Uint8Array | null, { width }: DiffForm): string[] {
 }
 
 /** Starts shortly before the first difference if that would otherwise be cut off. */
-function binaryDiff(before: Uint8Array, after: Uint8Array, { width }: DiffForm): DiffLine[] {
+function binaryDiff(before: Uint8Array, after: Uint8Array, width: number): DiffLine[] {
   let same = 0
   while (same < before.length && before[same] === after[same]) same++
   if (same === before.length && same === after.length) return []
@@ -91,7 +86,7 @@ function prettyLines(data: Uint8Array | null): string[] | null {
 }
 
 /** For a pair of long lines, skips most of the common prefix so that the difference is visible. */
-function trimCommonPrefix(lines: readonly DiffLine[], { width }: DiffForm): DiffLine[] {
+function trimCommonPrefix(lines: readonly DiffLine[], width: number): DiffLine[] {
   const [left, right] = lines
   if (lines.length !== 2 || left!.sign === right!.sign) return [...lines]
   let same = 0
@@ -101,7 +96,7 @@ function trimCommonPrefix(lines: readonly DiffLine[], { width }: DiffForm): Diff
   return lines.map(({ sign, text }) => ({ sign, text: `…${text.slice(skip)}` }))
 }
 
-function bounded(lines: readonly DiffLine[], { width }: DiffForm): DiffLine[] {
+function bounded(lines: readonly DiffLine[], width: number): DiffLine[] {
   const shown = lines
     .slice(0, MAX_LINES)
     .map(({ sign, text }) => ({ sign, text: shortened(printable(text.slice(0, width + 1)), width) }))

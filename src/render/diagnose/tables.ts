@@ -71,18 +71,9 @@ export function timelineLines(result: DiagnoseResult, { color }: Style, maxRows:
     if (!isShown(i)) return i === 0 || isShown(i - 1) ? [['...', '', '', '']] : []
     const clock = time === null ? '-' : time.slice(0, 23).replace('T', ' ')
     if (event === undefined) return [[clock, '', color.yellow(text), '']]
-    return [
-      [
-        clock,
-        event.server !== null
-          ? printable(event.serverName)
-          : event.serverName.startsWith('the client')
-            ? 'client'
-            : '-',
-        text,
-        color.dim(printable(`${event.file}:${event.line}`)),
-      ],
-    ]
+    const unnamed = event.serverName.startsWith('the client') ? 'client' : '-'
+    const name = event.server === null ? unnamed : printable(event.serverName)
+    return [[clock, name, text, color.dim(printable(`${event.file}:${event.line}`))]]
   })
   return [color.bold('Timeline (UTC)'), ...columns(rows).map((line) => `  ${line}`)]
 }

@@ -2,8 +2,8 @@ import { listText } from '../../operations/diagnose/problem.ts'
 import type { DiagnoseResult, DiagnosisFinding } from '../../operations/diagnose/result.ts'
 import { groupBy } from '../../support/group.ts'
 import { clockText, countOf, countText } from '../common/amounts.ts'
-import { findingLocations, hiddenText } from '../common/findings.ts'
-import { printable, SEVERITY_COLORS, type Style } from '../common/style.ts'
+import { findingLocations, headline, hiddenText } from '../common/findings.ts'
+import { printable, type Style } from '../common/style.ts'
 import { collectionBlocks } from './collection.ts'
 import { currentStateText } from './present.ts'
 import { clientLines, directoryLines, routineLines, serverLines, timelineLines } from './tables.ts'
@@ -175,23 +175,11 @@ function missingEvidence({ servers, health, collections }: DiagnoseResult): stri
   return `A killed server logs nothing. If the trouble persists, pass ${more}${health === null ? ', or add --connect' : ''}.`
 }
 
-function headline(
-  { severity, code, message }: DiagnosisFinding,
-  locations: readonly string[],
-  { color }: Style,
-): string {
-  const locationText = locations.length === 0 ? '' : color.dim(` (${printable(locations.join(', '))})`)
-  return `${color[SEVERITY_COLORS[severity]](severity)} ${code}: ${printable(message)}${locationText}`
-}
-
 function briefLine(finding: DiagnosisFinding, style: Style): string {
   const { source, consequenceOf, past } = finding
   const locations = source !== 'log' ? findingLocations(finding) : past ? [whenText(finding) ?? []].flat() : []
-  return headline(
-    finding,
-    consequenceOf === undefined ? locations : [...locations, `probably from ${consequenceOf}`],
-    style,
-  )
+  const cause = consequenceOf === undefined ? [] : [`probably from ${consequenceOf}`]
+  return headline(finding, [...locations, ...cause].join(', '), style)
 }
 
 function findingLines(finding: DiagnosisFinding, style: Style, isCause: boolean): readonly string[] {
@@ -208,7 +196,7 @@ function findingLines(finding: DiagnosisFinding, style: Style, isCause: boolean)
     next: isActionable && (isCause || source !== 'lint') ? nextText(finding) : undefined,
   }
   return [
-    headline(finding, source === 'log' ? [] : findingLocations(finding), style),
+    headline(finding, source === 'log' ? '' : findingLocations(finding).join(', '), style),
     ...Object.entries(details).flatMap(([label, text]) =>
       text ? [`  ${style.color.bold(`${label}:`.padEnd(9))} ${printable(text)}`] : [],
     ),

@@ -1,7 +1,7 @@
 /* The output formats of `log dump`. */
 
 import type { DumpBatch, DumpEnd } from '../../operations/log/dump.ts'
-import { type CsvOptions, csvField, csvLine } from '../common/csv.ts'
+import { type CsvOptions, csvField, csvRow } from '../common/csv.ts'
 import { escapeJsonControls, jsonLine } from '../common/json.ts'
 import { isoSecond, type LineForm, lineWriter, type WriteBytes } from './fast-lines.ts'
 import { type TxnJsonOptions, txnJson } from './txn-json.ts'
@@ -48,13 +48,7 @@ export function txnCsvForm(options: TxnJsonOptions & CsvOptions & { readonly dec
     data: options.data ? 1 : 0,
     second: isoSecond,
     prefix: (file) => `${csvField(file, options)},`,
-    line: (batch, row) => {
-      const json: Record<string, unknown> = txnJson(batch, row, options)
-      return csvLine(
-        columns.map((column) => json[column]),
-        options,
-      )
-    },
+    line: (batch, row) => csvRow(columns, txnJson(batch, row, options), options),
   }
 }
 

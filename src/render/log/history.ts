@@ -143,7 +143,6 @@ function changeDiff(event: ZnodeEvent, options: EventOptions): readonly DiffLine
 }
 
 function dataLines(event: ZnodeEvent, { decode, dataWidth, showSecrets }: EventOptions): readonly DiffLine[] {
-  const form = { width: dataWidth }
   const before = event.before?.data
   const after = event.after === null ? undefined : (event.after.data ?? null)
   const path = Buffer.from(event.path)
@@ -159,11 +158,11 @@ function dataLines(event: ZnodeEvent, { decode, dataWidth, showSecrets }: EventO
   }
   const [left, right] = [decodedLinesOf(before), decodedLinesOf(after)]
   if (!redacted && before !== undefined && after !== undefined && (left === null) === (right === null)) {
-    const lines = left === null || right === null ? [] : decodedDiff(left, right, form)
+    const lines = left === null || right === null ? [] : decodedDiff(left, right, dataWidth)
     // If the decoded values are equal, compare the raw bytes instead.
-    return lines.length > 0 ? lines : dataDiff(before, after, form)
+    return lines.length > 0 ? lines : dataDiff(before, after, dataWidth)
   }
-  return [...dataSide('-', before, left, form), ...dataSide('+', after, right, form)]
+  return [...dataSide('-', before, left, dataWidth), ...dataSide('+', after, right, dataWidth)]
 }
 
 function aclDiff(before: AclList | undefined, after: AclList): DiffLine[] {

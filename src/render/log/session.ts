@@ -28,21 +28,11 @@ import { type TxnJsonOptions, timeText, txnJson } from './txn-json.ts'
 /** Converts everything except the records. */
 function summaryJson(sessionSummary: SessionSummary): SessionSummaryJson {
   const { session, created, ended, txns, byType, errors, first, last, ephemerals, ephemeralsOmitted } = sessionSummary
+  const position = ({ file, offset }: Pick<TxnJson, 'file' | 'offset'>) => ({ file, offset })
   return {
     session: hex64(session),
-    created: created && {
-      ...zxidTimeJson(created),
-      timeoutMs: created.timeoutMs,
-      file: created.file,
-      offset: created.offset,
-    },
-    ended: ended && {
-      ...zxidTimeJson(ended),
-      cxid: ended.cxid,
-      how: endReasonText(ended.how),
-      file: ended.file,
-      offset: ended.offset,
-    },
+    created: created && { ...zxidTimeJson(created), timeoutMs: created.timeoutMs, ...position(created) },
+    ended: ended && { ...zxidTimeJson(ended), cxid: ended.cxid, how: endReasonText(ended.how), ...position(ended) },
     txns,
     byType,
     errors,
@@ -123,18 +113,15 @@ export function* sessionLines(
   format: 'text' | 'jsonl' | 'csv',
   style: Style,
 ): Iterable<string> {
-  if (format === 'csv') yield* sessionsCsv(sessions)
-  else if (format === 'text') yield* sessionsText(sessions, style)
-  else for (const session of sessions) yield jsonLine(listedJson(session))
+  if (format === 'text') return yield* sessionsText(sessions, style)
+  if (format === 'csv') yield CSV_HEADER
+  const line = format === 'csv' ? listedCsv : jsonLine
+  for (const session of sessions) yield line(listedJson(session))
 }
 
-function* sessionsCsv(sessions: Iterable<ListedSession>): Generator<string> {
-  yield CSV_HEADER
-  for (const listed of sessions) {
-    const { session, created, ended, txns, errors, ephemerals, first, last } = listedJson(listed)
-    const life = [created?.zxid, created?.time, created?.timeoutMs, ended?.zxid, ended?.time, ended?.how]
-    yield csvLine([session, ...life, txns, errors, ephemerals, first.zxid, first.time, last.zxid, last.time])
-  }
+function listedCsv({ session, created, ended, txns, errors, ephemerals, first, last }: ListedSessionJson): string {
+  const life = [created?.zxid, created?.time, created?.timeoutMs, ended?.zxid, ended?.time, ended?.how]
+  return csvLine([session, ...life, txns, errors, ephemerals, first.zxid, first.time, last.zxid, last.time])
 }
 
 /** Prints one line of 80 columns per session. */

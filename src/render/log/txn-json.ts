@@ -16,7 +16,7 @@ import { isRedacted, isRedactedBody, type Redaction, redactedJson } from '../com
 import type { AclJson, DataJson, OmittedDataJson, TxnBodyJson, TxnJson } from './json-types.ts'
 
 export interface TxnJsonOptions extends Redaction {
-  /** If false, `dataBytes` replaces `data`. */
+  /** If false, only the size of each value is output. */
   readonly data: boolean
 }
 

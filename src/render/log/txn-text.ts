@@ -12,7 +12,6 @@
  */
 
 import { isUtf8 } from 'node:buffer'
-import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
 import { publicFields } from '../../formats/payload/secrets.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
@@ -20,23 +19,18 @@ import { errorName, FIELD, OP, opName } from '../../formats/txnlog/ops.ts'
 import type { AclList, SubTxn, Text, TxnBody } from '../../formats/txnlog/types.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { decodedText } from '../common/decoded-text.ts'
-import { isRedacted, type Redaction } from '../common/redaction.ts'
+import { isRedacted } from '../common/redaction.ts'
 import { printable, type Style, shortened } from '../common/style.ts'
 import type { LineForm } from './fast-lines.ts'
-import { permsText, timeText } from './txn-json.ts'
+import { type BodyOptions, permsText, type TxnJsonOptions, timeText } from './txn-json.ts'
 
-export interface TxnTextOptions extends Redaction {
+export interface TxnTextOptions extends TxnJsonOptions {
   readonly style: Style
-  /** If false, only sizes are printed. */
-  readonly data: boolean
   /** The maximum number of data characters to print. */
   readonly dataWidth: number
 }
 
-/** Adds the payload decoder of the current batch. */
-interface LineOptions extends TxnTextOptions {
-  readonly decode?: PayloadDecoder | undefined
-}
+type LineOptions = TxnTextOptions & BodyOptions
 
 /** The largest width that the kernel accepts. It exceeds the size of any data. */
 export const MAX_WIDTH = 2 ** 31 - 1

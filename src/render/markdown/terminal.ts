@@ -2,6 +2,7 @@
 import type { MarkedToken, Token, Tokens } from 'marked'
 import wrapAnsi from 'wrap-ansi'
 import type { Style } from '../common/style.ts'
+import type { TableDisplay } from '../common/table.ts'
 import { padded, widest } from '../common/width.ts'
 import { contentTokens, markdownTokens, markerOf, pageOf } from './tokens.ts'
 
@@ -16,10 +17,7 @@ const MIN_WIDTH = 40
 const PIPED_WIDTH = 80
 
 /** `width` is undefined if the output is a pipe. */
-export function pageText(
-  markdown: string,
-  { width = PIPED_WIDTH, style }: { readonly width: number | undefined; readonly style: Style },
-): string {
+export function pageText(markdown: string, { width = PIPED_WIDTH, style }: TableDisplay): string {
   const columns = Math.min(MAX_WIDTH, Math.max(MIN_WIDTH, width))
   return `${blocksText(markdownTokens(markdown), columns, style).join('\n')}\n`
 }

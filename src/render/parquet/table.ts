@@ -10,10 +10,8 @@ export interface ParquetTable {
 }
 
 /** Turns the parts of a dump into rows. */
-export interface ParquetRenderer<Part> {
+export interface ParquetRenderer<Part> extends Pick<ParquetTable, 'finish'> {
   add(part: Part): void
-  /** Completes the file and returns its number of rows. */
-  finish(): number
 }
 
 const GROUP_BYTES = 12 << 20

@@ -7,8 +7,8 @@ import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { readAcls } from '../../formats/txnlog/txn/acl.ts'
 import type { AclList } from '../../formats/txnlog/types.ts'
 import { jsonLine } from '../common/json.ts'
-import { isRedacted, isRedactedBody, type Redaction } from '../common/redaction.ts'
-import { aclJson } from '../log/txn-json.ts'
+import { isRedacted, isRedactedBody } from '../common/redaction.ts'
+import { aclJson, type TxnJsonOptions } from '../log/txn-json.ts'
 import { BytesColumn, type Source } from './bytes-column.ts'
 import { BooleanColumn, type Column, type GroupSize, Int32Column } from './columns.ts'
 import { type FlatList, ListColumn } from './string-columns.ts'
@@ -76,9 +76,7 @@ export function referencedAcls(table: AclTable): (view: DataView, at: number) =>
   }
 }
 
-export interface ValueOptions extends Redaction {
-  /** If false, the `data` column is null. */
-  readonly data: boolean
+export interface ValueOptions extends TxnJsonOptions {
   /** Adds the column `decoded`. */
   readonly decoded: boolean
 }

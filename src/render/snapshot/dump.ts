@@ -10,12 +10,12 @@ import { textOf } from '../../formats/txnlog/filter.ts'
 import type { NodeDumpBatch, SnapshotDumpPart } from '../../operations/snapshot/dump.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { getOrInsert } from '../../support/group.ts'
-import { type CsvOptions, csvField } from '../common/csv.ts'
+import { type CsvOptions, csvField, csvLine, csvRow } from '../common/csv.ts'
 import { jsonLine } from '../common/json.ts'
 import { isRedacted } from '../common/redaction.ts'
 import { printable } from '../common/style.ts'
 import type { WriteBytes } from '../log/fast-lines.ts'
-import { dataValue, type TxnJsonOptions, timeText } from '../log/txn-json.ts'
+import { dataValue, timeText } from '../log/txn-json.ts'
 import { aclText, dataText, type TxnTextOptions } from '../log/txn-text.ts'
 import { nodeAclFields, nodeAclJson, nodeJson, pathText, type SnapshotLine } from './json.ts'
 
@@ -80,25 +80,12 @@ const COLUMNS = [
 /** The trailing columns, which are empty for znodes. */
 const EMPTY_TRAILING_COLUMNS = ',,,,,'
 
-export interface SnapshotCsvOptions extends TxnJsonOptions, CsvOptions {
-  readonly decoded: boolean
-}
-
-export interface SnapshotCsv {
-  readonly header: string
-  /** The columns `acl` and `aclRef`. */
-  acl(acls: AclTable, ref: bigint): string
-  node(batch: NodeDumpBatch, row: number): string
-  /** Formats any entry other than a znode, given in its JSON form. */
-  other(json: Readonly<Record<string, unknown>>): string
-}
-
 /**
  * A snapshot as CSV (RFC 4180): a header row, then one row per entry. The ACL is JSON in one field. Data is text if it
  * is UTF-8, or else base64 with the prefix `base64:`. `version` is the version of a znode, a header or a digest. The
  * `decoded` column exists only on request.
  */
-function snapshotCsv(options: SnapshotCsvOptions): SnapshotCsv {
+function csvRenderer(options: SnapshotRenderOptions, write: WriteBytes): SnapshotRenderer {
   const { decoded } = options
   const columns = COLUMNS.filter((column) => column !== 'decoded' || decoded)
   const lists = new Map<bigint, string>()
@@ -107,31 +94,29 @@ function snapshotCsv(options: SnapshotCsvOptions): SnapshotCsv {
       const { acl, aclRef } = nodeAclJson(acls, ref)
       return `${csvField(acl)},${csvField(aclRef, options)}`
     })
-  return {
-    header: `${columns.join(',')}\r\n`,
-    acl: listOf,
-    node(batch, row) {
-      const { path, data, aclRef, stat } = nodeAt(batch, row)
-      const kind = nodeKind(stat.ephemeralOwner)
-      const shown = options.data && !isRedacted(path, data, options)
-      const value = shown ? csvField(dataValue(data), options) : ''
-      const fields = decoded && options.data ? (shown ? batch.decode?.(path, data) : publicFields(data)) : null
-      const decode = decoded ? `${csvField(fields ?? null, options)},` : ''
-      const bytes = shown || data === null ? '' : data.length
-      const leadingFields = `${csvField(pathText(path), options)},${kind},${kind === 'ttl' ? ttlMs(stat.ephemeralOwner) : ''}`
-      const zxids = `${hex64(stat.czxid)},${hex64(stat.mzxid)},${hex64(stat.pzxid)}`
-      const times = `${timeText(stat.ctimeMs) ?? ''},${timeText(stat.mtimeMs) ?? ''}`
-      const versions = `${stat.version},${stat.cversion},${stat.aversion},${hex64(stat.ephemeralOwner)}`
-      return `node,${leadingFields},${value},${decode}${bytes},${listOf(batch.acls, aclRef)},${zxids},${times},${versions}${EMPTY_TRAILING_COLUMNS}\r\n`
-    },
-    other: (json) => `${columns.map((column) => csvField(json[column], options)).join(',')}\r\n`,
+  const line: NodeForm['line'] = (batch, row) => {
+    const { path, data, aclRef, stat } = nodeAt(batch, row)
+    const kind = nodeKind(stat.ephemeralOwner)
+    const shown = options.data && !isRedacted(path, data, options)
+    const value = shown ? csvField(dataValue(data), options) : ''
+    const fields = decoded && options.data ? (shown ? batch.decode?.(path, data) : publicFields(data)) : null
+    const decode = decoded ? `${csvField(fields ?? null, options)},` : ''
+    const bytes = shown || data === null ? '' : data.length
+    const leadingFields = `${csvField(pathText(path), options)},${kind},${kind === 'ttl' ? ttlMs(stat.ephemeralOwner) : ''}`
+    const zxids = `${hex64(stat.czxid)},${hex64(stat.mzxid)},${hex64(stat.pzxid)}`
+    const times = `${timeText(stat.ctimeMs) ?? ''},${timeText(stat.mtimeMs) ?? ''}`
+    const versions = `${stat.version},${stat.cversion},${stat.aversion},${hex64(stat.ephemeralOwner)}`
+    return `node,${leadingFields},${value},${decode}${bytes},${listOf(batch.acls, aclRef)},${zxids},${times},${versions}${EMPTY_TRAILING_COLUMNS}\r\n`
   }
+  const format = decoded ? undefined : options.rawCsv ? 'rawCsv' : 'csv'
+  const nodes = nodeWriter({ ...options, format, acl: listOf, line }, write)
+  write(csvLine(columns))
+  return (part) =>
+    part.kind === 'nodes' ? nodes(part) : eachJson(part, (json) => write(csvRow(columns, json, options)))
 }
 
-export type SnapshotDumpFormat = 'text' | 'jsonl' | 'csv'
-
 export interface SnapshotRenderOptions extends TxnTextOptions, CsvOptions {
-  readonly format: SnapshotDumpFormat
+  readonly format: 'text' | 'jsonl' | 'csv'
   /** Whether the batches include a decoder. */
   readonly decoded: boolean
 }
@@ -178,14 +163,6 @@ function jsonRenderer(options: SnapshotRenderOptions, write: WriteBytes): Snapsh
   const line: NodeForm['line'] = (batch, row) => jsonLine(nodeJson(batch, row, options))
   const nodes = nodeWriter({ ...options, format, acl: nodeAclFields, line }, write)
   return (part) => (part.kind === 'nodes' ? nodes(part) : eachJson(part, (json) => write(jsonLine(json))))
-}
-
-function csvRenderer(options: SnapshotRenderOptions, write: WriteBytes): SnapshotRenderer {
-  const csv = snapshotCsv(options)
-  const format = options.decoded ? undefined : options.rawCsv ? 'rawCsv' : 'csv'
-  const nodes = nodeWriter({ ...options, format, acl: csv.acl, line: csv.node }, write)
-  write(csv.header)
-  return (part) => (part.kind === 'nodes' ? nodes(part) : eachJson(part, (json) => write(csv.other(json))))
 }
 
 /** Emits every entry except znodes. */

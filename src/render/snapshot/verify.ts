@@ -34,13 +34,7 @@ function fuzzyText(fuzzy: VerifySnapshotResult['fuzzy']): string {
 }
 
 function digestText({ stored, zxid, match, computed }: NonNullable<VerifySnapshotResult['digest']>): string {
-  const verdict =
-    match === true
-      ? 'matches'
-      : match === false
-        ? 'does not match'
-        : computed === null
-          ? 'was not checked'
-          : 'is not expected to match this tree'
+  const reason = computed === null ? 'was not checked' : 'is not expected to match this tree'
+  const verdict = match === null ? reason : match ? 'matches' : 'does not match'
   return `digest ${hex64(stored)} of ${hex64(zxid)} ${verdict}`
 }
