@@ -34,7 +34,7 @@ import {
 import { findJava } from './programs.ts'
 import { listSandboxes, removeState, type SandboxSpec, type ServerSpec, withLock, writeState } from './state.ts'
 
-export interface UpOptions {
+export interface UpOptions extends Pick<SandboxSpec, 'properties' | 'jvmFlags'> {
   readonly installation: Installation
   readonly name?: string | undefined
   /** The sandbox directory, which must be new or empty (default: in the state directory). */
@@ -44,9 +44,6 @@ export interface UpOptions {
   readonly standalone: boolean
   /** Selects a static configuration with default settings. */
   readonly static?: boolean
-  /** Additional `key=value` lines for zoo.cfg. */
-  readonly properties: readonly string[]
-  readonly jvmFlags: readonly string[]
   /** A data directory that is copied to every server before the first start. */
   readonly seed?: string | undefined
   readonly timeoutMs: number

@@ -1,4 +1,5 @@
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { minimumJava } from '../config/release.ts'
@@ -58,22 +59,21 @@ export function findMaven(): string {
 }
 
 /** Runs a program to completion and returns all of its output. */
-export function runProgram(
+export async function runProgram(
   program: string,
   args: readonly string[],
   options: { readonly cwd?: string; readonly signal?: AbortSignal | undefined } = {},
 ): Promise<{ readonly exitCode: number; readonly output: string }> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { cwd: options.cwd, stdio: ['ignore', 'pipe', 'pipe'] })
-    const chunks: Buffer[] = []
-    const kill = () => child.kill('SIGTERM')
-    options.signal?.addEventListener('abort', kill)
-    child.stdout.on('data', (chunk: Buffer) => chunks.push(chunk))
-    child.stderr.on('data', (chunk: Buffer) => chunks.push(chunk))
-    child.on('error', reject)
-    child.on('close', (code) => {
-      options.signal?.removeEventListener('abort', kill)
-      resolve({ exitCode: code ?? 1, output: Buffer.concat(chunks).toString() })
-    })
-  })
+  const child = spawn(program, args, { cwd: options.cwd, stdio: ['ignore', 'pipe', 'pipe'] })
+  const chunks: Buffer[] = []
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => chunks.push(chunk))
+  return { exitCode: await exitOf(child, options.signal), output: Buffer.concat(chunks).toString() }
+}
+
+/** Returns the child's exit code. On an interruption, the child gets SIGTERM and is given time to clean up. */
+export async function exitOf(child: ChildProcess, signal?: AbortSignal): Promise<number> {
+  const stop = (): boolean => child.kill('SIGTERM')
+  signal?.addEventListener('abort', stop)
+  const [code] = await once(child, 'close').finally(() => signal?.removeEventListener('abort', stop))
+  return code ?? 1
 }

@@ -34,14 +34,12 @@ export interface ProcessState {
 }
 
 export function procStat(pid: number): ProcessState | undefined {
-  try {
+  return attempt(() => {
     const text = readFileSync(`/proc/${pid}/stat`, 'utf8')
     // The second field is the program name in parentheses, and may contain any character.
     const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
     return { state: fields[0]!, threads: Number(fields[17]), startedAt: fields[19]! }
-  } catch {
-    return undefined
-  }
+  })
 }
 
 function psStart(pid: number): string | undefined {

@@ -3,6 +3,7 @@
 import { type StdioOptions, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
+import { exitOf } from '../../sandbox/programs.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Count, Int } from '../../support/json-types.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -73,18 +74,9 @@ export function guideOf(options: DemoOptions, signal: AbortSignal): Guide {
   }
 }
 
-/** Returns the child's exit code. On an interruption, the child is given time to clean up. */
+/** Returns the exit code. */
 export function runZkops(root: string, args: string[], stdio: StdioOptions, signal?: AbortSignal): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [join(root, 'bin/run.js'), ...args], { stdio })
-    const stop = () => child.kill('SIGTERM')
-    signal?.addEventListener('abort', stop)
-    child.on('error', reject)
-    child.on('close', (code) => {
-      signal?.removeEventListener('abort', stop)
-      resolve(code ?? 1)
-    })
-  })
+  return exitOf(spawn(process.execPath, [join(root, 'bin/run.js'), ...args], { stdio }), signal)
 }
 
 /** Runs a zkops command and returns its standard output. */
@@ -95,7 +87,7 @@ export async function zkopsOutput(root: string, args: readonly string[], signal:
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   child.stdout.on('data', (chunk: Buffer) => chunks.push(chunk))
-  await new Promise((resolve, reject) => child.on('close', resolve).on('error', reject))
+  await exitOf(child)
   return Buffer.concat(chunks).toString()
 }
 
