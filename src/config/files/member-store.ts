@@ -39,6 +39,13 @@ export function unread(state: 'missing' | 'password-file', file: string, problem
   return { outcome: { state, why }, gap: problem === 'missing' || problem === 'directory' ? undefined : why }
 }
 
+/** OpenSSL ignores spaces around Base64 lines, but the server skips the whole block. */
+export function paddingGap(pem: string): string | undefined {
+  return /^[ \t]+[\w+/]{64}|^[\w+/]{64}[ \t]/m.test(pem)
+    ? 'the server ignores PEM blocks that contain spaces'
+    : undefined
+}
+
 export function examineStore(bytes: Buffer, role: ConfiguredStore['role'], password: string): StoreEvidence {
   const kind = storeKind(bytes)
   const text = kind === 'PEM' ? bytes.toString('latin1') : ''
@@ -47,7 +54,7 @@ export function examineStore(bytes: Buffer, role: ConfiguredStore['role'], passw
   const gap =
     kind !== 'JKS' && /[^ -~]/.test(password) && outcome.state === 'opened'
       ? 'Java may reject a password that is not ASCII'
-      : undefined
+      : paddingGap(text)
   if (role === 'trustStore' || outcome.state !== 'opened') return { outcome, kind, gap }
   const pemKey = pem ? { label: pem[1]!, header: pem[2]!, hasPassword: password !== '' } : undefined
   const withKey = kind === 'PEM' ? openStore(bytes, password) : outcome

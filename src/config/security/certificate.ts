@@ -1,5 +1,6 @@
 /* The representation of a certificate in results, and checks of individual certificates. */
 import type { X509Certificate } from 'node:crypto'
+import { DAY_MS } from '../../support/duration.ts'
 import { attempt } from '../../support/errors.ts'
 import { unbracketed } from '../../support/host-port.ts'
 import type { IsoTime } from '../../support/json-types.ts'
@@ -19,8 +20,6 @@ export interface CertificateView {
   readonly names: readonly string[]
   readonly authority: boolean
 }
-
-export const DAY_MS = 86_400_000
 
 export function certificateView(certificate: X509Certificate, now: number): CertificateView {
   return {

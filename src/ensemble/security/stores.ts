@@ -1,6 +1,6 @@
 /* Reads and judges a member's key stores and trust stores. Private keys stay on the member's host. */
 import { isAbsolute } from 'node:path'
-import { examineStore, readLocalStore, unread } from '../../config/files/member-store.ts'
+import { examineStore, paddingGap, readLocalStore, unread } from '../../config/files/member-store.ts'
 import { certificateBlocks, pemCertificates, storeOf } from '../../config/files/open-store.ts'
 import { type Member, settingOf } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
@@ -56,7 +56,7 @@ async function readRemoteStore(config: Member, store: ConfiguredStore, host: Mem
   const [answer, detail = ''] = text.split(/\s/, 2)
   if (answer === 'missing') return unread(answer, 'the file', detail)
   if (answer === 'password-file') return unread(answer, `the file named by ${store.name}.passwordPath`, detail)
-  if (answer === 'pem') return pemEvidence(text, detail === 'password')
+  if (answer === 'pem') return { ...pemEvidence(text, detail === 'password'), gap: paddingGap(text) }
   if (answer === 'keytool') return keytoolEvidence(text)
   if (answer !== 'binary') return unknown('keytool is needed on its host')
   const bytes = await host.read(file)

@@ -79,6 +79,13 @@ test.each([
   expect(verdict.why).not.toMatch(/secret|another|mistake/)
 })
 
+test('a certificate with spaces at the ends of its lines does not pass', async () => {
+  const directory = new CombinationFiles(scratchDirectory()).write(SOUND)
+  const store = `${directory}/1/trust.pem`
+  writeFileSync(store, readFileSync(store, 'utf8').replaceAll('\n', ' \n'))
+  expect((await judged(SOUND, directory, '3.9.7')).why).toContain('spaces')
+})
+
 test('the printed command converts a key to PKCS8', async () => {
   const given = { ...SOUND, keyFormat: 'traditional', exec: 'sh -c' }
   const directory = new CombinationFiles(scratchDirectory()).write(given)

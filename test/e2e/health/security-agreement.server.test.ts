@@ -29,7 +29,7 @@ test.runIf(FULL).for(['3.9.7', '3.10.0', '3.8.6'])(
   options,
   async (zookeeper) => {
     using authority = createOpensslCa()
-    await using deployment = await startDeployment({ zookeeper, members: 2 })
+    await using deployment = await startDeployment({ zookeeper, members: 2, layout: 'loopback-clients' })
     await deployment.stop(1, 2)
     const reserved = await reservePorts(4)
     for (const { dir, config } of deployment.members) {
@@ -47,7 +47,11 @@ test.runIf(FULL).for(['3.9.7', '3.10.0', '3.8.6'])(
     }
     await deployment.start(1, 2)
     await deployment.serving()
-    deployment.writeInventory()
+    const servers = deployment.members.map(({ id, config, ports: { client } }) => {
+      const [quorum, election] = reserved.slice(2 * id - 2)
+      return { id, config, host: 'localhost', ports: { client, quorum, election } }
+    })
+    deployment.writeInventory({ servers })
     const sound = await run(deployment, 'health certs --timeout 60s')
     expect([faults(sound), sound.stores.length]).toEqual(['', 4])
 
@@ -64,9 +68,7 @@ test.runIf(FULL).for(['3.9.7', '3.10.0', '3.8.6'])(
     await deployment.stop(2)
     await deployment.start(2)
     if (isRejected) {
-      await expect
-        .poll(() => deployment.log(1), { timeout: 180_000 })
-        .toContain('No subject alternative names matching IP')
+      await expect.poll(() => deployment.log(2), { timeout: 180_000 }).toContain('SSLSocketImpl.startHandshake')
       expect(await deployment.mode(2)).toBeUndefined()
       await deployment.stop(1)
       appendFileSync(deployment.member(1).config, `${/--set ([\w.=]+)/.exec(answers[3])[1]}\n`)

@@ -2,7 +2,6 @@
 import type { X509Certificate } from 'node:crypto'
 import { DEFAULT_RELEASE_LINE, newestOf, releaseOf } from '../../../config/release.ts'
 import {
-  DAY_MS,
   expiryOf,
   isTrusted,
   matchesHost,
@@ -15,6 +14,7 @@ import { BASIC_POLICY, judgePeer, tlsPolicy, type Verifier } from '../../../conf
 import { storeFor } from '../../../config/security/store.ts'
 import { withFlags } from '../../../config/security/verdict.ts'
 import { hostKind } from '../../../config/topology.ts'
+import { DAY_MS } from '../../../support/duration.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { bySeverity } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
@@ -64,7 +64,15 @@ function* rejectionsOf(input: CertificateCheckInput, found: FoundChain): Generat
   }
   const report = (fault: 'host' | 'usage', severity: Finding['severity'], why: string, remedy?: string): Finding => {
     const message = `the certificate of ${oneLine(leaf.subject)} ${why}${file === null ? ` (${where})` : ''}`
-    return finding({ code: `certs.${fault}`, severity, message, member, file, evidence: evidence[fault], remedy })
+    return finding({
+      code: `certs.${fault}` as const,
+      severity,
+      message,
+      member,
+      file,
+      evidence: evidence[fault],
+      remedy,
+    })
   }
   for (const side of sides) {
     for (const verifier of verifiersOf(input, found, side)) {

@@ -1,6 +1,7 @@
 /* Finds certificate problems: per certificate, per member, and between members. */
 import type { X509Certificate } from 'node:crypto'
-import { DAY_MS, dateProblem, expiryOf, oneLine, startOf } from '../../../config/security/certificate.ts'
+import { dateProblem, expiryOf, oneLine, startOf } from '../../../config/security/certificate.ts'
+import { DAY_MS } from '../../../support/duration.ts'
 import { bySeverity, type Finding } from '../../../support/finding.ts'
 import { certsFinding } from './findings.ts'
 import {
