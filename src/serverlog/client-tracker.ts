@@ -1,7 +1,8 @@
 /* Turns the records of a client library into events, each with the address that the client dialed. */
 
+import { getOrInsert } from '../support/group.ts'
 import { addressText } from './address.ts'
-import { type EventStore, newEvent, newRun, type Run, type Series, type Stream } from './events.ts'
+import { type EventStore, newEvent, Run, type Series, type Stream } from './events.ts'
 import { detachedCopy, type Match, recordLines } from './evidence.ts'
 import { foreignBytes } from './foreign-bytes.ts'
 import { type ClientFault, dialedIn, PACKET_LENGTH } from './rules/client.ts'
@@ -18,7 +19,7 @@ export class ClientTracker {
   private dialed: string | undefined
 
   constructor(stream: Stream, store: EventStore) {
-    this.run = newRun(stream, { isClient: true })
+    this.run = new Run(stream, { isClient: true })
     this.store = store
   }
 
@@ -46,11 +47,8 @@ export class ClientTracker {
   }
 
   private seriesOf(fault: ClientFault | undefined): Series {
-    let byAddress = this.series.get(fault)
-    if (byAddress === undefined) this.series.set(fault, (byAddress = new Map()))
+    const byAddress = getOrInsert(this.series, fault, () => new Map())
     const key = byAddress.size < MAX_ADDRESSES || byAddress.has(this.dialed) ? this.dialed : undefined
-    let series = byAddress.get(key)
-    if (series === undefined) byAddress.set(key, (series = this.store.newSeries()))
-    return series
+    return getOrInsert(byAddress, key, () => this.store.newSeries())
   }
 }

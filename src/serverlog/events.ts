@@ -9,7 +9,7 @@ import { type EventKind, type Rule, STATE_KINDS } from './rules/rule.ts'
 import { Groups, type RoutineCounts } from './unexplained.ts'
 
 /** The state of one server process, from its start until the next start. */
-export interface Run {
+export class Run {
   readonly stream: Stream
   id: number | undefined
   /** The id of the preceding run in the same log, for a run that fails before it logs its own. */
@@ -20,14 +20,14 @@ export interface Run {
   rejectedId: number | undefined
   state: EventKind | undefined
   /** The time at which the run entered its state. */
-  stateSince: number
-  startedAt: number
+  stateSince = Number.NaN
+  startedAt = Number.NaN
   /** The times of the first and the last line that a rule matched. */
-  firstTime: number
-  lastTime: number
-  isStandalone: boolean
+  firstTime = Number.NaN
+  lastTime = Number.NaN
+  isStandalone = false
   /** Whether the member serves reads without a leader. */
-  isReadOnly: boolean
+  isReadOnly = false
   /** True if the run represents the client library, whose records can appear in any log. */
   readonly isClient: boolean
   version: string | undefined
@@ -36,7 +36,14 @@ export interface Run {
   /** The quorum address of the leader that it last connected to. */
   leader: string | undefined
   /** Whether it logs the phases of a sync, as releases from 3.6 on do. */
-  logsPhases: boolean
+  logsPhases = false
+
+  constructor(stream: Stream, { inheritedId, segment = 0, isClient = false }: Partial<Run>) {
+    this.stream = stream
+    this.inheritedId = inheritedId
+    this.segment = segment
+    this.isClient = isClient
+  }
 }
 
 /** The lines of one file that have the same origin. */
@@ -205,29 +212,6 @@ export class EventStore {
       series.events = merged
     }
     this.total -= before - series.events.length
-  }
-}
-
-export function newRun(stream: Stream, { inheritedId, segment = 0, isClient = false }: Partial<Run>): Run {
-  return {
-    stream,
-    id: undefined,
-    inheritedId,
-    segment,
-    rejectedId: undefined,
-    state: undefined,
-    stateSince: Number.NaN,
-    startedAt: Number.NaN,
-    firstTime: Number.NaN,
-    lastTime: Number.NaN,
-    isStandalone: false,
-    isReadOnly: false,
-    isClient,
-    version: undefined,
-    workingDirectory: undefined,
-    hostName: undefined,
-    leader: undefined,
-    logsPhases: false,
   }
 }
 

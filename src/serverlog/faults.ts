@@ -1,5 +1,6 @@
 /* Records the faults of the servers in one stream: symptoms, failed starts and exits. */
 
+import { getOrInsert } from '../support/group.ts'
 import { addressText } from './address.ts'
 import type { Advice } from './advice/advice.ts'
 import { adviceFor } from './advice/index.ts'
@@ -129,13 +130,10 @@ export class Faults {
   }
 
   private seriesOf({ id, inheritedId }: Run, key: Rule | Advice | string): Series {
-    let memberSeries = this.series.get(id ?? inheritedId)
-    if (memberSeries === undefined) this.series.set(id ?? inheritedId, (memberSeries = new Map()))
+    const memberSeries = getOrInsert(this.series, id ?? inheritedId, () => new Map())
     const isPeerKey = typeof key === 'string' && key !== 'state'
     const seriesKey = !isPeerKey || memberSeries.size < 2 * MAX_MEMBERS || memberSeries.has(key) ? key : 'other'
-    let series = memberSeries.get(seriesKey)
-    if (series === undefined) memberSeries.set(seriesKey, (series = this.store.newSeries()))
-    return series
+    return getOrInsert(memberSeries, seriesKey, () => this.store.newSeries())
   }
 }
 

@@ -1,9 +1,8 @@
 /* Reads a log in overlapping windows of constant size. */
 import type { Read } from '../io/pieces.ts'
-import type { TimeZone } from '../support/time.ts'
-import type { EventStore, Stream } from './events.ts'
+import type { Stream } from './events.ts'
 import { Prefixes } from './prefixes.ts'
-import { Scanner } from './scanner.ts'
+import { Scanner, type ScanOptions } from './scanner.ts'
 import { TextWindow } from './window.ts'
 
 /** The context on each side of the searched part, in which a record's first line and stack trace are found. */
@@ -26,31 +25,17 @@ export interface ScannedLog {
   readonly offsets: readonly number[]
 }
 
-export interface ScanOptions {
-  readonly store: EventStore
-  /** The time zone for timestamps that do not specify one. Undefined means UTC. */
-  readonly zone: TimeZone | undefined
-  /** The year for timestamps that omit it, unless it can be inferred from the server's own timestamps. */
-  readonly year: number
-  /** How far the host's clock is ahead. This is subtracted from all timestamps. */
-  readonly clockOffsetMs?: number
-}
-
-export async function scanLog(
-  file: string,
-  read: Read,
-  { store, zone, year, clockOffsetMs = 0 }: ScanOptions,
-): Promise<ScannedLog> {
+export async function scanLog(file: string, read: Read, options: ScanOptions): Promise<ScannedLog> {
   const buffer = Buffer.allocUnsafeSlow(WINDOW_BYTES)
   const words = new Int32Array(buffer.buffer)
-  const scanner = new Scanner(file, store, zone, clockOffsetMs)
+  const scanner = new Scanner(file, options)
   const prefixes = new Prefixes()
   const levels = new Set<string>()
   for (let base = 0, from = 0, filled = 0; ; ) {
     let count = 1
     while (count > 0 && filled < WINDOW_BYTES) filled += count = await read(buffer.subarray(filled))
     normalizeBareCarriageReturns(buffer.subarray(0, filled))
-    const window = new TextWindow(buffer.toString('latin1', 0, filled), base, year, prefixes)
+    const window = new TextWindow(buffer.toString('latin1', 0, filled), base, options.year, prefixes)
     if (base < LEVEL_SAMPLE_BYTES && !levels.has('INFO'))
       for (const [level, pattern] of LEVELS) if (pattern.test(window.text)) levels.add(level)
     const to = count === 0 ? filled : filled - CONTEXT_BYTES

@@ -5,7 +5,9 @@
  * rejects its configuration never reads its id. Events therefore refer to a run, whose id is set when a line shows it.
  * A stream can also contain the logs of several members, concatenated or merged by time.
  */
-import { type Facts, newRun, type Run, type Stream } from './events.ts'
+
+import { getOrInsert } from '../support/group.ts'
+import { type Facts, Run, type Stream } from './events.ts'
 import type { Match } from './evidence.ts'
 
 export const MAX_MEMBERS = 256
@@ -93,16 +95,11 @@ export class Runs {
   }
 
   private newRun(inheritedId: number | undefined): Run {
-    return newRun(this.stream, { inheritedId, segment: this.segment })
+    return new Run(this.stream, { inheritedId, segment: this.segment })
   }
 
   factsOf({ id, inheritedId }: Run): Facts {
-    let facts = this.stream.facts.get(id ?? inheritedId)
-    if (facts === undefined) {
-      facts = { lastTime: Number.NaN, votes: new Map() }
-      this.stream.facts.set(id ?? inheritedId, facts)
-    }
-    return facts
+    return getOrInsert(this.stream.facts, id ?? inheritedId, () => ({ lastTime: Number.NaN, votes: new Map() }))
   }
 
   /** A run with a wrong myid is attributed to the member that wrote the rest of this log. */

@@ -14,16 +14,30 @@ import { LiteralSearch, Triggers } from './search.ts'
 import { Tracker } from './tracker.ts'
 import type { Header, TextWindow } from './window.ts'
 
-interface Origin {
+export interface ScanOptions {
+  readonly store: EventStore
+  /** The time zone for timestamps that do not specify one. Undefined means UTC. */
+  readonly zone: TimeZone | undefined
+  /** The year for timestamps that omit it, unless it can be inferred from the server's own timestamps. */
+  readonly year: number
+  /** How far the host's clock is ahead. This is subtracted from all timestamps. */
+  readonly clockOffsetMs?: number
+}
+
+class Origin {
   readonly tracker: Tracker
   /** The last line with a literal, its record, and the best rule for that record so far. */
-  linePosition: number
+  linePosition = -1
   header: Header | undefined
-  time: number
+  time = Number.NaN
   best: Match | undefined
-  precedence: number
+  precedence = RULES.length
   /** Whether the record contains a warning, error or exception keyword. */
-  isMarked: boolean
+  isMarked = false
+
+  constructor(tracker: Tracker) {
+    this.tracker = tracker
+  }
 }
 
 const MAX_ORIGINS = 500
@@ -39,9 +53,7 @@ export class Scanner {
   readonly offsets = new Set<number>()
   lineNumber = 1
   private readonly file: string
-  private readonly store: EventStore
-  private readonly zone: TimeZone | undefined
-  private readonly clockOffsetMs: number
+  private readonly options: ScanOptions
   private readonly origins = new Map<string, Origin>()
   /** For each literal, the number of the last line that contained it. */
   private readonly seenIn = new Float64Array(LITERALS.length)
@@ -57,11 +69,9 @@ export class Scanner {
   private zoneHour = Number.NaN
   private zoneOffset = 0
 
-  constructor(file: string, store: EventStore, zone: TimeZone | undefined, clockOffsetMs: number) {
+  constructor(file: string, options: ScanOptions) {
     this.file = file
-    this.store = store
-    this.zone = zone
-    this.clockOffsetMs = clockOffsetMs
+    this.options = options
   }
 
   /** Searches [from, to) of a window and uses the rest as context. `words` is a view of `bytes`. */
@@ -185,16 +195,7 @@ export class Scanner {
     let origin = this.origins.get(key)
     if (origin === undefined) {
       const detachedKey = Buffer.from(key, 'latin1').toString('latin1')
-      const tracker = new Tracker(this.file, detachedCopy(key), this.store)
-      origin = {
-        tracker,
-        linePosition: -1,
-        header: undefined,
-        time: Number.NaN,
-        best: undefined,
-        precedence: RULES.length,
-        isMarked: false,
-      }
+      origin = new Origin(new Tracker(this.file, detachedCopy(key), this.options.store))
       this.origins.set(detachedKey, origin)
     }
     return origin
@@ -208,17 +209,18 @@ export class Scanner {
   }
 
   private timeOf(line: LogLine): number {
-    return this.hostTimeOf(line) - this.clockOffsetMs
+    return this.hostTimeOf(line) - (this.options.clockOffsetMs ?? 0)
   }
 
   private hostTimeOf({ clock, offset }: LogLine): number {
     if (!Object.is(offset, this.lastOffset)) this.offsets.add((this.lastOffset = offset))
     if (!Number.isNaN(offset)) return clock - offset
-    if (this.zone === undefined) return clock
+    const { zone } = this.options
+    if (zone === undefined) return clock
     const hour = Math.floor(clock / HOUR_MS)
     if (hour !== this.zoneHour) {
       this.zoneHour = hour
-      this.zoneOffset = clock - (instantsAt(clock, this.zone)[0] ?? clock - this.zone(clock))
+      this.zoneOffset = clock - (instantsAt(clock, zone)[0] ?? clock - zone(clock))
     }
     return clock - this.zoneOffset
   }
