@@ -100,12 +100,6 @@ export function wholeSubtree(kind: string, type: string, root: TreeNode): Omit<A
   return { kind, path: root.path, type, subtrees: [root] }
 }
 
-/** The tests run concurrently, so that their reads share a batch. */
-export async function filterAsync<T>(items: readonly T[], test: (item: T) => Promise<boolean>): Promise<T[]> {
-  const passed = await Promise.all(items.map(test))
-  return items.filter((_, index) => passed[index])
-}
-
 export interface Module<Entry> {
   find(survey: Survey, report: Report): Promise<readonly Inspectable<Entry>[]> | readonly Inspectable<Entry>[]
   /** One line for the overview. */
@@ -156,16 +150,15 @@ export interface Age {
   readonly ageMs: Count | null
 }
 
-export function ageOf(node: TreeNode | undefined, { nowMs }: Context): Age {
+export function ageOf(node: Pick<TreeNode, 'znode'> | undefined, { nowMs }: Context): Age {
   const since = dateOf(node?.znode?.stat.ctime)
   return { since, ageMs: since === null || nowMs === null ? null : Math.max(0, nowMs - since.getTime()) }
 }
 
 /** The age of a znode in milliseconds, even if the survey skipped its stat. Null if it is deleted or unreadable. */
-export async function ageAt(path: string, { stat, nowMs }: Context): Promise<number | null> {
-  const znode = await stat(path)
-  const since = typeof znode === 'string' ? null : dateOf(znode.stat.ctime)
-  return since === null || nowMs === null ? null : Math.max(0, nowMs - since.getTime())
+export async function ageAt(path: string, context: Context): Promise<number | null> {
+  const znode = await context.stat(path)
+  return typeof znode === 'string' ? null : ageOf({ znode }, context).ageMs
 }
 
 /** Returns null for 0 and for a time outside the range of Date. */

@@ -3,6 +3,7 @@ import { decodeQueueItems } from '../formats/payload/curator-queue.ts'
 import type { DataValue } from '../support/data-value.ts'
 import type { Count } from '../support/json-types.ts'
 import { plural } from '../support/plural.ts'
+import { filterAsync } from '../support/pool.ts'
 import { baseName, parentPath } from '../support/znode-path.ts'
 import {
   type Age,
@@ -10,7 +11,6 @@ import {
   bytesOf,
   type Context,
   dateOf,
-  filterAsync,
   type Inspectable,
   type Module,
   redactedData,

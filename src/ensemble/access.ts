@@ -4,7 +4,7 @@ import { isImplicitScheme, type TargetAdmin, type TargetSasl } from '../config/i
 import type { InventoryServer, TlsFiles, Via } from '../config/inventory/inventory.ts'
 import { podOf } from '../config/inventory/pod.ts'
 import type { AdminAccess } from '../net/admin/admin-server.ts'
-import type { SaslMechanism } from '../net/client/sasl-mechanism.ts'
+import type { SaslMechanism } from '../net/client/types.ts'
 import type { TlsMaterial } from '../net/exchange.ts'
 import { addressesOf } from '../net/lookup.ts'
 import type { RelayPool } from '../net/relay/pool.ts'

@@ -14,3 +14,8 @@ export function memberCommand(
   const server = target?.servers.find((one, _, { length }) => one.id === id || (!id && length === 1))
   return server?.exec ? `zkops ${command}${target!.flags} --member ${server.id}` : undefined
 }
+
+/** The command that prepares the target for reconfig. Without a password source, it prompts for the password. */
+export function enableCommand({ flags, auth }: Pick<Target, 'flags' | 'auth'>): string {
+  return `zkops reconfig enable${flags}${auth === null ? ' --auth-user super' : ''}`
+}

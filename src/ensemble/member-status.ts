@@ -4,13 +4,16 @@ import { counterOf, epochOf } from '../formats/zxid.ts'
 import { isKeeper } from '../net/observe/keeper.ts'
 import { idOf, type MemberState, type ObservedMember, platformOf, type Source, stateOf } from '../net/observe/model.ts'
 import type { PlatformState } from '../net/platform/model.ts'
-import type { Count } from '../support/json-types.ts'
+import type { Count, IsoTime } from '../support/json-types.ts'
 import type { Overview } from './overview.ts'
 
-export interface MemberHealth {
+export interface MemberPlace {
   readonly id: Count | null
   readonly host: string
   readonly clientPort: Count | null
+}
+
+export interface MemberHealth extends MemberPlace {
   readonly role: 'participant' | 'observer' | null
   readonly state: MemberState
   /** @description Absent for Apache ZooKeeper. */
@@ -49,7 +52,7 @@ export interface MemberStatus extends MemberHealth {
   readonly configVersion: bigint | null
 }
 
-export function placeOf(member: ObservedMember): Pick<MemberHealth, 'id' | 'host' | 'clientPort'> {
+export function placeOf(member: ObservedMember): MemberPlace {
   const { host, clientPort, securePort } = member.address
   return { id: idOf(member), host, clientPort: clientPort ?? securePort }
 }
@@ -99,4 +102,11 @@ export function lagOf({ answer }: ObservedMember, { leader }: Overview): number 
   if (behind === null || ahead === null) return null
   if (isKeeper({ answer }) || epochOf(behind) === epochOf(ahead)) return Math.max(0, Number(ahead - behind))
   return epochOf(behind) < epochOf(ahead) ? Number(counterOf(ahead)) : 0
+}
+
+/** The first fields of a result that describes an ensemble at one time. */
+export interface EnsembleSample {
+  /** @description The ensemble's name in the inventory, or the address that was queried. */
+  readonly ensemble: string
+  readonly at: IsoTime
 }

@@ -5,7 +5,7 @@ import { epochOf } from '../formats/zxid.ts'
 import type { ObservedEnsemble } from '../net/observe/ensemble.ts'
 import { isKeeper } from '../net/observe/keeper.ts'
 import { listDifferences, listGroups, type Membership } from '../net/observe/membership.ts'
-import { idOf, type MemberState, type ObservedMember, stateOf } from '../net/observe/model.ts'
+import { idOf, isInQuorum, type MemberState, type ObservedMember, stateOf } from '../net/observe/model.ts'
 import { hostText } from '../support/host-port.ts'
 import type { Count } from '../support/json-types.ts'
 
@@ -143,9 +143,8 @@ export function neededText({ needed, weightless = 0 }: QuorumView): string {
 /** Whether members are missing from the list: learners of the leader, or the leader of the followers. */
 function isIncomplete(members: readonly ObservedMember[]): boolean {
   const states = members.map(stateOf)
-  const alone = members.length === 1 && ['leading', 'following', 'observing', 'looking'].includes(states[0]!)
-  const leader = members[states.indexOf('leading')]
-  const learners = leader?.answer?.metrics.get('learners')
+  const alone = members.length === 1 && isMember(members[0]!)
+  const learners = leaderMetrics(members)?.get('learners')
   if (learners !== undefined) return learners >= members.length
   const hasOnlyLearners = states.every((state) => ['following', 'observing', 'looking'].includes(state))
   return alone || (hasOnlyLearners && states.some((state) => state !== 'looking'))
@@ -183,8 +182,7 @@ export function overviewOf({ at, members, membership }: ObservedEnsemble): Overv
 }
 
 /** These states occur only in an ensemble. A standalone server never runs an election. */
-const isMember = (member: ObservedMember): boolean =>
-  ['leading', 'following', 'observing', 'looking'].includes(stateOf(member))
+const isMember = (member: ObservedMember): boolean => isInQuorum(member) || stateOf(member) === 'looking'
 
 const epochOrZero = ({ answer }: ObservedMember): bigint => epochOf(answer?.zxid ?? 0n)
 

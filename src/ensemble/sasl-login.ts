@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { readJaasLogin, resolveFrom } from '../config/client/files.ts'
 import type { TargetSasl } from '../config/inventory/credentials.ts'
 import { digestMd5 } from '../net/client/sasl/digest-md5.ts'
-import type { SaslMechanism } from '../net/client/sasl-mechanism.ts'
+import type { SaslMechanism } from '../net/client/types.ts'
 import { fileError, ZkopsError } from '../support/errors.ts'
 import { isAccessible, readStart } from '../support/file-status.ts'
 

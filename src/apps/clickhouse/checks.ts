@@ -1,7 +1,8 @@
 /* Checks a replicated table and reports its problems. */
 import { spanText } from '../../support/duration.ts'
 import { plural } from '../../support/plural.ts'
-import { ageOf, type Context, filterAsync, parseValue, readParsed } from '../application.ts'
+import { filterAsync } from '../../support/pool.ts'
+import { ageOf, type Context, parseValue, readParsed } from '../application.ts'
 import { childPicker, type TreeNode } from '../node.ts'
 import { abbreviateList, type Report, shell, sql } from '../report.ts'
 import { entriesText, POINTER, QUORUM_PART, VERSION } from './formats.ts'

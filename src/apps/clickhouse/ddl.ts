@@ -112,11 +112,9 @@ async function checkHost({ queue, nodes, id, tasks, isDown }: Host, context: Con
   const { node, statement, isHalfRemoved } = tasks[0]!
   const host = hostPort(parseHostId(id))
   const { ageMs } = ageOf(node, context)
-  const previous = nodes
-    .slice(0, nodes.indexOf(node))
-    .reverse()
-    .reduce<TreeNode | undefined>((found, task) => found ?? pickStatus(task).finished?.child(id), undefined)
-  const idleMs = Math.min(ageMs ?? 0, ageOf(previous, context).ageMs ?? Number.POSITIVE_INFINITY)
+  const resultIn = (task: TreeNode): TreeNode | undefined => pickStatus(task).finished?.child(id)
+  const previous = nodes.slice(0, nodes.indexOf(node)).findLast(resultIn)
+  const idleMs = Math.min(ageMs ?? 0, ageOf(previous && resultIn(previous), context).ageMs ?? Number.POSITIVE_INFINITY)
   const isRunning = (await context.stat(node.below(`active/${id}`))) !== 'missing'
   const isStopped = !isRunning && (await isDown(id))
   const isStuck = isHalfRemoved || (ageMs ?? 0) > DDL_TIMEOUT_MS || isStopped || (!isRunning && idleMs > DDL_START_MS)

@@ -85,9 +85,7 @@ export function markedBy(...suffixes: readonly string[]): Required<Pick<Tracker,
   }
 }
 
-interface SingleZnodeOptions {
-  readonly kind: string
-  readonly role: Role
+interface SingleZnodeOptions extends Pick<Occupant, 'kind' | 'role'> {
   /** The number of levels between the application's path and the znode. */
   readonly levels: number
   matches(path: string, isEphemeral: boolean, dataBytes: number): boolean

@@ -1,6 +1,7 @@
 /* Patroni clusters: one for each scope, or for each group of a Citus scope. */
 import type { Count, Int } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
+import { filterAsync } from '../../support/pool.ts'
 import { baseName, parentPath } from '../../support/znode-path.ts'
 import {
   type Age,
@@ -8,7 +9,6 @@ import {
   bytesOf,
   type Context,
   type Format,
-  filterAsync,
   jsonObject,
   type Module,
   readParsed,

@@ -1,16 +1,15 @@
 /* Queries all members about their clients, and reports the data that is missing. */
 
-import { type Connection, type ConnectionsReport, readConnections } from '../../net/observe/connections.ts'
+import type { Connection, ConnectionsReport } from '../../net/observe/connections.ts'
 import { type ObservedMember, type ReportedState, reportedState, stateOf } from '../../net/observe/model.ts'
-import type { QueryOptions, Unreported } from '../../net/observe/query.ts'
+import type { QueryOptions, Report, Unreported } from '../../net/observe/query.ts'
 import { RELAY_FAILURE, RELAY_HINT } from '../../net/transport.ts'
 import type { Finding } from '../../support/finding.ts'
-import type { Count } from '../../support/json-types.ts'
 import { mapConcurrent } from '../../support/pool.ts'
 import { settingAdvice } from '../../support/setup-gaps.ts'
 import { accessOf } from '../access.ts'
 import { findTarget, type LiveOptions } from '../inventory/target.ts'
-import { placeOf } from '../member-status.ts'
+import { type MemberPlace, placeOf } from '../member-status.ts'
 import { type ObservedTarget, observeFound } from '../observe-target.ts'
 import { isStandalone, memberKey, type Overview } from '../overview.ts'
 import { CLIENT_FINDINGS, clientFinding } from './findings.ts'
@@ -18,13 +17,16 @@ import { CLIENT_FINDINGS, clientFinding } from './findings.ts'
 /** Limits the number of long responses that are in memory at the same time. */
 const CONCURRENCY = 4
 
+type Query<T> = (member: ObservedMember, options: QueryOptions) => Promise<T>
+export type FromMember<T> = T & { readonly member: ObservedMember }
+
 export interface QueryableEnsemble extends ObservedTarget {
   readonly members: readonly ObservedMember[]
   /** Whether all members of the ensemble are known. */
   readonly isComplete: boolean
   /** Runs a query for every member, with limited concurrency. */
-  all<T>(query: (member: ObservedMember, options: QueryOptions) => Promise<T>): Promise<readonly T[]>
-  one<T>(member: ObservedMember, query: (member: ObservedMember, options: QueryOptions) => Promise<T>): Promise<T>
+  all<T extends object>(query: Query<T>): Promise<readonly FromMember<T>[]>
+  one<T extends object>(member: ObservedMember, query: Query<T>): Promise<FromMember<T>>
 }
 
 /** Throws as findTarget does. */
@@ -34,13 +36,14 @@ export async function queryEnsemble(options: LiveOptions, signal: AbortSignal): 
   const observed = await observeFound(found, { access: query, keeper: true, signal })
   const members = addressableMembers(observed.overview)
   const isComplete = areAllMembersKnown(observed)
+  const one: QueryableEnsemble['one'] = async (member, request) => ({ member, ...(await request(member, query)) })
   return {
     ...observed,
     findings: isComplete ? observed.findings : [...observed.findings, membersUnknown(members.length)],
     members,
     isComplete,
-    all: (request) => mapConcurrent(members, CONCURRENCY, (member) => request(member, query)),
-    one: (member, request) => request(member, query),
+    all: (request) => mapConcurrent(members, CONCURRENCY, (member) => one(member, request)),
+    one,
   }
 }
 
@@ -65,20 +68,7 @@ export function membersUnknown(named: number): Finding {
   return clientFinding('clients.members-unknown', 'info', message, { evidence: { named } })
 }
 
-/** A member's connections and its connection limit. */
-export interface MemberConnections extends ConnectionsReport {
-  readonly member: ObservedMember
-  /** The limit per address on each client port. 0 means no limit. Null if it is not reported. */
-  readonly limit: number | null
-}
-
-export async function connectionsOfAll({ all }: QueryableEnsemble): Promise<readonly MemberConnections[]> {
-  return all(async (member, options) => {
-    const limit = member.answer?.settings.get('maxClientCnxns') ?? ''
-    const reports = await readConnections(member, options)
-    return { ...reports, member, limit: /^\d{1,9}$/.test(limit) ? Number(limit) : null }
-  })
-}
+export type MemberConnections = FromMember<ConnectionsReport>
 
 /** A connection and the member that serves it. */
 export interface MemberConnection {
@@ -93,10 +83,7 @@ export function flattenConnections(reports: readonly MemberConnections[]): reado
   })
 }
 
-export interface ClientMember extends ReportedState {
-  readonly id: Count | null
-  readonly host: string
-  readonly clientPort: Count | null
+export interface ClientMember extends ReportedState, MemberPlace {
   readonly version: string | null
   /** @description The interface that reported the member's data; null if none did. */
   readonly via: 'admin' | '4lw' | null
@@ -107,10 +94,7 @@ export function clientMember(member: ObservedMember, via: ClientMember['via']): 
 }
 
 /** One finding for each reason why a member did not report `what`. */
-export function unreportedFindings(
-  what: string,
-  reports: readonly { readonly member: ObservedMember; readonly unreported: readonly Unreported[] }[],
-): readonly Finding[] {
+export function unreportedFindings(what: string, reports: readonly FromMember<Report>[]): readonly Finding[] {
   return reports.flatMap(({ member, unreported }) =>
     unreported.map(({ why, setting }): Finding => {
       const remedy = remedyFor({ why, setting })

@@ -3,8 +3,7 @@
 import type { Target, TargetServer } from '../../config/inventory/target.ts'
 import { entryClientAddress } from '../../net/observe/membership.ts'
 import { idOf, type ObservedMember, reportedState } from '../../net/observe/model.ts'
-import type { Overview } from '../overview.ts'
-import { memberKey } from '../overview.ts'
+import { memberKey, type Overview } from '../overview.ts'
 import type { NetworkMember, PeerAddress } from './model.ts'
 
 export function networkMembers({ members, membership }: Overview, { servers }: Target): readonly NetworkMember[] {

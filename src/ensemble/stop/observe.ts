@@ -8,7 +8,7 @@ import { DEFAULT_RELEASE_LINE, nearestRelease, releaseOf } from '../../config/re
 import type { LocalServer } from '../../datadir/local-server.ts'
 import { fromFourLetter } from '../../net/observe/from-four-letter.ts'
 import { idOf, type MemberAddress, type MemberResponse, type ObservedMember } from '../../net/observe/model.ts'
-import { orUndefined, type SourceContext } from '../../net/observe/source.ts'
+import type { SourceContext } from '../../net/observe/source.ts'
 import { execTimeoutMs } from '../../net/remote/time-limit.ts'
 import { attemptUnless, ZkopsError } from '../../support/errors.ts'
 import { routesOf, tlsMaterial } from '../access.ts'
@@ -95,5 +95,5 @@ async function query(
   signal: AbortSignal,
 ): Promise<MemberResponse | null> {
   const deadline = performance.now() + QUERY_TIMEOUT_MS
-  return (await orUndefined(fromFourLetter({ ...access, address, deadline, signal }))) ?? null
+  return fromFourLetter({ ...access, address, deadline, signal }).catch(() => null)
 }

@@ -6,6 +6,7 @@ import type { ServerLine } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { ownNames } from '../../support/own-names.ts'
+import { filterAsync } from '../../support/pool.ts'
 import { queryDiscoveredMembers, unqueriedMembers } from './discover.ts'
 import { hasConfigZnode, type Identified, readConfig } from './identify.ts'
 import { entryClientAddress, listDifferences, type Membership } from './membership.ts'
@@ -33,8 +34,7 @@ export async function findAliases(
     const lines = [...membership.servers.values()]
     return !(await Promise.all(lines.map((line) => isAddressOf(line, seed, timeoutMs)))).includes(true)
   }
-  const flags = await Promise.all(seeds.map(isAlias))
-  const aliases = seeds.filter((_, i) => flags[i])
+  const aliases = await filterAsync(seeds, isAlias)
   if (seeds.length > 1) await Promise.all(aliases.map((alias) => refuseForeign(alias, membership, options)))
   // If every member has a mapped port, those are kept, because the members' own addresses would only time out.
   const isComplete = new Set(aliases.map(idOf)).size === membership.servers.size && !seeds[0]?.address.expanded

@@ -73,11 +73,10 @@ export async function configZnode(
   const options = { connect, tls: at.tls, auth, sasl: context.sasl ?? null, ...exchangeOptions(context) }
   return withSession(options, async (session) => {
     const { answer = null } = context
-    const id = isKeeper({ answer }) ? answer!.id : serverOf(session)
-    const path = isKeeper({ answer }) ? `${KEEPER_ROOT}/config` : '/zookeeper/config'
-    const data = await session.get(path).catch(ignoreCodes('server.no-node'))
-    if (data === undefined) return { id, membership: null }
-    if (isKeeper({ answer })) return { id, membership: keeperMembership(String(data)) }
-    return { id, membership: data === null ? null : membershipOf(data.toString().split('\n'), 'config-znode') }
+    const keeper = isKeeper({ answer })
+    const id = keeper ? answer!.id : serverOf(session)
+    const path = keeper ? `${KEEPER_ROOT}/config` : '/zookeeper/config'
+    const text = (await session.get(path).catch(ignoreCodes('server.no-node')))?.toString() ?? ''
+    return { id, membership: keeper ? keeperMembership(text) : membershipOf(text.split('\n'), 'config-znode') }
   })
 }

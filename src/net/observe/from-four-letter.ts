@@ -8,8 +8,7 @@ import { fourLetterCommand, isNotAllowed, NOT_SERVING } from '../admin/four-lett
 import { isKeeperLooking, isKeeperReply, KEEPER, keeperVersion, keeperZxid, notInAllowList } from './keeper.ts'
 import { idFrom, metricsFrom, mntrEntries, srvrFields, srvrMetrics, stateFrom, versionFrom, zxidFrom } from './keys.ts'
 import { membershipOfConf, settingsOfConf } from './membership.ts'
-import type { MemberResponse, Metrics, MissingData } from './model.ts'
-import { nothingReported } from './model.ts'
+import { type MemberResponse, type Metrics, type MissingData, nothingReported } from './model.ts'
 import { clientEndpoint, exchangeOptions, noClientPort, orUndefined, type SourceContext } from './source.ts'
 
 export async function fromFourLetter(context: SourceContext): Promise<MemberResponse> {

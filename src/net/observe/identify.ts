@@ -11,6 +11,7 @@ import { normalizeHost } from '../../config/ensemble.ts'
 import { maxOf } from '../../support/bigint.ts'
 import { isCode } from '../../support/errors.ts'
 import { getOrInsert, groupBy } from '../../support/group.ts'
+import { filterAsync } from '../../support/pool.ts'
 import { fourLetterCommand } from '../admin/four-letter.ts'
 import { isLoginFailure } from '../client/sasl/errors.ts'
 import { resolveName } from '../reach.ts'
@@ -195,11 +196,6 @@ async function idByAddress(
     if (found.length > 0) return found.length === 1 ? found[0]!.id : null
   }
   return null
-}
-
-async function filterAsync<T>(all: readonly T[], predicate: (one: T) => Promise<boolean>): Promise<readonly T[]> {
-  const matches = await Promise.all(all.map(predicate))
-  return all.filter((_, i) => matches[i])
 }
 
 /** Whether both names resolve to a common address on this machine. */

@@ -54,15 +54,11 @@ async function querySources(
 ): Promise<ObservedMember> {
   const controller = new AbortController()
   const signal = options.signal === undefined ? controller.signal : AbortSignal.any([controller.signal, options.signal])
-  const { tls, sasl, routes } = options
   const deadline = performance.now() + options.timeoutMs
   let hedge: NodeJS.Timeout | undefined
   const context = {
+    ...options,
     address,
-    tls,
-    sasl,
-    routes,
-    admin: options.admin,
     deadline,
     signal,
     onServerTime(ms: number): void {

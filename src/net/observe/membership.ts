@@ -81,11 +81,11 @@ function membershipText({ servers, groups, weights }: Ensemble): string {
 
 /** Omits client addresses, because a member knows only its own unless the entries include them. */
 export function peersText({ servers }: Membership): string {
-  return [...servers.values()]
-    .map((server) => `server.${server.id}=${canonicalServer({ ...server, client: null, secureClient: null })}`)
-    .sort()
-    .join('\n')
+  return [...servers.values()].map(peerEntry).sort().join('\n')
 }
+
+const peerEntry = (server: ServerLine): string =>
+  `server.${server.id}=${canonicalServer({ ...server, client: null, secureClient: null })}`
 
 export interface ClientAddress {
   readonly host: string
@@ -132,8 +132,7 @@ export function listDifferences(own: Membership, other: Membership): readonly st
 
 function entryOf(server: ServerLine): readonly [compared: string, shown: string] {
   const ports = server.addresses.map(({ quorumPort, electionPort }) => `${quorumPort}:${electionPort}`).sort()
-  const shown = `server.${server.id}=${canonicalServer({ ...server, client: null, secureClient: null })}`
-  return [`${server.id} ${server.role} ${ports}`, shown]
+  return [`${server.id} ${server.role} ${ports}`, peerEntry(server)]
 }
 
 export interface ListGroup {

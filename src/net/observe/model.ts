@@ -2,8 +2,7 @@
 
 import type { Role } from '../../config/verdict/server-line.ts'
 import type { AdminAccess } from '../admin/admin-server.ts'
-import type { SaslMechanism } from '../client/sasl-mechanism.ts'
-import type { SessionOptions } from '../client/session.ts'
+import type { SaslMechanism, SessionOptions } from '../client/types.ts'
 import type { TlsMaterial } from '../exchange.ts'
 import type { PlatformState } from '../platform/model.ts'
 import type { Routes } from '../transport.ts'
@@ -238,7 +237,12 @@ export function idOf({ address, answer }: ObservedMember): number | null {
 
 /** True in the broadcast phase. If the release does not report the phase, true while the member is serving. */
 export function isSynced({ answer }: ObservedMember): boolean {
-  if (answer === null) return false
-  if (answer.zabState !== null) return answer.zabState.toLowerCase() === 'broadcast'
-  return ['leading', 'following', 'observing'].includes(answer.state)
+  return answer?.zabState == null ? isInQuorum({ answer }) : answer.zabState.toLowerCase() === 'broadcast'
+}
+
+/** The growth of a counter between two samples. Null if either sample lacks it, or if it was reset. */
+export function counterIncrease(before: Metrics, after: Metrics, name: string): number | null {
+  const previous = before.get(name)
+  const now = after.get(name)
+  return previous === undefined || now === undefined || now < previous ? null : now - previous
 }

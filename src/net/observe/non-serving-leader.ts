@@ -5,6 +5,7 @@
  */
 import { votersOf } from '../../config/ensemble.ts'
 import { counterOf } from '../../formats/zxid.ts'
+import { filterAsync } from '../../support/pool.ts'
 import { reach } from '../reach.ts'
 import { isKeeper } from './keeper.ts'
 import { observeMember } from './member.ts'
@@ -81,8 +82,7 @@ async function byQuorumPort(
     if (!(port > 0 && port <= 65_535)) return false
     return (await reach(host, port, { timeoutMs: timeoutMs / 3, routes, signal })).outcome === 'open'
   }
-  const open = await Promise.all(candidates.map(listens))
-  const listening = candidates.filter((_, i) => open[i])
+  const listening = await filterAsync(candidates, listens)
   return listening.length === 1 ? listening[0] : undefined
 }
 

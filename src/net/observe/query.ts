@@ -8,7 +8,7 @@
  * each client port lists only its own connections.
  */
 import { ZkopsError } from '../../support/errors.ts'
-import { type AdminSettings, queryAdmin } from '../admin/admin-server.ts'
+import { queryAdmin } from '../admin/admin-server.ts'
 import { fourLetterCommand, isNotAllowed, NOT_SERVING } from '../admin/four-letter.ts'
 import { remainingTimeoutMs, type TlsMaterial } from '../exchange.ts'
 import { isKeeper, KEEPER } from './keeper.ts'
@@ -65,8 +65,7 @@ const MAX_TEXT_BYTES = 32 << 20
 
 export type QueryOptions = Pick<ObserveOptions, 'timeoutMs' | 'tls' | 'admin' | 'routes' | 'signal'>
 
-interface QueryContext extends AdminSettings, Pick<QueryOptions, 'routes'> {
-  readonly signal: AbortSignal | undefined
+interface QueryContext extends Omit<QueryOptions, 'timeoutMs'> {
   /** A `performance.now()` timestamp. */
   readonly deadline: number
 }

@@ -5,10 +5,9 @@ import { RelayError } from '../transport.ts'
 import type { MemberAddress, MemberResponse, ObservedMember, ObserveOptions, Source, SourceFailure } from './model.ts'
 
 export interface SourceContext
-  extends Pick<ObserveOptions, 'sasl' | 'admin' | 'routes'>,
+  extends Pick<ObserveOptions, 'tls' | 'sasl' | 'admin' | 'routes'>,
     Pick<ExchangeOptions, 'onServerTime'> {
   readonly address: MemberAddress
-  readonly tls: TlsMaterial | null
   /** A `performance.now()` timestamp. Later responses are ignored. */
   readonly deadline: number
   readonly signal: AbortSignal

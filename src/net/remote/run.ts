@@ -20,7 +20,6 @@ import { closeAndWait, onShutdown } from '../../support/shutdown.ts'
 import { cleanUpAfterExit, ensureWatchdog, GRACE_MS } from '../../support/watchdog.ts'
 import { RES_OPTIONS } from '../lookup.ts'
 import type { MemberCommand } from './command.ts'
-import { killGroup } from './process-group.ts'
 
 /*
  * Keeps zkops's ssh from becoming the master of a shared connection. A master also carries the user's later sessions,
@@ -231,5 +230,15 @@ export function tail(maxBytes: number) {
     },
     chunks,
     bytes: () => Buffer.concat(chunks).subarray(-maxBytes),
+  }
+}
+
+/** Signals the group that `pid` leads. The group may have ended, or belong to root by now, as it does after sudo. */
+function killGroup(pid: number | undefined, signal: NodeJS.Signals): void {
+  if (pid === undefined) return
+  try {
+    process.kill(-pid, signal)
+  } catch (error) {
+    if (!['ESRCH', 'EPERM'].includes(systemErrorCode(error) ?? '')) throw error
   }
 }

@@ -2,7 +2,7 @@
 
 import { assessEnsemble } from '../../ensemble/assess.ts'
 import { findTarget, type SecretPrompt } from '../../ensemble/inventory/target.ts'
-import { placeOf } from '../../ensemble/member-status.ts'
+import { type EnsembleSample, type MemberPlace, placeOf } from '../../ensemble/member-status.ts'
 import { type LiveOptions, targetName } from '../../ensemble/observe-target.ts'
 import { authOf, prefixChroot } from '../../ensemble/session.ts'
 import { type MemberState, type ObservedMember, stateOf } from '../../net/observe/model.ts'
@@ -10,7 +10,7 @@ import { ascending } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
-import type { Count, IsoTime } from '../../support/json-types.ts'
+import type { Count } from '../../support/json-types.ts'
 import type { Progress } from '../../support/progress.ts'
 import type { MemberEvidence } from '../../tree/verdict/verdict.ts'
 import { compareMembers } from '../../znodes/members/compare.ts'
@@ -19,10 +19,7 @@ import { type DigestDifference, dataFindings, firstDigestDifference } from '../.
 import { metricOf } from '../../znodes/members/samples.ts'
 import type { TreeComparison } from '../../znodes/members/trees.ts'
 
-export interface DivergenceMember {
-  readonly id: Count | null
-  readonly host: string
-  readonly clientPort: Count | null
+export interface DivergenceMember extends MemberPlace {
   readonly state: MemberState
   readonly version: string | null
   readonly zxid: bigint | null
@@ -48,10 +45,7 @@ export interface ComparedTrees {
   readonly differences: readonly DifferingZnode[]
 }
 
-export interface Divergence {
-  /** @description The ensemble's name in the inventory, or the address that was queried. */
-  readonly ensemble: string
-  readonly at: IsoTime
+export interface Divergence extends EnsembleSample {
   /** @description unknown: not every member could be compared. */
   readonly verdict: 'same' | 'diverged' | 'unknown'
   /**

@@ -1,28 +1,22 @@
 /* Measures the time that requests spend in each stage between two samples of all members, and finds the bottleneck. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { findTarget } from '../../ensemble/inventory/target.ts'
-import { placeOf } from '../../ensemble/member-status.ts'
+import { type EnsembleSample, type MemberPlace, placeOf } from '../../ensemble/member-status.ts'
 import { type LiveOptions, observeFound, targetName } from '../../ensemble/observe-target.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import { type ObservedMember, type ReportedState, reportedState, routeFailureOf } from '../../net/observe/model.ts'
 import { type Finding, type FindingCatalogue, findingFactory } from '../../support/finding.ts'
-import type { Count, IsoTime } from '../../support/json-types.ts'
+import type { Count } from '../../support/json-types.ts'
 import { bottleneckOf, type Stage, type StageName, stagesBetween, totalMs } from './stages.ts'
 
-export interface PipelineMember extends ReportedState {
-  readonly id: Count | null
-  readonly host: string
-  readonly clientPort: Count | null
+export interface PipelineMember extends ReportedState, MemberPlace {
   /** @description The stages that processed at least one request. */
   readonly stages: readonly Stage[]
   /** Null if there were no requests or no stage is slow. */
   readonly bottleneck: StageName | null
 }
 
-export interface Pipeline {
-  /** @description The ensemble's name in the inventory, or the address that was queried. */
-  readonly ensemble: string
-  readonly at: IsoTime
+export interface Pipeline extends EnsembleSample {
   readonly intervalMs: Count
   readonly members: readonly PipelineMember[]
   readonly bottleneck: { readonly member: string; readonly stage: StageName; readonly meanMs: number } | null

@@ -11,9 +11,8 @@
  *
  * Waiting for a commit overlaps with sync and quorum, so write_commitproc_time_ms is not a separate stage.
  */
-import type { Metrics } from '../../net/observe/model.ts'
+import { counterIncrease, type Metrics } from '../../net/observe/model.ts'
 import type { Count } from '../../support/json-types.ts'
-import { counterIncrease } from './counter-increase.ts'
 
 const STAGE_NAMES = ['throttle', 'prep', 'sync', 'quorum', 'commit', 'final'] as const
 

@@ -3,13 +3,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { assessEnsemble } from '../../ensemble/assess.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'
-import { type MemberStatus, memberStatus } from '../../ensemble/member-status.ts'
+import { type EnsembleSample, type MemberStatus, memberStatus } from '../../ensemble/member-status.ts'
 import type { LiveOptions, ObservedTarget } from '../../ensemble/observe-target.ts'
 import { isStandalone, type Overview, type QuorumView } from '../../ensemble/overview.ts'
 import { withTargetFlags } from '../../ensemble/remedies.ts'
 import { idOf, type ObserveOptions } from '../../net/observe/model.ts'
 import type { Finding } from '../../support/finding.ts'
-import type { Count, IsoTime } from '../../support/json-types.ts'
+import type { Count } from '../../support/json-types.ts'
 import { dataFacts, recount } from '../health/data.ts'
 import { type HealthDetails, NO_DETAILS } from '../health/details.ts'
 import { judge } from '../health/judge.ts'
@@ -55,10 +55,7 @@ export async function* pollEnsemble(options: PollOptions, signal: AbortSignal): 
   }
 }
 
-export interface EnsembleStatus {
-  /** @description The ensemble's name in the inventory, or the address that was queried. */
-  readonly ensemble: string
-  readonly at: IsoTime
+export interface EnsembleStatus extends EnsembleSample {
   readonly tookMs: Count
   readonly leader: Count | null
   /** @description Available from 3.6 on. */

@@ -2,7 +2,7 @@
 import type { Sessions } from '../../apps/application.ts'
 import type { Report } from '../../apps/report.ts'
 import {
-  connectionsOfAll,
+  type FromMember,
   flattenConnections,
   type QueryableEnsemble,
   queryEnsemble,
@@ -10,8 +10,8 @@ import {
 import type { LiveOptions } from '../../ensemble/inventory/target.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import { prefixChroot } from '../../ensemble/session.ts'
-import type { ObservedMember } from '../../net/observe/model.ts'
-import type { Unreported } from '../../net/observe/query.ts'
+import { readConnections } from '../../net/observe/connections.ts'
+import type { Report as QueryReport } from '../../net/observe/query.ts'
 import { readWatches, readWatchSummary } from '../../net/observe/watches.ts'
 import { hostText } from '../../support/host-port.ts'
 
@@ -34,7 +34,7 @@ export async function liveSessions(
   const { chroot } = ensemble.target
   const watchers = new Map(paths.map((path) => [prefixChroot(chroot, path), new Set<bigint>()]))
   const [replies, hasWatches] = await Promise.all([
-    connectionsOfAll(ensemble),
+    ensemble.all(readConnections),
     collectWatches(ensemble, watchers, options.heavy, report),
   ])
   const connections = new Map(
@@ -56,11 +56,6 @@ function unsigned(session: bigint): bigint {
   return BigInt.asUintN(64, session)
 }
 
-interface UnreportedMember {
-  readonly member: ObservedMember
-  readonly unreported: readonly Unreported[]
-}
-
 /** Returns whether every member listed its watches. With a partial list, healthy waiters would look faulty. */
 async function collectWatches(
   ensemble: QueryableEnsemble,
@@ -69,25 +64,19 @@ async function collectWatches(
   report: Report,
 ): Promise<boolean> {
   if (!heavy) {
-    const counts = await ensemble.all(
-      async (member, queryOptions) =>
-        member.answer?.metrics.get('watch_count') ??
-        (await readWatchSummary(member, queryOptions)).summary?.watches ??
-        0,
-    )
-    const maxCount = Math.max(...counts)
+    const counts = await ensemble.all(async (member, options) => ({
+      count: member.answer?.metrics.get('watch_count') ?? (await readWatchSummary(member, options)).summary?.watches,
+    }))
+    const maxCount = Math.max(...counts.map(({ count = 0 }) => count))
     if (maxCount > MAX_WATCHES) {
       const message = `watches were not checked: a member has ${maxCount}, and listing them can stall it`
       report.add('inspect.no-watches', 'info', message, { remedy: 'Pass --heavy to list them anyway.' })
       return false
     }
   }
-  const replies = await ensemble.all(async (member, queryOptions) => ({
-    member,
-    ...(await readWatches(member, queryOptions, (path, session) =>
-      watchers.get(path)?.add(BigInt.asIntN(64, session)),
-    )),
-  }))
+  const replies = await ensemble.all((member, options) =>
+    readWatches(member, options, (path, session) => watchers.get(path)?.add(BigInt.asIntN(64, session))),
+  )
   return checkListed('wchp', replies, report)
 }
 
@@ -97,7 +86,11 @@ const LISTS = {
 } as const
 
 /** Returns whether every member answered `command`, and reports those that did not. */
-function checkListed(command: keyof typeof LISTS, replies: readonly UnreportedMember[], report: Report): boolean {
+function checkListed(
+  command: keyof typeof LISTS,
+  replies: readonly FromMember<QueryReport>[],
+  report: Report,
+): boolean {
   const { subject, code } = LISTS[command]
   const incomplete = replies.filter(({ unreported }) => unreported.length > 0)
   if (incomplete.length === 0) return true

@@ -5,7 +5,7 @@
 
 import { printedUser } from '../../config/inventory/credentials.ts'
 import { superDigest } from '../../config/super-digest.ts'
-import { enableCommand } from '../../ensemble/enable-command.ts'
+import { enableCommand } from '../../ensemble/member-command.ts'
 import type { Acl } from '../../net/client/session.ts'
 import { notChecked, type PreCheck, passed, refused } from './check-result.ts'
 import { type EnsembleObservation, isSuper } from './observe.ts'

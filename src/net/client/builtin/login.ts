@@ -6,8 +6,7 @@ import * as wire from '../../../formats/wire/requests.ts'
 import { isCode, ZkopsError } from '../../../support/errors.ts'
 import { onAbort } from '../../../support/on-abort.ts'
 import { serverError } from '../errors.ts'
-import type { SaslMechanism } from '../sasl-mechanism.ts'
-import type { SessionOptions } from '../types.ts'
+import type { SaslMechanism, SessionOptions } from '../types.ts'
 import type { Connection } from './connection.ts'
 
 /** DIGEST-MD5 takes two round trips and Kerberos three. */

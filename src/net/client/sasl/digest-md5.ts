@@ -7,7 +7,7 @@
  *   < rspauth, which proves that the server knows the password too
  */
 import { createHash, randomBytes } from 'node:crypto'
-import type { SaslExchange, SaslMechanism } from '../sasl-mechanism.ts'
+import type { SaslExchange, SaslMechanism } from '../types.ts'
 import { loginFailed, saslDisabled } from './errors.ts'
 
 const NAME = 'DIGEST-MD5'

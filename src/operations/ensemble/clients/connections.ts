@@ -4,7 +4,6 @@ import { clientFinding } from '../../../ensemble/clients/findings.ts'
 import {
   type ClientMember,
   clientMember,
-  connectionsOfAll,
   flattenConnections,
   type MemberConnection,
   type MemberConnections,
@@ -12,7 +11,9 @@ import {
   unreportedFindings,
 } from '../../../ensemble/clients/query-all.ts'
 import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
+import type { EnsembleSample } from '../../../ensemble/member-status.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
+import { readConnections } from '../../../net/observe/connections.ts'
 import { refuseKeeper } from '../../../net/observe/keeper.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
@@ -56,10 +57,7 @@ export interface Client {
   readonly at: readonly ClientAt[]
 }
 
-export interface EnsembleConnections {
-  /** @description The ensemble's name in the inventory, or the address that was queried. */
-  readonly ensemble: string
-  readonly at: IsoTime
+export interface EnsembleConnections extends EnsembleSample {
   readonly connections: Count
   /** @description Number of client addresses. */
   readonly clientCount: Count
@@ -77,8 +75,8 @@ export async function ensembleConnections(
 ): Promise<EnsembleConnections> {
   const ensemble = await queryEnsemble(options, signal)
   refuseKeeper(ensemble.members)
-  const reports = await connectionsOfAll(ensemble)
-  const limits = new Map(reports.map(({ member, limit }) => [memberKey(member), limit]))
+  const reports = await ensemble.all(readConnections)
+  const limits = new Map(reports.map(({ member }) => [memberKey(member), limitOf(member)]))
   const memberConnections = flattenConnections(reports)
   const clients = clientsOf(memberConnections, limits)
   return {
@@ -97,7 +95,13 @@ export async function ensembleConnections(
   }
 }
 
-function memberOf({ member, via, connections, limit }: MemberConnections): ConnectionsMember {
+function limitOf({ answer }: MemberConnections['member']): number | null {
+  const limit = answer?.settings.get('maxClientCnxns') ?? ''
+  return /^\d{1,9}$/.test(limit) ? Number(limit) : null
+}
+
+function memberOf({ member, via, connections }: MemberConnections): ConnectionsMember {
+  const limit = limitOf(member)
   const secure = via === null ? null : connections.filter((one) => one.secure).length
   return { ...clientMember(member, via), connections: via === null ? null : connections.length, secure, limit }
 }

@@ -16,7 +16,7 @@ import { clientFinding } from '../../../ensemble/clients/findings.ts'
 import {
   type ClientMember,
   clientMember,
-  connectionsOfAll,
+  type FromMember,
   flattenConnections,
   type MemberConnection,
   type MemberConnections,
@@ -25,11 +25,13 @@ import {
   unreportedFindings,
 } from '../../../ensemble/clients/query-all.ts'
 import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
+import type { EnsembleSample } from '../../../ensemble/member-status.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import { type LiveContext, prefixChroot } from '../../../ensemble/session.ts'
+import { readConnections } from '../../../net/observe/connections.ts'
 import { type Dump, type DumpReport, readDump } from '../../../net/observe/ephemerals.ts'
 import { refuseKeeper } from '../../../net/observe/keeper.ts'
-import { type ObservedMember, stateOf } from '../../../net/observe/model.ts'
+import { stateOf } from '../../../net/observe/model.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hostText } from '../../../support/host-port.ts'
@@ -88,10 +90,7 @@ export interface PathOwner {
   readonly owner: bigint | null
 }
 
-export interface EnsembleSessions {
-  /** @description The ensemble's name in the inventory, or the address that was queried. */
-  readonly ensemble: string
-  readonly at: IsoTime
+export interface EnsembleSessions extends EnsembleSample {
   /** @description The member that reported the ephemeral znodes; null if they were not requested or not reported. */
   readonly ephemeralsFrom: string | null
   readonly heavy: boolean
@@ -110,10 +109,10 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
   if (options.path !== undefined) checkPath(options.path)
   const ensemble = await queryEnsemble(options, context.signal)
   refuseKeeper(ensemble.members)
-  const first = await connectionsOfAll(ensemble)
+  const first = await ensemble.all(readConnections)
   const memberDump = options.heavy ? await fetchDump(ensemble) : null
   const dump = memberDump?.dump ?? null
-  const reports = dump === null ? first : await connectionsOfAll(ensemble)
+  const reports = dump === null ? first : await ensemble.all(readConnections)
   const path = options.path === undefined ? null : await ownerOf(options.path, options, context, ensemble, dump)
   const maxPaths = options.session === undefined ? MAX_PATHS_IN_LIST : MAX_PATHS_IN_DETAIL
   const all = sessionsOf(flattenConnections(reports), dump, maxPaths)
@@ -158,7 +157,7 @@ function memberOf({ member, via, connections }: MemberConnections): SessionsMemb
   return { ...clientMember(member, via), sessions: via === null ? null : ids.size }
 }
 
-type MemberDump = DumpReport & { readonly member: ObservedMember }
+type MemberDump = FromMember<DumpReport>
 
 const ORDER = ['leading', 'standalone', 'following', 'observing', 'serving', 'unknown']
 
@@ -169,7 +168,7 @@ async function fetchDump({ members, one }: QueryableEnsemble): Promise<MemberDum
     .sort((a, b) => ORDER.indexOf(stateOf(a)) - ORDER.indexOf(stateOf(b)))
   let last: MemberDump | null = null
   for (const member of candidates) {
-    last = { member, ...(await one(member, readDump)) }
+    last = await one(member, readDump)
     if (last.dump !== null) return last
   }
   return last

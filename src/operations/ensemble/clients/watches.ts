@@ -8,21 +8,23 @@ import { clientFinding } from '../../../ensemble/clients/findings.ts'
 import {
   type ClientMember,
   clientMember,
-  connectionsOfAll,
+  type FromMember,
   flattenConnections,
   type QueryableEnsemble,
   queryEnsemble,
   unreportedFindings,
 } from '../../../ensemble/clients/query-all.ts'
 import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
+import type { EnsembleSample } from '../../../ensemble/member-status.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import { withTargetFlags } from '../../../ensemble/remedies.ts'
 import { prefixChroot } from '../../../ensemble/session.ts'
+import { readConnections } from '../../../net/observe/connections.ts'
 import { refuseKeeper } from '../../../net/observe/keeper.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import { readWatches, readWatchSummary, type SummaryReport } from '../../../net/observe/watches.ts'
 import type { Finding } from '../../../support/finding.ts'
-import type { Count, IsoTime } from '../../../support/json-types.ts'
+import type { Count } from '../../../support/json-types.ts'
 import { checkPath } from '../../../support/znode-path.ts'
 import { sessionsOf } from './sessions.ts'
 
@@ -71,10 +73,7 @@ export interface WatchingSession {
   readonly member: string
 }
 
-export interface EnsembleWatches {
-  /** @description The ensemble's name in the inventory, or the address that was queried. */
-  readonly ensemble: string
-  readonly at: IsoTime
+export interface EnsembleWatches extends EnsembleSample {
   readonly heavy: boolean
   readonly path: string | null
   readonly members: readonly WatchesMember[]
@@ -92,10 +91,7 @@ export async function ensembleWatches(options: WatchesOptions, signal: AbortSign
   if (path !== undefined) checkPath(path)
   const ensemble = await queryEnsemble(options, signal)
   refuseKeeper(ensemble.members)
-  const summaries = await ensemble.all(async (member, queryOptions) => ({
-    member,
-    ...(await readWatchSummary(member, queryOptions)),
-  }))
+  const summaries = await ensemble.all(readWatchSummary)
   const wanted = path === undefined ? undefined : prefixChroot(ensemble.target.chroot, path)
   const index = heavy ? await collectWatches(ensemble, wanted) : null
   const paths = index === null ? [] : pathsOf(index.byPath)
@@ -119,7 +115,7 @@ export async function ensembleWatches(options: WatchesOptions, signal: AbortSign
   }
 }
 
-function memberOf({ member, via, summary }: SummaryReport & { readonly member: ObservedMember }): WatchesMember {
+function memberOf({ member, via, summary }: FromMember<SummaryReport>): WatchesMember {
   const metrics = member.answer?.metrics
   const all = metrics?.get('watch_count') ?? null
   return {
@@ -158,16 +154,15 @@ const MAX_KEYS = 1_000_000
 async function collectWatches({ all }: QueryableEnsemble, only: string | undefined): Promise<WatchIndex> {
   const byPath = new Map<string, number>()
   const bySession = new Map<bigint, { member: string; watches: number }>()
-  const reports = await all(async (member, queryOptions) => {
+  const reports = await all((member, queryOptions) => {
     const key = memberKey(member)
-    const { unreported } = await readWatches(member, queryOptions, (path, session) => {
+    return readWatches(member, queryOptions, (path, session) => {
       if (only !== undefined && path !== only) return
       if (byPath.size < MAX_KEYS || byPath.has(path)) byPath.set(path, (byPath.get(path) ?? 0) + 1)
       const known = bySession.get(session)
       if (known !== undefined) known.watches++
       else if (bySession.size < MAX_KEYS) bySession.set(session, { member: key, watches: 1 })
     })
-    return { member, unreported }
   })
   return { byPath, bySession, reports }
 }
@@ -182,7 +177,7 @@ async function watchingSessions(
   ensemble: QueryableEnsemble,
   bySession: WatchIndex['bySession'],
 ): Promise<readonly WatchingSession[]> {
-  const connected = sessionsOf(flattenConnections(await connectionsOfAll(ensemble)), null, 0)
+  const connected = sessionsOf(flattenConnections(await ensemble.all(readConnections)), null, 0)
   const clients = new Map(connected.map(({ id, client }) => [id, client]))
   return [...bySession]
     .map(([id, { member, watches }]) => ({ id, watches, client: clients.get(id) ?? null, member }))

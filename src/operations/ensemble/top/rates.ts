@@ -1,8 +1,7 @@
 /* Computes a member's rates between two of its responses. */
 
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
-import type { MemberResponse, Metrics } from '../../../net/observe/model.ts'
-import { counterIncrease } from '../counter-increase.ts'
+import { counterIncrease, type MemberResponse, type Metrics } from '../../../net/observe/model.ts'
 
 export interface TimedResponse {
   /** From a monotonic clock. */
