@@ -90,7 +90,7 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
     const plan = emptyPlan(`reconfig ${request.kind}`, { ensemble: seen.name }, 'nothing to undo')
     return unsavableReconfig(refusedChange(plan, firstRefusalIn([access])!, seen.findings), [access])
   }
-  const wanted = resolveRequest(request, committed.membership, seen.target)
+  const wanted = resolveRequest(request, committed.membership, seen.target, options.accept)
   // The joiner of an unfinished change would otherwise be reported as an obstacle.
   const unfinished = await refuseIfUnfinished(seen)
   const joining = await joiningOf(seen, wanted, options, context.signal)

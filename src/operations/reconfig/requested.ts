@@ -26,7 +26,13 @@ export function resolveRequest(
   request: Request,
   membership: ParsedMembership,
   target: InventoryServers,
+  accept: Iterable<string> = [],
 ): DesiredChange {
+  // An empty shell variable also leaves a final semicolon, so removing a client address needs consent.
+  const complete = (entry: string): string =>
+    entry.endsWith(';') && [...accept].includes('no-client-part')
+      ? entry.slice(0, -1)
+      : entryOf(entry, membership, target)
   switch (request.kind) {
     case 'add':
       return { kind: 'add', servers: entriesToAdd(request, membership, target) }
@@ -39,7 +45,7 @@ export function resolveRequest(
     case 'address':
       return { kind: 'address', server: movedEntry(idOf(request.id), normalizeEntry(request.spec), membership) }
     case 'apply':
-      return { kind: 'apply', entries: splitValues(request.entries).map((entry) => entryOf(entry, membership, target)) }
+      return { kind: 'apply', entries: splitValues(request.entries).map(complete) }
     case 'scale':
       return { ...request, joiners: joinersOf(splitValues(request.joiners), membership, target) }
   }

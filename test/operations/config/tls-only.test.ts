@@ -144,3 +144,13 @@ test('membership changes keep the TLS address in the entries', () => {
     expect(JSON.stringify(change)).toMatch(/;;(0.0.0.0:)?2281"/)
   }
 })
+
+test.each([
+  ['server.1=zk1:2888:3888;', ['no-client-part'], false],
+  ['server.1=zk1:2888:3888;', [], true],
+  ['server.1=zk1:2888:3888', ['no-client-part'], true],
+])('reconfig apply of %s with --accept %j keeps the client address: %s', (entry, accept, keeps) => {
+  const membership = parseMembership(['server.1=zk1:2888:3888;2181'])
+  const { entries } = resolveRequest({ kind: 'apply', entries: [entry] }, membership, { servers: [] }, accept)
+  expect(entries[0].endsWith('2181')).toBe(keeps)
+})
