@@ -3,8 +3,7 @@ import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { duration } from '../../cli/flags/common.ts'
 import { LIVE, liveOptions, WINDOW_SCOPE } from '../../cli/flags/live.ts'
 import { type SilenceResult, silenceHealth } from '../../ensemble/state/silence.ts'
-import { scopeText } from '../../render/health/maintenance.ts'
-import { silenceText } from '../../render/health/text.ts'
+import { scopeText, silenceText } from '../../render/health/maintenance.ts'
 
 export default class HealthSilence extends ZkopsCommand {
   static override summary = 'Silence health check alerts during maintenance.'

@@ -18,7 +18,7 @@ import { type AssessOptions, assessEnsemble } from '../../ensemble/assess.ts'
 import type { ClientPortKind } from '../../ensemble/client-ports/configured.ts'
 import { type FoundTarget, findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
 import { type MemberHealth, memberHealth } from '../../ensemble/member-status.ts'
-import { type FoundOptions, type ObservedTarget, observeFound } from '../../ensemble/observe-target.ts'
+import { type ObservedTarget, observeFound } from '../../ensemble/observe-target.ts'
 import { isCutOff, isSingleServerUnresponsive } from '../../ensemble/outage.ts'
 import { isStandalone, memberKey, type QuorumView } from '../../ensemble/overview.ts'
 import { diagnoseCommand, withTargetFlags } from '../../ensemble/remedies.ts'
@@ -34,10 +34,9 @@ import { ZkopsError } from '../../support/errors.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import type { Count, IsoTime } from '../../support/json-types.ts'
 import { backupMetrics } from './backup.ts'
-import { changesOf, type FaultChange } from './changes.ts'
+import { changesOf, type FaultChange, faultsOf } from './changes.ts'
 import { checksOf, type RuleCheck } from './checks.ts'
 import { collectDetails } from './details.ts'
-import { faultsOf } from './faults.ts'
 import { eventsOf, type HealthStatus, judge, lastingEvents, nextState, statusOf } from './judge.ts'
 import { applicableRules } from './keeper.ts'
 import { chosenRules, type LimitFlags, limitsFrom } from './limits.ts'
@@ -308,25 +307,18 @@ const RACE_MS = 1000
 async function observeConfirmed(found: FoundTarget, options: AssessOptions): Promise<ObservedTarget> {
   const { server, signal } = options
   const first = await assessEnsemble(found, options)
-  if (server !== undefined) return withRealRole(restrictToServer(first, server), found, { ...options, server })
+  if (server !== undefined) {
+    const single = restrictToServer(first, server)
+    if (!single.overview.members.some(({ answer }) => answer?.state === 'looking' && answer.via === '4lw'))
+      return single
+    // With leaderServes=no, the leader replies like a server in an election. Only the other members show the difference.
+    const all = await observeFound(found, { ...options, server: undefined })
+    const { leader } = all.overview
+    return leader?.answer?.refusesClients && idOf(leader) === server ? restrictToServer(all, server) : single
+  }
   if (first.overview.members.filter((member) => stateOf(member) === 'leading').length < 2) return first
   await sleep(RACE_MS, undefined, { signal })
   return assessEnsemble(found, options)
-}
-
-/** With leaderServes=no, the leader replies like a server in an election. Only the other members show the difference. */
-async function withRealRole(
-  singleServer: ObservedTarget,
-  found: FoundTarget,
-  options: FoundOptions & { readonly server: number },
-): Promise<ObservedTarget> {
-  if (!singleServer.overview.members.some(({ answer }) => answer?.state === 'looking' && answer.via === '4lw'))
-    return singleServer
-  const all = await observeFound(found, { ...options, server: undefined })
-  const { leader } = all.overview
-  return leader?.answer?.refusesClients && idOf(leader) === options.server
-    ? restrictToServer(all, options.server)
-    : singleServer
 }
 
 /** A member that does not report its id may be the requested one. Throws `usage` if there is no such member. */

@@ -3,7 +3,7 @@
 import type { Finding } from '../../support/finding.ts'
 import { gapOf } from './coverage.ts'
 import { bestStep, type Gap, gapText, isPersistentGap } from './gaps.ts'
-import { type HealthStatus, statusOfCheck } from './judge.ts'
+import { type HealthStatus, statusOf } from './judge.ts'
 import { applicableRules } from './keeper.ts'
 import type { LimitsOf } from './limits.ts'
 import type { Rule } from './rule.ts'
@@ -43,7 +43,9 @@ export function checksOf(
     if (!applied.includes(rule)) return { code, status: 'unknown' }
     const gap = gapOf(rule, view, limitsOf(rule))
     const own = findings.filter((finding) => finding.code === code)
-    const status = statusOfCheck(view, own, gap)
+    // A rule that lacked data and found no fault is unknown.
+    const status =
+      gap !== undefined && own.every(({ severity }) => severity === 'info') ? 'unknown' : statusOf(view, own)
     if (gap !== undefined) gaps.set(code, gap)
     if (gap === undefined || status !== 'unknown') return { code, status }
     unchecked.set(code, gap)

@@ -6,7 +6,7 @@ import { treeForecasts } from './forecast/of-tree.ts'
 import { type Gap, isUnresponsive, type Reason, whyNotFromAdmin, whyUnreported } from './gaps.ts'
 import { FSYNCS, hasRecentRun, latencyOf, READS, REQUESTS, type Timer, WRITES } from './latency.ts'
 import type { LocalFacts } from './local.ts'
-import { type Limits, metric, type Rule } from './rule.ts'
+import { type Limits, metric, type Rule, ruleName } from './rule.ts'
 import type { HealthView } from './view.ts'
 
 const HOST_REASONS: readonly Reason[] = ['host', 'exec', 'off']
@@ -270,11 +270,9 @@ const NEEDS: Readonly<Record<string, Need>> = {
   blind: noNeed,
 }
 
-const nameOf = (code: string): string => code.slice('health.'.length)
-
 /** Undefined if the rule had all its data. */
 export function gapOf({ code }: Rule, view: HealthView, limits: Limits): Gap | undefined {
-  const need = NEEDS[nameOf(code)]
+  const need = NEEDS[ruleName(code)]
   if (need === undefined) throw new Error(`${code} does not declare the data that it needs`)
   const noneResponds = view.members.every((member) => ['down', 'unknown'].includes(stateOf(member)))
   return need(view, limits) ?? (noneResponds ? { reason: 'silent' } : undefined)

@@ -19,7 +19,6 @@ import { hex64, maxOf } from '../../support/bigint.ts'
 import { DAY_MS, HOUR_MS } from '../../support/duration.ts'
 import { bySeverity, type Finding, hasError } from '../../support/finding.ts'
 import { distinctBy } from '../../support/group.ts'
-import type { Gap } from './gaps.ts'
 import { applicableRules, forKeeper } from './keeper.ts'
 import type { LimitsOf } from './limits.ts'
 import type { Issue, Rule } from './rule.ts'
@@ -128,12 +127,6 @@ export function statusOf(view: HealthView, findings: readonly Finding[]): Health
   const warnings = findings.filter(({ severity }) => severity === 'warning')
   if (warnings.length === 0) return 'ok'
   return warnings.every(({ code }) => code === 'health.members-unknown') ? 'unknown' : 'warning'
-}
-
-/** A rule that lacked data and found no fault is unknown. */
-export function statusOfCheck(view: HealthView, found: readonly Finding[], gap: Gap | undefined): HealthStatus {
-  const status = statusOf(view, found)
-  return gap !== undefined && found.every(({ severity }) => severity === 'info') ? 'unknown' : status
 }
 
 /** The state that the next run compares with. Members that do not respond keep their previous entry. */

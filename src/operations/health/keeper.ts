@@ -4,7 +4,7 @@ import { isKeeper, KEEPER } from '../../net/observe/keeper.ts'
 import { ASK_DIAGNOSE } from '../../support/advice.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'
-import type { Rule } from './rule.ts'
+import { type Rule, ruleName } from './rule.ts'
 
 interface Applicable {
   /** Replaces a remedy that names ZooKeeper's settings or a command that does not apply. */
@@ -78,7 +78,7 @@ const APPLICABLE: Readonly<Record<string, Applicable>> = {
 
 type Members = Pick<Overview, 'members'>
 
-const entryOf = (code: string): Applicable | undefined => APPLICABLE[code.slice('health.'.length)]
+const entryOf = (code: string): Applicable | undefined => APPLICABLE[ruleName(code)]
 
 /** Returns the rules that can be evaluated. For ZooKeeper, all rules apply. */
 export function applicableRules(rules: readonly Rule[], { members }: Members): readonly Rule[] {

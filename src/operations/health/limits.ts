@@ -4,7 +4,7 @@ import type { Threshold } from '../../config/inventory/inventory.ts'
 import { didYouMean } from '../../support/did-you-mean.ts'
 import { durationMs } from '../../support/duration.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import type { Limits, Rule, Unit } from './rule.ts'
+import { type Limits, type Rule, ruleName, type Unit } from './rule.ts'
 import { RULES } from './rules/index.ts'
 import { noAnswer, noQuorum } from './rules/quorum.ts'
 import { tlsMismatch } from './rules/reachability.ts'
@@ -22,10 +22,12 @@ export const CANARY_THRESHOLDS = 'canary-'
 
 /** Throws `usage` as readLimits does. */
 export function limitsFrom(inventory: Readonly<Record<string, Threshold>>, flags: LimitFlags): LimitsOf {
-  const known = RULES.flatMap((rule) => (rule.limits === undefined ? [] : [[keyOf(rule), rule.limits] as const]))
+  const known = RULES.flatMap((rule) =>
+    rule.limits === undefined ? [] : [[ruleName(rule.code), rule.limits] as const],
+  )
   const own = Object.entries(inventory).filter(([key]) => !key.startsWith(CANARY_THRESHOLDS))
   const limits = readLimits(new Map(known), own, flags)
-  return (rule) => limits.get(keyOf(rule)) ?? NONE
+  return (rule) => limits.get(ruleName(rule.code)) ?? NONE
 }
 
 /** Throws `usage` for an unknown threshold name or an invalid value. */
@@ -61,8 +63,6 @@ const UNIT_MS: Readonly<Partial<Record<Unit, number>>> = { h: 3_600_000, d: 86_4
 
 const NONE: Limits = { warn: null, critical: null }
 
-const keyOf = ({ code }: Rule): string => code.slice('health.'.length)
-
 function unknownLimit(key: string, known: readonly string[]): ZkopsError {
   const nearest = didYouMean(key, known)
   return new ZkopsError('usage', `unknown threshold "${key}"`, {
@@ -88,7 +88,7 @@ const MANDATORY_RULES: readonly Rule[] = [noAnswer, noQuorum, tlsMismatch]
 
 /** The rules selected by --only and --skip. Throws `usage` for an unknown rule name. */
 export function chosenRules(only: readonly string[], skip: readonly string[]): readonly Rule[] {
-  const names = new Map(RULES.flatMap((rule) => [[keyOf(rule), rule] as const, [rule.code, rule] as const]))
+  const names = new Map(RULES.flatMap((rule) => [[ruleName(rule.code), rule] as const, [rule.code, rule] as const]))
   const find = (name: string) => {
     const rule = names.get(name)
     if (rule !== undefined) return rule

@@ -129,3 +129,5 @@ export function metric({ answer }: ObservedMember, name: string): number | null 
 
 /** The member ids, for the evidence of a finding. */
 export const idsOf = (members: readonly ObservedMember[]): readonly (number | null)[] => members.map(idOf)
+
+export const ruleName = (code: string): string => code.slice('health.'.length)

@@ -24,7 +24,7 @@ export function canarySentence({ members, findings }: Pick<CanaryResult, 'member
 export function canaryText(result: CanaryResult, style: Style): string {
   const { color } = style
   const { status, verdict, members } = result
-  const label = verdict === null ? status : status === 'unknown' ? status : verdict
+  const label = verdict === null || status === 'unknown' ? status : verdict
   const paint = color[STATUS_COLORS[status]]
   return [
     `${color.bold(printable(result.ensemble))}: ${paint(label.toUpperCase())}: ${canarySentence(result)}\n`,

@@ -1,4 +1,4 @@
-import type { MaintenanceResult, Silence, WindowScope } from '../../ensemble/state/silence.ts'
+import type { MaintenanceResult, Silence, SilenceResult, WindowScope } from '../../ensemble/state/silence.ts'
 import { printable } from '../common/style.ts'
 
 export function maintenanceText({ ensemble, maintenance, ended }: MaintenanceResult): string {
@@ -19,4 +19,10 @@ export function scopeText(scope: WindowScope | null): string {
     `applies to: only checks that use the state file ${printable(scope.state)}\n`,
     'To include other users and cron jobs on this host, start the window with --shared.\n',
   ].join('')
+}
+
+export function silenceText({ ensemble, silence }: SilenceResult): string {
+  const name = printable(ensemble)
+  if (silence === null) return `${name} is not silenced\n`
+  return `${name} is silenced until ${silence.until} by ${printable(silence.by)}: ${printable(silence.why)}\n`
 }

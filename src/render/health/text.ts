@@ -1,4 +1,3 @@
-import type { SilenceResult } from '../../ensemble/state/silence.ts'
 import type { FaultChange } from '../../operations/health/changes.ts'
 import type { HealthResult } from '../../operations/health/check.ts'
 import { DAY_MS, HOUR_MS, spanText } from '../../support/duration.ts'
@@ -56,10 +55,4 @@ function memberTable({ members }: HealthResult, style: Style): string {
     MEMBER_HEAD[column] === 'state' ? colorByState(text, text, style) : text
   const rows = members.map((member) => memberCells(member).map(printable).map(paint))
   return columnsText([MEMBER_HEAD.map((text) => style.color.bold(text)), ...rows])
-}
-
-export function silenceText({ ensemble, silence }: SilenceResult): string {
-  const name = printable(ensemble)
-  if (silence === null) return `${name} is not silenced\n`
-  return `${name} is silenced until ${silence.until} by ${printable(silence.by)}: ${printable(silence.why)}\n`
 }

@@ -74,8 +74,6 @@ export async function runRound({ writer, reader, parent, path, timeoutMs }: Roun
   }
 }
 
-export const isFailure = (result: Times | StepFailure): result is StepFailure => 'error' in result
-
 function createWatcher() {
   let notify: (type: WatchEvent['type']) => void = () => {}
   const type = new Promise<WatchEvent['type']>((resolve) => {

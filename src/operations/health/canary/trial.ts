@@ -14,7 +14,7 @@ import { isKind, ZkopsError } from '../../../support/errors.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import type { Count, NonNegative } from '../../../support/json-types.ts'
 import { PERCENTILES, type Percentile } from './judge.ts'
-import { isFailure, type Round, runRound, STEPS, type Step, type Times } from './round.ts'
+import { type Round, runRound, STEPS, type Step, type Times } from './round.ts'
 
 /** The step `state` means that the member's state ruled out a test. */
 export interface TrialFailure {
@@ -106,7 +106,7 @@ export async function runTrial(
   const [writer, readerSession] = [trial.held!.session, reader.held!.session]
   while (rounds.length < count && !isOver()) {
     const result = await runRound({ ...round, writer, reader: readerSession })
-    if (isFailure(result)) return { ...trial, reader: reader.member, rounds, failure: result }
+    if ('error' in result) return { ...trial, reader: reader.member, rounds, failure: result }
     rounds.push(withoutDelays(result, delayOf(trial.member), delayOf(reader.member)))
   }
   return { ...trial, reader: reader.member, rounds }
@@ -125,8 +125,11 @@ export async function withRouteFault(trial: TrialResult, all: readonly TrialResu
 /** `read` is a sync plus a read. `watch` is a request to the writer plus a notification from the reader. */
 function withoutDelays(times: Times, writerMs: number, readerMs: number): Times {
   const delays: Times = { create: writerMs, read: 2 * readerMs, watch: (writerMs + readerMs) / 2, delete: writerMs }
-  return Object.fromEntries(STEPS.map((step) => [step, Math.max(0, times[step] - delays[step])])) as Times
+  return byStep((step) => Math.max(0, times[step] - delays[step]))
 }
+
+const byStep = <T>(value: (step: Step) => T): Record<Step, T> =>
+  Object.fromEntries(STEPS.map((step) => [step, value(step)])) as Record<Step, T>
 
 export type StepTimes = Readonly<Record<Percentile | 'max', NonNegative>>
 
@@ -162,7 +165,7 @@ export function canaryMember(
   { member, reader, rounds, connectMs, failure }: TrialResult,
   hasManyRounds: boolean,
 ): CanaryMember {
-  const steps = rounds.length === 0 ? null : stepTimes(rounds)
+  const steps = rounds.length === 0 ? null : byStep((step) => percentilesOf(rounds.map((times) => times[step])))
   return {
     ...placeOf(member),
     role: member.address.role,
@@ -179,11 +182,6 @@ export function canaryMember(
     performance: hasManyRounds ? steps : null,
     reason: failure === null ? null : failure.error.message,
   }
-}
-
-function stepTimes(rounds: readonly Times[]): Readonly<Record<Step, StepTimes>> {
-  const stepPercentiles = (step: Step) => percentilesOf(rounds.map((times) => times[step]))
-  return Object.fromEntries(STEPS.map((step) => [step, stepPercentiles(step)])) as Record<Step, StepTimes>
 }
 
 /** Uses the nearest-rank method. */

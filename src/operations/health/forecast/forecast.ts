@@ -142,10 +142,6 @@ function severityOf(daysLeft: number | null, confidence: Confidence | null, days
   return daysLeft <= days.warn && confidence !== 'low' ? 'warning' : 'ok'
 }
 
-export function byDaysLeft(forecasts: readonly Forecast[]): readonly Forecast[] {
-  return forecasts.toSorted((a, b) => (a.daysLeft ?? Infinity) - (b.daysLeft ?? Infinity))
-}
-
 export function findingsOf(forecasts: readonly Forecast[]): readonly Finding[] {
   return forecasts.flatMap((one): Finding[] => {
     if (one.severity === 'ok') return []

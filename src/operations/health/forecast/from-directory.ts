@@ -55,8 +55,7 @@ export async function fromDirectory(options: DirectoryOptions, now: number): Pro
   return {
     given: [
       ...(last === undefined ? [] : [zxidInput(last.zxid, times)]),
-      ...sequences(trees),
-      ...(trees === null ? [] : [syncInput(trees, member), ...heapInputs(trees, member)]),
+      ...(trees === null ? [] : [...sequences(trees), syncInput(trees, member), ...heapInputs(trees, member)]),
       ...(await diskInputs(paths, times, member)),
       ...certificates(member, now),
     ],
@@ -116,8 +115,7 @@ function growthOf(trees: Trees, select: (figures: SnapshotFigures) => number | u
   return trendOf(points)
 }
 
-function sequences(trees: Trees | null): readonly ForecastInput[] {
-  if (trees === null) return []
+function sequences(trees: Trees): readonly ForecastInput[] {
   return [...trees.now.counters].map(([path, value]) => ({
     ...({ what: 'sequence', subject: path, value, limit: LAST_SEQUENCE } as const),
     // The counter of a znode that did not exist yet started at 0.

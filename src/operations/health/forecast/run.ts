@@ -4,7 +4,6 @@ import { withTargetFlags } from '../../../ensemble/remedies.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import {
-  byDaysLeft,
   type DayThresholds,
   type ForecastInputs,
   type ForecastResult,
@@ -56,7 +55,8 @@ function resultOf(
   days: DayThresholds,
 ): ForecastResult {
   const now = Date.now()
-  const forecasts = byDaysLeft(given.map((one) => forecastOf(one, days, now)))
+  const forecasts = given.map((one) => forecastOf(one, days, now))
+  forecasts.sort((a, b) => (a.daysLeft ?? Infinity) - (b.daysLeft ?? Infinity))
   const time = (ms: number) => new Date(ms).toISOString()
   return {
     ...subject,

@@ -20,7 +20,7 @@ import {
   OUTCOME_TEXT,
   type ProbedLink,
 } from '../../../ensemble/network/model.ts'
-import type { Finding, Severity } from '../../../support/finding.ts'
+import type { Finding } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
 import { networkFinding } from './findings.ts'
 
@@ -48,6 +48,11 @@ export function judgeLinks(
         : link.port === 'observer-master' && (link.to === leader || hasMaster(link.from))
     return { ...link, verdict: isUp(to) ? verdictOf(link, to, mayBeIdle) : 'unjudged' }
   })
+  // Identical faults from different source hosts share one finding.
+  const faults = judged.filter(({ verdict }) => verdict === 'fault')
+  const groups = groupBy(faults, (link) =>
+    [link.to, link.port, link.host, link.number, link.outcome, link.from === HERE].join(' '),
+  )
   return {
     links: judged,
     findings: [
@@ -56,7 +61,7 @@ export function judgeLinks(
         .map(({ name }) =>
           networkFinding('network.member-unreached', 'error', 'no port of this member is reachable', { member: name }),
         ),
-      ...faultFindings(judged, byName, leader),
+      ...[...groups.values()].map((group) => faultFinding(group, byName, leader)),
     ],
   }
 }
@@ -67,19 +72,6 @@ function verdictOf({ from, port, outcome }: ProbedLink, to: NetworkMember, mayBe
   if (port === 'client') return isLocal ? 'fault' : 'unjudged'
   if (mayBeIdle && outcome === 'refused') return 'idle'
   return !isLocal || outcome === 'refused' ? 'fault' : 'unjudged'
-}
-
-/** Merges identical faults from different source hosts into one finding. */
-function faultFindings(
-  links: readonly JudgedLink[],
-  byName: ReadonlyMap<string, NetworkMember>,
-  leader: string | null,
-): readonly Finding[] {
-  const faults = links.filter(({ verdict }) => verdict === 'fault')
-  const groups = groupBy(faults, (link) =>
-    [link.to, link.port, link.host, link.number, link.outcome, link.from === HERE].join(' '),
-  )
-  return [...groups.values()].map((group) => faultFinding(group, byName, leader))
 }
 
 function faultFinding(
@@ -102,18 +94,8 @@ function faultFinding(
   const sourceText = isLocal ? 'this machine' : nameList(group.map((link) => link.from))
   const leaderSuffix = port === 'quorum' ? (to === leader ? ' (current leader)' : ' (not the current leader)') : ''
   const message = `${sourceText} cannot reach the ${port} port ${host}:${number}: ${OUTCOME_TEXT[outcome]}${leaderSuffix}`
-  return networkFinding(code, severityOf(group, byName, leader), message, { member: to, evidence })
-}
-
-function severityOf(
-  group: readonly JudgedLink[],
-  byName: ReadonlyMap<string, NetworkMember>,
-  leader: string | null,
-): Severity {
-  const { from, to, port } = group[0]!
-  if (port === 'client') return 'error'
-  if (from === HERE || port === 'observer-master') return 'warning'
-  if (port === 'quorum') return to === leader ? 'error' : 'warning'
-  const voters = [...group.map((link) => link.from), to].map((name) => byName.get(name)?.role !== 'observer')
-  return voters.at(-1) === true && voters.slice(0, -1).includes(true) ? 'error' : 'warning'
+  const votes = (name: string): boolean => byName.get(name)?.role !== 'observer'
+  const isVital = port === 'quorum' ? to === leader : port === 'election' && votes(to) && evidence.from.some(votes)
+  const severity = port === 'client' || (isVital && !isLocal) ? 'error' : 'warning'
+  return networkFinding(code, severity, message, { member: to, evidence })
 }

@@ -8,7 +8,7 @@ import { LATENCY_RULES } from './latency.ts'
 import { MEMBERSHIP_RULES } from './membership.ts'
 import { NEXT_START_RULES } from './next-start.ts'
 import { QUORUM_RULES } from './quorum.ts'
-import { REACHABILITY_RULES, SERVING_RULES } from './reachability.ts'
+import { REACHABILITY_RULES } from './reachability.ts'
 import { REJECTION_RULES } from './rejections.ts'
 import { RELEASE_RULES } from './releases.ts'
 import { REPLICATION_RULES } from './replication.ts'
@@ -20,7 +20,6 @@ import { VISIBILITY_RULES } from './visibility.ts'
 export const RULES: readonly Rule[] = [
   ...QUORUM_RULES,
   ...REACHABILITY_RULES,
-  ...SERVING_RULES,
   ...MEMBERSHIP_RULES,
   ...HISTORY_RULES,
   ...REPLICATION_RULES,

@@ -133,6 +133,37 @@ function failingPercent({ members, clientPorts }: HealthView, kind: ClientPortKi
   return Math.round((100 * answers.filter((answer) => answer === 'no').length) / answers.length)
 }
 
+const ERROR_AFTER_MS = 30_000
+
+export const noSession: Rule = memberRule({
+  code: 'health.no-session',
+  summary: 'A member reports that it is serving but does not accept client sessions.',
+  cause:
+    'A transaction log device hangs, the leader is hung or partitioned and the member has not noticed yet, or the ensemble is overloaded.',
+  evidence: 'The time waited and the state that the member reports.',
+  remedy: 'Check the leader first, then the disks and JVM pauses of all voters. Writes are blocked meanwhile.',
+  source:
+    'a client session, opened only if requests are outstanding and the zxid does not advance, or if conf, voting_view and mntr do not report the membership',
+  expectedInMaintenance: false,
+  *check(member, { progress }) {
+    const timeoutFailure = sessionTimeoutOf(member)
+    const state = stateOf(member)
+    if (timeoutFailure !== undefined) {
+      yield { severity: 'error', message: `the server is ${state}, but ${timeoutFailure.message}`, evidence: { state } }
+    }
+    const own = progress?.get(memberKey(member))
+    if (own?.kind !== 'stalled') return
+    const { waitedMs, outstanding } = own
+    yield {
+      severity: 'error',
+      message: `the server makes no progress: with ${plural(outstanding, 'request')} outstanding, it completed no write and granted no session in ${secondsText(waitedMs)}`,
+      evidence: { state, waitedMs, outstanding },
+      remedy:
+        state === 'standalone' ? 'Check the transaction log device for hung I/O, and take a thread dump.' : undefined,
+    }
+  },
+})
+
 export const REACHABILITY_RULES: readonly Rule[] = [
   rule({
     code: 'health.member-down',
@@ -175,40 +206,6 @@ export const REACHABILITY_RULES: readonly Rule[] = [
   }),
   tlsMismatch,
   clientPort,
-]
-
-const ERROR_AFTER_MS = 30_000
-
-export const noSession: Rule = memberRule({
-  code: 'health.no-session',
-  summary: 'A member reports that it is serving but does not accept client sessions.',
-  cause:
-    'A transaction log device hangs, the leader is hung or partitioned and the member has not noticed yet, or the ensemble is overloaded.',
-  evidence: 'The time waited and the state that the member reports.',
-  remedy: 'Check the leader first, then the disks and JVM pauses of all voters. Writes are blocked meanwhile.',
-  source:
-    'a client session, opened only if requests are outstanding and the zxid does not advance, or if conf, voting_view and mntr do not report the membership',
-  expectedInMaintenance: false,
-  *check(member, { progress }) {
-    const timeoutFailure = sessionTimeoutOf(member)
-    const state = stateOf(member)
-    if (timeoutFailure !== undefined) {
-      yield { severity: 'error', message: `the server is ${state}, but ${timeoutFailure.message}`, evidence: { state } }
-    }
-    const own = progress?.get(memberKey(member))
-    if (own?.kind !== 'stalled') return
-    const { waitedMs, outstanding } = own
-    yield {
-      severity: 'error',
-      message: `the server makes no progress: with ${plural(outstanding, 'request')} outstanding, it completed no write and granted no session in ${secondsText(waitedMs)}`,
-      evidence: { state, waitedMs, outstanding },
-      remedy:
-        state === 'standalone' ? 'Check the transaction log device for hung I/O, and take a thread dump.' : undefined,
-    }
-  },
-})
-
-export const SERVING_RULES: readonly Rule[] = [
   rule({
     code: 'health.not-serving',
     summary: 'A member responds but is not serving requests.',
