@@ -17,8 +17,6 @@ import { systemProperties } from '../survey/flags.ts'
 import type { RemoteFile, Survey } from '../survey/model.ts'
 import { checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
 
-/* The configuration that a member will read at its next start, from the survey of its host. Pure. */
-
 export interface NextStart {
   readonly survey: Survey
   /** The settings, with the dynamic file and the JVM flags. */

@@ -12,6 +12,7 @@ import { resolve } from 'node:path'
 import type { RollMember } from '../../change/restart/view.ts'
 import {
   DYNAMIC_FILE,
+  enables,
   isMembershipKey,
   isMovedByServer,
   keysOf,
@@ -37,7 +38,7 @@ import { acceptFlags, lintDrafts } from './lint-drafts.ts'
 import { configOf, readConfig, readMemberFile } from './member-config.ts'
 import { releaseFor } from './preflight.ts'
 import { saslSwitchRefusal } from './quorum-sasl.ts'
-import { judgeReplacement } from './replaceable.ts'
+import { checkReplaceable } from './replaceable.ts'
 import type { KindData, RollEnv, RollKind, RollKindOf } from './work.ts'
 
 export interface ConfigOptions {
@@ -132,38 +133,34 @@ export function configKind(
       dataDirChangeRefusal(changed, env)
     const linted = await lintDrafts(forbidden === null ? changed : [], env)
     const replaceable =
-      (forbidden ?? linted.refused) === null ? await judgeReplacement(changed, env, options.isPreview) : undefined
+      (forbidden ?? linted.refused) === null ? await checkReplaceable(changed, env, options.isPreview) : undefined
     const accepted = new Set([...linted.fixed, ...env.accept.filter((code) => code === 'config.rejected')])
     return {
-      kind: 'roll config',
-      phases: [draftPhase(changed, savedDirectory, env)],
+      ...draftKind(changed, savedDirectory, env),
       base: { files: changed.map(({ id, file }) => ({ id, file })) },
-      data: { folder: savedDirectory },
       removesClientPort: options.removesClientPort,
       refused: forbidden ?? linted.refused ?? replaceable!.refused,
       undo: `zkops roll config ${quoted(`${savedDirectory}/old`)}${env.flags}${acceptFlags([...accepted])}`,
       findings: [...linted.findings, ...(replaceable?.findings ?? []), ...rewriteFindings(changed)],
       repairs: changed.flatMap(({ id, pending }) => (pending === undefined ? [] : [id])),
       begin: () => saveFiles(savedDirectory, changed),
-      checks: async (members) => checksOf(members, changed),
     }
   }
 }
 
 /** Rebuilds the roll from its journal and the saved files. */
 export function resumedConfig({ folder }: KindData['roll config']): RollKindOf<'roll config'> {
-  return async (env) => {
-    const drafts = await readSavedDrafts(folder, env)
-    return {
-      kind: 'roll config',
-      phases: [draftPhase(drafts, folder, env)],
-      data: { folder },
-      checks: async (members) => checksOf(members, drafts),
-    }
-  }
+  return async (env) => draftKind(await readSavedDrafts(folder, env), folder, env)
 }
 
-const enablesReconfig = (bytes: Uint8Array): boolean => keysOf(bytes).get('reconfigEnabled')?.toLowerCase() === 'true'
+const draftKind = (drafts: readonly MemberDraft[], folder: string, env: RollEnv): RollKind<'roll config'> => ({
+  kind: 'roll config',
+  phases: [draftPhase(drafts, folder, env)],
+  data: { folder },
+  checks: async (members) => checksOf(members, drafts),
+})
+
+const enablesReconfig = (bytes: Uint8Array): boolean => enables(bytes, 'reconfigEnabled')
 
 function rewriteFindings(drafts: readonly MemberDraft[]): readonly Finding[] {
   const rewritten = drafts.some(({ after }) => enablesReconfig(after) && !keysOf(after).has(DYNAMIC_FILE))
@@ -194,13 +191,13 @@ function wildcardRefusal(drafts: readonly MemberDraft[]): Refusal | null {
 
 /** A TLS-only member and a plaintext-only member cannot connect to each other. */
 function tlsSwitchRefusal(drafts: readonly MemberDraft[], { flags }: RollEnv): Refusal | null {
-  const hasPortUnification = (bytes: Uint8Array) => keysOf(bytes).get('portUnification')?.toLowerCase() === 'true'
   const draft = drafts.find(
     (one) =>
-      changedKeys(one).includes('sslQuorum') && !(hasPortUnification(one.before) && hasPortUnification(one.after)),
+      changedKeys(one).includes('sslQuorum') &&
+      ![one.before, one.after].every((file) => enables(file, 'portUnification')),
   )
   if (draft === undefined) return null
-  const off = keysOf(draft.after).get('sslQuorum')?.toLowerCase() !== 'true'
+  const off = !enables(draft.after, 'sslQuorum')
   const advice = off
     ? `Disable it in three phases: zkops roll tls --off${flags}`
     : 'To enable it in three phases with portUnification, see: zkops roll tls --help'

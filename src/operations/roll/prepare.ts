@@ -159,7 +159,7 @@ async function changeOf(
   const blocking = blockingChange(unfinished, found.target)
   if (blocking !== null) return refusedChange(plan, blocking, findings)
   const unusable = executors.refused ?? (kind.phases.length === 0 ? kind.refused : null) ?? null
-  const evidence = { surveys, pending, unhealthy: ensembleRefusal(view, ids, roll) }
+  const evidence = { surveys, pending, unhealthy: ensembleRefusal(ids, roll) }
   const checked = unusable === null ? await checkRoll(steps, evidence, roll) : refusedRoll(unusable)
   const { refused, outage } = checked
   if (refused !== null) return refusedChange(plan, await rootCause(refused, roll), findings)
@@ -171,11 +171,8 @@ async function changeOf(
   return { plan: checkedPlan(plan, checked), refused: null, findings, apply: () => applyRoll(work) }
 }
 
-function ensembleRefusal(
-  view: RollView,
-  ids: readonly number[],
-  { kind, flags, to, accept }: Unplanned,
-): Refusal | null {
+function ensembleRefusal(ids: readonly number[], { kind, flags, to, accept, observer }: Unplanned): Refusal | null {
+  const view = observer.first
   const missing = votersIn(view).filter(({ ready }) => !ready)
   const id = missing.length === 1 ? missing[0]!.id : undefined
   // The gates check the other members once the repaired one is back.

@@ -20,18 +20,11 @@ const INPUT = '#zkops'
 const RECREATES_CONTAINER = /\b(kubectl|oc)\s|\b(docker|podman)\b.*\s(rm|down|--force-recreate)(\s|$)/
 
 /** A preview still shows whether the settings are valid, for the user to apply where the platform takes them from. */
-export async function judgeReplacement(
+export async function checkReplaceable(
   drafts: readonly MemberDraft[],
-  env: RollEnv,
+  rollEnv: RollEnv,
   isPreview = false,
 ): Promise<Judgement> {
-  const judged = await checkReplaceable(drafts, env)
-  if (!isPreview || judged.refused?.code !== 'refused.regenerated') return judged
-  const message = `--execute will be refused: ${judged.refused.why}`
-  return { refused: null, findings: [rollFinding('roll.config-generated', 'warning', message)] }
-}
-
-export async function checkReplaceable(drafts: readonly MemberDraft[], rollEnv: RollEnv): Promise<Judgement> {
   const checked = await Promise.all(
     drafts.map(async (draft) => {
       const member = memberOf(draft, rollEnv)
@@ -48,6 +41,10 @@ export async function checkReplaceable(drafts: readonly MemberDraft[], rollEnv: 
     }),
   )
   const refused = checked.find((one) => one.refused !== null)?.refused ?? null
+  if (isPreview && refused?.code === 'refused.regenerated') {
+    const message = `--execute will be refused: ${refused.why}`
+    return { refused: null, findings: [rollFinding('roll.config-generated', 'warning', message)] }
+  }
   if (refused !== null) return { refused, findings: [] }
   const findings: Finding[] = []
   const affected = checked.filter(({ lost }) => lost !== undefined)

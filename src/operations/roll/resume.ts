@@ -15,14 +15,7 @@ import { compareWith, regressionOf } from '../../change/restart/baseline.ts'
 import { inRestartOrder, noLeaderHint, noLeaderText, refusalOf } from '../../change/restart/gates.ts'
 import { DOWNTIME } from '../../change/restart/rollout.ts'
 import { hasRestarted, type Trace, traceOf } from '../../change/restart/trace.ts'
-import {
-  configText,
-  type Observer,
-  observerOf,
-  type RollMember,
-  type RollView,
-  sameConfig,
-} from '../../change/restart/view.ts'
+import { configText, type Observer, observerOf, type RollView, sameConfig } from '../../change/restart/view.ts'
 import { isCutOff } from '../../ensemble/outage.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { type Change, emptyPlan, idleChange, type Refusal, refusedChange } from '../../support/change.ts'
@@ -87,8 +80,11 @@ export async function prepareResume(options: ResumeRollOptions, context: TaskCon
   const roll = continues ? withRollout(plain, pending.rollout!, ids) : plain
   const { members } = roll
   const view = roll.observer.first
-  const done = await doneSteps(journal, steps, members, roll)
-  const left = remainingSteps(steps, done, inRestartOrder(members, view.rollout))
+  const done = await doneSteps(journal, roll)
+  const order = inRestartOrder(members, view.rollout).map(({ id }) => id)
+  const left = steps
+    .filter(({ id }, i) => !done.has(i + 1) && order.includes(id))
+    .sort((a, b) => a.phase - b.phase || order.indexOf(a.id) - order.indexOf(b.id))
   const reached = deployed !== undefined && sameConfig(configText(view.membership), deployed)
   const configuration = reached ? configText(view.membership) : journal.plan.base.configuration
   const base = {
@@ -144,16 +140,12 @@ async function waitForElection(
 }
 
 /** The steps that the journal records as done, plus an interrupted step that is verified to be complete. */
-async function doneSteps(
-  journal: Journal,
-  steps: readonly RollStep[],
-  members: readonly RollMember[],
-  roll: Unplanned,
-): Promise<ReadonlySet<number>> {
+async function doneSteps(journal: RollJournal, roll: Unplanned): Promise<ReadonlySet<number>> {
+  const { steps } = journal.data
   const done = new Set(progressOf(journal).done)
   for (const [i, entry] of journal.entries.entries()) {
     if (entry.event !== 'begin' || done.has(entry.step)) continue
-    const member = members.find(({ id }) => id === steps[entry.step - 1]?.id)
+    const member = roll.members.find(({ id }) => id === steps[entry.step - 1]?.id)
     const before = entry.evidence?.trace as Trace | undefined
     if (member === undefined || !member.ready || before === undefined) continue
     const later = journal.entries.slice(i + 1).flatMap((one) => ('step' in one && one.step === entry.step ? [one] : []))
@@ -182,17 +174,6 @@ function baselinesOf({ entries }: Journal): ReadonlyMap<number, Baseline> {
       return ports || login ? [[entry.step, { ports, login, data }]] : []
     }),
   )
-}
-
-/** The remaining steps, in execution order. */
-function remainingSteps(
-  steps: readonly RollStep[],
-  done: ReadonlySet<number>,
-  ordered: readonly RollMember[],
-): readonly RollStep[] {
-  const positions = new Map(ordered.map(({ id }, i) => [id, i]))
-  const open = steps.filter(({ id }, i) => !done.has(i + 1) && positions.has(id))
-  return open.sort((a, b) => a.phase - b.phase || positions.get(a.id)! - positions.get(b.id)!)
 }
 
 function membershipChangedRefusal(view: RollView, planned: string | null, missing: readonly number[]): Refusal | null {

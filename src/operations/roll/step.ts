@@ -84,8 +84,6 @@ export async function restartMember(
   }
 }
 
-/* Handles a failed step: rolls the member back where that helps, and reports the next steps. */
-
 const CLASS_HINT = " If they name a class, check the class path: that of Debian's package lacks parts of Netty."
 
 interface Failure {
@@ -96,7 +94,7 @@ interface Failure {
 
 const NOT_STARTED = ['stopped.not-back', 'stopped.command', 'server.timeout']
 
-/** `attempt` is undefined if the roll stopped between two steps. */
+/** Rolls the member back where that helps. `attempt` is undefined if the roll stopped between two steps. */
 export async function handleFailure(
   error: ZkopsError,
   attempt: Attempt | undefined,

@@ -1,9 +1,10 @@
-/* Reports the changes between two releases for the members of a roll. Pure. */
+/* Reports what a change of release means for the settings and the Java runtime of each member. Pure. */
 
 import { keySpec } from '../../config/keys/table.ts'
-import { type Release, releaseOf } from '../../config/release.ts'
+import { minimumJava, type Release, releaseOf } from '../../config/release.ts'
 import { changesBetween } from '../../config/upgrade/changes.ts'
 import { JAAS_FILE } from '../../config/upgrade/settings.ts'
+import type { Judgement } from '../../ensemble/verify-executors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -55,4 +56,30 @@ export function upgradeChanges(runtimes: readonly Runtime[], to: Release, flags:
   const remedy =
     'Check that snapshot.compression.method is not set, and that no newest snapshot ends in .gz or .snappy.'
   return [...findings, rollFinding('roll.data-not-seen', 'warning', message, { remedy })]
+}
+
+type Runtimes = readonly MemberRuntime[]
+
+export function checkJava(all: Runtimes, to: Release, accept: readonly string[]): Judgement {
+  const required = minimumJava(to.name)
+  // A member that reports no release may still run an old one.
+  const runtimes = all.filter(({ member }) => minimumJava(releaseOf(member.version ?? '')?.name ?? '3.4') < required)
+  const needs = `ZooKeeper ${to.name} requires Java ${required} or later`
+  const evidence = { required, members: runtimes.map(({ member, java }) => ({ id: member.id, java })) }
+  const unconfirmed = runtimes.filter(({ java }) => java === null || java < required)
+  const versions = (subset: Runtimes): string =>
+    subset
+      .map(({ member, java }) => `${member.name} runs ${java === null ? 'an unknown Java version' : `Java ${java}`}`)
+      .join(', ')
+  if (unconfirmed.length === 0) {
+    const message = `${needs}: ${versions(runtimes)}`
+    const finding = rollFinding('roll.upgrade-java', 'info', message, { evidence })
+    return { refused: null, findings: runtimes.length === 0 ? [] : [{ ...finding, remedy: 'None.' }] }
+  }
+  const message = `${needs}, but ${versions(unconfirmed)}`
+  const findings = [rollFinding('roll.upgrade-java', 'warning', message, { evidence })]
+  if (accept.includes('java-version')) return { refused: null, findings }
+  const why = `${message}. If the next start uses Java ${required} or later, pass --accept java-version`
+  const { member, java } = unconfirmed[0]!
+  return { refused: { code: 'refused.java-version', why, counterexample: { server: member.id, java } }, findings }
 }

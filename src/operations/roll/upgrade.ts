@@ -27,9 +27,8 @@ import { compareVersions, type Version, versionOf } from '../../support/version.
 import { releaseFor } from '../config/lint.ts'
 import { rollFinding } from './findings.ts'
 import { releaseFor as assumedRelease } from './preflight.ts'
-import { checkJava } from './requirements.ts'
 import { type MemberRuntime, runtimesOf } from './runtime.ts'
-import { upgradeChanges } from './upgrade-changes.ts'
+import { checkJava, upgradeChanges } from './upgrade-changes.ts'
 import { checkDirectories } from './upgrade-data.ts'
 import type { KindData, Reversal, RollEnv, RollKind, RollKindOf, RollWork } from './work.ts'
 
