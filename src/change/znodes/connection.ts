@@ -8,13 +8,14 @@ import {
   prefixChroot,
   withLiveSession,
 } from '../../ensemble/session.ts'
+import { fourLetterCommand } from '../../net/admin/four-letter.ts'
 import { isTransient } from '../../net/client/errors.ts'
+import { parseEndpoints } from '../../net/client/resolve.ts'
 import type { ConnectionEvent, Session, SessionOptions } from '../../net/client/types.ts'
-import { KEEPER_ROOT } from '../../net/observe/keeper.ts'
+import { isKeeperReply, KEEPER_ROOT } from '../../net/observe/keeper.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode } from '../../support/errors.ts'
 import { announce } from '../../support/warn.ts'
-import { detectKeeper } from './keeper.ts'
 import { SYSTEM_PATH } from './model.ts'
 
 export interface Connection extends Omit<LiveSession, 'session'> {
@@ -121,10 +122,40 @@ export function withConnection<T>(
     try {
       if (sync) await recover()
       const { chroot } = target
+      // Keeper is detected in advance, because a request that it does not support would end the session.
       const systemPath = sync && (await detectKeeper(read, login)) ? KEEPER_ROOT : SYSTEM_PATH
       return await work({ ...live, login, systemPath, signal, chroot, session, isStale: () => stale, recover, read })
     } finally {
       await replacement?.close()
     }
   })
+}
+
+/** Whether the first server that answers srvr is a Keeper. Undefined if none answers. */
+export async function srvrReportsKeeper({
+  connect,
+  tls,
+  timeoutMs,
+  routes,
+}: SessionOptions): Promise<boolean | undefined> {
+  const controller = new AbortController()
+  const replies = parseEndpoints(connect).map(async ({ host, port }) => {
+    const reply = await fourLetterCommand(host, port, 'srvr', { tls, timeoutMs, routes, signal: controller.signal })
+    if (reply === '') throw new Error('no reply')
+    return isKeeperReply(reply)
+  })
+  return Promise.any(replies)
+    .catch(() => undefined)
+    .finally(() => controller.abort())
+}
+
+/** A ZooKeeper server may hold a copy of /keeper, so if that znode exists, the server is queried to confirm. */
+async function detectKeeper(read: Connection['read'], options: SessionOptions): Promise<boolean> {
+  const exists = (path: string): Promise<boolean> =>
+    read((session) => session.exists(path)).then(
+      (stat) => stat !== null,
+      (error) => (isCode(error, 'server.no-auth') ? true : Promise.reject(error)),
+    )
+  if (!(await exists(KEEPER_ROOT))) return false
+  return (await srvrReportsKeeper(options)) ?? !(await exists(SYSTEM_PATH))
 }

@@ -4,10 +4,11 @@ import { accessOf } from '../../ensemble/access.ts'
 import { storedLogin } from '../../ensemble/assess.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import type { SessionAuth } from '../../ensemble/session.ts'
+import { readDigests } from '../../net/observe/digests.ts'
 import { isKeeper } from '../../net/observe/keeper.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { type DataVerdict, judgeData, type MemberEvidence } from '../../tree/verdict/verdict.ts'
-import { confirmCounts, currentMismatches, digestLists, metricOf } from './samples.ts'
+import { confirmCounts, currentMismatches, metricOf } from './samples.ts'
 import type { TreeComparison, TreeScope } from './trees.ts'
 
 export interface CompareOptions {
@@ -50,7 +51,7 @@ export async function compareMembers(
     (one, i): MemberEvidence => ({ ...one, ...mismatches[i], observer: one.observer || joiners.includes(members[i]!) }),
   )
   if (depth !== 'counts' || (canCompare && isSuspect(evidence))) {
-    const lists = await digestLists(members, options)
+    const lists = await Promise.all(members.map((member) => member.answer && readDigests(member, options)))
     evidence = evidence.map((one, i) => ({ ...one, digests: lists[i] ?? undefined }))
   }
   const sampled = judgeData(evidence)

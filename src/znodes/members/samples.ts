@@ -1,7 +1,6 @@
 /* Evidence that is available without reading znodes: counts at one zxid, mismatch counters and digest lists. */
 
 import { memberKey } from '../../ensemble/overview.ts'
-import { type Digests, readDigests } from '../../net/observe/digests.ts'
 import { resample } from '../../net/observe/ensemble.ts'
 import { type ObservedMember, type ObserveOptions, stateOf } from '../../net/observe/model.ts'
 import { trySession } from '../../net/observe/source.ts'
@@ -77,12 +76,4 @@ export async function currentMismatches(
     const hasAdvanced = (later[i]!.answer?.zxid ?? 0n) > (member.answer?.zxid ?? 0n)
     return { mismatches: granted[i] && hasAdvanced ? 0 : after }
   })
-}
-
-/** Null for a member that does not report its digests. */
-export function digestLists(
-  members: readonly ObservedMember[],
-  options: ObserveOptions,
-): Promise<readonly (Digests | null)[]> {
-  return Promise.all(members.map((member) => (member.answer === null ? null : readDigests(member, options))))
 }
