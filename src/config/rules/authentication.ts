@@ -2,7 +2,7 @@
 
 import { isOn, type Member, settingOf } from '../member.ts'
 import { jaasPath, judgeLogins } from '../security/login.ts'
-import { memberRule, type Rule } from './rule.ts'
+import { memberRule, type Rule, whenSet } from './rule.ts'
 
 export const AUTHENTICATION_RULES: readonly Rule[] = [
   memberRule({
@@ -95,11 +95,7 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
     evidence: 'The line.',
     remedy: 'If changes must be audited, set audit.enable=true and configure the audit logger.',
     source: 'ZKAuditProvider',
-    *check(member, { release }) {
-      const setting = settingOf(member, 'audit.enable')
-      if (release.minor >= 6 && setting?.value.toLowerCase() === 'false')
-        yield { setting, message: 'audit.enable=false: changes are not audited' }
-    },
+    check: whenSet('audit.enable', false, 'changes are not audited', 6),
   }),
   memberRule({
     id: 'L-X17',

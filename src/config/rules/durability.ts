@@ -4,7 +4,7 @@ import { isFlagKnown } from '../jvm-env.ts'
 import { type Member, settingOf } from '../member.ts'
 import { isEnsembleMember } from '../topology.ts'
 import { flagRemedy } from './flag-remedy.ts'
-import { memberRule, type Rule } from './rule.ts'
+import { memberRule, type Rule, whenSet } from './rule.ts'
 
 /** Reports a switch that is known not to be false. `precondition` starts the remedy. */
 function* unlessFalse(member: Member, key: string, effect: string, precondition: string) {
@@ -67,11 +67,7 @@ export const DURABILITY_RULES: readonly Rule[] = [
     evidence: 'The line.',
     remedy: 'Remove snapshot.trust.empty once a snapshot has been written.',
     source: 'FileTxnSnapLog; ZOOKEEPER-3056',
-    *check(member) {
-      const setting = settingOf(member, 'snapshot.trust.empty')
-      if (setting?.value.toLowerCase() === 'true')
-        yield { setting, message: 'snapshot.trust.empty=true: logs without a snapshot are treated as complete' }
-    },
+    check: whenSet('snapshot.trust.empty', true, 'logs without a snapshot are treated as complete'),
   }),
   memberRule({
     id: 'L-D14',
@@ -82,11 +78,7 @@ export const DURABILITY_RULES: readonly Rule[] = [
     evidence: 'The line.',
     remedy: 'Remove digest.enabled=false.',
     source: 'ZooKeeperServer, DataTree',
-    *check(member, { release }) {
-      const setting = settingOf(member, 'digest.enabled')
-      if (release.minor >= 6 && setting?.value.toLowerCase() === 'false')
-        yield { setting, message: 'digest.enabled=false: divergence between members is not detected' }
-    },
+    check: whenSet('digest.enabled', false, 'divergence between members is not detected', 6),
   }),
   memberRule({
     id: 'L-D15',

@@ -4,7 +4,7 @@ import { listItems } from '../keys/meaning.ts'
 import { isOn, settingOf } from '../member.ts'
 import { isSince } from '../release.ts'
 import { adminAddress, adminSettings, hostKind, isAdminOptIn } from '../topology.ts'
-import { memberRule, type Rule } from './rule.ts'
+import { memberRule, type Rule, whenSet } from './rule.ts'
 
 /** Any client can stall a server by listing all its watches. */
 const EXPENSIVE = new Set(['*', 'wchc', 'wchp'])
@@ -20,10 +20,7 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     evidence: 'The line.',
     remedy: 'Remove skipACL. To regain access to protected znodes, use the superuser.',
     source: 'ZooKeeperServer.skipACL',
-    *check(member) {
-      const setting = settingOf(member, 'skipACL')
-      if (setting?.value === 'yes') yield { setting, message: 'skipACL=yes: every client has unrestricted access' }
-    },
+    check: whenSet('skipACL', 'yes', 'every client has unrestricted access'),
   }),
   memberRule({
     id: 'L-X02',

@@ -1,11 +1,9 @@
 /* The types and helpers of lint rules. The rules of one subject share a file, which is listed in index.ts. */
 import type { Finding, FindingDetails, FindingExplanation } from '../../support/finding.ts'
 import type { JaasFile } from '../java/jaas.ts'
-import type { Member, Setting } from '../member.ts'
+import { type Member, type Setting, settingOf } from '../member.ts'
 import type { Release } from '../release.ts'
 import type { Verdict } from '../verdict/verdict.ts'
-
-/* Facts from outside the configuration files. A rule reports nothing if a fact that it needs is missing. */
 
 export interface DirectoryFacts {
   readonly exists: boolean
@@ -35,6 +33,7 @@ export interface HostFacts {
   javaVersion?(executable: string | undefined): number | undefined
 }
 
+/** Facts from outside the configuration files. A rule reports nothing if a fact that it needs is missing. */
 export interface Facts {
   /** Keyed by the path as it is written in the configuration. */
   readonly directories: ReadonlyMap<string, DirectoryFacts>
@@ -135,4 +134,15 @@ export function memberRule({ check, ...metadata }: Definition<MemberCheck>): Rul
 /** Creates a rule that compares members, and therefore needs at least two. */
 export function ensembleRule({ check, ...metadata }: Definition): Rule {
   return filesRule({ ...metadata, check: (context) => (context.members.length < 2 ? [] : check(context)) })
+}
+
+/** Reports a switch with this value, from release 3.`minor` on. Servers ignore the case of booleans, but not of words. */
+export function whenSet(key: string, value: boolean | 'yes' | 'no', effect: string, minor: number = 4): MemberCheck {
+  return (member, { release }) => {
+    const setting = settingOf(member, key)
+    const written = typeof value === 'boolean' ? setting?.value.toLowerCase() : setting?.value
+    return release.minor >= minor && written === String(value)
+      ? [{ setting, message: `${key}=${value}: ${effect}` }]
+      : []
+  }
 }

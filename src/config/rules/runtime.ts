@@ -4,7 +4,6 @@ import { votersOf } from '../ensemble.ts'
 import { juteLimit } from '../jute-limit.ts'
 import { defaultOf, keySpec } from '../keys/table.ts'
 import { isOn, numberOf, settingOf } from '../member.ts'
-import { isSince } from '../release.ts'
 import { isAdminOptIn } from '../topology.ts'
 import { findMismatches } from './mismatches.ts'
 import { ensembleRule, filesRule, memberRule, type Rule } from './rule.ts'
@@ -141,7 +140,7 @@ export const RUNTIME_RULES: readonly Rule[] = [
     remedy: 'Set jvm.pause.monitor=true.',
     source: 'JvmPauseMonitor',
     *check(member, { release }) {
-      if (isSince(release, '3.5.10 3.6.0') && release.minor >= 6 && !isOn(member, 'jvm.pause.monitor', release)) {
+      if (release.minor >= 6 && !isOn(member, 'jvm.pause.monitor', release)) {
         yield {
           setting: member.settings.get('jvm.pause.monitor'),
           key: 'jvm.pause.monitor',

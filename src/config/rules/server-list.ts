@@ -6,7 +6,7 @@ import { ipv4, ipv6 } from '../java/inet.ts'
 import { isOn, type Member, memberId } from '../member.ts'
 import { advertisedHosts, hostKind, isEnsembleMember } from '../topology.ts'
 import { outliers } from './mismatches.ts'
-import { ensembleRule, filesRule, memberRule, type Rule } from './rule.ts'
+import { ensembleRule, filesRule, type Issue, memberRule, type Rule } from './rule.ts'
 
 /** myid is in dataDir, so it usually disappears with the data. */
 export const MISSING_MYID =
@@ -50,6 +50,10 @@ function disjoint(a: Ensemble, b: Ensemble): boolean {
   return needed(x!.size) + needed(y!.size) <= shared
 }
 
+function myidIssue(member: Member, message: string, evidence: Readonly<Record<string, unknown>>): Issue {
+  return { member, key: 'myid', message, evidence }
+}
+
 export const SERVER_LIST_RULES: readonly Rule[] = [
   filesRule({
     id: 'L-S07',
@@ -63,38 +67,28 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
       'Write only the id of this host to dataDir/myid. Never reuse the current or former id of another server: the two would displace each other in elections.',
     source: 'QuorumPeerConfig.setupMyId, QuorumPeer.start',
     *check({ members }) {
-      for (const member of members) {
-        if (!isEnsembleMember(member)) continue
+      for (const member of members.filter(isEnsembleMember)) {
         const { myid, ensemble } = member
         const ids = [...ensemble.servers.keys()].map(String)
         if (myid.state === 'missing') {
           if (myid.unchecked) continue
-          yield { member, key: 'myid', message: 'the myid file is missing', evidence: { ids }, remedy: MISSING_MYID }
+          yield { ...myidIssue(member, 'the myid file is missing', { ids }), remedy: MISSING_MYID }
         } else if (myid.state === 'bad') {
-          yield {
-            member,
-            key: 'myid',
-            message: `invalid myid ${JSON.stringify(myid.text)}: expected only a number`,
-            evidence: { text: myid.text, ids },
-          }
+          yield myidIssue(member, `invalid myid ${JSON.stringify(myid.text)}: expected only a number`, {
+            text: myid.text,
+            ids,
+          })
         } else if (!ensemble.servers.has(myid.id)) {
-          yield {
-            member,
-            key: 'myid',
-            message: `the id ${myid.id} is not in the server list`,
-            evidence: { id: String(myid.id), ids },
-          }
+          yield myidIssue(member, `the id ${myid.id} is not in the server list`, { id: String(myid.id), ids })
         }
       }
       const byId = groupBy(members.filter(isEnsembleMember), (member) => memberId(member)?.toString())
       for (const [id, [first, ...others]] of byId) {
         for (const member of others) {
-          yield {
-            member,
-            key: 'myid',
-            message: `the id ${id} is already used by ${first!.file}`,
-            evidence: { id, files: [first!.file, member.file] },
-          }
+          yield myidIssue(member, `the id ${id} is already used by ${first!.file}`, {
+            id,
+            files: [first!.file, member.file],
+          })
         }
       }
     },

@@ -1,7 +1,7 @@
 /* Lint rules about how transaction logs are synced, extended and rolled. */
 
 import { numberOf, settingOf } from '../member.ts'
-import { memberRule, type Rule } from './rule.ts'
+import { memberRule, type Rule, whenSet } from './rule.ts'
 
 export const TRANSACTION_LOG_RULES: readonly Rule[] = [
   memberRule({
@@ -13,10 +13,7 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     evidence: 'The line.',
     remedy: 'Remove forceSync=no. If the disk is too slow, use a faster one.',
     source: 'FileTxnLog',
-    *check(member) {
-      const setting = settingOf(member, 'forceSync')
-      if (setting?.value === 'no') yield { setting, message: 'forceSync=no: acknowledged writes can be lost' }
-    },
+    check: whenSet('forceSync', 'no', 'acknowledged writes can be lost'),
   }),
   memberRule({
     id: 'L-D06',

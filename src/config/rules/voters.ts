@@ -112,13 +112,12 @@ export const VOTER_RULES: readonly Rule[] = [
       yield* sharedHosts(member)
       if (facts.zones.size === 0) return
       const domains = domainsOf(member, facts)
-      for (const domain of new Set(domains.values())) {
-        const inside = [...domains].filter(([, name]) => name === domain).map(([id]) => id)
-        if (new Set(domains.values()).size > 2 && 2 * inside.length >= domains.size) {
-          yield {
-            message: `${domain} contains ${inside.length} of ${domains.size} voters: losing it breaks the quorum`,
-            evidence: { domain, voters: inside.map(String) },
-          }
+      const byDomain = groupBy(domains.keys(), (id) => domains.get(id))
+      for (const [domain, inside] of byDomain) {
+        if (byDomain.size <= 2 || 2 * inside.length < domains.size) continue
+        yield {
+          message: `${domain} contains ${inside.length} of ${domains.size} voters: losing it breaks the quorum`,
+          evidence: { domain, voters: inside.map(String) },
         }
       }
     },
