@@ -11,6 +11,7 @@ import { checkedPath } from '../options.ts'
 import { rendered } from '../templates.ts'
 import { configOf, connectString, type Extra, type ExtraInputs, file, type GeneratedMember, jobName } from './extra.ts'
 import { podHost } from './kubernetes.ts'
+import { ensembleCronJob, ensembleTimer, memberCronJob } from './schedules.ts'
 
 export interface BackupTarget {
   readonly repo: string
@@ -52,15 +53,12 @@ function repositoryOf({ repo, endpoint }: BackupTarget): Repository {
 function cron(inputs: ExtraInputs, { args }: Repository): readonly NewFile[] {
   const { name, generated } = inputs
   const repository = args.join(' ')
-  const check = { name, repository, connect: connectString(inputs) }
   return [
-    file(`cron/zkops-backup-age-${name}`, rendered('cron/zkops-backup-age', check)),
-    file(`cron/zkops-backup-expire-${name}`, rendered('cron/zkops-backup-expire', { name, repository })),
+    ensembleCronJob('zkops-backup-age', name, { repository, connect: connectString(inputs) }),
+    ensembleCronJob('zkops-backup-expire', name, { repository }),
     ...generated.map((one, index) => {
-      const job = jobName('zkops-backup', one)
       const minute = (index * CRON_STAGGER_MINUTES) % CRON_PERIOD_MINUTES
-      const values = { id: String(one.member.id), ...configOf(one), job, minute, repository }
-      return file(`${values.id}/${job}`, rendered('cron/zkops-backup', values))
+      return memberCronJob('zkops-backup', one, { minute, repository })
     }),
   ]
 }
@@ -68,13 +66,9 @@ function cron(inputs: ExtraInputs, { args }: Repository): readonly NewFile[] {
 function timer(inputs: ExtraInputs, { args, directory }: Repository): readonly NewFile[] {
   const { name, generated } = inputs
   const repository = args.join(' ')
-  const check = { name, repository, connect: connectString(inputs) }
-  const [age, expire] = [`timer/zkops-backup-age-${name}`, `timer/zkops-backup-expire-${name}`]
   return [
-    file(`${age}.service`, rendered('timer/zkops-backup-age.service', check)),
-    file(`${age}.timer`, rendered('timer/zkops-backup-age.timer', { name })),
-    file(`${expire}.service`, rendered('timer/zkops-backup-expire.service', { name, repository })),
-    file(`${expire}.timer`, rendered('timer/zkops-backup-expire.timer', { name })),
+    ...ensembleTimer('zkops-backup-age', name, { repository, connect: connectString(inputs) }),
+    ...ensembleTimer('zkops-backup-expire', name, { repository }),
     ...generated.map((one) => {
       const { dataDir, logDir } = one.paths
       const mounts = [dataDir, logDir, directory].filter((path) => path !== null).join(' ')
@@ -172,27 +166,23 @@ export function jobSteps(
 ): readonly string[] {
   const pending = jobsIn(files).filter(({ name }) => isPending(name) || isPending(name.replace(/timer$/, 'service')))
   const byDirectory = groupBy(pending, ({ name }) => posix.dirname(name))
-  const command = (jobs: readonly NewFile[], host: string): string => {
+  const step = (jobs: readonly NewFile[], purpose: string, host: string, isAlternative: boolean): string => {
+    const lead = isAlternative ? 'Or, with systemd instead of cron, install and run' : 'Install and run'
+    const directory = join(output, posix.dirname(jobs[0]!.name))
     const args = jobs.map(({ name }) => posix.basename(name))
-    return scriptCommand({ directory: join(output, posix.dirname(jobs[0]!.name)), host, script: SCRIPT, args })
+    return `${lead} ${purpose}: ${scriptCommand({ directory, host, script: SCRIPT, args })}`
   }
   const onMembers = members.flatMap(({ id, line }) => {
     const jobs = byDirectory.get(String(id)) ?? []
     // cron and systemd would do the same work twice.
     const kinds = [jobs.filter(isCronFile), jobs.filter((job) => !isCronFile(job))].filter(({ length }) => length > 0)
-    return kinds.map((kind, i) => {
-      const lead = i === 0 ? 'Install and run' : 'Or, with systemd instead of cron, install and run'
-      return `${lead} the jobs of member ${id}: ${command(kind, line.addresses[0]!.host)}`
-    })
+    return kinds.map((kind, i) => step(kind, `the jobs of member ${id}`, line.addresses[0]!.host, i > 0))
   })
   const shared = Object.entries(PURPOSES).flatMap(([prefix, purpose]) =>
     pending
       .filter(({ name }) => posix.basename(name).startsWith(`${prefix}-`))
       .toSorted((a, b) => Number(isCronFile(b)) - Number(isCronFile(a)))
-      .map((job, i) => {
-        const lead = i === 0 ? 'Install and run' : 'Or, with systemd instead of cron, install and run'
-        return `${lead} ${purpose}: ${command([job], 'localhost')}`
-      }),
+      .map((job, i) => step([job], purpose, 'localhost', i > 0)),
   )
   return [...onMembers, ...shared]
 }

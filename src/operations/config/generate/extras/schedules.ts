@@ -9,33 +9,36 @@ const STEP_MINUTES = 10
 type Values = Readonly<Record<string, string | number>>
 
 export const cron: MakeExtra = (inputs) => [
-  file(
-    `cron/zkops-health-${inputs.name}`,
-    rendered('cron/zkops-health', { name: inputs.name, connect: connectString(inputs) }),
-  ),
+  ensembleCronJob('zkops-health', inputs.name, { connect: connectString(inputs) }),
   ...inputs.generated.flatMap((one, i) => [
     memberCronJob('zkops-purge', one, { keep: keptSnapshots(one), minute: (i * STEP_MINUTES) % 60 }),
     memberCronJob('zkops-disk', one, {}),
   ]),
 ]
 
-export const timer: MakeExtra = (inputs) => {
-  const { name } = inputs
-  const health = `timer/zkops-health-${name}`
+export const timer: MakeExtra = (inputs) => [
+  ...ensembleTimer('zkops-health', inputs.name, { connect: connectString(inputs) }),
+  ...inputs.generated.flatMap((one) => {
+    const { dataDir, logDir } = one.paths
+    return [
+      ...memberTimer('zkops-purge', one, { dataDir, logDir: logDir ?? dataDir, keep: keptSnapshots(one) }),
+      ...memberTimer('zkops-disk', one, {}),
+    ]
+  }),
+]
+
+export function ensembleCronJob(template: string, name: string, values: Values): NewFile {
+  return file(`cron/${template}-${name}`, rendered(`cron/${template}`, { name, ...values }))
+}
+
+export function ensembleTimer(template: string, name: string, values: Values): readonly NewFile[] {
   return [
-    file(`${health}.service`, rendered('timer/zkops-health.service', { name, connect: connectString(inputs) })),
-    file(`${health}.timer`, rendered('timer/zkops-health.timer', { name })),
-    ...inputs.generated.flatMap((one) => {
-      const { dataDir, logDir } = one.paths
-      return [
-        ...memberTimer('zkops-purge', one, { dataDir, logDir: logDir ?? dataDir, keep: keptSnapshots(one) }),
-        ...memberTimer('zkops-disk', one, {}),
-      ]
-    }),
+    file(`timer/${template}-${name}.service`, rendered(`timer/${template}.service`, { name, ...values })),
+    file(`timer/${template}-${name}.timer`, rendered(`timer/${template}.timer`, { name })),
   ]
 }
 
-function memberCronJob(template: string, one: GeneratedMember, values: Values): NewFile {
+export function memberCronJob(template: string, one: GeneratedMember, values: Values): NewFile {
   const [id, job] = [String(one.member.id), jobName(template, one)]
   return file(`${id}/${job}`, rendered(`cron/${template}`, { ...values, id, job, ...configOf(one) }))
 }
