@@ -79,6 +79,11 @@ export function parseJvmFlags(source: string, options: readonly string[]): JvmEn
   return { ...interpretFlags(source, fields), launcher: 'apache', file: source, files: [], ignored: [] }
 }
 
+/** The values of the `-D` flags, by property name. */
+export function propertyValues(env: JvmEnv | null): ReadonlyMap<string, string> {
+  return new Map([...(env?.properties ?? [])].map(([name, { value }]) => [name, value]))
+}
+
 /** Whether the files fully determine a flag such as `-Xmx` or `-Dname=`. If so, a missing flag is known to be unset. */
 export function isFlagKnown(env: JvmEnv | null, flag: string): boolean {
   return env !== null && !env.unknown.some(({ prefix }) => flag.startsWith(prefix))

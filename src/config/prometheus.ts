@@ -1,7 +1,7 @@
 /* The zoo.cfg requirements of the Prometheus metrics provider. See PrometheusMetricsProvider.configure. */
 import { isSince, type Release } from './release.ts'
 
-const PROMETHEUS_PROVIDER = 'org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider'
+export const PROMETHEUS_PROVIDER = 'org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider'
 
 /** The default up to 3.9. Later releases have none. */
 export const DEFAULT_PROMETHEUS_PORT = '7000'

@@ -79,9 +79,7 @@ export function advertisedHosts(members: readonly Member[]): ReadonlyMap<bigint,
   return hosts
 }
 
-/* A member may list its own host as 0.0.0.0. Its real host then appears only in the other members' server lists. */
-
-/** Returns the entries whose host is a wildcard. */
+/** A member may list its own host as 0.0.0.0. Its real host then appears only in the other members' server lists. */
 export function wildcardEntries({ servers }: Ensemble): readonly ServerLine[] {
   return [...servers.values()].filter(({ addresses }) => addresses.some(({ host }) => hostKind(host) === 'wildcard'))
 }

@@ -19,6 +19,12 @@ export interface FileDiff {
   readonly after: readonly string[]
 }
 
+export interface PlannedFiles {
+  readonly change: Change
+  /** The diffs of existing files that will be replaced. */
+  readonly diffs: readonly FileDiff[]
+}
+
 /** The name for the old file, whose content is `before`. An earlier copy that was edited keeps its name. */
 export function backupFileName(file: string, before: Uint8Array): string {
   const directory = dirname(existsSync(file) ? realpathSync(file) : file)

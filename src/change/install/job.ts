@@ -24,8 +24,7 @@ import type { Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'
 import { listJournals } from '../ensemble/find.ts'
 import { filterByKind, type Journal, journalsDirectory, progressOf, resumeJournal } from '../ensemble/journal.ts'
-import type { Run } from '../ensemble/runner.ts'
-import { type ChangeStep, type OnlineChange, runChange } from '../ensemble/runner.ts'
+import { type ChangeStep, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
 import type { ServerWork } from './servers.ts'
 
 /** One step of the plan. It can be repeated. */

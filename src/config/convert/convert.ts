@@ -15,7 +15,7 @@ import { DEFAULT_PROMETHEUS_PORT, lacksPrometheusPort } from '../prometheus.ts'
 import { isSince, type Release } from '../release.ts'
 import { rewriteProperties } from '../rewrite.ts'
 import { adminSettings, isAdminOptIn } from '../topology.ts'
-import { consumedAs } from '../verdict/static-keys.ts'
+import { consumedAs, EARLY_STRICT } from '../verdict/static-keys.ts'
 import { type ConfigChange, type Draft, recordChange, setKey } from './changes.ts'
 import { type ConvertedMembers, convertMembers, type MembersInput } from './members.ts'
 
@@ -122,12 +122,10 @@ function dropRedundantPeerType(setting: Setting, member: Member, draft: Draft): 
   drop(setting, `the server entry already specifies ${own.role}`, draft)
 }
 
-/** 3.5 and 3.6 already reject invalid values for these keys, so there is no earlier meaning to preserve. */
-const ALWAYS_STRICT = ['standaloneEnabled', 'reconfigEnabled']
-
 /** 3.7 and later accept only true and false. Earlier releases treat everything except true as false. */
 function convertBoolean({ key, value }: Setting, release: Release, draft: Draft): void {
-  if (ALWAYS_STRICT.includes(key)) return
+  // 3.5 and 3.6 already reject invalid values for these keys, so there is no earlier meaning to preserve.
+  if (Object.hasOwn(EARLY_STRICT, key)) return
   if (release.minor < 7 || consumedAs(key, release) !== 'boolean' || /^(true|false)$/i.test(value)) return
   const why = '3.7 and later reject this value; earlier releases treat it as false'
   setKey(draft, { key, before: value, after: String(isTrue(value)), why })
@@ -151,14 +149,8 @@ export function convertMember(input: ConvertInput): ConvertedMember {
   convertKeys(member, release, draft)
   const { dynamic, assumed } = convertMembers(input, draft)
   const zooCfg = draft.zooCfg.size === 0 ? member.properties.bytes : rewriteProperties(member.properties, draft.zooCfg)
-  return {
-    zooCfg,
-    dynamic,
-    env: withFlags(member, env, draft.flags),
-    changes: draft.changes,
-    assumed,
-    manualKeys: draft.manualKeys,
-  }
+  const { flags, changes, manualKeys } = draft
+  return { zooCfg, dynamic, env: withFlags(member, env, flags), changes, assumed, manualKeys }
 }
 
 /** Returns null if java.env needs no change. */

@@ -9,7 +9,7 @@ import { LIMITS, readBoundedInput } from '../../support/limits.ts'
 import { readEnsemble } from '../ensemble.ts'
 import { type PropertiesFile, parseProperties } from '../java/properties.ts'
 import { JavaError, javaTrim, parseInt64 } from '../java/values.ts'
-import type { JvmEnv } from '../jvm-env.ts'
+import { type JvmEnv, propertyValues } from '../jvm-env.ts'
 import { type Member, type MyId, type Setting, settingsOf } from '../member.ts'
 import type { Problem } from '../verdict/verdict.ts'
 import { readLauncherEnv } from './launcher-env.ts'
@@ -32,7 +32,7 @@ export function loadMember(
   relocated?: ReadonlyMap<string, string>,
   jvm: JvmEnv | null = contents === undefined ? readLauncherEnv(dirname(file)) : null,
 ): LoadedMember {
-  const flags = new Map([...(jvm?.properties ?? [])].map(([name, { value }]) => [name, value]))
+  const flags = propertyValues(jvm)
   const bytes = contents ?? readBytes(file)
   const properties = typeof bytes === 'string' ? EMPTY : parseProperties(bytes)
   const values = new Map(properties.entries.map(({ key, value }) => [key, javaTrim(value)]))
@@ -108,10 +108,9 @@ function isStaged(directory: string, dynamicFile: string | undefined): boolean {
 }
 
 export function flagSettings(jvm: JvmEnv | null): ReadonlyMap<string, Setting> {
-  const settings = [...(jvm?.properties ?? [])].map(([key, { value, line, file }]): Setting => {
-    return { key, value, file: file ?? jvm!.file, line }
-  })
-  return new Map(settings.map((setting) => [setting.key, setting]))
+  return new Map(
+    [...(jvm?.properties ?? [])].map(([key, { value, line, file = jvm!.file }]) => [key, { key, value, file, line }]),
+  )
 }
 
 function readDynamic(

@@ -8,8 +8,6 @@ import { readPkcs12 } from '../../formats/keystore/pkcs12.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { expiryOf, missingUsage } from '../security/certificate.ts'
 
-/* Opens a PEM, PKCS12 or JKS key store or trust store. Private keys are not extracted. */
-
 export type StoreKind = 'PEM' | 'PKCS12' | 'JKS'
 
 export type OpenedStore =
@@ -171,8 +169,6 @@ function issuerChain([first, ...rest]: readonly X509Certificate[]): readonly X50
   }
 }
 
-/* Opens a key store as a TLS client identity. The private key exists only in memory. */
-
 interface Identity {
   readonly state: 'opened'
   readonly key: KeyObject
@@ -184,7 +180,7 @@ export type OpenedKey =
   | Identity
   | { readonly state: 'password' | 'key-password' | 'damaged' | 'unknown' | 'empty'; readonly why: string }
 
-/** Keys are tried with `keyPassword`, then with the store's password. */
+/** The key exists only in memory. It is tried with `keyPassword`, then with the store's password. */
 export function openKey(bytes: Uint8Array, password: string, keyPassword: string | null): OpenedKey {
   const passwords = keyPassword === null ? [password] : [keyPassword, password]
   const storePassword = storeKind(bytes) === 'PEM' ? passwords[0]! : password

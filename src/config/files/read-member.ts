@@ -4,6 +4,7 @@ import { readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { attempt, ZkopsError } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
+import type { Member } from '../member.ts'
 import { type LoadedMember, loadMember } from './load.ts'
 
 /** The search depth, which is enough for `DIR/zk1/conf/zoo.cfg`. */
@@ -67,6 +68,11 @@ export function readMember(path: string): LoadedMember {
     })
   }
   return requireReadable(loadMember(first!.file))
+}
+
+/** Throws `input.*` unless the file can be read and parsed. */
+export function readConfig(file: string, contents?: Uint8Array): Member {
+  return requireReadable(loadMember(file, contents)).member
 }
 
 export function requireReadable(loaded: LoadedMember): LoadedMember {

@@ -57,34 +57,29 @@ export function diskView({ flags, pathOverrides, known }: DiskViewOptions): Disk
 
 /** Returns the contents of a regular file, or the reason why it cannot be read. Throws `input.too-long`. */
 export function readBytes(path: string, limit: SizeLimit = LIMITS.configuration): Buffer | Problem {
-  try {
-    const stat = statSync(path)
-    if (stat.isDirectory()) return 'directory'
-    if (!stat.isFile()) return 'special'
-    if (stat.size <= limit.bytes) return readFileSync(path)
-  } catch (error) {
-    return problemOf(error)
-  }
-  throw tooLarge(path, limit)
+  const bytes = readRegular(path, (size) => (size <= limit.bytes ? readFileSync(path) : undefined))
+  if (bytes === undefined) throw tooLarge(path, limit)
+  return bytes
 }
 
 function readFirstLine(path: string): { readonly line: string | null } | Problem {
-  try {
-    const stat = statSync(path)
-    if (stat.isDirectory()) return 'directory'
-    if (!stat.isFile()) return 'special'
-    const text = readStart(path, Math.min(LIMITS.myid.bytes, stat.size)).toString()
+  return readRegular(path, (size) => {
+    const text = readStart(path, Math.min(LIMITS.myid.bytes, size)).toString()
     return { line: text === '' ? null : text.split(/\r\n|\r|\n/, 1)[0]! }
-  } catch (error) {
-    return problemOf(error)
-  }
+  })
 }
 
 /** Maps a system error to the problem that a server would see. */
-function problemOf(error: unknown): Problem {
-  const code = systemErrorCode(error)
-  if (code === undefined) throw error
-  if (code !== 'EACCES' && code !== 'EPERM') return 'missing'
-  // Java's File.exists returns false if a parent directory cannot be entered.
-  return (error as NodeJS.ErrnoException).syscall === 'stat' ? 'hidden' : 'denied'
+function readRegular<T>(path: string, read: (size: number) => T): T | Problem {
+  try {
+    const stat = statSync(path)
+    if (stat.isDirectory()) return 'directory'
+    return stat.isFile() ? read(stat.size) : 'special'
+  } catch (error) {
+    const code = systemErrorCode(error)
+    if (code === undefined) throw error
+    if (code !== 'EACCES' && code !== 'EPERM') return 'missing'
+    // Java's File.exists returns false if a parent directory cannot be entered.
+    return (error as NodeJS.ErrnoException).syscall === 'stat' ? 'hidden' : 'denied'
+  }
 }

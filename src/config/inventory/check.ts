@@ -2,7 +2,7 @@
 
 import { durationMs } from '../../support/duration.ts'
 import { attemptUnless, ZkopsError } from '../../support/errors.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, findingFactory } from '../../support/finding.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { MAX_WAIT_DAYS, MAX_WAIT_MS } from '../../support/limits.ts'
 import { parseAddress, parseConnect } from './connect.ts'
@@ -33,26 +33,17 @@ export function inventoryProblems(
     evidence: Raw = {},
   ): InventoryProblem => {
     const severity = code === 'inventory.unknown-field' ? 'warning' : 'error'
-    const { remedy } = INVENTORY_FINDINGS[code]
-    const line = lineOf(path)
     const text = path.length === 0 ? message : `${pathText(path)}: ${message}`
-    return {
-      path,
-      finding: { code, severity, message: text, file, key: pathText(path), evidence: { line, ...evidence }, remedy },
-    }
+    const details = { file, key: pathText(path), evidence: { line: lineOf(path), ...evidence } }
+    return { path, finding: findingFactory(INVENTORY_FINDINGS)(code, severity, text, details) }
   }
   const fromSchemaProblem = ({ kind, path, message, suggestedField }: SchemaProblem): InventoryProblem => {
     if (kind === 'unknown' && /^password$/i.test(String(path.at(-1)))) {
       return createProblem('inventory.password', path, 'passwords are not allowed in the inventory')
     }
-    const fullMessage = suggestedField === undefined ? message : `${message}; did you mean ${suggestedField}?`
-    const code = { unknown: 'unknown-field', missing: 'missing-field', wrong: 'wrong-value' } as const
-    return createProblem(
-      `inventory.${code[kind]}`,
-      path,
-      fullMessage,
-      suggestedField === undefined ? {} : { didYouMean: suggestedField },
-    )
+    const code = kind === 'wrong' ? 'inventory.wrong-value' : (`inventory.${kind}-field` as const)
+    if (suggestedField === undefined) return createProblem(code, path, message)
+    return createProblem(code, path, `${message}; did you mean ${suggestedField}?`, { didYouMean: suggestedField })
   }
   return [...problems.map(fromSchemaProblem), ...[...semanticProblems(value)].map((one) => createProblem(...one))]
 }

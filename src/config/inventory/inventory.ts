@@ -124,7 +124,9 @@ export interface InventoryEnsemble {
 /** A value as it is written in a file that passed schema validation. */
 type Raw<T> = { readonly [K in keyof T]?: T[K] | null }
 
-interface RawServerDefaults {
+type CommandName = 'restart' | 'stop' | 'start' | 'disable'
+
+interface RawServerDefaults extends Record<CommandName, string | { readonly here: string }> {
   readonly ports: Raw<ServerPorts>
   readonly dataDir: string
   readonly dataLogDir: string
@@ -133,10 +135,6 @@ interface RawServerDefaults {
   readonly pod: string
   readonly exec: string
   readonly via: Via
-  readonly restart: string | { readonly here: string }
-  readonly stop: string | { readonly here: string }
-  readonly start: string | { readonly here: string }
-  readonly disable: string | { readonly here: string }
 }
 
 type RawServer = Raw<RawServerDefaults> &
@@ -204,7 +202,7 @@ export function serverOf(rawServer: RawServer, defaults: Raw<RawServerDefaults>)
     inheritedField(key) === null ? null : expandPlaceholders(inheritedField(key)!)
   const logs = rawServer.logs ?? defaults.logs
   const via = rawServer.via ?? defaults.via
-  const command = (key: 'restart' | 'stop' | 'start' | 'disable') => commandOf(rawServer[key] ?? defaults[key] ?? null)
+  const command = (key: CommandName) => commandOf(rawServer[key] ?? defaults[key] ?? null)
   return {
     id: rawServer.id,
     host: rawServer.host,

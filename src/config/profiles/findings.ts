@@ -165,22 +165,17 @@ function* deviceFindings(
   }
   if (wanted === 'any' || wanted === 'none') return
   const evidence = { dataDir, dataLogDir: logDir, device: logDevice, wanted }
-  const deviceFinding = (code: keyof typeof GENERATE_FINDINGS, severity: Finding['severity'], message: string) =>
-    finding(code, severity, message, { evidence })
   const isNested = `${logDir}/`.startsWith(`${dataDir}/`) || `${dataDir}/`.startsWith(`${logDir}/`)
   // A nested directory can be a mount point, but only --detect checks for that.
   const isMounted = dedicated === true || dedicated === null
   if (logDevice === 'shared' || (isNested && !isMounted)) {
-    yield deviceFinding(
-      'generate.log-device-shared',
-      'warning',
-      `${logDir} shares its device, but the profile requires a dedicated one`,
-    )
+    const message = `${logDir} shares its device, but the profile requires a dedicated one`
+    yield finding('generate.log-device-shared', 'warning', message, { evidence })
   } else if (logDevice === 'hdd' || logDevice === 'network') {
     const kind = logDevice === 'hdd' ? 'a spinning disk' : 'a network disk'
-    yield deviceFinding('generate.log-device-slow', 'warning', `${logDir} is on ${kind}`)
+    yield finding('generate.log-device-slow', 'warning', `${logDir} is on ${kind}`, { evidence })
   } else if (logDevice === null && dedicated === undefined) {
-    yield deviceFinding('generate.log-device-unknown', 'info', `the device type of ${logDir} is unknown`)
+    yield finding('generate.log-device-unknown', 'info', `the device type of ${logDir} is unknown`, { evidence })
   } else if (logDevice === null) {
     const message = dedicated
       ? `${logDir} is on a dedicated disk, but the system does not report its type`

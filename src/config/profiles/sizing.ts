@@ -9,8 +9,6 @@
  *   direct      the profile's value, at most half of the memory that remains after the JVM overhead
  *   snapshot    data + 76 B x znodes
  *   initLimit   3 x (snapshot over 1 Gb/s + snapshot to disk at 80 MB/s + 300000 znodes/s)
- *   log file    3/4 of snapCount transactions, in steps of preAllocSize; the default transaction size is 400 B
- *   log space   transactions between purges + a log file for each kept snapshot and one more + preAllocSize
  */
 import { ZkopsError } from '../../support/errors.ts'
 import type { SizingFacts } from './facts.ts'
@@ -26,7 +24,6 @@ const ZNODE_OVERHEAD = 350
 const EPHEMERAL_OVERHEAD = 50
 const WATCH_BYTES = 100
 const SESSION_BYTES = 1024
-const TXN_BYTES = 400
 const SNAPSHOT_OVERHEAD = 76
 const BASE_LIVE_BYTES = 100 * MIB
 export const JVM_BYTES = 512 * MIB
@@ -141,7 +138,7 @@ function syncSeconds(load: Load): number {
   return snapshot / NET_BYTES_PER_S + snapshot / DISK_BYTES_PER_S + znodesOf(load) / ZNODES_PER_S
 }
 
-function snapshotBytes(load: Load): number {
+export function snapshotBytes(load: Load): number {
   return load.dataBytes + SNAPSHOT_OVERHEAD * znodesOf(load)
 }
 
@@ -189,33 +186,6 @@ export function openFiles(profile: Profile, { sessions }: SizingFacts): number {
   return Math.max(profile.openFiles, 2 * (sessions ?? 0) + 256)
 }
 
-/** The settings that determine how many snapshots and logs are kept. */
-export interface Retention {
-  readonly snapCount: number
-  readonly retained: number
-  readonly purgeHours: number
-  readonly preAllocBytes: number
-}
-
-/** The disk space for retained snapshots, those created between two purges, and the one being written. */
-export function snapshotSpace(facts: SizingFacts, retention: Retention): number | undefined {
-  const { dataBytes, writesPerSecond } = facts
-  if (dataBytes === null || writesPerSecond === null) return undefined
-  const created = Math.ceil((3600 * retention.purgeHours * writesPerSecond) / (0.75 * retention.snapCount))
-  return snapshotBytes({ ...facts, dataBytes }) * (retention.retained + created + 1)
-}
-
-/** The disk space for logs between two purges. If the write rate is unknown, only the retained logs count. */
-export function logSpace({ writesPerSecond, txnBytes }: SizingFacts, retention: Retention): number {
-  const perTxn = txnBytes ?? TXN_BYTES
-  const file = roundUp(0.75 * retention.snapCount * perTxn, Math.max(1, retention.preAllocBytes))
-  return (
-    3600 * retention.purgeHours * (writesPerSecond ?? 0) * perTxn +
-    (retention.retained + 1) * file +
-    retention.preAllocBytes
-  )
-}
-
 export function mib(bytes: number): string {
   return bytes < 10 * MIB ? `${Math.round(bytes / 1024)} KiB` : `${Math.round(bytes / MIB)} MiB`
 }
@@ -228,6 +198,6 @@ function roundDown(bytes: number, step: number): number {
   return Math.floor(bytes / step) * step
 }
 
-function roundUp(bytes: number, step: number): number {
+export function roundUp(bytes: number, step: number): number {
   return Math.ceil(bytes / step) * step
 }

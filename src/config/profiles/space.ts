@@ -1,7 +1,12 @@
-/* Estimates the disk space for snapshots and logs from the retention settings. */
+/*
+ * Estimates the disk space for snapshots and logs from the retention settings.
+ *
+ *   log file    3/4 of snapCount transactions, in steps of preAllocSize; the default transaction size is 400 B
+ *   log space   transactions between purges + a log file for each kept snapshot and one more + preAllocSize
+ */
 import type { SizingFacts } from './facts.ts'
 import type { Profile } from './profile.ts'
-import { logSpace, MIB, mib, type Retention, snapCount, snapshotSpace } from './sizing.ts'
+import { MIB, mib, roundUp, snapCount, snapshotBytes } from './sizing.ts'
 
 export interface SpaceInputs {
   readonly profile: Profile
@@ -10,20 +15,38 @@ export interface SpaceInputs {
   readonly set: ReadonlyMap<string, string>
 }
 
+/** The settings that determine how many snapshots and logs are kept. */
+interface Retention {
+  readonly snapCount: number
+  readonly retained: number
+  readonly purgeHours: number
+  readonly preAllocBytes: number
+}
+
 const DEFAULT_STEP_KIB = 65_536
+const TXN_BYTES = 400
 
 /** The space that snapshots use between purges, or undefined if unknown. A volume should have twice as much. */
 export function dataSpaceOf(inputs: SpaceInputs): number | undefined {
-  return snapshotSpace(inputs.facts, retentionOf(inputs))
+  const { dataBytes, writesPerSecond } = inputs.facts
+  if (dataBytes === null || writesPerSecond === null) return undefined
+  const { purgeHours, snapCount, retained } = retentionOf(inputs)
+  const created = Math.ceil((3600 * purgeHours * writesPerSecond) / (0.75 * snapCount))
+  // One more snapshot is being written.
+  return snapshotBytes({ ...inputs.facts, dataBytes }) * (retained + created + 1)
 }
 
+/** The disk space for logs between two purges. If the write rate is unknown, only the retained logs count. */
 export function logSpaceOf(inputs: SpaceInputs): number {
-  return logSpace(inputs.facts, retentionOf(inputs))
+  const { purgeHours, snapCount, retained, preAllocBytes } = retentionOf(inputs)
+  const perTxn = inputs.facts.txnBytes ?? TXN_BYTES
+  const file = roundUp(0.75 * snapCount * perTxn, Math.max(1, preAllocBytes))
+  return 3600 * purgeHours * (inputs.facts.writesPerSecond ?? 0) * perTxn + (retained + 1) * file + preAllocBytes
 }
 
 /** Returns the recommended volume sizes, which are never below the profile's minimum. */
 export function volumesOf(inputs: SpaceInputs): { readonly dataBytes: number; readonly logBytes: number } {
-  const roundUpToGib = (bytes: number) => Math.ceil(bytes / (1024 * MIB)) * 1024 * MIB
+  const roundUpToGib = (bytes: number) => roundUp(bytes, 1024 * MIB)
   return {
     dataBytes: roundUpToGib(Math.max(inputs.profile.dataSpaceBytes, 2 * (dataSpaceOf(inputs) ?? 0))),
     logBytes: roundUpToGib(Math.max(inputs.profile.logSpaceBytes, 2 * logSpaceOf(inputs))),

@@ -1,6 +1,7 @@
 /* The settings of a generated member, each with its reason, in file order. */
 import { ZkopsError } from '../../support/errors.ts'
 import { keySpec } from '../keys/table.ts'
+import { PROMETHEUS_PROVIDER } from '../prometheus.ts'
 import { isSince, type Release } from '../release.ts'
 import type { LogDevice } from './facts.ts'
 import type { NewMember } from './members.ts'
@@ -199,9 +200,8 @@ function jvmValues(member: NewMember, { profile, release, members, facts }: Valu
 
 /** The bind address is set explicitly, because the metrics endpoint has no authentication. */
 function metricsValues(member: NewMember): readonly GeneratedValue[] {
-  const provider = 'org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider'
   return [
-    setting('metricsProvider.className', provider, 'Prometheus reads metrics from this server.'),
+    setting('metricsProvider.className', PROMETHEUS_PROVIDER, 'Prometheus reads metrics from this server.'),
     setting('metricsProvider.httpHost', member.line.addresses[0]!.host, 'Metrics are exposed only on this address.'),
     // Members that share a host need different ports.
     setting('metricsProvider.httpPort', String(METRICS_PORT + (member.onHost ?? 0)), 'The port to scrape.'),
@@ -214,12 +214,7 @@ function dataDirReason(inputs: ValueInputs): string {
   return `Directory for snapshots and myid.${space}`
 }
 
-const RECOMMENDED_DEVICES = {
-  ssd: 'a dedicated SSD',
-  nvme: 'a dedicated NVMe',
-  any: 'any disk',
-  none: 'any disk',
-} as const
+const RECOMMENDED_DEVICES = { ssd: 'a dedicated SSD', nvme: 'a dedicated NVMe' } as const
 const DEVICE_NAMES: Readonly<Record<LogDevice, string>> = {
   ssd: 'an SSD',
   nvme: 'an NVMe',

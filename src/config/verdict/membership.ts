@@ -1,23 +1,16 @@
 /* Parses and checks the membership as each release does. */
 import { longMapOrder } from '../java/hash-order.ts'
-import type { Resolved } from '../java/inet.ts'
 import { configError, illegalArgument, JavaError, javaPath, javaSplit, javaTrim, parseInt64 } from '../java/values.ts'
-import type { Release } from '../release.ts'
 import { readMyId } from './identity.ts'
 import { type LineContext, parseServerLine, type ServerSpec } from './server-line.ts'
-import type { Problem } from './verdict.ts'
+import type { ServerView } from './verdict.ts'
 
-/*
- * The quorum verifiers that 3.5 and later build from server, group, weight and version entries (QuorumMaj,
- * QuorumHierarchical, QuorumOracleMaj), and the checks of parseDynamicConfig. Keys and values are not trimmed here.
- */
-
+/** Keys and values are not trimmed. */
 export type Pairs = readonly (readonly [key: string, value: string])[]
 
 export interface Membership {
   readonly servers: ReadonlyMap<bigint, ServerSpec>
   readonly voters: number
-  readonly observers: number
 }
 
 export interface MembershipOptions extends LineContext {
@@ -36,7 +29,8 @@ export function readMembership(pairs: Pairs, options: MembershipOptions): Member
   }
   const hierarchical = isHierarchical(pairs) && !options.oraclePath
   const membership = readVerifier(pairs, hierarchical, options)
-  const { voters, observers } = membership
+  const { servers, voters } = membership
+  const observers = servers.size - voters
   if (voters === 0) {
     if (!options.standaloneEnabled) {
       throw illegalArgument('standaloneEnabled = false then number of participants should be >0')
@@ -56,6 +50,7 @@ export function isGrouping(key: string): boolean {
   return key.startsWith('group') || key.startsWith('weight')
 }
 
+/** QuorumMaj, QuorumHierarchical and QuorumOracleMaj, as 3.5 and later build them. */
 export function readVerifier(pairs: Pairs, hierarchical: boolean, context: LineContext): Membership {
   const servers = new Map<bigint, ServerSpec>()
   const groups = new Map<bigint, bigint>()
@@ -72,7 +67,7 @@ export function readVerifier(pairs: Pairs, hierarchical: boolean, context: LineC
   }
   if (hierarchical) checkGroups(servers, groups, weights)
   const voters = [...servers.values()].filter(({ role }) => role === 'participant').length
-  return { servers, voters, observers: servers.size - voters }
+  return { servers, voters }
 }
 
 function numberAfterDot(key: string): bigint {
@@ -135,7 +130,7 @@ export class OldMembership {
   private readonly groups = new Map<bigint, bigint>()
   private readonly weights = new Map<bigint, bigint>()
 
-  line(key: string, value: string, context: { release: Release; lookup: (host: string) => Resolved }): void {
+  line(key: string, value: string, context: Pick<LineContext, 'release' | 'lookup'>): void {
     if (isGrouping(key)) {
       readGrouping(key, value, this.groups, this.weights)
       return
@@ -146,10 +141,7 @@ export class OldMembership {
     members.set(id, server)
   }
 
-  check(
-    values: ReadonlyMap<string, unknown>,
-    myid: (dataDir: string) => { readonly line: string | null } | Problem,
-  ): void {
+  check(values: ReadonlyMap<string, unknown>, myid: ServerView['myid']): void {
     if (this.voters.size < 2) {
       if (this.observers.size === 0) return
       const subject = this.voters.size === 0 ? 'participants' : 'quorum'

@@ -52,7 +52,7 @@ function integer(key: string, value: string, release: Release): number {
 }
 
 /** The booleans that are already strict in 3.5 and 3.6, with their names in the error message. */
-const EARLY_STRICT: Readonly<Record<string, string>> = {
+export const EARLY_STRICT: Readonly<Record<string, string>> = {
   standaloneEnabled: 'standalone mode',
   reconfigEnabled: 'reconfigEnabled flag',
 }

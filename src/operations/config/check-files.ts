@@ -10,7 +10,7 @@ import type { OTHER_FINDINGS } from '../../config/findings.ts'
 import { type JaasFile, parseJaas } from '../../config/java/jaas.ts'
 import { type Member, settingOf } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
-import { type DirectoryFacts, type Level, lintFinding } from '../../config/rules/rule.ts'
+import { type DirectoryFacts, type Facts, type Level, lintFinding } from '../../config/rules/rule.ts'
 import { certificateView, dateProblem, matchesHost } from '../../config/security/certificate.ts'
 import { jaasPath } from '../../config/security/login.ts'
 import { judgePeer, ownHost, tlsPolicy } from '../../config/security/peer.ts'
@@ -74,9 +74,7 @@ function readJaas(path: string | undefined): readonly [string, JaasFile][] {
   return Buffer.isBuffer(bytes) ? [[path!, parseJaas(bytes.toString(), true)]] : []
 }
 
-export interface CheckedFiles {
-  readonly directories: ReadonlyMap<string, DirectoryFacts>
-  readonly jaas: ReadonlyMap<string, JaasFile>
+export interface CheckedFiles extends Required<Pick<Facts, 'directories' | 'jaas'>> {
   readonly findings: readonly Finding[]
 }
 
@@ -123,11 +121,9 @@ function directoryFacts(path: string, mounts: readonly Mount[]): DirectoryFacts 
 function countFiles(directory: string): Pick<DirectoryFacts, 'logs' | 'snapshots' | 'snapshotBytes'> {
   // A new data directory has no version-2 directory yet.
   const names = existsSync(directory) ? readdirSync(directory, { encoding: 'utf8' }) : []
-  const snapshots = names
-    .map((name) => [name, zxidFromName(name, 'snapshot')] as const)
-    .filter((one): one is readonly [string, bigint] => one[1] !== undefined)
-    .sort(([, a], [, b]) => (a < b ? 1 : -1))
-  const newest = snapshots[0]?.[0]
+  const zxidOf = (name: string): bigint | undefined => zxidFromName(name, 'snapshot')
+  const snapshots = names.filter((name) => zxidOf(name) !== undefined)
+  const [newest] = snapshots.toSorted((a, b) => (zxidOf(a)! < zxidOf(b)! ? 1 : -1))
   return {
     logs: names.filter((name) => zxidFromName(name, 'log') !== undefined).length,
     snapshots: snapshots.length,

@@ -7,24 +7,23 @@
  * 4. The plan writes the files, either in place with backups of the old ones, or to a separate directory.
  */
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import { createWriteChange, type Draft, diffOf, draftOf, type FileDiff } from '../../change/files/write.ts'
+import { createWriteChange, type Draft, diffOf, draftOf, type PlannedFiles } from '../../change/files/write.ts'
 import type { ConfigChange } from '../../config/convert/changes.ts'
 import { type ConvertedMember, convertMember } from '../../config/convert/convert.ts'
 import { convertFinding } from '../../config/convert/findings.ts'
 import type { Layout } from '../../config/convert/members.ts'
 import { rollingOrder } from '../../config/convert/order.ts'
 import { keysOf } from '../../config/file-membership.ts'
-import { loadMember } from '../../config/files/load.ts'
 import { modeForCopies } from '../../config/files/read-by-others.ts'
-import { configsAt, requireReadable } from '../../config/files/read-member.ts'
+import { configsAt, readConfig } from '../../config/files/read-member.ts'
 import { readBytes } from '../../config/files/server-view.ts'
-import { parseLauncherEnv } from '../../config/jvm-env.ts'
+import { parseLauncherEnv, propertyValues } from '../../config/jvm-env.ts'
 import { keySpec } from '../../config/keys/table.ts'
 import { configuredKeys, displaySettingValue, type Member, memberId, settingOf } from '../../config/member.ts'
 import { isSince, RELEASE_LINES, type Release, releasesIn } from '../../config/release.ts'
 import { changesBetween } from '../../config/upgrade/changes.ts'
 import { verdictInMemory } from '../../config/verdict/memory-view.ts'
-import { type Change, type Refusal, refusedChange } from '../../support/change.ts'
+import { type Refusal, refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
@@ -47,9 +46,7 @@ export interface ConvertedFile {
   readonly changes: readonly ConfigChange[]
 }
 
-export interface PlannedConvert {
-  readonly change: Change
-  readonly diffs: readonly FileDiff[]
+export interface PlannedConvert extends PlannedFiles {
   readonly members: readonly ConvertedFile[]
   /** The steps that deploy the files to the members. */
   readonly order: readonly string[]
@@ -69,7 +66,7 @@ export function planConvert(options: ConvertOptions): PlannedConvert {
   const release = releaseFor(options.zookeeper)
   if (layout === 'dynamic' && release.minor === 4) throw new ZkopsError('usage', '3.4 has no dynamic file')
   const configs = configsAt(inputPath)
-  const others = configs.map(({ file }) => requireReadable(loadMember(file)).member)
+  const others = configs.map(({ file }) => readConfig(file))
   const converted = others.map((member, i): Converted => {
     const name = configs[i]!.name === '' ? basename(member.file) : configs[i]!.name
     const directory = output === undefined ? dirname(member.file) : join(output, dirname(name))
@@ -171,7 +168,7 @@ function verdictOf(member: Member, dynamicFile: string, { zooCfg, dynamic, env }
   const old = textOf(member.dynamic?.file)
   const earlier = (member.jvm?.files.slice(0, -1) ?? []).map((file) => ({ file, text: textOf(file) }))
   const sources = [...earlier, { file: 'java.env', text: env }]
-  const flags = (env === null ? member.jvm : parseLauncherEnv(sources, member.jvm?.launcher ?? 'apache'))?.properties
+  const jvm = env === null ? member.jvm : parseLauncherEnv(sources, member.jvm?.launcher ?? 'apache')
   const id = memberId(member)
   const kept = path === undefined || old === null ? null : { path, bytes: Buffer.from(old) }
   const files = {
@@ -180,7 +177,7 @@ function verdictOf(member: Member, dynamicFile: string, { zooCfg, dynamic, env }
     dynamic: dynamic === null ? kept : { path: dynamicFile, bytes: Buffer.from(dynamic, 'latin1') },
     // The id does not affect this check.
     myid: String(id ?? [...member.ensemble.servers.keys()][0] ?? 1),
-    flags: new Map([...(flags ?? [])].map(([name, { value }]) => [name, value])),
+    flags: propertyValues(jvm),
   }
   return verdictInMemory(files, release)
 }

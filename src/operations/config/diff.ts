@@ -1,8 +1,7 @@
 /* config diff: semantically compares two configurations, two directories of members, or a file and a running member. */
 
 import { compareMembers, type Difference, type Side } from '../../config/compare.ts'
-import { loadMember } from '../../config/files/load.ts'
-import { type ConfigLocation, configsAt, readMember, requireReadable } from '../../config/files/read-member.ts'
+import { type ConfigLocation, configsAt, readConfig, readMember } from '../../config/files/read-member.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
 import type { Release } from '../../config/release.ts'
 import { releaseFor } from './lint.ts'
@@ -41,7 +40,7 @@ export function diffConfigs({ a, b, zookeeper }: DiffOptions): DiffResult {
   const pairs = left.flatMap((location): DiffedPair[] => {
     const other = counterpart(location, right)
     if (other === undefined) return []
-    const [x, y] = [location, other].map(({ file }) => requireReadable(loadMember(file)).member)
+    const [x, y] = [location, other].map(({ file }) => readConfig(file))
     return [{ a: location.file, b: other.file, differences: compareMembers(x!, y!, release) }]
   })
   const unmatched = (locations: readonly ConfigLocation[], others: readonly ConfigLocation[]) =>

@@ -1,9 +1,15 @@
 /* config fmt: formats configuration files (config/format.ts), and keeps a backup next to each changed file. */
 
 import { isUtf8 } from 'node:buffer'
-import { backupFileName, type FileDiff, hasContent, restoreCommand } from '../../change/files/write.ts'
-import { loadMember, readPipe } from '../../config/files/load.ts'
-import { configsAt, requireReadable } from '../../config/files/read-member.ts'
+import {
+  backupFileName,
+  type FileDiff,
+  hasContent,
+  type PlannedFiles,
+  restoreCommand,
+} from '../../change/files/write.ts'
+import { readPipe } from '../../config/files/load.ts'
+import { configsAt, readConfig } from '../../config/files/read-member.ts'
 import { readBytes } from '../../config/files/server-view.ts'
 import { formatConfig } from '../../config/format.ts'
 import { lastEntries, type PropertiesFile, parseProperties } from '../../config/java/properties.ts'
@@ -11,7 +17,7 @@ import { javaTrim } from '../../config/java/values.ts'
 import { redactConfigLines } from '../../config/shown-lines.ts'
 import { outputRefusal } from '../../datadir/output-refusal.ts'
 import { replaceFile } from '../../io/replace-file.ts'
-import { type Change, LOSES_NOTHING, makePlan, reversibleStep } from '../../support/change.ts'
+import { LOSES_NOTHING, makePlan, reversibleStep } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { sha256 } from '../../support/sha256.ts'
 
@@ -23,7 +29,7 @@ interface Draft extends FileDiff {
 }
 
 /** Throws `input.*` for an unreadable file. */
-export function planFmt(paths: readonly string[]): { readonly change: Change; readonly diffs: readonly FileDiff[] } {
+export function planFmt(paths: readonly string[]): PlannedFiles {
   const files = paths.flatMap((path) => configsAt(path).map(({ file }) => file))
   const drafts = files.map(draftOf).filter(({ properties, bytes }) => !Buffer.from(bytes).equals(properties.bytes))
   const undo = drafts.map(({ file, keep }) => restoreCommand(file, keep)).join(' && ')
@@ -53,7 +59,7 @@ export interface FormattedText {
 
 /** Throws `input.*` for unreadable input. */
 export async function formatStdin(signal: AbortSignal): Promise<FormattedText> {
-  const { member } = requireReadable(loadMember('-', await readPipe('-', signal)))
+  const member = readConfig('-', await readPipe('-', signal))
   return decodeText(formatConfig(member.properties))
 }
 
@@ -64,7 +70,7 @@ function decodeText(bytes: Uint8Array): FormattedText {
 }
 
 function draftOf(file: string): Draft {
-  const { properties } = requireReadable(loadMember(file)).member
+  const { properties } = readConfig(file)
   const bytes = formatConfig(properties)
   const keep = backupFileName(file, properties.bytes)
   return { file, properties, bytes, keep, before: linesOf(properties.bytes), after: linesOf(bytes) }

@@ -9,10 +9,6 @@ interface Destination {
   readonly host: string
 }
 
-export interface Installation extends Destination {
-  readonly unit: string
-}
-
 export interface ScriptCall extends Destination {
   readonly script: string
   readonly args?: readonly string[]
@@ -21,7 +17,7 @@ export interface ScriptCall extends Destination {
 }
 
 /** Installs a member's directory and starts the server. */
-export function installCommand({ unit, ...destination }: Installation): string {
+export function installCommand({ unit, ...destination }: Destination & { readonly unit: string }): string {
   const followUp = `sudo systemctl enable --now ${quoted(unit)}`
   return scriptCommand({ ...destination, script: 'install.sh', followUp })
 }

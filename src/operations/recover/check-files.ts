@@ -172,7 +172,7 @@ async function predictStartup(
   const own = membership?.servers.get(BigInt(id))
   if (own === undefined)
     return { check: { check, ok: false, detail: `${memberDirectory} does not list it` }, findings: [] }
-  const rejected = parserRefusal([{ own: { id: own.id, line: own, value: own.setting.value }, files }], {
+  const rejected = parserRefusal(own.id, files, {
     paths: memberPaths,
     release,
   })

@@ -189,7 +189,7 @@ export function generateMembers(
     }
     const inputs = { base, release, present: groups, joiners, companions: source.companions, layout, paths } as const
     const files = withRequired(joinerFiles(own, inputs), required, base)
-    refused ??= parserRefusal([{ own, files }], inputs) ?? null
+    refused ??= parserRefusal(own.id, files, inputs) ?? null
     const unit = (listed && unitOf(listed)) ?? unitName(member)
     const installer = installerOf({ own, files, paths, unit }, { source, zookeeperHome }, bundle)
     return { own, files, paths, installer, survivor: survivor?.server.id }

@@ -1,7 +1,6 @@
 import type { LintResult } from '../../operations/config/lint.ts'
 import type { Explanation } from '../../operations/meta/explain.ts'
-import type { Finding } from '../../support/finding.ts'
-import { groupCommonFindings } from '../../support/finding.ts'
+import { type Finding, groupCommonFindings } from '../../support/finding.ts'
 import { jsonText } from '../common/json.ts'
 
 /** Formats findings as SARIF 2.1.0, which code review tools show as line annotations. */

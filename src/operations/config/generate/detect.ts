@@ -19,11 +19,6 @@ import { fileSystemOf } from '../../../support/free-space.ts'
 import type { Int } from '../../../support/json-types.ts'
 import { textOrEmptySync } from '../../../support/text-or-empty.ts'
 
-/*
- * Measures fsync latency by repeatedly appending 4 KB and syncing, as a server does with its transaction log.
- * The probe uses a new hidden file, and removes it even after an error.
- */
-
 interface FsyncLatency {
   readonly directory: string
   readonly samples: Int
@@ -40,7 +35,7 @@ const MAX_SAMPLES = 5000
 const MAX_DURATION_MS = 5000
 const SMALLEST_BUCKET_MS = 0.125
 
-/** Throws `input.*` if the directory is not writable. */
+/** Appends to a temporary file and syncs it, as a server does with its log. Throws `input.*` if it cannot write. */
 async function probeFsync(directory: string, signal: AbortSignal): Promise<FsyncLatency> {
   const file = join(directory, `.zkops-fsync-probe-${process.pid}`)
   const durationsMs: number[] = []

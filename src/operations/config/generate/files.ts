@@ -78,17 +78,13 @@ export function memberInstaller(inputs: FileInputs): Installer {
   const id = String(member.id)
   const { confDir, dataDir } = paths
   const logDir = paths.logDir ?? dataDir
-  const file = (name: string, templateValues: Readonly<Record<string, string>>): NewFile => ({
-    name,
-    text: rendered(`config/${name}`, templateValues),
-  })
   const values = { id, confDir, dataDir, logDir }
   const names = confFileNames(release, zookeeperHome).join(' ')
   const files = [
     ...confFiles({ ...inputs, label: id }),
-    file('myid', { id }),
+    { name: 'myid', text: rendered('config/myid', { id }) },
     // Releases that support db.autocreate need this file for the first start.
-    ...(release.minor >= 6 ? [file('initialize', {})] : []),
+    ...(release.minor >= 6 ? [{ name: 'initialize', text: rendered('config/initialize', {}) }] : []),
     { name: unit, text: serviceUnit({ ...values, openFiles, zookeeperHome }) },
     { name: 'install.sh', text: installScript('config/install.sh', { ...values, confFiles: names, unit }) },
   ].map(({ name, text }) => ({ name, bytes: Buffer.from(text) }))

@@ -13,7 +13,7 @@
  */
 
 import { join } from 'node:path'
-import { createWriteChange, diffOf, draftOf, type FileDiff } from '../../../change/files/write.ts'
+import { createWriteChange, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
 import { DEBIAN_HOME } from '../../../config/jvm-env.ts'
 import { displaySettingValue, type Member } from '../../../config/member.ts'
 import { NO_FACTS, type SizingFacts } from '../../../config/profiles/facts.ts'
@@ -23,7 +23,7 @@ import { openFiles } from '../../../config/profiles/sizing.ts'
 import { type GeneratedValue, valuesFor } from '../../../config/profiles/values.ts'
 import type { Release } from '../../../config/release.ts'
 import { redactConfigLines } from '../../../config/shown-lines.ts'
-import { type Change, type ChangeResult, type PlanResult, refusedChange } from '../../../support/change.ts'
+import { type ChangeResult, type PlanResult, refusedChange } from '../../../support/change.ts'
 import { releaseFor } from '../lint.ts'
 import { adoptedMembers, adoptedPaths, adoptedValues } from './adopted.ts'
 import { checkClientPorts, withClientPorts } from './client-ports.ts'
@@ -39,7 +39,7 @@ import { type InventoryMembers, inventoryMembers } from './from-inventory.ts'
 import { lintOutput, startRefusal } from './lint-output.ts'
 import { CONFIG_MAP } from './membership/check.ts'
 import { checkCapacities, checkedMemberPaths, checkedName, checkedPath, memberPathsOf, settingsOf } from './options.ts'
-import { filesIn, outputOf, type ReadFile } from './output.ts'
+import { filesIn, type Output, type ReadFile } from './output.ts'
 import { loadProfile } from './profiles.ts'
 import type { Installer } from './service.ts'
 import { type Superuser, withReconfig } from './superuser.ts'
@@ -92,10 +92,7 @@ export interface ExplainedMember {
   readonly values: readonly GeneratedValue[]
 }
 
-export interface Generated {
-  readonly change: Change
-  /** The diffs of existing files that will be replaced. */
-  readonly diffs: readonly FileDiff[]
+export interface Generated extends PlannedFiles {
   readonly members: readonly ExplainedMember[]
   /** @description What --from-data read, and from where; null if nothing was read. */
   readonly evidence: string | null
@@ -140,7 +137,7 @@ export function planGenerate(options: GenerateOptions): Generated {
   const named = loadProfile(options.profile)
   const wanted = givenMembers(options)
   const release = releaseFor(options.zookeeper ?? wanted.zookeeper ?? undefined)
-  const set = new Map(settingsOf([...wanted.settings, ...options.set]))
+  const set = settingsOf([...wanted.settings, ...options.set])
   const isTlsOnly = set.get('clientPort') === ''
   if (isTlsOnly) set.delete('clientPort')
   const profile = options.superuser === undefined ? named : withReconfig(named, options.superuser, release, set)
@@ -196,7 +193,7 @@ export function planGenerate(options: GenerateOptions): Generated {
     ),
     ...withJobInstallers(kept.files, options.mailTo),
   ]
-  const output = outputOf(directory, files, before)
+  const output: Output = { directory, before, after: (path) => files.find((file) => file.name === path)?.text }
   const base = { profile: profile.name, zookeeper: release.line, members: membership(members), facts }
   const linted = [
     ...wanted.findings,

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { keysOf } from '../../../config/file-membership.ts'
 import { buildMember } from '../../../config/files/load.ts'
 import { parseProperties } from '../../../config/java/properties.ts'
-import { parseJvmEnv } from '../../../config/jvm-env.ts'
+import { parseJvmEnv, propertyValues } from '../../../config/jvm-env.ts'
 import { type Member, settingsOf } from '../../../config/member.ts'
 import type { ValueInputs } from '../../../config/profiles/values.ts'
 import type { Release } from '../../../config/release.ts'
@@ -72,13 +72,6 @@ function memberVerdict(
     path === undefined ? null : { file: dynamicFile, settings: settingsOf(dynamicFile, parseProperties(bytes)) }
   const jvm = parseJvmEnv(envFile, contents.get(envFile)!)
   const member = buildMember(file, parseProperties(zooCfg), jvm, dynamic, id)
-  const flags = new Map([...jvm.properties].map(([name, { value }]) => [name, value]))
-  const inMemoryFiles = {
-    path: file,
-    zooCfg,
-    dynamic: path === undefined ? null : { path, bytes },
-    myid: String(id),
-    flags,
-  }
-  return [member, verdictInMemory(inMemoryFiles, release)]
+  const files = { path: file, zooCfg, dynamic: path === undefined ? null : { path, bytes }, myid: String(id) }
+  return [member, verdictInMemory({ ...files, flags: propertyValues(jvm) }, release)]
 }

@@ -2,11 +2,9 @@
 import type { SizingFacts } from '../../../config/profiles/facts.ts'
 import type { NewMember } from '../../../config/profiles/members.ts'
 import type { Profile } from '../../../config/profiles/profile.ts'
-import { MIN_RAM } from '../../../config/profiles/sizing.ts'
+import { MIB, MIN_RAM } from '../../../config/profiles/sizing.ts'
 import { type MemberPaths, targetOfKey } from '../../../config/profiles/values.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-
-const MIB = 2 ** 20
 
 /** Rejects implausible capacities, which usually mean that the unit was omitted. */
 export function checkCapacities({ ramBytes, logDeviceBytes }: SizingFacts): void {
@@ -62,7 +60,7 @@ const FLAG_FOR_KEY: Readonly<Record<string, string>> = {
   dynamicConfigFile: '--conf-dir',
 }
 
-export function settingsOf(set: readonly string[]): ReadonlyMap<string, string> {
+export function settingsOf(set: readonly string[]): Map<string, string> {
   return new Map(
     set.map((text) => {
       const [, key, value] = /^([^=\s]+)=([^\p{Cc}]*)$/u.exec(text) ?? []

@@ -1,7 +1,6 @@
 /* The contents of the output directory before and after a run. The next steps are derived from the differences. */
 import { join } from 'node:path'
 import { readBytes } from '../../../config/files/server-view.ts'
-import type { NewFile } from './files.ts'
 
 /** Returns the text of a file by its name in the output directory, or undefined if there is none. */
 export type ReadFile = (name: string) => string | undefined
@@ -18,10 +17,6 @@ export function filesIn(directory: string): ReadFile {
     const bytes = readBytes(join(directory, name))
     return typeof bytes === 'string' ? undefined : Buffer.from(bytes).toString()
   }
-}
-
-export function outputOf(directory: string, files: readonly NewFile[], before: ReadFile): Output {
-  return { directory, before, after: (name) => files.find((file) => file.name === name)?.text }
 }
 
 /** Whether a generated file is new, or differs from the old one in more than comments and blank lines. */

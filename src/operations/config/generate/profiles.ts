@@ -11,8 +11,8 @@ import {
 } from '../../../config/profiles/profile.ts'
 import { didYouMean } from '../../../support/did-you-mean.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { LIMITS } from '../../../support/limits.ts'
-import { readText, templateFile, templateNames } from './templates.ts'
+import { LIMITS, readTextFile } from '../../../support/limits.ts'
+import { templateFile, templateNames } from './templates.ts'
 
 const EXTENSION = '.yaml'
 
@@ -52,7 +52,7 @@ function mergedPart(file: string, descendants: readonly string[]): ProfilePart {
 }
 
 function parseProfileFile(file: string): unknown {
-  const read = readYaml(readText(file, LIMITS.profile))
+  const read = readYaml(readTextFile(file, LIMITS.profile))
   if (!('error' in read)) return read.value
   throw new ZkopsError('input.malformed', `cannot parse ${file} as YAML: ${read.error}`, { file })
 }

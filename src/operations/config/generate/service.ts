@@ -29,11 +29,8 @@ export function pathsOfInstaller({ id, confDir, dataDir, logDir, unit }: Install
   return { id, confDir, dataDir, logDir, unit }
 }
 
-export interface UnitValues {
+export interface UnitValues extends Omit<InstallPaths, 'id' | 'unit'> {
   readonly id: string
-  readonly confDir: string
-  readonly dataDir: string
-  readonly logDir: string
   readonly openFiles: number
   readonly zookeeperHome: string
 }

@@ -2,10 +2,9 @@
 
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { createWriteChange, diffOf, draftOf, type FileDiff } from '../../../change/files/write.ts'
-import type { Change } from '../../../support/change.ts'
+import { createWriteChange, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { LIMITS, readTextFile, type SizeLimit } from '../../../support/limits.ts'
+import { LIMITS, readTextFile } from '../../../support/limits.ts'
 import { packageRoot } from '../../../support/package-root.ts'
 import { renderTemplate } from '../../../support/template.ts'
 import { homeDirectory } from '../../../support/user.ts'
@@ -43,9 +42,11 @@ export function listTemplates(): TemplatesResult {
 }
 
 /** Copies the active templates to a directory for editing. Throws `input.*`. */
-export function planEject(output: string): { readonly change: Change; readonly diffs: readonly FileDiff[] } {
+export function planEject(output: string): PlannedFiles {
   const { templates } = listTemplates()
-  const drafts = templates.flatMap(({ name, file }) => draftOf(join(output, name), readText(file)) ?? [])
+  const drafts = templates.flatMap(
+    ({ name, file }) => draftOf(join(output, name), readTextFile(file, LIMITS.template)) ?? [],
+  )
   const base = { templates: templates.map(({ name }) => name) }
   return { change: createWriteChange('config templates', drafts, base, output, []), diffs: drafts.flatMap(diffOf) }
 }
@@ -97,7 +98,7 @@ function prepareTemplate(name: string, template: string, values: Readonly<Record
 /** Throws `input.*` when a template cannot be read or its placeholders do not match the values. */
 export function rendered(name: string, values: Readonly<Record<string, string | number>>): string {
   const file = templateFile(name) ?? join(packageRoot(), 'templates', name)
-  const text = readText(file)
+  const text = readTextFile(file, LIMITS.template)
   try {
     const allowUnused = file.startsWith(userTemplates())
     return renderTemplate(prepareTemplate(name, text, values), values, allowUnused)
@@ -107,9 +108,4 @@ export function rendered(name: string, values: Readonly<Record<string, string | 
       hint: 'Compare the template with the bundled one of the same name, or remove it to use the bundled one.',
     })
   }
-}
-
-/** Throws `input.*`. */
-export function readText(file: string, limit: SizeLimit = LIMITS.template): string {
-  return readTextFile(file, limit)
 }

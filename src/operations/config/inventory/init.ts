@@ -8,9 +8,8 @@
 
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, resolve } from 'node:path'
-import { createWriteChange, diffOf, draftOf, type FileDiff } from '../../../change/files/write.ts'
-import { loadMember } from '../../../config/files/load.ts'
-import { configsAt, requireReadable } from '../../../config/files/read-member.ts'
+import { createWriteChange, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
+import { configsAt, readConfig } from '../../../config/files/read-member.ts'
 import { parseConnect } from '../../../config/inventory/connect.ts'
 import type { CredentialOptions } from '../../../config/inventory/credentials.ts'
 import { memberDefaults, serversOf, standaloneAddress } from '../../../config/inventory/from-config.ts'
@@ -24,7 +23,7 @@ import { type SearchContext, searchContext } from '../../../ensemble/inventory/s
 import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
 import { CONTAINER_TOOL, entersContainer } from '../../../ensemble/verify-executors.ts'
 import { refuseLiteralSecret } from '../../../net/remote/written-secret.ts'
-import { type Change, emptyPlan, refusal, refusedChange } from '../../../support/change.ts'
+import { emptyPlan, refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import { LIMITS, readTextFile } from '../../../support/limits.ts'
@@ -45,11 +44,6 @@ export interface InitOptions {
   readonly credentials?: CredentialOptions
 }
 
-export interface PlannedInit {
-  readonly change: Change
-  readonly diffs: readonly FileDiff[]
-}
-
 const NEW_NAME = 'main'
 
 /** Throws `usage`, `input.*`, `refused.*`. */
@@ -57,7 +51,7 @@ export async function planInit(
   options: InitOptions,
   signal: AbortSignal,
   search: SearchContext = searchContext(),
-): Promise<PlannedInit> {
+): Promise<PlannedFiles> {
   const { config, live } = options
   const file = options.inventory ?? findInventory(search) ?? INVENTORY_NAME
   const name = nameOf(options.ensemble, file)
@@ -154,7 +148,7 @@ function withCredentials(known: DiscoveredEnsemble, options: CredentialOptions):
 
 /** Combines the server lists in the files with each member's own settings. */
 function ensembleFromConfig(config: string, name: string, listed: readonly InventoryServer[]): DiscoveredEnsemble {
-  const loaded = configsAt(config).map(({ file }) => requireReadable(loadMember(file)).member)
+  const loaded = configsAt(config).map(({ file }) => readConfig(file))
   const lists = loaded.map(({ ensemble }) => ensemble)
   const members = loaded.map((member) => ({ ...member, ensemble: withPeerHosts(member.ensemble, lists, listed) }))
   const servers = members.reduce(withMember, [] as readonly InventoryServer[])

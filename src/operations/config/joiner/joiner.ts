@@ -8,11 +8,11 @@
  * 4. The plan writes the files and lists the next steps.
  */
 import { dirname, join } from 'node:path'
-import { createWriteChange, diffOf, draftOf, type FileDiff } from '../../../change/files/write.ts'
+import { createWriteChange, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
 import { readEnsemble } from '../../../config/ensemble.ts'
 import { memberDefaults, serversOf } from '../../../config/inventory/from-config.ts'
 import { clientAddresses } from '../../../config/inventory/target.ts'
-import { JOINER_FINDINGS } from '../../../config/joiner/findings.ts'
+import { joinerFinding } from '../../../config/joiner/findings.ts'
 import {
   completeJoiner,
   hostFindings,
@@ -27,7 +27,7 @@ import { isOn, type Member, settingOf } from '../../../config/member.ts'
 import type { Release } from '../../../config/release.ts'
 import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
 import type { LiveOptions, Target } from '../../../ensemble/inventory/target.ts'
-import { type Change, type Refusal, refusedChange } from '../../../support/change.ts'
+import { type Refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hostPort } from '../../../support/host-port.ts'
@@ -61,10 +61,7 @@ export interface JoinerOptions {
   readonly keepInventory?: boolean
 }
 
-export interface PlannedJoiner {
-  readonly change: Change
-  /** The diffs of existing files that will be replaced. */
-  readonly diffs: readonly FileDiff[]
+export interface PlannedJoiner extends PlannedFiles {
   /** The steps that deploy the files, in order. */
   readonly next: readonly string[]
 }
@@ -162,12 +159,13 @@ export function generateJoiners(
   const inputs: JoinerInputs = { ...shared, paths: inherited ? { ...paths, dataDir: undefined } : paths }
   const refused =
     refuseJoiners(inputs, members, live) ??
-    generated.flatMap((one) => parserRefusal([one], { paths: one.paths, release }) ?? [])[0]
+    generated.flatMap((one) => parserRefusal(one.own.id, one.files, { paths: one.paths, release }) ?? [])[0]
   const service = { source, zookeeperHome }
   const installers = refused === undefined ? generated.map((one) => installerOf(one, service)) : []
   const findings = [
     ...(source.findings ?? []),
-    ...findingsOf(base, release),
+    ...ownFiles(base),
+    ...reconfigFindings(base, release),
     ...joiners.flatMap(({ line }) => hostFindings(base, line)),
     ...serviceFindings(service),
   ]
@@ -205,13 +203,8 @@ function joinersOf({ ids, servers }: JoinerOptions, base: Member): readonly Join
   })
 }
 
-function findingsOf(base: Member, release: Release): readonly Finding[] {
-  const { remedy } = JOINER_FINDINGS['joiner.reconfig-disabled']
+function reconfigFindings(base: Member, release: Release): readonly Finding[] {
+  if (isOn(base, 'reconfigEnabled', release)) return []
   const message = `reconfigEnabled is not true in ${base.file}`
-  return [
-    ...ownFiles(base),
-    ...(isOn(base, 'reconfigEnabled', release)
-      ? []
-      : [{ code: 'joiner.reconfig-disabled', severity: 'warning', message, file: base.file, remedy } as const]),
-  ]
+  return [joinerFinding('joiner.reconfig-disabled', 'warning', message, { file: base.file })]
 }

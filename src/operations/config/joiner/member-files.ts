@@ -12,7 +12,7 @@ import {
   type JoinerInputs,
   type JoinerPaths,
 } from '../../../config/joiner/joiner.ts'
-import { flagFileName, type JvmEnv } from '../../../config/jvm-env.ts'
+import { flagFileName, type JvmEnv, propertyValues } from '../../../config/jvm-env.ts'
 import type { Member } from '../../../config/member.ts'
 import { verdictInMemory } from '../../../config/verdict/memory-view.ts'
 import type { Refusal } from '../../../support/change.ts'
@@ -34,7 +34,9 @@ export function launcherOf(files: readonly SiteFile[]): JvmEnv | null {
   )
 }
 
-export interface GeneratedJoiner extends JoinerOutput {
+export interface GeneratedJoiner {
+  readonly own: Joiner
+  readonly files: readonly JoinerFile[]
   readonly paths: JoinerPaths
   /** The output directory of its files. */
   readonly directory: string
@@ -42,35 +44,25 @@ export interface GeneratedJoiner extends JoinerOutput {
   readonly unit: string
 }
 
-export interface JoinerOutput {
-  readonly own: Joiner
-  readonly files: readonly JoinerFile[]
-}
-
 /** Checks the files with the model of the server's parser. */
 export function parserRefusal(
-  outputs: readonly JoinerOutput[],
+  id: bigint,
+  files: readonly JoinerFile[],
   { paths, release }: Pick<JoinerInputs, 'paths' | 'release'>,
 ): Refusal | undefined {
-  for (const { own, files } of outputs) {
-    const bytes = (name: JoinerFile['name']) => files.find((file) => file.name === name)?.bytes
-    const dynamic = bytes(DYNAMIC_NAME)
-    const properties = launcherOf(files)?.properties ?? []
-    const { serverError } = verdictInMemory(
-      {
-        path: `${paths.confDir}/zoo.cfg`,
-        zooCfg: bytes('zoo.cfg')!,
-        dynamic: dynamic === undefined ? null : { path: `${paths.confDir}/${DYNAMIC_NAME}`, bytes: dynamic },
-        myid: String(own.id),
-        flags: new Map([...properties].map(([name, { value }]) => [name, value])),
-      },
-      release,
-    )
-    if (serverError === null) continue
-    const why = `ZooKeeper ${release.name} would reject the files: ${serverError}`
-    return { code: 'refused.rejected', why, counterexample: { serverError } }
+  const bytes = (name: JoinerFile['name']) => files.find((file) => file.name === name)?.bytes
+  const dynamic = bytes(DYNAMIC_NAME)
+  const unwritten = {
+    path: `${paths.confDir}/zoo.cfg`,
+    zooCfg: bytes('zoo.cfg')!,
+    dynamic: dynamic === undefined ? null : { path: `${paths.confDir}/${DYNAMIC_NAME}`, bytes: dynamic },
+    myid: String(id),
+    flags: propertyValues(launcherOf(files)),
   }
-  return undefined
+  const { serverError } = verdictInMemory(unwritten, release)
+  if (serverError === null) return undefined
+  const why = `ZooKeeper ${release.name} would reject the files: ${serverError}`
+  return { code: 'refused.rejected', why, counterexample: { serverError } }
 }
 
 const OWN_FILES = /(key|trust)Store\.(location|passwordPath)$|keytab|login\.config$/i

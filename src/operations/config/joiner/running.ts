@@ -58,16 +58,14 @@ export async function runningMembers(live: LiveOptions, signal: AbortSignal): Pr
     lines,
     settings,
     target,
-    findings: [
-      ...findings,
-      ...(votersOnly
-        ? [
-            joinerFinding('joiner.observers-unknown', 'warning', 'the observers of the ensemble are unknown', {
-              evidence: {},
-            }),
-          ]
-        : []),
-    ],
+    findings: votersOnly
+      ? [
+          ...findings,
+          joinerFinding('joiner.observers-unknown', 'warning', 'the observers of the ensemble are unknown', {
+            evidence: {},
+          }),
+        ]
+      : findings,
     async source() {
       const ids = members.flatMap(({ id }) => (id !== null && servers.has(BigInt(id)) ? [id] : []))
       const read = await inventorySource(target, ids, signal)
@@ -95,10 +93,9 @@ export async function runningMembers(live: LiveOptions, signal: AbortSignal): Pr
 
 /** Builds a zoo.cfg from the settings that a member reports. */
 function memberFrom(settings: ReadonlyMap<string, string>, enablesAdmin: boolean): Member {
-  const own = (key: string) => settings.get(key)
-  const directory = (key: string) => own(key)?.replace(/\/version-2\/?$/, '')
+  const directory = (key: string) => settings.get(key)?.replace(/\/version-2\/?$/, '')
   const pairs = [
-    ...SHARED_SETTINGS.map((key) => [key, own(key)] as const),
+    ...SHARED_SETTINGS.map((key) => [key, settings.get(key)] as const),
     ['dataDir', directory('dataDir')] as const,
     ['dataLogDir', directory('dataLogDir')] as const,
     // The ensemble cannot add this member unless reconfig is enabled.

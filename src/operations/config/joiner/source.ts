@@ -1,9 +1,9 @@
 /* The configuration that a joiner's files are copied from: local files, or a member's files read through its executor. */
 
 import { dirname, join, resolve } from 'node:path'
-import { buildMember, loadMember } from '../../../config/files/load.ts'
+import { buildMember } from '../../../config/files/load.ts'
 import { modeForCopies } from '../../../config/files/read-by-others.ts'
-import { configsAt, requireReadable } from '../../../config/files/read-member.ts'
+import { configsAt, readConfig } from '../../../config/files/read-member.ts'
 import { readBytes } from '../../../config/files/server-view.ts'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { parseProperties } from '../../../config/java/properties.ts'
@@ -37,7 +37,7 @@ export interface Source {
 
 /** Throws `input.*`. */
 export function localSource(path: string): Source {
-  const loaded = configsAt(path).map(({ file }) => requireReadable(loadMember(file)).member)
+  const loaded = configsAt(path).map(({ file }) => readConfig(file))
   const lists = loaded.map(({ ensemble }) => ensemble)
   const members = loaded.map((member) => ({ ...member, ensemble: withPeerHosts(member.ensemble, lists) }))
   return sourceOf(members)
@@ -95,7 +95,7 @@ export async function remoteSource(
   if (find('denied')) return `cannot read ${find('denied')!.detail} of server ${id}: permission denied`
   if (!find('config')) return `${config} does not exist on server ${id}`
   const companions = COMPANION_NAMES.filter(find).map((name) => ({ name, bytes: bytesOf(name) }))
-  const { member } = requireReadable(loadMember(config, bytesOf('config')))
+  const member = readConfig(config, bytesOf('config'))
   const dynamic = { file: config, settings: settingsOf(config, parseProperties(bytesOf('dynamic'))) }
   return {
     members: [{ ...buildMember(config, member.properties, launcherOf(companions), dynamic, id), dynamic: null }],

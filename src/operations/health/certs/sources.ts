@@ -6,7 +6,7 @@
  */
 import { existsSync } from 'node:fs'
 import { loadMember } from '../../../config/files/load.ts'
-import { configsAt, requireReadable } from '../../../config/files/read-member.ts'
+import { configsAt, readConfig } from '../../../config/files/read-member.ts'
 import type { TargetServer } from '../../../config/inventory/target.ts'
 import { type Member, memberId } from '../../../config/member.ts'
 import type { PeerHost } from '../../../config/security/peer.ts'
@@ -28,10 +28,10 @@ export interface TlsPort {
 
 /** Loads the given files, and those of the target's files that are on this machine. Throws `input.*`. */
 export function configsOf(files: readonly string[], target: Target | null): readonly Member[] {
-  const named = files.flatMap((path) => configsAt(path)).map(({ file }) => requireReadable(loadMember(file)).member)
+  const named = files.flatMap((path) => configsAt(path)).map(({ file }) => readConfig(file))
   if (target === null) return named
   const { source } = target
-  if (source.kind === 'config') return [...named, requireReadable(loadMember(source.file)).member]
+  if (source.kind === 'config') return [...named, readConfig(source.file)]
   const localServers = target.servers.filter(
     ({ config, exec }) => config !== null && exec === null && existsSync(config),
   )

@@ -10,10 +10,11 @@ import { memberLine, newMembers } from '../../../../config/profiles/members.ts'
 import { volumesOf } from '../../../../config/profiles/space.ts'
 import { type GeneratedValue, valuesFor } from '../../../../config/profiles/values.ts'
 import type { Finding } from '../../../../support/finding.ts'
+import { LIMITS, readTextFile } from '../../../../support/limits.ts'
 import { sha256 } from '../../../../support/sha256.ts'
 import { quoted } from '../../../../support/shell-words.ts'
 import { confFiles, type NewFile } from '../files.ts'
-import { readText, rendered, templateFile } from '../templates.ts'
+import { rendered, templateFile } from '../templates.ts'
 import {
   block,
   type ExtraInputs,
@@ -146,8 +147,8 @@ const LEGACY_PATH = 'kubernetes/first-start.yaml'
  * An ejected StatefulSet template may give instructions that depend on the manifest being next to it.
  */
 export function firstStartPath(): string {
-  const isLegacy = readText(templateFile('kubernetes/statefulset.yaml')!).includes('-f first-start.yaml')
-  return isLegacy ? LEGACY_PATH : 'kubernetes/bootstrap/first-start.yaml'
+  const template = readTextFile(templateFile('kubernetes/statefulset.yaml')!, LIMITS.template)
+  return template.includes('-f first-start.yaml') ? LEGACY_PATH : 'kubernetes/bootstrap/first-start.yaml'
 }
 
 /** The advice to apply the manifest is given only for a new ensemble. */

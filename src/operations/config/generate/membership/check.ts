@@ -22,8 +22,6 @@ import { quoted } from '../../../../support/shell-words.ts'
 import type { GeneratedMember } from '../extras/extra.ts'
 import type { Output, ReadFile } from '../output.ts'
 
-/* Reads and compares the server lists in generated files: the new ones, and those in the output directory. */
-
 export const CONFIG_MAP = 'kubernetes/configmap.yaml'
 
 export interface ServerList extends ParsedMembership {
