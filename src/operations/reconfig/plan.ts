@@ -10,7 +10,6 @@
  */
 
 import type { Journal } from '../../change/ensemble/journal.ts'
-import { argumentsOf } from './wanted.ts'
 import { checkPlan } from '../../quorum/check-plan.ts'
 import { counterexampleText } from '../../quorum/counterexample.ts'
 import { memberNames, type ParsedMembership } from '../../quorum/membership.ts'
@@ -27,7 +26,7 @@ import { ACCEPTABLE_RISKS } from '../../support/reconfig-risks.ts'
 import { type CurrentState, entriesOf, isHierarchical, lineOf, type MemberObservation } from './current-state.ts'
 import type { InstallRecord } from './install.ts'
 import { type Acceptable, type Accepted, refusedPath, refusedRequest } from './refusals.ts'
-import { type DesiredChange, type Path, pathsOf, type UndoRequest, undoRequestOf } from './wanted.ts'
+import { argumentsOf, type DesiredChange, type Path, pathsOf, type UndoRequest, undoRequestOf } from './wanted.ts'
 
 export type { Acceptable } from './refusals.ts'
 
