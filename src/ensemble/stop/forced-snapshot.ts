@@ -42,6 +42,11 @@ export const isServing = (member: Pick<SnapshotMember, 'answer'>): boolean =>
 export const missingStores = ({ used }: SnapshotMember): readonly Directory[] =>
   [...new Set(used && [used.snapshots, used.logs])].filter(({ store }) => store.isMissing)
 
+/** A member outside the quorum cannot be saved, but must not keep the others from it. */
+export function membersToSave<M extends SnapshotMember>(unsaved: readonly M[], selected: readonly M[]): readonly M[] {
+  return unsaved.some(isServing) ? unsaved.filter((one) => isServing(one) || selected.includes(one)) : unsaved
+}
+
 /** `unsaved` are those of `members` that need the snapshot, and `writes` is the number that may still be sent. */
 export function snapshotRefusal(
   members: readonly SnapshotMember[],

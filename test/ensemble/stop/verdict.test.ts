@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { firstRefusal, REFUSALS } from '../../../src/ensemble/preflight/answer.ts'
 import { judgeMember } from '../../../src/ensemble/preflight/judge.ts'
 import { directoriesInUse } from '../../../src/ensemble/stop/directories.ts'
-import { snapshotRefusal } from '../../../src/ensemble/stop/forced-snapshot.ts'
+import { membersToSave, snapshotRefusal } from '../../../src/ensemble/stop/forced-snapshot.ts'
 import { judgeStop } from '../../../src/ensemble/stop/verdict.ts'
 import { creationRefusal } from '../../../src/operations/data/save-tree/plan.ts'
 import { BASE, DENIED, list, move, names, stop, surveyedMember } from '../../helpers/builders/preflight-member.ts'
@@ -171,6 +171,13 @@ test.each(['dataDir', 'dataLogDir'])('a standalone server without myid is not re
 
 const withUsed = (member) => ({ ...member, used: member.survey && directoriesInUse(member, member.release) })
 const unsurveyed = (m) => Object.assign(m, { survey: undefined })
+
+test('a member outside the quorum blocks a snapshot only if it is selected or no other needs one', () => {
+  const [isolated, serving] = [memberAfter([answers({ state: 'looking' })]), memberAfter([], 2)]
+  expect(membersToSave([isolated, serving], [serving])).toEqual([serving])
+  expect(membersToSave([isolated, serving], [isolated])).toEqual([isolated, serving])
+  expect(membersToSave([isolated], [serving])).toEqual([isolated])
+})
 
 test.each([
   ['nothing in the way', [], [], undefined],

@@ -1,14 +1,20 @@
 /*
  * data repair --remedy data.save-tree: makes running servers write the data that they have only in memory.
  *
- * Every member logs the writes that cause the snapshot, so all are checked and all that need it are saved. The repair
+ * Every member logs the writes that cause the snapshot, so all are checked and the serving ones are saved. The repair
  * only adds files and plans from the current state, so it needs no journal: after an interruption, it is run again.
  */
 
 import { localServerOf } from '../../../datadir/local-server.ts'
 import { findTarget, type LiveOptions, type SecretPrompt } from '../../../ensemble/inventory/target.ts'
 import { sessionAccess } from '../../../ensemble/session.ts'
-import { isServing, maxFailedWrites, missingStores, snapshotRefusal } from '../../../ensemble/stop/forced-snapshot.ts'
+import {
+  isServing,
+  maxFailedWrites,
+  membersToSave,
+  missingStores,
+  snapshotRefusal,
+} from '../../../ensemble/stop/forced-snapshot.ts'
 import type { RunningMember } from '../../../ensemble/stop/observe.ts'
 import { judgeStop, SAVE_TREE, type StopVerdict, stopWarning } from '../../../ensemble/stop/verdict.ts'
 import { isInQuorum } from '../../../net/observe/model.ts'
@@ -34,8 +40,6 @@ import { loadedBy } from '../doctor/running.ts'
 import { allowsAdminSnapshot, forceSnapshots, requestSnapshot, WRITES_PER_SECOND } from './apply.ts'
 import { saveFinding } from './findings.ts'
 import { hostOf, observeMembers, type SaveContext, simulateStart } from './members.ts'
-
-/* Creates again the directories and the myid that were deleted under a running server. Nothing is overwritten. */
 
 interface MissingPath {
   readonly path: string
@@ -70,7 +74,7 @@ async function callerUidOn(member: RunningMember, signal: AbortSignal): Promise<
   return Number.parseInt((await hostOf(member, signal).run('id -u')).stdout.toString(), 10)
 }
 
-/** Throws `stopped.command`. */
+/** Creates the deleted directories and myid again, and overwrites nothing. Throws `stopped.command`. */
 async function createMissing(member: RunningMember, signal: AbortSignal): Promise<void> {
   const uid = member.survey!.process!.uid!
   const commands = missingPaths(member).flatMap(({ path, command }) => [command, `chown -h ${uid} ${quoted(path)}`])
@@ -109,7 +113,8 @@ export async function planSaveTree({ path, member: wanted, live, prompt, ...work
   }
   const verdicts = new Map<RunningMember, StopVerdict>()
   for (const one of members) verdicts.set(one, await verdictOf(one, members, selected.includes(one), context))
-  const unsaved = members.filter((one) => verdicts.get(one)!.answer === 'no')
+  const atRisk = members.filter((one) => verdicts.get(one)!.answer === 'no')
+  const unsaved = membersToSave(atRisk, selected)
   const doubts = selected.flatMap((one) => doubtAbout(one, verdicts.get(one)!) ?? [])
   if (doubts.length > 0 && !selected.some((one) => unsaved.includes(one)))
     return refusedChange(NO_STEPS, refusal('unknown-fact', doubts.join('; ')))
