@@ -1,5 +1,6 @@
 /* Records what works on a member before its restart, and requires it afterwards. ensemble/restart/ judges the samples. */
 import { checkClientPorts, type PortAnswer } from '../../ensemble/client-ports/check.ts'
+import { keepsPort } from '../../ensemble/client-ports/closing.ts'
 import type { ClientPortKind } from '../../ensemble/client-ports/configured.ts'
 import { nameList } from '../../ensemble/network/model.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
@@ -12,7 +13,7 @@ import {
   type DataSample,
   unknown,
 } from '../../ensemble/restart/compare.ts'
-import { dataSample, keepsPort, readParents } from '../../ensemble/restart/sample.ts'
+import { dataSample, readParents } from '../../ensemble/restart/sample.ts'
 import { mustAvoidWrites } from '../../ensemble/stop/write-guard.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import type { Check } from '../../support/change.ts'

@@ -1,6 +1,6 @@
 /* Decides which client ports a restart closes, and whether zkops can still reach the member afterwards. Pure. */
 
-import { settingOf } from '../../config/member.ts'
+import { type Member, settingOf } from '../../config/member.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { NextStart } from '../preflight/next-start.ts'
@@ -30,6 +30,16 @@ function entryPort(kind: ClientPortKind, id: number, { list }: Files): number | 
 /** Either the member's entry or the setting opens a port. A setting of 0 opens none. */
 const portIn = (kind: ClientPortKind, id: number, files: Files): number | undefined =>
   entryPort(kind, id, files) ?? (Number(settingOf(files.config, PORT_KEYS[kind])?.value) || undefined)
+
+/** Whether the next start keeps a client port as it is. `current` is the configuration on disk before the change. */
+export function keepsPort(kind: ClientPortKind, id: number, current: Member, next: Files): boolean {
+  const key = PORT_KEYS[kind]
+  if (entryPort(kind, id, next) !== undefined) return true
+  const isChanged = [key, `${key}Address`].some(
+    (one) => settingOf(current, one)?.value !== settingOf(next.config, one)?.value,
+  )
+  return !isChanged && (next.list === undefined || settingOf(next.config, key) !== undefined)
+}
 
 /** Omits a port unless it is known to be open now and closed after the restart. */
 export function closedPorts({ id, address, answer, current, next }: PortChange): readonly ClosedPort[] {

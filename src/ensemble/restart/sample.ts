@@ -1,12 +1,9 @@
 /* Collects the evidence for the comparison in compare.ts. */
 import { posix } from 'node:path'
-import { type Member, settingOf } from '../../config/member.ts'
 import type { Session } from '../../net/client/session.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { ignoreCodes } from '../../support/errors.ts'
-import { type ClientPortKind, PORT_KEYS } from '../client-ports/configured.ts'
-import type { NextStart } from '../preflight/next-start.ts'
 import type { DataSample, ParentStat } from './compare.ts'
 
 /** A server does not read its zxid and its count atomically, so a sample needs two consecutive responses. */
@@ -46,15 +43,4 @@ export async function readParents(session: Session, paths?: readonly string[]): 
     level = children.flatMap((names) => names ?? []).slice(0, left)
   }
   return parents
-}
-
-/** Whether the next start keeps a client port. `current` is the configuration on disk before the change. */
-export function keepsPort(kind: ClientPortKind, id: number, current: Member, next: NextStart): boolean {
-  const key = PORT_KEYS[kind]
-  const entry = next.list?.servers.get(BigInt(id))
-  if ((kind === 'plain' ? entry?.client : entry?.secureClient) != null) return true
-  const isChanged = [key, `${key}Address`].some(
-    (one) => settingOf(current, one)?.value !== settingOf(next.config, one)?.value,
-  )
-  return !isChanged && (next.list === undefined || settingOf(next.config, key) !== undefined)
 }
