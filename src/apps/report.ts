@@ -13,8 +13,7 @@ import { PATRONI_FINDINGS } from './patroni/findings.ts'
 import { PULSAR_FINDINGS } from './pulsar/findings.ts'
 import { SOLR_FINDINGS } from './solr/findings.ts'
 
-/* Znode names and values are untrusted, so printed commands must interpolate them through these templates. */
-
+/** Printed commands must interpolate znode names and values through a template. */
 type Template = (parts: TemplateStringsArray, ...values: readonly string[]) => string
 
 function template(quote: (value: string) => string): Template {

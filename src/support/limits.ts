@@ -1,12 +1,10 @@
-/* The limits on input, and the readers that enforce them. */
+/* The limits on input, and the readers that enforce them. A test keeps docs/limits.md in sync with the limits. */
 
 import { closeSync, createReadStream, fstatSync, openSync, readSync } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'
 import { type ErrorCode, fileError, ZkopsError } from './errors.ts'
 import { exactSizeText } from './size.ts'
-
-/* Size limits of inputs that are read into memory. A test keeps docs/limits.md in sync with this table. */
 
 export interface SizeLimit {
   /** A noun phrase that completes "the limit for …". */
@@ -51,8 +49,6 @@ export function tooLarge(file: string, { subject, bytes, code = 'input.too-long'
     hint: 'Check that this is the intended file. Run "zkops help limits" for all limits.',
   })
 }
-
-/* Bounded readers for small files. The limit also holds for pipes and devices, whose size is not known in advance. */
 
 const CHUNK_BYTES = 64 << 10
 

@@ -133,8 +133,7 @@ export function statOrThrow(path: string): Stats {
 
 export { statOf }
 
-/* Recognises the output of `backup restore` on which no server has run. Such a directory needs no transaction logs. */
-
+/** Marks the output of `backup restore`, which needs no transaction logs until a server has run on it. */
 export const MARKER_NAME = 'zkops-restore.json'
 /** The maximum delay between writing the marker and writing the snapshot, in a restore or a copy of one. */
 const WRITE_MS = 1000

@@ -13,8 +13,6 @@ import { isStrayName, nameParts, zxidFromName } from '../names.ts'
 import type { DataLocation } from '../resolve/input.ts'
 import { EPOCH_FILES, EPOCH_LEFTOVERS } from './epoch/files.ts'
 
-/* Classifies the entries of a data directory by name: data files, a server's other files, and foreign files. */
-
 export type EntryKind = 'log' | 'snapshot' | 'epoch' | 'leftover' | 'folder' | 'foreign'
 
 export interface DataEntry {

@@ -13,9 +13,7 @@ import { BytesColumn, type Source } from './bytes-column.ts'
 import { BooleanColumn, type Column, type GroupSize, Int32Column } from './columns.ts'
 import { type FlatList, ListColumn } from './string-columns.ts'
 
-/* The ACL column. Most rows share a few ACLs, so each one is converted to strings only once. */
-
-/** The cache is cleared when it reaches this size. */
+/** Most rows share a few ACLs, so their strings are cached. The cache is cleared when it reaches this size. */
 const MAX_CACHED_ACLS = 1024
 const MAX_CACHED_ACL_BYTES = 2048
 

@@ -25,9 +25,7 @@ import { startWithout } from './quarantine-loss.ts'
 import { NOTHING, type Proposal, repairCommand } from './remedy.ts'
 import { readOptions } from './repairable.ts'
 
-/* Finds epoch files that a member accepts silently but that cause harm later. epoch check calls them suspicious. */
-
-/** `peers` are the paths as the user passed them. */
+/** Finds epoch files that a member accepts, but that cause harm later. `peers` are paths as the user passed them. */
 export async function suspiciousEpochFindings(
   { epochs, refusal, lastZxid, replayed, empty }: Start,
   { dir, snapshots }: ServerPaths,
@@ -54,9 +52,7 @@ async function membersAt(peers: readonly string[], options: JudgeOptions): Promi
   return members.filter(({ files }) => numberIn(files.accepted) !== null)
 }
 
-/* Remedies for epoch files that contradict the data. Either the files or the data can be the wrong side. */
-
-/** `resync` ranks after the epoch repair, unless the data may be from another ensemble. */
+/** Either side can be wrong. `resync` ranks after the epoch repair, unless the data may be from another ensemble. */
 export async function epochProposals(
   context: RemedyContext,
   resync: readonly Proposal[] = [],

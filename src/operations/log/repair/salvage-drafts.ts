@@ -13,8 +13,6 @@ import type { Fill } from './peer-records.ts'
 import { isStandardHeader, piecesOf, type Run, type Survey } from './runs.ts'
 import type { SalvagedLog } from './salvaged.ts'
 
-/* Findings for salvaged logs: repaired, quarantined and lost data. */
-
 /** Reports the repairs and the rejected bytes of one log. */
 export function salvageFindings({ survey, chain, rejected }: SalvagedLog): Finding[] {
   return [
