@@ -23,8 +23,7 @@ import { launcherOf, parserRefusal } from '../config/joiner/member-files.ts'
 import { releaseFor } from '../config/lint.ts'
 import { diagnose } from '../data/doctor/doctor.ts'
 
-/* Reads the output of `recover apply`. The paths in its files are not followed: they may lead to old local files. */
-
+/** The output of `recover apply`. The paths in its files are not followed: they may lead to old local files. */
 export interface MemberDirectory extends MemberFiles {
   readonly id: number
   readonly directory: string
