@@ -110,8 +110,13 @@ test('the checks keep the thresholds, timeout, logins and TLS settings of the in
   expect(read('1/zkops-disk')).toContain(`zoo.cfg ${limits} --local`)
 })
 
-test('a path that a job would have to quote is refused', () => {
-  expect(() => plan(inventoryWith('jaas: "/etc/my login"'))).toThrow(/cannot use "\/etc\/my login"/)
+test('a job reads a copy of a file whose path it would have to quote', async () => {
+  await plan(inventoryWith('jaas: "/etc/my login"')).change.apply()
+  expect(readFileSync(join(stage, 'out/cron/zkops-health-orders'), 'utf8')).toContain('--jaas /etc/zkops/orders.jaas ')
+})
+
+test('a user name that a job would have to quote is refused', () => {
+  expect(() => plan(inventoryWith('auth: {user: "a;b", passwordFile: /p}'))).toThrow('cannot use "a;b"')
 })
 
 test('the jobs of one of several ensembles need a name', () => {

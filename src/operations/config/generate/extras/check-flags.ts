@@ -10,6 +10,7 @@ import type { ExtraInputs } from './extra.ts'
 /** TLS is enabled only by a flag with a value, so empty TLS settings name the CA certificates of the system. */
 const SYSTEM_CAS = '/etc/ssl/certs/ca-certificates.crt'
 const CHECK = /zkops health check --(connect|config) \S+|"health", "check"/
+const PLAIN_WORD = /^[\p{L}\w./:@+=,-]+$/u
 /** A check of hung members takes several timeouts. */
 const TIMEOUTS_PER_RUN = 6
 
@@ -22,12 +23,10 @@ export function withCheckFlags(file: NewFile, { inventory, name, members }: Extr
   const credentials = isElsewhere ? [] : credentialArgs(inventory, `/etc/zkops/${name}`)
   const { timeoutMs, thresholds } = inventory
   const args = [...credentials, ...(timeoutMs === null ? [] : ['--timeout', `${timeoutMs}ms`]), ...limitArgs(inventory)]
-  const unsafe = args.find((arg) => !/^[\p{L}\w./:@+=,-]+$/u.test(arg))
+  const unsafe = args.find((arg) => !PLAIN_WORD.test(arg))
   if (unsafe !== undefined) {
-    throw new ZkopsError(
-      'usage',
-      `cannot use "${unsafe}" of zkops.yaml in a job: expected letters, digits and . / : _ @ + = , -`,
-    )
+    const expected = 'letters, digits and . / : _ @ + = , -'
+    throw new ZkopsError('usage', `cannot use "${unsafe}" of zkops.yaml in a job: expected ${expected}`)
   }
   const added = args.map((arg) => (source === undefined ? `, "${arg}"` : ` ${arg}`)).join('')
   const seconds = Math.ceil((TIMEOUTS_PER_RUN * (timeoutMs ?? 0)) / 1000)
@@ -54,7 +53,11 @@ function limitArgs({ thresholds }: TargetBase): readonly string[] {
 function credentialArgs(inventory: TargetBase, stem: string): readonly string[] {
   const admin = inventory.admin && portOptions(inventory.admin, `${stem}.admin-password`)
   const flags = credentialFlags({ ...portOptions(inventory, `${stem}.password`), jaas: inventory.jaas, admin })
-  return Object.entries(flags).flatMap(([flag, value]) => (value ? [`--${flag}`, value] : []))
+  // The job formats have no common quoting, so a job reads a copy of a file whose path needs it.
+  const needsCopy = (value: string): boolean => value.startsWith('/') && !PLAIN_WORD.test(value)
+  return Object.entries(flags).flatMap(([flag, value]) =>
+    value ? [`--${flag}`, needsCopy(value) ? `${stem}.${flag}` : value] : [],
+  )
 }
 
 /** A job does not have the operator's variables, so it reads such a password from `passwordFile`. */
