@@ -24,8 +24,7 @@ absence() {
 show() {
   if [ -f "$2" ] && [ -r "$2" ]; then
     # One byte more than the limit shows that a configuration is too long.
-    case $1 in config | dynamic | next) max_bytes=16777217 ;; *) max_bytes=1048576 ;; esac
-    section "$1" read "$(stat -L -c %Y "$2")" "$2"; try head -c "$max_bytes" "$2"
+    section "$1" read "$(stat -L -c %Y "$2")" "$2"; try head -c 16777217 "$2"
   else
     absence "$2"; section "$1" $status "" "$2"
   fi
