@@ -39,12 +39,15 @@ describeOnHosts('the preflight', () => {
 
   test('a new zoo.cfg is refused until the server can open the files that it names', async () => {
     const netty = 'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory'
-    const args = `roll config --set secureClientPort=2281 --set ${netty} --set ssl.keyStore.location=/etc/own.p12 --dry-run`
+    const args = `roll config --set secureClientPort=2281 --set ${netty} --set ssl.keyStore.location=/etc/own.p12 --set ssl.keyStore.password=secret --dry-run`
     const onAll = (line: string) => Promise.all(ensemble.ids.map((id) => ensemble.host(id).must(line)))
     expect(await run(args, 5)).toContain('/etc/own.p12 does not exist on server')
     await onAll('install -m 600 /dev/null /etc/own.p12')
     expect(await run(args, 5)).toContain('cannot read /etc/own.p12')
     await onAll('chown zookeeper /etc/own.p12')
+    expect(await run(args, 5)).toContain('the store is corrupt')
+    await onAll(`cd /tmp && openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=zk -keyout key -out certificate &&
+      openssl pkcs12 -export -in certificate -inkey key -passout pass:secret >/etc/own.p12`)
     await run(args, 0)
   })
 
