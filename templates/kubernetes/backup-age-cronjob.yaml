@@ -1,5 +1,5 @@
-# Fails if the backups of {{name}} are more than two hours behind the ensemble; alert on failed jobs. Set the image to one
-# that has zkops in its PATH.
+# Fails if the backups of {{name}} are more than two hours behind the ensemble; alert on failed jobs.
+# Set the image to your build of the zkops Dockerfile (see "zkops help install").
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -1,5 +1,5 @@
 # Verifies the backups of {{name}} every night and, if they are intact, deletes those that are not needed for the last
-# 14 days. Set the image to one that has zkops in its PATH.
+# 14 days. Set the image to your build of the zkops Dockerfile (see "zkops help install").
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -1,4 +1,4 @@
-# Adds an archiver to every pod of {{name}}. Set the image to one that has zkops in its PATH, then run:
+# Adds an archiver to every pod of {{name}}. Set the image to your build of the zkops Dockerfile, then run:
 #   kubectl patch statefulset {{name}} --patch-file backup/sidecar.patch
 # The optional secret {{name}}-backup supplies the AWS_* variables.
 # The archivers wait for the repository. Create it once, with --recipient to encrypt it:
