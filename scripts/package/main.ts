@@ -3,14 +3,16 @@
  * machine. Needs a checkout that is built, and dpkg-dev with binutils.
  *   npm run package [-- [DIR] [--runtime NODE]]
  * NODE is the node executable to include, or its installation directory (default: the one that runs this script).
+ * DEBFULLNAME and DEBEMAIL name the maintainer of the Debian package.
  */
 import { execFileSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { CHECKSUMS, checksumLine } from './checksums.ts'
 import { makeDeb } from './debian.ts'
+import { maintainerFrom, NO_MAINTAINER } from './maintainer.ts'
 import { PackagingError, type Runtime, runtimeAt, supportWarning } from './runtime.ts'
 import { shippedPackages } from './third-party.ts'
 import { makeTree } from './tree.ts'
@@ -25,7 +27,7 @@ interface Bom {
 const { values, positionals } = commandLine()
 const release = resolve(positionals[0] ?? 'release')
 const { version, description, engines } = JSON.parse(readFileSync('package.json', 'utf8'))
-const [epoch, maintainer] = read('git', ['log', '-1', '--format=%ct%n%an <%ae>']).trim().split('\n') as [string, string]
+const epoch = read('git', ['log', '-1', '--format=%ct']).trim()
 const date = new Date(Number(epoch) * 1000)
 // dpkg-deb takes times from here
 process.env.SOURCE_DATE_EPOCH = epoch
@@ -33,6 +35,7 @@ process.env.SOURCE_DATE_EPOCH = epoch
 const work = mkdtempSync(join(tmpdir(), 'zkops-release-'))
 try {
   const runtime = runtimeAt(values.runtime ?? process.execPath, engines.node.replace('>=', ''))
+  const maintainer = maintainerFrom(process.env)
   mkdirSync(release, { recursive: true })
   const packed = read('npm', ['pack', '--json', '--ignore-scripts', '--pack-destination', release])
   const tarball = JSON.parse(packed)[0].filename as string
@@ -56,10 +59,13 @@ try {
   copyFileSync('dist/THIRD-PARTY-LICENSES', join(release, 'THIRD-PARTY-LICENSES'))
 
   const files = [tarball, archive, deb, bom, 'THIRD-PARTY-LICENSES']
-  const sums = files.map((file) => `${sha256(join(release, file))}  ${file}\n`)
-  writeFileSync(join(release, 'SHA256SUMS'), sums.join(''))
-  process.stdout.write(`${[...files, 'SHA256SUMS'].map((file) => join(release, file)).join('\n')}\n`)
-  // The warning comes last, where it is not lost in the output of the build.
+  const sums = files.map((file) => `${checksumLine(release, file)}\n`)
+  writeFileSync(join(release, CHECKSUMS), sums.join(''))
+  process.stdout.write(`${[...files, CHECKSUMS].map((file) => join(release, file)).join('\n')}\n`)
+  // The warnings come last, where they are not lost in the output of the build.
+  if (maintainer === NO_MAINTAINER) {
+    process.stderr.write('warning: the Debian package names no maintainer. Set DEBFULLNAME and DEBEMAIL.\n')
+  }
   const warning = supportWarning(runtime.version, new Date())
   process.stderr.write(`Included Node ${runtime.version}.\n${warning === undefined ? '' : `warning: ${warning}.\n`}`)
 } catch (error) {
@@ -110,10 +116,6 @@ function billOfMaterials({ version: node }: Runtime) {
       .filter(({ ref }) => ours.has(ref))
       .map(({ ref, dependsOn }) => ({ ref, dependsOn: dependsOn.filter((other) => ours.has(other)) })),
   }
-}
-
-function sha256(file: string): string {
-  return createHash('sha256').update(readFileSync(file)).digest('hex')
 }
 
 function read(command: string, args: readonly string[]): string {

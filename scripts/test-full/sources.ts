@@ -5,6 +5,8 @@ import { copyFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative, resolve } from 'node:path'
 
+const DRAFT = 'test/scripts/release.test.ts'
+const IMAGE = 'test/contract/image.test.ts'
 const RELEASE = 'test/e2e/release.server.test.ts'
 const PACKAGING = [RELEASE, 'test/e2e/install.server.test.ts', 'test/e2e/package.server.test.ts']
 
@@ -13,9 +15,11 @@ const PACKAGING = [RELEASE, 'test/e2e/install.server.test.ts', 'test/e2e/package
  * for a test file, counts as an input of all tests.
  */
 export const READERS: Readonly<Record<string, readonly string[]>> = {
-  '.github/': [],
-  'CHANGELOG.md': [RELEASE],
+  '.dockerignore': [IMAGE],
+  '.github/': [IMAGE, DRAFT],
+  'CHANGELOG.md': [RELEASE, DRAFT],
   'CONTRIBUTING.md': [],
+  Dockerfile: [IMAGE],
   'README.md': [...PACKAGING, 'test/contract/documents.server.test.ts'],
   'SECURITY.md': [],
 }

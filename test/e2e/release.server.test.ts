@@ -3,11 +3,12 @@
  * no Node.
  */
 
-import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { supportWarning } from '../../scripts/package/runtime.ts'
+import { releaseFiles } from '../../scripts/release/content.ts'
 import { findProgram } from '../../src/sandbox/programs.ts'
 import { type CliResult, ROOT, run } from '../helpers/cli/run.ts'
 import { HAS_NATIVE_CLIENT } from '../helpers/clients/native-client.ts'
@@ -20,6 +21,7 @@ const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 const ARCHIVE = `zkops-${version}-linux-${process.arch}`
 /** Set this variable to another node executable to test the release with it. */
 const RUNTIME = process.env.ZKOPS_TEST_RUNTIME ?? process.execPath
+const MAINTAINER = { DEBFULLNAME: 'Ann Lee', DEBEMAIL: 'ann@example.org' }
 const NOBODY = [findProgram('setpriv')!, '--reuid=65534', '--regid=65534', '--clear-groups']
 
 // A release includes the native client.
@@ -52,6 +54,16 @@ describe.runIf(HAS_NATIVE_CLIENT && shouldTestWith('dpkg-shlibdeps'))('a release
     expect(messages).toContain(`Included Node ${node}.\n${warning === undefined ? '' : `warning: ${warning}`}`)
     expect(readFileSync(join(release, `zkops-${version}.cdx.json`), 'utf8')).toContain(`"node@${node}"`)
     expect(readFileSync(join(folder, 'root/usr/share/doc/zkops/copyright'), 'utf8')).toContain(`v${node}`)
+  })
+
+  test('the Debian package names the maintainer of the environment', async () => {
+    const { stdout } = await run('sh', ['-c', 'dpkg-deb --field ./*.deb Maintainer'], { cwd: release })
+    expect(stdout).toBe(`${MAINTAINER.DEBFULLNAME} <${MAINTAINER.DEBEMAIL}>\n`)
+  })
+
+  test('the release script accepts all files', () => {
+    const all = readdirSync(release).map((name) => join(release, name))
+    expect(releaseFiles(release, version).toSorted()).toEqual(all.sort())
   })
 
   test('its bill of materials names packages and the runtime', () => {
@@ -147,7 +159,7 @@ const make = (release: string) =>
   ok(process.execPath, '--import=tsx', 'scripts/package/main.ts', release, '--runtime', RUNTIME)
 
 async function ok(command: string, ...args: readonly string[]): Promise<string> {
-  const { exitCode, stderr } = await run(command, args, { cwd: ROOT })
+  const { exitCode, stderr } = await run(command, args, { cwd: ROOT, env: MAINTAINER })
   expect(exitCode, stderr).toBe(0)
   return stderr
 }

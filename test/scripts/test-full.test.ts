@@ -111,8 +111,13 @@ describe('the inputs of a test file', () => {
   test('READERS lists existing tests, and all code that names one of its files', { tags: ['slow'] }, () => {
     expect([...Object.values(READERS), TEST_READERS].flat().filter((file) => !existsSync(join(ROOT, file)))).toEqual([])
     const scope = ['src', 'scripts', 'test', ':!test/fixtures', ':!scripts/test-full', ':!test/scripts/test-full*']
-    // These name the index in docs/, and the script that only the release test runs.
-    const indirect = ['src/support/help-pages.ts', 'test/contract/help.test.ts', 'scripts/package/debian.ts']
+    // These name the index in docs/, and the scripts that only the release tests run.
+    const indirect = [
+      'src/support/help-pages.ts',
+      'test/contract/help.test.ts',
+      'scripts/package/debian.ts',
+      'scripts/release/main.ts',
+    ]
     for (const [path, readers] of Object.entries(READERS)) {
       const { status, stdout } = spawnSync('git', ['grep', '-lF', `'${path}`, ...scope], {
         cwd: ROOT,
