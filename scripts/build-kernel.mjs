@@ -21,7 +21,7 @@ const MODULES = [
 ]
 const FLAGS = ['--enable', 'simd', '-O3', '--converge', '--runtime', 'stub', '--noAssert']
 
-export async function buildKernel({ ifNeeded = false } = {}) {
+async function buildKernel({ ifNeeded = false } = {}) {
   const folders = new Set(MODULES.map(({ from }) => join(root, from, '..')))
   const sources = [...folders].flatMap((folder) => readdirSync(folder).map((file) => join(folder, file)))
   for (const module of MODULES) if (!ifNeeded || !isCurrent(module, sources)) await compile(module)
@@ -47,6 +47,4 @@ function isCurrent({ to }, sources) {
   return [fileURLToPath(import.meta.url), ...sources].every((file) => statSync(file).mtimeMs <= built)
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  await buildKernel({ ifNeeded: process.argv.includes('--if-needed') })
-}
+await buildKernel({ ifNeeded: process.argv.includes('--if-needed') })

@@ -2,11 +2,11 @@
 // with pages to read and manual pages in dist/.
 //   node scripts/build.mjs              always
 //   node scripts/build.mjs --if-needed  only when dist is missing or older than a source file
-import { execFileSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { execFile, execFileSync } from 'node:child_process'
+import { existsSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { buildKernel } from './build-kernel.mjs'
+import { promisify } from 'node:util'
 import { collectCatalogues } from './collect-catalogues.mjs'
 import { buildSchemas } from './schemas/build.mjs'
 
@@ -18,8 +18,10 @@ const files = (dir) =>
     .filter((entry) => entry.isFile())
     .map((entry) => relative(root, join(entry.parentPath, entry.name)))
 
-await buildKernel({ ifNeeded: true })
+// The kernels and the schemas are independent, and each takes one core.
+const kernels = promisify(execFile)(process.execPath, ['scripts/build-kernel.mjs', '--if-needed'])
 buildSchemas()
+await kernels
 if (process.argv.includes('--if-needed') && isCurrent()) process.exit(0)
 
 // what runs meanwhile finds all it needs: files of before go at the end
@@ -28,24 +30,10 @@ collectCatalogues()
 const { bundle } = await import('./bundle.mjs')
 const commands = files('src/commands').filter((file) => file.endsWith('.ts'))
 await bundle(root, commands)
-execFileSync(process.execPath, ['node_modules/oclif/bin/run.js', 'manifest'], {
-  stdio: ['ignore', 'ignore', 'inherit'],
-  env: { ...process.env, OCLIF_SKIP_NEW_VERSION_CHECK: 'true', NODE_ENV: 'production' },
-})
-sortManifest()
+execFileSync(process.execPath, ['scripts/build-manifest.mjs'], { stdio: 'inherit' })
 // pages and manual pages that follow from all of it
 execFileSync(process.execPath, ['--import=tsx', 'scripts/docs/main.ts'], { stdio: 'inherit' })
 for (const file of files('dist')) if (statSync(file).mtimeMs < started - 1000) rmSync(file)
-
-/** oclif lists commands as the file system does. */
-function sortManifest() {
-  const manifest = JSON.parse(readFileSync('oclif.manifest.json', 'utf8'))
-  const byId = Object.entries(manifest.commands).sort(([a], [b]) => (a < b ? -1 : 1))
-  writeFileSync(
-    'oclif.manifest.json',
-    `${JSON.stringify({ ...manifest, commands: Object.fromEntries(byId) }, null, 2)}\n`,
-  )
-}
 
 function isCurrent() {
   if (!existsSync('dist/cli/main.js') || !existsSync('oclif.manifest.json')) return false

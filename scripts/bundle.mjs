@@ -114,8 +114,11 @@ export async function bundle(root, commands) {
     await build({ entryPoints: [name], outfile: `dist/${name}.cjs`, bundle: true, minify: true, platform: 'node' })
   }
   const options = { ...OPTIONS, entryPoints: ['src/cli/main.ts', ...commands] }
-  const { metafile } = await build({ ...options, metafile: true })
-  const result = await build({ ...options, metafile: true, plugins: [...options.plugins, together(metafile, root)] })
+  // Splitting takes most of the time, and the import graph does not need it.
+  const contents = options.entryPoints.map((file) => `import './${file}'\n`).join('')
+  const graph = await build({ ...OPTIONS, stdin: { contents, resolveDir: root }, splitting: false, metafile: true })
+  const plugins = [...options.plugins, together(graph.metafile, root, commands)]
+  const result = await build({ ...options, metafile: true, plugins })
   for (const { path, text } of result.outputFiles) {
     mkdirSync(dirname(path), { recursive: true })
     const code = requiredBuiltins(text)
@@ -129,12 +132,12 @@ export async function bundle(root, commands) {
  * file than to read it. What many commands load is therefore imported by every entry point that needs the same large parts
  * anyway, and so comes to a few files.
  */
-function together(metafile, root) {
+function together(metafile, root, commands) {
   const partsOf = (file) => {
     const loaded = [...loadedWith(metafile, file)]
     return PARTS.filter((part) => loaded.some((one) => part.test(one)))
   }
-  const shared = sharedModules(metafile).map((file) => ({ file, parts: partsOf(file) }))
+  const shared = sharedModules(metafile, commands).map((file) => ({ file, parts: partsOf(file) }))
   const importsOf = (entry) => {
     const own = partsOf(relative(root, entry))
     const fitting = shared.filter(({ parts }) => parts.every((part) => own.includes(part)))
@@ -170,17 +173,10 @@ function requiredBuiltins(text) {
 }
 
 /** Modules of ours that a share of all commands load at their start, and that load nothing heavy. */
-function sharedModules(metafile) {
-  const { outputs } = metafile
-  const commands = Object.keys(outputs).filter((file) => outputs[file].entryPoint?.startsWith('src/commands/'))
+function sharedModules(metafile, commands) {
   const loads = new Map()
   for (const command of commands) {
-    const seen = new Set([command])
-    for (const file of seen) {
-      for (const { path, kind } of outputs[file].imports)
-        if (kind === 'import-statement' && path in outputs) seen.add(path)
-      for (const input of Object.keys(outputs[file].inputs)) loads.set(input, (loads.get(input) ?? 0) + 1)
-    }
+    for (const file of loadedWith(metafile, command)) loads.set(file, (loads.get(file) ?? 0) + 1)
   }
   const isLight = (file) => ![...loadedWith(metafile, file)].some((one) => HEAVY.includes(one))
   return [...loads.keys()].filter(
