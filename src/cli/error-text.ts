@@ -119,7 +119,7 @@ function asZkopsError(thrown: unknown, { bin, command }: ErrorContext): ZkopsErr
   if (error?.oclif?.exit === ExitCode.Usage) {
     if (error.flags?.some((flag) => /^--member(=|$)/.test(flag)) && CHANGES_FILES.test(command ?? '')) {
       return new ZkopsError('usage', `${command!.replaceAll(':', ' ')} writes files, so it cannot use --member`, {
-        hint: 'To repair a member, use "zkops data repair --member ID". To work on a copy, make one with "zkops backup create --server ID" and "zkops backup restore".',
+        hint: 'To repair a member, use "zkops data repair --member ID". To work on a copy, make one with "zkops backup create --member ID" and "zkops backup restore".',
       })
     }
     return new ZkopsError('usage', missingText(stripOclifWrapper(error.message)), {

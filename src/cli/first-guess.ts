@@ -40,7 +40,8 @@ export function lacksInput(message: string, argv: readonly string[]): boolean {
 
 /** Mentions --member if the error is about missing files. */
 export function memberHint(message: string, { flags }: Usage): string | undefined {
-  const lacksFiles = flags?.member !== undefined && /logs|input|source|director|argument (A|B|CONFIGS)\b/.test(message)
+  const readsMember = flags?.member !== undefined && flags.member.helpGroup !== 'ROLL'
+  const lacksFiles = readsMember && /logs|input|source|director|argument (A|B|CONFIGS)\b/.test(message)
   return lacksFiles ? "To read a member's files through exec, pass --ensemble NAME --member ID." : undefined
 }
 

@@ -17,6 +17,7 @@ export interface Invocation {
 }
 
 const HIDDEN = '(hidden)'
+const FLAG = /^(--[a-z-]+(=|$)|-[a-zA-Z]$)/
 const PASSWORD_FILE = /^--([\w-]+-)?password-file$/
 const KEY_FILE = /^(--(identity|jaas|(admin-)?(tls-key|client-config))|ZKOPS_BACKUP_IDENTITY)$/
 /** Flags of other tools. No zkops flag takes a secret, so these always cause a usage error. */
@@ -96,7 +97,8 @@ export function redactSecretArguments(message: string, secrets: readonly SecretA
 /** Redacts the arguments quoted in a parser error if they may contain a password or parts of a value. */
 export function redactParserError(message: string, { command = '', argv }: Invocation): string {
   if (!TAKES_VALUES.test(command) && !argv.some((word) => /^--(admin-)?auth-user\b/.test(word))) return message
+  const shown = (word: string): string => (argv.includes(word) && FLAG.test(word) ? word : HIDDEN)
   return message
     .replace(/^(Unexpected arguments?: ).*/s, `$1${HIDDEN}`)
-    .replace(/^(Nonexistent flags?: )(?!--[a-z-]+(=|$)|-[a-zA-Z]$).*/s, `$1${HIDDEN}`)
+    .replace(/(?<=^Nonexistent flags?: ).*/s, (list) => [...new Set(list.split(', ').map(shown))].join(', '))
 }

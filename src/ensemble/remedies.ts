@@ -22,7 +22,7 @@ export function withTargetFlags(
 ): readonly Finding[] {
   return findings.map((finding) => {
     if (finding.remedy === undefined) return finding
-    const servers = /^[1-9]\d*$/.test(finding.member ?? '') ? ` --servers ${finding.member}` : ''
+    const servers = /^[1-9]\d*$/.test(finding.member ?? '') ? ` --member ${finding.member}` : ''
     const remedy = finding.remedy.replace(RESTART, (command) => command + target.flags + servers)
     if (DIAGNOSE.test(remedy)) return { ...finding, remedy: remedy.replace(DIAGNOSE, () => diagnoseCommand(target)) }
     if (!LIVE_COMMAND.test(remedy)) return { ...finding, remedy }

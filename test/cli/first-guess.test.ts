@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { connectHint, exampleOf, type Usage } from '../../src/cli/first-guess.ts'
+import { connectHint, exampleOf, memberHint, type Usage } from '../../src/cli/first-guess.ts'
 import { ROOT, zkops } from '../helpers/cli/run.ts'
 
 const USAGES: Record<string, Usage> = JSON.parse(readFileSync(join(ROOT, 'oclif.manifest.json'), 'utf8')).commands
@@ -55,4 +55,9 @@ test('accepts "version", and suggests --connect for zkCli.sh syntax', { tags: ['
     const { exitCode, stderr } = await zkops(line.split(' '))
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining('Did you mean --connect zk1:2181?')])
   }
+})
+
+test('--member is suggested for missing files only where it reads them', () => {
+  expect(memberHint('missing data directory', USAGES['data:doctor']!)).toContain('--member ID')
+  expect(memberHint('specify either a zoo.cfg or a directory', USAGES['roll:config']!)).toBeUndefined()
 })

@@ -93,3 +93,12 @@ test('a short secret leaves the words of the message intact', () => {
     'Unexpected argument: (hidden)',
   )
 })
+
+test.each([
+  [['--froce', '--yes', '-f'], '--froce, --yes, -f'],
+  [['--mode=1', '-hunter2'], '--mode=1, (hidden)'],
+  [['-hunter2, --word', '--yes'], '(hidden), --yes'],
+])('of the unknown flags %j, only those that may be a secret are hidden', (words, expected) => {
+  const error = new ZkopsError('usage', `Nonexistent flags: ${words.join(', ')}`)
+  expect(shown(error, ['--auth-user', 'bob', ...words])).toContain(`Nonexistent flags: ${expected}\n`)
+})

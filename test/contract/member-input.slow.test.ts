@@ -22,7 +22,6 @@ const isOffline = (name: string): boolean => /^(log|snapshot|data|epoch|inspect)
 const READERS = NAMES.filter((name) => (isOffline(name) || has(name, 'log-dir')) && !has(name, 'dry-run'))
 
 const EXCEPTIONS: Readonly<Record<string, string>> = {
-  'backup create': 'selects the member with --server',
   'backup archive': 'follows a log, so it runs on the member',
   'health forecast': 'samples the running members with --ensemble',
   'znode diff': 'compares with the running ensemble of --ensemble; snapshot diff reads members',
@@ -85,7 +84,8 @@ test('every command that only reads files has --member, or is a listed exception
 })
 
 // A recovery also takes over the member's settings and unit, which the tests on separate hosts check.
-const withMember = READERS.filter((name) => has(name, 'member') && name !== 'recover plan')
+// They also check backups, which read the member without a copy.
+const withMember = READERS.filter((name) => has(name, 'member') && !['recover plan', 'backup create'].includes(name))
 const isAlike = (name: string): boolean =>
   /^inspect |^snapshot (?!diff|verify)|^epoch show|^log (dump|tail|session|verify)|^znode/.test(name)
 

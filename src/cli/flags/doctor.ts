@@ -9,9 +9,9 @@ export const DOCTOR_INPUT_ARG = Args.string({
 
 /** Flags that describe how the server would be started. */
 export const DOCTOR = {
-  server: zookeeperRelease({
+  zookeeper: zookeeperRelease({
     summary: 'ZooKeeper release or release line (default: inferred from the files).',
-    aliases: ['zookeeper'],
+    aliases: ['server'],
   }),
   role: Flags.option({
     summary: 'Server role (default: inferred from zoo.cfg, epoch files and zxids).',
@@ -33,7 +33,7 @@ export const DOCTOR = {
 
 /** Converts the flags to the doctor's options. Throws `usage` if neither a directory nor --config is passed. */
 export function doctorOptions(directoryArg: string | undefined, flags: FlagValues<typeof DOCTOR>) {
-  const { server, role, config, user, peer } = flags
+  const { zookeeper: server, role, config, user, peer } = flags
   const dir = directoryArg ?? config
   if (dir === undefined) {
     throw new ZkopsError('usage', 'missing data directory: pass it as an argument, or its zoo.cfg with --config', {

@@ -20,9 +20,10 @@ export const HEALTH = {
   'max-output': maxOutput,
   html,
   output: Flags.string({ summary: 'Output file for --format prometheus.', helpValue: '<file.prom>' }),
-  server: Flags.integer({
-    summary: 'Id of the only server to check, as in a liveness or readiness probe.',
+  member: Flags.integer({
+    summary: 'Id of the only member to check, as in a liveness or readiness probe.',
     helpValue: '<id>',
+    aliases: ['server'],
     min: 0,
   }),
   local: Flags.boolean({

@@ -27,9 +27,10 @@ const RISKS = [
 /** Flags shared by all commands that start a rolling restart. */
 export const ROLL = {
   ...LIVE,
-  servers: Flags.string({
+  member: Flags.string({
     summary: 'Ids of the members to restart (default: all).',
     helpValue: '<ids>',
+    aliases: ['servers'],
     multiple: true,
     ...ROLL_GROUP,
   }),
@@ -74,10 +75,10 @@ type RollFlags = FlagValues<typeof ROLL> & Partial<FlagValues<typeof ROLLBACK>>
 
 /** Converts the flags to options for a rolling restart. Throws `usage` for an invalid server id. */
 export function rollOptions(flags: RollFlags) {
-  const { servers, exec, settle, wait } = flags
+  const { member, exec, settle, wait } = flags
   return {
     live: liveOptions(flags),
-    servers: servers && parseServerIds(servers),
+    servers: member && parseServerIds(member),
     exec,
     settleMs: settle,
     waitMs: wait,
@@ -92,7 +93,7 @@ function parseServerIds(values: readonly string[]): readonly number[] {
     const id = /^(?:server\.)?(\d{1,15})$/.exec(word)?.[1]
     if (id !== undefined) return Number(id)
     throw new ZkopsError('usage', `invalid server id "${word}": expected a number or server.N`, {
-      hint: 'Separate ids with commas or spaces, as in --servers 1,2 3.',
+      hint: 'Separate ids with commas or spaces, as in --member 1,2 3.',
     })
   })
 }

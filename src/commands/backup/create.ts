@@ -35,9 +35,10 @@ export default class BackupCreate extends ZkopsCommand {
     ...REPOSITORY,
     ...WRITE_FLAGS,
     ...DATA_DIR_FLAGS,
-    server: Flags.integer({
+    member: Flags.integer({
       summary: 'Id of the member in zkops.yaml to back up (default: the first reachable one).',
-      aliases: ['member'],
+      helpValue: '<id>',
+      aliases: ['server'],
       min: 0,
     }),
     admin: Flags.string({ summary: 'AdminServer to take a snapshot from.', helpValue: '<host:port>' }),
@@ -53,7 +54,7 @@ export default class BackupCreate extends ZkopsCommand {
       directory: args.directory,
       config: flags.config,
       logDir: flags['log-dir'],
-      server: flags.server,
+      server: flags.member,
       admin: flags.admin,
       timeline: flags.timeline,
       noCreate: flags['no-create'] ?? false,

@@ -13,7 +13,7 @@ export default class DataDoctor extends ZkopsCommand {
     "Simulate server startup from the files alone: snapshot choice, logs, gaps, digests, epoch files, permissions and configuration. Report whether the server starts, its error message or its zxid and znode count, and any data that it silently drops. Remedies are listed from least to most data loss.\n\nRun it before any doubtful start, because starting overwrites the evidence. Permissions and free space are checked for the server's user, not for the current one.\n\nNo files are changed. Exits with 1 if the server would not start or would lose data, if the outcome is uncertain, or on any warning that a healthy directory does not have."
   static override examples = [
     example('Check for every release that could have written the files.', 'version-2'),
-    example('Simulate a standalone 3.8.6 server, as JSON.', 'version-2 --server 3.8.6 --role standalone --json'),
+    example('Simulate a standalone 3.8.6 server, as JSON.', 'version-2 --zookeeper 3.8.6 --role standalone --json'),
     example(
       'Use a larger jute.maxbuffer, and search a peer for missing transactions.',
       'damaged --jvm-flag -Djute.maxbuffer=4194304 --peer version-2',

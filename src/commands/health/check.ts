@@ -40,7 +40,7 @@ export default class HealthCheck extends NagiosCommand {
 
   async run(): Promise<HealthResult | undefined> {
     const { flags } = await this.parse(HealthCheck)
-    const { state, server, local, output, format, only = [], skip = [], warn = [], critical = [] } = flags
+    const { state, member: server, local, output, format, only = [], skip = [], warn = [], critical = [] } = flags
     if (output && format !== 'prometheus') throw new ZkopsError('usage', '--output requires --format prometheus')
     const isMonitor = format === 'nagios' || format === 'prometheus'
     if (flags.changes && isMonitor) throw new ZkopsError('usage', `--changes cannot be used with --format ${format}`)

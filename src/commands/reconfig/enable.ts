@@ -7,7 +7,7 @@ import { type PreparedEnable, prepareEnable } from '../../operations/reconfig/en
 import { manualStepsText } from '../../render/reconfig/enable.ts'
 import type { RollResult } from '../../render/roll/roll.ts'
 
-const { servers: _, ...ALL_MEMBERS } = ROLL
+const { member: _, ...ALL_MEMBERS } = ROLL
 
 export default class ReconfigEnable extends OnlineChangeCommand {
   static override summary = 'Enable dynamic reconfiguration with one rolling restart.'
@@ -41,7 +41,7 @@ export default class ReconfigEnable extends OnlineChangeCommand {
   async run(): Promise<RollResult & Omit<PreparedEnable, 'change'>> {
     const { flags } = await this.parse(ReconfigEnable)
     const options = {
-      ...rollOptions({ ...flags, servers: undefined }),
+      ...rollOptions({ ...flags, member: undefined }),
       allowDowntime: flags['allow-downtime'],
       assumeNoSuperuser: flags['assume-no-superuser'],
     }

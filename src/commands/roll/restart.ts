@@ -11,7 +11,7 @@ export default class RollRestart extends OnlineChangeCommand {
     'Restart members one at a time: those not serving, then observers, followers, and the current leader last. Before each restart, the others must form a synced quorum with one configuration. The member must then serve and sync with the leader before the roll continues.\n\nRequires "restart" (or "stop" and "start") in zkops.yaml, run through "exec" (such as ssh, docker or kubectl), or --exec. Sandboxes need neither. --dry-run shows the exact commands.\n\nRefused (exit 5) if the ensemble cannot spare a member, or the preflight finds that a member would not rejoin (zkops help preflight). If a check fails, the roll stops (exit 6); continue with "zkops roll resume".'
   static override examples = [
     example('Preview the steps and their order.', '--ensemble prod --dry-run'),
-    example('Restart one member.', '--servers 2 --settle 2s --execute'),
+    example('Restart one member.', '--member 2 --settle 2s --execute'),
     example(
       'Preview a restart without an inventory.',
       "--connect zk1:2181 --exec 'ssh {host} sudo systemctl restart zookeeper' --dry-run",

@@ -7,7 +7,7 @@ import { type PhaseDiff, tlsKind } from '../../operations/roll/tls.ts'
 import type { RollResult } from '../../render/roll/roll.ts'
 
 const STORES = { helpValue: '<file>', helpGroup: 'QUORUM TLS', exclusive: ['off'] }
-const { servers: _, ...ALL_MEMBERS } = ROLL
+const { member: _, ...ALL_MEMBERS } = ROLL
 
 export default class RollTls extends OnlineChangeCommand {
   static override summary = 'Enable or disable quorum TLS without downtime.'
@@ -48,7 +48,7 @@ export default class RollTls extends OnlineChangeCommand {
       files = diffs
     })
     const change = await prepareRoll(
-      { ...rollOptions({ ...flags, servers: undefined }), kind: 'roll tls' },
+      { ...rollOptions({ ...flags, member: undefined }), kind: 'roll tls' },
       this.context,
       kind,
     )

@@ -27,7 +27,7 @@ export const UPGRADE_FINDINGS = {
     cause: '3.4 takes no snapshot before snapCount transactions, and 3.5 treats a missing snapshot as data loss.',
     evidence: 'The releases. Local data directories are checked.',
     remedy:
-      'If "zkops data doctor --server 3.5" reports this, create a snapshot from the logs with "zkops data seed --member ID", one member at a time and still on 3.4. A restart alone creates no snapshot.',
+      'If "zkops data doctor --zookeeper 3.5" reports this, create a snapshot from the logs with "zkops data seed --member ID", one member at a time and still on 3.4. A restart alone creates no snapshot.',
     source: 'ZOOKEEPER-2325, -3056; FileTxnSnapLog.restore',
   },
   'roll.upgrade-words': {
@@ -56,7 +56,7 @@ export const UPGRADE_FINDINGS = {
     summary: 'A gap in the transaction logs prevents a member from starting.',
     cause: '3.9.4 and later reject gaps that older releases ignore.',
     evidence: 'The releases. Local data directories are checked.',
-    remedy: 'Before the upgrade, run "zkops data doctor" on each member, with --server set to the new release.',
+    remedy: 'Before the upgrade, run "zkops data doctor" on each member, with --zookeeper set to the new release.',
     source: 'zkops help roll',
   },
   'roll.upgrade-logging': {

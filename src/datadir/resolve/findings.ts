@@ -29,7 +29,7 @@ export const RESOLVER_FINDINGS = {
     summary: 'The result of the next start depends on the ZooKeeper release.',
     cause: 'Several releases write the same file formats but handle this directory differently.',
     evidence: 'A simulated start for each group of releases that could have written the files.',
-    remedy: 'Pass the exact release with --server. The server logs it at startup as zookeeper.version.',
+    remedy: 'Pass the exact release with --zookeeper. The server logs it at startup as zookeeper.version.',
     source: 'FileTxnSnapLog.restore, FileTxnLog.FileTxnIterator',
   },
   'data.role-unknown': {

@@ -41,7 +41,7 @@ export async function resolveServer(layout: Layout, options: ServerOptions = {})
   const config = loadConfig(layout)
   const properties = systemProperties({ config, layout }, jvmFlags, releaseOf(NEWEST_RELEASE_LINE)!)
   const found: ServerFacts['releases'] =
-    server === undefined ? await inferReleases(layout, properties, signal) : given([server], '--server')
+    server === undefined ? await inferReleases(layout, properties, signal) : given([server], '--zookeeper')
   // 3.9 writes the same files as 3.10, but rejects a TLS address in a server entry.
   const hasTlsEntry = [...(config?.member.ensemble.servers.values() ?? [])].some((line) => line.secureClient)
   const is310 = server === undefined && hasTlsEntry && found.value.includes('3.10')

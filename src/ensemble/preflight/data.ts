@@ -123,7 +123,7 @@ export function judgeDataFiles(evidence: DataEvidence): Outcome {
   if (typeof next === 'string') return unknown(next)
   if (versionDirs === undefined) return unknown(NOT_LISTED)
   const settings = loaderSettings(release, roleOf(evidence), propertiesOf(next))
-  const doctor = `Run "zkops data doctor --config ${next.config.file} --server ${release.name}" on that host`
+  const doctor = `Run "zkops data doctor --config ${next.config.file} --zookeeper ${release.name}" on that host`
   const rejected = (cause: string, remedy = doctor): Outcome =>
     no('data-rejected', `server ${id} would not start with ${release.name}: ${cause}`, remedy)
 

@@ -59,7 +59,7 @@ export function judgeQuorumTls(evidence: readonly QuorumTls[], restarts: readonl
     persistent !== undefined
       ? (persistent.remedy ?? `Correct the stores or settings of server ${member}`)
       : isRepairedByOneRestart
-        ? `Its files on disk are valid, so restart server ${member} first with "zkops roll restart --servers ${member}"`
+        ? `Its files on disk are valid, so restart server ${member} first with "zkops roll restart --member ${member}"`
         : 'The files on disk are valid, so restarting all members repairs this, but clients wait until a quorum has been restarted'
   const answers = [answerFor(member, no('quorum-tls', message, remedy))]
   return { answers, repairNeedsOutage: persistent === undefined && !isRepairedByOneRestart }

@@ -31,20 +31,19 @@ export function nextCommand({ code, shown, recovery, suspect, variant }: Problem
     return explain
   // Checking the files does not help with a fault of the JVM or its start script.
   if (shown.advice !== undefined && /start-failed|out-of-memory/.test(code)) return explain
-  const release = (flag: string): string => (nearestRelease(version ?? '') !== undefined ? ` ${flag} ${version}` : '')
+  const release = nearestRelease(version ?? '') === undefined ? '' : ` --zookeeper ${version}`
   const logDir =
     target === dataDir && dataLogDir !== undefined && dataLogDir !== dataDir ? ` --log-dir ${quoted(dataLogDir)}` : ''
   if (/data\.config|duplicate-id|bind-failed|loopback-bind/.test(code) && config !== undefined)
-    return `zkops config lint ${quoted(config)} --check-files${release('--zookeeper')}`
+    return `zkops config lint ${quoted(config)} --check-files${release}`
   if (code === 'data.config') return explain
   if (isDataFault(code) || code === 'diagnose.fatal-error') {
     const history = code === 'data.digest-mismatch' ? ' --check-history' : ''
-    return `zkops data doctor ${quoted(target)}${logDir}${release('--server')}${history}`
+    return `zkops data doctor ${quoted(target)}${logDir}${release}${history}`
   }
   if (code === 'diagnose.out-of-memory' && dataDir !== undefined) return `zkops snapshot du ${quoted(dataDir)}`
   if (config === undefined) return explain
-  if (code === 'diagnose.peer-unresolved')
-    return `zkops config lint ${quoted(config)} --resolve${release('--zookeeper')}`
+  if (code === 'diagnose.peer-unresolved') return `zkops config lint ${quoted(config)} --resolve${release}`
   const live = recovery === undefined && variant !== 'left' ? LIVE_COMMANDS[code] : 'health check'
   return `zkops ${live ?? 'health check'} --config ${quoted(config)}`
 }

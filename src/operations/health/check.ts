@@ -107,7 +107,7 @@ export interface HealthResult {
    */
   readonly hasQuorum: boolean | null
   readonly standalone: boolean
-  /** @description Null with --server, because the other members are not checked. */
+  /** @description Null with --member, because the other members are not checked. */
   readonly quorum: QuorumView | null
   /** @description Voters that cannot be queried and may also be serving. */
   readonly unseenVoters: Count

@@ -63,7 +63,7 @@ export async function checkPaths(
   const edited = restarted.some((member) => isEdited(member) && faults.some(({ from }) => from === member.id))
   const repair = edited ? 'Check the server.N entries in the changed zoo.cfg and the network' : 'Repair the network'
   const first = faults.every(({ unbound, to }) => unbound && to === faults[0]!.to)
-    ? `Restart that member first (zkops roll restart --servers ${faults[0]!.to}${roll.flags})`
+    ? `Restart that member first (zkops roll restart --member ${faults[0]!.to}${roll.flags})`
     : `${repair} first (zkops health network${roll.found.target.flags})`
   const why = `${what}. A restart could leave a member out or stop the ensemble. ${first}, or pass --accept ${BLOCKED_PATH}`
   return { refused: refusal('blocked-path', why), findings: [], notes }

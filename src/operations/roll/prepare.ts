@@ -184,7 +184,7 @@ function ensembleRefusal(ids: readonly number[], { kind, flags, to, accept, obse
   if (missing.some(({ unreached }) => unreached)) return refused
   // The command of an upgrade may contain {to}, which a plain restart cannot fill.
   if (refused?.code !== 'refused.degraded' || id === undefined || to !== undefined) return refused
-  return { ...refused, why: `${refused.why}: zkops roll restart --servers ${id}${flags}` }
+  return { ...refused, why: `${refused.why}: zkops roll restart --member ${id}${flags}` }
 }
 
 export function planSteps(steps: readonly RollStep[], roll: Unplanned): readonly Omit<PlanStep, 'n'>[] {

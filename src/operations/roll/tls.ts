@@ -227,7 +227,7 @@ function checksOf(ports: readonly MemberPort[], off: boolean): readonly Check[] 
 function notReadyRefusal(members: readonly RollMember[], { flags }: RollEnv): Refusal | null {
   const notReadyMember = members.find(({ ready }) => !ready)
   if (notReadyMember === undefined) return null
-  const why = `${notReadyMember.name} is ${notReadyMember.state}, and could not rejoin the others after the change. Start it first: zkops roll restart --servers ${notReadyMember.id}${flags}`
+  const why = `${notReadyMember.name} is ${notReadyMember.state}, and could not rejoin the others after the change. Start it first: zkops roll restart --member ${notReadyMember.id}${flags}`
   return { code: 'refused.degraded', why, counterexample: { server: notReadyMember.id, state: notReadyMember.state } }
 }
 

@@ -61,7 +61,7 @@ function remoteDataFinding(
   const finding = (remedy?: string): Finding => rollFinding('roll.data-not-seen', 'info', message, { member, remedy })
   // A container has no zkops, and the doctor can read the files through exec.
   if (target.source.kind === 'inventory' && target.servers.every(({ exec }) => exec !== null)) {
-    const flags = `--server ${to.name} --inventory ${quoted(target.source.file)} --ensemble ${target.ensemble}`
+    const flags = `--zookeeper ${to.name} --inventory ${quoted(target.source.file)} --ensemble ${target.ensemble}`
     return finding(`Run ${members.map(({ id }) => `zkops data doctor --member ${id} ${flags}`).join('; ')}`)
   }
   const runs = [...commands].map(([command, same]) => `on ${namesOf(same)}: ${command}`)
@@ -72,9 +72,9 @@ function doctorCommand(
   { dir, logDir, config }: Readonly<Record<'dir' | 'logDir' | 'config', string | null | undefined>>,
   to: Release,
 ): string | undefined {
-  if (config != null) return `zkops data doctor --config ${quoted(config)} --server ${to.name}`
+  if (config != null) return `zkops data doctor --config ${quoted(config)} --zookeeper ${to.name}`
   const logs = logDir == null || logDir === dir ? '' : ` --log-dir ${quoted(logDir)}`
-  return dir == null ? undefined : `zkops data doctor ${quoted(dir)}${logs} --server ${to.name}`
+  return dir == null ? undefined : `zkops data doctor ${quoted(dir)}${logs} --zookeeper ${to.name}`
 }
 
 /** The paths for the doctor, or undefined if they are not on this machine. */

@@ -156,13 +156,13 @@ function oldFiles(runtimes: readonly MemberRuntime[]): readonly Finding[] {
 /** The roll back to the members' present release, if they have one in common and may return to it. */
 function undoOf(pending: readonly RollMember[], to: string, env: RollEnv): string {
   const [from, ...others] = new Set(pending.flatMap(({ version }) => releaseOf(version ?? '')?.name ?? []))
-  if (from === undefined || others.length > 0) return 'roll each member back to its previous release with --servers'
+  if (from === undefined || others.length > 0) return 'roll each member back to its previous release with --member'
   const refusalWith = (accept: readonly string[]): Refusal | null =>
     downgradeRefusal([{ id: 0, version: to }], from, accept)
   if (refusalWith([DOWNGRADE]) !== null || trapRefusal(changesBetween(nearestRelease(to)!, releaseOf(from)!)) !== null)
     return `not possible: a return to ${from} is refused. Take a backup first`
   const servers =
-    pending.length === env.observer.first.members.length ? '' : ` --servers ${pending.map(({ id }) => id).join(',')}`
+    pending.length === env.observer.first.members.length ? '' : ` --member ${pending.map(({ id }) => id).join(',')}`
   const risk = refusalWith(env.accept) === null ? '' : ` --accept ${DOWNGRADE}`
   // If an only server is down, no member reports a release.
   const ifDown = votersIn(env.observer.first).length === 1 ? ' --accept unknown-release' : ''

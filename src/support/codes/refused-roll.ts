@@ -42,7 +42,7 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
     summary: 'Members cannot complete a quorum TLS handshake.',
     cause: 'A certificate has expired, is not trusted or lacks a key usage, or sslQuorum differs between the members.',
     remedy:
-      'Correct the stores, and run "zkops roll restart --servers ID" for the member that the refusal names. To override, pass --accept quorum-tls.',
+      'Correct the stores, and run "zkops roll restart --member ID" for the member that the refusal names. To override, pass --accept quorum-tls.',
   },
   'refused.downgrade': {
     summary: 'The target release is older than that of a member.',

@@ -18,7 +18,7 @@ test.each(layouts)('relative paths start at the working directory, in the layout
   const { servers, findings } = await diagnoseFiles(LAYOUTS[layout]!({ zk1 }))
   const config = '/opt/my kafka/config/zookeeper.properties'
   expect(servers).toMatchObject([{ config, dataDir: '/opt/my kafka/data', dataLogDir: '/opt/my kafka/data' }])
-  expect(findings[0]!.next).toBe(`zkops data doctor '${config}' --server 3.9.5`)
+  expect(findings[0]!.next).toBe(`zkops data doctor '${config}' --zookeeper 3.9.5`)
 })
 
 test.each([
@@ -36,7 +36,7 @@ test('a configuration stays relative after a rotation before user.dir, and the n
   const zk1 = started('config/zookeeper.properties', './data', '/opt/kafka')
   const { servers, findings } = await diagnoseFiles(LAYOUTS['rotated and gzipped']!({ zk1 }))
   expect(servers).toMatchObject([{ config: 'config/zookeeper.properties', dataDir: '/opt/kafka/data' }])
-  expect(findings[0]!.next).toBe('zkops data doctor /opt/kafka/data --server 3.9.5')
+  expect(findings[0]!.next).toBe('zkops data doctor /opt/kafka/data --zookeeper 3.9.5')
 })
 
 test('a start without myid leads to the guide, and to no command with a relative path', async () => {

@@ -70,7 +70,7 @@ test('only members that lack something restart, and the undo names only them', (
   expect(plan(ready, {}, { enabled: true })).toMatchObject({ edits: [], refused: null })
   const { restarts } = plan(ready, { file: map({ ...READY, standaloneEnabled: 'true' }) }, { enabled: true })
   expect(undoOf(restarts, 3, ' --ensemble prod')).toBe(
-    'zkops roll config --set standaloneEnabled=true --servers 1 --ensemble prod',
+    'zkops roll config --set standaloneEnabled=true --member 1 --ensemble prod',
   )
 })
 

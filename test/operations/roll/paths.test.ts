@@ -100,7 +100,7 @@ describe('a roll is refused', () => {
     [
       'for a lost listener, whose repair is named',
       { outcomes: { '1:3888': 'refused' }, listeners: { 1: [] } },
-      'zkops roll restart --servers 1',
+      'zkops roll restart --member 1',
     ],
   ])('%s', async (_, given, why) => {
     expect((await judged(given)).refused).toMatchObject({

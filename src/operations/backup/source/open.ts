@@ -106,7 +106,7 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
   const { directory, config, logDir, server, admin, live } = options
   const isLocal = (directory ?? config ?? logDir) !== undefined
   if ([isLocal, server !== undefined, admin !== undefined].filter(Boolean).length > 1) {
-    throw new ZkopsError('usage', 'pass only one source: a data directory, --server or --admin')
+    throw new ZkopsError('usage', 'pass only one source: a data directory, --member or --admin')
   }
   if (isLocal) return localSource({ directory, config, logDir }, context.signal)
   if (admin !== undefined) {
@@ -123,7 +123,7 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
   const wanted = target.servers.filter(({ id }) => server === undefined || id === server)
   if (wanted.length === 0 && server !== undefined) {
     throw new ZkopsError('usage', `${target.ensemble} has no server ${server}`, {
-      hint: `Pass one of these ids to --server: ${target.servers.map(({ id }) => id).join(', ')}.`,
+      hint: `Pass one of these ids to --member: ${target.servers.map(({ id }) => id).join(', ')}.`,
     })
   }
   const reachable = wanted.filter(

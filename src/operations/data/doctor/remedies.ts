@@ -105,7 +105,7 @@ async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonl
     return badLogProposals(one, file!)
   }
   if (code === 'log.unknown-type') {
-    const command = `zkops data doctor ${quoted(serverPaths.dir)} --server ${DEFAULT_RELEASE_LINE}`
+    const command = `zkops data doctor ${quoted(serverPaths.dir)} --zookeeper ${DEFAULT_RELEASE_LINE}`
     return [
       shellProposal(command, NOTHING, 'a newer release wrote the record: start the server with that release'),
       ...resyncProposals(one),

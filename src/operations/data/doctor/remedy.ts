@@ -86,9 +86,9 @@ export function seedCommand({ dir, config, logDir }: DoctorArguments, releaseLin
 }
 
 function flagsOf({ dir, config, logDir, server, role, user, jvmFlags }: DoctorArguments): readonly string[] {
-  const named = Object.entries({ config: config === dir ? undefined : config, 'log-dir': logDir, server, role, user })
+  const named = { config: config === dir ? undefined : config, 'log-dir': logDir, zookeeper: server, role, user }
   return [
-    ...named.flatMap(([flag, value]) => (value === undefined ? [] : [`--${flag} ${quoted(value)}`])),
+    ...Object.entries(named).flatMap(([flag, value]) => (value === undefined ? [] : [`--${flag} ${quoted(value)}`])),
     ...jvmFlags.map((flag) => `--jvm-flag=${quoted(flag)}`),
   ]
 }

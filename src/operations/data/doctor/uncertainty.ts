@@ -96,8 +96,8 @@ async function tryReleases(options: Options, first: Trial, names: readonly strin
   const why = [...groups]
     .map(([text, { servers }]) => `with ${releaseRanges(servers.map(releaseFor))} the server ${text}`)
     .join('; ')
-  const hint = 'Pass the exact release that will start on this data with --server.'
-  return { chosen, alternatives: [...groups.values()], unknown: { fact: 'release', why, flag: '--server', hint } }
+  const hint = 'Pass the exact release that will start on this data with --zookeeper.'
+  return { chosen, alternatives: [...groups.values()], unknown: { fact: 'release', why, flag: '--zookeeper', hint } }
 }
 
 async function tryStart(options: Options, release: Release): Promise<Trial> {

@@ -31,7 +31,7 @@ export async function withoutSnapshot(one: RemedyContext): Promise<readonly Prop
   }
   const { digests, lastZxidBlock } = options.settings
   if (lastZxidBlock && !digests && start.refusal?.code === 'data.no-valid-snapshot') {
-    const command = `zkops data doctor ${quoted(serverPaths.dir)} --server ${options.settings.release.name}`
+    const command = `zkops data doctor ${quoted(serverPaths.dir)} --zookeeper ${options.settings.release.name}`
     const why =
       'this release cannot read its own snapshots if only digest.enabled=false is set: start it without that property'
     return [shellProposal(command, NOTHING, why), ...resyncProposals(one)]

@@ -150,7 +150,7 @@ function repairOf(member: MemberFacts, evidence: Evidence): Step | undefined {
     ({ code }) => BROKEN_PROCESS.test(code) || (isStuck && OBSTACLE.test(code) && !/^health|client-port/.test(code)),
   )
   if (broken === undefined || evidence.bundleFlags === undefined) return undefined
-  const scope = evidence.present?.members.length === 1 ? '--accept downtime' : `--servers ${id}`
+  const scope = evidence.present?.members.length === 1 ? '--accept downtime' : `--member ${id}`
   return ensembleStep(`roll restart ${scope}`, `${name} needs a new process after ${broken.code}`, evidence)
 }
 

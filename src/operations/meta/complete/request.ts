@@ -114,7 +114,9 @@ function completeArguments(command: CommandEntry, words: readonly string[], type
 
 function flagOf(flags: readonly FlagEntry[], word: string): FlagEntry | undefined {
   const name = /^--?([^=]+)/.exec(word)?.[1]
-  return flags.find((flag) => (word.startsWith('--') ? flag.name === name : flag.char === name?.[0]))
+  return flags.find((flag) =>
+    word.startsWith('--') ? [flag.name, flag.aliases].flat().includes(name) : flag.char === name?.[0],
+  )
 }
 
 function isGreedy({ multiple, multipleNonGreedy }: FlagEntry): boolean {
@@ -169,6 +171,7 @@ interface FlagEntry extends ValueEntry {
   readonly summary?: string
   readonly description?: string
   readonly char?: string
+  readonly aliases?: readonly string[]
   readonly helpValue?: string
   readonly multiple?: boolean
   /** Each occurrence of the flag takes exactly one value. */

@@ -65,7 +65,7 @@ export function undoOf(restarts: readonly Restart[], memberCount: number, flags:
   }
   const commands = [...idsBySettings].map(
     ([settings, ids]) =>
-      `zkops roll config${settings}${ids.length === memberCount ? '' : ` --servers ${ids.join(',')}`}${flags}`,
+      `zkops roll config${settings}${ids.length === memberCount ? '' : ` --member ${ids.join(',')}`}${flags}`,
   )
   return commands.join(' && ') || undefined
 }
