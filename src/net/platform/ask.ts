@@ -19,6 +19,7 @@ export type Run = (command: MemberCommand) => Promise<Output>
 /** A rolling restart polls a member five times a second. */
 const CACHE_MS = 3000
 const MAX_BYTES = 4 << 20
+const CONTAINER_ID = /^[0-9a-f]{12,64}(?=\r?$)/gm
 const UNREADABLE = 'the output is not a JSON object'
 
 const replies = new Map<string, Promise<Reply>>()
@@ -87,9 +88,9 @@ export async function inspectContainer(
 ): Promise<InspectedContainer | string | undefined> {
   let id = container.name
   if (container.platform === 'compose') {
-    const { text, problem } = await run(container.command('ps', '-a', '-q', id))
+    const { text, problem } = await listService(container, run)
     if (problem !== undefined) return problem
-    const ids = text.match(/^[0-9a-f]{12,64}(?=\r?$)/gm) ?? []
+    const ids = text.match(CONTAINER_ID) ?? []
     if (ids.length > 1) return `service ${id} has several containers`
     if (ids[0] === undefined) return undefined
     id = ids[0]
@@ -100,6 +101,16 @@ export async function inspectContainer(
   const { problem = UNREADABLE } = output
   const isMissing = id === container.name && /no such (?:container|object)/i.test(problem)
   return isMissing ? undefined : problem
+}
+
+/** The `ps` of podman-compose, which `podman compose` may run, takes neither -a nor a service, and lists the project. */
+async function listService({ tool, name, command, engineCommand }: Container, run: Run): Promise<Output> {
+  const service = await run(command('ps', '-a', '-q', name))
+  if (service.problem === undefined || !tool.startsWith('podman')) return service
+  const project = await run(command('ps', '-q'))
+  const ids = project.text.match(CONTAINER_ID)?.map((id) => `--filter=id=${id}`)
+  if (project.problem !== undefined || ids === undefined) return project
+  return run(engineCommand('ps', '-a', '-q', `--filter=label=com.docker.compose.service=${name}`, ...ids))
 }
 
 /** The printed object, or the first of a list. A login banner may surround it. */

@@ -66,9 +66,10 @@ export function judgeContainer({ State, RestartCount = 0 }: InspectedContainer, 
 
 export function judgeMissingContainer(container: Container): PlatformState {
   const scope = container.platform === 'compose' ? 'project' : 'user'
+  const list = container.command('ps', ...(container.tool === 'podman-compose' ? [] : ['-a'])).text
   return {
     state: 'missing',
     reason: `${subjectOf(container)} does not exist`,
-    remedy: `Check the name, context and ${scope} in exec. To list the containers there, run: ${container.command('ps', '-a').text}`,
+    remedy: `Check the name, context and ${scope} in exec. To list the containers there, run: ${list}`,
   }
 }

@@ -28,6 +28,8 @@ const TOOL = /(?:^|[/.])(kubectl|oc|(?:docker|podman|nerdctl)(?:-compose)?)$/
 /** The words of a script, with their quotes. */
 const RAW_WORD = /(?:'[^']*'|"[^"]*"|\\.|\S)+/g
 const DOCKER_FLAG_WITH_VALUE = /^(?:-[itdT]*[uew]|--(?:user|env|env-file|workdir|detach-keys|index))$/
+const ENGINE_OPTION = /^(?:-[Hc]|--(?:host|context|tls))/
+const KUBECTL_EXEC_OPTIONS = ['container', 'pod-running-timeout', 'shell', 'timeout']
 const KUBECTL_EXEC_SWITCH = /^(?:-[itqT]+|--(?:stdin|tty|no-tty|quiet)(?:=\w+)?)$/
 const KUBECTL_SWITCH = /^--(?:insecure-skip-tls-verify|match-server-version|disable-compression|warnings-as-errors|)$/
 const LONG_NAMES: Readonly<Record<string, string>> = { '-c': '--container', '-n': '--namespace' }
@@ -89,7 +91,7 @@ function parse(
   const command = commandOf([...wrapper, ...before.slice(0, group)])
   const isStandalone = tool.endsWith('-compose')
   const engine = isStandalone
-    ? [...wrapper.slice(0, -1), tool.replace('-compose', '')]
+    ? [...wrapper.slice(0, -1), tool.replace('-compose', ''), ...before.filter(selectsEngine)]
     : [...wrapper, ...before.slice(0, before.includes('compose') ? before.indexOf('compose') : group)]
   const platform = isStandalone || before.includes('compose') ? 'compose' : 'docker'
   const user = /(?:^| )(?:-[itdT]*u|--user)[ =]?['"]?([^\s'"]+)/.exec(after.slice(0, nameAt).join(' '))?.[1]
@@ -101,6 +103,9 @@ function parse(
 }
 
 const isTool = (word: string): boolean => TOOL.test(word) && !/\s/.test(word)
+
+const selectsEngine = (word: string, i: number, words: readonly string[]): boolean =>
+  ENGINE_OPTION.test(word.startsWith('-') ? word : (words[i - 1] ?? ''))
 
 const areOptions = (words: readonly string[]): boolean =>
   words.every((word, i) => /^(?:-|compose$|container$)/.test(word) || /^--?\w/.test(words[i - 1] ?? ''))
@@ -124,7 +129,7 @@ function kubectlArguments(words: readonly string[], isAfterVerb: boolean): Kubec
     const separate = attached === undefined && !KUBECTL_SWITCH.test(flag) ? [words[++i] ?? ''] : []
     const name = (LONG_NAMES[flag] ?? flag).slice(2)
     if (name === 'container' || name === 'namespace' || name === 'context') options[name] = attached ?? separate[0]!
-    if (name !== 'container' && name !== 'pod-running-timeout') kept.push(word, ...separate)
+    if (!KUBECTL_EXEC_OPTIONS.includes(name)) kept.push(word, ...separate)
   }
   return { kept, options, operand }
 }

@@ -55,6 +55,9 @@ export interface KubeConfig {
   readonly contexts?: readonly { readonly name?: string; readonly context?: { readonly namespace?: string } }[]
 }
 
+const SIGTERM_EXIT_CODE = 143
+const START_FAILURES = ['StartError', 'ContainerCannotRun']
+
 /** Names the namespace and context too, because `exec` may take them from a kubeconfig that has been switched. */
 export function podText({ name, options }: Container, config: KubeConfig | undefined): string {
   const current = config?.contexts?.[0]
@@ -70,8 +73,8 @@ export function containerName({ metadata, spec }: Pod, { options }: Container): 
 }
 
 /** `subject` is the result of `podText`. */
-export function judgePod(pod: Pod, container: Container, subject: string): PlatformState {
-  const { spec, status = {} } = pod
+export function judgePod(pod: Pod, container: Container, subject: string, nowMs: number = Date.now()): PlatformState {
+  const { metadata, spec, status = {} } = pod
   const { phase, conditions = [], containerStatuses = [], initContainerStatuses = [] } = status
   const describe = container.command('describe', 'pod', container.name).text
   const result = (state: PlatformState['state'], what: string, remedy?: string): PlatformState => ({
@@ -96,8 +99,13 @@ export function judgePod(pod: Pod, container: Container, subject: string): Platf
   const afterExit =
     exit?.reason === 'OOMKilled'
       ? `Raise the memory limit of the container, or lower the heap. For the limit, run: ${describe}`
-      : `To find the cause and repair the data, see "${REPAIR_A_POD}". For the log, run: ${logs}`
+      : exit?.exitCode === SIGTERM_EXIT_CODE || START_FAILURES.includes(exit?.reason ?? '')
+        ? `Check the probes, command and mounts of the container. For its events, run: ${describe}`
+        : `To find the cause and repair the data, see "${REPAIR_A_POD}". For the log, run: ${logs}`
   if (running !== undefined) {
+    // The time stamp is the end of the grace period, at which a node that reports has killed the container.
+    if (Date.parse(metadata?.deletionTimestamp ?? '') < nowMs)
+      return result('unknown', `was deleted, but node ${spec.nodeName} has not reported its end`)
     if (exit !== undefined && !own!.ready)
       return result('running', `has restarted and is not ready${exitText}`, afterExit)
     return result('running', `runs on node ${spec?.nodeName}`, `Read the server log: ${logsCommand(container).text}`)
@@ -106,11 +114,14 @@ export function judgePod(pod: Pod, container: Container, subject: string): Platf
   if (waiting?.reason === 'CrashLoopBackOff') return result('down', `is in CrashLoopBackOff${exitText}`, afterExit)
   if (waiting === undefined && phase !== 'Pending' && phase !== 'Failed' && phase !== 'Succeeded')
     return result('unknown', `reports no state for container ${name}`)
-  const init = initContainerStatuses.find(({ state }) => state?.terminated?.exitCode !== 0 && !state?.running)
-  const initReason = init && (init.state?.waiting ?? init.state?.terminated)?.reason
+  // The init containers after the one that is stuck wait with PodInitializing. A sidecar that works is ready.
+  const init = initContainerStatuses.findLast(
+    ({ ready, state }) => !ready && state?.terminated?.exitCode !== 0 && state?.waiting?.reason !== 'PodInitializing',
+  )
+  const initReason = init?.state?.running ? 'still running' : (init?.state?.waiting ?? init?.state?.terminated)?.reason
   const unscheduled = conditions.find(({ type, status: value }) => type === 'PodScheduled' && value === 'False')
   const { reason, message } = unscheduled ?? waiting ?? {}
-  const details = initReason ? detailsText(`init container ${init.name}: ${initReason}`) : detailsText(reason, message)
+  const details = initReason ? detailsText(`init container ${init!.name}: ${initReason}`) : detailsText(reason, message)
   return result('down', `is ${phase === 'Running' ? 'waiting' : phase}${details}`)
 }
 

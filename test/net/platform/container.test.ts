@@ -73,6 +73,7 @@ describe.each(WRAPPERS)('the wrapper "%s" is kept', (wrapper) => {
     ['kubectl --context docker exec {pod} -- sh -c', 'kubectl --context docker get', { context: 'docker' }],
     ['minikube kubectl -- exec -i {pod} -- sh -c', 'minikube kubectl -- get', {}],
     ['microk8s.kubectl exec -i {pod} -- sh -c', 'microk8s.kubectl get', {}],
+    ['oc rsh --shell /bin/sh --timeout=5 -n db {pod} sh -c', 'oc get -n db', { namespace: 'db' }],
     ['oc rsh -T -n db {pod} sh -c', 'oc get -n db', { namespace: 'db' }],
   ])('in %s', (exec, expected, options) => {
     const container = entered(`${wrapper}${exec}`)!
@@ -112,3 +113,8 @@ test.each(['kubectl --token=s3cr3t exec', 'kubectl exec --token s3cr3t', 'sshpas
     expect([args.join(' ').includes('s3cr3t'), text]).toEqual([true, 'kubectl get pods'])
   },
 )
+
+test('the engine gets the options with which docker-compose selects it', () => {
+  const { engineCommand } = entered('docker-compose -H tcp://a -p zk --tlsverify exec zk{id} sh -c')!
+  expect(engineCommand('ps').text).toBe('docker -H tcp://a --tlsverify ps')
+})

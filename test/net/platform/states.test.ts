@@ -65,12 +65,46 @@ test.each<[Pod['status'], string, string, RegExp]>([
   ],
   [status('Running', { ...RUNNING, ...after('OOMKilled', 137) }), 'running', 'runs on node n1', /logs zk-0$/],
   [status('Pending', RUNNING, LOOPING), 'running', 'runs on node n1', /logs/],
+  [
+    status('Running', { ...LOOPING, ...after('Error', 143) }),
+    'down',
+    'is in CrashLoopBackOff (exit code 143, 4 restarts)',
+    /^Check the probes/,
+  ],
+  [
+    status('Running', { ...LOOPING, ...after('StartError', 128) }),
+    'down',
+    'is in CrashLoopBackOff (StartError, exit code 128, 4 restarts)',
+    /^Check the probes/,
+  ],
+  [
+    {
+      phase: 'Pending',
+      initContainerStatuses: [
+        { name: 'proxy', ...RUNNING },
+        { name: 'dns', state: { running: {} } },
+        { name: 'chown', state: { waiting: { reason: 'PodInitializing' } } },
+      ],
+    },
+    'down',
+    'is Pending (init container dns: still running)',
+    /describe/,
+  ],
   [status('Unknown', LOOPING), 'unknown', 'is on node n1, which does not report', /describe/],
   [{ phase: 'Running' }, 'unknown', 'reports no state for container zookeeper', /describe/],
   [undefined, 'unknown', 'reports no state for container zookeeper', /describe/],
 ])('a pod with %j is %s: it %s', (podStatus, state, what, remedy) => {
   const pod = { spec: SPEC, ...(podStatus && { status: podStatus }) }
   expect(judgePod(pod, POD, 'it')).toEqual({ state, reason: `it ${what}`, remedy: expect.stringMatching(remedy) })
+})
+
+test('a deleted pod is not known to run after its grace period', () => {
+  const pod = {
+    metadata: { deletionTimestamp: '1970-01-01T00:00:30Z' },
+    spec: SPEC,
+    status: status('Running', RUNNING),
+  }
+  expect([29_000, 31_000].map((nowMs) => judgePod(pod, POD, 'it', nowMs).state)).toEqual(['running', 'unknown'])
 })
 
 test('the container that exec enters is judged', () => {
