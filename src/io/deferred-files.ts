@@ -10,6 +10,8 @@ export interface DeferredFile {
   readonly isReadable: boolean
   /** Calls `open` while the placeholder has the content. */
   withContent<T>(extent: Extent, open: () => Promise<T>): Promise<T>
+  /** Whether the original was deleted before its transfer. Such a log is read as one without records. */
+  isPurged(): boolean
   /** Reads an uncompressed log during its transfer. Undefined for any other file, and after the transfer. */
   arriving(): ByteSource | undefined
 }

@@ -1,9 +1,8 @@
 import { writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
-import { fileError } from '../support/errors.ts'
+import { dirname, join } from 'node:path'
 import { openSource, readStdinFrom, resolveStdinPath } from './byte-source.ts'
 import { readChunks } from './pieces.ts'
-import { temporaryDirectory } from './temporary-directory.ts'
+import { temporaryDirectory, temporaryError } from './temporary-directory.ts'
 
 /**
  * Allows standard input to be read repeatedly. If `paths` contains `-`, the raw input is copied to a temporary file,
@@ -17,7 +16,7 @@ export async function spoolStdin(paths: readonly string[], signal: AbortSignal):
   try {
     await writeFile(file, readChunks(source.read), { flag: 'wx', mode: 0o600 })
   } catch (error) {
-    throw fileError(error, file)
+    throw temporaryError(error, dirname(directory))
   } finally {
     await source.close()
   }

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { mkdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { resolve } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { systemErrorCode, writeFailure, ZkopsError } from '../support/errors.ts'
 import { temporaryParent } from '../support/free-space.ts'
 import { cleanUpAfterExit } from '../support/watchdog.ts'
@@ -21,6 +21,15 @@ export function temporaryError(error: unknown, directory = tmpdir()): unknown {
   if (code === undefined || !/^E[A-Z]+$/.test(code)) return error
   const message = `cannot write to the temporary directory ${directory}: ${writeFailure(code)}`
   return new ZkopsError('stopped.output', message, { file: directory, cause: error, hint: TMPDIR_HINT })
+}
+
+/** Runs a write to a file of the temporary `directory`. Throws `stopped.output`. */
+export function withTemporaryErrors<T>(directory: string, write: () => T): T {
+  try {
+    return write()
+  } catch (error) {
+    throw temporaryError(error, dirname(directory))
+  }
 }
 
 const directories = new Set<string>()

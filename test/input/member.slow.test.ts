@@ -88,7 +88,7 @@ test('a complete copy takes one transfer, and a second copy links the unchanged 
   expect(files.map((file) => statSync(root + file).nlink)).toEqual([2, 1, 1, 1, 1])
 })
 
-test.each(sampled(['log dump', 'log verify', 'data ls', 'snapshot tree', 'data doctor'], 2))(
+test.each(sampled(['log dump', 'log verify', 'data ls', 'epoch show', 'snapshot tree', 'data doctor'], 2))(
   '%s needs one transfer',
   async (line) => {
     using member = memberWithLogs()
@@ -192,6 +192,13 @@ test('a log that is purged after the listing is reported, and the others are rea
   expect(stderr).toContain(`warning: ${logOf(member, 0)} was deleted on server 1`)
 })
 
+test('log verify has a finding for a log that is purged after the listing', async () => {
+  using member = memberWithLogs()
+  member.before(3, `rm ${logOf(member, 0)}`)
+  const { findings } = JSON.parse((await member.run(['log', 'verify', '--json'])).stdout)
+  expect(findings).toContainEqual(expect.objectContaining({ code: 'data.logs-skipped', file: logOf(member, 0) }))
+})
+
 test.each(['data ls --verify', 'data doctor'])('%s gives no verdict if exec fails midway', async (line) => {
   using member = memberWithLogs()
   member.before(3, 'echo connection reset >&2; exit 255')
@@ -267,6 +274,15 @@ test.runIf(canMount).each([
   expect(result.exitCode, result.stderr).toBe(exitCode)
   expect(txnCount(result.stdout)).toBe(exitCode === 0 ? 40 : 0)
   expect(result.stderr).toMatch(exitCode === 0 ? /^$/ : /no space left on device\n.*Set TMPDIR.*\n$/)
+})
+
+test.runIf(canMount)('a full TMPDIR is not a fault of the input of snapshot diff', async () => {
+  using member = memberWithLogs()
+  cpSync(EMPTY_SNAPSHOT, join(member.dataDir, 'version-2/snapshot.0'))
+  await zkops(['snapshot', 'build', member.config, '--output', join(member.root, 'built'), '--execute'])
+  const setup = `gzip -c built/version-2/snapshot.28 >snapshot.28.gz; ${tmpfs('/dev/shm', '500k')}`
+  const result = await runConfined(member, 'size=500k', setup, 'snapshot diff snapshot.28.gz snapshot.28.gz')
+  expect(result).toMatchObject({ exitCode: 6, stderr: expect.stringContaining('Set TMPDIR') })
 })
 
 test.runIf(isRoot && shouldTestWith('busybox'))('what the user of exec cannot read is named', async () => {

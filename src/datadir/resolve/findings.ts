@@ -20,7 +20,7 @@ export const RESOLVER_FINDINGS = {
   },
   'data.logs-skipped': {
     summary: 'Some logs of the member were not read.',
-    cause: 'Only the logs that overlap the selected zxids or times are fetched from a member.',
+    cause: 'The logs are outside the selected zxids or times, or were purged before their transfer.',
     evidence: 'The zxid and time of the first transaction in each log.',
     remedy: 'To check all logs for damage, run "zkops log verify" with the same --ensemble and --member.',
     source: 'FileTxnLog.getLogFiles',

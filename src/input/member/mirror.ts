@@ -15,7 +15,7 @@ import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import type { ByteSource } from '../../io/byte-source.ts'
 import { deferredFiles, type Extent } from '../../io/deferred-files.ts'
-import { temporaryError } from '../../io/temporary-directory.ts'
+import { temporaryError, withTemporaryErrors } from '../../io/temporary-directory.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { ascending } from '../../support/bigint.ts'
 import { attempt, interrupted, ZkopsError } from '../../support/errors.ts'
@@ -67,13 +67,11 @@ export class Mirror {
   }
 
   addFile(path: string, content: Uint8Array): void {
-    try {
+    withTemporaryErrors(this.root, () => {
       this.addDirectory(dirname(path))
       fs.rmSync(this.pathOf(path), { force: true })
       fs.writeFileSync(this.pathOf(path), content)
-    } catch (error) {
-      throw temporaryError(error, dirname(this.root))
-    }
+    })
   }
 
   /** `mayGrow` is for the log that a running server writes. */
@@ -86,6 +84,7 @@ export class Mirror {
       allocatedBytes: file.allocatedBytes,
       isReadable: file.isReadable,
       withContent: (extent, open) => this.#inTurn(() => this.#fetchToRead(file, extent).then(open)),
+      isPurged: () => this.#purged.has(file),
       arriving: () => this.#arriving(file),
     })
   }

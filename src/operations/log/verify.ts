@@ -18,6 +18,7 @@ import type { LogHeader } from '../../formats/txnlog/header.ts'
 import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { oldPayloadLimit, refusedByOlder, withLaterReleases } from '../../formats/txnlog/servers.ts'
 import type { Tail } from '../../formats/txnlog/tail.ts'
+import { deferredFiles } from '../../io/deferred-files.ts'
 import { type Finding, hasError, makeFinding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { VerifyAhead } from './verify-ahead.ts'
@@ -92,6 +93,10 @@ export async function verifyLogs(
     }
   } finally {
     await ahead?.close()
+  }
+  for (const { file } of logs.filter((log) => deferredFiles.get(log.file)?.isPurged())) {
+    const message = 'the log was deleted on the member before it could be verified'
+    findings.push({ code: 'data.logs-skipped', severity: 'warning', message, file })
   }
   findings.push(...headerFindings(headers), ...strayFindings(logs), ...logDirectoryFindings(directories))
   const last = files.length - 1

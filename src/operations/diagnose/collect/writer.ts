@@ -1,8 +1,9 @@
 /* The only code that writes to a bundle. Every method redacts its input, so callers pass collected data unmodified. */
+
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { withTemporaryErrors } from '../../../io/temporary-directory.ts'
 import { bigintAsHex } from '../../../support/bigint.ts'
-import { withFileErrors } from '../../../support/errors.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { BUNDLE_MANIFEST } from '../inputs.ts'
 import type { Manifest } from './bundle.ts'
@@ -23,7 +24,7 @@ const ENUM_FIELD = /^(?:code|failure|kind|process|setting|severity|state|status)
 export function bundleWriter(directory: string, secrets: readonly string[]): BundleWriter {
   const write = (name: string, text: string, encoding: BufferEncoding): void => {
     const file = join(directory, name)
-    withFileErrors(file, () => {
+    withTemporaryErrors(directory, () => {
       mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
       writeFileSync(file, text, { encoding, mode: 0o600 })
     })

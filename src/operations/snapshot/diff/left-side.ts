@@ -15,8 +15,8 @@ import { NodeIndex } from '../../../formats/snapshot/node-index.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { CACHE_BYTES, type CachedFile, openCached } from '../../../io/cached-file.ts'
 import { writeFully } from '../../../io/pieces.ts'
-import { temporaryDirectory } from '../../../io/temporary-directory.ts'
-import { throwFileError, withFileErrors, ZkopsError } from '../../../support/errors.ts'
+import { temporaryDirectory, withTemporaryErrors } from '../../../io/temporary-directory.ts'
+import { throwFileError, ZkopsError } from '../../../support/errors.ts'
 
 export interface LeftSide {
   readonly index: NodeIndex
@@ -136,7 +136,7 @@ async function temporaryCopy(): Promise<Copy> {
       const from = nodeIndex(batch, 0)
       const to = batch.table[(batch.count - 1) * ROW_WORDS + ROW.aclAt]! + AFTER_DATA_BYTES
       begins ??= from + batch.base
-      withFileErrors(file, () => writeFully(handle.fd, batch.bytes.subarray(from, to)))
+      withTemporaryErrors(temporary.directory, () => writeFully(handle.fd, batch.bytes.subarray(from, to)))
     },
     begins: () => begins ?? 0,
     async remove() {
