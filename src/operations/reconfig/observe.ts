@@ -206,8 +206,6 @@ export async function currentStateOf(
     ...(await historyOf(ensembleName(target, sessions.addresses), joiners)),
     tlsOnly:
       sessions.access.tls !== null && [...membership.lines.values()].every((one) => !one.client && !one.secureClient),
-    // Servers do not report this setting. If it is true, the leader rejects the request and nothing changes.
-    standaloneEnabled: false,
     flags: target.flags,
   }
 }

@@ -150,7 +150,7 @@ const portsOf = ({ host, quorumPort, electionPort }: ServerLine['addresses'][num
 
 /** Checks each membership on the path. */
 export function refusedPath(path: Path, currentState: CurrentState, accept: Accepted): Refusal | undefined {
-  const { membership, standaloneEnabled } = currentState
+  const { membership } = currentState
   const before = votersOf(membership).length
   for (const [i, step] of path.entries()) {
     const previous = path[i - 1] ?? membership
@@ -158,9 +158,6 @@ export function refusedPath(path: Path, currentState: CurrentState, accept: Acce
     if (refused !== undefined) return refused
     const voters = votersOf(step).length
     const last = i === path.length - 1
-    if (voters < 2 && standaloneEnabled) {
-      return refuse('below-two', 'the leader rejects fewer than two voters: set standaloneEnabled=false first')
-    }
     if (voters !== 2 || before === 2 || (last && before < 2) || accept.has('two-voters') || isHierarchical(step))
       continue
     const where = last ? 'there would be two voters' : 'an intermediate step would have two voters'

@@ -103,12 +103,11 @@ function entryOf(entry: string, membership: ParsedMembership, target: InventoryS
   return `server.${idOf(id)}=${canonicalServer({ ...line!, role: role.toLowerCase() as Role })}`
 }
 
-/** Without a client address, clients could not reach the member after its next start. */
+/** An entry without any client address keeps the member's, or clients could not reach it after its next start. */
 function withClient(entry: string, { lines }: ParsedMembership): string {
   const [id, line] = [...linesOf([entry])][0]!
-  const client = line.client ?? (line.secureClient ? null : lines.get(id)?.client) ?? null
-  const secureClient = line.secureClient ?? lines.get(id)?.secureClient ?? null
-  if (client === line.client && secureClient === null) return entry
+  const { client = null, secureClient = null } = lines.get(id) ?? {}
+  if (line.client || line.secureClient || !(client || secureClient)) return entry
   return `server.${id}=${canonicalServer({ ...line, client, secureClient })}`
 }
 

@@ -154,3 +154,18 @@ test.each([
   const { entries } = resolveRequest({ kind: 'apply', entries: [entry] }, membership, { servers: [] }, accept)
   expect(entries[0].endsWith('2181')).toBe(keeps)
 })
+
+test.each([
+  ['', [2181, 2281]],
+  [';2181', [2181, undefined]],
+  [';;2281', [undefined, 2281]],
+])('a member with both client addresses and the new client part "%s" gets the ports %j', (part, ports) => {
+  const membership = parseMembership(['server.1=zk1:2888:3888;2181;2281'])
+  const spec = `server.1=zk1:2888:3888${part}`
+  const { entries } = resolveRequest({ kind: 'apply', entries: [spec] }, membership, { servers: [] })
+  const { server } = resolveRequest({ kind: 'address', id: '1', spec }, membership, { servers: [] })
+  for (const entry of [entries[0], server]) {
+    const { client, secureClient } = parseMembership([entry]).lines.get(1)!
+    expect([client?.port, secureClient?.port]).toEqual(ports)
+  }
+})

@@ -22,7 +22,6 @@ interface World {
   readonly behind?: readonly number[]
   readonly retired?: readonly number[]
   readonly grouping?: readonly string[]
-  readonly standaloneEnabled?: boolean
 }
 
 function world(given: World = {}): CurrentState {
@@ -40,7 +39,6 @@ function world(given: World = {}): CurrentState {
     membership: parseMembership(entries),
     seen: new Map(seen),
     retired: new Set(given.retired ?? []),
-    standaloneEnabled: given.standaloneEnabled ?? false,
   }
 }
 
@@ -240,13 +238,6 @@ describe('refusals', () => {
       'server 4 was not found',
     ],
     ['two voters left', remove(1), {}, 'refused.two-voters', 'there would be two voters'],
-    [
-      'two voters on the way to one',
-      { kind: 'apply', entries: [line(3)] },
-      { standaloneEnabled: true },
-      'refused.below-two',
-      'standaloneEnabled',
-    ],
     [
       'the leader',
       remove(3),
