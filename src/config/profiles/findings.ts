@@ -126,6 +126,13 @@ export const GENERATE_FINDINGS = {
     remedy: 'Pass --name, unless a StatefulSet or Compose project already has the default name.',
     source: 'zkops help monitoring',
   },
+  'generate.moved-data': {
+    summary: 'The new files name other data directories than those that they replace.',
+    cause: 'Flags of an earlier run are not repeated. A server does not move its data.',
+    evidence: 'The replaced zoo.cfg.',
+    remedy: 'If the members have data, pass the earlier directories with --data-dir and --log-dir.',
+    source: 'zkops help configurations',
+  },
   'generate.small-machine': {
     summary: 'The machine is smaller than the profile requires.',
     cause: 'The machine has less memory or fewer cores than the profile is designed for.',

@@ -1,9 +1,11 @@
 /* The recipients and install steps of the generated jobs. test/e2e/hosts/jobs.hosts.test.ts runs them. */
+
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { type GenerateOptions, planGenerate } from '../../../src/operations/config/generate/generate.ts'
+import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
 
 let stage: string
 beforeEach(() => {
@@ -115,8 +117,22 @@ test('a job reads a copy of a file whose path it would have to quote', async () 
   expect(readFileSync(join(stage, 'out/cron/zkops-health-orders'), 'utf8')).toContain('--jaas /etc/zkops/orders.jaas ')
 })
 
-test('a user name that a job would have to quote is refused', () => {
-  expect(() => plan(inventoryWith('auth: {user: "a;b", passwordFile: /p}'))).toThrow('cannot use "a;b"')
+test('a login whose name a job would have to quote is left out with a warning', { tags: ['slow'] }, async () => {
+  const { inventory, ensemble } = inventoryWith('auth: {user: "a;b", passwordFile: /p}')
+  const flags = `--profile small --with cron --inventory ${inventory} --ensemble ${ensemble} --output ${stage}/out`
+  expect(await zkopsInProcess(`config generate ${flags} --execute`.split(' '))).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('do not log in as "a;b"'),
+  })
+  expect(readFileSync(join(stage, 'out/cron/zkops-health-zookeeper'), 'utf8')).not.toMatch(/a;b|--password-file/)
+})
+
+test('a run that changes the data directories of the replaced files warns', { tags: ['slow'] }, async () => {
+  const warns = (options: Partial<GenerateOptions>): boolean =>
+    plan(options).change.findings.some(({ code }) => code === 'generate.moved-data')
+  expect(warns({})).toBe(false)
+  await plan({ dataDir: '/data' }).change.apply()
+  expect([{ dataDir: '/data' }, {}, { dataDir: '/data', logDir: '/log' }].map(warns)).toEqual([false, true, true])
 })
 
 test('the jobs of one of several ensembles need a name', () => {

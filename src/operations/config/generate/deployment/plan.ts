@@ -2,6 +2,7 @@
 
 import { join } from 'node:path'
 import { canonicalServer } from '../../../../config/ensemble.ts'
+import { finding } from '../../../../config/profiles/findings.ts'
 import type { RolloutStep } from '../../../../quorum/rolling-change.ts'
 import { type Refusal, refusal } from '../../../../support/change.ts'
 import type { Finding } from '../../../../support/finding.ts'
@@ -70,6 +71,7 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
   const findings = [
     ...(membership?.findings ?? []),
     ...inventory.findings,
+    ...movedDataFindings(inputs),
     ...persistentInitializeFindings(output.after),
     ...(statefulSet === null ? [] : firstStartFindings(output.directory, !refused && isNew(deployments[0]!))),
   ]
@@ -85,6 +87,22 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
     ...pendingJobSteps(inputs, options, onHosts, (name) => !isUpdate || isChanged(output, name)),
   ]
   return { files, findings, refusal: undefined, next, isUpdate }
+}
+
+/** The files do not record the flags of their run, so a later run without them returns to the default directories. */
+function movedDataFindings({ output, generated }: PlanInputs): Finding[] {
+  const directories = (text?: string): string | undefined =>
+    text
+      ?.match(/^data(Log)?Dir=.*/gm)
+      ?.sort()
+      .join(', ')
+  for (const { member } of generated) {
+    const [from, to] = [output.before, output.after].map((read) => directories(read(`${member.id}/zoo.cfg`)))
+    if (from === undefined || to === undefined || from === to) continue
+    const message = `member ${member.id} had ${from}, and gets ${to}`
+    return [finding('generate.moved-data', 'warning', message, { evidence: { from, to } })]
+  }
+  return []
 }
 
 /** The members' launchers may have flags of their own, so java.env is not copied over them. */

@@ -4,6 +4,7 @@ import { credentialFlags, type PortOptions } from '../../../../config/inventory/
 import type { InventoryAdmin } from '../../../../config/inventory/inventory.ts'
 import type { TargetBase } from '../../../../config/inventory/target.ts'
 import { ZkopsError } from '../../../../support/errors.ts'
+import { warn } from '../../../../support/warn.ts'
 import type { NewFile } from '../files.ts'
 import type { ExtraInputs } from './extra.ts'
 
@@ -61,7 +62,9 @@ function credentialArgs(inventory: TargetBase, stem: string): readonly string[] 
 }
 
 /** A job does not have the operator's variables, so it reads such a password from `passwordFile`. */
-function portOptions({ auth, tls, clientConfig }: InventoryAdmin, passwordFile: string): PortOptions {
+function portOptions({ auth: login, tls, clientConfig }: InventoryAdmin, passwordFile: string): PortOptions {
+  const auth = login?.user && !PLAIN_WORD.test(login.user) ? null : login
+  if (auth !== login) warn(`the jobs do not log in as "${login!.user}", because that name would need quoting.`)
   const isEmpty = tls !== null && clientConfig === undefined && Object.values(tls).every((value) => value === null)
   return {
     authUser: auth?.user,
