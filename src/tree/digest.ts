@@ -72,3 +72,11 @@ function digestDelta(kernel: TreeKernel, rows: readonly number[], zxid: bigint):
   }
   return sum
 }
+
+/**
+ * A snapshot's digest that differs is only `stale` if later transactions confirm the tree: the snapshot was written
+ * during a transaction, or dead sessions were cleaned up in between. A server still logs the mismatch.
+ */
+export function judgeSnapshotMismatch(matchedCount: number, hasUnexplainedMismatch: boolean): 'stale' | 'wrong' {
+  return matchedCount > 0 && !hasUnexplainedMismatch ? 'stale' : 'wrong'
+}

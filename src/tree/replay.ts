@@ -12,7 +12,7 @@ import type { DigestBlock } from '../formats/snapshot/trailer.ts'
 import { txnAt } from '../formats/txnlog/decode.ts'
 import { pathsOf, textOf } from '../formats/txnlog/filter.ts'
 import { batchOf, type RecordBatch, zxidAt } from '../formats/txnlog/scan.ts'
-import { adoptCharset, explainMismatch, type MismatchCause } from './digest.ts'
+import { adoptCharset, explainMismatch, judgeSnapshotMismatch, type MismatchCause } from './digest.ts'
 import { type Ignored, REPLAY } from './kernel/tree-kernel.ts'
 import type { Tree } from './tree.ts'
 
@@ -53,10 +53,7 @@ export interface ReplayProof {
   /** The first mismatch without a harmless explanation. */
   readonly firstMismatch: Mismatch | null
   readonly explained: readonly ExplainedMismatch[]
-  /**
-   * The result for the snapshot's digest. `stale`: it does not match, but later transaction digests do (dead sessions
-   * were cleaned up in between). `empty`: the block has no digest. `older`: it belongs to an earlier zxid.
-   */
+  /** The result for the snapshot's digest. `empty`: the block has no digest. `older`: it belongs to an earlier zxid. */
   readonly snapshotDigest: 'right' | 'wrong' | 'stale' | 'waiting' | 'older' | 'empty' | 'none'
   readonly ignored: Ignored
   /** The zxid at which a server that looks up ACLs (since 3.8.4 and 3.9.2) fails: "Failed to fetch acls for". */
@@ -144,7 +141,6 @@ export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null
     },
     proof() {
       const state = kernel.state()
-      const matched = state.compared > state.mismatches
       return {
         fromZxid: state.firstZxid,
         toZxid: state.lastZxid,
@@ -154,18 +150,18 @@ export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null
         mismatches: state.mismatches,
         firstMismatch: first ?? pending,
         explained,
-        snapshotDigest: snapshotDigest(matched, state.snapshotDigest),
+        snapshotDigest: snapshotDigest(state.compared - state.mismatches, state.snapshotDigest),
         ignored: state.ignored,
         listMissingAt: state.listMissingAt,
       }
     },
   }
 
-  function snapshotDigest(matched: boolean, later: 'waiting' | 'right' | 'wrong'): ReplayProof['snapshotDigest'] {
+  function snapshotDigest(matched: number, later: 'waiting' | 'right' | 'wrong'): ReplayProof['snapshotDigest'] {
     if (digest === null) return 'none'
     if (digest.zxid <= 0n) return 'empty'
     if (digest.zxid < zxid) return 'older'
     const found = isComparedAtStart ? (mismatchesAtStart ? 'wrong' : 'right') : later
-    return found === 'wrong' && matched && first === null && pending === null ? 'stale' : found
+    return found === 'wrong' ? judgeSnapshotMismatch(matched, (first ?? pending) !== null) : found
   }
 }

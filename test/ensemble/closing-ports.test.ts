@@ -30,6 +30,8 @@ test.each([
   ['a port that is published under another number', change([PLAIN, TLS], [TLS], { port: 32181 }), 'close port 2181'],
   ['a unified port', change([PLAIN, TLS], [TLS], { usesTls: true }), 'close port 2181'],
   ['the TLS port', change([PLAIN, TLS], [PLAIN], OVER_TLS), 'without the TLS settings'],
+  ['the plaintext port for another', change([PLAIN], ['clientPort=2182']), 'set its ports.client'],
+  ['the TLS port for another', change([TLS], ['secureClientPort=2282'], OVER_TLS), 'set its ports.secure'],
   ['the only port', change([PLAIN], []), 'no client port left'],
 ])('closing %s is refused while zkops uses it', (_, one, text) => {
   expect(closingRefusal([one], 3)).toMatchObject({ code: 'refused.config', why: expect.stringContaining(text) })
@@ -42,6 +44,7 @@ test.each([
   ['the entry keeps the port', change([PLAIN, `${ENTRY};2181`], [`${ENTRY};2181`]), []],
   ['a start script adds the port', change([ENTRY], [ENTRY]), []],
   ['the dynamic file is unknown', { ...change([PLAIN], []), next: { ...files([]), list: undefined } }, []],
+  ['another port moves', change([PLAIN, TLS], [PLAIN, 'secureClientPort=2282']), []],
   ['the member is down', { ...change([PLAIN], []), answer: null }, []],
 ])('nothing is refused if %s', (_, one, ports) => {
   expect([closingRefusal([one], 3), closedPorts(one).map(({ port }) => port)]).toEqual([null, ports])

@@ -3,8 +3,8 @@
 import { unbracketed } from '../../support/host-port.ts'
 import { ipv4, ipv6 } from '../java/inet.ts'
 import { isNetty, isOn, settingOf } from '../member.ts'
-import { hasBehavior } from '../patch-releases.ts'
 import { isSince } from '../release.ts'
+import { fipsEffects } from '../security/fips.ts'
 import { ownEntries } from '../topology.ts'
 import { memberRule, type Rule } from './rule.ts'
 
@@ -110,7 +110,7 @@ export const TLS_RULES: readonly Rule[] = [
     code: 'config.hostname-verification',
     level: 'MEDIUM',
     summary: 'The host name in certificates is not checked.',
-    cause: 'hostnameVerification is false. In 3.9.0 to 3.9.5, fips-mode also disables it for the quorum.',
+    cause: 'hostnameVerification is false. Before 3.9.6, fips-mode also disables it for the quorum.',
     evidence: 'The setting.',
     remedy: 'Set hostnameVerification to true, and fips-mode=false if ZooKeeper itself should verify host names.',
     source: 'ZKTrustManager, X509Util',
@@ -121,13 +121,8 @@ export const TLS_RULES: readonly Rule[] = [
           yield { setting, message: `${key}=false: any certificate from a trusted CA is accepted for any host` }
       }
       const quorumSetting = settingOf(member, 'ssl.quorum.hostnameVerification')
-      if (
-        release.minor >= 9 &&
-        !hasBehavior(release, 'verifiesHostsInFipsMode') &&
-        isOn(member, 'sslQuorum', release) &&
-        quorumSetting?.value.toLowerCase() === 'true' &&
-        isOn(member, 'fips-mode', release)
-      ) {
+      const { skipsHosts } = fipsEffects(settingOf(member, 'fips-mode')?.value, release)
+      if (skipsHosts && isOn(member, 'sslQuorum', release) && quorumSetting?.value.toLowerCase() === 'true') {
         yield { setting: quorumSetting, message: 'fips-mode is on, so this setting is not used for the quorum' }
       }
     },

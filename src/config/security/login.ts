@@ -1,8 +1,9 @@
 /* Decides whether SASL logins of clients and peers can succeed (ServerCnxnFactory, SaslQuorumAuthServer). Pure. */
+
 import type { JaasFile, JaasModule } from '../java/jaas.ts'
 import { effectiveOf, isOn, type Member, settingOf } from '../member.ts'
-import { hasBehavior } from '../patch-releases.ts'
 import type { Release } from '../release.ts'
+import { fipsEffects } from './fips.ts'
 import { fails, undecided, type Verdict, WORKS, worstOf } from './verdict.ts'
 
 export interface LoginEvidence {
@@ -58,9 +59,8 @@ function modulesOf({ config, release, jaas }: LoginEvidence, key: string): reado
 function judgeSection(own: LoginEvidence, key: string): Verdict {
   const { config, release, jaas } = own
   const who = key === LEARNER || key === SERVER ? 'members' : 'clients'
-  const refusesDigest =
-    hasBehavior(release, key === LEARNER ? 'fipsSendsNoDigest' : 'fipsRefusesDigest') &&
-    isOn(config, 'fips-mode', release)
+  const fips = fipsEffects(settingOf(config, 'fips-mode')?.value, release)
+  const refusesDigest = key === LEARNER ? fips.sendsNoDigest : fips.refusesDigest
   const refusal = `${who} ${BLOCKED_DIGEST}`
   const remedy =
     'Use Kerberos, or set fips-mode=false, on a running ensemble with "zkops roll config --set fips-mode=false"'

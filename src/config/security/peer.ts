@@ -1,7 +1,7 @@
 /* Decides whether a member accepts the certificate of a peer (PKIXValidator, ZKTrustManager). Pure. */
+
 import type { X509Certificate } from 'node:crypto'
 import { isOn, type Member, memberId, settingOf } from '../member.ts'
-import { hasBehavior } from '../patch-releases.ts'
 import { isSince, type Release } from '../release.ts'
 import { hostKind } from '../topology.ts'
 import {
@@ -16,6 +16,7 @@ import {
   oneLine,
   type Side,
 } from './certificate.ts'
+import { fipsEffects } from './fips.ts'
 import type { StorePrefix } from './store.ts'
 import { fails, type Problem, undecided, type Verdict, WORKS } from './verdict.ts'
 
@@ -53,12 +54,12 @@ export function ownHost(member: Member): string | null {
 
 export function tlsPolicy(config: Member, release: Release, prefix: StorePrefix = 'ssl.quorum.'): TlsPolicy {
   const setting = (key: string): string | undefined => settingOf(config, prefix + key)?.value.toLowerCase()
-  const isFips = isSince(release, '3.8.2') && isOn(config, 'fips-mode', release)
+  const { isFips, skipsHosts } = fipsEffects(settingOf(config, 'fips-mode')?.value, release)
   const isExempt =
     prefix === 'ssl.' ||
     !['sslQuorum', 'portUnification'].some((key) => isOn(config, key, release)) ||
     setting('context.supplier.class') !== undefined ||
-    (isFips && !hasBehavior(release, 'verifiesHostsInFipsMode'))
+    skipsHosts
   const skipsClients = isSince(release, '3.9.4') && setting('clientHostnameVerification') === 'false'
   const reverseDns = isSince(release, '3.8.6 3.9.5') ? setting('allowReverseDnsLookup') : undefined
   return {

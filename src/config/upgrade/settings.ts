@@ -2,12 +2,12 @@
 
 import type { Finding, FindingDetails } from '../../support/finding.ts'
 import { isTrue } from '../java/values.ts'
-import { defaultOf, isReadBy, KEYS, keySpec } from '../keys/table.ts'
+import { defaultOf, isReadBy, KEYS } from '../keys/table.ts'
 import type { KeySpec } from '../keys/types.ts'
-import { hasBehavior } from '../patch-releases.ts'
 import { DEFAULT_PROMETHEUS_PORT, lacksPrometheusPort } from '../prometheus.ts'
 import { purgeIntervalOf } from '../purge-interval.ts'
 import type { Release } from '../release.ts'
+import { fipsEffects } from '../security/fips.ts'
 import { hostKind, runsAdminServer } from '../topology.ts'
 import { upgradeFinding } from './findings.ts'
 
@@ -52,18 +52,15 @@ export function* settingChanges(from: Release, to: Release, lookUp: LookUp): Gen
 
 function* fipsChanges(from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
   const key = 'fips-mode'
-  const isFips = (one: Release): boolean =>
-    isReadBy(keySpec(key)!, one) && isTrue(lookUp(key) ?? defaultOf(keySpec(key)!, one)!)
-  const refusesDigest = (one: Release): boolean => isFips(one) && hasBehavior(one, 'fipsRefusesDigest')
-  const skipsHosts = (one: Release): boolean => isFips(one) && !hasBehavior(one, 'verifiesHostsInFipsMode')
-  if (refusesDigest(to) && !refusesDigest(from) && lookUp(JAAS_FILE) !== undefined) {
+  const [before, after] = [fipsEffects(lookUp(key), from), fipsEffects(lookUp(key), to)]
+  if (after.refusesDigest && !before.refusesDigest && lookUp(JAAS_FILE) !== undefined) {
     const message = 'if the JAAS file uses DigestLoginModule, {to} refuses its DIGEST-MD5 logins unless fips-mode=false'
     yield upgradeFinding('roll.upgrade-sasl', 'warning', message, keep(key, 'false'))
   }
-  if (skipsHosts(from) === skipsHosts(to)) return
-  const message = `unlike ${from.name}, {to} ${skipsHosts(to) ? 'skips' : 'applies'} host name verification in quorum TLS`
-  const severity = skipsHosts(to) && isTrue(lookUp('sslQuorum')) ? 'warning' : 'info'
-  const details = skipsHosts(to) ? keep(key, 'false') : { key, remedy: 'Check that certificates name their hosts.' }
+  if (before.skipsHosts === after.skipsHosts) return
+  const message = `unlike ${from.name}, {to} ${after.skipsHosts ? 'skips' : 'applies'} host name verification in quorum TLS`
+  const severity = after.skipsHosts && isTrue(lookUp('sslQuorum')) ? 'warning' : 'info'
+  const details = after.skipsHosts ? keep(key, 'false') : { key, remedy: 'Check that certificates name their hosts.' }
   yield upgradeFinding('roll.upgrade-defaults', severity, message, details)
 }
 

@@ -20,7 +20,7 @@ import { type RecordBatch, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
 import { endFindings, tailOf } from '../../formats/txnlog/tail.ts'
 import { openSource } from '../../io/byte-source.ts'
 import { maxOf } from '../../support/bigint.ts'
-import { adoptCharset } from '../../tree/digest.ts'
+import { adoptCharset, judgeSnapshotMismatch } from '../../tree/digest.ts'
 import { REPLAY } from '../../tree/kernel/tree-kernel.ts'
 import type { Tree } from '../../tree/tree.ts'
 import { logsFrom } from '../data-files.ts'
@@ -107,7 +107,6 @@ export interface Replayed {
     /** `header` is the transaction header as servers log it. */
     readonly firstMismatch: { readonly zxid: bigint; readonly header: string } | null
   }
-  /** `stale`: the snapshot was written during a transaction. The server logs a mismatch, but all later digests match. */
   readonly snapshotDigest: 'right' | 'wrong' | 'stale' | null
 }
 
@@ -231,7 +230,7 @@ export async function replayLogs(
   const state = kernel.state()
   const compared = settings.digests ? state.compared : 0
   if (awaited !== null && state.snapshotDigest !== 'waiting') snapshotMatches ??= state.snapshotDigest === 'right'
-  const mismatch = compared > 0 && state.mismatches === 0 ? 'stale' : 'wrong'
+  const mismatch = judgeSnapshotMismatch(compared - state.mismatches, state.mismatches > 0)
   return {
     logs: read,
     refusal,

@@ -61,11 +61,18 @@ export function closedPorts({ id, address, answer, current, next }: PortChange):
 export const entryOpensPlainPort = ({ id, next }: PortChange): boolean =>
   entryPort('plain', id, next) !== undefined && portIn('tls', id, next) !== undefined
 
-/** Refuses to close the port that zkops uses. The AdminServer replaces it while another member can hold the lock. */
+/** A roll polls the members, and holds its lock, on the client ports that they had at its start. */
+function lostPorts(change: PortChange): readonly Omit<ClosedPort, 'isQueried'>[] {
+  const { id, address, answer, current, next } = change
+  const kind = address.clientPort === null ? 'tls' : 'plain'
+  const [port, nextPort = port] = [current, next].map((files) => portIn(kind, id, files))
+  const isMoved = answer !== null && port === (address.clientPort ?? address.securePort) && nextPort !== port
+  return isMoved ? [{ kind, port }] : closedPorts(change).filter(({ isQueried }) => isQueried)
+}
+
+/** Refuses to close or move the port that zkops uses. The AdminServer replaces it while another member has the lock. */
 export function closingRefusal(changes: readonly PortChange[], memberCount: number): Refusal | null {
-  const lost = changes.flatMap((change) =>
-    closedPorts(change).flatMap((closed) => (closed.isQueried ? [{ ...change, ...closed }] : [])),
-  )
+  const lost = changes.flatMap((change) => lostPorts(change).map((closed) => ({ ...change, ...closed })))
   const first = lost.find(({ answer }) => answer?.via !== 'admin' || lost.length === memberCount)
   if (first === undefined) return null
   const { id, kind, port, next } = first
@@ -77,5 +84,6 @@ export function closingRefusal(changes: readonly PortChange[], memberCount: numb
         ? `Once its TLS port is open, set tls and "ports: {secure: ${other}}" in zkops.yaml, or connect to that port with --tls-ca, --tls-cert and --tls-key`
         : `Once port ${other} is open, connect to it without the TLS settings`
   const why = `the restart would close port ${port} of server ${id}, on which zkops reaches it. ${remedy}. See: zkops help secure-an-ensemble`
-  return refusal('config', why, { server: id, file: next.config.file })
+  const moved = `zkops cannot follow server ${id} to another client port. Give the clients both ports, then go one member at a time: edit its zoo.cfg, restart it, set its ports.${kind === 'plain' ? 'client' : 'secure'} in zkops.yaml, and wait until zkops health check passes`
+  return refusal('config', portIn(kind, id, next) === undefined ? why : moved, { server: id, file: next.config.file })
 }

@@ -25,6 +25,7 @@ import { configsAt, requireReadable } from '../../config/files/read-member.ts'
 import { parseProperties } from '../../config/java/properties.ts'
 import { type Member, memberId } from '../../config/member.ts'
 import { rewriteProperties } from '../../config/rewrite.ts'
+import { closingRefusal, type PortChange } from '../../ensemble/client-ports/closing.ts'
 import { whileStopped } from '../../support/advice.ts'
 import type { Refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -129,7 +130,7 @@ export function configKind(
       wildcardRefusal(changed) ??
       tlsSwitchRefusal(changed, env) ??
       saslSwitchRefusal(changed, env) ??
-      portChangeRefusal(changed, env) ??
+      closingRefusal(portChanges(changed, env), env.members.length) ??
       dataDirChangeRefusal(changed, env)
     const linted = await lintDrafts(forbidden === null ? changed : [], env)
     const replaceable =
@@ -205,17 +206,12 @@ function tlsSwitchRefusal(drafts: readonly MemberDraft[], { flags }: RollEnv): R
   return refusal('tls', why, draft)
 }
 
-/** A roll polls the members, and holds its lock, on the client ports that they had at its start. */
-function portChangeRefusal(drafts: readonly MemberDraft[], { members }: RollEnv): Refusal | null {
-  const moving = members.filter(({ id, ready, address }) => {
-    const { before, after } = drafts.find((one) => one.id === id) ?? {}
-    const [from, to] = [before, after].map((bytes) => bytes && keysOf(bytes).get('clientPort'))
-    return ready && from === String(address.clientPort) && to !== undefined && to !== from
+/** The drafts show a moved port even if the hosts cannot be surveyed. */
+function portChanges(drafts: readonly MemberDraft[], env: RollEnv): readonly PortChange[] {
+  return drafts.map((draft) => {
+    const files = (bytes: Uint8Array) => ({ config: loadMember(draft.file, bytes).member, list: undefined })
+    return { ...memberOf(draft, env), current: files(draft.before), next: files(draft.after) }
   })
-  const lost = moving.find(({ answer }) => answer?.via !== 'admin' || moving.length === members.length)
-  if (lost === undefined) return null
-  const why = `zkops cannot follow ${lost.name} to another client port. Give the clients both ports, then go one member at a time: edit its zoo.cfg, restart it, set its ports.client in zkops.yaml, and wait until zkops health check passes`
-  return refusal('config', why, drafts.find(({ id }) => id === lost.id)!)
 }
 
 /** Refuses to change a voter's data directories: the new ones would lack transactions that it has acknowledged. */
