@@ -20,7 +20,7 @@ beforeAll(async () => {
   tarball = join(folder, JSON.parse(packed.stdout)[0].filename)
   mkdirSync(join(folder, 'user'))
   writeFileSync(join(folder, 'user/package.json'), '{"private":true}')
-  const installed = await run('npm', ['install', '--no-audit', tarball], {
+  const installed = await run('npm', ['install', '--no-audit', '--prefer-offline', tarball], {
     cwd: join(folder, 'user'),
     env: { PATH: createPathDirectory(join(folder, 'path'), ['node', 'npm', 'sh']) },
   })

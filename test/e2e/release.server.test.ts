@@ -21,7 +21,7 @@ const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 const ARCHIVE = `zkops-${version}-linux-${process.arch}`
 /** Set this variable to another node executable to test the release with it. */
 const RUNTIME = process.env.ZKOPS_TEST_RUNTIME ?? process.execPath
-const MAINTAINER = { DEBFULLNAME: 'Ann Lee', DEBEMAIL: 'ann@example.org' }
+const MAINTAINER = { DEBFULLNAME: 'Release Team', DEBEMAIL: 'release@example.org' }
 const NOBODY = [findProgram('setpriv')!, '--reuid=65534', '--regid=65534', '--clear-groups']
 
 // A release includes the native client.

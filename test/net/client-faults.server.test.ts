@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type Session, type SessionOptions, withSession } from '../../src/net/client/session.ts'
 import { zkops } from '../helpers/cli/run.ts'
 import { CLIENTS } from '../helpers/clients/native-client.ts'
-import { seeded } from '../helpers/fixtures/fixtures.ts'
+import { FULL, seeded } from '../helpers/fixtures/fixtures.ts'
 import { type WireProxy, wireProxy } from '../helpers/mocks/wire-proxy.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
@@ -162,7 +162,7 @@ test('a reconnection logs in again and restores every kind of watch', async () =
   )
 })
 
-test('pings keep an idle session, and an unanswered ping ends the connection', async () => {
+test.runIf(FULL)('pings keep an idle session, and an unanswered ping ends the connection', async () => {
   await using proxy = await wireProxy(server.connect)
   await open(
     proxy,

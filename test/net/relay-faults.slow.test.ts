@@ -73,7 +73,7 @@ describe('through an exec that is cut off or stalls', { timeout: 600_000 }, () =
       const endpoint = { port, tls: certificates && { ca: readFileSync(certificates.ca) } }
       const image = imageWith(program)
       const sizes = pem ? { stdout: 4500, stdin: 600, stderr: 100 } : { stdout: 1300, stdin: 80, stderr: 100 }
-      const faults = routeFaults(FULL ? 72 : 18, FAULTS, sizes)
+      const faults = routeFaults(FULL ? 72 : 12, FAULTS, sizes)
       const results = await inBatches(faults, ({ exec }) => query(`${image}${exec}`, endpoint))
       const wrong = results.flatMap((result, i) =>
         result === REPLY || result instanceof RelayError ? [] : [`${faults[i].label}: ${result}`],

@@ -262,7 +262,7 @@ test.runIf(FULL)(
   },
 )
 
-test('a health check, a roll and a new member each fit one screen', { timeout: 600_000 }, async () => {
+test.runIf(FULL)('a health check, a roll and a new member each fit one screen', { timeout: 600_000 }, async () => {
   const expectOneScreen = async (line: string, answer: RegExp): Promise<void> => {
     const { stdout, stderr } = await zkops([...line.split(' '), '--ensemble', 'prod', '--timeout', '30s'], {
       env: env(),

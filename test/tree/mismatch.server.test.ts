@@ -120,35 +120,38 @@ test('explains the digests of a server that lost its TTL nodes at a start withou
   expect(later.proof.mismatches).toBe(0)
 })
 
-test('explains the digests of a server that removed the ephemerals of dead sessions at its start', async () => {
-  await using ensemble = await startEnsemble({ ...STANDALONE, zookeeper: '3.9.7' })
-  await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'all', 'nowait'])
-  await ensemble.kill()
-  await ensemble.start()
-  await ensemble.kill()
-  const { dataDir, logDir } = ensemble.status.servers[0]!
-  const snapshots = join(dataDir, 'version-2')
-  const newest = startsOf(snapshots).at(-1)!
-  const file = join(snapshots, `snapshot.${newest.toString(16)}`)
-  // a snapshot that was written before its session table had the session: here it is taken out
-  const edited = withoutSessions(readFileSync(file))
-  writeFileSync(file, edited)
-  await ensemble.start()
-  await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'some', '30'])
-  await ensemble.kill()
-  // the start wrote the snapshot again, without them
-  const kept = temporary()
-  writeFileSync(join(kept, `snapshot.${newest.toString(16)}`), edited)
-  const { proof, tree } = await restoreBoth({
-    name: 'dead',
-    snapshots: kept,
-    logs: join(logDir, 'version-2'),
-    from: newest,
-  })
-  expect(proof.firstMismatch).toBeNull()
-  expect(proof.explained.map(({ cause }) => cause)).toEqual(['dead-sessions'])
-  expect(childNames(tree, '/app/members')).toEqual([])
-})
+test.runIf(FULL)(
+  'explains the digests of a server that removed the ephemerals of dead sessions at its start',
+  async () => {
+    await using ensemble = await startEnsemble({ ...STANDALONE, zookeeper: '3.9.7' })
+    await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'all', 'nowait'])
+    await ensemble.kill()
+    await ensemble.start()
+    await ensemble.kill()
+    const { dataDir, logDir } = ensemble.status.servers[0]!
+    const snapshots = join(dataDir, 'version-2')
+    const newest = startsOf(snapshots).at(-1)!
+    const file = join(snapshots, `snapshot.${newest.toString(16)}`)
+    // a snapshot that was written before its session table had the session: here it is taken out
+    const edited = withoutSessions(readFileSync(file))
+    writeFileSync(file, edited)
+    await ensemble.start()
+    await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'some', '30'])
+    await ensemble.kill()
+    // the start wrote the snapshot again, without them
+    const kept = temporary()
+    writeFileSync(join(kept, `snapshot.${newest.toString(16)}`), edited)
+    const { proof, tree } = await restoreBoth({
+      name: 'dead',
+      snapshots: kept,
+      logs: join(logDir, 'version-2'),
+      from: newest,
+    })
+    expect(proof.firstMismatch).toBeNull()
+    expect(proof.explained.map(({ cause }) => cause)).toEqual(['dead-sessions'])
+    expect(childNames(tree, '/app/members')).toEqual([])
+  },
+)
 
 /** The same snapshot with an empty session table and right seals. */
 function withoutSessions(snapshot: Buffer): Buffer {
@@ -244,7 +247,7 @@ test('a digest verifies the whole tree, including earlier transactions without o
   expect(await undigested((i) => i < 40 || i === last)).toBe(1)
 })
 
-test('locates the wrong digest and the end if the tree grows during a batch', async () => {
+test.runIf(FULL)('locates the wrong digest and the end if the tree grows during a batch', async () => {
   const folder = temporary()
   const name = (zxid: bigint) => `/${zxid}${'n'.repeat(300_000)}`
   const digest = { version: 2, value: 1n }

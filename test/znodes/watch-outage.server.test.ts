@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { type Session, withSession } from '../../src/net/client/session.ts'
 import { BIN, zkops } from '../helpers/cli/run.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
 const WAIT = { timeout: 90_000, interval: 100 }
@@ -47,35 +48,42 @@ test('a watch follows a server that returns with older data, and ends if none re
   expect(patient.stderr).toContain('opened a new session')
 })
 
-test('a read-only member is watched, exported and compared, and refuses changes', { timeout: 240_000 }, async () => {
-  await using ensemble = await startEnsemble({
-    members: 2,
-    properties: { localSessionsEnabled: 'true', localSessionsUpgradingEnabled: 'true' },
-    jvmFlags: ['-Dreadonlymode.enabled=true'],
-  })
-  const { connect } = ensemble
-  const znode = (...args: string[]) =>
-    zkops(['znode', ...args, '--connect', connect], { env: { XDG_STATE_HOME: folder } })
-  await open(connect, (session) => session.create('/a', Buffer.from('old')))
-  const seen = watch(connect, '30s')
-  await expect.poll(() => seen.stdout, WAIT).toContain('old')
-  await ensemble.kill(2)
-  await expect.poll(() => seen.stderr, WAIT).toMatch(/was lost[\s\S]*may be stale/)
-  const file = join(folder, 'stale.jsonl')
-  for (const args of [
-    ['export', '/a', '--output', file],
-    ['diff', file, 'live'],
-  ]) {
-    const { exitCode, stdout } = await znode(...args, '--json', '--timeout', '30s')
-    expect({ exitCode, ...JSON.parse(stdout) }).toMatchObject({ exitCode: 0, findings: [{ code: 'znode.read-only' }] })
-  }
-  for (const args of [
-    ['rm', '/a', '--execute'],
-    ['get', '/a', '--sync'],
-  ]) {
-    expect(await znode(...args, '--timeout', '2s')).toMatchObject({
-      exitCode: 4,
-      stderr: expect.stringContaining('is in read-only mode'),
+test.runIf(FULL)(
+  'a read-only member is watched, exported and compared, and refuses changes',
+  { timeout: 240_000 },
+  async () => {
+    await using ensemble = await startEnsemble({
+      members: 2,
+      properties: { localSessionsEnabled: 'true', localSessionsUpgradingEnabled: 'true' },
+      jvmFlags: ['-Dreadonlymode.enabled=true'],
     })
-  }
-})
+    const { connect } = ensemble
+    const znode = (...args: string[]) =>
+      zkops(['znode', ...args, '--connect', connect], { env: { XDG_STATE_HOME: folder } })
+    await open(connect, (session) => session.create('/a', Buffer.from('old')))
+    const seen = watch(connect, '30s')
+    await expect.poll(() => seen.stdout, WAIT).toContain('old')
+    await ensemble.kill(2)
+    await expect.poll(() => seen.stderr, WAIT).toMatch(/was lost[\s\S]*may be stale/)
+    const file = join(folder, 'stale.jsonl')
+    for (const args of [
+      ['export', '/a', '--output', file],
+      ['diff', file, 'live'],
+    ]) {
+      const { exitCode, stdout } = await znode(...args, '--json', '--timeout', '30s')
+      expect({ exitCode, ...JSON.parse(stdout) }).toMatchObject({
+        exitCode: 0,
+        findings: [{ code: 'znode.read-only' }],
+      })
+    }
+    for (const args of [
+      ['rm', '/a', '--execute'],
+      ['get', '/a', '--sync'],
+    ]) {
+      expect(await znode(...args, '--timeout', '2s')).toMatchObject({
+        exitCode: 4,
+        stderr: expect.stringContaining('is in read-only mode'),
+      })
+    }
+  },
+)

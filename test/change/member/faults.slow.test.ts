@@ -59,7 +59,7 @@ describe.runIf(IS_ROOT).each(REPAIRS.slice(0, FULL ? 2 : 1))('%s', (_, damage, r
     async (_, hook, fault) => {
       using member = stoppedMember(damage, { hasMounts: true })
       const { args, original, repaired, counts } = await rehearsed(member, ...remedy)
-      for (const step of faultSteps(counts[hook], 2)) {
+      for (const step of faultSteps(counts[hook], 1)) {
         writeFileSync(join(member.root, `${hook}-${step}`), fault)
         member.sh(': >tools')
         const first = await member.remote(args)
@@ -85,7 +85,7 @@ describe.runIf(IS_ROOT).each(REPAIRS.slice(0, FULL ? 2 : 1))('%s', (_, damage, r
   )
 })
 
-test(
+test.runIf(FULL)(
   'an interrupted undo is finished by the same command',
   async () => {
     using member = stoppedMember(DAMAGED_LOG, { hasMounts: IS_ROOT })

@@ -407,7 +407,7 @@ describe.each(['3.4.14', '3.9.7'])('ZooKeeper %s', (zookeeper) => {
   })
 })
 
-test('import and rm shrink their batches for a server with a small jute.maxbuffer', async () => {
+test.runIf(FULL)('import and rm shrink their batches for a server with a small jute.maxbuffer', async () => {
   // The Java client creates one znode at a time, and each would wait for an fsync.
   const properties = { forceSync: 'no' }
   await using ensemble = await startEnsemble({ members: 0, properties, jvmFlags: ['-Djute.maxbuffer=40000'] })

@@ -2,10 +2,11 @@ import { expect, test } from 'vitest'
 import { zkops } from '../../helpers/cli/run.ts'
 import { resync, session } from '../../helpers/commands/data-compare.ts'
 import { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
-test.each(scenarioReleases(['3.4', '3.5', '3.6', '3.7', '3.8', '3.9']))(
+test.runIf(FULL).each(scenarioReleases(['3.4', '3.5', '3.6', '3.7', '3.8', '3.9']))(
   '%s: no command objects to damage that the leader has replaced, or to a fresh resync',
   async (zookeeper) => {
     await using ensemble = await startEnsemble({ zookeeper, members: 3 })

@@ -10,6 +10,7 @@ import { expect, test } from 'vitest'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { planGenerate } from '../../../src/operations/config/generate/generate.ts'
 import { BIN, run } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import {
   mode,
@@ -61,7 +62,7 @@ async function generate(folder: string, id: number, servers: readonly string[], 
   return output
 }
 
-test.each(scenarioReleases(['3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'], ['3.9.7']))(
+test.runIf(FULL).each(scenarioReleases(['3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0']))(
   'members of %s start in containers, distinguish leaderless from dead, and vote only with data',
   async (version) => {
     const folder = mkdtempSync(join(tmpdir(), 'zkops-start-'))

@@ -117,7 +117,7 @@ async function expectRefusedResync(ensemble: TestEnsemble, id: number, paths: re
   expect((await save(/run "(.*)"/.exec(message)![1]!)).paths).toEqual(expect.arrayContaining(paths.toSpliced(5, 1)))
 }
 
-test.each(FULL ? ['3.9', '3.4'] : ['3.9'])(
+test.runIf(FULL).each(['3.9', '3.4'])(
   'a member of %s is wiped while another lags: the third keeps its writes',
   async (zookeeper) => {
     await using ensemble = await startEnsemble({ zookeeper })

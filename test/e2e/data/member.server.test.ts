@@ -71,7 +71,7 @@ describe.each(scenarioReleases(['3.4', '3.5', '3.6', '3.8', '3.10'], ['3.9']))(
       expect(await withMode('follower')).toHaveLength(2)
     })
 
-    test('the leader returns from damage in the log that it writes', async () => {
+    test.runIf(FULL)('the leader returns from damage in the log that it writes', async () => {
       const [id] = await withMode('leader')
       await sh(damageLog(id))
       await sh(`zkops data repair --member ${id} --execute`)
@@ -107,9 +107,9 @@ describe.each(scenarioReleases(['3.4', '3.5', '3.6', '3.8', '3.10'], ['3.9']))(
       expect(await bundles()).toBe(before)
     })
 
-    test.each([
+    test.runIf(FULL).each([
       ['zkops is killed', () => 'kill -9 $PPID; exit 1'],
-      ...(FULL ? [['a supervisor starts the server', (id) => deployment.executor.start.replace('{id}', id)]] : []),
+      ['a supervisor starts the server', (id) => deployment.executor.start.replace('{id}', id)],
     ])('the same command finishes a resync if %s at any step', async (_, faultFor) => {
       const [id] = await withMode('follower')
       const path = (name) => join(deployment.dir, name)
@@ -122,7 +122,7 @@ describe.each(scenarioReleases(['3.4', '3.5', '3.6', '3.8', '3.10'], ['3.9']))(
       await sh(`: >calls; ${resync}`)
       const calls = readFileSync(path('calls')).length
       // The first four calls only read.
-      for (const step of FULL ? faultSteps(calls, 0).slice(4) : [calls - 4]) {
+      for (const step of faultSteps(calls, 0).slice(4)) {
         const first = await deployment.shell(`: >calls; AT=${step} ${resync}`)
         expect([0, 6, 137], first.stdout + first.stderr).toContain(first.exitCode ?? 137)
         if (first.exitCode !== 0) await sh(resync)

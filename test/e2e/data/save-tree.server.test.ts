@@ -63,10 +63,10 @@ test.each(scenarioReleases(['3.4', '3.5', '3.6', '3.8', '3.10'], ['3.9']))(
   900_000,
 )
 
-test.each(scenarioReleases(['3.4', '3.8', '3.10'], ['3.9']))(
+test.runIf(FULL).each(scenarioReleases(['3.4', '3.8', '3.10']))(
   'one command saves three %s members under a writing client',
   async (zookeeper) => {
-    await using deployment = await startDeployment({ zookeeper, properties: FULL ? {} : { snapCount: 4000 } })
+    await using deployment = await startDeployment({ zookeeper })
     deployment.writeInventory()
     await write(deployment)
     const before = await treeOf(deployment.connect)

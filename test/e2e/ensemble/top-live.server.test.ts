@@ -4,6 +4,7 @@ import type { TopSample } from '../../../src/operations/ensemble/top/watch.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { zkopsInPty } from '../../helpers/cli/pty.ts'
 import { zkops } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
@@ -32,7 +33,7 @@ function load(connect: string) {
 }
 
 describe.each(RELEASES)('%s', (zookeeper) => {
-  test('the figures match the activity, and a hung member does not block updates', async () => {
+  test.runIf(FULL)('the figures match the activity, and a hung member does not block updates', async () => {
     await using ensemble = await startEnsemble({ zookeeper, members: 3 })
     const modern = !/^3\.[45]/.test(zookeeper)
     // A follower is paused below, which would leave a write through it unanswered.

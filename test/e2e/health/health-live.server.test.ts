@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { health, healthUntil, SKIP_LOAD_RULES, statesOf } from '../../helpers/commands/health-check.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 /* One real ensemble of three voters and an observer through a bad night, each step with verdict, exit code and text. */
@@ -112,7 +113,7 @@ test('the observer is down: a warning, and nothing else', async () => {
   await ensemble.start(4)
 })
 
-test('a follower hangs (SIGSTOP): it is down, and no further failure is tolerated', async () => {
+test.runIf(FULL)('a follower hangs (SIGSTOP): it is down, and no further failure is tolerated', async () => {
   const follower = (await health(['--connect', at(1)])).members.find(({ state }) => state === 'following')!.id!
   const other = [1, 2, 3].find((id) => id !== follower)!
   await ensemble.pause(follower)

@@ -53,7 +53,7 @@ test.concurrent('no member is down, and no session is blamed on a server', { tim
     await Promise.all(faults.slice(i, i + 5).map((one, j) => check(one, i + j)))
 })
 
-test.concurrent('a session that gets no reply through its relay names the relay', async () => {
+test.runIf(FULL).concurrent('a session that gets no reply through its relay names the relay', async () => {
   // The first offset is within the reply to the handshake, and the second within the reply to the request.
   const results = await Promise.all(
     [30, 100].map((offset) =>

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
 import { zkopsProcess } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
 import { reservePorts } from '../../helpers/servers/ports.ts'
 
@@ -131,7 +132,7 @@ describe('host checks', () => {
     expect(await zkops(...CRON)).toMatchObject({ exitCode: 0, stdout: '', stderr: '' })
   })
 
-  test('a slow run does not advise setting exec', async () => {
+  test.runIf(FULL)('a slow run does not advise setting exec', async () => {
     const { zkops } = await deployment({ hosts, before: 'sleep 60' })
     const { stdout } = await zkops('health', 'check', '--json')
     expect(stdout).toContain('no result from exec')

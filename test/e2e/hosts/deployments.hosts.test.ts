@@ -107,7 +107,7 @@ describeOnHosts('a deployment that zkops did not create', () => {
     })
   })
 
-  test('is not healthy if one address of the connect string belongs to another ensemble', async () => {
+  test.runIf(FULL)('is not healthy if one address of the connect string belongs to another ensemble', async () => {
     await using site = await deploySite(DEPLOYMENTS.debian, ['prod', 'staging'])
     for (const hosts of ['zk1,zk2,zk6', 'zk6,zk1,zk2', 'zk1,zk5,zk3']) {
       const { exitCode, stderr } = await site.ensembles[0]!.zkops(`health check --connect ${hosts}`)
@@ -115,7 +115,7 @@ describeOnHosts('a deployment that zkops did not create', () => {
     }
   })
 
-  test('is checked with a zoo.cfg whose own entry is 0.0.0.0, on the member and elsewhere', async () => {
+  test.runIf(FULL)('is checked with a zoo.cfg whose own entry is 0.0.0.0, on the member and elsewhere', async () => {
     const { config } = DEPLOYMENTS.tarball
     await using site = await deploySite({ ...DEPLOYMENTS.tarball, ownHost: '0.0.0.0' })
     const [ensemble] = site.ensembles as [DeployedEnsemble]

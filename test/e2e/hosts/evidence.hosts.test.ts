@@ -93,21 +93,24 @@ describeWithImages('evidence about a server on ext4', () => {
     },
   )
 
-  test("an ACL that lets the server in is no denial, and the kernel confirms it to the server's user", async () => {
-    await giveToServer()
-    await host.must(`chmod 750 ${VOLUME}`)
-    await expectDoctors({ prediction: { outcome: 'refuses' } })
-    await host.must(`setfacl -m u:zookeeper:r-x ${VOLUME} && cd ${DATA_DIR}/version-2 &&
+  test.runIf(FULL)(
+    "an ACL that lets the server in is no denial, and the kernel confirms it to the server's user",
+    async () => {
+      await giveToServer()
+      await host.must(`chmod 750 ${VOLUME}`)
+      await expectDoctors({ prediction: { outcome: 'refuses' } })
+      await host.must(`setfacl -m u:zookeeper:r-x ${VOLUME} && cd ${DATA_DIR}/version-2 &&
       chown 0:0 log.1 && chmod 600 log.1 && setfacl -m u:zookeeper:r log.1`)
-    await expectDoctors({
-      prediction: { outcome: 'serves' },
-      loss: [],
-      remedies: [],
-      faults: ['warning data.owner-mismatch'],
-    })
-    await expectDoctors({ exitCode: 0, faults: [] }, 'owner')
-    expect([(await lint()).faults, (await collect()).faults, await serves(SERVICE_UID)]).toEqual([[], [], true])
-  })
+      await expectDoctors({
+        prediction: { outcome: 'serves' },
+        loss: [],
+        remedies: [],
+        faults: ['warning data.owner-mismatch'],
+      })
+      await expectDoctors({ exitCode: 0, faults: [] }, 'owner')
+      expect([(await lint()).faults, (await collect()).faults, await serves(SERVICE_UID)]).toEqual([[], [], true])
+    },
+  )
 
   test("the kernel's denial outranks the mode", async () => {
     await giveToServer()

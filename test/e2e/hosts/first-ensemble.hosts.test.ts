@@ -3,14 +3,13 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ROOT } from '../../helpers/cli/run.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { installSendmail, runCron } from '../../helpers/hosts/cron.ts'
 import { LAYOUTS } from '../../helpers/hosts/empty-hosts.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { startNetwork } from '../../helpers/hosts/network.ts'
 import { installCommands, jobCommand } from '../../helpers/hosts/printed.ts'
 import { modeOf, serving } from '../../helpers/hosts/server.ts'
-import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
 import { installTarball } from '../../helpers/hosts/tarball.ts'
 import { until } from '../../helpers/hosts/until.ts'
 import { commandsOfGuide, GUIDE_COMMANDS } from '../../helpers/servers/add-member-guide.ts'
@@ -23,7 +22,7 @@ const FIRST_COMMANDS = commandsOfGuide('first-ensemble')
 const INVENTORY = /```yaml\n([^`]+)/.exec(readFileSync(join(ROOT, 'docs/guides/first-ensemble.md'), 'utf8'))![1]
 const HEALTH_JOB = 'zkops-health-zookeeper'
 
-describeOnHosts.each(Object.entries(LAYOUTS).slice(0, FULL ? 2 : 1))('a new user of %s', (_, install) => {
+describeInFull.each(Object.entries(LAYOUTS))('a new user of %s', (_, install) => {
   test('generates three members, gets an alert, adds a fourth, reads a log and repairs', {
     timeout: 1_200_000,
   }, async () => {

@@ -1,11 +1,10 @@
 /* The files of a running member are found and read on every deployment, with no paths in the inventory. */
 import { basename } from 'node:path'
 import { expect, test } from 'vitest'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import type { Deployment } from '../../helpers/hosts/deployments/model.ts'
 import { deploySite } from '../../helpers/hosts/deployments/site.ts'
 import { DEPLOYMENTS, type DeploymentName } from '../../helpers/hosts/deployments/table.ts'
-import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
 
 /** Where each platform takes its settings from. */
 const SOURCES: Partial<Record<DeploymentName, string>> = {
@@ -18,8 +17,8 @@ const SOURCES: Partial<Record<DeploymentName, string>> = {
 }
 const NAMES = Object.keys(DEPLOYMENTS) as DeploymentName[]
 
-describeOnHosts("a member's files", () => {
-  test.each(FULL ? NAMES : (['bitnami'] as const))('%s', async (name) => {
+describeInFull("a member's files", () => {
+  test.each(NAMES)('%s', async (name) => {
     const deployment: Deployment = DEPLOYMENTS[name]
     await using site = await deploySite(deployment)
     const prod = site.ensembles[0]!
@@ -46,7 +45,7 @@ describeOnHosts("a member's files", () => {
     expect(await site.operator.must('ls /tmp')).not.toContain('zkops-member')
   })
 
-  test.runIf(FULL)("the JVM flags of a container's environment apply", async () => {
+  test("the JVM flags of a container's environment apply", async () => {
     const { official } = DEPLOYMENTS
     const env = { ...official.container.env, JVMFLAGS: '-Djute.maxbuffer=8388608' }
     await using site = await deploySite({ ...official, container: { ...official.container, env } })

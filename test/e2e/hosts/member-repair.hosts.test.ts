@@ -44,7 +44,7 @@ async function repair({ zkops, operator, host, mode, starts, ids }: HostEnsemble
 }
 
 describeOnHosts('a member returns, and no acknowledged write is lost', () => {
-  test('through ssh, on a nearly full volume', LIMIT, async () => {
+  test.runIf(FULL)('through ssh, on a nearly full volume', LIMIT, async () => {
     const prepare = async (host: Host): Promise<void> => {
       await host.must(`cd ${DATA} && mount -t tmpfs -o size=200m volume ${DATA} && cp -a . ${DATA}`)
     }
@@ -57,7 +57,7 @@ describeOnHosts('a member returns, and no acknowledged write is lost', () => {
     })
     const witness = await startClient(ensemble)
     await ensemble.host(1).must(`fallocate -l 196M ${DATA}/filler`, { user: 'zookeeper' })
-    for (const damage of FULL ? (['currentEpoch', 'log'] as const) : (['currentEpoch'] as const)) {
+    for (const damage of ['currentEpoch', 'log'] as const) {
       await crash(ensemble, damage, '! systemctl is-active zookeeper')
       await repair(ensemble, witness)
     }

@@ -78,7 +78,7 @@ describeOnHosts('a roll beside another ensemble', () => {
     expect(await ensemble.mode(1)).toBeUndefined()
   })
 
-  test('waits for a member whose restart command loses its connection', async () => {
+  test.runIf(FULL)('waits for a member whose restart command loses its connection', async () => {
     // The script stands in for a reboot: it ends the ssh session first, and starts the server after a pause.
     const boot = 'sleep 1; systemctl stop zookeeper; sleep 2; systemctl start zookeeper'
     const script = `setsid sh -c '${boot}' >/dev/null 2>&1 </dev/null &

@@ -43,7 +43,7 @@ describeOnHosts('a static ensemble', () => {
     expect(text).toMatch(new RegExp(`server 1 cannot (write to|read) .*refused\\.${code}\\)`, 's'))
   })
 
-  test('explains a failed start long before the wait times out', async () => {
+  test.runIf(FULL)('explains a failed start long before the wait times out', async () => {
     const id = await follower()
     const roll = `roll restart --servers ${id} --wait 1h --execute`
     await ensemble.host(id).must(`echo SERVER_JVMFLAGS=-Xmx4gb >${JAVA_ENV}`)

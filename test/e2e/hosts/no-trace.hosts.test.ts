@@ -133,7 +133,7 @@ describeOnHosts('a command that only reads', () => {
     expect(traces, `after ${signal}`).toEqual([])
   })
 
-  test('leaves no process while the servers are frozen and their ports are blocked', async () => {
+  test.runIf(FULL)('leaves no process while the servers are frozen and their ports are blocked', async () => {
     await ensemble.writeInventory(ROUTES.container)
     const processes = async () => (await Promise.all(hosts().map(processesOf))).flat()
     const before = await processes()

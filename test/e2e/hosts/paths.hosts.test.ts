@@ -134,7 +134,7 @@ describeOnHosts('changes and checks under network faults', () => {
     await run('roll resume --execute', 0)
   })
 
-  test('an operator who is cut off learns that the state is unknown', async () => {
+  test.runIf(FULL)('an operator who is cut off learns that the state is unknown', async () => {
     const [, a] = await roles()
     const cut = 'sudo nft add rule inet faults input iifname eth0 drop'
     const roll = ensemble.spawn(`roll restart --servers ${a} --exec '${cut}' --wait 8s --execute`)

@@ -2,11 +2,10 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { deploy, loadCertificate } from '../../faults/deployment.ts'
 import { createOpensslCa, type OpensslCa } from '../../helpers/certificates/quorum-tls.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import type { HostEnsemble } from '../../helpers/hosts/ensemble.ts'
-import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
 
-describeOnHosts('probes', () => {
+describeInFull('probes', () => {
   describe('with quorum TLS and an observer master', () => {
     let ensemble: HostEnsemble
     let authority: OpensslCa
@@ -40,7 +39,7 @@ describeOnHosts('probes', () => {
       expect(await run('diagnose logs', 0)).not.toMatch(/^\W*(warning|error) /m)
     })
 
-    test.runIf(FULL)('the observer needs the observer master port, and no quorum port', async () => {
+    test('the observer needs the observer master port, and no quorum port', async () => {
       const block = (port: number) =>
         Promise.all([1, 2, 3].map((id) => ensemble.host(id).block({ from: ensemble.host(4), ports: [port] })))
       await block(2888)
@@ -50,7 +49,7 @@ describeOnHosts('probes', () => {
       expect(await run('health network', 1)).toContain('server 4 cannot reach the observer-master port zk1:2191')
     })
 
-    test.runIf(FULL)('a member relays the handshake if the operator cannot reach the election ports', async () => {
+    test('a member relays the handshake if the operator cannot reach the election ports', async () => {
       for (const id of ensemble.ids) await ensemble.host(id).block({ from: ensemble.operator, ports: [2888, 3888] })
       await loadCertificate(ensemble.host(3), authority, 'no serverAuth')
       expect(await run('roll restart --servers 1 --dry-run', 5)).toContain(

@@ -1,24 +1,23 @@
 /* Changes a generated ensemble on hosts with only the steps that config generate prints. */
 import { expect, test } from 'vitest'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { startNetwork } from '../../helpers/hosts/network.ts'
 import { installZooKeeper, serving } from '../../helpers/hosts/server.ts'
-import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
 
 const GENERATE = 'zkops config generate --profile small --output members --execute --json --set preAllocSize=1024'
 const RECORD = `zkops config inventory init --config members --ensemble prod --execute \
   --exec 'ssh {host} sudo -n sh -c {command}' --restart 'systemctl restart zookeeper' --member-config /etc/zookeeper/zoo.cfg`
 const CONF = "bash -c 'exec 3<>/dev/tcp/127.0.0.1/2181; printf conf >&3; cat <&3'"
 
-describeOnHosts('regenerated files', () => {
-  test('deploy a setting, a JVM flag, a unit and, in the full tier, a fourth member', {
+describeInFull('regenerated files', () => {
+  test('deploy a setting, a JVM flag, a unit and a fourth member', {
     timeout: 1_200_000,
   }, async () => {
     await using network = await startNetwork()
     const operator = await network.start('operator')
     const hosts: Host[] = []
-    for (const id of FULL ? [1, 2, 3, 4] : [1, 2, 3]) hosts.push(await network.start(`zk${id}`))
+    for (const id of [1, 2, 3, 4]) hosts.push(await network.start(`zk${id}`))
     for (const host of hosts) await installZooKeeper(host, '3.9')
     const type = (line: string): Promise<string> => operator.must(line, { user: 'admin' })
     const follow = async (flags: string, members: readonly Host[]): Promise<void> => {
@@ -42,7 +41,6 @@ describeOnHosts('regenerated files', () => {
         await type(`cat members/${i + 1}/zookeeper.service`),
       )
     }
-    if (!FULL) return
     await follow(changed, hosts)
     for (const host of hosts) expect(await host.must(CONF)).toContain('server.4=zk4')
   })

@@ -69,7 +69,6 @@ function randomState(random: () => number): State {
 const random = seeded(SEED)
 const STATES: readonly State[] = [
   { role: 'standalone', uid: NAMELESS_SERVICE_UID, faults: ['old files of root'] },
-  { role: 'standalone', uid: SERVICE_UID, faults: ['a start as root'] },
   {
     role: 'member',
     uid: NAMELESS_SERVICE_UID,
@@ -77,6 +76,7 @@ const STATES: readonly State[] = [
   },
 ]
 const MORE_STATES: readonly State[] = [
+  { role: 'standalone', uid: SERVICE_UID, faults: ['a start as root'] },
   { role: 'standalone', uid: SERVICE_UID, faults: ['a version-2 of root', 'an empty log', 'a nearly full disk'] },
   ...Array.from({ length: 30 }, () => randomState(random)),
 ]
@@ -185,7 +185,7 @@ describeOnHosts("the server's user and disks", () => {
     expect(stdout).toMatch(/No space left on device; next: (zkops data purge|du) /)
   })
 
-  test.each([
+  test.runIf(FULL).each([
     [[], []],
     [['a version-2 of root'], ['data.not-writable']],
   ])('--collect judges a stopped server whose uid has no name, with %j', async (faults, codes) => {

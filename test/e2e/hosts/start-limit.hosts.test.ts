@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { ROOT } from '../../helpers/cli/run.ts'
 import { deployEnsemble } from '../../helpers/hosts/ensemble.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
-import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
 
 const POLICY = readFileSync(join(ROOT, 'templates/config/zookeeper.service'), 'utf8').match(
   /^(StartLimit|Restart).*/gm,
@@ -20,7 +20,7 @@ async function prepare(host: Host): Promise<void> {
   await host.must(script, { env: { POLICY: POLICY.join('\n') } })
 }
 
-describeOnHosts('a unit at its start limit', () => {
+describeInFull('a unit at its start limit', () => {
   test('is started by the rollback of roll config', async () => {
     await using ensemble = await deployEnsemble({ prepare })
     const { stdout, stderr } = await ensemble.zkops(

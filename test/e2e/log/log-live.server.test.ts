@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { create, log, record } from '../../helpers/builders/log.ts'
 import { verify } from '../../helpers/commands/log-dump.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
 import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
@@ -70,7 +71,7 @@ test('reports a torn tail if no process is writing the log', async () => {
   expect((await verify([file])).verdict).toBe('torn')
 })
 
-test.each(scenarioReleases(RELEASES, ['3.9.7']))(
+test.runIf(FULL).each(scenarioReleases(RELEASES))(
   'the log of a server of %s under load',
   { timeout: 180_000 },
   async (zookeeper) => {

@@ -40,7 +40,7 @@ const lineOf = ({ status }: TestEnsemble, id: number, role = 'participant') => {
   return `server.${id}=127.0.0.1:${quorumPort}:${electionPort}:${role};127.0.0.1:${clientPort}`
 }
 
-describe.each(FULL ? ['3.5.10', '3.9.7', '3.10.0'] : ['3.9.7'])('%s', (zookeeper) => {
+describe.each(['3.5.10', '3.9.7', '3.10.0'])('%s', (zookeeper) => {
   test.runIf(FULL)('an observer is promoted in two steps, and demoted again', async () => {
     await underLoad({ zookeeper, members: 3, observers: 1 }, async (user) => {
       const { result } = await user.done('role', '4', 'participant')
@@ -92,7 +92,7 @@ describe.each(FULL ? ['3.5.10', '3.9.7', '3.10.0'] : ['3.9.7'])('%s', (zookeeper
   })
 })
 
-test('saved plans, and membership changes between saving and applying', async () => {
+test.runIf(FULL)('saved plans, and membership changes between saving and applying', async () => {
   await using ensemble = await startEnsemble({ members: 3, observers: 1 })
   await using user = await createReconfigRunner(ensemble, '3.9.7', folder)
   const file = join(folder, 'plan.json')

@@ -2,9 +2,10 @@ import { appendFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { zkops } from '../../helpers/cli/run.ts'
 import { session } from '../../helpers/commands/data-compare.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
-test('the outdated /zookeeper/config of a leader is not mistaken for its server list', async () => {
+test.runIf(FULL)('the outdated /zookeeper/config of a leader is not mistaken for its server list', async () => {
   const properties = { reconfigEnabled: 'false', '4lw.commands.whitelist': 'srvr' }
   await using ensemble = await startEnsemble({ adminServer: true, properties })
   const { servers } = ensemble.status

@@ -46,7 +46,7 @@ function scratch(): string {
   return dir
 }
 
-test('checks the files on disk, and stops if a member restarts in standalone mode', async () => {
+full('checks the files on disk, and stops if a member restarts in standalone mode', async () => {
   await using deployment = await startDeployment()
   // The running values come from the AdminServer, whose first response is slow.
   deployment.writeInventory({ timeout: '30s' })

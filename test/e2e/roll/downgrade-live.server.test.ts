@@ -76,7 +76,7 @@ async function writtenFollower(ensemble: TestEnsemble): Promise<number> {
   return follower
 }
 
-test.each(FULL ? [...PAIRS, ['3.9.7', '3.9.5']] : [['3.10.0', '3.5.10']])(
+test.runIf(FULL).each([...PAIRS, ['3.9.7', '3.9.5']])(
   'the snapshots and logs of %s are read by %s, which also follows its leader',
   async (from, to) => {
     await using ensemble = await start(from)

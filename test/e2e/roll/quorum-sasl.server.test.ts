@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { roll } from '../../helpers/commands/roll.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
@@ -11,7 +12,7 @@ const JAAS = `QuorumServer { org.apache.zookeeper.server.auth.DigestLoginModule 
 QuorumLearner { org.apache.zookeeper.server.auth.DigestLoginModule required username="peer" password="secret"; };
 `
 
-test('one step is refused, and the printed phases succeed', { timeout: 240_000 }, async () => {
+test.runIf(FULL)('one step is refused, and the printed phases succeed', { timeout: 240_000 }, async () => {
   const jaas = join(scratchDirectory(), 'jaas.conf')
   writeFileSync(jaas, `${JAAS}Server { org.apache.zookeeper.server.auth.DigestLoginModule required; };\n`)
   await using ensemble = await startEnsemble({

@@ -16,37 +16,43 @@ const ZKOPS = `${process.execPath} ${BIN} sandbox`
 /** What somebody else's service manager would do. */
 const restarting = ({ status: { name } }: TestEnsemble) => `${ZKOPS} stop ${name} {id} && ${ZKOPS} start ${name} {id}`
 
-test('restarts an observer first, runs a custom command, and detects one that restarts nothing', async () => {
-  await using ensemble = await startEnsemble({ members: 3, observers: 1 })
-  const observer = String(await idOfState(ensemble, 'observing'))
-  const leader = await idOfState(ensemble, 'leading')
-  const before = await pids(ensemble)
-  const exec = ['--exec', restarting(ensemble)]
-  const one = await roll(ensemble, [
-    'restart',
-    '--servers',
-    `${observer},${leader}`,
-    ...exec,
-    '--settle',
-    '50ms',
-    '--execute',
-  ])
-  expect([one.exitCode, one.result.members!.map(({ state }) => state)], one.text).toEqual([0, ['observing', 'leading']])
-  expect((await pids(ensemble)).filter((pid, i) => pid !== before[i]).length).toBe(2)
-  const idle = await roll(ensemble, ['restart', '--servers', observer, '--exec', 'true', '--wait', '2s', '--execute'])
-  expect([idle.exitCode, idle.result.stopped?.code], idle.text).toEqual([6, 'stopped.not-restarted'])
-  expect(idle.result.stopped?.why).toContain('the same process is still running')
-  const failing = await roll(ensemble, [
-    'restart',
-    '--servers',
-    observer,
-    '--exec',
-    'echo no such unit >&2; exit 4',
-    '--execute',
-  ])
-  expect([failing.exitCode, failing.result.stopped], failing.text).toMatchObject([6, { code: 'stopped.command' }])
-  expect(failing.text).toContain('no such unit')
-})
+test.runIf(FULL)(
+  'restarts an observer first, runs a custom command, and detects one that restarts nothing',
+  async () => {
+    await using ensemble = await startEnsemble({ members: 3, observers: 1 })
+    const observer = String(await idOfState(ensemble, 'observing'))
+    const leader = await idOfState(ensemble, 'leading')
+    const before = await pids(ensemble)
+    const exec = ['--exec', restarting(ensemble)]
+    const one = await roll(ensemble, [
+      'restart',
+      '--servers',
+      `${observer},${leader}`,
+      ...exec,
+      '--settle',
+      '50ms',
+      '--execute',
+    ])
+    expect([one.exitCode, one.result.members!.map(({ state }) => state)], one.text).toEqual([
+      0,
+      ['observing', 'leading'],
+    ])
+    expect((await pids(ensemble)).filter((pid, i) => pid !== before[i]).length).toBe(2)
+    const idle = await roll(ensemble, ['restart', '--servers', observer, '--exec', 'true', '--wait', '2s', '--execute'])
+    expect([idle.exitCode, idle.result.stopped?.code], idle.text).toEqual([6, 'stopped.not-restarted'])
+    expect(idle.result.stopped?.why).toContain('the same process is still running')
+    const failing = await roll(ensemble, [
+      'restart',
+      '--servers',
+      observer,
+      '--exec',
+      'echo no such unit >&2; exit 4',
+      '--execute',
+    ])
+    expect([failing.exitCode, failing.result.stopped], failing.text).toMatchObject([6, { code: 'stopped.command' }])
+    expect(failing.text).toContain('no such unit')
+  },
+)
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-roll-ways-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

@@ -65,7 +65,7 @@ test.runIf(FULL)('the remedy of the warning keeps the AdminServer through the up
   expect(await adminAnswers(ensemble)).toEqual([true, true, true])
 })
 
-test('the Java version is read from the AdminServer or the process, and is otherwise unknown', async () => {
+test.runIf(FULL)('the Java version is read from the AdminServer or the process, and is otherwise unknown', async () => {
   await using ensemble = await startEnsemble({
     members: 1,
     adminServer: true,

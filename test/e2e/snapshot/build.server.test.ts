@@ -8,6 +8,7 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
 import { zkops } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
 import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
@@ -31,45 +32,49 @@ const some = (connect: string, version: string, count: number) =>
   runJava(version.startsWith('3.4') ? '3.5.10' : version, 'Workload', [connect, version, 'some', String(count)])
 
 describe.each(VERSIONS)('%s', (version) => {
-  test('a standalone server starts from the output and has the tree at the restore point', {
-    timeout: 300_000,
-  }, async () => {
-    await using ensemble = await startEnsemble({ zookeeper: version, members: 0, properties: { snapCount: 40 } })
-    const [server] = ensemble.status.servers
-    await some(ensemble.connect, version, 30)
-    const before = await treeOf(ensemble.connect, version)
-    const zxid = /Zxid: (0x[0-9a-f]+)/.exec(await report(server!.clientPort, 'srvr'))![1]!
-    await some(ensemble.connect, version, 60)
-    const last = await treeOf(ensemble.connect, version)
-    await ensemble.kill()
-    const saved = join(folder, version)
-    cpSync(server!.dataDir, join(saved, 'data'), { recursive: true })
-    cpSync(server!.logDir, join(saved, 'logs'), { recursive: true })
-    const places = [join(saved, 'data'), '--log-dir', join(saved, 'logs')]
-    for (const [name, args, expected] of [
-      ['latest', [], last],
-      ['then', ['--at', zxid], before],
-    ] as const) {
-      const output = join(saved, name)
-      const built = await zkops(['snapshot', 'build', ...places, ...args, '--output', output, '--execute', '--json'])
-      expect(built.exitCode, built.stderr).toBe(0)
-      const result = JSON.parse(built.stdout)
-      expect(result.plan.base.proof.verdict).toBe(!isAtLeast(version, '3.6') ? 'unproved' : 'proved')
-      const nodes = Number(/^(\d+) znodes/.exec(result.plan.steps[0].detail)![1])
-      for (const place of [server!.dataDir, server!.logDir]) {
-        rmSync(join(place, 'version-2'), { recursive: true })
-        mkdirSync(join(place, 'version-2'))
-      }
-      cpSync(join(output, 'version-2'), join(server!.dataDir, 'version-2'), { recursive: true })
-      const { servers } = await ensemble.start()
-      const srvr = await report(servers[0]!.clientPort, 'srvr')
-      expect(srvr).toContain(`Zxid: ${result.plan.base.zxid}\n`)
-      // the root has a second name
-      expect(srvr).toContain(`Node count: ${nodes + 1}\n`)
-      expect(await treeOf(ensemble.connect, version)).toEqual(expected)
+  test.runIf(FULL)(
+    'a standalone server starts from the output and has the tree at the restore point',
+    {
+      timeout: 300_000,
+    },
+    async () => {
+      await using ensemble = await startEnsemble({ zookeeper: version, members: 0, properties: { snapCount: 40 } })
+      const [server] = ensemble.status.servers
+      await some(ensemble.connect, version, 30)
+      const before = await treeOf(ensemble.connect, version)
+      const zxid = /Zxid: (0x[0-9a-f]+)/.exec(await report(server!.clientPort, 'srvr'))![1]!
+      await some(ensemble.connect, version, 60)
+      const last = await treeOf(ensemble.connect, version)
       await ensemble.kill()
-    }
-  })
+      const saved = join(folder, version)
+      cpSync(server!.dataDir, join(saved, 'data'), { recursive: true })
+      cpSync(server!.logDir, join(saved, 'logs'), { recursive: true })
+      const places = [join(saved, 'data'), '--log-dir', join(saved, 'logs')]
+      for (const [name, args, expected] of [
+        ['latest', [], last],
+        ['then', ['--at', zxid], before],
+      ] as const) {
+        const output = join(saved, name)
+        const built = await zkops(['snapshot', 'build', ...places, ...args, '--output', output, '--execute', '--json'])
+        expect(built.exitCode, built.stderr).toBe(0)
+        const result = JSON.parse(built.stdout)
+        expect(result.plan.base.proof.verdict).toBe(!isAtLeast(version, '3.6') ? 'unproved' : 'proved')
+        const nodes = Number(/^(\d+) znodes/.exec(result.plan.steps[0].detail)![1])
+        for (const place of [server!.dataDir, server!.logDir]) {
+          rmSync(join(place, 'version-2'), { recursive: true })
+          mkdirSync(join(place, 'version-2'))
+        }
+        cpSync(join(output, 'version-2'), join(server!.dataDir, 'version-2'), { recursive: true })
+        const { servers } = await ensemble.start()
+        const srvr = await report(servers[0]!.clientPort, 'srvr')
+        expect(srvr).toContain(`Zxid: ${result.plan.base.zxid}\n`)
+        // the root has a second name
+        expect(srvr).toContain(`Node count: ${nodes + 1}\n`)
+        expect(await treeOf(ensemble.connect, version)).toEqual(expected)
+        await ensemble.kill()
+      }
+    },
+  )
 })
 
 test('an ensemble starts from the directories of one member, each with its myid and epoch', {

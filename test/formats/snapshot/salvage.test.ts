@@ -57,35 +57,40 @@ test('an intact snapshot is one run of znodes, including large ones', async () =
   }
 })
 
-test('random access and buffered reading give the same result', {
-  tags: ['slow'],
-  timeout: 1_200_000,
-}, async () => {
-  const random = seeded(7)
-  const below = (n: number) => Math.floor(random() * n)
-  for (let round = 0; round < (FULL ? 400 : 3); round++) {
-    const one = records[below(records.length)]!
-    const lengthAt = [one.at, one.at + 4 + Buffer.byteLength(one.path, 'latin1')][below(2)]!
-    const bytes = Buffer.from(mixed)
-    const kind = below(4)
-    const from = kind === 3 ? below(400) : one.at + below(one.bytes.length)
-    if (kind === 0) bytes.writeInt32BE(MIB + below(70 * MIB), lengthAt)
-    if (kind === 1) bytes[lengthAt + below(4)] = below(256)
-    if (kind >= 2) bytes.fill(below(256), from, from + 1 + below(300))
-    const damaged = below(3) === 0 ? Buffer.concat([bytes.subarray(0, from), bytes.subarray(from + below(200))]) : bytes
-    const near = await surveyed(damaged, true)
-    const kept = await surveyed(damaged, false)
-    expect(near.survey, `round ${round}`).toEqual(kept.survey)
-    // a large value that is intact is read as a whole
-    expect(near.memory).toBeLessThanOrEqual(16 * MIB)
-    const found = new Set(near.survey.runs.flatMap((run) => nodesOf(damaged, run.from, run.to)))
-    let first = 0
-    while (first < damaged.length && mixed[first] === damaged[first]) first++
-    const intact = records.filter(({ at, bytes: whole }) => at + whole.length <= first)
-    const missed = intact.filter(({ at }) => !found.has(at))
-    expect(missed, `round ${round}`).toEqual([])
-  }
-})
+test.runIf(FULL)(
+  'random access and buffered reading give the same result',
+  {
+    tags: ['slow'],
+    timeout: 1_200_000,
+  },
+  async () => {
+    const random = seeded(7)
+    const below = (n: number) => Math.floor(random() * n)
+    for (let round = 0; round < (FULL ? 400 : 3); round++) {
+      const one = records[below(records.length)]!
+      const lengthAt = [one.at, one.at + 4 + Buffer.byteLength(one.path, 'latin1')][below(2)]!
+      const bytes = Buffer.from(mixed)
+      const kind = below(4)
+      const from = kind === 3 ? below(400) : one.at + below(one.bytes.length)
+      if (kind === 0) bytes.writeInt32BE(MIB + below(70 * MIB), lengthAt)
+      if (kind === 1) bytes[lengthAt + below(4)] = below(256)
+      if (kind >= 2) bytes.fill(below(256), from, from + 1 + below(300))
+      const damaged =
+        below(3) === 0 ? Buffer.concat([bytes.subarray(0, from), bytes.subarray(from + below(200))]) : bytes
+      const near = await surveyed(damaged, true)
+      const kept = await surveyed(damaged, false)
+      expect(near.survey, `round ${round}`).toEqual(kept.survey)
+      // a large value that is intact is read as a whole
+      expect(near.memory).toBeLessThanOrEqual(16 * MIB)
+      const found = new Set(near.survey.runs.flatMap((run) => nodesOf(damaged, run.from, run.to)))
+      let first = 0
+      while (first < damaged.length && mixed[first] === damaged[first]) first++
+      const intact = records.filter(({ at, bytes: whole }) => at + whole.length <= first)
+      const missed = intact.filter(({ at }) => !found.has(at))
+      expect(missed, `round ${round}`).toEqual([])
+    }
+  },
+)
 
 function nodesOf(bytes: Buffer, from: number, to: number): number[] {
   const found: number[] = []

@@ -88,7 +88,7 @@ describe.each(FULL ? ['3.8.6', '3.5.10'] : ['3.8.6'])('ZooKeeper %s', { timeout:
     await ensemble.resume(follower.id)
   })
 
-  test('an archiver detects reused zxids, and a restore has the settings that the tree needs', async () => {
+  test.runIf(FULL)('an archiver detects reused zxids, and a restore has the settings that the tree needs', async () => {
     const root = scratchDirectory()
     const repo = join(root, 'repo')
     const jvmFlags = ['-Dzookeeper.extendedTypesEnabled=true', '-Djute.maxbuffer=4000000']

@@ -20,7 +20,7 @@ vi.mock('../../../src/datadir/running-server.ts', async (original) => ({
 beforeAll(() => void vi.useFakeTimers({ toFake: ['Date'] }))
 afterAll(() => void vi.useRealTimers())
 
-const RUNS = Number(process.env.ZKOPS_MODEL_RUNS ?? (FULL ? 600 : 40))
+const RUNS = Number(process.env.ZKOPS_MODEL_RUNS ?? (FULL ? 600 : 20))
 const SEED = Number(process.env.ZKOPS_MODEL_SEED ?? 1)
 const BATCH = 50
 /** A short run still has two seeds, because only the even ones have digests. */

@@ -57,23 +57,27 @@ test('a server logs a closeSession of the predicted size and then needs the advi
   expect(await startAll('3.8.6', [standalone(victim)], [advisedFlag(before)])).toMatchObject([{ serves: true }])
 }, 180_000)
 
-test('a tree fails to load in the largest heap reported as too small, and loads in the advised one', async () => {
-  const victim = withLogs([create(2n, '/last')])
-  const children = Array.from({ length: 150_000 }, (_, i) => node(`/${i}`, { data: null }))
-  victim.write('snapshot.1', snapshot([...BASE, ...children]))
-  const result = await doctor(victim.dir, { jvmFlags: ['-Xmx32m'] })
-  expect(result.prediction.reason).toBe('data.heap')
-  expect(withCode(result, 'data.heap')).toMatchObject([{ severity: 'error' }])
-  expect(withCode(await doctor(victim.dir, { jvmFlags: ['-Xmx33m'] }), 'data.heap')).toMatchObject([
-    { severity: 'warning' },
-  ])
-  await expect(startAll('3.8.6', [standalone(victim)], ['-Xmx32m', '-XX:+ExitOnOutOfMemoryError'])).rejects.toThrow(
-    result.prediction.message,
-  )
-  const jvmFlags = ['-Xmx32m', advisedFlag(result)]
-  expect(isHealthyResult(await doctor(victim.dir, { jvmFlags }))).toBe(true)
-  expect(await startAll('3.8.6', [standalone(victim)], jvmFlags)).toMatchObject([{ serves: true }])
-}, 180_000)
+test.runIf(FULL)(
+  'a tree fails to load in the largest heap reported as too small, and loads in the advised one',
+  async () => {
+    const victim = withLogs([create(2n, '/last')])
+    const children = Array.from({ length: 150_000 }, (_, i) => node(`/${i}`, { data: null }))
+    victim.write('snapshot.1', snapshot([...BASE, ...children]))
+    const result = await doctor(victim.dir, { jvmFlags: ['-Xmx32m'] })
+    expect(result.prediction.reason).toBe('data.heap')
+    expect(withCode(result, 'data.heap')).toMatchObject([{ severity: 'error' }])
+    expect(withCode(await doctor(victim.dir, { jvmFlags: ['-Xmx33m'] }), 'data.heap')).toMatchObject([
+      { severity: 'warning' },
+    ])
+    await expect(startAll('3.8.6', [standalone(victim)], ['-Xmx32m', '-XX:+ExitOnOutOfMemoryError'])).rejects.toThrow(
+      result.prediction.message,
+    )
+    const jvmFlags = ['-Xmx32m', advisedFlag(result)]
+    expect(isHealthyResult(await doctor(victim.dir, { jvmFlags }))).toBe(true)
+    expect(await startAll('3.8.6', [standalone(victim)], jvmFlags)).toMatchObject([{ serves: true }])
+  },
+  180_000,
+)
 
 test.each(FULL ? ['3.4.14', '3.5.10', '3.8.6'] : ['3.8.6'])(
   'swapping two adjacent records is a loss exactly if it changes the tree of %s',

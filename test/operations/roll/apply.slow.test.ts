@@ -17,6 +17,7 @@ import type { RollApplied, RollKindOf, RollOptions, RollPhase } from '../../../s
 import { ZkopsError } from '../../../src/support/errors.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { FakeEnsemble } from '../../helpers/mocks/fake-ensemble.ts'
 import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
@@ -318,7 +319,7 @@ test.each([
   expect([order(applied), applied.stopped?.why]).toEqual([why === undefined ? [1, 3] : [], why])
 })
 
-test('by default, a member may take minutes to return after its command was cut short', async () => {
+test.runIf(FULL)('by default, a member may take minutes to return after its command was cut short', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const reboot = doing(async (id) => {
     await ensemble.end(id)
