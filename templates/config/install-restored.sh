@@ -12,6 +12,7 @@ user={{user}}
 unit={{unit}}
 files='{{confFiles}}'
 bundle={{bundle}}
+own_settings={{hasOwnSettings}}
 option=${1:-}
 
 fail() { echo "cannot install server {{id}}: $*" >&2; exit 1; }
@@ -54,7 +55,16 @@ owner=$(id -u "$user"):$(id -g "$user")
 
 keep_files "$@"
 rm -f "$conf/zoo.cfg.dynamic.next"
-for file in $files; do put "$file" "$conf/$file"; done
+for file in $files; do
+  put "$file" "$conf/$file"
+  # Settings that were read from this host keep their readers. Others may bring a secret.
+  old=$kept/files/$file
+  [ -f "$old" ] || old=$kept/files/zoo.cfg
+  if $own_settings && [ -f "$old" ]; then
+    chmod "$(stat -c %a "$old")" "$conf/$file"
+    chown "$(stat -c %u:%g "$old")" "$conf/$file"
+  fi
+done
 if [ "$option" != --no-unit ]; then
   if systemctl cat "$unit" >/dev/null 2>&1; then
     echo "This host already has $unit, which was kept."

@@ -12,10 +12,12 @@ import { serializedSize } from '../../datadir/write/tree-bytes.ts'
 import { nextStartOf, propertiesOf } from '../../ensemble/preflight/next-start.ts'
 import { epochOf } from '../../formats/zxid.ts'
 import { temporaryDirectory } from '../../io/temporary-directory.ts'
+import type { MemberResponse } from '../../net/observe/model.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import { maxOf } from '../../support/bigint.ts'
 import { emptyPlan, type Loss, type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
+import { plural } from '../../support/plural.ts'
 import { type InstallOptions, serverWork } from '../install/hosts.ts'
 import { highestEpoch, holdsData, type MemberSite, openAllMembers } from '../install/members.ts'
 import { type Replacement, replaceData } from '../install/replace-data.ts'
@@ -59,19 +61,14 @@ export async function withInstalledRestore<T>(
     const bytes = serializedSize(draft.content.tree)
     const work = serverWork(target, install, bytes)
     const origin = originFindings(await membershipIn(draft.content, work.signal), membership)
+    const answers = sites.flatMap(({ answer }) => answer ?? [])
     const replacement: Replacement = {
       kind: 'backup restore',
       key: [catalog.repository.id, fetched.timeline, base.zxid, options.sessions].join(' '),
       base: { ...base, ensemble: target.ensemble },
       tree: { acceptedEpoch: base.acceptedEpoch, sample: sampleOf(draft.content) },
       detail: draft.detail,
-      loses: sites.some(holdsData)
-        ? lossOnMembers(
-            loses,
-            base.zxid,
-            sites.flatMap(({ answer }) => answer?.zxid ?? []),
-          )
-        : loses,
+      loses: sites.some(holdsData) ? lossOnMembers(loses, base.zxid, answers, origin.length > 0) : loses,
       notes: [...notes, ...draft.required.map((one) => `every server needs ${flagOf(one)}: ${one.why}`)],
       findings: [...findings, ...fetched.findings, ...draft.findings, ...origin],
       refused:
@@ -111,8 +108,19 @@ function runsStandalone({ executor, survey }: MemberSite): boolean {
   return typeof next === 'string' ? survey.files.acceptedEpoch?.status !== 'read' : !isEnsembleMember(next.config)
 }
 
-/** The members also have writes that no backup has. `served` are the zxids that they report. */
-export function lossOnMembers(backedUp: Loss, zxid: bigint, served: readonly bigint[]): Loss {
+/** The members also have data that no backup has. Their zxids measure it only if they continue the backup's history. */
+export function lossOnMembers(
+  backedUp: Loss,
+  zxid: bigint,
+  answers: readonly MemberResponse[],
+  isForeign: boolean,
+): Loss {
+  const served = answers.flatMap((answer) => answer.zxid ?? [])
+  if (isForeign || served.every((one) => one < zxid)) {
+    const znodes = Math.max(0, ...answers.map((answer) => answer.metrics.get('znode_count') ?? 0))
+    const size = znodes === 0 ? '' : ` of ${plural(znodes, 'znode')}`
+    return { ...backedUp, uncounted: `the members' whole tree${size}, which stays in the undo bundles` }
+  }
   const lastZxid = [...served, backedUp.lastZxid ?? zxid].reduce(maxOf)
   const uncounted = 'later writes on the members; all stay in the undo bundles'
   if (lastZxid <= (backedUp.lastZxid ?? zxid)) return { ...backedUp, uncounted }

@@ -191,7 +191,8 @@ export function generateMembers(
     const files = withRequired(joinerFiles(own, inputs), required, base)
     refused ??= parserRefusal(own.id, files, inputs) ?? null
     const unit = (listed && unitOf(listed)) ?? unitName(member)
-    const installer = installerOf({ own, files, paths, unit }, { source, zookeeperHome }, bundle)
+    const hasOwnSettings = source === survivor?.source
+    const installer = installerOf({ own, files, paths, unit }, { source, zookeeperHome, hasOwnSettings }, bundle)
     return { own, files, paths, installer, survivor: survivor?.server.id }
   })
   return { generated, refused }

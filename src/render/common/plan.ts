@@ -195,6 +195,7 @@ function lossText({ txns, firstZxid, lastZxid, znodes, bytes }: Loss): string {
         : `, ${hex64(firstZxid)} to ${hex64(lastZxid)}`
   const shown = znodes.slice(0, SHOWN_ZNODES).map(printable).join(' ')
   const more = znodes.length > SHOWN_ZNODES ? ` and ${znodes.length - SHOWN_ZNODES} more` : ''
+  if (txns === 0 && bytes === 0 && firstZxid === null) return `znodes: ${shown}${more}`
   const paths = znodes.length === 0 ? '' : `\n         znodes: ${shown}${more}`
   // A size of zero means that the size is unknown.
   return `${count}${range}${bytes === 0 ? '' : `, ${bytes} B`}${paths}`

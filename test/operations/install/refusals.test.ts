@@ -109,7 +109,23 @@ test('a backup of other members is pointed out', () => {
 })
 
 test('the loss includes the writes that no backup has', () => {
-  expect(lossOnMembers(LOSES_NOTHING, 5n, [8n, 9n])).toMatchObject({ txns: 4, firstZxid: 6n, lastZxid: 9n })
+  expect(lossOnMembers(LOSES_NOTHING, 5n, [{ zxid: 8n }, { zxid: 9n }], false)).toMatchObject({
+    txns: 4,
+    firstZxid: 6n,
+    lastZxid: 9n,
+  })
+})
+
+test.each([
+  ['belong to another ensemble', 9n, true],
+  ['are behind the backup', 3n, false],
+])('members that %s may lose their whole tree', (_, zxid, isForeign) => {
+  expect(lossOnMembers(LOSES_NOTHING, 5n, [{ zxid, metrics: new Map([['znode_count', 7]]) }], isForeign)).toMatchObject(
+    {
+      firstZxid: null,
+      uncounted: expect.stringContaining('whole tree of 7 znodes'),
+    },
+  )
 })
 
 test('a recovery needs a lost quorum, and no running member besides the survivors', () => {

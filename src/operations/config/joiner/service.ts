@@ -24,6 +24,8 @@ export interface ServiceInputs {
   readonly source: Source
   /** If set, the unit comes from the template even if a member has one. */
   readonly zookeeperHome: string | undefined
+  /** The source is the installation that the files replace. */
+  readonly hasOwnSettings?: boolean
 }
 
 export const DEFAULT_UNIT = 'zookeeper.service'
@@ -69,6 +71,7 @@ export function installerOf(
     ...paths(quoted),
     unit: quoted(unit),
     user: quoted(user),
+    hasOwnSettings: String(inputs.hasOwnSettings ?? false),
     confFiles: files.flatMap(({ name }) => (name === 'myid' ? [] : [name])).join(' '),
   })
   // The install script recognizes its own unit by the first line.
