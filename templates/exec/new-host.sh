@@ -11,11 +11,10 @@ section uid "$(id -u)"
 section identity "$(cat /proc/sys/kernel/random/boot_id)$(readlink /proc/self/ns/mnt)"
 section myid "$(sed -En "s/^[[:space:]]*([0-9]+)[[:space:]]*\$/\1/p" "$data/myid")"
 section entries; cat "$conf/zoo.cfg" "$(setting dynamicConfigFile)" | grep "^server[.]" | tr -d "\\\\"
-# Only the generated unit is known to give the server no other groups.
 reader=$(id -un "$user" || id -un nobody)
 for file do
   if [ ! -e "$file" ]; then section missing "$file"
-  elif [ -n "$unit" ] && [ -z "$keeps_unit" ] && ! runuser -u "$reader" -- test -r "$file"; then section unreadable "$file"; fi
+  elif ! runuser -u "$reader" -- test -r "$file"; then section unreadable "$file"; fi
 done
 
 for directory in "$conf" "$data" "$logs"; do

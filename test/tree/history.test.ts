@@ -240,3 +240,16 @@ test.each([
 test('no deletion is assumed in a history that has skipped a write', () => {
   expect(judge([...below(at(5), null), ['/y', at(6, { mzxid: E1 + 7n }), at(6)]]).lacking).toEqual(['/y', '/x'])
 })
+
+test.each([
+  ['its parent remains', znode(E1 + 1n, { pzxid: E1 + 20n }), E1 + 8n, []],
+  ['its parent was deleted too', null, E1 + 20n, []],
+  ['no ancestor has changed since its creation', znode(E1 + 1n), E1 + 8n, ['/app/x']],
+])('logs without a snapshot create a znode that is absent, and %s', (_, app, pzxid, lacking) => {
+  const tally = historyTally({ ownZxid: 0n, otherZxid: E1 + 50n, exactPzxid: false })
+  tally.add('/app/x', znode(E1 + 9n), null)
+  tally.add('/shared', znode(E1 + 8n), znode(E1 + 8n))
+  tally.add('/app', null, app)
+  tally.add('/', null, znode(0n, { pzxid }))
+  expect(tally.result().lacking.map(({ path }) => path)).toEqual(lacking)
+})

@@ -123,9 +123,9 @@ async function waitUntilServing(site: Site, sinceMs: number, work: ServerWork): 
     if (!hasExited && waitedMs <= waitMs) continue
     const cause = await watch.cause()
     const what = hasExited ? 'exited during startup' : `${state}, after ${Math.round(waitMs / 1000)} s`
-    const hint = cause
-      ? causeText(cause)
-      : `${member.failures.at(-1)?.message ?? 'Its log shows no cause'}. For a slow start, pass --wait.`
+    const failure = member.failures.find(({ code }) => code === 'server.tls') ?? member.failures.at(-1)
+    const advice = failure?.code === 'server.tls' ? 'Check its certificate and stores' : 'For a slow start, pass --wait'
+    const hint = cause ? causeText(cause) : `${failure?.message ?? 'Its log shows no cause'}. ${advice}.`
     throw new ZkopsError('stopped.not-back', `${siteName(site)} ${what}`, { hint })
   }
 }

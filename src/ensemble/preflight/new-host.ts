@@ -22,6 +22,8 @@ export interface HostNeeds extends HostRequest {
   readonly snapshotBytes: number
   /** Another member is on the same host, so other ZooKeeper processes are expected. */
   readonly sharesHost: boolean
+  /** The text of the unit to install, or an empty string. */
+  readonly unitText: string
 }
 
 /** What the job expects on the host: nothing, its own earlier attempt, or a member that has already run there. */
@@ -82,7 +84,7 @@ function occupant({ id, confDir, dataDir, sharesHost }: HostNeeds, host: NewHost
   return host.shared === undefined ? undefined : ['shared-directory', `shares a directory: ${host.shared}. ${others}`]
 }
 
-function missingSoftware({ java, releases, user }: HostNeeds, host: NewHost): Fault {
+function missingSoftware({ java, releases, user, unitText }: HostNeeds, host: NewHost): Fault {
   const wanted = `ZooKeeper ${releases.join(' or ')}`.trim()
   const required = minimumJava(host.releases[0] ?? releases[0] ?? DEFAULT_RELEASE_LINE)
   if (host.java === undefined) return ['host', `has no Java: ${java} does not run. Install Java ${required} or later`]
@@ -94,11 +96,14 @@ function missingSoftware({ java, releases, user }: HostNeeds, host: NewHost): Fa
   if (other !== undefined && releases.length > 0)
     return ['releases-differ', `has ZooKeeper ${other}. Install ${wanted}`]
   if (host.lacksSystemd) return ['host', 'does not run systemd. Set stop and start in zkops.yaml']
-  if (host.unreadable) return ['host', `needs a user ${user} who can read ${host.unreadable}`]
+  // The files were tried with the user's own groups, and a unit can give the server others.
+  const accounts = new Set([...unitText.matchAll(/^(?:User|Group|SupplementaryGroups)=(.*)/gm)].map(([, name]) => name))
+  const isConclusive = !host.hasUnit && accounts.size === 1 && unitText.includes(`\nUser=${user}\n`)
+  if (host.unreadable && isConclusive) return ['host', `needs a user ${user} who can read ${host.unreadable}`]
   if (host.missing.length === 0) return undefined
   return [
     'host',
-    `lacks ${host.missing.join(', ')}, which its configuration names. Give it its own: zkops copies no keys or credentials files`,
+    `lacks ${host.missing.join(', ')}, which its configuration names. Give it its own, readable by the user ${user}: zkops copies no keys or credentials files`,
   ]
 }
 

@@ -52,7 +52,7 @@ export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' 
     /** The server list in the existing configuration. */
     list: membershipOf(body('entries').split('\n'), 'file'),
     missing: all('missing'),
-    unreadable: all('unreadable')[0],
+    unreadable: all('unreadable').join(', '),
     /** Why a directory cannot be given to the server's user. */
     shared: all('shared')[0],
     readOnly: all('read-only')[0],

@@ -23,6 +23,7 @@ import { type LogFile, listLogs, logsFrom, rootOf, type SnapshotFile } from '../
 import { directoryArguments } from '../../datadir/disk-full.ts'
 import { openFileCheck } from '../../datadir/open-file-check.ts'
 import type { ReadOptions } from '../../datadir/read/read-logs.ts'
+import { GAP_CODES } from '../../datadir/read/zxid-order.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import type { LayoutOptions } from '../../datadir/resolve/layout.ts'
 import { unknownRefusal } from '../../datadir/resolve/layout-findings.ts'
@@ -116,7 +117,14 @@ export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
   }
   const chain = await verifyLogs({ ...options, isInSnapshot, logPaths: needed.map(({ file }) => file) })
   const damaged = damageRefusal(chain)
-  if (damaged !== undefined) return refusedChange(noOpPlan, damaged, [...findings, ...chain.findings])
+  if (damaged !== undefined) {
+    const damage = chain.findings.filter(({ code }) => !GAP_CODES.has(code))
+    const last = damage.findLast(({ severity }) => severity === 'error')!
+    const before = needed[needed.findIndex(({ file }) => file === last.file) + 1]?.nameZxid
+    const usable = before == null ? 0 : await snapshotsAfter({ before }, snapshots, options)
+    const why = `${damaged.why}. ${remedyFor(usable, location, options)}`
+    return refusedChange(noOpPlan, { ...damaged, why }, [...findings, ...damage])
+  }
   const gaps = gapsAfter(anchor.nameZxid!, chain)
   const lastGap = gaps.at(-1)
   if (lastGap !== undefined) {

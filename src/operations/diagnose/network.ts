@@ -77,8 +77,15 @@ function isolationOf(member: Member, wait: Wait, others: readonly Member[]): Iso
   if (peerErrors.length + stalls.length === 0) return undefined
   const missed = new Set(persistent(reason).map(({ peer }) => peer))
   const missesAll = missed.size >= 2 && others.every(({ id }) => id === null || missed.has(id))
+  const terms = others.flatMap(({ states }) =>
+    states.filter(({ kind, time }) => kind === 'leading' && time < start.time),
+  )
+  const role = member.states.findLast(({ kind, time }) => time <= start.time && !/looking|serving/.test(kind))
+  const wasLastLeader = role?.kind === 'leading' && terms.every(({ time }) => time <= role.time)
   const hasLeader = others.some(({ states }) => {
     const state = states.findLast(({ time }) => time <= elected - JOINING_MS / 2)
+    // A frozen follower seems to serve on, but it has no quorum if this member was its leader.
+    if (wasLastLeader && state !== undefined && state.time < start.time - JOINING_MS) return false
     return state?.kind === 'serving' && state.run.lastTime > start.time + (state.time > start.time ? 0 : ELECTION_MS)
   })
   const isWitnessed =

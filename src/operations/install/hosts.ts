@@ -124,6 +124,7 @@ export async function examineHost(
     name: siteName(site),
     unit,
     keepsUnit,
+    unitText: textOf(unit),
     launcher:
       lastMatch(textOf(unit), /^ExecStart=[-@+!"]*(\/[^\s"]+)/gm) ??
       lastMatch(service?.start.text ?? '', /(?:^|[\s'"])(\/[^\s'"]+\/zkServer\.sh)/g) ??
@@ -179,11 +180,14 @@ export function configNameRefusal(servers: readonly NewServer[], config: string)
 export function hostNotes(servers: readonly NewServer[]): readonly string[] {
   return servers.flatMap((server) => {
     const { java, releases = [] } = factsOf(server) ?? {}
+    const { name, ownFiles } = server.needs
     const software = [`Java ${java}`, ...releases.map((release) => `ZooKeeper ${release}`)].join('; ')
-    const checked = `checked: ${software}; ports; space; no other server or data on ${server.needs.name}`
-    return releases.length > 0
-      ? checked
-      : [checked, `not checked: the release on ${server.needs.name}: no jar was found beside its start script`]
+    const checked = `checked: ${software}; ports; space; no other server or data on ${name}`
+    const unchecked = [
+      ...(releases.length > 0 ? [] : [`the release on ${name}: no jar was found beside its start script`]),
+      ...(ownFiles.length > 0 ? [`the contents of ${ownFiles.join(', ')} on ${name}`] : []),
+    ]
+    return [checked, ...unchecked.map((what) => `not checked: ${what}`)]
   })
 }
 

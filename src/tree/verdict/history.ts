@@ -74,6 +74,8 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
   const lastParents = new Map<string, bigint>()
   const sharedEpochs = new Set<bigint>()
   const absent = new Map<string, ZnodeState>()
+  /** The paths that neither member has. A tree that was read from logs alone lacks the ancestors of its znodes. */
+  const vacant = new Set<string>()
   /** The pzxid of znodes whose children have changed after `ownZxid`; null if the znode is unreadable. */
   const changedParents = new Map<string, bigint | null>()
   const newer: MissingWrite[] = []
@@ -124,7 +126,7 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
   /** A deletion changes the pzxid of the nearest ancestor that remains. */
   function remainingAncestor(path: string): string {
     let ancestor = parentPath(path)
-    while (absent.has(ancestor) && ancestor !== '/') ancestor = parentPath(ancestor)
+    while ((absent.has(ancestor) || vacant.has(ancestor)) && ancestor !== '/') ancestor = parentPath(ancestor)
     return ancestor
   }
 
@@ -145,7 +147,11 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
     absent,
     add(path, own, other) {
       if (other != null) for (const zxid of [other.created?.zxid ?? 0n, other.mzxid, other.pzxid]) recordApplied(zxid)
-      if (own === null) return
+      if (own === null) {
+        if (other === null) vacant.add(path)
+        else if (other !== undefined && other.pzxid > ownZxid) changedParents.set(path, other.pzxid)
+        return
+      }
       for (const zxid of [own.created?.zxid ?? 0n, own.mzxid, own.pzxid])
         if (isInTailEpoch(zxid)) ownReached = maxOf(ownReached, zxid)
       if (other === undefined) {

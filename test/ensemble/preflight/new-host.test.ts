@@ -38,6 +38,8 @@ test('a host that was not reached is refused', () => {
 
 test.each([
   [{}, 'empty', {}],
+  [{ unreadable: '/key.p12', 'kept-unit': '' }, 'empty', {}],
+  [{ unreadable: '/key.p12' }, 'empty', { unitText: `${NEEDS.unitText}SupplementaryGroups=ssl-cert\n` }],
   [socket('0100007F'), 'empty', {}],
   [{ server: '/srv/zoo.cfg' }, 'empty', { sharesHost: true }],
   [{ running: '', data: '/data', myid: '4', ...socket('00000000') }, 'leftover', {}],

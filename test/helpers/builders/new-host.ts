@@ -2,6 +2,7 @@
 import { parseNewHost } from '../../../src/ensemble/survey/new-host.ts'
 
 export const NEEDS = {
+  unitText: '[Service]\nUser=zookeeper\nGroup=zookeeper\n',
   id: 4,
   name: 'server 4 (zk4)',
   confDir: '/conf',

@@ -133,6 +133,15 @@ test('refuses if logs after the oldest retained snapshot are damaged', async () 
   expect(none.steps).toEqual([])
 })
 
+test('names the purge that keeps only the snapshots after the damage', async () => {
+  const place = stage()
+  spoil(place, 'log.4a', 80)
+  const { refused } = await plan(place, { keep: 2 })
+  expect(refused).toMatchObject({ code: 'refused.damaged', why: expect.stringMatching(/--keep 1$/) })
+  await purged(place, { keep: 1 })
+  expect(names(place)).not.toContain('log.4a')
+})
+
 test('refuses if the logs are in another directory', async () => {
   const { refused } = await plan(isolatedCopy(join(FIXTURES, '3.8.6/standalone/data')), { keep: 1 })
   expect(refused?.code).toBe('refused.no-logs')

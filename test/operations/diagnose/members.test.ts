@@ -100,6 +100,15 @@ test('an isolated leader is the cause, and each side has its own symptom', async
   expect(findings.find(({ variant }) => variant === 'leader-silent')!.message).toContain('server 3 was leading')
 })
 
+test('a leader whose last follower is frozen is not isolated', async () => {
+  const { findings } = await diagnoseFiles({
+    'zk2.log': starts(0, 2) + joins(1, 2, 3) + info(150, 2, 'LOOKING') + joins(151, 2, 3),
+    'zk3.log':
+      starts(0, 3) + leads(1, 3, 2) + info(100, 3, 'LOOKING') + misses(101, 3, 1) + stalls(120, 3) + leads(151, 3, 2),
+  })
+  expect(findings.map(({ code }) => code)).not.toContain('diagnose.isolated')
+})
+
 test('running members that all reach no peer have a blocked election port', async () => {
   const log = (id: number): string =>
     starts(0, id) +

@@ -164,8 +164,10 @@ export async function compareWithServer(
     otherZxid: server.zxid,
     exactPzxid: restored?.hasDigests === true,
   })
+  const withAncestors = new Set([...znodes.paths(), '/'])
+  for (const path of withAncestors) if (path !== '/') withAncestors.add(parentPath(path))
   // A child is read before its parent, so the parent's pzxid covers a deletion that happens in between.
-  const paths = [...new Set([...znodes.paths(), '/'])].sort((a, b) => b.length - a.length)
+  const paths = [...withAncestors].sort((a, b) => b.length - a.length)
   const sharedChildren = new Map<string, number>()
   const largerParents: string[] = []
   for await (const [path, znode] of pipelined(paths, server.read)) {

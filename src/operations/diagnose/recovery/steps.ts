@@ -1,4 +1,5 @@
 /* Words a step as a command for this machine or, without exec, for the member's host and with its condition. Pure. */
+import { basename } from 'node:path'
 import { memberCommand } from '../../../ensemble/member-command.ts'
 import { forbidsStop } from '../../../support/finding.ts'
 import { quoted } from '../../../support/shell-words.ts'
@@ -68,7 +69,14 @@ export function reasonOf({ member, message }: DiagnosisFinding): string {
 }
 
 export function remedyStep(finding: DiagnosisFinding): Step {
-  const { code, source, excerpt, key = 'zoo.cfg', remedy = `See "zkops explain ${code}".` } = finding
+  const {
+    code,
+    source,
+    excerpt,
+    file = 'zoo.cfg',
+    key = basename(file),
+    remedy = `See "zkops explain ${code}".`,
+  } = finding
   const detail =
     source === 'lint' ? ` (${key})` : /start-failed|data\.config/.test(code) && excerpt ? ` (${excerpt})` : ''
   return { why: reasonOf(finding) + detail, manual: remedy }
