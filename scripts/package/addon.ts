@@ -11,7 +11,7 @@ export function addonFor(name: string, runtime: Runtime, work: string): string {
   const installed = resolve('node_modules', name, addonFile(name))
   if (!existsSync(installed)) {
     throw new PackagingError(
-      `the ${name} package is not built. Install make, a C++ compiler, Python and libkrb5-dev, then run npm ci`,
+      `the ${name} package is not built. Install make, a C++ compiler, Python and libkrb5-dev, then run npm run native`,
     )
   }
   return loadError(runtime.executable, installed) === undefined ? installed : compile(name, runtime, work)

@@ -25,3 +25,5 @@ runs:
       run: .ci/tools
     - shell: bash
       run: npm ci
+    - shell: bash
+      run: npm run native
