@@ -1,4 +1,5 @@
-# The image that the generated Kubernetes manifests name. It runs under any user id and with a read-only root.
+# The image that the generated Kubernetes manifests name. It runs under any user id, and with a read-only root if /tmp is
+# writable.
 #   docker build -t zkops:local .
 # Another base image needs Node, npm, sh and tar. Node has its own list of CA certificates.
 ARG BASE_IMAGE=docker.io/library/node:24-bookworm-slim

@@ -35,6 +35,7 @@ spec:
                     optional: true
               securityContext:
                 allowPrivilegeEscalation: false
+                readOnlyRootFilesystem: true
                 capabilities:
                   drop: [ALL]
               volumeMounts: {{mounts}}

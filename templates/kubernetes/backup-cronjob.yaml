@@ -36,6 +36,7 @@ spec:
                     optional: true
               securityContext:
                 allowPrivilegeEscalation: false
+                readOnlyRootFilesystem: true
                 capabilities:
                   drop: [ALL]
               volumeMounts: {{mounts}}

@@ -94,6 +94,19 @@ describe('backup jobs', () => {
     )
   })
 
+  test.each(['/backup', 's3://bucket/zk'])('the CronJobs for %s have a read-only root and a /tmp', async (repo) => {
+    await generate({ extras: ['kubernetes'], backup: { repo } })
+    for (const name of ['cronjob.yaml', 'age-cronjob.yaml']) {
+      const { containers, volumes } = yaml(`kubernetes/backup/${name}`).spec.jobTemplate.spec.template.spec
+      const [{ securityContext, volumeMounts }] = containers
+      expect(securityContext.readOnlyRootFilesystem).toBe(true)
+      expect(volumeMounts).toContainEqual({ name: 'tmp', mountPath: '/tmp' })
+      expect(volumes).toContainEqual({ name: 'tmp', emptyDir: {} })
+    }
+    // An emptyDir in the members' pods would make "kubectl drain" refuse to evict them.
+    expect(JSON.stringify(yaml('kubernetes/backup/sidecar.patch'))).not.toContain('emptyDir')
+  })
+
   testWith('kubernetes-validate')(
     'the sidecar mounts the volumes of the server, and the manifests are valid',
     async () => {

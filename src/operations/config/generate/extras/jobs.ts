@@ -83,20 +83,20 @@ function timer(inputs: ExtraInputs, { args, directory }: Repository): readonly N
 function kubernetes({ name, paths, members }: ExtraInputs, { args, directory }: Repository): readonly NewFile[] {
   const { dataDir, logDir } = paths
   const repoMounts = directory === null ? [] : [{ name: 'backup', mountPath: directory }]
-  const claim = { name: 'backup', persistentVolumeClaim: { claimName: `${name}-backup` } }
+  const claims = directory === null ? [] : [{ name: 'backup', persistentVolumeClaim: { claimName: `${name}-backup` } }]
   const dataMounts = Object.entries({ data: dataDir, log: logDir })
     .filter(([, mountPath]) => mountPath !== null)
     .map(([volume, mountPath]) => ({ name: volume, mountPath, subPath: volume, readOnly: true }))
-  const shared = { name, volumes: JSON.stringify(directory === null ? [] : [claim]) }
   const source = [dataDir, ...(logDir === null ? [] : ['--log-dir', logDir]), ...args]
   const commands = { createArgs: source.join(' '), archiveArgs: JSON.stringify([...source, '--no-create']) }
-  const sidecar = { ...shared, ...commands, mounts: JSON.stringify([...dataMounts, ...repoMounts]) }
-  const cronJob = { ...shared, repository: args.join(' '), mounts: JSON.stringify(repoMounts) }
-  const clientPort = members[0]!.line.client!.port
-  const connect = members.map((_, ordinal) => `${podHost(name, ordinal)}:${clientPort}`).join(',')
+  const sidecar = { name, mounts: JSON.stringify([...dataMounts, ...repoMounts]), volumes: JSON.stringify(claims) }
+  const mounts = JSON.stringify([...repoMounts, { name: 'tmp', mountPath: '/tmp' }])
+  const volumes = JSON.stringify([...claims, { name: 'tmp', emptyDir: {} }])
+  const cronJob = { name, repository: args.join(' '), mounts, volumes }
+  const connect = members.map((_, ordinal) => `${podHost(name, ordinal)}:${members[0]!.line.client!.port}`).join(',')
   return [
     // kubectl apply skips this extension, so the directory can be applied as a whole.
-    file('kubernetes/backup/sidecar.patch', rendered('kubernetes/backup-sidecar.yaml', sidecar)),
+    file('kubernetes/backup/sidecar.patch', rendered('kubernetes/backup-sidecar.yaml', { ...sidecar, ...commands })),
     file('kubernetes/backup/cronjob.yaml', rendered('kubernetes/backup-cronjob.yaml', cronJob)),
     file('kubernetes/backup/age-cronjob.yaml', rendered('kubernetes/backup-age-cronjob.yaml', { ...cronJob, connect })),
   ]
