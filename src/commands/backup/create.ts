@@ -36,7 +36,7 @@ export default class BackupCreate extends ZkopsCommand {
     ...WRITE_FLAGS,
     ...DATA_DIR_FLAGS,
     member: Flags.integer({
-      summary: 'Id of the member in zkops.yaml to back up (default: the first reachable one).',
+      summary: 'Id of the member in zkops.yaml to back up (default: one that serves, or the newest).',
       helpValue: '<id>',
       aliases: ['server'],
       min: 0,

@@ -251,8 +251,7 @@ export class Mirror {
 
   #publish(file: ListedFile, partial: string, extent: Extent): void {
     fs.utimesSync(partial, file.modifiedMs / 1000, file.modifiedMs / 1000)
-    // A rename over a file makes ext4 write the copy to the disk, although it is only temporary.
-    fs.rmSync(this.pathOf(file.path))
+    // A reader may be looking at the placeholder, so the path must exist at all times.
     fs.renameSync(partial, this.pathOf(file.path))
     this.#fetched.set(file, extent)
   }

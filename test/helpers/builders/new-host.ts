@@ -2,13 +2,14 @@
 import { parseNewHost } from '../../../src/ensemble/survey/new-host.ts'
 
 export const NEEDS = {
-  unitText: '[Service]\nUser=zookeeper\nGroup=zookeeper\n',
   id: 4,
   name: 'server 4 (zk4)',
   confDir: '/conf',
   dataDir: '/data',
   logDir: '/logs',
   unit: 'zookeeper.service',
+  unitText: '[Service]\nUser=zookeeper\nGroup=zookeeper\n',
+  user: 'zookeeper',
   java: 'java',
   releases: ['3.9'],
   ports: [{ host: '192.0.2.4', port: 2888 }],

@@ -135,11 +135,11 @@ test('refuses if logs after the oldest retained snapshot are damaged', async () 
 
 test('names the purge that keeps only the snapshots after the damage', async () => {
   const place = stage()
-  spoil(place, 'log.4a', 80)
-  const { refused } = await plan(place, { keep: 2 })
-  expect(refused).toMatchObject({ code: 'refused.damaged', why: expect.stringMatching(/--keep 1$/) })
-  await purged(place, { keep: 1 })
-  expect(names(place)).not.toContain('log.4a')
+  spoil(place, 'log.3a', 80)
+  const { refused } = await plan(place, { keep: 3 })
+  expect(refused).toMatchObject({ code: 'refused.damaged', why: expect.stringMatching(/--keep 2$/) })
+  await purged(place, { keep: 2 })
+  expect(names(place)).not.toContain('log.3a')
 })
 
 test('refuses if the logs are in another directory', async () => {

@@ -38,6 +38,12 @@ test.each([
     undefined,
     ['1 --remedy data.set-aside', 'manual', '1'],
   ],
+  [
+    'a crash loop that is caught during a start',
+    [{ ...DOWN, condition: 'unreachable' }, LEADER, FOLLOWER],
+    [fault('log.checksum', 1), fault('diagnose.client-port', 1, { consequenceOf: 'log.checksum' })],
+    ['1'],
+  ],
   ['two leaders with unknown lists', [LEADER, LEADER, FOLLOWER], SPLIT[1], ['zkops data compare', 'manual']],
   ['an emptied quorum', [{ ...LEADER, ...EMPTIED }, { ...FOLLOWER, ...EMPTIED }, LOOKING], undefined, [KEEP]],
   ['an emptied majority', [{ ...DOWN, hasData: false }, { ...DOWN, hasData: false }, DOWN], undefined, [KEEP]],

@@ -26,6 +26,7 @@ import { hostPort } from '../../../support/host-port.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { warn } from '../../../support/warn.ts'
 import { listDirectories, localSource, pathOf } from './local.ts'
+import { newestSource } from './newest.ts'
 import { Scratch } from './scratch.ts'
 import type { Listing, Source } from './source.ts'
 
@@ -129,7 +130,7 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
   const reachable = wanted.filter(
     (one) => one.exec !== null || (isLocalHost(one.host) && (one.dataDir ?? one.config) !== null),
   )
-  if (reachable.length > 0) return firstReachable(reachable, await staleMembers(found, context.signal), context.signal)
+  if (reachable.length > 0) return bestSource(reachable, await statesOf(found, context.signal), context.signal)
   const adminServer = wanted.find(({ ports }) => typeof ports.admin === 'number')
   if (adminServer === undefined)
     throw noSource(`cannot reach the data of ${target.ensemble}: its servers have no exec and no ports.admin`)
@@ -159,40 +160,55 @@ async function fromAdmin(
   })
 }
 
-/** The members that are not seen to serve while others do. Their files may lack acknowledged writes. */
-async function staleMembers(found: FoundTarget, signal: AbortSignal): Promise<readonly (number | null)[]> {
-  if (found.target.servers.length < 2) return []
+async function statesOf(found: FoundTarget, signal: AbortSignal): Promise<ReadonlyMap<number | null, string>> {
+  if (found.target.servers.length < 2) return new Map()
   const { observeFound } = await import('../../../ensemble/observe-target.ts')
   // A backup needs no client port, so it goes ahead without this evidence.
   const members = (await observeFound(found, { signal }).catch(() => signal.throwIfAborted()))?.overview.members ?? []
-  const idle = members.filter((member) => !/^(?:leading|following|observing|serving)$/.test(stateOf(member)))
-  return idle.length < members.length ? idle.map(idOf) : []
+  return new Map(members.map((member) => [idOf(member), stateOf(member)]))
 }
 
-/** Serving members come first, and voters before observers, which may keep no log. */
-async function firstReachable(
+async function listedSource(server: InventoryServer, signal: AbortSignal): Promise<Source> {
+  const { exec, dataDir, dataLogDir, config } = server
+  const paths = {
+    directory: dataDir ?? undefined,
+    logDir: dataLogDir ?? undefined,
+    config: dataDir === null ? config! : undefined,
+  }
+  const member = { ...server, reachesStopped: true }
+  const source = exec === null ? await localSource(paths, signal) : await memberSource(member, signal)
+  await source.list()
+  return source
+}
+
+/**
+ * Serving members come first, and voters before observers, which may keep no log. The files of any other member may
+ * lack acknowledged writes, so those are compared.
+ */
+async function bestSource(
   servers: readonly InventoryServer[],
-  stale: readonly (number | null)[],
+  states: ReadonlyMap<number | null, string>,
   signal: AbortSignal,
 ): Promise<Source> {
-  const rank = ({ id, role }: InventoryServer): number => 2 * Number(stale.includes(id)) + Number(role === 'observer')
-  const [server, ...others] = servers.toSorted((a, b) => rank(a) - rank(b))
-  try {
-    const { exec, dataDir, dataLogDir, config } = server!
-    const endpoint = {
-      directory: dataDir ?? undefined,
-      logDir: dataLogDir ?? undefined,
-      config: dataDir === null ? config! : undefined,
+  const serves = (id: number | null): boolean => /^(?:leading|following|observing|serving)$/.test(states.get(id) ?? '')
+  const rank = ({ id, role }: InventoryServer): number => 2 * Number(!serves(id)) + Number(role === 'observer')
+  const isUnseen = [...states.values()].every((state) => state === 'unknown')
+  const idle = new Map<Source, number>()
+  for (const [i, server] of servers.toSorted((a, b) => rank(a) - rank(b)).entries()) {
+    try {
+      const source = await listedSource(server, signal)
+      if (serves(server.id) || isUnseen) return source
+      idle.set(source, server.id)
+    } catch (error) {
+      const hasChoice = idle.size > 0 || i < servers.length - 1
+      if (!hasChoice || !isCode(error, 'stopped.command', 'input.missing', 'input.unreadable', 'input.no-logs'))
+        throw error
+      warn(`${error.message}. Server ${server.id} is passed over.`)
     }
-    const member = { ...server!, reachesStopped: true }
-    const source = exec === null ? await localSource(endpoint, signal) : await memberSource(member, signal)
-    await source.list()
-    if (stale.includes(server!.id))
-      warn(`server ${server!.id} is not serving, so its files may lack the newest writes.`)
-    return source
-  } catch (error) {
-    if (others.length === 0 || !isCode(error, 'stopped.command', 'input.missing', 'input.unreadable')) throw error
-    warn(`${error.message}. Trying server ${others[0]!.id}.`)
-    return firstReachable(others, stale, signal)
   }
+  const sources = [...idle.keys()]
+  const source = sources.length === 1 ? sources[0]! : await newestSource(sources, signal)
+  if ([...states.keys()].some(serves) || idle.size < servers.length)
+    warn(`server ${idle.get(source)} is not serving, so its files may lack the newest writes.`)
+  return source
 }

@@ -120,7 +120,7 @@ function tailFindings(rows: readonly ComparedDirectory[], majority: number, vote
     const meaning =
       role === 'observer'
         ? 'committed anyway, because observers receive only committed transactions: the voters have lost them, or other voters have them'
-        : 'never committed, if these are all of the members, all were stopped, and none was restored from a copy'
+        : 'never committed, if these are all of the members, all were stopped, and none is damaged or was restored from a copy'
     const message = `${hex64(tail.fromZxid)} to ${hex64(tail.toZxid)} are in fewer than ${majority} of the ${voters} ${all}: ${meaning}`
     const evidence = { ...tail }
     return [makeFinding('compare.tail', 'warning', message, { file: directory, zxid: tail.fromZxid, evidence })]

@@ -107,7 +107,8 @@ function obstaclesOf(member: MemberFacts): readonly Step[] {
   const needsPerson = condition === 'suspended' || (container === 'kubectl' && !damageOf(member))
   const found = faults.filter((one) => {
     if (one.code === 'diagnose.not-running') return needsPerson
-    if (LOAD.test(one.consequenceOf ?? '')) return false
+    const { consequenceOf: cause = '' } = one
+    if (LOAD.test(cause) || cause === damageOf(member)?.code) return false
     return OBSTACLE.test(one.code) && !forbidsStop(one) && !isDamage(one, member)
   })
   const current = found.find(({ source, consequenceOf }) => source !== 'log' && !consequenceOf)
