@@ -68,7 +68,7 @@ export function gapsAfter(zxid: bigint, { files, gaps }: VerifyLogResult): reado
 
 /** Counts the valid snapshots from which the logs replay without reaching `gap`. */
 export async function snapshotsAfter(
-  gap: Pick<ZxidGap, 'before'>,
+  gap: ZxidGap,
   snapshots: readonly SnapshotFile[],
   options: PurgeOptions,
 ): Promise<number> {

@@ -120,8 +120,10 @@ export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
   if (damaged !== undefined) {
     const damage = chain.findings.filter(({ code }) => !GAP_CODES.has(code))
     const last = damage.findLast(({ severity }) => severity === 'error')!
-    const before = needed[needed.findIndex(({ file }) => file === last.file) + 1]?.nameZxid
-    const usable = before == null ? 0 : await snapshotsAfter({ before }, snapshots, options)
+    const later = snapshots.filter(
+      ({ nameZxid }) => !logsFrom(live, nameZxid! + 1n).some(({ file }) => file === last.file),
+    )
+    const usable = (await anchorOf(later, { ...options, keep: options.keep ?? 1, since: undefined }, [])).counted
     const why = `${damaged.why}. ${remedyFor(usable, location, options)}`
     return refusedChange(noOpPlan, { ...damaged, why }, [...findings, ...damage])
   }
