@@ -11,11 +11,6 @@ import type { TreeNode } from './node.ts'
 import type { Report } from './report.ts'
 import type { Survey } from './survey.ts'
 
-/*
- * Batches all value reads that the applications request in one turn of the event loop. Offline, a batch is one pass
- * over each file. On a live server, its requests are pipelined.
- */
-
 export type Value = Uint8Array | null | Absent
 
 export interface ValueReader {
@@ -30,6 +25,10 @@ interface Request {
   readonly visit: (value: Value, index: number) => void
 }
 
+/**
+ * Batches all value reads that the applications request in one turn of the event loop. Offline, a batch is one pass
+ * over each file. On a live server, its requests are pipelined.
+ */
 export function valueReader(source: TreeSource): ValueReader {
   let pending: { readonly requests: Request[]; readonly done: Promise<void> } | undefined
   const each: ValueReader['each'] = async (paths, visit) => {

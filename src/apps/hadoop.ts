@@ -1,4 +1,8 @@
-/* The automatic failover of Hadoop's HDFS nameservices and YARN ResourceManagers. */
+/*
+ * The automatic failover of Hadoop's HDFS nameservices and YARN ResourceManagers. Hadoop's ActiveStandbyElector, which
+ * HDFS and YARN share. The winner creates the ephemeral lock, fences the node that the persistent breadcrumb names,
+ * writes its own data to the breadcrumb, and only then becomes active.
+ */
 
 import { isDeepStrictEqual } from 'node:util'
 import { decodeActiveNodeInfo, decodeActiveRmInfo } from '../formats/payload/hadoop.ts'
@@ -13,11 +17,6 @@ import { contendersIn } from './recipes/contenders.ts'
 import { inOrder } from './recipes/wait-queue.ts'
 import type { Report } from './report.ts'
 import type { Survey } from './survey.ts'
-
-/*
- * Hadoop's ActiveStandbyElector, which HDFS and YARN share. The winner creates the ephemeral lock, fences the node that
- * the persistent breadcrumb names, writes its own data to the breadcrumb, and only then becomes active.
- */
 
 export const LOCK = 'ActiveStandbyElectorLock'
 export const BREADCRUMB = 'ActiveBreadCrumb'

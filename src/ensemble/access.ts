@@ -18,8 +18,6 @@ import { warn } from '../support/warn.ts'
 import { passwordOf, type Target } from './inventory/target.ts'
 import { isPlainHost } from './network/script.ts'
 
-/* Decides which members are reached through their `exec`: those with `via: exec`, and those whose names do not resolve. */
-
 export type RoutedServer = Executor & { readonly via?: Via | undefined }
 
 type RoutedTarget = Pick<Target, 'ensemble' | 'servers' | 'executor' | 'timeoutMs'>
@@ -34,7 +32,10 @@ const FALLBACK_WARNING =
 const pools = new Map<string, RelayPool>()
 const routesCache = new WeakMap<RoutedTarget['servers'], Routes>()
 
-/** Null if no member has an `exec`. */
+/**
+ * Decides which members are reached through their `exec`: those with `via: exec`, and those whose names do not resolve.
+ * Null if no member has an `exec`.
+ */
 export function routesOf(target: RoutedTarget): Routes | null {
   const { servers, executor } = target
   if (executor === undefined && servers.every(({ exec }) => exec === null)) return null

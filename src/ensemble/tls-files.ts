@@ -11,11 +11,9 @@ import { LIMITS, readBounded } from '../support/limits.ts'
 import { sha256 } from '../support/sha256.ts'
 import { quoted } from '../support/shell-words.ts'
 
-/* Converts the key and trust stores of a Java client to TLS options. Nothing is written to disk. */
-
 type Role = 'key' | 'trust'
 
-/** Throws `input.*`. */
+/** Converts the key and trust stores of a Java client to TLS options. Nothing is written to disk. Throws `input.*`. */
 function readJavaTls(tls: JavaTls): TlsMaterial {
   const { keyStore, trustStore, verifyHostname, minVersion, maxVersion, cipherSuites } = tls
   return {

@@ -17,15 +17,6 @@ import { isRunning, processIdentity } from './process.ts'
 import { findJava, findMaven, requireJava, runProgram } from './programs.ts'
 import { artifactXml, DEFAULT_RELEASE, EXTRA_ARTIFACTS, lineOf, resolveRelease } from './releases.ts'
 
-/*
- * Installs a runnable ZooKeeper release in the user's cache:
- *
- * 1. A POM is rendered that lists the release and the jars that the release's own POM omits.
- * 2. The locally installed Maven copies them to a temporary directory.
- * 3. That directory is renamed to its final path, so installation is atomic and concurrent installations do not
- *    conflict. The next installation removes the leftovers of one that was killed.
- */
-
 const COPY_GOAL = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies'
 
 function releaseDirectory(version: string): string {
@@ -33,6 +24,13 @@ function releaseDirectory(version: string): string {
 }
 
 /**
+ * Installs a runnable ZooKeeper release in the user's cache:
+ *
+ * 1. A POM is rendered that lists the release and the jars that the release's own POM omits.
+ * 2. The locally installed Maven copies them to a temporary directory.
+ * 3. That directory is renamed to its final path, so installation is atomic and concurrent installations do not
+ *    conflict. The next installation removes the leftovers of one that was killed.
+ *
  * Installs `version` if necessary, and returns its directory. The jars are in `lib/`.
  * Throws `environment.java`, `environment.maven` or `environment.install`.
  */

@@ -161,13 +161,12 @@ export function summarizeBookKeeper({ bookies, ledgers, underReplicated, degrade
   ].join(', ')
 }
 
-/*
+/**
  * The id of a new ledger is the number of a sequential znode that is deleted at once.    BookKeeper: LongZkLedgerIdGenerator
  *
  *   idgen                 ids below 2^31 - 1; the flat layout uses the root instead
  *   idgen-long/HOB-<n>    afterwards, the ids whose upper 32 bits are n
  */
-
 interface IdGenerator {
   readonly path: string
   readonly next: ExactInteger

@@ -5,8 +5,6 @@ import { ALIASES, currentShards, type Request, STATE, type StoredCollection, typ
 import { descendant, type LiveNodes } from './layout.ts'
 import { HEALTHS, type Health, readShard, type SolrShard } from './shard.ts'
 
-/* Checks references from and to a collection: config sets, routing rules and aliases. */
-
 /** Describes what a config set lacks. The schema file can have any name, but the usual ones contain "schema". */
 function configSetProblem(root: TreeNode, name: string): string | undefined {
   const configSet = descendant(root, 'configs', name)

@@ -14,8 +14,6 @@ import { waitForRejoin } from './rejoin.ts'
 import { hasRestarted, type Trace, traceOf } from './trace.ts'
 import { actionMember, type Observer, type RollMember, type RollView } from './view.ts'
 
-/* What a change needs to stop and start members. Rolls and the changes to a member's files share it. */
-
 export type LoggedCause = Finding & { readonly excerpt?: string | undefined }
 
 export interface RestartEnv {

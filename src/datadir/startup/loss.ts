@@ -165,11 +165,12 @@ function unreachedSnapshotLosses(start: Start, reached: bigint): readonly Loss[]
   })
 }
 
-/* Finds transactions that are replayed at startup but have no effect, because they fail or an older one undoes them. */
-
 const MAX_RANGES = 1000
 
-/** `known` lists the losses already found. The logs are read again only if the replay suggests further losses. */
+/**
+ * Finds transactions that are replayed at startup but have no effect, because they fail or an older one undoes them.
+ * `known` lists the losses already found. The logs are read again only if the replay suggests further losses.
+ */
 async function unappliedLosses(start: Start, known: readonly Loss[], options: JudgeOptions): Promise<readonly Loss[]> {
   const { replayed, picked } = start
   if (replayed === null) return []

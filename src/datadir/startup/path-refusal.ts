@@ -61,8 +61,7 @@ function exceptionOf(path: Text): string | undefined {
   return path.includes(SLASH) ? undefined : 'java.lang.StringIndexOutOfBoundsException'
 }
 
-/* A quota on the root znode. Before 3.9.7, PathTrie.addPath rejects its empty path and ends the replay. */
-
+/** A quota on the root znode. Before 3.9.7, PathTrie.addPath rejects its empty path and ends the replay. */
 const ROOT_QUOTA = '/zookeeper/quota/zookeeper_limits'
 
 /** Returns a refusal if a transaction of the batch, which has been applied, created the quota. */

@@ -40,14 +40,13 @@ import { pathRefusal, rootQuotaRefusal } from './path-refusal.ts'
 import { judgedInChain } from './replaced-damage.ts'
 import { type ZxidGap, zxidCheck } from './zxid-check.ts'
 
-/*
- * Replays on top of the state that failed snapshots leaked. A closeSession also deletes the leaked paths of its
- * session, even if they now refer to other znodes. Deleting an ephemeral removes its path from the leaked state.
- */
-
 /** Applies rows [row, end) of a batch; returns the next one, as TreeKernel.replay does. */
 export type ApplyRows = (batch: RecordBatch, row: number, end: number, source: number) => number
 
+/**
+ * Replays on top of the state that failed snapshots leaked. A closeSession also deletes the leaked paths of its
+ * session, even if they now refer to other znodes. Deleting an ephemeral removes its path from the leaked state.
+ */
 function leakedReplay(tree: Tree, leak: Leak): ApplyRows {
   const { kernel } = tree
   if (leak.paths.size === 0) return (batch, row, end, source) => kernel.replay(row, end, batch.base, source)

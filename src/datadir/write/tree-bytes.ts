@@ -11,12 +11,6 @@ import type { TreeKernel } from '../../tree/kernel/tree-kernel.ts'
 import type { Tree } from '../../tree/tree.ts'
 import { isUncompressed, startValueThread, ValueBatch } from './values.ts'
 
-/*
- * Serializes tree rows as the node stream of a snapshot. A batch of nodes is laid out with space for the values, which
- * are then read from their files into that space: each row is visited once, and each value copied once. For a large
- * tree, a second thread reads the values of the next batches while the caller writes.
- */
-
 /** The size of the nodes held in memory at a time. Every batch is another pass over the files. */
 const BATCH_BYTES = 40 << 20
 const BATCHES_WITH_THREAD = 3
@@ -31,8 +25,11 @@ interface Layout {
 }
 
 /**
- * Yields the rows in snapshot format, in pieces of complete nodes. A piece is valid until the next one is requested.
- * `aclOf` gives the ACL reference of a row (default: the tree's). Throws `input.*` or `stopped.input-changed`.
+ * Serializes tree rows as the node stream of a snapshot. A batch of nodes is laid out with space for the values, which
+ * are then read from their files into that space: each row is visited once, and each value copied once. For a large
+ * tree, a second thread reads the values of the next batches while the caller writes. Yields the rows in snapshot
+ * format, in pieces of complete nodes. A piece is valid until the next one is requested. `aclOf` gives the ACL
+ * reference of a row (default: the tree's). Throws `input.*` or `stopped.input-changed`.
  */
 export async function* nodePieces(
   { kernel }: Tree,

@@ -145,8 +145,6 @@ export function viewOf(
   }
 }
 
-/* Checks whether the server can open the non-data files that it needs at startup, and which have changed. Pure. */
-
 export const QUORUM_STORES = ['ssl.quorum.keyStore.location', 'ssl.quorum.trustStore.location'] as const
 const CLIENT_STORES = ['ssl.keyStore.location', 'ssl.trustStore.location'] as const
 

@@ -4,18 +4,17 @@ import { createDecipheriv, createHash, createPrivateKey, hash as hashOf, type Ke
 import { contentOf, type Der, integerOf, OCTETS, oidOf, partsOf, readAll } from './der.ts'
 import { rc2Decrypt } from './rc2.ts'
 
-/*
- * Password-based encryption in PKCS12 stores: PBES2 (keytool since Java 12, openssl 3), or PKCS12's own key derivation
- * (RFC 7292, appendix B) with Triple DES or RC2, which older tools use.
- */
-
 /** Iteration counts are untrusted. This is the limit of Java's PKCS12KeyStore, and takes several seconds. */
 const MAX_ITERATIONS = 5_000_000
 
 /** The store uses an unsupported algorithm. */
 export class UnknownCipher extends Error {}
 
-/** Throws UnknownCipher, RangeError, or the cipher's own error if the password is wrong. */
+/**
+ * Password-based encryption in PKCS12 stores: PBES2 (keytool since Java 12, openssl 3), or PKCS12's own key derivation
+ * (RFC 7292, appendix B) with Triple DES or RC2, which older tools use. Throws UnknownCipher, RangeError, or the
+ * cipher's own error if the password is wrong.
+ */
 export function decrypt(algorithm: Der | undefined, bytes: Uint8Array, password: string): Uint8Array {
   const [id, parameters] = partsOf(algorithm)
   const name = oidOf(id)
@@ -119,14 +118,6 @@ function addTo(number: Buffer, addend: Buffer): void {
   }
 }
 
-/*
- * Decrypts the private keys of JKS and PKCS12 stores in memory.
- *
- *   encrypted key = SEQUENCE { algorithm, OCTET STRING }                    (RFC 5958)
- *   JKS octets    = salt (20), PKCS8 XOR key stream, SHA-1(password, PKCS8)  (sun.security.provider.KeyProtector)
- *   key stream    = d1 d2 …, where d0 = salt and d(n+1) = SHA-1(password as UTF-16BE, d(n))
- */
-
 export interface StoredKey {
   readonly encrypted: boolean
   /** The DER encoding of a PKCS8 key, or of an EncryptedPrivateKeyInfo. */
@@ -137,6 +128,12 @@ const JKS_PROTECTOR = '1.3.6.1.4.1.42.2.17.1.1'
 const SHA1_BYTES = 20
 
 /**
+ * Decrypts the private keys of JKS and PKCS12 stores in memory.
+ *
+ *   encrypted key = SEQUENCE { algorithm, OCTET STRING }                    (RFC 5958)
+ *   JKS octets    = salt (20), PKCS8 XOR key stream, SHA-1(password, PKCS8)  (sun.security.provider.KeyProtector)
+ *   key stream    = d1 d2 …, where d0 = salt and d(n+1) = SHA-1(password as UTF-16BE, d(n))
+ *
  * Returns null if the password is wrong or the key is damaged, which ciphers cannot distinguish. Throws UnknownCipher.
  */
 export function decryptKey({ encrypted, encoded }: StoredKey, password: string): KeyObject | null {

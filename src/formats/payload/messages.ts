@@ -8,11 +8,10 @@ import { exactInteger } from './integer.ts'
 import { messageDecoder, numberedFields } from './protobuf.ts'
 import type { Decoded, MessageFields } from './types.ts'
 
-/*
+/**
  * The messages that HBase stores in znodes, with the fields that operators need.    HBase: ZooKeeper.proto, HBase.proto
  * Each decoder takes a whole znode value, including its frame, and returns null if the value is not that message.
  */
-
 const SCHEMA = `
   message ServerName { required string host = 1; optional uint32 port = 2; optional uint64 startCode = 3; }
   message Master { required ServerName server = 1; optional int32 infoPort = 3; }

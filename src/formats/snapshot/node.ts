@@ -7,7 +7,7 @@
  */
 import { ROW, ROW_WORDS } from './kernel/kernel.ts'
 
-/*
+/**
  * The meaning of a stat's ephemeralOwner (EphemeralType):
  *
  *   0                    persistent

@@ -82,17 +82,16 @@ export function nodeEnd(view: DataView, at: number, pathLength: number, maxLengt
   return at + 8 + pathLength + Math.max(0, length) + AFTER_DATA_BYTES
 }
 
-/*
- * Validates large znodes by checking their stat before reading their value, so that a damaged length in a plain file
- * costs no memory (see SnapshotInput.peek). Positions are relative to the input's read position.
- */
-
 /** Values and paths up to this length are read without prior validation. */
 export const UNCHECKED_BYTES = 1 << 20
 /** The first part of a path that is checked. Most paths are shorter. */
 const FIRST_PEEK_BYTES = 1 << 10
 
-/** Whether a plausible znode, including the root, starts at the read position. */
+/**
+ * Validates large znodes by checking their stat before reading their value, so that a damaged length in a plain file
+ * costs no memory (see SnapshotInput.peek). Positions are relative to the input's read position. Whether a plausible
+ * znode, including the root, starts at the read position.
+ */
 export async function isPlausibleNode(input: SnapshotInput, bounds: NodeBounds): Promise<boolean> {
   const length = await pathLength(input, bounds.maxLength)
   return length !== undefined && (await plausibleEnd(input, 0, length, bounds)) !== undefined

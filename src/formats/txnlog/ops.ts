@@ -78,11 +78,6 @@ export function errorName(code: number): string | null {
   return ERROR_NAMES[code] ?? null
 }
 
-/*
- * The effective operations of a transaction. A failed request has none, nor does a multi in which any operation failed
- * (DataTree.processTxn; decode.ts).
- */
-
 /** An operation that changes a znode, with its stored type. */
 export interface AppliedOp {
   readonly type: number
@@ -101,7 +96,10 @@ const INSIDE_MULTI: ReadonlySet<number> = new Set([
   OP.check,
 ])
 
-/** Returns the operations in the order in which they apply. A closeSession has none. */
+/**
+ * The effective operations of a transaction. A failed request has none, nor does a multi in which any operation failed
+ * (DataTree.processTxn; decode.ts). Returns the operations in the order in which they apply. A closeSession has none.
+ */
 export function appliedOps(type: number, body: TxnBody): readonly AppliedOp[] {
   if (body.kind !== 'multi') return 'path' in body ? [{ type, body }] : []
   if (isFailedMulti(body)) return []

@@ -4,6 +4,13 @@
  *
  * The port is often a guess (8080) and may be closed, so the other requests wait until the first has connected. It may
  * also belong to another server or program, so responses are used only if the id or the client port matches.
+ *
+ * Metrics that mntr does not provide, under names that zkops defines:
+ *
+ *   heap_used, heap_max              bytes; environment (os.memory.* or jvm.memory.*, in MB) or the Prometheus provider
+ *   snapshot_epoch, snapshot_counter the zxid of the last snapshot; last_snapshot (3.5.10, 3.6.0 on)
+ *   snapshot_at                      when that snapshot was taken, in milliseconds since 1970
+ *   clock_low, clock_high            bounds on how far the server's clock is ahead; the HTTP Date header
  */
 import { counterOf, epochOf } from '../../formats/zxid.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -19,15 +26,6 @@ import { idFrom, metricsFrom, serverStatsMetrics, stateFrom, versionFrom, zxidFr
 import { membershipOfConf, membershipOfVotingView, settingsOfConf } from './membership.ts'
 import { GUESSED_ADMIN_PORT, type MemberAddress, type MemberResponse, type Metrics } from './model.ts'
 import { clientEndpoint, exchangeOptions, orUndefined, type SourceContext } from './source.ts'
-
-/*
- * Metrics that mntr does not provide, under names that zkops defines:
- *
- *   heap_used, heap_max              bytes; environment (os.memory.* or jvm.memory.*, in MB) or the Prometheus provider
- *   snapshot_epoch, snapshot_counter the zxid of the last snapshot; last_snapshot (3.5.10, 3.6.0 on)
- *   snapshot_at                      when that snapshot was taken, in milliseconds since 1970
- *   clock_low, clock_high            bounds on how far the server's clock is ahead; the HTTP Date header
- */
 
 const MEGABYTE = 2 ** 20
 

@@ -134,8 +134,6 @@ function kubectlArguments(words: readonly string[], isAfterVerb: boolean): Kubec
   return { kept, options, operand }
 }
 
-/* The commands that print the output of a pod or container. They also work while it does not run. */
-
 export interface ContainerLog {
   /** The command, in the form that is reported as the source of the log. */
   readonly source: string
@@ -145,6 +143,7 @@ export interface ContainerLog {
 
 const MAX_LINES = 200_000
 
+/** The commands that print the output of a pod or container. They also work while it does not run. */
 export function logsCommand({ platform, name, options, command }: Container, ...flags: string[]): MemberCommand {
   if (platform !== 'kubernetes') return command('logs', ...flags, name)
   return command('logs', name, ...(options.container === undefined ? [] : ['-c', options.container]), ...flags)

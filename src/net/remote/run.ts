@@ -21,12 +21,11 @@ import { cleanUpAfterExit, ensureWatchdog, GRACE_MS } from '../../support/watchd
 import { RES_OPTIONS } from '../lookup.ts'
 import type { MemberCommand } from './command.ts'
 
-/*
+/**
  * Keeps zkops's ssh from becoming the master of a shared connection. A master also carries the user's later sessions,
- * which would end with it. With ControlMaster=no, ssh still uses a master that already exists.
+ * which would end with it. With ControlMaster=no, ssh still uses a master that already exists. The arguments to start
+ * the command with. An `exec` that configures sharing itself is left as it is.
  */
-
-/** The arguments to start the command with. An `exec` that configures sharing itself is left as it is. */
 export function argumentsOf({ program, args }: Pick<MemberCommand, 'program' | 'args'>): readonly string[] {
   const isConfigured = args.slice(0, -1).some((word) => /Control(Master|Persist)/i.test(word))
   return basename(program) === 'ssh' && !isConfigured && isBinary(program) ? ['-o', 'ControlMaster=no', ...args] : args
@@ -39,14 +38,6 @@ function isBinary(program: string): boolean {
   return start !== undefined && start.toString('latin1') !== '#!'
 }
 
-/*
- * Ends the `exec` processes that zkops no longer needs, also if zkops is killed.
- *
- * A script ends by itself once its pipes are closed, and then reaps its children. A signal could leave them to a process 1
- * that reaps nothing, so the process group is killed only after a grace period. An `exec` whose script has ended is never
- * killed: an ssh that shares its connection stays for the user's other sessions.
- */
-
 export interface Supervision {
   /** Closes the input, and kills the process group unless the script ends within the grace period. */
   stop(): void
@@ -57,7 +48,15 @@ export interface Supervision {
 const running = new Set<ChildProcess>()
 const closeAll = (): Promise<unknown> => Promise.all([...running].map(closeAndWait))
 
-/** `child` must lead a process group of its own. */
+/**
+ * Ends the `exec` processes that zkops no longer needs, also if zkops is killed.
+ *
+ * A script ends by itself once its pipes are closed, and then reaps its children. A signal could leave them to a process 1
+ * that reaps nothing, so the process group is killed only after a grace period. An `exec` whose script has ended is never
+ * killed: an ssh that shares its connection stays for the user's other sessions.
+ *
+ * `child` must lead a process group of its own.
+ */
 export function supervise(child: ChildProcess): Supervision {
   const { pid } = child
   if (pid === undefined) return { stop() {}, spare() {} }

@@ -18,11 +18,6 @@ import { measureProgress } from '../health/measure.ts'
 import { RULES } from '../health/rules/index.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
 
-/*
- * Polls an ensemble. If the membership can be read only through a session, one is opened for the first sample and then
- * once a minute, because each session is a transaction.
- */
-
 export interface PollOptions extends LiveOptions {
   /** The interval between the starts of two samples. A slower sample delays the next one. */
   readonly everyMs: number
@@ -33,7 +28,11 @@ export interface PollOptions extends LiveOptions {
 
 const MEMBERSHIP_TTL_MS = 60_000
 
-/** Without a count, runs until the signal aborts it with an error. Throws `usage.*` and `input.*`. */
+/**
+ * Polls an ensemble. If the membership can be read only through a session, one is opened for the first sample and then
+ * once a minute, because each session is a transaction. Without a count, runs until the signal aborts it with an error.
+ * Throws `usage.*` and `input.*`.
+ */
 export async function* pollEnsemble(options: PollOptions, signal: AbortSignal): AsyncGenerator<ObservedTarget> {
   const found = await findTarget(options)
   let known: Pick<Overview, 'members' | 'membership'> | undefined

@@ -1,4 +1,8 @@
-/* Applies the rules to a view, and derives the findings, the overall status and the state for the next run. */
+/*
+ * Applies the rules to a view, and derives the findings, the overall status and the state for the next run. An event,
+ * such as a restart, is the difference between two runs, so only one run finds it. That suits cron. Nagios and
+ * Prometheus notify only of a state that lasts, so events are stored and repeated for them.
+ */
 
 import { lagOf } from '../../ensemble/member-status.ts'
 import { isCutOff } from '../../ensemble/outage.ts'
@@ -24,11 +28,6 @@ import type { LimitsOf } from './limits.ts'
 import type { Issue, Rule } from './rule.ts'
 import { RULES } from './rules/index.ts'
 import { breachKey, type HealthView, isEditedSince } from './view.ts'
-
-/*
- * An event, such as a restart, is the difference between two runs, so only one run finds it. That suits cron.
- * Nagios and Prometheus notify only of a state that lasts, so events are stored and repeated for them.
- */
 
 /** The default for Nagios and Prometheus. It outlasts three attempts that are two minutes apart. */
 export const HOLD_MS = 5 * 60_000

@@ -1,4 +1,9 @@
-/* Opens sessions during a membership change, with the members' known addresses, the credentials and the timeouts. */
+/*
+ * Opens sessions during a membership change, with the members' known addresses, the credentials and the timeouts.
+ * Access probes: find out whether reconfig is enabled and the session may use it. Servers report neither
+ * reconfigEnabled nor skipACL, and before 3.7 not the superuser either. Each probe sends a request with a version that
+ * cannot match. It changes nothing, and the error shows which check rejected it.
+ */
 
 import { type Access, accessOf } from '../../ensemble/access.ts'
 import { answeringAddresses, clientAddress } from '../../ensemble/client-address.ts'
@@ -77,12 +82,6 @@ export async function sessionsFor(target: Target, prompt: SecretPrompt, signal: 
   })
   return sessionsAt(target.connect.map(hostPort))
 }
-
-/*
- * Access probes: find out whether reconfig is enabled and the session may use it. Servers report neither
- * reconfigEnabled nor skipACL, and before 3.7 not the superuser either. Each probe sends a request with a version that
- * cannot match. It changes nothing, and the error shows which check rejected it.
- */
 
 const IMPOSSIBLE_VERSION = 2 ** 31 - 2
 

@@ -12,12 +12,6 @@ import { barOf, percent, truncateStart } from './charts.ts'
 import { type Content, html, type Markup } from './markup.ts'
 import { code, findingsSection, type Page, pageText, section, sideBySide, table } from './page.ts'
 
-/*
- * Shows space usage as a squarified treemap (Bruls, Huizing, van Wijk) of the deepest known prefixes, each nested in
- * its parent. Positions are fractions of the width and height, so a layout suits only one aspect ratio. The map is
- * therefore drawn twice, for wide and for narrow pages.
- */
-
 /** The size in pixels of each layout on the smallest page that uses it. */
 const SHAPES = [
   { name: 'wide', width: 660, height: 420 },
@@ -59,6 +53,11 @@ const sizeIn =
 const isShown = (one: Usage, overall: Usage): boolean =>
   sizeIn(overall)(one) > 0 && sizeIn(overall)(one) >= sizeIn(overall)(overall) * MIN_SHARE
 
+/**
+ * Shows space usage as a squarified treemap (Bruls, Huizing, van Wijk) of the deepest known prefixes, each nested in
+ * its parent. Positions are fractions of the width and height, so a layout suits only one aspect ratio. The map is
+ * therefore drawn twice, for wide and for narrow pages.
+ */
 function treemap(usage: Usage): Markup | null {
   const { dataBytes, path, children } = usage
   if (children.length === 0) return null

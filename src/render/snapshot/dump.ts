@@ -1,4 +1,16 @@
-/* The output formats of `snapshot dump`. */
+/*
+ * The output formats of `snapshot dump`.
+ * A snapshot as text, one line per znode:
+ *
+ *     # snapshot.184  database 0xffffffffffffffff
+ *     session 0x100004bec300001  timeout 30000 ms
+ *     2026-11-23 13:36:34.843 0x7d        persistent /app  version 1  "after create2" 13 B
+ *     2026-11-23 13:36:34.812 0x76        ephemeral  /app/x  version 0  null  owner 0x100004bec300000  acl world:anyone:r
+ *     digest 0xa9700f1944  version 2  of 0x184
+ *     last zxid 0x184
+ *
+ * Time (UTC) and zxid are those of the last change of the value. Control characters in paths and values are escaped.
+ */
 
 import { isSecretPath, publicFields } from '../../formats/payload/secrets.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
@@ -18,19 +30,6 @@ import type { WriteBytes } from '../log/fast-lines.ts'
 import { dataValue, timeText } from '../log/txn-json.ts'
 import { aclText, dataText, type TxnTextOptions } from '../log/txn-text.ts'
 import { nodeAclFields, nodeAclJson, nodeJson, pathText, type SnapshotLine } from './json.ts'
-
-/*
- * A snapshot as text, one line per znode:
- *
- *     # snapshot.184  database 0xffffffffffffffff
- *     session 0x100004bec300001  timeout 30000 ms
- *     2026-11-23 13:36:34.843 0x7d        persistent /app  version 1  "after create2" 13 B
- *     2026-11-23 13:36:34.812 0x76        ephemeral  /app/x  version 0  null  owner 0x100004bec300000  acl world:anyone:r
- *     digest 0xa9700f1944  version 2  of 0x184
- *     last zxid 0x184
- *
- * Time (UTC) and zxid are those of the last change of the value. Control characters in paths and values are escaped.
- */
 
 function nodeText(batch: NodeDumpBatch, row: number, options: TxnTextOptions): string {
   const { path, data, aclRef, stat } = nodeAt(batch, row)

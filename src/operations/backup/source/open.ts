@@ -55,9 +55,10 @@ async function adminSource(address: Endpoint, access: AdminSettings, options: Ad
   }
 }
 
-/* A member whose files are read through its `exec`. Every listing is a new mirror, so the files in use never change. */
-
-/** Throws `usage`, `input.*`, `stopped.*`, `server.*` and `refused.executor`. */
+/**
+ * A member whose files are read through its `exec`. Every listing is a new mirror, so the files in use never change.
+ * Throws `usage`, `input.*`, `stopped.*`, `server.*` and `refused.executor`.
+ */
 async function memberSource(server: InventoryServer, signal: AbortSignal): Promise<Source> {
   const located = { server, ...(await locateDirectories(server, signal)) }
   const options = { juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, signal, progress: noProgress, mayEvict: false }

@@ -39,13 +39,12 @@ export function readOptions({ settings, signal, progress }: JudgeOptions): ReadO
   return { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
 }
 
-/*
+/**
  * Handles damage that the loaded snapshot covers, in a log that continues after that snapshot. Such logs are common: a
  * server names a snapshot after the last applied transaction, and has logged more by then. The log cannot be
- * quarantined, but its damaged beginning can be removed.
+ * quarantined, but its damaged beginning can be removed. Proposes trimming the first damaged log if the snapshot has
+ * everything that would be removed. Throws `input.*`.
  */
-
-/** Proposes trimming the first damaged log if the snapshot has everything that would be removed. Throws `input.*`. */
 export async function trimProposals(one: RemedyContext): Promise<readonly Proposal[]> {
   const { start, options } = one
   const snapshotZxid = start.picked?.snapshot?.nameZxid

@@ -19,11 +19,6 @@ import type { ParentCleanup } from './parent.ts'
 import { STEPS } from './round.ts'
 import type { CanaryMember, TrialFailure, TrialResult } from './trial.ts'
 
-/*
- * Canary latency thresholds in milliseconds: `create`, `read`, `watch` and `delete` for a single round, and
- * `create-p99` etc. with --performance. In the inventory, their names have the prefix `canary-`.
- */
-
 export const PERCENTILES = ['p50', 'p95', 'p99'] as const
 
 export type Percentile = (typeof PERCENTILES)[number]
@@ -43,7 +38,11 @@ export const CANARY_LIMITS: ReadonlyMap<string, Limits> = new Map<string, Limits
   ),
 ])
 
-/** Throws `usage` as readLimits does. */
+/**
+ * Canary latency thresholds in milliseconds: `create`, `read`, `watch` and `delete` for a single round, and
+ * `create-p99` etc. with --performance. In the inventory, their names have the prefix `canary-`. Throws `usage` as
+ * readLimits does.
+ */
 export function canaryLimits(
   inventory: Readonly<Record<string, Threshold>>,
   flags: LimitFlags,

@@ -9,11 +9,6 @@ import type { Count } from '../../../support/json-types.ts'
 import { gapBetween } from '../repair/chain.ts'
 import type { RecordAt, Side } from './side.ts'
 
-/*
- * Merges two logs in zxid order. Reports runs of identical records (many are compared at once, as raw memory), pairs
- * with the same zxid but different bytes, and records that only one side has.
- */
-
 /** Receives the events in order. During a call, the sides are positioned at the first record of the event. */
 interface PairSink {
   /** The next `rows` records of both sides are identical. */
@@ -24,7 +19,10 @@ interface PairSink {
   only(side: 'a' | 'b', rows: number): void
 }
 
-/** Walks both sides to their ends. */
+/**
+ * Merges two logs in zxid order. Reports runs of identical records (many are compared at once, as raw memory), pairs
+ * with the same zxid but different bytes, and records that only one side has. Walks both sides to their ends.
+ */
 export async function pairLogs(a: Side, b: Side, sink: PairSink): Promise<void> {
   // The number of records compared at once. It is halved to locate a difference and doubled after a match.
   let stride = Number.POSITIVE_INFINITY

@@ -14,7 +14,12 @@ import { type FileState, LiveLog, type LiveLogOptions } from './live-log.ts'
 import { isNewer, type LogLocation, logLocation } from './log-location.ts'
 import { changeFinding, jumpFinding, waitingFinding } from './notes.ts'
 
-/*
+const FIRST_PAUSE_MS = 50
+const MAX_PAUSE_MS = 200
+/** How long an invalid end is assumed to be a write in progress. */
+const STUCK_MS = 3000
+
+/**
  * log tail -f:
  *
  * 1. The last existing records are printed. They are collected from the newest log backwards.
@@ -26,14 +31,7 @@ import { changeFinding, jumpFinding, waitingFinding } from './notes.ts'
  *    that jump (a SNAP sync) or decrease, and an invalid end.
  *
  * Every complete record is yielded once, in file order, and no incomplete one. Memory use is constant.
- */
-
-const FIRST_PAUSE_MS = 50
-const MAX_PAUSE_MS = 200
-/** How long an invalid end is assumed to be a write in progress. */
-const STUCK_MS = 3000
-
-/**
+ *
  * Runs until the signal aborts, and then throws. Throws `input.missing` if the path does not exist, and `usage` for
  * input that cannot grow.
  */

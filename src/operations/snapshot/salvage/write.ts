@@ -13,11 +13,6 @@ import type { Check } from '../../../support/change.ts'
 import { contentBytes, type Range, type SalvagedContent } from './content.ts'
 import type { Intact } from './intact.ts'
 
-/*
- * Saves the rejected bytes of a damaged snapshot as separate files. Offsets refer to the decompressed data, except for
- * ranges that cannot be decompressed, which are copied from the compressed file.
- */
-
 interface Quarantined extends Range {
   /** Relative to the output directory. Servers ignore such names. */
   readonly name: string
@@ -58,7 +53,11 @@ function fileName(kind: string, from: number, to: number, snapshotName: string):
   return join('quarantine', `${kind}-${from}-${to}.${snapshotName}`)
 }
 
-/** The ranges must be in order. Throws `input.*` and `stopped.*`. */
+/**
+ * Saves the rejected bytes of a damaged snapshot as separate files. Offsets refer to the decompressed data, except for
+ * ranges that cannot be decompressed, which are copied from the compressed file. The ranges must be in order. Throws
+ * `input.*` and `stopped.*`.
+ */
 async function writeQuarantined(
   ranges: readonly Quarantined[],
   { file, namedForm }: Intact['snapshot'],
