@@ -1,7 +1,7 @@
 /*
- * The automatic failover of Hadoop's HDFS nameservices and YARN ResourceManagers. Hadoop's ActiveStandbyElector, which
- * HDFS and YARN share. The winner creates the ephemeral lock, fences the node that the persistent breadcrumb names,
- * writes its own data to the breadcrumb, and only then becomes active.
+ * The automatic failover of Hadoop's HDFS nameservices and YARN ResourceManagers, which share ActiveStandbyElector. The
+ * winner creates the ephemeral lock, fences the node that the persistent breadcrumb names, writes its own data to the
+ * breadcrumb, and only then becomes active.
  */
 
 import { isDeepStrictEqual } from 'node:util'

@@ -1,5 +1,5 @@
 import { nodeKind } from '../formats/snapshot/node.ts'
-import { distinctBy } from '../support/group.ts'
+import { distinctBy, getOrInsert } from '../support/group.ts'
 import { childPath } from '../support/znode-path.ts'
 import { levelsOf, type TreeShape, type Znode } from '../znodes/source.ts'
 
@@ -119,11 +119,8 @@ export class TreeNode {
 
   child(name: string): TreeNode | undefined {
     const { indexes } = this.subtree
-    let index = indexes.get(this.number)
-    if (index === undefined) {
-      index = new Map([...this.children()].map((child) => [child.name, child.number]))
-      indexes.set(this.number, index)
-    }
+    const byName = (): Map<string, number> => new Map([...this.children()].map((child) => [child.name, child.number]))
+    const index = getOrInsert(indexes, this.number, byName)
     const number = index.get(name)
     return number === undefined ? undefined : new TreeNode(this.subtree, number)
   }

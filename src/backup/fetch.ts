@@ -2,12 +2,15 @@
  * Fetches a part of a repository into a temporary data directory, which the offline commands can read. The directory
  * contains only the committed history of one timeline, and only the objects that the request needs.
  */
+
+import type { TxnFilter } from '../formats/txnlog/filter.ts'
 import { counterOf } from '../formats/zxid.ts'
 import { hex64 } from '../support/bigint.ts'
 import { isCode, isKind, ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
 import { plural } from '../support/plural.ts'
 import type { PointInTime } from '../support/point-in-time.ts'
+import type { TaskContext } from '../support/progress.ts'
 import type { Catalog } from './catalog.ts'
 import { backupFinding } from './findings.ts'
 import { type Base, type History, historyOf } from './history.ts'
@@ -21,12 +24,12 @@ import {
 import { MIXED_TEXT } from './legacy/branch-findings.ts'
 import { type Branch, branchAt } from './legacy/branches.ts'
 import type { TimelineContent } from './links.ts'
-import { type FetchContext, type Materialized, materialize } from './materialize.ts'
+import { type Materialized, materialize } from './materialize.ts'
 import { branchFindings, endFindings, omittedFindings, skippedTimelineFindings } from './point-findings.ts'
 import { rangesHint, requireRestorable, resolveRestoreTime, selectPoint } from './select-point.ts'
 import { selectBranch, selectTimeline, timelinesSharingHistory } from './select-timeline.ts'
 
-export interface PointInTimeRequest extends FetchContext {
+export interface PointInTimeRequest extends TaskContext {
   readonly at: PointInTime
   readonly timeline?: number | undefined
   /** Also restores undecided and discarded proposals, and a fuzzy snapshot without its logs. */
@@ -114,11 +117,7 @@ async function fetchFromTimeline(
 }
 
 /** All bounds are inclusive and optional. */
-export interface RangeRequest extends FetchContext {
-  readonly fromZxid?: bigint | undefined
-  readonly toZxid?: bigint | undefined
-  readonly sinceMs?: number | undefined
-  readonly untilMs?: number | undefined
+export interface RangeRequest extends TaskContext, Pick<TxnFilter, 'fromZxid' | 'toZxid' | 'sinceMs' | 'untilMs'> {
   readonly timeline?: number | undefined
   /** Also fetches the newest snapshot before the range, and the logs from there on. */
   readonly snapshot?: boolean

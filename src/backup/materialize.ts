@@ -8,7 +8,7 @@ import { writeLogHeader } from '../formats/txnlog/header.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../formats/txnlog/scan.ts'
 import { temporaryDirectory, temporaryError } from '../io/temporary-directory.ts'
 import { mapConcurrent } from '../support/pool.ts'
-import type { Progress } from '../support/progress.ts'
+import type { TaskContext } from '../support/progress.ts'
 import { objectBytes, pieceBytes } from './download.ts'
 import type { SnapshotEntry, StoredObject } from './format.ts'
 import type { Piece } from './history.ts'
@@ -19,11 +19,6 @@ const PARALLEL_FILES = 3
 const SMALL_BYTES = 256 << 10
 const PARALLEL_SMALL = 16
 const SMALL_PER_FILE = 256
-
-export interface FetchContext {
-  readonly signal: AbortSignal
-  readonly progress: Progress
-}
 
 export interface Selection {
   /** Each snapshot with the zxid that its file is named after. */
@@ -45,7 +40,7 @@ export interface Materialized {
 export async function materialize(
   repository: Repository,
   { snapshots, pieces }: Selection,
-  { signal, progress }: FetchContext,
+  { signal, progress }: TaskContext,
 ): Promise<Materialized> {
   await repository.decryption()
   const objects = [...snapshots.map(({ snapshot }) => snapshot), ...pieces.map(({ log }) => log)]

@@ -6,11 +6,12 @@ import { hex64 } from '../support/bigint.ts'
 import { ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
 import { deletionPaths, type PointInTime } from '../support/point-in-time.ts'
+import type { TaskContext } from '../support/progress.ts'
 import { isoTime } from '../support/time.ts'
 import type { Catalog } from './catalog.ts'
 import { type History, historyOf, type Piece, type Span } from './history.ts'
 import type { TimelineContent } from './links.ts'
-import { type FetchContext, materialize } from './materialize.ts'
+import { materialize } from './materialize.ts'
 import type { Repository } from './repository.ts'
 import { ambiguousPosition, discardedAt, positionAt } from './time-position.ts'
 
@@ -22,7 +23,7 @@ export async function beforeDeletion(
   repository: Repository,
   { pieces }: History,
   paths: readonly string[],
-  context: FetchContext,
+  context: TaskContext,
   searchBytes: number = SEARCH_BYTES,
 ): Promise<Point> {
   const { lastDeletion } = await import('../datadir/history/last-deletion.ts')
@@ -108,7 +109,7 @@ export async function selectPoint(
     content,
   }: { readonly history: History; readonly readable: History; readonly content: TimelineContent },
   pointInTime: PointInTime,
-  context: FetchContext,
+  context: TaskContext,
 ): Promise<Point> {
   const { zxid, timeMs, beforeZxid, beforeDelete } = pointInTime
   if (beforeDelete !== undefined) return beforeDeletion(repository, readable, deletionPaths(pointInTime), context)

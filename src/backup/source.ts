@@ -11,12 +11,12 @@ import { ZkopsError } from '../support/errors.ts'
 import { registerTemporaryName } from '../support/extracted-archives.ts'
 import type { Finding } from '../support/finding.ts'
 import type { PointInTime } from '../support/point-in-time.ts'
+import type { TaskContext } from '../support/progress.ts'
 import { quoted } from '../support/shell-words.ts'
 import { Catalog } from './catalog.ts'
 import { type FetchedPointInTime, type FetchedRange, fetchPointInTime, fetchRange } from './fetch.ts'
 import { backupFinding } from './findings.ts'
 import { lossAfter } from './loss.ts'
-import type { FetchContext } from './materialize.ts'
 import { behindReason } from './point-findings.ts'
 import { withRepository } from './repository.ts'
 import { interpretPointInTime } from './select-point.ts'
@@ -46,7 +46,7 @@ export interface TreeRequest {
 export function fetchLogs(
   source: RepositorySource,
   window: SelectionFlags,
-  context: FetchContext,
+  context: TaskContext,
 ): Promise<FetchedSource> {
   const { 'from-zxid': from, 'to-zxid': to, since, until } = window
   const request = { ...context, timeline: source.timeline }
@@ -67,7 +67,7 @@ export function fetchLogs(
 export function fetchTree(
   source: RepositorySource,
   request: TreeRequest,
-  context: FetchContext,
+  context: TaskContext,
 ): Promise<FetchedSource> {
   return withCatalog(source, context, async (catalog) => {
     const { pointInTime: at, refusal } = interpretPointInTime(catalog, request.at ?? {})
@@ -92,7 +92,7 @@ async function withEarlierLogs(
   catalog: Catalog,
   fetchedPoint: FetchedPointInTime,
   sinceMs: number | undefined,
-  context: FetchContext,
+  context: TaskContext,
 ): Promise<FetchedRange> {
   const { timeline, history, base, zxid } = fetchedPoint
   const fromZxid = history.pieces.find(({ log }) => sinceMs === undefined || log.maxMs >= sinceMs)?.fromZxid
@@ -124,7 +124,7 @@ function unreadTimelines(catalog: Catalog, timeline: number): Finding[] {
 
 async function withCatalog(
   source: RepositorySource,
-  context: FetchContext,
+  context: TaskContext,
   fetch: (catalog: Catalog) => Promise<FetchedRange & Pick<DataInput, 'refusal' | 'point'>>,
 ): Promise<FetchedSource> {
   const fetched = withRepository(await backupSettings(source), context, async (repository) => {

@@ -37,15 +37,13 @@ type OutputFlags = Readonly<{ 'log-level'?: Severity; verbose?: boolean; format?
 export abstract class ZkopsCommand extends Command {
   static override enableJsonFlag = true
 
-  // oclif copies these four into the manifest. An argument is referred to as `name`, a flag as `--name`.
+  // oclif copies these three into the manifest. An argument is referred to as `name`, a flag as `--name`.
   /** The commands under SEE ALSO, as they are typed. */
   static related: readonly string[] = []
-  /** What the shell completes for each argument, and for each flag whose placeholder does not imply it. */
+  /** What the shell completes for each argument or flag whose name or placeholder does not imply it. */
   static completion: ValueKinds = {}
   /** The arguments and flags that may be a path in an archive. The command must not modify these inputs. */
   static archiveInputs: readonly string[] = []
-  /** Whether the examples start or query a server, which puts them in the server tests. */
-  static needsServer = false
 
   static override baseFlags = {
     // oclif's own --json flag (enableJsonFlag) joins these in the help's global section

@@ -15,7 +15,8 @@ export type CheckedResult = (PlanResult | ChangeResult) & { readonly prechecks: 
 
 /** A command that changes a live ensemble. A failed check after the change gives exit code 1. */
 export abstract class OnlineChangeCommand extends ChangeCommand {
-  static override needsServer = true
+  // The manifest generator stops at the first base class that declares no static properties.
+  static override enableJsonFlag = true
 
   /** Adds the other fields of `prepared` to the result. With `output`, the plan is saved instead of applied. */
   protected async applyPrepared<P extends PreparedOnlineChange>(

@@ -9,8 +9,7 @@ type ActOptions = TaskContext & { words: readonly string[]; timeoutMs: number; z
 
 /** A command that acts on the servers of a sandbox. Its arguments are the sandbox name, then server ids. */
 export abstract class ServerCommand extends ZkopsCommand {
-  static override completion = { name: 'sandbox', server: 'sandbox-server' } as const
-  static override needsServer = true
+  static override completion = { server: 'sandbox-server' } as const
   static override strict = false
   static override args = {
     name: Args.string({ description: 'sandbox name (default: the only sandbox)' }),

@@ -7,7 +7,8 @@ export type ZnodeChangeResult = (PlanResult | ChangeResult) & ZnodeChangeDetails
 
 /** A command that changes znodes. It prints a preview of the first writes and conflicts before the plan. */
 export abstract class ZnodeChangeCommand extends ChangeCommand {
-  static override needsServer = true
+  // The manifest generator stops at the first base class that declares no static properties.
+  static override enableJsonFlag = true
 
   /** `subtree` is the parsed path argument of a change that includes its descendants. */
   protected changeOptions({ accept = [], rate, ...flags }: ChangeFlags, subtree: string | false = false) {

@@ -11,7 +11,6 @@ export default class Demo extends ZkopsCommand {
     { description: 'Print the result as JSON, and the steps to stderr.', command: '<%= config.bin %> demo --json' },
   ]
   static override related = ['sandbox up', 'help']
-  static override needsServer = true
 
   async run(): Promise<DemoResult> {
     await this.parse(Demo)

@@ -22,7 +22,6 @@ export default class Inspect extends InspectCommand {
     example('Read a data directory instead.', 'version-2'),
   ]
   static override related = [...KINDS.map((kind) => `inspect ${kind}`), 'znode du']
-  static override needsServer = true
   static override flags = { ...HISTORY, ...WATCHES, ...INSPECT }
 
   async run(): Promise<OverviewResult> {

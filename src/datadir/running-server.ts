@@ -14,9 +14,8 @@ import { constants } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { findOpenFile, type OpenFile, processIds } from '../io/open-files.ts'
-import { systemErrorCode } from '../support/errors.ts'
 import { hasTemporaryPath } from '../support/extracted-archives.ts'
-import { hasEnded, procStat } from '../support/process-identity.ts'
+import { hasEnded, processExists, procStat } from '../support/process-identity.ts'
 import { textOrEmpty, textOrEmptySync } from '../support/text-or-empty.ts'
 import { embeddedCandidates, isServerMain, listeningSockets, serverCommand, socketOwnerPid } from './server-process.ts'
 
@@ -63,13 +62,8 @@ async function byPidFile(root: string): Promise<RunningServer | undefined> {
 }
 
 function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0)
-  } catch (error) {
-    return systemErrorCode(error) === 'EPERM'
-  }
   const stat = procStat(pid)
-  return stat === undefined || !hasEnded(stat)
+  return stat === undefined ? processExists(pid) : !hasEnded(stat)
 }
 
 const ACCESS_MODE = constants.O_RDONLY | constants.O_WRONLY | constants.O_RDWR

@@ -1,18 +1,13 @@
 import { type Session, type SessionOptions, withSession } from '../net/client/session.ts'
-
-export interface HeldSession {
-  readonly session: Session
-  /** Never throws. If the session cannot be closed, the server expires it after its timeout. */
-  close(): Promise<void>
-}
+import type { OpenSession } from '../net/client/types.ts'
 
 /**
  * Opens a session that stays open until the caller closes it. Throws as withSession does.
  * `ephemeral` is a znode that must not outlive `close`, even if the session is disconnected at that time.
  */
-export function holdSession(options: SessionOptions, ephemeral?: string): Promise<HeldSession> {
+export function holdSession(options: SessionOptions, ephemeral?: string): Promise<OpenSession> {
   return new Promise((resolve, reject) => {
-    const hold = (session: Session, release: () => void): HeldSession => ({
+    const hold = (session: Session, release: () => void): OpenSession => ({
       session,
       async close() {
         const connected = session.isConnected()

@@ -110,3 +110,17 @@ export interface EnsembleSample {
   readonly ensemble: string
   readonly at: IsoTime
 }
+
+/** What the status and the health check both report about the leader and the voters. */
+export interface VoterSummary {
+  readonly leader: Count | null
+  /** @description Available from 3.6 on. */
+  readonly leaderUptimeMs: number | null
+  readonly standalone: boolean
+  /** @description Voters that cannot be queried and may also be serving. */
+  readonly unseenVoters: Count
+  /** @description There are further, unknown voters. quorum describes only the known ones. */
+  readonly moreVoters: boolean
+  /** @description Groups and weights are unknown, so quorum describes a simple majority. */
+  readonly majorityAssumed?: boolean
+}

@@ -5,7 +5,7 @@ import { namesIn } from '../support/file-status.ts'
 import type { Int } from '../support/json-types.ts'
 import { processIdentity } from '../support/process-identity.ts'
 import { textOrEmptySync } from '../support/text-or-empty.ts'
-import { passwordFile, serverFiles } from './files.ts'
+import { passwordFile, type ServerFiles, serverFiles } from './files.ts'
 import { isPaused, isRunning, type ProcessIdentity, readIdentity } from './process.ts'
 import type { SandboxSpec, ServerSpec } from './state.ts'
 
@@ -19,13 +19,9 @@ export type ServerState =
   | 'paused'
   | 'down'
 
-export interface SandboxServer extends ServerSpec {
+export interface SandboxServer extends ServerSpec, Pick<ServerFiles, 'dataDir' | 'logDir' | 'config' | 'logFile'> {
   readonly pid: Int | null
   readonly state: ServerState
-  readonly dataDir: string
-  readonly logDir: string
-  readonly config: string
-  readonly logFile: string
 }
 
 /** The result of `sandbox up`, `status` and `ls`. */

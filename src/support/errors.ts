@@ -191,6 +191,11 @@ export function ignoreCodes(...codes: readonly ErrorCode[]): (error: unknown) =>
   return (error) => (isCode(error, ...codes) ? Promise.resolve(undefined) : Promise.reject(error))
 }
 
+/** The same for all errors of these kinds. */
+export function ignoreKinds(...kinds: readonly ErrorKind[]): (error: unknown) => Promise<undefined> {
+  return (error) => (kinds.some((kind) => isKind(error, kind)) ? Promise.resolve(undefined) : Promise.reject(error))
+}
+
 /** A rejection handler that yields undefined for a missing file, and converts other errors with `fileError`. */
 export function ignoreMissing(file: string): (error: unknown) => Promise<undefined> {
   return (error) => (systemErrorCode(error) === 'ENOENT' ? Promise.resolve(undefined) : throwFileError(file)(error))

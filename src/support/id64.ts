@@ -1,4 +1,4 @@
-/* Parses zxids and session ids from user input. File names use hexadecimal without 0x, and Kafka prints decimal. */
+/* Parses zxids, session ids and server ids from input. File names use hexadecimal without 0x, and Kafka prints decimal. */
 
 import { hex64 } from './bigint.ts'
 import { ZkopsError } from './errors.ts'
@@ -50,4 +50,11 @@ export function checkAmbiguousId({ value, hexReading }: ParsedId, kind: IdKind, 
     })
   }
   warn(`${kind} ${value} was read as decimal (${decimal}). Pass ${hex} if the digits are hexadecimal.`)
+}
+
+/** Parses `4` or `server.4`. Throws `usage`. */
+export function parseServerId(text: string): number {
+  const id = /^(?:server\.)?(\d{1,15})$/.exec(text)?.[1]
+  if (id !== undefined) return Number(id)
+  throw new ZkopsError('usage', `invalid server id "${text}": expected a number or server.N`)
 }

@@ -8,7 +8,7 @@ import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { clock } from './clock.ts'
 import { systemErrorCode } from './errors.ts'
-import { type ProcessIdentity, processIdentity } from './process-identity.ts'
+import { type ProcessIdentity, processExists, processIdentity } from './process-identity.ts'
 
 const RETRY_MS = 30
 
@@ -45,16 +45,7 @@ async function release(lock: string, owner: string): Promise<void> {
 function isOwnerRunning(owner: string): boolean {
   const pid = Number(owner.split('-')[0])
   const identity = processIdentity(pid)
-  return identity === undefined ? isHidden(pid) : ownerName(identity) === owner
-}
-
-/** The processes of other users may be invisible (the hidepid option of /proc). */
-function isHidden(pid: number): boolean {
-  try {
-    return process.kill(pid, 0)
-  } catch (error) {
-    return systemErrorCode(error) === 'EPERM'
-  }
+  return identity === undefined ? processExists(pid) : ownerName(identity) === owner
 }
 
 /** Encodes a process identity for use in a file name. */

@@ -1,7 +1,7 @@
 /* Identifies a process by pid and start time, because pids are reused. */
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { attempt } from './errors.ts'
+import { attempt, systemErrorCode } from './errors.ts'
 
 export interface ProcessIdentity {
   readonly pid: number
@@ -46,4 +46,13 @@ function psStart(pid: number): string | undefined {
   if (process.platform === 'linux') return undefined
   const started = attempt(() => execFileSync('ps', ['-o', 'lstart=', '-p', String(pid)], { encoding: 'utf8' }))
   return started?.trim() || undefined
+}
+
+/** Also finds the processes of other users, which the hidepid option of /proc hides. */
+export function processExists(pid: number): boolean {
+  try {
+    return process.kill(pid, 0)
+  } catch (error) {
+    return systemErrorCode(error) === 'EPERM'
+  }
 }

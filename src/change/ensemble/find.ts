@@ -20,8 +20,6 @@ import {
   SUFFIX,
 } from './journal.ts'
 
-export { ensembleName as journalName } from '../../ensemble/identity.ts'
-
 async function journalFiles(directory: string): Promise<readonly string[]> {
   const names = await readdir(directory).catch((error) => {
     if (systemErrorCode(error) === 'ENOENT') return []

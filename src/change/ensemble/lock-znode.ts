@@ -5,10 +5,10 @@
  */
 
 import { hostname } from 'node:os'
-import type { HeldSession } from '../../ensemble/held-session.ts'
 import { underlyingError } from '../../net/client/errors.ts'
 import { isLoginFailure } from '../../net/client/sasl/errors.ts'
 import type { Session } from '../../net/client/session.ts'
+import type { OpenSession } from '../../net/client/types.ts'
 import { clock } from '../../support/clock.ts'
 import { attempt, errorKind, ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
 import { isRunning } from '../../support/process-identity.ts'
@@ -112,10 +112,10 @@ export async function requireLock(session: Session, kind: string): Promise<HeldL
 
 /** Runs a change that also works without a session. It is refused only if another session holds the lock. */
 export async function withOptionalLock<T>(
-  { connect, kind, signal }: { connect: () => Promise<HeldSession>; kind: string; signal: AbortSignal },
+  { connect, kind, signal }: { connect: () => Promise<OpenSession>; kind: string; signal: AbortSignal },
   work: (lock: HeldLock) => Promise<T>,
 ): Promise<T> {
-  let held: HeldSession | undefined
+  let held: OpenSession | undefined
   const tolerate = (error: unknown): void => {
     signal.throwIfAborted()
     if (!(error instanceof ZkopsError) || errorKind(error.code) === 'refused') throw error

@@ -1,11 +1,12 @@
 /* Shows and aborts the changes that were started from this machine, according to their journals. */
 
+import { ensembleName } from '../../ensemble/identity.ts'
 import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
 import { type Check, undoCommand } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
-import { type JournalOptions, journalName, journalsOf, unfinishedChange, unreadableJournalFindings } from './find.ts'
+import { type JournalOptions, journalsOf, unfinishedChange, unreadableJournalFindings } from './find.ts'
 import { isInProgress, type Journal, type JournalOutcome, progressOf, resumeJournal } from './journal.ts'
 import { flagsOf, runningRefusal } from './unfinished.ts'
 
@@ -51,7 +52,7 @@ export interface ChangesOptions {
 /** Queries no server. Throws the errors of `findTarget`. */
 export async function changesOf(kind: 'reconfig' | 'roll', { live, all }: ChangesOptions): Promise<Changes> {
   const { target, findings } = await findTarget(live)
-  const name = journalName(target)
+  const name = ensembleName(target)
   const journals = await journalsOf(name)
   const shown = journals.filter((journal) => journal.kind === kind && (all || progressOf(journal).outcome === null))
   return {
@@ -111,9 +112,9 @@ export async function abortChange<J extends Journal>(
   cleanUp?: (journal: J) => Promise<readonly Check[] | undefined>,
 ): Promise<ChangeAborted> {
   const { target } = await findTarget(options.live)
-  const ensembleName = journalName(target)
-  const { ensemble } = ensembleName
-  const journal = await unfinishedChange<J>(kind, ensembleName, options.journal)
+  const name = ensembleName(target)
+  const { ensemble } = name
+  const journal = await unfinishedChange<J>(kind, name, options.journal)
   if (journal === undefined) return { ensemble, change: null, undo: null }
   const running = runningRefusal(journal)
   if (running !== null) throw new ZkopsError('refused.locked', running.why, { hint: 'Interrupt that process first.' })

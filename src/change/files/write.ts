@@ -71,7 +71,7 @@ export function draftOf(file: string, content: string | Buffer, mode?: number): 
 }
 
 /** Throws `stopped.*`, or `refused.changed` if the file was modified concurrently and nothing has been written yet. */
-async function writeDraft({ file, bytes, before, keep, mode, secret }: Draft, done: number): Promise<void> {
+export async function writeDraft({ file, bytes, before, keep, mode, secret }: Draft, done: number): Promise<void> {
   if (!hasContent(file, before)) {
     throw new ZkopsError(done === 0 ? 'refused.changed' : 'stopped.changed', `${file} was modified after it was read`, {
       file,

@@ -8,13 +8,13 @@
 
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { isSameEnsemble } from '../../ensemble/identity.ts'
+import { ensembleName, isSameEnsemble } from '../../ensemble/identity.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { type Applied, type Check, type Plan, type Refusal, throwIfRefused } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode, nullOnFailure } from '../../support/errors.ts'
-import { journalName, listJournals } from '../ensemble/find.ts'
+import { listJournals } from '../ensemble/find.ts'
 import { type Journal, journalsDirectory, progressOf, resumeJournal } from '../ensemble/journal.ts'
 import { withOptionalLock } from '../ensemble/lock-znode.ts'
 import { type ChangeStep, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
@@ -64,7 +64,7 @@ const directory = (): string => join(journalsDirectory(), 'members')
 
 async function openJournals(target: Target, id: number): Promise<readonly Journal[]> {
   return (await listJournals(directory())).filter(
-    (one) => one.data === id && isSameEnsemble(one, journalName(target)) && progressOf(one).outcome === null,
+    (one) => one.data === id && isSameEnsemble(one, ensembleName(target)) && progressOf(one).outcome === null,
   )
 }
 
@@ -83,7 +83,7 @@ export async function wasPut(
 /** Throws `refused.*` and `stopped.*` if nothing has changed. */
 export function applyToMember<R extends Rehearsal>(work: MemberWork<R>): Promise<Applied> {
   const { plan, member, found, observer, rehearsal, signal } = work
-  const name = journalName(found.target)
+  const name = ensembleName(found.target)
   const change: OnlineChange<Journal> = {
     head: { kind: 'member', ...name, plan, data: member.id },
     resumed: null,

@@ -15,7 +15,7 @@ import { lastLines } from '../../net/remote/run.ts'
 import { packagedScript, runScript, type ScriptOptions } from '../../net/remote/script.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { type BundleDirectory, type Content, LEFTOVER } from '../files/undo-bundle.ts'
+import { type BundleDirectory, type Content, LEFTOVER, type OldFile } from '../files/undo-bundle.ts'
 
 /** A member's two data directories, and the way to reach them. */
 export interface DataHost {
@@ -26,11 +26,7 @@ export interface DataHost {
   readonly lease?: string
 }
 
-export interface Attributes {
-  readonly uid: number
-  readonly gid: number
-  readonly mode: number
-}
+export type Attributes = Pick<OldFile, 'uid' | 'gid' | 'mode'>
 
 export interface HostEntry extends Attributes, Pick<Content, 'kind' | 'bytes'> {
   readonly device: string

@@ -5,9 +5,10 @@
 
 import { accessOf } from '../../ensemble/access.ts'
 import { answeringAddresses } from '../../ensemble/client-address.ts'
-import { type HeldSession, holdSession } from '../../ensemble/held-session.ts'
+import { holdSession } from '../../ensemble/held-session.ts'
 import { authOf, type SessionAccess } from '../../ensemble/session.ts'
 import { type Session, withSession } from '../../net/client/session.ts'
+import type { OpenSession } from '../../net/client/types.ts'
 import { noClientPort, sessionEndpoint } from '../../net/observe/source.ts'
 import { type Check, type Refusal, refusal } from '../../support/change.ts'
 import { isCode, nullOnFailure, ZkopsError } from '../../support/errors.ts'
@@ -28,7 +29,7 @@ export function lockCheck({ problem }: HeldLock): Check {
  * Opens no session if the lock cannot be created. A session is itself a transaction, and 3.5 does not start on a log
  * that has transactions but no snapshot.
  */
-export async function lockSession(env: RestartEnv): Promise<HeldSession> {
+export async function lockSession(env: RestartEnv): Promise<OpenSession> {
   const members = env.observer.first.members.filter(({ isOutsider }) => !isOutsider)
   if (members.some(({ version }) => version?.startsWith('3.4.'))) {
     throw new ZkopsError('server.unimplemented', `${LOCK_PATH} requires container znodes, which 3.4 lacks`)

@@ -1,12 +1,12 @@
 /* Runs the edits of a plan on the shared runner, with one step for each phase, and reads every written znode back. */
 
 import { basename } from 'node:path'
+import { ensembleName } from '../../ensemble/identity.ts'
 import type { Applied, Check, Plan, Stopped } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { pipelined } from '../../support/pipelined.ts'
 import { plural } from '../../support/plural.ts'
 import type { Progress } from '../../support/progress.ts'
-import { journalName } from '../ensemble/find.ts'
 import { progressOf, readJournal, SUFFIX } from '../ensemble/journal.ts'
 import { type ChangeStep, type Halt, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
 import { isStoredAs } from './acl.ts'
@@ -159,7 +159,7 @@ export const changeId = (journalFile: string): string => basename(journalFile, S
  */
 export function applyEdits(work: ZnodeWork): Promise<Applied> {
   const { connection, plan, data, resumed, begin } = work
-  const name = journalName(connection.target)
+  const name = ensembleName(connection.target)
   const change: OnlineChange<ZnodeJournal> = {
     head: { kind: 'znode', ...name, plan, data },
     resumed: resumed === undefined ? null : { journal: resumed, done: [], changed: true },

@@ -1,5 +1,5 @@
 /* The session of all znode commands. It survives elections and session expiry, and repeats reads that they interrupt. */
-import { type HeldSession, holdSession } from '../../ensemble/held-session.ts'
+import { holdSession } from '../../ensemble/held-session.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import {
   type LiveContext,
@@ -11,7 +11,7 @@ import {
 import { fourLetterCommand } from '../../net/admin/four-letter.ts'
 import { isTransient } from '../../net/client/errors.ts'
 import { parseEndpoints } from '../../net/client/resolve.ts'
-import type { ConnectionEvent, Session, SessionOptions } from '../../net/client/types.ts'
+import type { ConnectionEvent, OpenSession, Session, SessionOptions } from '../../net/client/types.ts'
 import { isKeeperReply, KEEPER_ROOT } from '../../net/observe/keeper.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode } from '../../support/errors.ts'
@@ -65,7 +65,7 @@ export function withConnection<T>(
     const { session: first, target } = live
     /** Whether a server has answered. Until then, a timeout is final, as it is for connecting. */
     let answered = false
-    let replacement: HeldSession | undefined
+    let replacement: OpenSession | undefined
     let recovering: Promise<void> | undefined
     const lost = new WeakSet<Session>()
     const session = (): Session => replacement?.session ?? first

@@ -1,5 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
+import { parseServerId } from '../../support/id64.ts'
 import { COMMA_SEPARATED, duration, type FlagValues } from './common.ts'
 import { LIVE, liveOptions } from './live.ts'
 
@@ -78,22 +79,11 @@ export function rollOptions(flags: RollFlags) {
   const { member, exec, settle, wait } = flags
   return {
     live: liveOptions(flags),
-    servers: member && parseServerIds(member),
+    servers: member?.flatMap((ids) => ids.match(/[^,]+/g) ?? []).map(parseServerId),
     exec,
     settleMs: settle,
     waitMs: wait,
     accept: acceptedRisks(flags.accept),
     rollback: flags.rollback,
   }
-}
-
-function parseServerIds(values: readonly string[]): readonly number[] {
-  const words = values.flatMap((value) => value.split(',')).filter((word) => word !== '')
-  return words.map((word) => {
-    const id = /^(?:server\.)?(\d{1,15})$/.exec(word)?.[1]
-    if (id !== undefined) return Number(id)
-    throw new ZkopsError('usage', `invalid server id "${word}": expected a number or server.N`, {
-      hint: 'Separate ids with commas or spaces, as in --member 1,2 3.',
-    })
-  })
 }

@@ -1,14 +1,14 @@
 /* Shows a stream of updates on the full screen until the user quits. */
 
-import type { TopFrame } from '../../render/ensemble/top.ts'
-import { openScreen, type ScreenSize } from './screen.ts'
+import type { FrameSize, TopFrame } from '../../render/ensemble/top.ts'
+import { openScreen } from './screen.ts'
 
 export type ScrollExtent = Omit<TopFrame, 'lines'>
 
 export interface LiveScreenOptions<Update> {
   readonly updates: AsyncIterable<Update>
   /** `update` is undefined until the first update arrives. */
-  readonly frame: (update: Update | undefined, size: ScreenSize) => TopFrame
+  readonly frame: (update: Update | undefined, size: FrameSize) => TopFrame
   /** Handles a key press. Returns false to quit. */
   readonly key: (name: string, extent: ScrollExtent) => boolean
   /** While paused, new updates are discarded. */

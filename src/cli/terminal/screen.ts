@@ -6,19 +6,15 @@
  * - The terminal is restored however the process ends (quit, SIGINT, SIGTERM, SIGHUP, an exception, a closed output),
  *     because every path goes through `close` or the exit handler. Ctrl-Z restores the terminal until `fg`.
  */
+
+import type { FrameSize } from '../../render/ensemble/top.ts'
 import { attempt } from '../../support/errors.ts'
 import { exitByHangup } from './exit.ts'
 import { decodeKeys, readKeys } from './keys.ts'
 import { writeAll } from './stdout.ts'
 
-export interface ScreenSize {
-  /** Excludes the last column, because erasing to the end of a full line would erase its last character. */
-  readonly columns: number
-  readonly rows: number
-}
-
 export interface Screen {
-  readonly size: ScreenSize
+  readonly size: FrameSize
   /** Each line must fit the width. Lines beyond the height are dropped. */
   draw(lines: readonly string[]): void
   close(): void

@@ -33,7 +33,6 @@ export default class BackupArchive extends StreamCommand {
     },
   ]
   static override related = ['backup create', 'backup ls', 'backup expire', 'log tail']
-  static override completion = { directory: 'directory' } as const
   static override args = { directory: DATA_DIRECTORY }
   static override flags = {
     ...REPOSITORY,

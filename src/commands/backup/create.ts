@@ -27,7 +27,6 @@ export default class BackupCreate extends ZkopsCommand {
     ),
   ]
   static override related = ['backup archive', 'backup ls', 'backup verify', 'backup restore']
-  static override completion = { directory: 'directory' } as const
   static override archiveInputs = ['directory', '--config', '--log-dir']
   static override args = { directory: DATA_DIRECTORY }
   static override flags = {

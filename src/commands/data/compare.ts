@@ -18,7 +18,6 @@ export default class DataCompare extends ZkopsCommand {
     example('Include the tree digests, as JSON.', '--trees --json members/1 members/2'),
   ]
   static override related = ['log diff', 'ensemble divergence']
-  static override completion = { places: 'directory' } as const
   static override archiveInputs = ['places', '--log-dir']
   static override strict = false
   static override args = { places: DATA_DIRECTORIES }

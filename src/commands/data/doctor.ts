@@ -21,7 +21,6 @@ export default class DataDoctor extends ZkopsCommand {
     example('Find out whether an earlier start lost data.', 'version-2 --check-history'),
   ]
   static override related = ['data repair', 'diagnose', 'log verify', 'snapshot verify', 'data ls', 'epoch check']
-  static override completion = { directory: 'directory' } as const
   static override archiveInputs = ['directory', '--config', '--log-dir', '--peer']
   static override args = { directory: DOCTOR_INPUT_ARG }
   static override flags = {

@@ -15,7 +15,6 @@ export default class DataLs extends ZkopsCommand {
     example('Read every record and znode, as JSON.', '--verify --json version-2'),
   ]
   static override related = ['data purge', 'data doctor']
-  static override completion = { directory: 'directory' } as const
   static override archiveInputs = ['directory', '--config', '--log-dir']
   static override args = { directory: DATA_DIRECTORY }
   static override flags = {

@@ -21,7 +21,6 @@ export default class DataPurge extends ChangeCommand {
     example('Keep the last week restorable, as a nightly job.', 'members/2 --keep-for 7d --execute'),
   ]
   static override related = ['data ls', 'data doctor']
-  static override completion = { directory: 'directory' } as const
   static override args = { directory: DATA_DIRECTORY }
   static override flags = {
     ...DATA_DIR_FLAGS,

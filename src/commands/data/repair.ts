@@ -23,7 +23,6 @@ export default class DataRepair extends ChangeCommand {
     example('Apply a specific remedy without a prompt.', 'broken --remedy log.header-short --execute'),
   ]
   static override related = ['data doctor', 'data undo', 'data seed', 'epoch repair']
-  static override completion = { directory: 'directory' } as const
   static override args = { directory: DOCTOR_INPUT_ARG }
   static override flags = {
     ...DOCTOR,

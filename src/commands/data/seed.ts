@@ -18,7 +18,6 @@ export default class DataSeed extends ChangeCommand {
     example('Create the snapshot without a prompt.', 'unseeded --zookeeper 3.8 --execute'),
   ]
   static override related = ['data doctor', 'data repair', 'data undo', 'epoch repair']
-  static override completion = { directory: 'directory' } as const
   static override args = { directory: DATA_DIRECTORY }
   static override flags = {
     ...DATA_DIR_FLAGS,

@@ -23,7 +23,6 @@ export default class DataUndo extends ChangeCommand {
     example('Preview undoing the newest change.', 'members/1 --dry-run'),
   ]
   static override related = ['data doctor', 'data repair', 'data seed', 'epoch repair']
-  static override completion = { directory: 'directory' } as const
   static override strict = false
   static override args = { directory: Args.string({ description: 'undo id, data directory, or both' }) }
   static override flags = {

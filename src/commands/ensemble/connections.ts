@@ -13,7 +13,6 @@ export default class EnsembleConnectionsCommand extends ZkopsCommand {
     example('Show the five busiest clients, as JSON.', '--top 5 --json'),
   ]
   static override related = ['ensemble sessions', 'ensemble watches']
-  static override needsServer = true
   static override flags = CLIENTS
 
   async run(): Promise<EnsembleConnections> {

@@ -22,7 +22,6 @@ export default class EnsembleDivergence extends ZkopsCommand {
     example('Print the result as JSON.', '--json'),
   ]
   static override related = ['log diff', 'data compare', 'znode export']
-  static override needsServer = true
   static override flags = {
     trees: Flags.boolean({ summary: 'Read every znode from each member, however large the tree is.' }),
     path: Flags.string({

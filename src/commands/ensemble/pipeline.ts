@@ -14,7 +14,6 @@ export default class EnsemblePipeline extends ZkopsCommand {
     example('Measure for one second, as JSON.', '--json --interval 1s'),
   ]
   static override related = ['ensemble status', 'ensemble top', 'health check']
-  static override needsServer = true
   static override flags = {
     ...LIVE,
     interval: duration({ summary: 'Time between the two samples.', ...defaultDuration('5s') }),

@@ -16,7 +16,6 @@ export default class EnsembleSessionsCommand extends ZkopsCommand {
     example('Find the owner of a znode, as JSON.', '--path /zookeeper --json'),
   ]
   static override related = ['ensemble connections', 'ensemble watches']
-  static override needsServer = true
   static override flags = {
     ...CLIENTS,
     heavy: heavyFlag('List ephemeral znodes by running dump on one member.'),

@@ -22,7 +22,6 @@ export default class EnsembleStatusCommand extends ZkopsCommand {
     },
   ]
   static override related = ['config inventory init', 'ensemble top', 'ensemble pipeline', 'health check']
-  static override needsServer = true
   static override flags = {
     ...LIVE,
     watch: Flags.boolean({ char: 'w', summary: 'Poll until interrupted.' }),

@@ -4,12 +4,12 @@ import { ExitCode, noMemberResponds } from '../../cli/exit-codes.ts'
 import { defaultDuration, interval, textOrJsonl } from '../../cli/flags/common.ts'
 import { LIVE, liveOptions } from '../../cli/flags/live.ts'
 import { type ScrollExtent, showLive } from '../../cli/terminal/live-screen.ts'
-import { hasScreen, type ScreenSize } from '../../cli/terminal/screen.ts'
+import { hasScreen } from '../../cli/terminal/screen.ts'
 import { MAX_LISTED } from '../../ensemble/clients/clients.ts'
 import { handleKey, initialView, TOP_SORTS } from '../../operations/ensemble/top/view.ts'
 import { type TopUpdate, watchTop } from '../../operations/ensemble/top/watch.ts'
 import { jsonLine } from '../../render/common/json.ts'
-import { topFrame, topText } from '../../render/ensemble/top.ts'
+import { type FrameSize, topFrame, topText } from '../../render/ensemble/top.ts'
 
 export type JsonLine = TopUpdate['sample']
 
@@ -31,7 +31,6 @@ export default class EnsembleTop extends StreamCommand {
     ),
   ]
   static override related = ['ensemble status', 'ensemble pipeline', 'health check']
-  static override needsServer = true
   static override flags = {
     ...LIVE,
     interval: interval({ summary: 'Polling interval.', ...defaultDuration('2s') }),
@@ -65,7 +64,7 @@ export default class EnsembleTop extends StreamCommand {
         view = handleKey(view, name, extent)
         return !view.quit
       }
-      const frame = (update: TopUpdate | undefined, size: ScreenSize) => topFrame(update, view, size, style)
+      const frame = (update: TopUpdate | undefined, size: FrameSize) => topFrame(update, view, size, style)
       await showLive({ updates, frame, key, isPaused: () => view.paused, quit: () => quitController.abort() })
     } else {
       for await (const update of updates) {

@@ -15,7 +15,6 @@ export default class EnsembleWatchesCommand extends ZkopsCommand {
     example('Find the sessions that watch a znode, as JSON.', '--heavy --path /zookeeper --json'),
   ]
   static override related = ['ensemble connections', 'ensemble sessions']
-  static override needsServer = true
   static override flags = {
     ...CLIENTS,
     heavy: heavyFlag('List watches by running wchp on every member.'),

@@ -20,7 +20,6 @@ export default class EpochRepair extends ChangeCommand {
     ),
   ]
   static override related = ['data doctor', 'data repair', 'data undo', 'data seed', 'epoch show', 'epoch check']
-  static override completion = { places: 'directory' } as const
   static override strict = false
   static override args = { places: DATA_DIRECTORIES }
   static override flags = {

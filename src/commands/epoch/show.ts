@@ -13,7 +13,6 @@ export default class EpochShow extends ZkopsCommand {
     example('Print the result as JSON.', '--json version-2'),
   ]
   static override related = ['epoch check', 'epoch repair']
-  static override completion = { places: 'directory' } as const
   static override archiveInputs = ['places', '--config', '--log-dir']
   static override strict = false
   static override args = { places: DATA_DIRECTORIES }

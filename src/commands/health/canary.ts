@@ -17,7 +17,6 @@ export default class HealthCanary extends NagiosCommand {
     example('Run as a Nagios plugin.', '--format nagios --warn create=800ms --critical create=3s'),
   ]
   static override related = ['health check', 'health network', 'health certs', 'health forecast']
-  static override needsServer = true
   static override flags = CANARY
 
   async run(): Promise<CanaryResult> {

@@ -20,7 +20,6 @@ export default class HealthCerts extends ZkopsCommand {
   ]
   static override related = ['health check', 'health canary', 'health network', 'health forecast']
   static override completion = { files: 'config' } as const
-  static override needsServer = true
   static override args = {
     files: Args.string({ description: 'configuration files, or directories with a subdirectory per member' }),
   }

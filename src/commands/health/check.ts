@@ -35,7 +35,6 @@ export default class HealthCheck extends NagiosCommand {
   ]
   static crontab = NARROW_CRONTAB
   static override related = ['ensemble status', 'diagnose', 'health canary', 'health network', 'health forecast']
-  static override needsServer = true
   static override flags = HEALTH
 
   async run(): Promise<HealthResult | undefined> {

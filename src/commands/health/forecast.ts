@@ -18,9 +18,7 @@ export default class HealthForecast extends ZkopsCommand {
     example('Forecast from a data directory, as JSON.', 'version-2 --json'),
   ]
   static override related = ['health check', 'health canary', 'health network', 'health certs']
-  static override completion = { directory: 'directory' } as const
   static override archiveInputs = ['directory', '--config', '--log-dir']
-  static override needsServer = true
   static override args = { directory: DATA_DIRECTORY }
   static override flags = {
     ...LIVE,

@@ -14,7 +14,6 @@ export default class HealthNetwork extends ZkopsCommand {
     example('Probe from every member that has "exec" in zkops.yaml.', '--json'),
   ]
   static override related = ['health check', 'health canary', 'health certs', 'health forecast']
-  static override needsServer = true
   static override flags = {
     ...LIVE,
     here: Flags.boolean({ summary: 'Probe only from this machine, and run nothing on the members.' }),

@@ -15,7 +15,6 @@ export default class HealthSilence extends ZkopsCommand {
     example('End the window now.', '--end'),
   ]
   static override related = ['maintenance start', 'maintenance end']
-  static override needsServer = true
   static override flags = {
     ...LIVE,
     for: duration({ summary: 'Length of the maintenance window, at most 7d.', exclusive: ['end'] }),

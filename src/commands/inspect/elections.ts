@@ -2,12 +2,8 @@ import type { Election } from '../../apps/elections.ts'
 import { example } from '../../cli/base-command.ts'
 import { HISTORY, INSPECT, WATCHES } from '../../cli/flags/inspect.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
-import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
+import { inspectKind, type Listed, withList } from '../../operations/inspect/inspect.ts'
 import { ELECTIONS_VIEW } from '../../render/inspect/recipes.ts'
-
-export interface ElectionsResult extends Inspection {
-  readonly elections: readonly Election[]
-}
 
 export default class InspectElections extends InspectCommand {
   static override summary = 'Show the leader and the candidates of each election.'
@@ -20,7 +16,7 @@ export default class InspectElections extends InspectCommand {
   static override related = ['inspect', 'inspect locks', 'inspect hdfs', 'inspect yarn']
   static override flags = { ...HISTORY, ...WATCHES, ...INSPECT }
 
-  async run(): Promise<ElectionsResult> {
+  async run(): Promise<Listed<'elections', Election>> {
     const result = await inspectKind('elections', await this.parseOptions())
     return withList('elections', this.show(result, ELECTIONS_VIEW))
   }

@@ -1,12 +1,8 @@
 import type { HbaseCluster } from '../../apps/hbase.ts'
 import { example } from '../../cli/base-command.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
-import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
+import { inspectKind, type Listed, withList } from '../../operations/inspect/inspect.ts'
 import { HBASE_VIEW } from '../../render/inspect/products.ts'
-
-export interface HbaseResult extends Inspection {
-  readonly clusters: readonly HbaseCluster[]
-}
 
 export default class InspectHbase extends InspectCommand {
   static override summary = 'Show HBase masters, region servers and the location of meta.'
@@ -18,7 +14,7 @@ export default class InspectHbase extends InspectCommand {
   ]
   static override related = ['inspect', 'inspect hdfs', 'log history']
 
-  async run(): Promise<HbaseResult> {
+  async run(): Promise<Listed<'clusters', HbaseCluster>> {
     const result = await inspectKind('hbase', await this.parseOptions())
     return withList('clusters', this.show(result, HBASE_VIEW))
   }

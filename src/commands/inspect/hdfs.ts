@@ -1,12 +1,8 @@
 import type { Nameservice } from '../../apps/hadoop.ts'
 import { example } from '../../cli/base-command.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
-import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
+import { inspectKind, type Listed, withList } from '../../operations/inspect/inspect.ts'
 import { HDFS_VIEW } from '../../render/inspect/products.ts'
-
-export interface HdfsResult extends Inspection {
-  readonly nameservices: readonly Nameservice[]
-}
 
 export default class InspectHdfs extends InspectCommand {
   static override summary = 'Show the active NameNode of each HDFS nameservice.'
@@ -18,7 +14,7 @@ export default class InspectHdfs extends InspectCommand {
   ]
   static override related = ['inspect', 'inspect yarn', 'inspect hbase']
 
-  async run(): Promise<HdfsResult> {
+  async run(): Promise<Listed<'nameservices', Nameservice>> {
     const result = await inspectKind('hdfs', await this.parseOptions())
     return withList('nameservices', this.show(result, HDFS_VIEW))
   }

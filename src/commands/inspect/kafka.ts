@@ -1,12 +1,8 @@
 import type { KafkaCluster } from '../../apps/kafka/cluster.ts'
 import { example } from '../../cli/base-command.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
-import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
+import { inspectKind, type Listed, withList } from '../../operations/inspect/inspect.ts'
 import { KAFKA_VIEW } from '../../render/inspect/products.ts'
-
-export interface KafkaResult extends Inspection {
-  readonly clusters: readonly KafkaCluster[]
-}
 
 export default class InspectKafka extends InspectCommand {
   static override summary = 'Show Kafka brokers, the controller and partitions with problems.'
@@ -18,7 +14,7 @@ export default class InspectKafka extends InspectCommand {
   ]
   static override related = ['inspect', 'log history']
 
-  async run(): Promise<KafkaResult> {
+  async run(): Promise<Listed<'clusters', KafkaCluster>> {
     const result = await inspectKind('kafka', await this.parseOptions())
     return withList('clusters', this.show(result, KAFKA_VIEW))
   }

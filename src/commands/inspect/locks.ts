@@ -2,12 +2,8 @@ import type { Lock } from '../../apps/locks.ts'
 import { example } from '../../cli/base-command.ts'
 import { HISTORY, INSPECT, WATCHES } from '../../cli/flags/inspect.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
-import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
+import { inspectKind, type Listed, withList } from '../../operations/inspect/inspect.ts'
 import { LOCKS_VIEW } from '../../render/inspect/recipes.ts'
-
-export interface LocksResult extends Inspection {
-  readonly locks: readonly Lock[]
-}
 
 export default class InspectLocks extends InspectCommand {
   static override summary = 'Show who holds each lock and who waits for it.'
@@ -20,7 +16,7 @@ export default class InspectLocks extends InspectCommand {
   static override related = ['inspect', 'inspect elections', 'ensemble sessions', 'ensemble watches']
   static override flags = { ...HISTORY, ...WATCHES, ...INSPECT }
 
-  async run(): Promise<LocksResult> {
+  async run(): Promise<Listed<'locks', Lock>> {
     const result = await inspectKind('locks', await this.parseOptions())
     return withList('locks', this.show(result, LOCKS_VIEW))
   }

@@ -1,12 +1,8 @@
 import type { PatroniCluster } from '../../apps/patroni/cluster.ts'
 import { example } from '../../cli/base-command.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
-import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
+import { inspectKind, type Listed, withList } from '../../operations/inspect/inspect.ts'
 import { PATRONI_VIEW } from '../../render/inspect/patroni.ts'
-
-export interface PatroniResult extends Inspection {
-  readonly clusters: readonly PatroniCluster[]
-}
 
 export default class InspectPatroni extends InspectCommand {
   static override summary = 'Show the leader, members and replication lag of Patroni clusters.'
@@ -18,7 +14,7 @@ export default class InspectPatroni extends InspectCommand {
   ]
   static override related = ['inspect', 'log history']
 
-  async run(): Promise<PatroniResult> {
+  async run(): Promise<Listed<'clusters', PatroniCluster>> {
     const result = await inspectKind('patroni', await this.parseOptions())
     return withList('clusters', this.show(result, PATRONI_VIEW))
   }

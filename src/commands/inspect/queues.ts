@@ -2,12 +2,8 @@ import type { Queue } from '../../apps/queues.ts'
 import { example } from '../../cli/base-command.ts'
 import { INSPECT } from '../../cli/flags/inspect.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
-import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
+import { inspectKind, type Listed, withList } from '../../operations/inspect/inspect.ts'
 import { QUEUES_VIEW } from '../../render/inspect/recipes.ts'
-
-export interface QueuesResult extends Inspection {
-  readonly queues: readonly Queue[]
-}
 
 export default class InspectQueues extends InspectCommand {
   static override summary = 'Show the depth and the next item of each queue.'
@@ -20,7 +16,7 @@ export default class InspectQueues extends InspectCommand {
   static override related = ['inspect', 'inspect locks', 'snapshot du']
   static override flags = INSPECT
 
-  async run(): Promise<QueuesResult> {
+  async run(): Promise<Listed<'queues', Queue>> {
     const result = await inspectKind('queues', await this.parseOptions())
     return withList('queues', this.show(result, QUEUES_VIEW))
   }

@@ -1,12 +1,8 @@
 import type { Service } from '../../apps/services.ts'
 import { example } from '../../cli/base-command.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
-import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
+import { inspectKind, type Listed, withList } from '../../operations/inspect/inspect.ts'
 import { SERVICES_VIEW } from '../../render/inspect/recipes.ts'
-
-export interface ServicesResult extends Inspection {
-  readonly services: readonly Service[]
-}
 
 export default class InspectServices extends InspectCommand {
   static override summary = 'List the instances registered for service discovery.'
@@ -18,7 +14,7 @@ export default class InspectServices extends InspectCommand {
   ]
   static override related = ['inspect', 'ensemble sessions']
 
-  async run(): Promise<ServicesResult> {
+  async run(): Promise<Listed<'services', Service>> {
     const result = await inspectKind('services', await this.parseOptions())
     return withList('services', this.show(result, SERVICES_VIEW))
   }

@@ -1,13 +1,9 @@
 import type { SolrCluster } from '../../apps/solr/cluster.ts'
 import { example } from '../../cli/base-command.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
-import { type Inspection, withList } from '../../operations/inspect/inspect.ts'
+import { type Listed, withList } from '../../operations/inspect/inspect.ts'
 import { inspectSolr } from '../../operations/inspect/solr.ts'
 import { SOLR_VIEW } from '../../render/inspect/solr.ts'
-
-export interface SolrResult extends Inspection {
-  readonly clusters: readonly SolrCluster[]
-}
 
 export default class InspectSolr extends InspectCommand {
   static override summary = 'Show the shard leaders, overseer and problems of SolrCloud clusters.'
@@ -19,7 +15,7 @@ export default class InspectSolr extends InspectCommand {
   ]
   static override related = ['inspect', 'log history']
 
-  async run(): Promise<SolrResult> {
+  async run(): Promise<Listed<'clusters', SolrCluster>> {
     const result = await inspectSolr(await this.parseOptions())
     return withList('clusters', this.show(result, SOLR_VIEW))
   }

@@ -1,12 +1,8 @@
 import type { YarnCluster } from '../../apps/hadoop.ts'
 import { example } from '../../cli/base-command.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
-import { type Inspection, inspectKind, withList } from '../../operations/inspect/inspect.ts'
+import { inspectKind, type Listed, withList } from '../../operations/inspect/inspect.ts'
 import { YARN_VIEW } from '../../render/inspect/products.ts'
-
-export interface YarnResult extends Inspection {
-  readonly clusters: readonly YarnCluster[]
-}
 
 export default class InspectYarn extends InspectCommand {
   static override summary = 'Show the active ResourceManager of each YARN cluster.'
@@ -18,7 +14,7 @@ export default class InspectYarn extends InspectCommand {
   ]
   static override related = ['inspect', 'inspect hdfs']
 
-  async run(): Promise<YarnResult> {
+  async run(): Promise<Listed<'clusters', YarnCluster>> {
     const result = await inspectKind('yarn', await this.parseOptions())
     return withList('clusters', this.show(result, YARN_VIEW))
   }

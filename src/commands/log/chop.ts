@@ -17,7 +17,6 @@ export default class LogChop extends ChangeCommand {
     example('Write the truncated logs without a prompt.', 'version-2 --to-zxid 0x190 --output chopped --execute'),
   ]
   static override related = ['log verify', 'log salvage', 'log patch', 'data doctor', 'snapshot build']
-  static override completion = { files: 'log' } as const
   static override archiveInputs = ['files', '--config', '--log-dir']
   static override strict = false
   static override args = { files: LOG_INPUTS_ARG }

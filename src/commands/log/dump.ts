@@ -28,7 +28,6 @@ export default class LogDump extends StreamCommand {
     ),
   ]
   static override related = ['log tail', 'log stat', 'log history', 'log session']
-  static override completion = { files: 'log' } as const
   static override archiveInputs = ['files', '--config', '--log-dir']
   static override strict = false
   static override args = { files: LOG_INPUTS_ARG }

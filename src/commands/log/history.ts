@@ -25,7 +25,7 @@ export default class LogHistory extends ZkopsCommand {
     example('Find who deleted a znode.', '/app/queue/item-0000000001 version-2 --audit zookeeper_audit.log'),
   ]
   static override related = ['log dump', 'log session', 'snapshot show', 'znode restore', 'snapshot build']
-  static override completion = { znode: 'znode', files: 'log' } as const
+  static override completion = { znode: 'znode' } as const
   static override archiveInputs = ['files', '--config', '--log-dir']
   static override strict = false
   static override args = {

@@ -17,7 +17,7 @@ export default class LogPatch extends ChangeCommand {
     example('Write the patched logs.', 'damaged/log.1 --from version-2 --output patched --execute'),
   ]
   static override related = ['log verify', 'log salvage', 'log chop', 'data doctor']
-  static override completion = { files: 'log', '--from': 'file' } as const
+  static override completion = { '--from': 'file' } as const
   static override archiveInputs = ['files', '--from', '--config', '--log-dir']
   static override strict = false
   static override args = { files: LOG_INPUTS_ARG }

@@ -16,7 +16,6 @@ export default class LogSalvage extends ChangeCommand {
     example('Write the salvaged logs.', 'damaged/log.1 --output salvaged --execute'),
   ]
   static override related = ['log verify', 'log patch', 'log chop', 'data doctor']
-  static override completion = { files: 'log' } as const
   static override archiveInputs = ['files', '--config', '--log-dir']
   static override strict = false
   static override args = { files: LOG_INPUTS_ARG }

@@ -28,7 +28,6 @@ export default class LogSession extends ZkopsCommand {
     },
   ]
   static override related = ['log dump', 'log tail', 'log stat', 'log history']
-  static override completion = { files: 'log' } as const
   static override archiveInputs = ['files', '--config', '--log-dir']
   static override strict = false
   static override args = {

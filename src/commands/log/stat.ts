@@ -31,7 +31,6 @@ export default class LogStat extends ZkopsCommand {
     example('Export every written path as CSV.', '--exact --top 1000000 --format csv version-2'),
   ]
   static override related = ['log dump', 'log tail', 'log history', 'log session']
-  static override completion = { files: 'log' } as const
   static override archiveInputs = ['files', '--config', '--log-dir']
   static override strict = false
   static override args = { files: LOG_INPUTS_ARG }

@@ -16,7 +16,6 @@ export default class LogVerify extends ZkopsCommand {
     example('Verify all logs in a directory, as JSON.', '--json version-2'),
   ]
   static override related = ['log salvage', 'log patch', 'log chop', 'data doctor']
-  static override completion = { files: 'log' } as const
   static override archiveInputs = ['files', '--config', '--log-dir']
   static override strict = false
   static override args = { files: LOG_INPUTS_ARG }

@@ -9,7 +9,6 @@ export default class MaintenanceEnd extends ZkopsCommand {
     'End and show the window that "zkops maintenance start" or "zkops health silence" started. Health checks report all findings at full severity again.\n\nExits with 0 even if no window was active.'
   static override examples = [example('End the window.'), example('Print the result as JSON.', '--json')]
   static override related = ['health silence', 'maintenance start']
-  static override needsServer = true
   static override flags = {
     ...LIVE,
     ...WINDOW_SCOPE,

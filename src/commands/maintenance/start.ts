@@ -14,7 +14,6 @@ export default class MaintenanceStart extends ZkopsCommand {
     example('Start a window and print it as JSON.', "--for 30m --why 'new disks' --json"),
   ]
   static override related = ['maintenance end', 'health silence', 'health check', 'roll restart']
-  static override needsServer = true
   static override flags = {
     ...LIVE,
     for: duration({ summary: 'Length of the maintenance window, at most 7d.', required: true }),

@@ -20,7 +20,6 @@ export default class QuorumSimulate extends ZkopsCommand {
     example('Check a plan file.', 'grow.plan'),
   ]
   static override related = ['reconfig show', 'reconfig apply', 'reconfig scale', 'reconfig replace']
-  static override completion = { file: 'file' } as const
   static override args = { file: Args.string({ description: 'plan file' }) }
   static override flags = {
     servers: Flags.string({

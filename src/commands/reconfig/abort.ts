@@ -16,7 +16,6 @@ export default class ReconfigAbort extends ZkopsCommand {
   ]
   static override related = ['reconfig status', 'reconfig resume']
   static override completion = { '--journal': 'nothing' } as const
-  static override needsServer = true
   static override flags = ABORT
 
   async run(): Promise<ChangeAborted> {

@@ -23,7 +23,6 @@ export default class ReconfigApply extends OnlineChangeCommand {
     ),
   ]
   static override related = ['reconfig role', 'reconfig address', 'reconfig show', 'quorum simulate']
-  static override completion = { file: 'file' } as const
   static override args = {
     file: Args.string({ description: 'file of server, group and weight entries, or - for standard input' }),
   }

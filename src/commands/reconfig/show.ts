@@ -13,7 +13,6 @@ export default class ReconfigShow extends ZkopsCommand {
     example('Show the default ensemble of zkops.yaml, as JSON.', '--json'),
   ]
   static override related = ['reconfig add', 'reconfig remove', 'reconfig role', 'reconfig address']
-  static override needsServer = true
   static override flags = LIVE
 
   async run(): Promise<ReconfigShowResult> {

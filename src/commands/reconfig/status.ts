@@ -14,7 +14,6 @@ export default class ReconfigStatus extends ZkopsCommand {
     example('Include finished changes, as JSON.', '--all --json'),
   ]
   static override related = ['reconfig resume', 'reconfig abort']
-  static override needsServer = true
   static override flags = { ...LIVE, all: Flags.boolean({ summary: 'Include finished changes.' }) }
 
   async run(): Promise<Changes> {

@@ -23,7 +23,6 @@ export default class RecoverApply extends ChangeCommand {
     ),
   ]
   static override related = ['recover plan', 'recover verify']
-  static override completion = { places: 'directory' } as const
   static override archiveInputs = ['places', '--config', '--log-dir', '--truth', '--from']
   static override strict = false
   static override args = { places: DATA_DIRECTORIES }

@@ -20,7 +20,6 @@ export default class RecoverPlan extends ZkopsCommand {
     example('Plan from one survivor, as JSON.', 'members/2 --json --server 11=zk11 --output recovered'),
   ]
   static override related = ['recover apply', 'recover verify']
-  static override completion = { places: 'directory' } as const
   static override archiveInputs = ['places', '--config', '--log-dir', '--truth', '--from']
   static override strict = false
   static override args = { places: DATA_DIRECTORIES }

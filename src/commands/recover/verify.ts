@@ -15,8 +15,6 @@ export default class RecoverVerify extends ZkopsCommand {
     example('Verify the running ensemble.', 'recovered --connect zk1:2181'),
   ]
   static override related = ['recover apply', 'recover plan']
-  static override completion = { directory: 'directory' } as const
-  static override needsServer = true
   static override args = {
     directory: Args.string({ description: 'output directory of recover apply' }),
   }

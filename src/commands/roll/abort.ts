@@ -14,7 +14,6 @@ export default class RollAbort extends ZkopsCommand {
   ]
   static override related = ['roll status', 'roll resume']
   static override completion = { '--journal': 'nothing' } as const
-  static override needsServer = true
   static override flags = ABORT
 
   async run(): Promise<ChangeAborted> {

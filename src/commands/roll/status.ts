@@ -14,7 +14,6 @@ export default class RollStatus extends ZkopsCommand {
     example('Include finished changes, as JSON.', '--all --json'),
   ]
   static override related = ['roll resume', 'roll abort', 'roll restart']
-  static override needsServer = true
   static override flags = { ...LIVE, all: Flags.boolean({ summary: 'Include finished changes.' }) }
 
   async run(): Promise<Changes> {

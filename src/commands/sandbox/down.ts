@@ -13,8 +13,6 @@ export default class SandboxDown extends ZkopsCommand {
     example('Delete a sandbox.', 'other'),
   ]
   static override related = ['sandbox up', 'sandbox status', 'sandbox logs', 'sandbox ls']
-  static override completion = { name: 'sandbox' } as const
-  static override needsServer = true
   static override args = { name: Args.string({ description: 'sandbox name (default: the only sandbox)' }) }
   static override flags = { 'keep-data': Flags.boolean({ summary: 'Keep the files of the sandbox.' }) }
 

@@ -13,7 +13,6 @@ export default class SandboxInstall extends ZkopsCommand {
   ]
   static override related = ['sandbox versions', 'sandbox up']
   static override completion = { version: 'release' } as const
-  static override needsServer = true
   static override strict = false
   static override args = {
     version: Args.string({

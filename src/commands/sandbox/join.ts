@@ -13,8 +13,6 @@ export default class SandboxJoin extends ZkopsCommand {
     example('Start an observer.', 'rehearsal --observer'),
   ]
   static override related = ['reconfig add', 'sandbox up', 'sandbox status', 'sandbox logs']
-  static override completion = { name: 'sandbox' } as const
-  static override needsServer = true
   static override args = { name: ServerCommand.args.name }
   static override flags = {
     observer: Flags.boolean({ summary: 'Join as a non-voting observer.' }),

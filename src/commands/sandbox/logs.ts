@@ -12,8 +12,6 @@ export default class SandboxLogs extends StreamCommand {
     example('Count its INFO lines.', 'rehearsal server.1 | grep -c INFO'),
   ]
   static override related = ['sandbox up', 'sandbox status', 'sandbox ls', 'sandbox down']
-  static override completion = { name: 'sandbox' } as const
-  static override needsServer = true
   static override strict = false
   static override args = { name: Args.string({ description: 'sandbox name, followed by the server id' }) }
   static override flags = {

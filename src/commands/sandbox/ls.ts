@@ -7,7 +7,6 @@ export default class SandboxLs extends ZkopsCommand {
   static override description = 'List every sandbox that has not been deleted, whether or not its servers are running.'
   static override examples = [example('List all sandboxes.'), example('Print the result as JSON.', '--json')]
   static override related = ['sandbox up', 'sandbox status', 'sandbox logs', 'sandbox down']
-  static override needsServer = true
 
   async run(): Promise<SandboxList> {
     await this.parse(SandboxLs)

@@ -12,8 +12,6 @@ export default class SandboxStatusCommand extends ZkopsCommand {
     example('Print the status and connect string as JSON.', 'rehearsal --json'),
   ]
   static override related = ['sandbox up', 'sandbox logs', 'sandbox ls', 'sandbox down']
-  static override completion = { name: 'sandbox' } as const
-  static override needsServer = true
   static override args = { name: Args.string({ description: 'sandbox name (default: the only sandbox)' }) }
 
   async run(): Promise<SandboxStatus> {

@@ -21,7 +21,6 @@ export default class SandboxUp extends ZkopsCommand {
     ),
   ]
   static override related = ['sandbox status', 'sandbox join', 'sandbox down', 'sandbox versions', 'demo']
-  static override needsServer = true
   static override flags = {
     members: Flags.integer({ summary: 'Number of voting servers.', default: 3, min: 1, max: 50 }),
     observers: Flags.integer({ summary: 'Number of observers.', default: 0, min: 0, max: 50 }),

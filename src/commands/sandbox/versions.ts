@@ -8,7 +8,6 @@ export default class SandboxVersions extends ZkopsCommand {
     'List the releases that "zkops sandbox up" can start without a download: those in the cache, the distribution in ZOOKEEPER_HOME, and Debian packages.'
   static override examples = [example('List the releases.'), example('Print the result as JSON.', '--json')]
   static override related = ['sandbox install', 'sandbox up']
-  static override needsServer = true
 
   async run(): Promise<VersionsResult> {
     await this.parse(SandboxVersions)

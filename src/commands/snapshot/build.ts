@@ -35,7 +35,6 @@ export default class SnapshotBuild extends ChangeCommand {
     ),
   ]
   static override related = ['snapshot show', 'log history', 'log chop']
-  static override completion = { place: 'snapshot' } as const
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = {
     place: Args.string({ description: 'data directory, or directory of snapshots and logs' }),

@@ -17,7 +17,6 @@ export default class SnapshotCat extends ZkopsCommand {
     example('Decode a value as of a zxid.', 'version-2 /zookeeper/config --decode --at 0x188'),
   ]
   static override related = ['snapshot ls', 'snapshot stat', 'snapshot tree', 'snapshot shell', 'snapshot show']
-  static override completion = { place: 'snapshot', path: 'znode' } as const
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = { place: TREE_INPUT_ARG, path: TREE_PATH }
   static override flags = {

@@ -23,7 +23,6 @@ export default class SnapshotConvert extends ChangeCommand {
     ),
   ]
   static override related = ['snapshot dump', 'snapshot diff']
-  static override completion = { place: 'snapshot' } as const
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = { place: SNAPSHOT_INPUT_ARG }
   static override flags = {

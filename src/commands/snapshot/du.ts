@@ -20,7 +20,6 @@ export default class SnapshotDu extends ZkopsCommand {
     example('Export for browsing with ncdu -f tree.ncdu.', 'version-2/snapshot.184 --ncdu tree.ncdu'),
   ]
   static override related = ['snapshot find', 'znode find', 'znode du']
-  static override completion = { place: 'snapshot', path: 'znode' } as const
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = { place: TREE_INPUT_ARG, path: TREE_PATH }
   static override flags = {

@@ -34,7 +34,6 @@ export default class SnapshotDump extends StreamCommand {
     ),
   ]
   static override related = ['snapshot diff', 'snapshot convert']
-  static override completion = { place: 'snapshot' } as const
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = { place: SNAPSHOT_INPUT_ARG }
   static override flags = {

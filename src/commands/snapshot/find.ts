@@ -22,7 +22,6 @@ export default class SnapshotFind extends StreamCommand {
     example('Search by value.', "version-2 / --data '^(after|before) '"),
   ]
   static override related = ['snapshot du', 'znode find', 'znode du']
-  static override completion = { place: 'snapshot', path: 'znode' } as const
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = { place: TREE_INPUT_ARG, path: TREE_PATH }
   static override flags = {

@@ -13,7 +13,6 @@ export default class SnapshotLint extends ZkopsCommand {
     example('Lint the latest state, for servers with a larger jute.maxbuffer.', '--jute-maxbuffer 4MiB version-2'),
   ]
   static override related = ['snapshot verify', 'snapshot salvage', 'data doctor']
-  static override completion = { place: 'snapshot' } as const
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = { place: TREE_INPUT_ARG }
   static override flags = TREE

@@ -16,7 +16,6 @@ export default class SnapshotLs extends ZkopsCommand {
     example('Show type, size and version as of a zxid.', 'version-2 /app --long --at 0x188'),
   ]
   static override related = ['snapshot cat', 'snapshot stat', 'snapshot tree', 'snapshot shell', 'snapshot show']
-  static override completion = { place: 'snapshot', path: 'znode' } as const
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = { place: TREE_INPUT_ARG, path: TREE_PATH }
   static override flags = {

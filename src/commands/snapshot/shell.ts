@@ -26,7 +26,6 @@ export default class SnapshotShell extends StreamCommand {
     },
   ]
   static override related = ['snapshot ls', 'snapshot cat', 'snapshot stat', 'snapshot tree', 'snapshot show']
-  static override completion = { place: 'snapshot' } as const
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = { place: TREE_INPUT_ARG }
   static override flags = { ...SECRETS, ...TREE }

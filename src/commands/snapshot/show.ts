@@ -14,7 +14,6 @@ export default class SnapshotShow extends ZkopsCommand {
     example('Summarize a snapshot file.', 'version-2/snapshot.184'),
   ]
   static override related = ['snapshot ls', 'snapshot cat', 'snapshot shell', 'snapshot build', 'log history']
-  static override completion = { place: 'snapshot' } as const
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = { place: TREE_INPUT_ARG }
   static override flags = TREE

@@ -15,7 +15,6 @@ export default class SnapshotStat extends ZkopsCommand {
     example('Show the stat as of a zxid, as JSON.', 'version-2 /app --at 0x188 --json'),
   ]
   static override related = ['snapshot ls', 'snapshot cat', 'snapshot tree', 'snapshot shell', 'snapshot show']
-  static override completion = { place: 'snapshot', path: 'znode' } as const
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = { place: TREE_INPUT_ARG, path: TREE_PATH }
   static override flags = TREE

@@ -16,7 +16,6 @@ export default class SnapshotTree extends ZkopsCommand {
     example('Show more of one subtree.', 'version-2 /app --depth 4 --limit 100'),
   ]
   static override related = ['snapshot ls', 'snapshot cat', 'snapshot stat', 'snapshot shell', 'snapshot show']
-  static override completion = { place: 'snapshot', path: 'znode' } as const
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = { place: TREE_INPUT_ARG, path: TREE_PATH }
   static override flags = { ...TREE_LIMITS, ...TREE }

@@ -17,7 +17,6 @@ export default class SnapshotVerify extends ZkopsCommand {
     example('Also verify the later logs, up to the last record.', 'version-2 --at latest'),
   ]
   static override related = ['snapshot lint', 'snapshot salvage', 'data doctor']
-  static override completion = { place: 'snapshot' } as const
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = { place: SNAPSHOT_INPUT_ARG }
   static override flags = {

@@ -30,7 +30,6 @@ export default class ZnodeDiff extends ZkopsCommand {
   static override related = ['snapshot diff', 'znode export', 'znode restore']
   static override completion = { a: 'file', b: 'file' } as const
   static override archiveInputs = ['a', 'b', '--log-dir', '--log-dir-a', '--log-dir-b']
-  static override needsServer = true
   static override args = {
     a: Args.string({ description: 'live, live:ENSEMBLE, export file, data directory or snapshot', required: true }),
     b: Args.string({ description: 'the other side, in the same form', default: 'live' }),

@@ -15,7 +15,6 @@ export default class ZnodeDu extends ZkopsCommand {
     example('Show three levels of a subtree, as JSON.', '/zookeeper --depth 3 --json'),
   ]
   static override related = ['snapshot find', 'snapshot du', 'znode find']
-  static override needsServer = true
   static override args = { znode: ZNODE }
   static override flags = {
     ...usageFlags(TOP),

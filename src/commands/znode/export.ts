@@ -28,7 +28,6 @@ export default class ZnodeExport extends ZkopsCommand {
   ]
   static override related = ['znode import', 'znode diff', 'snapshot dump']
   static override archiveInputs = ['--from', '--log-dir']
-  static override needsServer = true
   static override args = { znode: ZNODE_PATH }
   static override flags = {
     output: fileFlag({

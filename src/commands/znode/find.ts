@@ -17,7 +17,6 @@ export default class ZnodeFind extends StreamCommand {
     example('Print stats and ACLs as JSON lines.', '/zookeeper --format jsonl'),
   ]
   static override related = ['snapshot find', 'snapshot du', 'znode du']
-  static override needsServer = true
   static override args = { znode: ZNODE }
   static override flags = { ...FIND(KINDS), ...RATE, ...ZNODE_FLAGS }
 

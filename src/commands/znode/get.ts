@@ -16,7 +16,6 @@ export default class ZnodeGet extends ZkopsCommand {
     example('Sync first, and decode the value.', '/zookeeper/config --decode --sync'),
   ]
   static override related = ['znode ls', 'znode stat', 'znode tree', 'znode watch']
-  static override needsServer = true
   static override args = { znode: ZNODE }
   static override flags = {
     decode: Flags.boolean({ summary: 'Detect and decode the format of the value.' }),

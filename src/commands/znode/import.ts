@@ -22,7 +22,6 @@ export default class ZnodeImport extends ZnodeChangeCommand {
     example('Copy the subtree to another path.', 'demo.jsonl --to /demo/copy --execute'),
   ]
   static override related = ['znode export', 'znode diff', 'znode restore', 'znode undo']
-  static override completion = { file: 'file' } as const
   static override archiveInputs = ['file']
   static override args = { file: Args.string({ description: 'export file, or - for standard input', required: true }) }
   static override flags = {

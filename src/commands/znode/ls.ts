@@ -17,7 +17,6 @@ export default class ZnodeLs extends ZkopsCommand {
     example('Show type, size and version, on the default ensemble.', '/zookeeper --long --sync'),
   ]
   static override related = ['znode get', 'znode stat', 'znode tree', 'znode watch']
-  static override needsServer = true
   static override args = { znode: ZNODE }
   static override flags = {
     long: Flags.boolean({ char: 'l', summary: 'Also show type, size, child count, version and modification time.' }),

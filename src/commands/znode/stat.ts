@@ -14,7 +14,6 @@ export default class ZnodeStat extends ZkopsCommand {
     example('Print the result as JSON.', '/zookeeper/config --json'),
   ]
   static override related = ['znode ls', 'znode get', 'znode tree', 'znode watch']
-  static override needsServer = true
   static override args = { znode: ZNODE }
   static override flags = ZNODE_FLAGS
 

@@ -15,7 +15,6 @@ export default class ZnodeTree extends ZkopsCommand {
     example('Show one subtree, as JSON.', '/zookeeper --depth 4 --limit 100 --json'),
   ]
   static override related = ['znode ls', 'znode get', 'znode stat', 'znode watch']
-  static override needsServer = true
   static override args = { znode: ZNODE }
   static override flags = { ...TREE_LIMITS, ...RATE, ...ZNODE_FLAGS }
 

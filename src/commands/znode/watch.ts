@@ -21,7 +21,6 @@ export default class ZnodeWatch extends StreamCommand {
     },
   ]
   static override related = ['znode ls', 'znode get', 'znode stat', 'znode tree']
-  static override needsServer = true
   static override args = { znode: ZNODE }
   static override flags = {
     children: Flags.boolean({ summary: 'Also report added and removed children.' }),

@@ -5,15 +5,18 @@
 import { Document, isMap, isScalar, isSeq, YAMLMap, YAMLSeq } from 'yaml'
 import { ZkopsError } from '../../support/errors.ts'
 import { lineDiff } from '../../support/line-diff.ts'
-import { DEFAULT_PORTS, type InventoryServer, inventoryEnsemble, type RawEnsemble } from './inventory.ts'
+import {
+  DEFAULT_PORTS,
+  type InventoryEnsemble,
+  type InventoryServer,
+  inventoryEnsemble,
+  type RawEnsemble,
+} from './inventory.ts'
 import type { YamlText } from './yaml.ts'
 
-export interface DiscoveredEnsemble {
-  readonly name: string
-  readonly zookeeper: string | null
+export interface DiscoveredEnsemble extends Pick<InventoryEnsemble, 'name' | 'zookeeper' | 'servers'> {
   /** The connect string, for servers that do not report their membership. */
   readonly connect: string | null
-  readonly servers: readonly InventoryServer[]
   /** False if `connect` points to an ensemble that does not report its members. */
   readonly standalone?: boolean
   /** True if `connect` has TLS ports. */

@@ -14,13 +14,13 @@ import {
   type Environment,
   type StoredCredentials,
 } from './credentials.ts'
-import type { InventoryBackup, InventoryEnsemble, InventoryServer, Threshold, Via } from './inventory.ts'
+import type { InventoryBackup, InventoryEnsemble, InventoryServer, Via } from './inventory.ts'
 
 export type { Environment, TargetAuth } from './credentials.ts'
 
 export type TargetServer = InventoryServer
 
-export interface Target extends Credentials {
+export interface Target extends Credentials, Pick<InventoryEnsemble, 'thresholds' | 'zookeeper'> {
   /** The name in the inventory, or null for a connect string or a zoo.cfg. */
   readonly ensemble: string | null
   /** The name in results, if `connect` no longer has the addresses as they were specified. */
@@ -40,9 +40,6 @@ export interface Target extends Credentials {
   readonly backup?: InventoryBackup
   /** The total timeout for all queries to one member. */
   readonly timeoutMs: number
-  readonly thresholds: Readonly<Record<string, Threshold>>
-  /** The release or release line, if specified. */
-  readonly zookeeper: string | null
   /** The client properties file that the credentials came from. */
   readonly clientConfig?: string | undefined
   /** The executor for servers that are not in an inventory yet. */

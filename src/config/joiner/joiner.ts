@@ -17,7 +17,7 @@ import { formatEntry } from '../java/properties.ts'
 import { flagAssignment, flagFileName } from '../jvm-env.ts'
 import { keySpec } from '../keys/table.ts'
 import { type Member, memberId, type Setting, settingOf } from '../member.ts'
-import { fullLine, withoutPlainPort } from '../profiles/members.ts'
+import { fullLine, type NewMember, withoutPlainPort } from '../profiles/members.ts'
 import { isSince, type Release } from '../release.ts'
 import { rewriteProperties } from '../rewrite.ts'
 import { hostKind, isAdminOptIn } from '../topology.ts'
@@ -99,12 +99,7 @@ export function hostFindings(base: Member, line: ServerLine): readonly Finding[]
   return [...rewritten, ...copied, ...plainPortFindings(base, line)]
 }
 
-export interface Joiner {
-  readonly id: bigint
-  readonly line: ServerLine
-  /** The value of the server entry, with an explicit role and client port. */
-  readonly value: string
-}
+export type Joiner = Pick<NewMember, 'id' | 'line' | 'value'>
 
 export interface JoinerPaths {
   /** The directory in which zoo.cfg will be installed. */

@@ -6,7 +6,7 @@ import { nearestExisting } from '../../config/files/devices.ts'
 import type { Release } from '../../config/release.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { isReadOnly, isReadOnlyView, mountOf } from '../../io/mounts.ts'
-import { isKind, systemErrorCode } from '../../support/errors.ts'
+import { ignoreKinds, systemErrorCode } from '../../support/errors.ts'
 import { fileSystemOf } from '../../support/free-space.ts'
 import { noProgress } from '../../support/progress.ts'
 import { rootOf } from '../data-files.ts'
@@ -104,10 +104,7 @@ export async function judgeLocalStart(
   if (!isForeign(snapshots, 'snapshot') && !isForeign(logs, 'log')) return judgeStart(evidence)
   const location = { directory: snapshots.path, snapshots: snapshots.store.path, logs: logs.store.path }
   const options = { depth: 'quick', juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, signal, progress: noProgress } as const
-  const reach = await reachOf(location, options).catch((error) => {
-    if (isKind(error, 'input')) return undefined
-    throw error
-  })
+  const reach = await reachOf(location, options).catch(ignoreKinds('input'))
   return judgeStart({ ...evidence, lastZxid: reach?.lastZxid })
 }
 

@@ -6,17 +6,14 @@ import { LOG_HEADER_BYTES, LOG_MAGIC } from '../../formats/txnlog/header.ts'
 import type { LogEnd } from '../../formats/txnlog/scan.ts'
 import { withQuietFile } from '../../io/quiet-open.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import type { Finding } from '../../support/finding.ts'
 import type { NamedLog } from './listing.ts'
 import type { LoaderSettings } from './settings.ts'
 
 /** The reason why a server does not start. */
-export interface Refusal {
-  readonly code: string
+export interface Refusal extends Pick<Finding, 'code' | 'file' | 'offset' | 'zxid'> {
   /** The message that the server logs. */
   readonly message: string
-  readonly file?: string
-  readonly offset?: number
-  readonly zxid?: bigint
   /** The last valid zxid before a gap, or before an intact record that makes the start fail. */
   readonly after?: bigint
 }

@@ -27,9 +27,9 @@ interface Layout {
 /**
  * Serializes tree rows as the node stream of a snapshot. A batch of nodes is laid out with space for the values, which
  * are then read from their files into that space: each row is visited once, and each value copied once. For a large
- * tree, a second thread reads the values of the next batches while the caller writes. Yields the rows in snapshot
- * format, in pieces of complete nodes. A piece is valid until the next one is requested. `aclOf` gives the ACL
- * reference of a row (default: the tree's). Throws `input.*` or `stopped.input-changed`.
+ * tree, a second thread reads the values of the next batches while the caller writes. A piece has complete nodes, and
+ * is valid until the next one is requested. `aclOf` gives the ACL reference of a row (default: the tree's). Throws
+ * `input.*` or `stopped.input-changed`.
  */
 export async function* nodePieces(
   { kernel }: Tree,

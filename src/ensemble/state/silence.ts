@@ -177,18 +177,11 @@ function latest(windows: readonly StoredWindow[]): StoredWindow | undefined {
 
 export type MaintenanceOptions = Omit<SilenceOptions, 'forMs' | 'why' | 'end'>
 
-export interface MaintenanceResult {
-  readonly ensemble: string
-  readonly file: string
+export interface MaintenanceResult extends Omit<SilenceResult, 'silence'> {
   /** @description The current window; null if there is none. */
   readonly maintenance: Silence | null
   /** @description The window that this command ended. */
   readonly ended: Silence | null
-  /**
-   * @description The checks that the window applies to; null if there is no window.
-   * @optional
-   */
-  readonly scope: WindowScope | null
 }
 
 /** Throws `usage`, `stopped.output`. */

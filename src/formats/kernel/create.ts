@@ -6,7 +6,7 @@ import type { StopKind } from './stop.ts'
 import { WASM_BASE64 } from './wasm.ts'
 import { growingMemory, instantiate, type WasmMemory } from './webassembly.ts'
 
-interface Exports {
+export interface LogExports {
   readonly memory: WasmMemory
   readonly stopKind: { readonly value: number }
   readonly stopAt: { readonly value: number }
@@ -44,7 +44,7 @@ export function createKernel(): Kernel {
 
 /** Undefined where WebAssembly or its SIMD instructions are missing (`node --jitless`). */
 export function createWasmKernel(): Kernel | undefined {
-  const kernel = instantiate<Exports>(WASM_BASE64)
+  const kernel = instantiate<LogExports>(WASM_BASE64)
   if (kernel === undefined) return undefined
   const memory = growingMemory(kernel, { first: FIRST_FREE, tableAt: TABLE_AT, words: TABLE_ROWS * 2 })
   return {
@@ -66,7 +66,7 @@ export function createWasmKernel(): Kernel | undefined {
   }
 }
 
-function lineWriter(kernel: Exports, bytes: () => Uint8Array): LineWriter {
+function lineWriter(kernel: LogExports, bytes: () => Uint8Array): LineWriter {
   let at = OUTPUT_AT
   let hasErrorNames = false
   const put = (text: string, to: number): number => {

@@ -88,9 +88,8 @@ export const UNCHECKED_BYTES = 1 << 20
 const FIRST_PEEK_BYTES = 1 << 10
 
 /**
- * Validates large znodes by checking their stat before reading their value, so that a damaged length in a plain file
- * costs no memory (see SnapshotInput.peek). Positions are relative to the input's read position. Whether a plausible
- * znode, including the root, starts at the read position.
+ * Whether a plausible znode, including the root, starts at the read position. The stat of a large one is checked before
+ * its value is read, so that a damaged length in a plain file costs no memory (see SnapshotInput.peek).
  */
 export async function isPlausibleNode(input: SnapshotInput, bounds: NodeBounds): Promise<boolean> {
   const length = await pathLength(input, bounds.maxLength)

@@ -1,4 +1,6 @@
 /* Messages for a log whose records end early, keyed by the reason why a server stops reading. */
+
+import type { Finding } from '../../support/finding.ts'
 import { STOP, type StopKind } from '../kernel/stop.ts'
 import type { FramingFault } from './proof.ts'
 import type { Rest } from './rest.ts'
@@ -8,11 +10,7 @@ export const RESYNC =
 export const COPY_FIRST =
   'Copy the directory before starting the server: the first start overwrites the remaining data.'
 
-export interface Damage {
-  readonly code: string
-  readonly message: string
-  readonly remedy?: string
-}
+export type Damage = Pick<Finding, 'code' | 'message' | 'remedy'>
 
 export const BAD_CHECKSUM: Damage = {
   code: 'log.checksum',

@@ -48,7 +48,7 @@ export type ConnectionEvent =
 
 export interface OpenSession {
   readonly session: Session
-  /** Never throws. */
+  /** Never throws. If the session cannot be closed, the server expires it after its timeout. */
   close(): Promise<void>
 }
 
@@ -75,7 +75,7 @@ export interface ConfigRead {
 }
 
 export interface ReconfigRequest {
-  /** The `server.N` entries to add, or null. */
+  /** The `server.N` entries to add or change, or null. */
   readonly joining: string | null
   /** The ids to remove, or null. */
   readonly leaving: string | null

@@ -26,6 +26,7 @@ export interface Connection {
   readonly timeoutMs: number | null
   /** Four letters: PING, GETD, SETD, … */
   readonly lastOperation: string | null
+  /** The last zxid that was sent to the client. */
   readonly lastZxid: bigint | null
   readonly establishedAt: Date | null
   /** The number of outstanding requests. */

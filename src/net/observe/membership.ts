@@ -105,10 +105,10 @@ const shortLiteral = (host: string): string =>
   host.includes(':') && isIPv6(host) && !host.includes('%') ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host
 
 /**
- * Compares the server lists of members by content. Without reconfig, each member computes quorums from the list in its
- * own zoo.cfg, and nothing keeps the lists consistent. The entries that only one of two lists has. Client addresses are
- * ignored, because a member may report only its own. Hosts are ignored too, because members may use different names for
- * the same host, which only a probe can detect. A voting view contains only the voters.
+ * The entries that only one of two server lists has. Without reconfig, each member computes quorums from the list in
+ * its own zoo.cfg, and nothing keeps the lists consistent. Client addresses are ignored, because a member may report
+ * only its own. Hosts are ignored too, because members may use different names for the same host, which only a probe
+ * can detect. A voting view contains only the voters.
  */
 export function listDifferences(own: Membership, other: Membership): readonly string[] {
   const partial = own.from === 'voting-view' || other.from === 'voting-view'

@@ -143,7 +143,7 @@ export interface ContainerLog {
 
 const MAX_LINES = 200_000
 
-/** The commands that print the output of a pod or container. They also work while it does not run. */
+/** The command that prints the output of a pod or container, even while it does not run. */
 export function logsCommand({ platform, name, options, command }: Container, ...flags: string[]): MemberCommand {
   if (platform !== 'kubernetes') return command('logs', ...flags, name)
   return command('logs', name, ...(options.container === undefined ? [] : ['-c', options.container]), ...flags)

@@ -8,20 +8,13 @@
  * Each value becomes exactly one word: it is never split in `exec`, and it is quoted in a shell command. A value is
  * refused if it starts with a dash, which would make it an option, or if it could end the quotes that enclose it.
  */
-import type { ServerCommand } from '../../config/inventory/inventory.ts'
+import type { InventoryServer, ServerCommand } from '../../config/inventory/inventory.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { PLAIN_WORD, quoted } from '../../support/shell-words.ts'
 
 /** The values of the placeholders. Null if the member has no such value. */
-export interface CommandValues {
-  readonly id: number
-  readonly host: string
-  readonly zone: string | null
-  readonly dataDir: string | null
-  readonly dataLogDir: string | null
-  readonly config: string | null
-  readonly pod?: string | null
-  readonly ordinal?: number
+export interface CommandValues
+  extends Pick<InventoryServer, 'id' | 'host' | 'zone' | 'dataDir' | 'dataLogDir' | 'config' | 'pod' | 'ordinal'> {
   /** The target release of an upgrade. */
   readonly to?: string | null
 }

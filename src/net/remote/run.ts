@@ -23,8 +23,8 @@ import type { MemberCommand } from './command.ts'
 
 /**
  * Keeps zkops's ssh from becoming the master of a shared connection. A master also carries the user's later sessions,
- * which would end with it. With ControlMaster=no, ssh still uses a master that already exists. The arguments to start
- * the command with. An `exec` that configures sharing itself is left as it is.
+ * which would end with it. With ControlMaster=no, ssh still uses a master that already exists. An `exec` that
+ * configures sharing itself is left as it is.
  */
 export function argumentsOf({ program, args }: Pick<MemberCommand, 'program' | 'args'>): readonly string[] {
   const isConfigured = args.slice(0, -1).some((word) => /Control(Master|Persist)/i.test(word))

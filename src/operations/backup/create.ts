@@ -10,7 +10,6 @@ import { countTransactions, spanOf } from '../../backup/history.ts'
 import { damagedFindings, gapsOf } from '../../backup/history-findings.ts'
 import { multipleTimelineFindings } from '../../backup/live-timelines.ts'
 import { writeIndex } from '../../backup/manifest-index.ts'
-import type { FetchContext } from '../../backup/materialize.ts'
 import { replayState, replaysOf } from '../../backup/replay-marks.ts'
 import { type Repository, timestampedName, withRepository } from '../../backup/repository.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
@@ -24,6 +23,7 @@ import { type Finding, hasError } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
 import { mapConcurrent } from '../../support/pool.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import { confirmCurrent, recordReplay } from './recorded-replay.ts'
 import { SourceReplay } from './replay-source.ts'
 import { SourceChanged } from './ship/permit.ts'
@@ -33,7 +33,7 @@ import type { Listing, Source } from './source/source.ts'
 import { sourceFindings } from './source-findings.ts'
 import { summaryOf, type TimelineSummary } from './summary.ts'
 
-export interface CreateOptions extends SourceOptions, LiveContext, FetchContext {
+export interface CreateOptions extends SourceOptions, LiveContext, TaskContext {
   readonly repository: RepositoryOptions
   readonly timeline: number | undefined
   /** Fails if the repository does not exist. */

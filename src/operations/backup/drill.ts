@@ -3,7 +3,6 @@
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Catalog } from '../../backup/catalog.ts'
-import type { FetchContext } from '../../backup/materialize.ts'
 import { randomId } from '../../backup/repository.ts'
 import { heapFlag, treeSizeOf } from '../../datadir/startup/heap.ts'
 import { writeRestored } from '../../datadir/write/restored.ts'
@@ -18,6 +17,7 @@ import type { Check } from '../../support/change.ts'
 import { pipelined } from '../../support/pipelined.ts'
 import { plural } from '../../support/plural.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { withLiveTree } from '../../znodes/live/source.ts'
 import { openOfflineTree } from '../../znodes/offline.ts'
@@ -26,7 +26,7 @@ import { launcherOf } from '../config/joiner/member-files.ts'
 import { launcherTexts } from '../snapshot/build/server-settings.ts'
 import { restoredTree, withMembership } from './restored-tree.ts'
 
-export interface DrillOptions extends FetchContext {
+export interface DrillOptions extends TaskContext {
   readonly at: PointInTime | undefined
   readonly timeline: number | undefined
   readonly zookeeper: string | undefined

@@ -7,7 +7,6 @@ import { Catalog } from '../../backup/catalog.ts'
 import { DATA_KEY, type LogEntry, lastZxidOf, type SnapshotEntry, type TimelineState } from '../../backup/format.ts'
 import { countTransactions, spanOf, union } from '../../backup/history.ts'
 import { liveTimelines, timelinesText } from '../../backup/live-timelines.ts'
-import type { FetchContext } from '../../backup/materialize.ts'
 import { timestampedName, withRepository } from '../../backup/repository.ts'
 import { ORPHAN_GRACE_MS } from '../../backup/retention.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
@@ -32,6 +31,7 @@ import {
 import { ZkopsError } from '../../support/errors.ts'
 import { plural } from '../../support/plural.ts'
 import { mapConcurrent } from '../../support/pool.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import { isoTime } from '../../support/time.ts'
 import { newStates, retirement } from './expire-states.ts'
 
@@ -41,7 +41,7 @@ const PARALLEL_DELETES = 16
 const MAX_POSITIONS = 256
 const VERSIONS_NOTE = 'a versioned bucket frees the space only when a lifecycle rule deletes the noncurrent versions'
 
-export interface ExpireOptions extends FetchContext {
+export interface ExpireOptions extends TaskContext {
   readonly repository: RepositoryOptions
   /** If undefined, nothing is deleted. */
   readonly keepForMs: number | undefined

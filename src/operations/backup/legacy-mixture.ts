@@ -3,13 +3,14 @@
  * digests, only the content reveals this: a server never logs a transaction that is inconsistent with its tree.
  */
 import type { Base, History } from '../../backup/history.ts'
-import { type FetchContext, materialize } from '../../backup/materialize.ts'
+import { materialize } from '../../backup/materialize.ts'
 import type { Repository } from '../../backup/repository.ts'
 import { restoreVerified } from '../../datadir/read/proved-restore.ts'
 import { openLogs } from '../../datadir/read/read-logs.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import type { Txn, TxnBody } from '../../formats/txnlog/types.ts'
 import { counterOf } from '../../formats/zxid.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import type { Tree } from '../../tree/tree.ts'
 import type { BuildProof } from '../snapshot/build/proof.ts'
 
@@ -21,7 +22,7 @@ export async function findMixture(
   repository: Repository,
   { history, base, toZxid }: { readonly history: History; readonly base: Base; readonly toZxid: bigint },
   proof: BuildProof,
-  context: FetchContext,
+  context: TaskContext,
 ): Promise<number | undefined> {
   if (proof.verdict !== 'unproved' && proof.verdict !== 'differs') return undefined
   const used = history.between(base.afterZxid, toZxid)

@@ -8,12 +8,13 @@ import { stat, symlink } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import type { ReplayMark } from '../../backup/format.ts'
 import type { History } from '../../backup/history.ts'
-import { type FetchContext, juteMaxbufferFor } from '../../backup/materialize.ts'
+import { juteMaxbufferFor } from '../../backup/materialize.ts'
 import { isDiskFull } from '../../datadir/disk-full.ts'
 import { temporaryDirectory } from '../../io/temporary-directory.ts'
 import type { Check } from '../../support/change.ts'
 import { isCode, isKind } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import { coreCount } from '../../support/thread.ts'
 import type { EarlyReplay } from './early-replay.ts'
 import { type ReplayDirectories, type ReplayRequest, type ReplayResult, replay, VERDICTS } from './replay.ts'
@@ -50,14 +51,14 @@ const inThread: StartEarly = async (replayDirectories, bytes) =>
 
 export class SourceReplay {
   readonly #source: Source
-  readonly #context: FetchContext
+  readonly #context: TaskContext
   readonly #startEarly: StartEarly
   #early: EarlyReplay | undefined
   #earlyLinks: Links | undefined
   #earlySnapshot: SourceFile | undefined
   #storedZxid: bigint | undefined
 
-  constructor(source: Source, context: FetchContext, startEarly = inThread) {
+  constructor(source: Source, context: TaskContext, startEarly = inThread) {
     this.#source = source
     this.#context = context
     this.#startEarly = startEarly

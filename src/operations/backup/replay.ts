@@ -1,13 +1,13 @@
 /* Replays a directory to its end and verifies the result against its digests. */
 import { backupFinding } from '../../backup/findings.ts'
-import type { FetchContext } from '../../backup/materialize.ts'
 import { restoreVerified } from '../../datadir/read/proved-restore.ts'
 import type { RestoreOptions } from '../../datadir/read/restore.ts'
 import type { Finding } from '../../support/finding.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import { type BuildProof, proofOf, restoreRisks } from '../snapshot/build/proof.ts'
 
 export type ReplayDirectories = Pick<RestoreOptions, 'snapshots' | 'logs'>
-export type ReplayRequest = FetchContext & ReplayDirectories & Pick<RestoreOptions, 'juteMaxbuffer' | 'until' | 'read'>
+export type ReplayRequest = TaskContext & ReplayDirectories & Pick<RestoreOptions, 'juteMaxbuffer' | 'until' | 'read'>
 
 export interface ReplayResult {
   readonly proof: BuildProof

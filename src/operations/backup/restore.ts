@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { Catalog } from '../../backup/catalog.ts'
 import { backupFinding } from '../../backup/findings.ts'
 import { lossAfter } from '../../backup/loss.ts'
-import type { FetchContext } from '../../backup/materialize.ts'
 import { behindReason } from '../../backup/point-findings.ts'
 import { withRepository } from '../../backup/repository.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
@@ -29,22 +28,22 @@ import {
 } from '../../support/change.ts'
 import { isKind, ZkopsError } from '../../support/errors.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import { warn } from '../../support/warn.ts'
 import { releaseFor } from '../config/lint.ts'
 import { generateMembers, type MembersOptions, type WantedMembers, wantedMembers } from '../recover/members.ts'
 import { deploySteps } from '../recover/next-steps.ts'
+import type { RecoverOptions } from '../recover/recover.ts'
 import { launcherTexts } from '../snapshot/build/server-settings.ts'
 import { markerFile, type RestoredTree, restoredTree, withMembership } from './restored-tree.ts'
 
-export interface RestoreOptions extends FetchContext, Omit<MembersOptions, 'inventory' | 'ensemble'> {
+export interface RestoreOptions
+  extends TaskContext,
+    Omit<MembersOptions, 'inventory' | 'ensemble'>,
+    Pick<RecoverOptions, 'output' | 'sessions' | 'epoch' | 'zookeeper' | 'acceptLoss'> {
   readonly repository: RepositoryOptions
   readonly at: PointInTime
   readonly timeline: number | undefined
-  readonly output: string
-  readonly sessions: 'keep' | 'drop'
-  readonly epoch: number | undefined
-  readonly zookeeper: string | undefined
-  readonly acceptLoss: boolean
 }
 
 const KIND = 'backup restore'

@@ -2,14 +2,14 @@
 import { Catalog } from '../../backup/catalog.ts'
 import { type Base, type History, historyOf } from '../../backup/history.ts'
 import { liveTimelines } from '../../backup/live-timelines.ts'
-import { type FetchContext, materialize } from '../../backup/materialize.ts'
+import { materialize } from '../../backup/materialize.ts'
 import { replayState, replaysOf } from '../../backup/replay-marks.ts'
 import { hex64, minOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'
-import { noProgress } from '../../support/progress.ts'
+import { noProgress, type TaskContext } from '../../support/progress.ts'
 import { findMixture } from './legacy-mixture.ts'
 import { type ReplayResult, replay } from './replay.ts'
 
@@ -56,7 +56,7 @@ function asWarnings({ proof, findings }: ReplayResult): ReplayResult {
 export async function checkChains(
   catalog: Catalog,
   without: ReadonlySet<string>,
-  context: FetchContext,
+  context: TaskContext,
 ): Promise<{ check: Check; findings: Finding[] }> {
   const check = (ok: boolean | null, detail: string): Check => ({ check: 'digest chain', ok, detail })
   if (!catalog.repository.readable) {

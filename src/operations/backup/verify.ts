@@ -6,7 +6,6 @@ import { DATA_KEY, readDocument } from '../../backup/format.ts'
 import type { History } from '../../backup/history.ts'
 import { damagedFindings, timelineFindings } from '../../backup/history-findings.ts'
 import { liveTimelines, multipleTimelineFindings } from '../../backup/live-timelines.ts'
-import type { FetchContext } from '../../backup/materialize.ts'
 import { withRepository } from '../../backup/repository.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
 import { listAll } from '../../backup/store/object-store.ts'
@@ -16,15 +15,16 @@ import { type Finding, hasError } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
 import { mapConcurrent } from '../../support/pool.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import type { DrillOptions } from './drill.ts'
 import { summaryOf, type TimelineSummary } from './summary.ts'
 import { checkChains } from './verify-chains.ts'
 
 const PARALLEL_CHECKS = 8
 
-export interface VerifyOptions extends FetchContext {
+export interface VerifyOptions extends TaskContext {
   readonly repository: RepositoryOptions
-  readonly drill: Omit<DrillOptions, keyof FetchContext> | undefined
+  readonly drill: Omit<DrillOptions, keyof TaskContext> | undefined
 }
 
 export interface VerifyResult {

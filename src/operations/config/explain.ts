@@ -13,26 +13,17 @@ import { releaseFor } from './lint.ts'
 
 export type { EffectiveValue }
 
-export interface ExplainedKey {
+export interface ExplainedKey extends Pick<KeySpec, 'what' | 'unit' | 'min' | 'max' | 'place' | 'aliases' | 'source'> {
   readonly key: string
-  readonly what: string
   readonly type: string
-  readonly unit: string | null
-  readonly min: number | null
-  readonly max: number | null
   /** @description Default value by release line. Lines that do not support the key are absent. */
   readonly defaults: Readonly<Record<string, string | null>>
   /** The first release of each release line that reads the key. */
   readonly since: readonly string[]
   /** The last release line that reads the key, if it was removed later. */
   readonly until: string | null
-  /** Where the key can be set. */
-  readonly place: KeySpec['place']
   /** The corresponding system property. */
   readonly property: string | null
-  /** Names that appear in the documentation but that no server reads. */
-  readonly aliases: readonly string[]
-  readonly source: string
 }
 
 export type ExplainResult =

@@ -4,9 +4,9 @@ import { isUtf8 } from 'node:buffer'
 import {
   backupFileName,
   type FileDiff,
-  hasContent,
   type PlannedFiles,
   restoreCommand,
+  writeDraft,
 } from '../../change/files/write.ts'
 import { readPipe } from '../../config/files/load.ts'
 import { configsAt, readConfig } from '../../config/files/read-member.ts'
@@ -16,9 +16,7 @@ import { lastEntries, type PropertiesFile, parseProperties } from '../../config/
 import { javaTrim } from '../../config/java/values.ts'
 import { redactConfigLines } from '../../config/shown-lines.ts'
 import { outputRefusal } from '../../datadir/output-refusal.ts'
-import { replaceFile } from '../../io/replace-file.ts'
 import { LOSES_NOTHING, makePlan, reversibleStep } from '../../support/change.ts'
-import { ZkopsError } from '../../support/errors.ts'
 import { sha256 } from '../../support/sha256.ts'
 
 interface Draft extends FileDiff {
@@ -41,7 +39,7 @@ export function planFmt(paths: readonly string[]): PlannedFiles {
     undo: undo || 'Nothing is changed.',
   })
   const apply = async () => {
-    for (const [i, draft] of drafts.entries()) await write(draft, i)
+    for (const [i, draft] of drafts.entries()) await writeDraft({ ...draft, before: draft.properties.bytes }, i)
     const detail = `${drafts.length} files read back with the same keys and values`
     const verified = [{ check: 'meaning', ok: drafts.every(hasSameSettings), detail }]
     return { stepsDone: drafts.length, verified, journal: null, undo }
@@ -74,17 +72,6 @@ function draftOf(file: string): Draft {
   const bytes = formatConfig(properties)
   const keep = backupFileName(file, properties.bytes)
   return { file, properties, bytes, keep, before: linesOf(properties.bytes), after: linesOf(bytes) }
-}
-
-async function write({ file, properties, bytes, keep }: Draft, done: number): Promise<void> {
-  if (!hasContent(file, properties.bytes)) {
-    const code = done === 0 ? 'refused.changed' : 'stopped.changed'
-    throw new ZkopsError(code, `${file} was modified after zkops read it`, {
-      file,
-      hint: 'Run the command again.',
-    })
-  }
-  await replaceFile(file, bytes, keep)
 }
 
 /** Verifies that the written file has the same settings as the old one. */

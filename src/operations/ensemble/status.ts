@@ -3,7 +3,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { assessEnsemble } from '../../ensemble/assess.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'
-import { type EnsembleSample, type MemberStatus, memberStatus } from '../../ensemble/member-status.ts'
+import {
+  type EnsembleSample,
+  type MemberStatus,
+  memberStatus,
+  type VoterSummary,
+} from '../../ensemble/member-status.ts'
 import type { LiveOptions, ObservedTarget } from '../../ensemble/observe-target.ts'
 import { isStandalone, type Overview, type QuorumView } from '../../ensemble/overview.ts'
 import { withTargetFlags } from '../../ensemble/remedies.ts'
@@ -54,21 +59,11 @@ export async function* pollEnsemble(options: PollOptions, signal: AbortSignal): 
   }
 }
 
-export interface EnsembleStatus extends EnsembleSample {
+export interface EnsembleStatus extends EnsembleSample, VoterSummary {
   readonly tookMs: Count
-  readonly leader: Count | null
-  /** @description Available from 3.6 on. */
-  readonly leaderUptimeMs: number | null
   readonly quorum: QuorumView
-  /** @description Voters that cannot be queried and may also be serving. */
-  readonly unseenVoters: Count
-  /** @description There are further, unknown voters. quorum describes only the known ones. */
-  readonly moreVoters: boolean
-  /** @description Groups and weights are unknown, so quorum describes a simple majority. */
-  readonly majorityAssumed?: boolean
   /** Whether the serving voters form a quorum. */
   readonly hasQuorum: boolean
-  readonly standalone: boolean
   readonly configVersion: bigint | null
   readonly members: readonly MemberStatus[]
   readonly findings: readonly Finding[]

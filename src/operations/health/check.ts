@@ -17,7 +17,7 @@ import type { InventoryBackup } from '../../config/inventory/inventory.ts'
 import { type AssessOptions, assessEnsemble } from '../../ensemble/assess.ts'
 import type { ClientPortKind } from '../../ensemble/client-ports/configured.ts'
 import { type FoundTarget, findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
-import { type MemberHealth, memberHealth } from '../../ensemble/member-status.ts'
+import { type MemberHealth, memberHealth, type VoterSummary } from '../../ensemble/member-status.ts'
 import { type ObservedTarget, observeFound } from '../../ensemble/observe-target.ts'
 import { isCutOff, isSingleServerUnresponsive } from '../../ensemble/outage.ts'
 import { isStandalone, memberKey, type QuorumView } from '../../ensemble/overview.ts'
@@ -91,30 +91,20 @@ export interface CheckedMember extends MemberHealth {
   readonly emptyTree?: true | undefined
 }
 
-export interface HealthResult {
+export interface HealthResult extends VoterSummary {
   /** @description The ensemble's name in the inventory, or the address that was queried. */
   readonly ensemble: string
   /** @description The worst finding; unknown if no member can be queried or the membership is unknown. */
   readonly status: HealthStatus
   readonly at: IsoTime
   readonly tookMs: Count
-  readonly leader: Count | null
-  /** @description Available from 3.6 on. */
-  readonly leaderUptimeMs: number | null
   /**
    * @description Whether the ensemble has a quorum. Null if the quorum field is null, if no member can be reached from
    * this host, or if only one server was specified and it does not respond.
    */
   readonly hasQuorum: boolean | null
-  readonly standalone: boolean
   /** @description Null with --member, because the other members are not checked. */
   readonly quorum: QuorumView | null
-  /** @description Voters that cannot be queried and may also be serving. */
-  readonly unseenVoters: Count
-  /** @description There are further, unknown voters. quorum describes only the known ones. */
-  readonly moreVoters: boolean
-  /** @description Groups and weights are unknown, so quorum describes a simple majority. */
-  readonly majorityAssumed?: boolean
   readonly members: readonly CheckedMember[]
   readonly findings: readonly Finding[]
   /** @description Every rule that was selected. Its status is unknown if it lacked data and found no fault. */

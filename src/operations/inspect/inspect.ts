@@ -156,11 +156,13 @@ async function reportOwners(source: TreeSource, root: string, kind: Kind | undef
   }
 }
 
+export type Listed<Name extends string, Entry> = Inspection & Readonly<Record<Name, readonly Entry[]>>
+
 /** Builds the --json result, with the entries under the command-specific key `name`. */
 export function withList<Name extends string, Entry>(
   name: Name,
   { entries, history, findings, ...head }: InspectionResult<Entry>,
-): Inspection & Readonly<Record<Name, readonly Entry[]>> {
+): Listed<Name, Entry> {
   const list = { [name]: entries } as Record<Name, readonly Entry[]>
   return { ...head, ...list, ...(history === undefined ? {} : { history }), findings }
 }

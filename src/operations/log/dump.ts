@@ -22,7 +22,7 @@ import {
 } from '../../datadir/read/read-logs.ts'
 import { recordFilter, type TxnFilter } from '../../formats/txnlog/filter.ts'
 import { FIELD, isRecordType, OP } from '../../formats/txnlog/ops.ts'
-import { type LogEnd, zxidAt } from '../../formats/txnlog/scan.ts'
+import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { checksumFinding } from '../../formats/txnlog/tail.ts'
 import { didYouMean } from '../../support/did-you-mean.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -44,11 +44,7 @@ export interface DumpBatch extends LogBatch {
   readonly decode?: PayloadDecoder
 }
 
-export interface DumpEnd {
-  readonly kind: 'end'
-  readonly log: LogFile
-  readonly end: LogEnd
-  readonly findings: readonly Finding[]
+export interface DumpEnd extends Omit<LogDone, 'tail' | 'lastZxid'> {
   /** False if a log is damaged, apart from a torn tail of the last one. The exit code is then 3. */
   readonly readable: boolean
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { listBundles } from '../../change/files/undo-bundle.ts'
 import { type Rehearsal, wasPut } from '../../change/member/apply.ts'
 import { editsOf, type MemberCopy } from '../../change/member/edits.ts'
+import type { ReadOptions } from '../../datadir/read/read-logs.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import type { LiveOptions, Target } from '../../ensemble/inventory/target.ts'
 import type { Loaded } from '../../ensemble/stop/files.ts'
@@ -20,7 +21,6 @@ import { loadedBy } from '../data/doctor/running.ts'
 import { hasQuarantinedLogs, unfinishedBundles } from '../data/doctor/unfinished.ts'
 import { type MemberTree, readMemberTree } from '../data/member-tree.ts'
 import { startChecks } from '../data/repair/apply.ts'
-import type { RepairContext } from '../data/repair/plan.ts'
 import type { RepairOptions } from '../data/repair/repair.ts'
 
 export interface MemberRequest extends TaskContext {
@@ -100,7 +100,7 @@ export async function openCopy(
 export async function readCopy(
   { location }: OpenedMember,
   { signal, progress }: Pick<MemberRequest, 'signal' | 'progress'>,
-): Promise<{ readonly tree: MemberTree; readonly work: RepairContext }> {
+): Promise<{ readonly tree: MemberTree; readonly work: ReadOptions }> {
   await location.remote.fetchAll()
   const work = withServerLimit({ juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, signal, progress }, location)
   return { tree: await readMemberTree(location, work), work }

@@ -15,6 +15,7 @@ import type { QuorumPlan, Step } from '../../quorum/check-plan.ts'
 import { type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
 import { PLAN_FORMAT } from '../../quorum/plan-format.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { parseServerId } from '../../support/id64.ts'
 import { LIMITS, readTextInput } from '../../support/limits.ts'
 
 export type Method = 'reconfig' | 'files'
@@ -128,11 +129,7 @@ function entriesOf(list: string): readonly string[] {
 }
 
 export function idsOf(list: string): number[] {
-  return entriesOf(list).map((entry) => {
-    const id = /^(?:server\.)?(\d{1,15})$/.exec(entry)?.[1]
-    if (id !== undefined) return Number(id)
-    throw new ZkopsError('usage', `invalid server id "${entry}"`)
-  })
+  return entriesOf(list).map(parseServerId)
 }
 
 function addJson(parts: PlanParts, text: string, method: Method): void {

@@ -10,6 +10,7 @@
  */
 
 import type { Journal } from '../../change/ensemble/journal.ts'
+import type { ReconfigRequest } from '../../net/client/types.ts'
 import { checkPlan } from '../../quorum/check-plan.ts'
 import { counterexampleText } from '../../quorum/counterexample.ts'
 import { memberNames, type ParsedMembership } from '../../quorum/membership.ts'
@@ -31,12 +32,7 @@ import { argumentsOf, type DesiredChange, type Path, pathsOf, type UndoRequest, 
 export type { Acceptable } from './refusals.ts'
 
 /** The arguments of one reconfig request. */
-export interface ReconfigStep {
-  /** The server.N entries to add or change, or null for none. */
-  readonly joining: string | null
-  readonly leaving: string | null
-  /** The complete membership, used instead of `joining` and `leaving`. */
-  readonly members: string | null
+export interface ReconfigStep extends Omit<ReconfigRequest, 'version'> {
   readonly to: ParsedMembership
 }
 

@@ -6,6 +6,7 @@ import type { Target } from '../../ensemble/inventory/target.ts'
 import type { ParsedMembership } from '../../quorum/membership.ts'
 import type { Role } from '../../quorum/quorum.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { parseServerId } from '../../support/id64.ts'
 import { linesOf } from './current-state.ts'
 import type { DesiredChange } from './wanted.ts'
 
@@ -37,13 +38,20 @@ export function resolveRequest(
     case 'add':
       return { kind: 'add', servers: entriesToAdd(request, membership, target) }
     case 'remove':
-      return { kind: 'remove', ids: splitValues(request.ids).map(idOf) }
+      return { kind: 'remove', ids: splitValues(request.ids).map(parseServerId) }
     case 'replace':
-      return { kind: 'replace', id: idOf(request.id), by: lineOf(normalizeEntry(request.by), membership, target) }
+      return {
+        kind: 'replace',
+        id: parseServerId(request.id),
+        by: lineOf(normalizeEntry(request.by), membership, target),
+      }
     case 'role':
-      return { kind: 'role', id: idOf(request.id), role: request.role }
+      return { kind: 'role', id: parseServerId(request.id), role: request.role }
     case 'address':
-      return { kind: 'address', server: movedEntry(idOf(request.id), normalizeEntry(request.spec), membership) }
+      return {
+        kind: 'address',
+        server: movedEntry(parseServerId(request.id), normalizeEntry(request.spec), membership),
+      }
     case 'apply':
       return { kind: 'apply', entries: splitValues(request.entries).map(complete) }
     case 'scale':
@@ -54,7 +62,9 @@ export function resolveRequest(
 /** Returns whether the request adds an id that has no entry in the request, the membership or the inventory. */
 export function namesUnlisted(request: Request, { lines }: ParsedMembership, { servers }: InventoryServers): boolean {
   if (request.kind !== 'add' || request.specs.length > 0) return false
-  const ids = splitValues(request.servers).flatMap((argument) => (ID_OF_ENTRY.test(argument) ? [] : [idOf(argument)]))
+  const ids = splitValues(request.servers).flatMap((argument) =>
+    ID_OF_ENTRY.test(argument) ? [] : [parseServerId(argument)],
+  )
   return ids.some((id) => !lines.has(id) && !servers.some((server) => server.id === id))
 }
 
@@ -81,7 +91,7 @@ function entriesToAdd(
   const own = new Map(named.map((spec) => [Number(ID_OF_ENTRY.exec(spec)![1]), spec]))
   const lines = servers.map((server) => {
     if (ID_OF_ENTRY.test(server)) return server
-    const id = idOf(server)
+    const id = parseServerId(server)
     const spec = own.get(id) ?? (bare.length === 0 ? undefined : `server.${id}=${bare[0]}`)
     own.delete(id)
     return spec ?? lineOf(server, membership, target)
@@ -100,7 +110,7 @@ function entryOf(entry: string, membership: ParsedMembership, target: InventoryS
   const text = lineOf(id, membership, target)
   if (role === undefined) return text
   const [line] = linesOf([text]).values()
-  return `server.${idOf(id)}=${canonicalServer({ ...line!, role: role.toLowerCase() as Role })}`
+  return `server.${parseServerId(id)}=${canonicalServer({ ...line!, role: role.toLowerCase() as Role })}`
 }
 
 /** An entry without any client address keeps the member's, or clients could not reach it after its next start. */
@@ -120,17 +130,10 @@ export function parseVoterCount(text: string): number {
   throw new ZkopsError('usage', `invalid number of voters "${text}": expected 1 to 255`)
 }
 
-/** Parses `4` or `server.4`. Throws `usage`. */
-function idOf(text: string): number {
-  const id = /^(?:server\.)?(\d{1,15})$/.exec(text)?.[1]
-  if (id !== undefined) return Number(id)
-  throw new ZkopsError('usage', `invalid server id "${text}"`, { hint: 'Write it as 4 or server.4.' })
-}
-
 /** A member's id resolves to its current entry, so that it is reported as an existing member. */
 function lineOf(text: string, { lines }: ParsedMembership, { servers }: InventoryServers): string {
   if (ID_OF_ENTRY.test(text)) return text
-  const id = idOf(text)
+  const id = parseServerId(text)
   const member = lines.get(id)
   if (member !== undefined) return `server.${id}=${canonicalServer(member)}`
   const known = servers.find((server) => server.id === id)
@@ -143,7 +146,7 @@ function lineOf(text: string, { lines }: ParsedMembership, { servers }: Inventor
 /** Keeps the current role and client address unless the spec sets them. */
 function movedEntry(id: number, spec: string, membership: ParsedMembership): string {
   const text = ID_OF_ENTRY.test(spec) ? spec : `server.${id}=${spec}`
-  if (idOf(text.slice(0, text.indexOf('='))) !== id) {
+  if (parseServerId(text.slice(0, text.indexOf('='))) !== id) {
     throw new ZkopsError('usage', `--spec ${spec} is not for server ${id}`)
   }
   const [line] = linesOf([text]).values()

@@ -1,8 +1,8 @@
 /*
- * Opens sessions during a membership change, with the members' known addresses, the credentials and the timeouts.
- * Access probes: find out whether reconfig is enabled and the session may use it. Servers report neither
- * reconfigEnabled nor skipACL, and before 3.7 not the superuser either. Each probe sends a request with a version that
- * cannot match. It changes nothing, and the error shows which check rejected it.
+ * Opens sessions during a membership change, with the members' known addresses, the credentials and the timeouts. The
+ * access probes find out whether reconfig is enabled and the session may use it. Servers report neither reconfigEnabled
+ * nor skipACL, and before 3.7 not the superuser either. Each probe sends a request with a version that cannot match. It
+ * changes nothing, and the error shows which check rejected it.
  */
 
 import { type Access, accessOf } from '../../ensemble/access.ts'

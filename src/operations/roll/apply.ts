@@ -13,7 +13,7 @@
  * completed steps. A member that fails with a new file is rolled back (step.ts).
  */
 
-import { journalName, unfinishedJournals } from '../../change/ensemble/find.ts'
+import { unfinishedJournals } from '../../change/ensemble/find.ts'
 import { isInProgress, resumeJournal } from '../../change/ensemble/journal.ts'
 import { withOptionalLock } from '../../change/ensemble/lock-znode.ts'
 import { requireWindowOpen } from '../../change/ensemble/maintenance.ts'
@@ -31,6 +31,7 @@ import { DOWNTIME } from '../../change/restart/rollout.ts'
 import { lockCheck, lockSession } from '../../change/restart/sessions.ts'
 import { traceOf } from '../../change/restart/trace.ts'
 import { hasQuorumWithout, type RollMember, type RollView } from '../../change/restart/view.ts'
+import { ensembleName } from '../../ensemble/identity.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { maintenanceOf } from '../../ensemble/state/silence.ts'
 import { undoCommand } from '../../support/change.ts'
@@ -49,7 +50,7 @@ const POLL_MS = 500
 
 export function applyRoll(work: RollWork): Promise<RollApplied> {
   const { plan, kind, resumed, signal } = work
-  const name = journalName(work.found.target)
+  const name = ensembleName(work.found.target)
   const { steps, settleMs, waitMs, bootMs, exec = null, to = null, accept, rollback } = work
   const data = { steps, settleMs, waitMs, bootMs, exec, to, accept, rollback, kind: kind.data ?? null }
   const change: OnlineChange<RollJournal> = {

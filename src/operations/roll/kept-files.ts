@@ -9,9 +9,10 @@
 import { createHash } from 'node:crypto'
 import { mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { journalName, journalsOf } from '../../change/ensemble/find.ts'
+import { journalsOf } from '../../change/ensemble/find.ts'
 import { filterByKind } from '../../change/ensemble/journal.ts'
 import { hasRestarted, type Trace, traceOf } from '../../change/restart/trace.ts'
+import { ensembleName } from '../../ensemble/identity.ts'
 import { putOwnFile } from '../../io/replace-file.ts'
 import { throwFileError } from '../../support/errors.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
@@ -68,7 +69,7 @@ interface IncompleteStep {
  * Returns the drafts of the pending files. `before` is the file that the member is running with.
  */
 export async function findPendingDrafts(env: RollEnv): Promise<readonly MemberDraft[]> {
-  const journals = filterByKind<RollJournal>('roll', await journalsOf(journalName(env.found.target)))
+  const journals = filterByKind<RollJournal>('roll', await journalsOf(ensembleName(env.found.target)))
   const incompleteSteps = new Map<number, IncompleteStep>()
   for (const { data, entries } of journals) {
     const { steps, kind: kindData } = data

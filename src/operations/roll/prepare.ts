@@ -3,7 +3,7 @@
  * commands, reports refusals and plans the order. The order is recomputed at every step.
  */
 
-import { journalName, unfinishedJournals } from '../../change/ensemble/find.ts'
+import { unfinishedJournals } from '../../change/ensemble/find.ts'
 import { isInProgress, type Journal } from '../../change/ensemble/journal.ts'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { unfinishedRefusal } from '../../change/ensemble/unfinished.ts'
@@ -18,6 +18,7 @@ import {
   type RollView,
   votersIn,
 } from '../../change/restart/view.ts'
+import { ensembleName } from '../../ensemble/identity.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { targetName } from '../../ensemble/observe-target.ts'
 import { isCutOff, noAnswerError } from '../../ensemble/outage.ts'
@@ -149,7 +150,7 @@ async function changeOf(
         ? 'deploy the previous zoo.cfg files, and roll again'
         : 'nothing to undo: a restart changes no settings'),
   })
-  const unfinished = await unfinishedJournals(journalName(found.target))
+  const unfinished = await unfinishedJournals(ensembleName(found.target))
   const findings = [
     ...found.findings,
     ...(kind.findings ?? []),

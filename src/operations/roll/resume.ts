@@ -7,7 +7,7 @@
  * 3. The remaining steps run like any other roll, under the same journal.
  */
 
-import { type JournalOptions, journalName, unfinishedChange } from '../../change/ensemble/find.ts'
+import { type JournalOptions, unfinishedChange } from '../../change/ensemble/find.ts'
 import { type Journal, progressOf } from '../../change/ensemble/journal.ts'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { resumePlan, runningRefusal } from '../../change/ensemble/unfinished.ts'
@@ -16,6 +16,7 @@ import { inRestartOrder, noLeaderHint, noLeaderText, refusalOf } from '../../cha
 import { DOWNTIME } from '../../change/restart/rollout.ts'
 import { hasRestarted, type Trace, traceOf } from '../../change/restart/trace.ts'
 import { configText, type Observer, observerOf, type RollView, sameConfig } from '../../change/restart/view.ts'
+import { ensembleName } from '../../ensemble/identity.ts'
 import { isCutOff } from '../../ensemble/outage.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { type Change, emptyPlan, idleChange, type Refusal, refusedChange } from '../../support/change.ts'
@@ -46,7 +47,7 @@ export interface ResumeRollOptions extends JournalOptions {
 /** Throws the errors of `prepareRoll`, and `usage` for a journal that is not from a roll. */
 export async function prepareResume(options: ResumeRollOptions, context: TaskContext): Promise<Change> {
   const found = await findTargetToChange(options.live)
-  const name = journalName(found.target)
+  const name = ensembleName(found.target)
   const { ensemble } = name
   const journal = await unfinishedChange<RollJournal>('roll', name, options.journal)
   if (journal === undefined)

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Role } from '../../config/verdict/server-line.ts'
 import { down, kill, pause, start, stop, type UpOptions, up, type WaitOptions } from '../../sandbox/ensemble.ts'
 import { join } from '../../sandbox/join.ts'
-import { installRelease, listInstallations, locate } from '../../sandbox/locate.ts'
+import { type Installation, installRelease, listInstallations, locate } from '../../sandbox/locate.ts'
 import { observe, type SandboxStatus } from '../../sandbox/observe.ts'
 import { DEFAULT_RELEASE, resolveRelease } from '../../sandbox/releases.ts'
 import { findSandbox, listSandboxes, type SandboxSpec, stateFile, upgradeServer } from '../../sandbox/state.ts'
@@ -14,10 +14,7 @@ import { forgetEnsemble } from './forget.ts'
 
 export type { SandboxStatus } from '../../sandbox/observe.ts'
 
-export interface InstalledVersion {
-  readonly version: string
-  readonly source: 'cache' | 'home' | 'debian'
-  readonly location: string
+export interface InstalledVersion extends Pick<Installation, 'version' | 'source' | 'location'> {
   readonly installed: true
 }
 

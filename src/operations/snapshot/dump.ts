@@ -16,6 +16,7 @@ import { openInput, type TreeLocation } from '../../input/open.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import { checkAmbiguousId } from '../../support/id64.ts'
 import { pathGlob } from '../../support/path-glob.ts'
+import type { FindCriteria } from '../../znodes/find.ts'
 
 /** The selectable kinds other than znode types. */
 const OTHER_KINDS = ['header', 'session', 'node', 'digest', 'lastZxid'] as const
@@ -23,13 +24,8 @@ export const DUMP_KINDS = [...NODE_KINDS, ...OTHER_KINDS] as const
 export type DumpKind = (typeof DUMP_KINDS)[number]
 
 /** The filter flags of the command line. */
-export interface SnapshotSelection {
-  readonly path?: string | undefined
+export interface SnapshotSelection extends Pick<FindCriteria, 'path' | 'owner' | 'ownerHexReading' | 'acl'> {
   readonly kind?: readonly DumpKind[] | undefined
-  readonly owner?: bigint | undefined
-  /** The hexadecimal interpretation of an owner that was specified without 0x. */
-  readonly ownerHexReading?: bigint | undefined
-  readonly acl?: string | undefined
 }
 
 /** For a directory, the latest tree is used unless a point in time is specified. */

@@ -8,7 +8,7 @@ import { examineSnapshot, type VerifySnapshotResult } from '../../datadir/read/e
 import type { ReadSnapshotOptions } from '../../datadir/read/read-snapshot.ts'
 import type { DataInput } from '../../datadir/resolve/input.ts'
 import { openInput, type TreeLocation } from '../../input/open.ts'
-import { isCode, isKind, ZkopsError } from '../../support/errors.ts'
+import { ignoreKinds, isCode, ZkopsError } from '../../support/errors.ts'
 import { hasError } from '../../support/finding.ts'
 
 /** The path is a file, `-` or a directory. In a directory, the newest snapshot by name is used. */
@@ -31,10 +31,7 @@ export async function verifySnapshot(request: VerifySnapshotOptions): Promise<Ve
 async function isStale({ file }: SnapshotFile, input: DataInput): Promise<boolean> {
   // Imported lazily, because most runs replay no logs.
   const { openTree } = await import('../../datadir/read/open-tree.ts')
-  const opened = await openTree(input).catch((error) => {
-    if (isKind(error, 'input')) return undefined
-    throw error
-  })
+  const opened = await openTree(input).catch(ignoreKinds('input'))
   return opened?.snapshot?.file === file && opened.replay.snapshotDigest === 'stale'
 }
 

@@ -1,4 +1,4 @@
-import type { MemberHealth } from '../../ensemble/member-status.ts'
+import type { MemberHealth, VoterSummary } from '../../ensemble/member-status.ts'
 import { CUT_OFF, SINGLE_SERVER_UNRESPONSIVE } from '../../ensemble/outage.ts'
 import { neededText, type QuorumView } from '../../ensemble/overview.ts'
 import type { EnsembleStatus } from '../../operations/ensemble/status.ts'
@@ -9,16 +9,10 @@ import { findingsText } from '../common/findings.ts'
 import type { Style } from '../common/style.ts'
 import { type Column, fittedTableText, type TableDisplay } from '../common/table.ts'
 
-interface EnsembleSummary {
+interface EnsembleSummary extends VoterSummary {
   /** Null if only a single server was checked. */
   readonly quorum: QuorumView | null
-  readonly unseenVoters: number
-  readonly moreVoters: boolean
-  readonly majorityAssumed?: boolean
   readonly hasQuorum: boolean | null
-  readonly standalone: boolean
-  readonly leader: number | null
-  readonly leaderUptimeMs: number | null
   readonly members: readonly MemberHealth[]
   readonly findings?: readonly Finding[]
 }

@@ -27,6 +27,7 @@ export interface TopFrame {
 }
 
 export interface FrameSize {
+  /** Excludes the last column, because erasing to the end of a full line would erase its last character. */
   readonly columns: number
   readonly rows: number
 }

@@ -1,6 +1,5 @@
 /*
- * The output formats of `snapshot dump`.
- * A snapshot as text, one line per znode:
+ * The output formats of `snapshot dump`. The text has one line per znode:
  *
  *     # snapshot.184  database 0xffffffffffffffff
  *     session 0x100004bec300001  timeout 30000 ms

@@ -5,7 +5,14 @@
 
 import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
-import { type NodeStat, nodeAt, nodeKind, type SnapshotNode, ttlMs } from '../../formats/snapshot/node.ts'
+import {
+  type NodeKind,
+  type NodeStat,
+  nodeAt,
+  nodeKind,
+  type SnapshotNode,
+  ttlMs,
+} from '../../formats/snapshot/node.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import type { NodeChange } from '../../operations/snapshot/diff/compare.ts'
 import type { NodeDumpBatch } from '../../operations/snapshot/dump.ts'
@@ -14,8 +21,6 @@ import type { Hex64, Int, IsoTime } from '../../support/json-types.ts'
 import { jsonLine } from '../common/json.ts'
 import type { AclJson, DataJson } from '../log/json-types.ts'
 import { aclJson, dataJson, type TxnJsonOptions, timeText } from '../log/txn-json.ts'
-
-export type NodeType = 'persistent' | 'ephemeral' | 'container' | 'ttl'
 
 export type StatJson = {
   czxid: Hex64
@@ -36,7 +41,7 @@ export type NodeAclJson = {
   aclRef?: Int
 }
 
-type NodeFieldsJson = DataJson & NodeAclJson & { type: NodeType; ttlMs?: Int; stat: StatJson }
+type NodeFieldsJson = DataJson & NodeAclJson & { type: NodeKind; ttlMs?: Int; stat: StatJson }
 
 export type SnapshotLine =
   | { kind: 'header'; version: Int; dbId: Hex64 }

@@ -1,4 +1,6 @@
 /* The differences between two subtrees, one znode per line, in the style of "snapshot diff". */
+
+import type { NodeKind } from '../../formats/snapshot/node.ts'
 import type { Difference, DiffField, ZnodeDifference, ZnodeDiffResult } from '../../operations/znode/diff/diff.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Count } from '../../support/json-types.ts'
@@ -11,10 +13,9 @@ import type { AclJson, DataValue, OmittedDataJson } from '../log/json-types.ts'
 import { dataValue, permsText } from '../log/txn-json.ts'
 import { dataText, type TxnTextOptions } from '../log/txn-text.ts'
 import { SIGNS } from '../snapshot/diff.ts'
-import type { NodeType } from '../snapshot/json.ts'
 
 export interface ContentJson extends OmittedDataJson {
-  type: NodeType
+  type: NodeKind
   ttlMs?: Count
   /** @description Absent if it is omitted, redacted or unreadable. Null data is distinct from empty data. */
   data?: DataValue | null

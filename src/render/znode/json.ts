@@ -1,5 +1,6 @@
 /* The JSON forms of znodes and subtrees, in files and on a live ensemble. */
 
+import type { NodeKind } from '../../formats/snapshot/node.ts'
 import type { ShownSnapshot, ShownTree } from '../../operations/snapshot/show.ts'
 import type { WatchReport } from '../../operations/znode/watch.ts'
 import { hex64 } from '../../support/bigint.ts'
@@ -11,7 +12,7 @@ import type { TreeSource, Znode } from '../../znodes/source.ts'
 import { jsonArray } from '../common/json-stream.ts'
 import type { DataJson, DataValue, OmittedDataJson } from '../log/json-types.ts'
 import { timeText } from '../log/txn-json.ts'
-import { type NodeAclJson, type NodeType, nodeAclJson, type StatJson } from '../snapshot/json.ts'
+import { type NodeAclJson, nodeAclJson, type StatJson } from '../snapshot/json.ts'
 
 interface TreeStateJson {
   /** @description The last transaction in the tree. */
@@ -23,7 +24,7 @@ interface TreeStateJson {
 
 export interface ZnodeJson extends NodeAclJson {
   path: string
-  type: NodeType
+  type: NodeKind
   ttlMs?: Count
   /** @description Null for null data. */
   dataBytes: Int | null

@@ -17,6 +17,12 @@ export const RECONFIG_REFUSALS = errorCatalogue(SHARED, {
     cause: 'The version, the members, or the set of members that are down or behind has changed.',
     remedy: 'Save and review a new plan.',
   },
+  // No check reports this. It is released, so `explain` accepts it.
+  'refused.below-two': {
+    summary: 'The change would leave fewer than two voters.',
+    cause: 'The leader rejects that unless it has standaloneEnabled=false.',
+    remedy: 'Set it with "reconfig enable".',
+  },
   'refused.config-read-only': {
     summary: 'The server cannot write to its configuration directory.',
     cause: 'A server stores each membership change next to zoo.cfg, and otherwise forgets it at its next restart.',

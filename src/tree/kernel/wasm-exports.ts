@@ -1,11 +1,14 @@
+import type { LogExports } from '../../formats/kernel/create.ts'
+
 type Global<T> = { readonly value: T }
 type Call = (...args: number[]) => number
 
 /** The exports of assembly/index.ts. */
-export interface Exports {
-  readonly memory: { readonly buffer: ArrayBuffer }
-  readonly stopKind: Global<number>
-  readonly stopAt: Global<number>
+export interface Exports
+  extends Pick<
+    LogExports,
+    'memory' | 'stopKind' | 'stopAt' | 'frame' | 'adler32' | 'search' | 'oddStep' | 'endOfNonZero'
+  > {
   readonly full: Global<number>
   readonly loadStop: Global<number>
   readonly replayStop: Global<number>
@@ -39,11 +42,6 @@ export interface Exports {
   readonly open: Call
   readonly setRules: Call
   readonly setTypes: Call
-  readonly frame: Call
-  readonly adler32: Call
-  readonly search: Call
-  readonly oddStep: Call
-  readonly endOfNonZero: Call
   readonly purgeAcls: Call
   readonly setMatching: Call
   readonly replay: Call

@@ -7,18 +7,15 @@
  * write in that epoch or before it.
  */
 
+import type { NodeStat } from '../../formats/snapshot/node.ts'
 import { epochOf } from '../../formats/zxid.ts'
 import { maxOf } from '../../support/bigint.ts'
 import { parentPath } from '../../support/znode-path.ts'
 
-export interface ZnodeState {
+export interface ZnodeState extends Pick<NodeStat, 'mzxid' | 'pzxid' | 'version' | 'aversion'> {
   /** Null if the creation is unknown because only a later change to the znode could be read. */
   readonly created: { readonly zxid: bigint; readonly timeMs: bigint } | null
-  readonly mzxid: bigint
   readonly mtime: bigint
-  readonly pzxid: bigint
-  readonly version: number
-  readonly aversion: number
   readonly ephemeral: boolean
   /** A checksum of the value, the ACL and the stat except pzxid, if they were read. */
   readonly checksum?: string | undefined

@@ -1,11 +1,8 @@
 /* Evidence from the trees themselves: which members differ, and which of them has a write that another lacks. */
+import type { NodeStat } from '../../formats/snapshot/node.ts'
 
 /** One member's copy of a znode. */
-export interface ZnodeVersion {
-  readonly czxid: bigint
-  readonly mzxid: bigint
-  readonly pzxid: bigint
-  readonly aversion: number
+export interface ZnodeVersion extends Pick<NodeStat, 'czxid' | 'mzxid' | 'pzxid' | 'aversion'> {
   readonly ephemeral?: boolean
   /** Two ensembles can use the same zxid for different writes, which then differ only in their timestamps. */
   readonly ctime?: bigint

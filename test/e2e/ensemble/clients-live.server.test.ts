@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { type HeldSession, holdSession } from '../../../src/ensemble/held-session.ts'
+import { holdSession } from '../../../src/ensemble/held-session.ts'
 import { withSession } from '../../../src/net/client/session.ts'
+import type { OpenSession } from '../../../src/net/client/types.ts'
 import type { EnsembleConnections } from '../../../src/operations/ensemble/clients/connections.ts'
 import type { EnsembleSessions } from '../../../src/operations/ensemble/clients/sessions.ts'
 import type { EnsembleWatches } from '../../../src/operations/ensemble/clients/watches.ts'
@@ -45,7 +46,7 @@ describe.each(RELEASES)('%s', (zookeeper) => {
   let ensemble: TestEnsemble
   let folder: string
   /** One with each member. */
-  let held: HeldSession[]
+  let held: OpenSession[]
   let ways: readonly (readonly [via: string, args: readonly string[]])[]
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'zkops-clients-'))
@@ -129,7 +130,7 @@ describe.each(RELEASES)('%s', (zookeeper) => {
 
   test('connections: by client, and near the limit', async () => {
     const first = ensemble.connect.split(',')[0]!
-    const more: HeldSession[] = []
+    const more: OpenSession[] = []
     for (let i = 0; i < 15; i++) more.push(await holdSession({ connect: first, timeoutMs: 30_000 }))
     try {
       for (const [via, args] of ways) {
@@ -158,13 +159,13 @@ describe.each(RELEASES)('%s', (zookeeper) => {
 
   test('watches: counts by kind, by path and by session', async () => {
     const [one, two, three] = held.map(({ session }) => session) as [
-      HeldSession['session'],
-      HeldSession['session'],
-      HeldSession['session'],
+      OpenSession['session'],
+      OpenSession['session'],
+      OpenSession['session'],
     ]
     await one.create('/q', null)
     await one.create('/q/n-0000000001', null)
-    const herd: HeldSession[] = []
+    const herd: OpenSession[] = []
     const second = ensemble.connect.split(',')[1]!
     for (let i = 0; i < 11; i++) herd.push(await holdSession({ connect: second, timeoutMs: 30_000 }))
     try {

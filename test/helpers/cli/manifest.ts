@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { ARGUMENT_NAMES } from '../../../src/operations/meta/complete/request.ts'
 import type { ValueKinds } from '../../../src/support/value-kinds.ts'
 import { ROOT } from './run.ts'
 
@@ -33,22 +34,25 @@ interface RawCommand {
   readonly related: readonly string[]
   readonly completion: ValueKinds
   readonly archiveInputs: readonly string[]
-  readonly needsServer: boolean
   readonly args: Readonly<Record<string, unknown>>
   readonly flags: Readonly<Record<string, { readonly required?: boolean; readonly multiple?: boolean }>>
 }
+
+/** The examples of these commands start or query a server, which puts them in the server tests. */
+const NEEDS_SERVERS = /^(ensemble|health|maintenance|reconfig|roll|sandbox|znode):|^(demo|inspect|recover:verify)$/
 
 const PATH_KINDS: readonly (string | undefined)[] = ['log', 'snapshot', 'config', 'file', 'directory']
 
 /** Derives a command line with one path argument. An argument named `target` is created, not read. */
 function pathUsage({ id, args, completion }: RawCommand): Pick<ManifestCommand, 'readsFiles' | 'leadingArgs'> {
   const names = Object.keys(args)
-  const paths = names.filter((name) => PATH_KINDS.includes(completion[name]) && name !== 'target')
+  const kinds = { ...ARGUMENT_NAMES, ...completion }
+  const paths = names.filter((name) => PATH_KINDS.includes(kinds[name]) && name !== 'target')
   const leading = names.slice(0, Math.max(0, names.indexOf(paths[0]!)))
   return {
     // For the linter a missing file is a finding, as it is for a server.
     readsFiles: paths.length === 1 && id !== 'config:lint',
-    leadingArgs: leading.map((name) => (completion[name] === 'znode' ? '/app' : '0x1')),
+    leadingArgs: leading.map((name) => (kinds[name] === 'znode' ? '/app' : '0x1')),
   }
 }
 
@@ -78,7 +82,7 @@ export function manifestCommands(): readonly ManifestCommand[] {
     takesJson: raw.enableJsonFlag === true,
     ...pathUsage(raw),
     requiredFlags: requiredFlags(raw),
-    needsServers: raw.needsServer,
+    needsServers: NEEDS_SERVERS.test(id),
     related: raw.related,
     unknownInputs: [...Object.keys(raw.completion), ...raw.archiveInputs].filter(
       (name) => !(name.startsWith('--') ? name.slice(2) in raw.flags : name in raw.args),

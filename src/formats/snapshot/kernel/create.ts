@@ -1,4 +1,5 @@
-import { growingMemory, instantiate, type WasmMemory } from '../../kernel/webassembly.ts'
+import type { LogExports } from '../../kernel/create.ts'
+import { growingMemory, instantiate } from '../../kernel/webassembly.ts'
 import {
   FIRST_FREE,
   type NodeStop,
@@ -14,16 +15,12 @@ import { plainSnapshotKernel } from './plain.ts'
 import { USAGE_NUMBERS, type UsageCounter } from './usage.ts'
 import { WASM_BASE64 } from './wasm.ts'
 
-interface Exports {
-  readonly memory: WasmMemory
-  readonly stopKind: { readonly value: number }
-  readonly stopAt: { readonly value: number }
+interface Exports
+  extends Pick<LogExports, 'memory' | 'stopKind' | 'stopAt' | 'lineStop' | 'reserve' | 'adler32' | 'linesAt'> {
   readonly maxZxid: { readonly value: bigint }
   readonly maxTimeMs: { readonly value: bigint }
   readonly digestSum: { readonly value: bigint }
   readonly asciiDigestSum: { readonly value: bigint }
-  readonly lineStop: { readonly value: number }
-  reserve(bytes: number): number
   begin(): void
   frame(
     from: number,
@@ -35,9 +32,7 @@ interface Exports {
     table: number,
     capacity: number,
   ): number
-  adler32(at: number, length: number, start: number): number
   resetLines(): void
-  linesAt(): number
   aclSlotAt(table: number, row: number): number
   setAcl(table: number, row: number, length: number): void
   writeNodes(

@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LogEntry } from '../../../backup/format.ts'
 import type { Span } from '../../../backup/history.ts'
-import type { FetchContext } from '../../../backup/materialize.ts'
 import type { UploadTarget } from '../../../backup/upload.ts'
 import type { Kernel } from '../../../formats/kernel/kernel.ts'
 import { FIELD, OP } from '../../../formats/txnlog/ops.ts'
@@ -10,6 +9,7 @@ import type { RecordBatch } from '../../../formats/txnlog/scan.ts'
 import { beginsEpoch } from '../../../formats/zxid.ts'
 import { ascending, maxOf, minOf } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
+import type { TaskContext } from '../../../support/progress.ts'
 import type { LiveLog } from '../../log/tail/live-log.ts'
 import { isStandalone, type Listing, type Source } from '../source/source.ts'
 import type { Records } from './chains.ts'
@@ -22,7 +22,7 @@ const WRITE_MS = 200
 /** Called with the last transaction that has been passed to an upload. It is not yet durable. */
 export type StoreListener = (zxid: bigint, listing: Listing) => Promise<void>
 
-export interface ReadContext extends FetchContext {
+export interface ReadContext extends TaskContext {
   readonly kernel: Kernel
 }
 

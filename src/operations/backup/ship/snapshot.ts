@@ -3,7 +3,6 @@
 import { statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { type Mark, type SnapshotEntry, type StoredObject, treeTag } from '../../../backup/format.ts'
-import type { FetchContext } from '../../../backup/materialize.ts'
 import { snapshotSkipReason } from '../../../datadir/candidate-snapshot.ts'
 import { snapshotFile } from '../../../datadir/data-files.ts'
 import { readSnapshot, type SnapshotDone } from '../../../datadir/read/read-snapshot.ts'
@@ -18,6 +17,7 @@ import { counterOf } from '../../../formats/zxid.ts'
 import { openSource } from '../../../io/byte-source.ts'
 import { ascending, maxOf } from '../../../support/bigint.ts'
 import { ignoreCodes, ignoreMissing } from '../../../support/errors.ts'
+import type { TaskContext } from '../../../support/progress.ts'
 import { sha256 } from '../../../support/sha256.ts'
 import type { Source, SourceFile } from '../source/source.ts'
 import { openLog } from './records.ts'
@@ -54,7 +54,7 @@ async function trailerHash(file: string): Promise<string> {
 export async function examine(
   source: Source,
   snapshot: SourceFile,
-  context: FetchContext,
+  context: TaskContext,
   copy?: (bytes: Uint8Array) => Promise<void>,
 ): Promise<Examined> {
   const file = await source.open(snapshot)

@@ -10,7 +10,7 @@ import { untrustedEpochReason } from '../../../datadir/startup/member-start.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { maxOf } from '../../../support/bigint.ts'
-import { isKind } from '../../../support/errors.ts'
+import { ignoreKinds } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import {
   ENSEMBLE_DATA,
@@ -43,11 +43,10 @@ export async function suspiciousEpochFindings(
 async function membersAt(peers: readonly string[], options: JudgeOptions): Promise<readonly MemberEpochs[]> {
   const members: MemberEpochs[] = []
   for (const peer of peers) {
-    try {
-      members.push(...(await readMembers({ ...readOptions(options), directories: [peer] }, 'quick')))
-    } catch (error) {
-      if (!isKind(error, 'input')) throw error
-    }
+    const read = await readMembers({ ...readOptions(options), directories: [peer] }, 'quick').catch(
+      ignoreKinds('input'),
+    )
+    members.push(...(read ?? []))
   }
   return members.filter(({ files }) => numberIn(files.accepted) !== null)
 }

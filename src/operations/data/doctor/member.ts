@@ -7,7 +7,7 @@ import { targetFlags } from '../../../config/inventory/target.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import type { MemberLocation } from '../../../input/member/open.ts'
 import { type MemberOptions, openMember } from '../../../input/open.ts'
-import { isKind } from '../../../support/errors.ts'
+import { ignoreKinds } from '../../../support/errors.ts'
 import { warn } from '../../../support/warn.ts'
 
 /** Returns undefined without --member. */
@@ -37,9 +37,7 @@ export async function memberToExamine(request: MemberOptions, directory: string 
   const id = ids![0]!
   const { evidenceOf, queryMember } = await import('../../../ensemble/stop/observe.ts')
   // Opening the files reports a wrong selection, and needs no credentials.
-  const queried = await queryMember(names, id, request.signal).catch((error) => {
-    if (!isKind(error, 'usage') && !isKind(error, 'input')) throw error
-  })
+  const queried = await queryMember(names, id, request.signal).catch(ignoreKinds('usage', 'input'))
   const copy = (await copyToExamine(request, directory))!
   const evidence = evidenceOf(id, queried ?? null, copy.remote.survey)
   return { ...copy, running: { evidence, flags: `${targetFlags(names)} --member ${id}` } }

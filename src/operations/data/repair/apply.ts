@@ -9,6 +9,7 @@ import { runningRefusalAt } from '../../../change/files/guard.ts'
 import { applySwap, type FileChange, prepareSwap, removeLeftovers } from '../../../change/files/swap-files.ts'
 import { type Bundle, UNDO_DIRECTORY, undoCommand } from '../../../change/files/undo-bundle.ts'
 import { removeBundle } from '../../../change/files/undo-files.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import { listDirectory } from '../../../datadir/startup/listing.ts'
 import { SHORT_LOGS } from '../../../datadir/startup/log-refusals.ts'
@@ -22,7 +23,7 @@ import { ZkopsError } from '../../../support/errors.ts'
 import { warningChecks } from '../access-check.ts'
 import { type DoctorOptions, type Examination, examine, remainingError } from '../doctor/doctor.ts'
 import { highestIntactZxid } from '../doctor/proposals.ts'
-import type { RepairContext, RepairPlan } from './plan.ts'
+import type { RepairPlan } from './plan.ts'
 
 export interface SimulationResult {
   readonly serves: boolean
@@ -40,7 +41,7 @@ export interface SimulationResult {
 export async function simulate(
   { serverPaths, settings }: Pick<Examination, 'serverPaths' | 'settings'>,
   changes: readonly FileChange[],
-  { signal, progress }: RepairContext,
+  { signal, progress }: ReadOptions,
 ): Promise<SimulationResult> {
   const stage = await temporaryDirectory('zkops-repair-')
   try {
@@ -113,7 +114,7 @@ export async function applyPlan(
   repairPlan: RepairPlan,
   examination: Examination,
   options: ApplyOptions,
-  { unchanged, ...work }: RepairContext & { readonly unchanged: AssertUnchanged },
+  { unchanged, ...work }: ReadOptions & { readonly unchanged: AssertUnchanged },
 ): Promise<Applied> {
   const { serverPaths } = examination
   throwIfRefused(await runningRefusalAt(locationOf(serverPaths)))

@@ -6,6 +6,7 @@
 
 import { type Ensemble, isQuorum, normalizeHost, similarity, votersOf } from '../../../config/ensemble.ts'
 import { readMemberFiles } from '../../../datadir/member-files.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import { type LiveOptions, observeTarget } from '../../../ensemble/observe-target.ts'
 import { memberName } from '../../../ensemble/overview.ts'
@@ -18,7 +19,6 @@ import type { Examination } from '../doctor/doctor.ts'
 import type { RunningMembers } from '../epoch/repair.ts'
 import { readMemberTree } from '../member-tree.ts'
 import { type Objection, objectionsTo } from './live-history.ts'
-import type { RepairContext } from './plan.ts'
 
 /** Checks whether the rest of the ensemble has all of a member's writes. */
 export type EnsembleProof = (member: {
@@ -32,7 +32,7 @@ export interface EnsembleEvidence extends Objection {
 }
 
 /** Each check queries the running members again. It throws `usage.*` or `input.*` for an invalid inventory. */
-export function ensembleProof(live: LiveOptions, work: RepairContext): EnsembleProof {
+export function ensembleProof(live: LiveOptions, work: ReadOptions): EnsembleProof {
   return async ({ lastZxid, examination }) => {
     const { dataDir, dir } = examination.serverPaths
     const { myid } = await readMemberFiles(dataDir)
@@ -91,7 +91,7 @@ export function ensembleProof(live: LiveOptions, work: RepairContext): EnsembleP
 export async function runningMembers(
   live: LiveOptions,
   examination: Examination,
-  work: RepairContext,
+  work: ReadOptions,
 ): Promise<RunningMembers> {
   const { members } = (await observeTarget(live, work.signal)).overview
   const zxids = members.filter(isInQuorum).flatMap(({ answer }) => answer?.zxid ?? [])
@@ -128,7 +128,7 @@ function isInEnsemble(member: ObservedMember, known: Ensemble): boolean | undefi
  * directory's ensemble from another one with the same server ids. Returns null if no file has the membership. Throws
  * `input.*` if a snapshot cannot be read.
  */
-async function ownMembership({ serverPaths, start }: Examination, work: RepairContext): Promise<Ensemble | null> {
+async function ownMembership({ serverPaths, start }: Examination, work: ReadOptions): Promise<Ensemble | null> {
   const configured = serverPaths.config?.member.ensemble
   if (configured !== undefined && configured.servers.size > 0) return configured
   for (const snapshot of snapshotFilesIn(start.listings.snapshots)) {

@@ -25,7 +25,6 @@ import { checkMemberData } from '../../../znodes/members/gate.ts'
 import { saveCommands, znodesText } from '../compare/exclusive.ts'
 import { deletionsOf } from '../deletions.ts'
 import { aclFingerprint, applicationPaths, isShared, type MemberTree, valueFingerprint } from '../member-tree.ts'
-import type { RepairContext } from './plan.ts'
 
 type Stat = Omit<ZnodeStat, 'dataLength'>
 
@@ -60,7 +59,7 @@ export async function objectionsTo(
   myid: number,
   lastZxid: bigint,
   target: Target,
-  work: RepairContext,
+  work: ReadOptions,
 ): Promise<ReadonlyMap<ObservedMember, Objection>> {
   const access = await accessWithoutPrompt(target)
   const { answer, detail, differing } = await checkMemberData({
@@ -104,7 +103,7 @@ export async function conflictsWith(
   leader: ObservedMember,
   tree: MemberTree,
   target: Target,
-  work: RepairContext,
+  work: ReadOptions,
 ): Promise<readonly string[]> {
   const { lacking, differs, isLinked } = await historyOnServer(tree, leader, await accessWithoutPrompt(target), work)
   const isAhead = tree.znodes.zxid > (leader.answer?.zxid ?? tree.znodes.zxid)
@@ -117,7 +116,7 @@ function historyOnServer(
   tree: MemberTree,
   { address, answer }: ObservedMember,
   access: SessionAccess,
-  work: RepairContext,
+  work: ReadOptions,
 ): Promise<HistoryComparison> {
   const connect = clientAddress(address, access.tls !== null)
   if (connect === null) throw new ZkopsError('server.no-port', `the client port of ${address.host} is unknown`)

@@ -4,6 +4,7 @@ import { basename, join } from 'node:path'
 import { logFile } from '../../../datadir/data-files.ts'
 import { makeLogName } from '../../../datadir/names.ts'
 import { fillDirectory } from '../../../datadir/new-directory.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import type { ByteFix } from '../../../formats/txnlog/wrong-byte.ts'
 import { hex64, maxOf } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, type Loss, refusal, reversibleStep } from '../../../support/change.ts'
@@ -14,15 +15,7 @@ import { salvageAll } from '../../log/repair/salvaged.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import type { RepairOperation } from '../doctor/remedy.ts'
 import { namedZxids } from './named-zxids.ts'
-import {
-  lossOf,
-  quarantineStep,
-  type RepairContext,
-  type RepairPlan,
-  refusedPlan,
-  replacementChanges,
-  writingPlan,
-} from './plan.ts'
+import { lossOf, quarantineStep, type RepairPlan, refusedPlan, replacementChanges, writingPlan } from './plan.ts'
 
 /** Refuses new logs that would overwrite a log which they do not replace. */
 export function nameConflict(names: readonly string[], logs: readonly string[], into: string): RepairPlan | undefined {
@@ -36,7 +29,7 @@ export function nameConflict(names: readonly string[], logs: readonly string[], 
 export async function planFraming(
   logs: readonly string[],
   { serverPaths }: Examination,
-  work: RepairContext,
+  work: ReadOptions,
 ): Promise<RepairPlan> {
   const salvaged = await salvageAll(logs.map(logFile), work)
   const drafts = draftsOf(salvaged)
@@ -59,7 +52,7 @@ export async function planFraming(
 export function planByteFixes(
   fixes: ReadonlyMap<string, readonly ByteFix[]>,
   { serverPaths }: Examination,
-  { signal }: RepairContext,
+  { signal }: ReadOptions,
 ): RepairPlan {
   const drafts = [...fixes].map(([file, bytes]) => ({ name: basename(file), pieces: piecesWith(file, bytes) }))
   return writingPlan({
@@ -77,7 +70,7 @@ export function planByteFixes(
 export function planTrim(
   { file, offset, firstZxid }: RepairOperation & { readonly kind: 'trim' },
   { serverPaths }: Examination,
-  { signal }: RepairContext,
+  { signal }: ReadOptions,
 ): RepairPlan {
   const name = makeLogName(firstZxid)
   const conflict = nameConflict([name], [file], serverPaths.logs)
@@ -129,7 +122,7 @@ export async function planLogPatch(
   logs: readonly string[],
   peers: readonly string[],
   examination: Examination,
-  work: RepairContext,
+  work: ReadOptions,
   stagingDir: string,
 ): Promise<RepairPlan> {
   const { serverPaths } = examination

@@ -2,6 +2,7 @@
 import { existsSync, lstatSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { FileChange } from '../../../change/files/swap-files.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { isDirectorySync, snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
 import { ascending, maxOf } from '../../../support/bigint.ts'
@@ -11,15 +12,7 @@ import { isShort } from '../doctor/proposals.ts'
 import type { RepairOperation } from '../doctor/remedy.ts'
 import { type SimulationResult, simulate } from './apply.ts'
 import { quarantinedZxids } from './named-zxids.ts'
-import {
-  lossOf,
-  movingPlan,
-  quarantineStep,
-  type RepairContext,
-  type RepairPlan,
-  refusedPlan,
-  removal,
-} from './plan.ts'
+import { lossOf, movingPlan, quarantineStep, type RepairPlan, refusedPlan, removal } from './plan.ts'
 
 type MoveOperation = RepairOperation & { readonly kind: 'quarantine' | 'rename' }
 
@@ -29,7 +22,7 @@ const BAD_SNAPSHOT: ReadonlySet<unknown> = new Set(['data.snapshot-refused', 'da
 export async function planMoves(
   given: MoveOperation,
   examination: Examination,
-  work: RepairContext,
+  work: ReadOptions,
 ): Promise<RepairPlan> {
   const { operation, after } = await includeOlderBadSnapshots(given, examination, work)
   const renames = operation.kind === 'rename' ? operation.moves : []
@@ -79,7 +72,7 @@ export async function planMoves(
 async function includeOlderBadSnapshots(
   operation: MoveOperation,
   examination: Examination,
-  work: RepairContext,
+  work: ReadOptions,
 ): Promise<{ operation: MoveOperation; after: SimulationResult }> {
   const after = await simulate(examination, changesOf(operation), work)
   const name = after.reason === 'data.acl-missing' ? after.snapshot : after.file

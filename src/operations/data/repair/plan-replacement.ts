@@ -4,6 +4,7 @@ import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { LEFTOVER, UNDO_DIRECTORY } from '../../../change/files/undo-bundle.ts'
 import { logFile } from '../../../datadir/data-files.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { logsIn, type NamedLog, snapshotsIn } from '../../../datadir/startup/listing.ts'
 import { lastIntactZxid } from '../../../datadir/startup/unread-logs.ts'
 import { hex64, maxOf, minOf } from '../../../support/bigint.ts'
@@ -22,7 +23,6 @@ import {
   lossOfWrites,
   movingPlan,
   quarantineStep,
-  type RepairContext,
   type RepairPlan,
   recheckProof,
   refusedPlan,
@@ -35,7 +35,7 @@ import { cutLoss, nameConflict } from './plan-log-rewrite.ts'
 /** Truncates the logs after the last verified record. Newer snapshots are quarantined, as they would undo that. */
 export async function planTruncation(
   examination: Examination,
-  work: RepairContext,
+  work: ReadOptions,
   directory: string,
 ): Promise<RepairPlan> {
   const { start, serverPaths, settings } = examination
@@ -114,7 +114,7 @@ function isCopy({ stray, nameZxid }: NamedLog, logs: readonly NamedLog[]): boole
 /** Replaces a broken chain with one snapshot of the state that a replay reaches. */
 export async function planRebuild(
   examination: Examination,
-  work: RepairContext,
+  work: ReadOptions,
   stagingPath: string,
 ): Promise<RepairPlan> {
   const { start, serverPaths, settings, result } = examination
@@ -183,7 +183,7 @@ function mergeLosses(missing: Loss, losses: Examination['result']['loss'], unrea
 /** Quarantines all data, so that the member starts empty. Its myid is kept. */
 export async function planResync(
   examination: Examination,
-  work: RepairContext,
+  work: ReadOptions,
   proof: EnsembleProof | undefined,
 ): Promise<RepairPlan> {
   const { start, serverPaths, settings } = examination

@@ -1,14 +1,11 @@
 import { basename, join } from 'node:path'
 import type { FileChange } from '../../../change/files/swap-files.ts'
-import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { ascending } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, type Loss, type PlanStep, type Refusal, reversibleStep } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { MissingWrite } from '../../../tree/verdict/history.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
-
-export type RepairContext = ReadOptions
 
 export type Step = Omit<PlanStep, 'n'>
 

@@ -12,6 +12,7 @@ import { type OfflineChange, runningRefusalAt } from '../../../change/files/guar
 import { staleOutsideTarget, staleTargetReason, undoCommand } from '../../../change/files/undo-bundle.ts'
 import { bundleState } from '../../../change/files/undo-state.ts'
 import { targetFlags } from '../../../config/inventory/target.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
 import { findServerPaths } from '../../../datadir/startup/server-paths.ts'
 import type { LiveOptions } from '../../../ensemble/observe-target.ts'
@@ -36,7 +37,7 @@ import { type ApplyOptions, applyPlan, finishBundle, locationOf, stagingDirector
 import { choose, losslessAlternative } from './choose.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
-import { type RepairContext, type RepairPlan, recheckProof } from './plan.ts'
+import { type RepairPlan, recheckProof } from './plan.ts'
 import { planByteFixes, planFraming, planLogPatch, planTrim } from './plan-log-rewrite.ts'
 import { planMoves } from './plan-moves.ts'
 import { planRebuild, planResync, planTruncation } from './plan-replacement.ts'
@@ -91,7 +92,7 @@ async function planChange(given: RepairOptions): Promise<OfflineChange> {
   }
   const { serverPaths, settings } = examination
   const { juteMaxbuffer } = settings
-  const work: RepairContext = { juteMaxbuffer, signal: options.signal, progress: options.progress }
+  const work: ReadOptions = { juteMaxbuffer, signal: options.signal, progress: options.progress }
   const location = locationOf(serverPaths)
   if (chosen.operation.kind === 'epochs') {
     const { directories, logDirs } = chosen.operation
@@ -116,7 +117,7 @@ function commandOf({ command }: Proposal, { live }: RepairOptions): string {
 async function planOperation(
   operation: Exclude<RepairOperation, { readonly kind: 'epochs' | 'seed' }>,
   examination: Examination,
-  work: RepairContext,
+  work: ReadOptions,
   options: RepairOptions,
 ): Promise<RepairPlan> {
   // --member always selects an ensemble, but a standalone server has no other member to query.
@@ -168,7 +169,7 @@ async function planWithConsent(
   repairPlan: RepairPlan,
   examination: Examination,
   options: RepairOptions,
-  { runLocked, ...work }: RepairContext & { readonly runLocked: RunLocked },
+  { runLocked, ...work }: ReadOptions & { readonly runLocked: RunLocked },
 ): Promise<OfflineChange> {
   const { code } = chosen
   const command = commandOf(chosen, options)

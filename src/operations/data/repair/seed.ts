@@ -16,6 +16,7 @@ import { applySwap, prepareSwap } from '../../../change/files/swap-files.ts'
 import { undoCommand } from '../../../change/files/undo-bundle.ts'
 import { rootOf } from '../../../datadir/data-files.ts'
 import { examineSnapshot } from '../../../datadir/read/examine-snapshot.ts'
+import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import { logOnlyFindings, unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
 import { listDirectory, snapshotFilesIn } from '../../../datadir/startup/listing.ts'
@@ -47,9 +48,9 @@ import { accessChecks } from '../access-check.ts'
 import { unfinishedRefusal } from '../doctor/unfinished.ts'
 import { stagingDirectory, withStaging } from './apply.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
-import { quarantineStep, type RepairContext, replacementChanges } from './plan.ts'
+import { quarantineStep, replacementChanges } from './plan.ts'
 
-export interface SeedOptions extends RepairContext {
+export interface SeedOptions extends ReadOptions {
   readonly location: DataLocation
   /** The release line that will read the snapshot. */
   readonly zookeeper?: string | undefined

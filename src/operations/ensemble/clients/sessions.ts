@@ -28,7 +28,7 @@ import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
 import type { EnsembleSample } from '../../../ensemble/member-status.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import { type LiveContext, prefixChroot } from '../../../ensemble/session.ts'
-import { readConnections } from '../../../net/observe/connections.ts'
+import { type Connection, readConnections } from '../../../net/observe/connections.ts'
 import { type Dump, type DumpReport, readDump } from '../../../net/observe/ephemerals.ts'
 import { refuseKeeper } from '../../../net/observe/keeper.ts'
 import { stateOf } from '../../../net/observe/model.ts'
@@ -60,22 +60,17 @@ export interface SessionsMember extends ClientMember {
   readonly sessions: Count | null
 }
 
-export interface SessionInfo {
+export interface SessionInfo extends Pick<Connection, 'secure' | 'lastOperation' | 'lastZxid' | 'maxLatencyMs'> {
   readonly id: bigint
   /** @description Null if the session is not connected to a member that reports its connections. */
   readonly client: string | null
   readonly member: string | null
-  readonly secure: boolean
   readonly timeoutMs: Count | null
-  readonly lastOperation: string | null
-  /** The last zxid that was sent to the client. */
-  readonly lastZxid: bigint | null
   /** @description When the connection, not the session, was established. */
   readonly connectedSince: IsoTime | null
   readonly queued: Count
   readonly received: Count
   readonly sent: Count
-  readonly maxLatencyMs: number | null
   /** @description Number of ephemeral znodes; null without --heavy or if not reported. */
   readonly ephemerals: Count | null
   /** @description The first paths of the ephemeral znodes, sorted. */

@@ -40,8 +40,7 @@ export const CANARY_LIMITS: ReadonlyMap<string, Limits> = new Map<string, Limits
 
 /**
  * Canary latency thresholds in milliseconds: `create`, `read`, `watch` and `delete` for a single round, and
- * `create-p99` etc. with --performance. In the inventory, their names have the prefix `canary-`. Throws `usage` as
- * readLimits does.
+ * `create-p99` etc. with --performance. In the inventory, their names have the prefix `canary-`. Throws `usage`.
  */
 export function canaryLimits(
   inventory: Readonly<Record<string, Threshold>>,

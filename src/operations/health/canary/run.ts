@@ -19,10 +19,10 @@ import { type LiveContext, prefixChroot, sessionAccess } from '../../../ensemble
 import { type ClientName, chooseClient } from '../../../net/client/session.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import { interrupted, nullOnFailure } from '../../../support/errors.ts'
-import type { Finding } from '../../../support/finding.ts'
 import { hostText } from '../../../support/host-port.ts'
-import type { Count, IsoTime } from '../../../support/json-types.ts'
+import type { Count } from '../../../support/json-types.ts'
 import { checkPath, childPath } from '../../../support/znode-path.ts'
+import type { HealthResult } from '../check.ts'
 import type { HealthStatus } from '../judge.ts'
 import type { LimitFlags } from '../limits.ts'
 import type { HealthMetric } from '../metrics.ts'
@@ -57,11 +57,7 @@ export interface CanaryOptions extends LiveOptions, LimitFlags {
   readonly performance: number | undefined
 }
 
-export interface CanaryResult {
-  /** @description The ensemble's name in the inventory, or the address that was queried. */
-  readonly ensemble: string
-  readonly at: IsoTime
-  readonly tookMs: Count
+export interface CanaryResult extends Pick<HealthResult, 'ensemble' | 'at' | 'tookMs' | 'findings' | 'metrics'> {
   /** @description The worst finding; unknown if TLS or ACLs prevent the test or the membership is unknown. */
   readonly status: HealthStatus
   /** @description Null without --performance. */
@@ -74,8 +70,6 @@ export interface CanaryResult {
   readonly parent: string
   readonly rounds: Count
   readonly members: readonly CanaryMember[]
-  readonly findings: readonly Finding[]
-  readonly metrics: readonly HealthMetric[]
 }
 
 /** Throws `usage.*`, `input.*` and `environment.native-client`. Member failures are part of the result. */

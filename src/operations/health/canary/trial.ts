@@ -1,10 +1,10 @@
 /* The canary test of one member: its session and the results of its rounds. */
 
-import { type HeldSession, holdSession } from '../../../ensemble/held-session.ts'
-import { placeOf } from '../../../ensemble/member-status.ts'
+import { holdSession } from '../../../ensemble/held-session.ts'
+import { type MemberPlace, placeOf } from '../../../ensemble/member-status.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import { RouteLog } from '../../../net/client/route-log.ts'
-import type { SessionOptions } from '../../../net/client/types.ts'
+import type { OpenSession, SessionOptions } from '../../../net/client/types.ts'
 import type { TlsMaterial } from '../../../net/exchange.ts'
 import { serverOf } from '../../../net/observe/from-client.ts'
 import { isKeeper } from '../../../net/observe/keeper.ts'
@@ -25,7 +25,7 @@ export interface TrialFailure {
 export interface Trial {
   readonly member: ObservedMember
   /** Null if no session could be opened. */
-  readonly held: HeldSession | null
+  readonly held: OpenSession | null
   readonly connectMs?: number
   readonly failure: TrialFailure | null
   readonly routeLog?: RouteLog
@@ -133,10 +133,7 @@ const byStep = <T>(value: (step: Step) => T): Record<Step, T> =>
 
 export type StepTimes = Readonly<Record<Percentile | 'max', NonNegative>>
 
-export interface CanaryMember {
-  readonly id: Count | null
-  readonly host: string
-  readonly clientPort: Count | null
+export interface CanaryMember extends MemberPlace {
   readonly role: 'participant' | 'observer' | null
   readonly state: MemberState
   /** @description Why a member that does not respond is unknown instead of down. */

@@ -31,7 +31,7 @@ import { reach, resolveName } from '../../../net/reach.ts'
 import type { Routes } from '../../../net/transport.ts'
 import { interrupted } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
-import type { Count, IsoTime } from '../../../support/json-types.ts'
+import type { HealthResult } from '../check.ts'
 import { networkFinding } from './findings.ts'
 import { judgeLinks } from './judge.ts'
 import { linksFrom, namesIn } from './links.ts'
@@ -45,11 +45,7 @@ export interface NetworkView {
   readonly reason: string | null
 }
 
-export interface NetworkCheck {
-  /** @description The ensemble's name in the inventory, or the address that was queried. */
-  readonly ensemble: string
-  readonly at: IsoTime
-  readonly tookMs: Count
+export interface NetworkCheck extends Pick<HealthResult, 'ensemble' | 'at' | 'tookMs' | 'findings'> {
   readonly verdict: 'ok' | 'faulty'
   /** @description Null if no member was the leader throughout the check. */
   readonly leader: string | null
@@ -57,7 +53,6 @@ export interface NetworkCheck {
   readonly views: readonly NetworkView[]
   readonly links: readonly JudgedLink[]
   readonly names: readonly ComparedName[]
-  readonly findings: readonly Finding[]
 }
 
 export interface NetworkOptions extends LiveOptions {

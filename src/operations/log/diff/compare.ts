@@ -23,7 +23,7 @@ import type { Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { diffFindings } from './diff-findings.ts'
-import { type DiffSummary, diffAccumulator, type OneSidedRun, pairLogs } from './ledger.ts'
+import { type DifferentTxn, type DiffSummary, diffAccumulator, type OneSidedRun, pairLogs } from './ledger.ts'
 import { type ComparedInput, type RecordAt, Side } from './side.ts'
 
 export interface ComparedSide {
@@ -38,12 +38,9 @@ export interface ComparedSide {
   readonly repeated: Count
 }
 
-export interface FirstDifference {
-  readonly zxid: bigint
-  readonly path: string | null
+export interface FirstDifference extends Pick<DifferentTxn, 'zxid' | 'path' | 'how'> {
   /** @description The first field that differs, as named in log dump; "missing" if one side lacks the zxid. */
   readonly field: string
-  readonly how: string
   /** The location of the record on each side that has it. */
   readonly sides: readonly ({ readonly where: string } & RecordAt)[]
 }

@@ -14,6 +14,7 @@ import type { Change, Check, Plan } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { verifyLogs } from '../verify.ts'
+import type { Run } from './runs.ts'
 
 export type Piece =
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array }
@@ -21,11 +22,7 @@ export type Piece =
   | { readonly kind: 'range'; readonly file: string; readonly from: number; readonly to: number }
 
 /** A log to be written. */
-export interface LogDraft extends FileDraft {
-  readonly records: number
-  readonly firstZxid: bigint
-  readonly lastZxid: bigint
-}
+export interface LogDraft extends FileDraft, Pick<Run, 'records' | 'firstZxid' | 'lastZxid'> {}
 
 /** Any other file, such as quarantined bytes. */
 export interface FileDraft {

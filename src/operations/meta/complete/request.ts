@@ -49,6 +49,17 @@ const PLACEHOLDERS: ValueKinds = {
 /** The flags whose placeholder does not identify the kind. */
 const FLAG_NAMES: ValueKinds = { ensemble: 'ensemble', ignore: 'lint-code' }
 
+/** The kind that an argument's name implies, unless the command declares another. */
+export const ARGUMENT_NAMES: ValueKinds = {
+  directory: 'directory',
+  places: 'directory',
+  file: 'file',
+  files: 'log',
+  place: 'snapshot',
+  path: 'znode',
+  name: 'sandbox',
+}
+
 /** `words` are the words after `zkops`, the last one possibly partial. */
 export function completionRequest({ commands }: Manifest, words: readonly string[]): Request {
   const typed = words.at(-1) ?? ''
@@ -109,7 +120,8 @@ function completeArguments(command: CommandEntry, words: readonly string[], type
   if (open !== undefined && isGreedy(open)) return flagValue(command, open, typed, '')
   const args = Object.values(command.args)
   const arg = args[given.length] ?? (command.strict === false ? args.at(-1) : undefined)
-  return { wanted: arg === undefined ? NO_VALUE : wantedValue(arg, command.completion[arg.name]), given }
+  const kind = arg && (command.completion[arg.name] ?? ARGUMENT_NAMES[arg.name])
+  return { wanted: arg === undefined ? NO_VALUE : wantedValue(arg, kind), given }
 }
 
 function flagOf(flags: readonly FlagEntry[], word: string): FlagEntry | undefined {

@@ -9,6 +9,7 @@ import { hasBehavior } from '../../../config/patch-releases.ts'
 import { releaseOf } from '../../../config/release.ts'
 import { SUPER_DIGEST_KEY, superDigest } from '../../../config/super-digest.ts'
 import { wildcardEntries, withPeerHosts } from '../../../config/topology.ts'
+import type { DigestLogin } from '../../../net/client/sasl/digest-md5.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
 import { type CodeName, ZkopsError } from '../../../support/errors.ts'
 import { quoted } from '../../../support/shell-words.ts'
@@ -25,7 +26,7 @@ export interface EnablePlan {
 }
 
 export interface EditOptions {
-  readonly login: Login | null
+  readonly login: DigestLogin | null
   readonly listed: readonly InventoryServer[]
   readonly assumeNoSuperuser: boolean
 }
@@ -74,11 +75,6 @@ function refuse({ id }: RollMember, code: CodeName<'refused'>, why: string): { r
   return { refused: refusal(code, why, { server: id }) }
 }
 
-export interface Login {
-  readonly user: string
-  readonly password: string
-}
-
 interface SuperuserPlan {
   /** The digest to add to zoo.cfg. */
   readonly digest?: string
@@ -94,7 +90,7 @@ const settingOf = ({ file, properties }: MemberSurvey, key: string): string | un
  * Decides whether a member needs a superuser digest. A digest in zoo.cfg overrides a JVM flag, so both must be known.
  * Throws `usage` if a superuser is needed and `login` cannot define one.
  */
-function planSuperuser(survey: MemberSurvey, login: Login | null, assumeNone: boolean): SuperuserPlan {
+function planSuperuser(survey: MemberSurvey, login: DigestLogin | null, assumeNone: boolean): SuperuserPlan {
   const { member, file, propertiesSeen, writable } = survey
   const existing = settingOf(survey, SUPER_DIGEST_KEY)
   // Access that depends on skipACL does not replace a superuser, but access through an ACL or a certificate does.
@@ -122,7 +118,7 @@ function planSuperuser(survey: MemberSurvey, login: Login | null, assumeNone: bo
   return refuse(member, 'superuser-unknown', why)
 }
 
-function digestOf({ user, password }: Login, survey: MemberSurvey): string {
+function digestOf({ user, password }: DigestLogin, survey: MemberSurvey): string {
   if (password === '') throw new ZkopsError('usage', 'the superuser password is empty')
   if (!/^[^:\s]+$/.test(user))
     throw new ZkopsError('usage', `invalid user "${user}": expected a name without colons or spaces`)

@@ -13,6 +13,7 @@ import { memberActions } from '../../../ensemble/member-actions.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import { noAnswerError } from '../../../ensemble/outage.ts'
 import { configPathOf } from '../../../ensemble/survey/locate.ts'
+import type { DigestLogin } from '../../../net/client/sasl/digest-md5.ts'
 import { type Change, emptyPlan, idleChange, type Refusal, refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -23,7 +24,7 @@ import { prepareRoll } from '../../roll/prepare.ts'
 import type { RollEnv, RollOptions } from '../../roll/work.ts'
 import { reconfigFinding } from '../findings.ts'
 import { type Sessions, sessionsFor } from '../sessions.ts'
-import { type EnablePlan, type Login, planEdits, type Restart } from './edits.ts'
+import { type EnablePlan, planEdits, type Restart } from './edits.ts'
 import { enableKind, KIND, restartWarnings } from './kind.ts'
 import { surveyMembers } from './survey.ts'
 
@@ -136,7 +137,7 @@ function canRestart({ members, actions, found }: RollEnv): boolean {
   return actions.sandbox !== null || members.every(({ id }) => manageable.some((server) => server.id === id))
 }
 
-function loginOf({ auth }: Target, { credentials }: Sessions): Login | null {
+function loginOf({ auth }: Target, { credentials }: Sessions): DigestLogin | null {
   if (auth?.scheme !== 'digest' || credentials === null) return null
   return { user: auth.user, password: credentials.slice(auth.user.length + 1) }
 }

@@ -10,20 +10,14 @@ import { hex64 } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, type Loss, type Refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { MismatchCause } from '../../../tree/digest.ts'
-import type { ExplainedMismatch, Mismatch } from '../../../tree/replay.ts'
+import type { ExplainedMismatch, Mismatch, ReplayProof } from '../../../tree/replay.ts'
 
-export interface BuildProof {
+export interface BuildProof extends Pick<ReplayProof, 'fromZxid' | 'toZxid' | 'txns' | 'checked'> {
   /**
    * `proved`: every digest matches the tree. `partly`: every digest matches, but changes without a digest follow the
    * last one. `unproved`: there are no digests (3.4, 3.5, or disabled). `differs`: a digest does not match.
    */
   readonly verdict: 'proved' | 'partly' | 'unproved' | 'differs'
-  /** The first and last replayed transactions. `fromZxid` is null if nothing was replayed. */
-  readonly fromZxid: bigint | null
-  readonly toZxid: bigint
-  readonly txns: number
-  /** The number of digests that were compared. */
-  readonly checked: number
   readonly firstMismatch: (Pick<Mismatch, 'zxid' | 'path' | 'offset' | 'expected' | 'actual'> & { file: string }) | null
   /** Digests that differ for a known harmless cause. */
   readonly explained: readonly ExplainedMismatch[]
