@@ -99,8 +99,8 @@ function withoutReferral({ remedy = '', ...finding }: Finding): Finding {
 function verdictText({ prediction, loss, unknowns, findings }: DoctorResult, { color }: Style): string {
   const [unknown] = unknowns
   if (unknown?.fact === 'dataDir') return `${color.yellow('no verdict')}: the dataDir is unknown\n`
-  const caveat =
-    unknown === undefined ? '' : color.yellow(`uncertain (${unknown.fact} unknown, pass ${unknown.flag}): `)
+  const flag = unknown?.fact === 'release' ? '--zookeeper' : unknown?.flag
+  const caveat = unknown === undefined ? '' : color.yellow(`uncertain (${unknown.fact} unknown, pass ${flag}): `)
   const { outcome, message, nodes, digestMatches } = prediction
   const failsLater =
     outcome === 'serves' && findings.some(({ code, severity }) => severity === 'error' && WRITE_FAULTS.has(code))

@@ -97,7 +97,8 @@ async function tryReleases(options: Options, first: Trial, names: readonly strin
     .map(([text, { servers }]) => `with ${releaseRanges(servers.map(releaseFor))} the server ${text}`)
     .join('; ')
   const hint = 'Pass the exact release that will start on this data with --zookeeper.'
-  return { chosen, alternatives: [...groups.values()], unknown: { fact: 'release', why, flag: '--zookeeper', hint } }
+  // Scripts may compare this field, so it keeps the released spelling of --zookeeper.
+  return { chosen, alternatives: [...groups.values()], unknown: { fact: 'release', why, flag: '--server', hint } }
 }
 
 async function tryStart(options: Options, release: Release): Promise<Trial> {
