@@ -77,7 +77,7 @@ export async function silenceHealth(options: SilenceOptions): Promise<SilenceRes
   const file = addresses.length > 0 ? sharedFileOf(addresses) : silenceFileOf(state!)
   const scopeOf = (listed: readonly string[]): WindowScope =>
     listed.length > 0 ? { shared: true, addresses: listed } : { shared: false, state: state! }
-  if (end) await removeWindows(stored, file)
+  if (end) await endWindows(stored, target, file)
   if (end || forMs === undefined) {
     const active = end ? undefined : latest(stored)
     if (active === undefined) return { ensemble, file, silence: null, scope: null }
@@ -97,7 +97,10 @@ export async function silenceHealth(options: SilenceOptions): Promise<SilenceRes
   const current = latest(stored.filter((one) => one.addresses.length > 0))
   const next = shared || current === undefined ? { file, addresses } : current
   await writeWindow(next.file, silence, next.addresses, target)
-  await removeWindows(stored.filter((one) => one.file !== next.file))
+  await endWindows(
+    stored.filter((one) => one.file !== next.file),
+    target,
+  )
   return { ensemble, file: next.file, silence, scope: scopeOf(next.addresses) }
 }
 
@@ -123,12 +126,12 @@ async function writeWindow(
   }
 }
 
-/** Removes the active windows and the file `own`. Expired windows may belong to other users and have no effect. */
-async function removeWindows(windows: readonly StoredWindow[], own?: string): Promise<void> {
-  for (const { file } of windows.filter((one) => one.silence !== null || one.file === own)) {
-    await rm(file, { force: true }).catch((error) => {
-      throw notWritable('remove', file, error)
-    })
+/** An ended window stays stored, because it explains the restarts that the next check finds. A damaged `own` is removed. */
+async function endWindows(windows: readonly StoredWindow[], target: Target, own?: string): Promise<void> {
+  for (const { file, silence, expired, addresses } of windows) {
+    if (silence !== null) await writeWindow(file, { ...silence, until: new Date().toISOString() }, addresses, target)
+    else if (file === own && expired === undefined)
+      await rm(file, { force: true }).catch((error) => Promise.reject(notWritable('remove', file, error)))
   }
 }
 
@@ -143,6 +146,7 @@ function notWritable(verb: string, file: string, cause: unknown): ZkopsError {
 
 export interface ReadSilence {
   readonly silence: Silence | null
+  readonly expired: readonly Silence[]
   /** Why a window file could not be used. */
   readonly problem: string | null
 }
@@ -156,6 +160,7 @@ export async function findSilence(
   const windows = await windowsOf(target, state, discovered)
   return {
     silence: latest(windows)?.silence ?? null,
+    expired: windows.flatMap(({ expired }) => expired ?? []),
     problem: windows.find(({ problem }) => problem !== null)?.problem ?? null,
   }
 }

@@ -25,6 +25,7 @@ export interface StoredWindow {
   readonly file: string
   /** Null if the window has expired or cannot be read. */
   readonly silence: Silence | null
+  readonly expired?: Silence | undefined
   readonly problem: string | null
   /** The client addresses that a shared window applies to. */
   readonly addresses: readonly string[]
@@ -57,9 +58,9 @@ export function normalizedAddress(address: string): string {
 export function readWindow(file: string, at: Date): StoredWindow {
   try {
     const { from, until, why, by, addresses } = JSON.parse(readTextFile(file, LIMITS.state))
-    const active = Date.parse(until) > at.getTime() && [from, until, why, by].every((one) => typeof one === 'string')
-    const silence = active ? { from, until, why, by } : null
-    return { file, silence, problem: null, addresses: Array.isArray(addresses) ? addresses : [] }
+    const stored = [from, until, why, by].every((one) => typeof one === 'string') ? { from, until, why, by } : undefined
+    const state = stored && Date.parse(until) > at.getTime() ? { silence: stored } : { silence: null, expired: stored }
+    return { file, ...state, problem: null, addresses: Array.isArray(addresses) ? addresses : [] }
   } catch (error) {
     return unreadable(file, systemErrorCode((error as Error).cause))
   }

@@ -156,7 +156,9 @@ export async function checkHealth(options: CheckOptions): Promise<HealthResult> 
   if (options.readOnly) return check({ ...run, file: null }, await readOwnState(file, target, options.server))
   const note = options.state === undefined ? await missingDirectory(file) : undefined
   if (note !== undefined) return check({ ...run, file: null, note }, { state: null, problem: null })
-  return withStateLock(file, target, async () => check(run, await readOwnState(file, target, options.server)))
+  // Cron starts several jobs at once, and unlike a monitor it has no deadline.
+  const waitMs = (options.remindMs === undefined ? 2 : 12) * target.timeoutMs
+  return withStateLock(file, waitMs, async () => check(run, await readOwnState(file, target, options.server)))
 }
 
 function jobOf({ output = 'plain', only, skip, warn, critical, local, backup, remindMs }: CheckOptions): Job {
@@ -225,10 +227,10 @@ async function check(run: Run, { state, problem, unsupported = false }: ReadStat
   ])
   const view = { ...sampled, measured, progress }
   const discovered = initialOverview.members.map(({ address }) => address)
-  const { silence, problem: silenceProblem } = await findSilence(target, ensembleFile ?? undefined, discovered)
+  const { silence, expired, problem: silenceProblem } = await findSilence(target, ensembleFile ?? undefined, discovered)
   // A rule that --only selects must not pass in silence because exec failed.
   const implied = unskipped.filter((rule) => rule === execFailed && !rules.includes(rule))
-  const judged = withTargetFlags(judge(view, [...rules, ...implied], limits, silence), target, options.state)
+  const judged = withTargetFlags(judge(view, [...rules, ...implied], limits, silence, expired), target, options.state)
   const { held, stored: events } = eventsOf(view, judged, { rules, holdMs: options.holdMs ?? 0, silence })
   const reported = [...judged, ...held, ...(options.readOnly ? lastingEvents(view, judged, rules) : [])].sort(
     bySeverity,

@@ -95,11 +95,23 @@ export function judge(
   rules: readonly Rule[],
   limitsOf: LimitsOf,
   silence: Silence | null,
+  expired: readonly Silence[] = [],
 ): readonly Finding[] {
+  const windowOf = ({ event }: Rule, { member }: Issue): Silence | null =>
+    silence ?? (event ? windowOfRole(member ?? view.leader, view, expired) : null)
   const findings = applicableRules(rules, view)
-    .flatMap((rule) => [...rule.check(view, limitsOf(rule))].map((issue) => findingOf(rule, issue, silence)))
+    .flatMap((rule) =>
+      [...rule.check(view, limitsOf(rule))].map((issue) => findingOf(rule, issue, windowOf(rule, issue))),
+    )
     .sort(bySeverity)
   return forKeeper(findings, rules, view)
+}
+
+/** The window in which the member took its role since the previous run. A restart or an election resets the uptime. */
+function windowOfRole(member: ObservedMember | null, view: HealthView, windows: readonly Silence[]): Silence | null {
+  const since = view.at.getTime() - (member?.answer?.metrics.get('uptime') ?? Number.NaN)
+  if (member === null || !view.hasNewRole(member)) return null
+  return windows.find(({ from, until }) => since >= Date.parse(from) && since < Date.parse(until)) ?? null
 }
 
 function findingOf(rule: Rule, issue: Issue, silence: Silence | null): Finding {

@@ -2,14 +2,13 @@
 
 import { access, constants, mkdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import type { Target } from '../../ensemble/inventory/target.ts'
 import { type HealthState, writeHealthState } from '../../ensemble/state/state.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
 import { withLock } from '../../support/lock.ts'
 
 /** Serializes runs for the same target. If the lock cannot be created (a full disk), the check runs without it. */
-export async function withStateLock<T>(file: string, { timeoutMs }: Target, run: () => Promise<T>): Promise<T> {
+export async function withStateLock<T>(file: string, waitMs: number, run: () => Promise<T>): Promise<T> {
   const lock = join(dirname(file), `.${basename(file)}.lock`)
   let started = false
   const once = () => {
@@ -18,7 +17,7 @@ export async function withStateLock<T>(file: string, { timeoutMs }: Target, run:
   }
   try {
     await mkdir(dirname(file), { recursive: true, mode: 0o700 })
-    const result = await withLock(lock, once, 2 * timeoutMs)
+    const result = await withLock(lock, once, waitMs)
     if (result !== 'busy') return result
   } catch (error) {
     if (started) throw error

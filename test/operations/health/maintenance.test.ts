@@ -78,7 +78,7 @@ test('the window file is world-readable, and an unreadable one is reported', asy
   expect(statSync(`${state}.silence`).mode & 0o777).toBe(0o644)
   expect(await findSilence(target, state)).toMatchObject({ silence: { why: 'by root' }, problem: null })
   rmSync(`${state}.silence`)
-  expect(await findSilence(target, state)).toEqual({ silence: null, problem: null })
+  expect(await findSilence(target, state)).toEqual({ silence: null, expired: [], problem: null })
   mkdirSync(`${state}.silence`)
   expect(await findSilence(target, state)).toMatchObject({ problem: expect.stringContaining('EISDIR') })
 })

@@ -73,19 +73,25 @@ async function runJobs(
   const previous: World[] = []
   const mails: string[] = []
   let hasWindow = false
+  const lastWindow = { from: 0, to: 0 }
   for (let minute = 0; minute < minutes; minute++) {
     for (const [i, { every, options }] of JOBS.entries()) {
       const world = minute % every === 0 ? worldAt(episodes, minute) : undefined
       if (!world?.hasRuns) continue
       vi.setSystemTime((START + minute) * MINUTE)
       observed.overview = world.overview
-      if (world.hasWindow !== hasWindow)
+      if (world.hasWindow !== hasWindow) {
+        lastWindow[hasWindow ? 'to' : 'from'] = minute
         await silenceHealth({ ...target, forMs: 10_000 * MINUTE, why: 'work', end: hasWindow })
+      }
       hasWindow = world.hasWindow
       const result = await checkHealth({ ...target, ...flags, ...options, signal: new AbortController().signal })
       const { starts } = previous[i] ?? world
       const compared = IDS.filter((id) => starts.has(id) && world.starts.has(id))
-      const restarted = compared.filter((id) => !hasWindow && starts.get(id) !== world.starts.get(id))
+      const isPlanned = (start) => hasWindow || (start > lastWindow.from && start <= lastWindow.to)
+      const restarted = compared.filter(
+        (id) => !isPlanned(world.starts.get(id)) && starts.get(id) !== world.starts.get(id),
+      )
       previous[i] = world
       if (options.only !== undefined) continue
       const warned = result.findings.filter(({ code, severity }) => code === 'health.restarted' && severity !== 'info')
@@ -108,6 +114,17 @@ test.each(SEEDS)(
     expect(mails).not.toEqual([])
   },
 )
+
+test.each([
+  ['inside', 72, false],
+  ['after', 90, true],
+])('a restart %s a window between two runs of a job', async (_, minute, isMailed) => {
+  const episodes = [
+    { kind: 'window', id: 1, from: 65, to: 80 },
+    { kind: 'restart', id: 1, from: minute, to: minute },
+  ]
+  expect((await runJobs(episodes, 125, AFFECTED)).length > 0).toBe(isMailed)
+})
 
 test('a healthy ensemble sends no mail, despite windows and missed runs', { timeout: 900_000 }, async () => {
   const episodes = generateEpisodes(SEED, DAYS).filter(({ kind }) => kind === 'window' || kind === 'no runs')
