@@ -12,6 +12,7 @@ import { readStats } from '../../change/znodes/read.ts'
 import type { ZnodeJournal } from '../../change/znodes/records.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { warn } from '../../support/warn.ts'
 import { noZnode } from '../../znodes/live/znode.ts'
 import { walkSubtree } from '../../znodes/stream/live.ts'
 import type { AclRequest } from './change/acl-input.ts'
@@ -45,7 +46,9 @@ export async function planSetAcl(connection: Connection, options: SetAclOptions)
   if (deniesCaller && !options.accept.includes('lockout')) {
     return prepare(planning, { refused: lockoutRefusal(access, `the ACL ${summary}`) })
   }
-  const mayLockOut = (await planAcls(planning, request, recursive)) || deniesCaller
+  const unseen = new Set(isEdit ? request.remove.map(identityText) : [])
+  const mayLockOut = (await planAcls(planning, request, recursive, unseen)) || deniesCaller
+  for (const identity of unseen) warn(`no ACL that was read has the identity ${identity}.`)
   const [first] = observed.conflicts.first
   const subject = `the new ACL of ${first?.path}`
   const empty = refusal('empty-acl', `${subject} would be empty. Pass --add with another identity, or use --replace`)
@@ -74,7 +77,12 @@ function lockoutRefusal(access: Access, subject: string): Refusal {
 }
 
 /** Returns whether the caller may be locked out. An empty ACL, or a lockout that is not accepted, is a conflict. */
-async function planAcls(planning: PlanContext, request: AclRequest, recursive: boolean): Promise<boolean> {
+async function planAcls(
+  planning: PlanContext,
+  request: AclRequest,
+  recursive: boolean,
+  unseen?: Set<string>,
+): Promise<boolean> {
   const { connection, planner, access, earlier, data } = planning
   const { conflicts, denied, unreadable } = planner.observed
   let mayLockOut = false
@@ -90,6 +98,7 @@ async function planAcls(planning: PlanContext, request: AclRequest, recursive: b
       await planner.keep(live)
       continue
     }
+    for (const entry of live.acl) unseen?.delete(identityText(entry))
     const acl = 'acl' in request ? request.acl : editAcl(live.acl, request)
     // The second pass and a resumed run apply the edit to its own result.
     if ('add' in request && !sameAcl(acl, editAcl(acl, request))) {

@@ -151,6 +151,20 @@ describe.each(FULL ? ['3.4.14', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (zookeeper
     expect(refused?.why).toMatch(/ACL is sasl:app:cdrwa,world:anyone:r\. This session is ip:\S+ and digest:app.*--jaas/)
   })
 
+  test('warns of a removal that matches no identity', async () => {
+    await java.create(root, '', `${OLD}:31,world:anyone:31`)
+    const { stderr } = await cli.text([
+      'setacl',
+      root,
+      '--remove',
+      'digest:app',
+      '--remove',
+      'digest:typo',
+      '--dry-run',
+    ])
+    expect(stderr.match(/identity \S+/g)).toEqual(['identity digest:typo.'])
+  })
+
   test('refuses an empty ACL, and never takes a masked hash for the result', async () => {
     await java.create(root, '', `${OLD}:31,world:anyone:1`)
     const removeAll = ['--remove', 'digest:app', '--remove', 'world:anyone', '--accept', 'lockout', ...AS_APP]

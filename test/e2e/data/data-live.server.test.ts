@@ -158,3 +158,25 @@ test('a member with a new, empty log disk is offered its resync, which loses not
   const other = ensemble.status.servers.find(({ id }) => id !== follower.id)!
   expect(await treeOf(`127.0.0.1:${follower.clientPort}`)).toBe(await treeOf(`127.0.0.1:${other.clientPort}`))
 }, 180_000)
+
+test('a member with a new snapshot disk loses nothing by the deletions that it has missed', async () => {
+  const znode = async (...args) => {
+    const { exitCode, stderr } = await zkops(['znode', ...args, '--connect', shared.connect, '--execute'])
+    expect(exitCode, stderr).toBe(0)
+  }
+  const { id, dataDir, logDir } = (await shared.observe()).servers.find(({ state }) => state === 'following')!
+  await znode('create', '/jobs', '')
+  await shared.kill(id)
+  // The member's remaining logs then lack the creation of the parent.
+  const earlier = readdirSync(join(logDir, 'version-2'))
+  await shared.start(id)
+  for (const path of ['/jobs/done', '/jobs/open']) await znode('create', path, '')
+  await shared.kill(id)
+  for (const name of earlier) rmSync(join(logDir, 'version-2', name))
+  for (const name of readdirSync(join(dataDir, 'version-2'))) rmSync(join(dataDir, 'version-2', name))
+  await znode('rm', '/jobs/done')
+  const resync = ['--role', 'quorum', '--remedy', 'data.resync', '--connect', shared.connect, '--execute']
+  const done = await zkops(['data', 'repair', dataDir, '--log-dir', logDir, ...resync])
+  expect([done.exitCode, done.stdout], done.stderr).toEqual([0, expect.stringContaining('loses: nothing')])
+  await shared.start(id)
+})
