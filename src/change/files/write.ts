@@ -40,7 +40,7 @@ export function restoreCommand(file: string, backupName: string): string {
 }
 
 /** Whether the file currently has this content. A null content means that the file must not exist. */
-export function hasContent(file: string, content: Uint8Array | null): boolean {
+function hasContent(file: string, content: Uint8Array | null): boolean {
   const now = readBytes(file)
   return content === null ? now === 'missing' : typeof now !== 'string' && Buffer.from(now).equals(content)
 }

@@ -65,13 +65,13 @@ export function installerOf(
       ? serviceUnit({ id, ...paths(quoteForUnit), openFiles: OPEN_FILES, zookeeperHome })
       : adaptUnit(copied, base, id, { confDir, dataDir, logDir })
   const user = directive(copied, 'User') ?? source.user ?? DEFAULT_USER
+  const hasOwnSettings = String(inputs.hasOwnSettings ?? false)
   const script = installScript(`config/install-${bundle === undefined ? 'joiner' : 'restored'}.sh`, {
-    ...(bundle === undefined ? {} : { bundle, swap: packagedScript('swap').trimEnd() }),
+    ...(bundle === undefined ? {} : { bundle, hasOwnSettings, swap: packagedScript('swap').trimEnd() }),
     id,
     ...paths(quoted),
     unit: quoted(unit),
     user: quoted(user),
-    hasOwnSettings: String(inputs.hasOwnSettings ?? false),
     confFiles: files.flatMap(({ name }) => (name === 'myid' ? [] : [name])).join(' '),
   })
   // The install script recognizes its own unit by the first line.
