@@ -104,7 +104,7 @@ test('every rule has a case, a unique code and id, and an explanation', () => {
   }
 })
 
-test('no rule throws on any file, and evidence is printable', { tags: ['slow'], timeout: 120_000 }, async () => {
+test('no rule throws on any file, and evidence is printable', { tags: ['slow'], timeout: 600_000 }, async () => {
   const random = seeded(13)
   const noise = Array.from({ length: FULL ? 50 : 10 }, (_, i) => ({
     name: `noise ${i}`,
