@@ -19,7 +19,7 @@ const MODULES = [
   },
   { from: 'src/tree/kernel/assembly/index.ts', to: 'src/tree/kernel/wasm.ts', flags: ['--initialMemory', '2'] },
 ]
-const FLAGS = ['--enable', 'simd', '-O3', '--converge', '--runtime', 'stub', '--noAssert']
+const FLAGS = ['--enable', 'simd', '-O3', '--runtime', 'stub', '--noAssert']
 
 async function buildKernel({ ifNeeded = false } = {}) {
   const folders = new Set(MODULES.map(({ from }) => join(root, from, '..')))

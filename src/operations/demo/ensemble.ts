@@ -1,7 +1,7 @@
 /*
- * The part of the demo that uses a real ensemble in its own sandbox. The ensemble is started, written to, extended to
- * four members and restarted without downtime. One member's log is then corrupted, diagnosed by the doctor and repaired
- * from the other members' records, and the member rejoins. The sandbox is always removed.
+ * The part of the demo that uses a real ensemble in its own sandbox. The ensemble is started, written to, restarted
+ * without downtime and extended to four members. One member's log is then corrupted, diagnosed by the doctor and
+ * repaired from the other members' records, and the member rejoins. The sandbox is always removed.
  */
 
 import { open } from 'node:fs/promises'
@@ -36,10 +36,10 @@ async function runScenario(guide: Guide, name: string): Promise<void> {
   const { zkops, exiting } = guide
   const ensemble = ['--ensemble', name]
   await write(guide, await statusOf(guide, name))
+  const roll = ['roll', 'restart', ...ensemble, '--settle', '200ms', '--execute']
+  await zkops('Perform a rolling restart, leader last', ...roll)
   await zkops('Start a fourth server as a non-voter', 'sandbox', 'join', name)
   await zkops('Add it to the ensemble', 'reconfig', 'add', 'server.4', ...ensemble, '--execute')
-  const roll = ['roll', 'restart', ...ensemble, '--settle', '1s', '--execute']
-  await zkops('Perform a rolling restart, leader last', ...roll)
   await showFiles(guide)
   const { servers } = await statusOf(guide, name)
   const [broken, peer] = servers.filter(({ state }) => state === 'following') as [SandboxServer, SandboxServer]
