@@ -4,7 +4,7 @@ import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import { slowFiles, type UnitFile, unitFiles } from './test/helpers/runner/tiers.ts'
+import { type UnitFile, unitFiles } from './test/helpers/runner/tiers.ts'
 
 const SANDBOX_PORTS = fileURLToPath(new URL('test/helpers/runner/sandbox-ports.cjs', import.meta.url))
 
@@ -70,33 +70,29 @@ const unit = {
   env: { ...common.env, NODE_EXTRA_CA_CERTS: '' },
 }
 
-/**
- * Returns the projects that run the tests of `files` whose tags match the filter. Importing and compiling the sources
- * takes as long as many tests, so a worker keeps its modules for the next file if it can.
- */
-function sharingWorkers(
-  name: string,
-  files: readonly UnitFile[],
-  tagsFilter: string[],
-): TestProjectInlineConfiguration[] {
-  return [false, true].map((isolate) => ({
-    test: {
-      ...unit,
-      name: isolate ? `${name} isolated` : name,
-      include: files.filter(({ needsIsolation }) => needsIsolation === isolate).map(({ path }) => path),
-      ...(tagsFilter.length > 0 && { tagsFilter }),
-      isolate,
-      // A worker is kept only while the next file is of its project, so the isolated files come last.
-      sequence: { groupOrder: isolate ? 1 : 0 },
-    },
-  }))
+/** Returns a project that runs the tests of `files` whose tags match the filter. */
+function filteredProject(name: string, files: readonly UnitFile[], tagFilter: string) {
+  return { ...unit, name, include: files.map(({ path }) => path), tagsFilter: [tagFilter] }
 }
 
-const quickTier = (): TestProjectInlineConfiguration[] => sharingWorkers('unit', unitFiles(), ['!slow'])
+/** Importing the sources takes as long as the quick tests, so a worker keeps its modules for the next file if it can. */
+function quickTier(): TestProjectInlineConfiguration[] {
+  const files = unitFiles()
+  const shared = files.filter(({ needsIsolation }) => !needsIsolation)
+  const isolated = files.filter(({ needsIsolation }) => needsIsolation)
+  return [
+    { test: { ...filteredProject('unit', shared, '!slow'), isolate: false } },
+    // A worker is kept only while the next file is of its project, so these files come last.
+    { test: { ...filteredProject('isolated', isolated, '!slow'), sequence: { groupOrder: 1 } } },
+  ]
+}
 
 function slowTier(): TestProjectInlineConfiguration[] {
   const tagged = unitFiles().filter(({ hasTags }) => hasTags)
-  return [...sharingWorkers('slow', slowFiles(), []), ...sharingWorkers('tagged', tagged, ['slow'])]
+  return [
+    { test: { ...unit, name: 'slow', include: ['test/**/*.slow.test.ts'] } },
+    { test: filteredProject('tagged', tagged, 'slow') },
+  ]
 }
 
 const allTiers = (): TestProjectInlineConfiguration[] => [

@@ -20,7 +20,7 @@ export const READERS: Readonly<Record<string, readonly string[]>> = {
   'CHANGELOG.md': [RELEASE, DRAFT],
   'CONTRIBUTING.md': [],
   Dockerfile: [IMAGE],
-  'README.md': [...PACKAGING, 'test/contract/documents.server.test.ts'],
+  'README.md': [...PACKAGING, 'test/contract/documents.server.test.ts', 'test/contract/flag-names.test.ts'],
   'SECURITY.md': [],
 }
 

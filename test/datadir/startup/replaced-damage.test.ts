@@ -22,15 +22,19 @@ test.each([
   ['zeros', 'a gap', false, [writes(1, 6, 12)], []],
   ['zeros', 'nothing', false, [], []],
   ['a wrong checksum', 'the same records', false, [writes(1, 5, 12)], []],
-])('a log with %s, followed by %s, is harmless: %s', async (damage, _, isHarmless, later, synced) => {
-  const files = { logs: [writes(1, 1, 10), ...later], snapshots: [[0n, []], upTo(1), ...synced] }
-  const directory = writeMember(temporaryDirectory(), files)
-  DAMAGES[damage](new DamagedDirectory(directory).log(later.length))
-  const result = await doctor(directory, { checkHistory: true })
-  expect(isHealthyResult(result), result.findings.map(({ message }) => message).join('\n')).toBe(isHarmless)
-  const { refused, plan } = await planPurge({ ...READ_OPTIONS, directory, keep: 1 + synced.length })
-  expect([refused?.code, plan.steps.length]).toEqual(isHarmless ? [undefined, 1] : ['refused.damaged', 0])
-})
+])(
+  'a log with %s, followed by %s, is harmless: %s',
+  { tags: ['slow'] },
+  async (damage, _, isHarmless, later, synced) => {
+    const files = { logs: [writes(1, 1, 10), ...later], snapshots: [[0n, []], upTo(1), ...synced] }
+    const directory = writeMember(temporaryDirectory(), files)
+    DAMAGES[damage](new DamagedDirectory(directory).log(later.length))
+    const result = await doctor(directory, { checkHistory: true })
+    expect(isHealthyResult(result), result.findings.map(({ message }) => message).join('\n')).toBe(isHarmless)
+    const { refused, plan } = await planPurge({ ...READ_OPTIONS, directory, keep: 1 + synced.length })
+    expect([refused?.code, plan.steps.length]).toEqual(isHarmless ? [undefined, 1] : ['refused.damaged', 0])
+  },
+)
 
 test('a snapshot sync replaces the damage before the next log exists', async () => {
   const directory = writeMember(temporaryDirectory(), { logs: [writes(1, 1, 10)], snapshots: [upTo(20)] })

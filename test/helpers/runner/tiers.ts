@@ -1,4 +1,4 @@
-/* Finds the files of `npm test` and `npm run test:slow`. */
+/* Finds the files of `npm test`, and those of them in which `npm run test:slow` has tests to run. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -28,14 +28,9 @@ export function testSources(): readonly { readonly path: string; readonly source
     .map((name) => ({ path: `test/${name}`, source: readFileSync(join(ROOT, 'test', name), 'utf8') }))
 }
 
-function filesNamed(matches: (path: string) => boolean): readonly UnitFile[] {
+/** Returns the test files whose suffix names no tier. */
+export function unitFiles(): readonly UnitFile[] {
   return testSources()
-    .filter(({ path }) => matches(path))
+    .filter(({ path }) => path.endsWith('.test.ts') && !TIER_SUFFIX.test(path))
     .map(({ path, source }) => ({ path, hasTags: TAG.test(source), needsIsolation: NEEDS_ISOLATION.test(source) }))
 }
-
-/** Returns the test files whose suffix names no tier. */
-export const unitFiles = (): readonly UnitFile[] =>
-  filesNamed((path) => path.endsWith('.test.ts') && !TIER_SUFFIX.test(path))
-
-export const slowFiles = (): readonly UnitFile[] => filesNamed((path) => path.endsWith('.slow.test.ts'))

@@ -87,7 +87,7 @@ const cases = STATES.flatMap(([name, isHealthy, kinds, change]) =>
   kinds.map((kind) => ({ name, isHealthy, kind, change })),
 )
 
-test.each(cases)('$kind: $name', async ({ isHealthy, kind, change }) => {
+test.each(cases)('$kind: $name', { tags: ['slow'] }, async ({ isHealthy, kind, change }) => {
   const ask = async (isShown: () => boolean) => {
     const one = server(kind === 'standalone' ? 0 : 1)
     change(one)

@@ -65,7 +65,7 @@ test.each([
   [[2, 2], 'suspicious'],
   [[2, 3], 'consistent'],
   [[2], 'consistent'],
-])('raised epoch files beside peers in %j are %s', async (epochs, verdict) => {
+])('raised epoch files beside peers in %j are %s', { tags: ['slow'] }, async (epochs, verdict) => {
   const [dir, peers] = [member('3', '3'), epochs.map(peer)]
   const { directories } = await showEpochs({ ...READ_OPTIONS, directories: [dir, ...peers] })
   expect(directories[0]!.verdict).toBe(verdict)
@@ -75,7 +75,11 @@ test.each([
 test.each([
   [1, 'Do not restart the leader'],
   [4, 'Otherwise restart the leader'],
-])('an election is advised only if the member loses it: peers in epoch %i', async (epoch, advice) => {
-  const result = await showEpochs({ ...READ_OPTIONS, directories: [member('3', '9'), peer(epoch), peer(epoch)] })
-  expect(withCode(result, 'epoch.accepted-ahead')[0]?.remedy).toContain(advice)
-})
+])(
+  'an election is advised only if the member loses it: peers in epoch %i',
+  { tags: ['slow'] },
+  async (epoch, advice) => {
+    const result = await showEpochs({ ...READ_OPTIONS, directories: [member('3', '9'), peer(epoch), peer(epoch)] })
+    expect(withCode(result, 'epoch.accepted-ahead')[0]?.remedy).toContain(advice)
+  },
+)
