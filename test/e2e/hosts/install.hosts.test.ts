@@ -74,13 +74,13 @@ describeOnHosts.each(Object.entries(LAYOUTS).slice(FULL ? 0 : 1))('--install on 
     for (const id of [4, 5]) await network.destroy(zk[id])
     await boot(6)
     await until('the quorum is lost', async () => !(await modeOf(zk[1])) && !(await modeOf(zk[2])))
-    const config = '$(find /etc/zookeeper -name zoo.cfg -user zookeeper)'
-    await zk[1].must(`chmod 644 ${config}`)
+    const flags = '$(find /etc/zookeeper -name java.env -user zookeeper)'
+    await zk[1].must(`chmod 644 ${flags}`)
     await type('zkops recover apply --member 1,2 --server 11=zk1 12=zk2 16=zk6 --install --execute --confirm prod')
     expect(await servers()).toEqual(['11=zk1', '12=zk2', '16=zk6'])
     expect(await valueOn(6)).toBe('bad')
-    expect(await zk[1].must(`stat -c %a ${config}`)).toContain('644')
-    expect(await zk[6].must(`stat -c %a ${config}`)).toContain('640')
+    expect(await zk[1].must(`stat -c %a ${flags}`)).toContain('644')
+    expect(await zk[6].must(`stat -c %a ${flags}`)).toContain('640')
     expect(await type('zkops health check || :')).toContain('3 of 3 voters synced')
     for (const id of [1, 6])
       expect(await zk[id].must('find /var/lib/zookeeper* ! -type l ! -user zookeeper ! -path "*/zkops-undo/*"')).toBe(
