@@ -66,12 +66,7 @@ export function gapsAfter(zxid: bigint, { files, gaps }: VerifyLogResult): reado
   )
 }
 
-/** Counts the valid snapshots from which the logs replay without reaching `gap`. */
-export async function snapshotsAfter(
-  gap: ZxidGap,
-  snapshots: readonly SnapshotFile[],
-  options: PurgeOptions,
-): Promise<number> {
-  const later = snapshots.filter(({ nameZxid }) => gapBetween(nameZxid!, gap.before) === undefined)
-  return (await anchorOf(later, { ...options, keep: options.keep ?? 1, since: undefined }, [])).counted
+/** Counts the valid snapshots, up to the number that the purge is to keep. */
+export async function countValid(snapshots: readonly SnapshotFile[], options: PurgeOptions): Promise<number> {
+  return (await anchorOf(snapshots, { ...options, keep: options.keep ?? 1, since: undefined }, [])).counted
 }

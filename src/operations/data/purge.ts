@@ -39,10 +39,10 @@ import { hex64 } from '../../support/bigint.ts'
 import { type Applied, emptyPlan, idleChange, makePlan, refusal, refusedChange } from '../../support/change.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { syncSnapshot, type ZxidGap } from '../log/repair/chain.ts'
+import { gapBetween, syncSnapshot, type ZxidGap } from '../log/repair/chain.ts'
 import { type VerifyLogResult, verifyLogs } from '../log/verify.ts'
 import { unfinishedRefusal } from './doctor/unfinished.ts'
-import { anchorOf, damageRefusal, gapsAfter, snapshotsAfter } from './purge-window.ts'
+import { anchorOf, countValid, damageRefusal, gapsAfter } from './purge-window.ts'
 
 export interface PurgeOptions extends ReadOptions, LayoutOptions {
   /** The number of valid snapshots to keep. Either this or `keepForMs` is set. */
@@ -123,15 +123,15 @@ export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
     const later = snapshots.filter(
       ({ nameZxid }) => !logsFrom(live, nameZxid! + 1n).some(({ file }) => file === last.file),
     )
-    const usable = (await anchorOf(later, { ...options, keep: options.keep ?? 1, since: undefined }, [])).counted
-    const why = `${damaged.why}. ${remedyFor(usable, location, options)}`
+    const why = `${damaged.why}. ${remedyFor(await countValid(later, options), location, options)}`
     return refusedChange(noOpPlan, { ...damaged, why }, [...findings, ...damage])
   }
   const gaps = gapsAfter(anchor.nameZxid!, chain)
   const lastGap = gaps.at(-1)
   if (lastGap !== undefined) {
     const isSync = ({ after, before }: ZxidGap): boolean => syncSnapshot(zxids, after, before) !== undefined
-    const usable = await snapshotsAfter(lastGap, snapshots, options)
+    const later = snapshots.filter(({ nameZxid }) => gapBetween(nameZxid!, lastGap.before) === undefined)
+    const usable = await countValid(later, options)
     if (usable === 0 || (options.keep !== undefined && !gaps.every(isSync))) {
       return unchanged(
         `cannot purge up to ${basename(anchor.file)}: ${gapText(lastGap)}`,
