@@ -1,4 +1,4 @@
-/* Chooses the member to back up and the way to reach it. */
+/* Opens the source of a backup: a directory, a member's `exec` or an AdminServer. */
 
 import { type Address, parseConnect } from '../../../config/inventory/connect.ts'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
@@ -21,12 +21,11 @@ import { type AdminSettings, overHttpOrHttps } from '../../../net/admin/admin-se
 import { type AdminSnapshotOptions, adminSnapshot } from '../../../net/admin/admin-snapshot.ts'
 import type { Endpoint } from '../../../net/exchange.ts'
 import { idOf, stateOf } from '../../../net/observe/model.ts'
-import { isCode, ZkopsError } from '../../../support/errors.ts'
+import { ZkopsError } from '../../../support/errors.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import { noProgress } from '../../../support/progress.ts'
-import { warn } from '../../../support/warn.ts'
+import { chooseSource } from './choose.ts'
 import { listDirectories, localSource, pathOf } from './local.ts'
-import { newestSource } from './newest.ts'
 import { Scratch } from './scratch.ts'
 import type { Listing, Source } from './source.ts'
 
@@ -131,7 +130,10 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
   const reachable = wanted.filter(
     (one) => one.exec !== null || (isLocalHost(one.host) && (one.dataDir ?? one.config) !== null),
   )
-  if (reachable.length > 0) return bestSource(reachable, await statesOf(found, context.signal), context.signal)
+  if (reachable.length > 0) {
+    const states = await statesOf(found, context.signal)
+    return chooseSource({ servers: reachable, states, open: (one) => sourceOf(one, context.signal) }, context.signal)
+  }
   const adminServer = wanted.find(({ ports }) => typeof ports.admin === 'number')
   if (adminServer === undefined)
     throw noSource(`cannot reach the data of ${target.ensemble}: its servers have no exec and no ports.admin`)
@@ -169,7 +171,7 @@ async function statesOf(found: FoundTarget, signal: AbortSignal): Promise<Readon
   return new Map(members.map((member) => [idOf(member), stateOf(member)]))
 }
 
-async function listedSource(server: InventoryServer, signal: AbortSignal): Promise<Source> {
+function sourceOf(server: InventoryServer, signal: AbortSignal): Promise<Source> {
   const { exec, dataDir, dataLogDir, config } = server
   const paths = {
     directory: dataDir ?? undefined,
@@ -177,39 +179,5 @@ async function listedSource(server: InventoryServer, signal: AbortSignal): Promi
     config: dataDir === null ? config! : undefined,
   }
   const member = { ...server, reachesStopped: true }
-  const source = exec === null ? await localSource(paths, signal) : await memberSource(member, signal)
-  await source.list()
-  return source
-}
-
-/**
- * Serving members come first, and voters before observers, which may keep no log. The files of any other member may
- * lack acknowledged writes, so those are compared.
- */
-async function bestSource(
-  servers: readonly InventoryServer[],
-  states: ReadonlyMap<number | null, string>,
-  signal: AbortSignal,
-): Promise<Source> {
-  const serves = (id: number | null): boolean => /^(?:leading|following|observing|serving)$/.test(states.get(id) ?? '')
-  const rank = ({ id, role }: InventoryServer): number => 2 * Number(!serves(id)) + Number(role === 'observer')
-  const isUnseen = [...states.values()].every((state) => state === 'unknown')
-  const idle = new Map<Source, number>()
-  for (const [i, server] of servers.toSorted((a, b) => rank(a) - rank(b)).entries()) {
-    try {
-      const source = await listedSource(server, signal)
-      if (serves(server.id) || isUnseen) return source
-      idle.set(source, server.id)
-    } catch (error) {
-      const hasChoice = idle.size > 0 || i < servers.length - 1
-      if (!hasChoice || !isCode(error, 'stopped.command', 'input.missing', 'input.unreadable', 'input.no-logs'))
-        throw error
-      warn(`${error.message}. Server ${server.id} is passed over.`)
-    }
-  }
-  const sources = [...idle.keys()]
-  const source = sources.length === 1 ? sources[0]! : await newestSource(sources, signal)
-  if ([...states.keys()].some(serves) || idle.size < servers.length)
-    warn(`server ${idle.get(source)} is not serving, so its files may lack the newest writes.`)
-  return source
+  return exec === null ? localSource(paths, signal) : memberSource(member, signal)
 }

@@ -1,12 +1,13 @@
 /* Chooses the directory to continue with. It must be known to contain every write of the other directories. */
 
+import { electionOrder } from '../../../datadir/startup/epoch/vote.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { CompareDataResult, ComparedDirectory, ComparedMember } from '../compare.ts'
 import { compareFinding } from '../findings.ts'
 import { applicationPaths, type MemberTree } from '../member-tree.ts'
 import { exclusiveFinding } from './exclusive.ts'
-import { electionOrder, wrongWinner } from './judge-members.ts'
+import { wrongWinner } from './judge-members.ts'
 import type { MemberTrees } from './trees.ts'
 
 export interface ChoiceEvidence {

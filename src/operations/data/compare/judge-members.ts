@@ -1,5 +1,6 @@
 /* Determines from logs and epoch files which member would win an election, and what was never committed. */
 
+import { electionOrder } from '../../../datadir/startup/epoch/vote.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { ascending, hex64, maxOf, minOf } from '../../../support/bigint.ts'
 import { type Finding, hasError, makeFinding } from '../../../support/finding.ts'
@@ -98,19 +99,11 @@ function maxSharedZxid(member: ComparedMember, other: ComparedMember, pair: Memb
   return bySnapshot && divergencePoints(pair.logs).length === 0 ? last : agreement(pair)
 }
 
-/** Applies FastLeaderElection.totalOrderPredicate. Returns undefined if the top two candidates are tied. */
+/** Returns undefined if the top two candidates are tied. */
 function electionWinner(rows: readonly ComparedDirectory[]): ComparedDirectory | undefined {
   const sorted = [...rows].sort((a, b) => electionOrder(b, a))
   if (sorted.length > 1 && electionOrder(sorted[0]!, sorted[1]!) === 0) return undefined
   return sorted[0]
-}
-
-export function electionOrder(a: ComparedDirectory, b: ComparedDirectory): number {
-  // For a member that starts, currentEpoch.tmp replaces a currentEpoch that is below the epoch of the data.
-  const [left, right] = [a, b].map(({ currentEpoch, lastZxidEpoch }) => Math.max(currentEpoch ?? 0, lastZxidEpoch))
-  if (left !== right) return left! - right!
-  if (a.lastZxid !== b.lastZxid) return a.lastZxid > b.lastZxid ? 1 : -1
-  return (a.myid ?? -1) - (b.myid ?? -1)
 }
 
 function tailFindings(rows: readonly ComparedDirectory[], majority: number, voters: number): Finding[] {

@@ -1,0 +1,67 @@
+/* Chooses the member to back up: one that serves, or else the one whose files reach furthest. */
+
+import type { InventoryServer } from '../../../config/inventory/inventory.ts'
+import { electionOrder, type Vote } from '../../../datadir/startup/epoch/vote.ts'
+import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
+import { maxOf } from '../../../support/bigint.ts'
+import { isCode } from '../../../support/errors.ts'
+import { noProgress } from '../../../support/progress.ts'
+import { warn } from '../../../support/warn.ts'
+import { verifyLogs } from '../../log/verify.ts'
+import type { Listing, Source } from './source.ts'
+
+export interface Candidates {
+  /** The members whose files may be read. */
+  readonly servers: readonly InventoryServer[]
+  /** The observed state of every member of the ensemble, by its id. */
+  readonly states: ReadonlyMap<number | null, string>
+  open(server: InventoryServer): Promise<Source>
+}
+
+const NO_DATA: Vote = { currentEpoch: null, lastZxid: -1n }
+
+async function voteOf(source: Source, { logs, snapshots, currentEpoch }: Listing, signal: AbortSignal): Promise<Vote> {
+  const log = logs.at(-1)
+  const path = log && (await source.open(log))
+  const options = { juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, signal, progress: noProgress }
+  const read = path === undefined ? undefined : await verifyLogs({ ...options, logPaths: [path] })
+  const logged = read?.files[0]?.lastZxid ?? (log?.zxid ?? 0n) - 1n
+  const lastZxid = maxOf(logged, snapshots.at(-1)?.zxid ?? -1n)
+  return lastZxid < 0n ? NO_DATA : { currentEpoch, lastZxid }
+}
+
+/**
+ * Serving members come first, and voters before observers, which may keep no log. The files of any other member may
+ * lack acknowledged writes, so those are compared as in an election. All sources but the result are closed.
+ */
+export async function chooseSource({ servers, states, open }: Candidates, signal: AbortSignal): Promise<Source> {
+  const serves = (id: number): boolean => /^(?:leading|following|observing|serving)$/.test(states.get(id) ?? '')
+  const rank = ({ id, role }: InventoryServer): number => 2 * Number(!serves(id)) + Number(role === 'observer')
+  const compared: (Vote & { readonly id: number; readonly source: Source })[] = []
+  const opened: Source[] = []
+  let chosen: Source | undefined
+  try {
+    for (const [i, server] of servers.toSorted((a, b) => rank(a) - rank(b)).entries()) {
+      const hasChoice = compared.length > 0 || i < servers.length - 1
+      try {
+        const source = await open(server)
+        opened.push(source)
+        const listing = await source.list()
+        const vote = hasChoice && !serves(server.id) ? await voteOf(source, listing, signal) : NO_DATA
+        compared.push({ ...vote, id: server.id, source })
+        if (serves(server.id)) break
+      } catch (error) {
+        if (!hasChoice || !isCode(error, 'stopped.command', 'input.missing', 'input.unreadable', 'input.no-logs'))
+          throw error
+        warn(`${error.message}. Server ${server.id} is passed over.`)
+      }
+    }
+    const { id, source } = compared.reduce((best, next) => (electionOrder(next, best) > 0 ? next : best))
+    if (!serves(id) && (states.get(id) ?? 'unknown') !== 'unknown' && compared.length < states.size)
+      warn(`server ${id} is not serving, so its files may lack the newest writes.`)
+    chosen = source
+    return source
+  } finally {
+    await Promise.all(opened.map((source) => source === chosen || source.close()))
+  }
+}
