@@ -155,15 +155,13 @@ function neighbours(own: Store): readonly Store[] {
   // Entries of a shared directory such as /tmp are paired only if their names match.
   const isShared = ((statOf(parent)?.mode ?? 0) & STICKY_BIT) !== 0
   const mayBeCounterpart = (path: string): boolean => !isComplete && existsSync(join(path, VERSION_DIR))
-  const parentSiblingPaths = subdirectories(join(parent, '..'), true).map((path) =>
-    join(path, basename(resolve(own.root))),
-  )
+  const mayBeSibling = (path: string): boolean => hasSameStem(path) || (!isShared && mayBeCounterpart(path))
+  const namesakeIn = (path: string): string => join(path, basename(resolve(own.root)))
   const paths = [
-    ...subdirectories(own.root, true).filter((path) => hasSameStem(path) || mayBeCounterpart(path)),
-    ...[parent, ...subdirectories(parent, true)].filter(
-      (path) => hasSameStem(path) || (!isShared && mayBeCounterpart(path)),
-    ),
-    ...parentSiblingPaths.filter(hasSameStem),
+    ...subdirectories(own.root, true, (path) => hasSameStem(path) || mayBeCounterpart(path)),
+    ...[parent].filter(mayBeSibling),
+    ...subdirectories(parent, true, mayBeSibling),
+    ...subdirectories(join(parent, '..'), true, (path) => hasSameStem(namesakeIn(path))).map(namesakeIn),
   ].filter((path) => statOf(path)?.isDirectory())
   const distinct = new Map(paths.toReversed().map((path) => [canonical(path), path]))
   distinct.delete(canonical(own.root))

@@ -81,12 +81,16 @@ export function storesBelow(directory: string): Search {
 }
 
 /** Lists subdirectories other than version-2, hidden directories, undo bundles and backup repositories. */
-export function subdirectories(parent: string, followLinks: boolean): readonly string[] {
+export function subdirectories(
+  parent: string,
+  followLinks: boolean,
+  isWanted: (path: string) => boolean = () => true,
+): readonly string[] {
   return list(parent)
     .entries.filter(({ name }) => name !== VERSION_DIR && !SKIPPED_DIRECTORY.test(name))
     .filter((entry) => entry.isDirectory() || (followLinks && entry.isSymbolicLink()))
     .map(({ name }) => join(parent, name))
-    .filter((path) => !VIRTUAL_FILE_SYSTEMS.has(resolve(path)) && !isRepository(path))
+    .filter((path) => isWanted(path) && !VIRTUAL_FILE_SYSTEMS.has(resolve(path)) && !isRepository(path))
     .sort()
 }
 
