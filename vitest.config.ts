@@ -42,6 +42,9 @@ class Shuffled extends BaseSequencer {
 /** Vitest ignores --sequence.shuffle.files if a sequencer is configured. */
 const isShuffled = process.argv.some((word) => word.startsWith('--sequence.shuffle'))
 
+/** Node 20 optimizes functions sooner than a test file repays. Later releases do not have this flag. */
+const OPTIMIZE_LATE = process.version.startsWith('v20.') ? ['--interrupt-budget=1000000'] : []
+
 const common = {
   // The mode is part of the key of the module cache, which all tiers share.
   mode: 'test',
@@ -49,7 +52,7 @@ const common = {
   server: { deps: { external: [/\/dist\//] } },
   tags: [{ name: 'slow', description: 'Needs more than a quarter of a second, so `npm test` leaves it out.' }],
   // Every new or growing WebAssembly memory starts a full garbage collection. These flags make them rarer and cheaper.
-  execArgv: ['--single-threaded-gc', '--no-incremental-marking', '--max-semi-space-size=64'],
+  execArgv: ['--single-threaded-gc', '--no-incremental-marking', '--max-semi-space-size=64', ...OPTIMIZE_LATE],
   // The full tier runs many more cases in the same tests.
   testTimeout: process.env.ZKOPS_TEST_FULL === '1' ? 240_000 : 60_000,
   hookTimeout: 300_000,
