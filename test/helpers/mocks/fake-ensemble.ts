@@ -1,6 +1,6 @@
-import { mkdtempSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { clock } from '../../../src/support/clock.ts'
 import { reservePorts } from '../servers/ports.ts'
 import { type FakeMember, fakeMember, fakeResponses, LOOKING_RESPONSES } from './fake-member.ts'
@@ -92,5 +92,6 @@ export class FakeEnsemble implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const id of [...this.running.keys()]) await this.end(id)
+    rmSync(dirname(this.inventory), { recursive: true, force: true })
   }
 }

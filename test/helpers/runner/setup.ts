@@ -1,14 +1,13 @@
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { afterEach } from 'vitest'
 import { allowScriptTime } from '../../../src/net/remote/time-limit.ts'
+import { stateHome } from './state-home.ts'
 import { restoreEnvironment } from './worker-environment.ts'
 
 restoreEnvironment()
 delete process.env.FORCE_COLOR
 // Keeps the user's sandboxes out of the tests. All workers share one state directory, so that their ports do not
 // collide.
-process.env.XDG_STATE_HOME = join(tmpdir(), `zkops-test-state-${process.ppid}`)
+process.env.XDG_STATE_HOME = stateHome(process.ppid)
 Object.assign(globalThis, { oclif: { enableAutoTranspile: false } })
 
 afterEach(() => {
