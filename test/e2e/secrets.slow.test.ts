@@ -44,7 +44,7 @@ writeFileSync(
 )
 writeFileSync(join(cwd, 'snapshot.0'), snapshot(BASE))
 
-const run = (line: string, input = '') => zkops(line.split(' '), { cwd, input })
+const run = (line: string, input?: string) => zkops(line.split(' '), { cwd, input })
 const inFormats = (line: string) => ['text', 'jsonl', 'csv'].map((format) => `${line} --format ${format}`)
 
 test.each([

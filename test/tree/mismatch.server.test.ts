@@ -62,7 +62,7 @@ const CHARSETS = [
   ['ISO-8859-1', 'latin1'],
 ] as const
 
-test.each(FULL ? CHARSETS : CHARSETS.slice(0, 1))(
+test.runIf(FULL).each(CHARSETS)(
   'explains the digests of non-ASCII paths from a server whose charset is %s',
   async (charset, known) => {
     await using ensemble = await startEnsemble({

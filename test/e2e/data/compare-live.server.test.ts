@@ -16,7 +16,7 @@ import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble
 
 const common = { juteMaxbuffer: 1_048_575, signal: new AbortController().signal, progress: noProgress }
 
-const VERSIONS = scenarioReleases(RELEASES.slice(1), ['3.9.7'])
+const VERSIONS = scenarioReleases(RELEASES.slice(1))
 
 /** What a member has on disk, put aside. */
 interface Kept {
@@ -25,7 +25,7 @@ interface Kept {
   readonly logs: string
 }
 
-test.each(VERSIONS)(
+test.runIf(FULL).each(VERSIONS)(
   'compares members of %s that were killed at different times',
   async (version) => {
     const shelf = mkdtempSync(join(tmpdir(), 'zkops-members-'))
@@ -47,7 +47,7 @@ test.each(VERSIONS)(
     expect(first.only.map(({ kind, lacking }) => [kind, idOf(behind, lacking)])).toEqual(
       [1, 2].map(() => ['behind', follower]),
     )
-    if (FULL) await electionsOf(ensemble, behind)
+    await electionsOf(ensemble, behind)
     await peersOf(version, behind, follower!)
 
     // a leader logs what nobody else gets
@@ -60,7 +60,7 @@ test.each(VERSIONS)(
     expect(tails.map(({ directory }) => idOf(torn, directory))).toEqual([leader])
     expect(second.findings.map(({ code }) => code)).toContain('compare.tail')
     expect(idOf(torn, second.wouldWin!)).toBe(leader)
-    await electionsOf(ensemble, torn, FULL ? torn : [torn.find(({ id }) => id !== leader)!])
+    await electionsOf(ensemble, torn)
   },
   600_000,
 )
@@ -160,8 +160,8 @@ function idOf(members: readonly Kept[], directory: string): number {
 }
 
 /** Two of three elect one of them at once, whoever starts first: it is the one that would win. */
-async function electionsOf(ensemble: TestEnsemble, members: readonly Kept[], leftOut = members): Promise<void> {
-  for (const left of leftOut) {
+async function electionsOf(ensemble: TestEnsemble, members: readonly Kept[]): Promise<void> {
+  for (const left of members) {
     const pair = members.filter((one) => one !== left)
     const { wouldWin } = await compared(pair)
     restore(ensemble, members)

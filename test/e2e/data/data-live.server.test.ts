@@ -142,24 +142,28 @@ test('a damaged member resyncs fully after the command that the doctor prints', 
   expect([undo.exitCode, JSON.parse(undo.stdout).refused.code]).toEqual([5, 'refused.running-server'])
 }, 180_000)
 
-test('a member with a new, empty log disk is offered its resync, which loses nothing', async () => {
-  const ensemble = shared
-  await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'some', '5'])
-  const follower = (await ensemble.observe()).servers.find(({ state }) => state === 'following')!
-  await ensemble.kill(follower.id)
-  rmSync(join(follower.logDir, 'version-2'), { recursive: true })
-  const place = [follower.dataDir, '--log-dir', follower.logDir]
-  const doctor = await zkops(['data', 'doctor', ...place, '--json'])
-  expect([doctor.exitCode, JSON.parse(doctor.stdout).remedies[0]?.code]).toEqual([1, 'data.resync'])
-  const done = await zkops(['data', 'repair', ...place, '--connect', ensemble.connect, '--execute'])
-  expect([done.exitCode, done.stdout], done.stderr).toEqual([0, expect.stringContaining('loses: nothing')])
-  await ensemble.start(follower.id)
-  const treeOf = (connect) => runJava('3.9.7', 'Workload', [connect, '3.9.7', 'tree'])
-  const other = ensemble.status.servers.find(({ id }) => id !== follower.id)!
-  expect(await treeOf(`127.0.0.1:${follower.clientPort}`)).toBe(await treeOf(`127.0.0.1:${other.clientPort}`))
-}, 180_000)
+test.runIf(FULL)(
+  'a member with a new, empty log disk is offered its resync, which loses nothing',
+  async () => {
+    const ensemble = shared
+    await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'some', '5'])
+    const follower = (await ensemble.observe()).servers.find(({ state }) => state === 'following')!
+    await ensemble.kill(follower.id)
+    rmSync(join(follower.logDir, 'version-2'), { recursive: true })
+    const place = [follower.dataDir, '--log-dir', follower.logDir]
+    const doctor = await zkops(['data', 'doctor', ...place, '--json'])
+    expect([doctor.exitCode, JSON.parse(doctor.stdout).remedies[0]?.code]).toEqual([1, 'data.resync'])
+    const done = await zkops(['data', 'repair', ...place, '--connect', ensemble.connect, '--execute'])
+    expect([done.exitCode, done.stdout], done.stderr).toEqual([0, expect.stringContaining('loses: nothing')])
+    await ensemble.start(follower.id)
+    const treeOf = (connect) => runJava('3.9.7', 'Workload', [connect, '3.9.7', 'tree'])
+    const other = ensemble.status.servers.find(({ id }) => id !== follower.id)!
+    expect(await treeOf(`127.0.0.1:${follower.clientPort}`)).toBe(await treeOf(`127.0.0.1:${other.clientPort}`))
+  },
+  180_000,
+)
 
-test('a member with a new snapshot disk loses nothing by the deletions that it has missed', async () => {
+test.runIf(FULL)('a member with a new snapshot disk loses nothing by the deletions that it has missed', async () => {
   const znode = async (...args) => {
     const { exitCode, stderr } = await zkops(['znode', ...args, '--connect', shared.connect, '--execute'])
     expect(exitCode, stderr).toBe(0)

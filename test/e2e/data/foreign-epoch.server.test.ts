@@ -46,7 +46,7 @@ async function stopFollower(ensemble: TestEnsemble, zookeeper: string) {
 
 const refusedWith = (text: string) => ({ exitCode: 5, stdout: expect.stringContaining(text) })
 
-test.each(FULL ? ['3.4.14', '3.8.6', '3.9.7'] : ['3.9.7'])('%s: the first remedy keeps the data', async (zookeeper) => {
+test.runIf(FULL).each(['3.4.14', '3.8.6', '3.9.7'])('%s: the first remedy keeps the data', async (zookeeper) => {
   await using ensemble = await startEnsemble({ zookeeper })
   const member = await stopFollower(ensemble, zookeeper)
   // Outdated epoch files beside the member's own data need no consent if the others confirm that data.

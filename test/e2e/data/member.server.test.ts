@@ -132,7 +132,7 @@ describe.each(scenarioReleases(['3.4', '3.5', '3.6', '3.8', '3.10'], ['3.9']))(
   },
 )
 
-test(
+test.runIf(FULL)(
   'an only server is stopped only with consent, and never while its tree exists only in memory',
   async () => {
     await using deployment = await startDeployment({ members: 0 })

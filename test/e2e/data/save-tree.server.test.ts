@@ -114,7 +114,7 @@ test('the AdminServer writes the snapshot if the log is intact', async () => {
   expect(await treeOf(deployment.connect)).toEqual(before)
 })
 
-test('an edited dataDir, and one that is deleted under an idle server with other mounts', async () => {
+test.runIf(FULL)('an edited dataDir, and one that is deleted under an idle server with other mounts', async () => {
   const properties = { snapCount: 100, '4lw.commands.whitelist': '*' }
   await using deployment = await startDeployment({ members: 0, properties })
   deployment.writeInventory({ dataDir: deployment.member(1).dataDir })

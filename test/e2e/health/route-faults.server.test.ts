@@ -33,25 +33,27 @@ function zkops(args: readonly string[], execOf: (id: number) => string) {
   return zkopsProcess([...args, '--inventory', file], { env: { XDG_STATE_HOME: `${file}.state` } })
 }
 
-test.concurrent('no member is down, and no session is blamed on a server', { timeout: 1_200_000 }, async () => {
-  const faults = routeFaults(FULL ? 30 : 5, FAULTS, { stdout: 900, stdin: 400 })
-  const only = RULES.split(' ').flatMap((rule) => ['--only', rule])
-  const check = async ({ exec, label }, i: number) => {
-    const isFaulty = (id: number) => i % 2 === 0 || id === 1 + (i % 3)
-    const { stdout } = await zkops(['health', 'check', '--json', ...only], (id) => (isFaulty(id) ? exec : 'sh -c'))
-    const { status, members, findings } = JSON.parse(stdout)
-    const claims = findings
-      .filter(({ code, severity }) => severity !== 'info' && !UNKNOWN.includes(code))
-      .filter(({ code }) => code !== 'health.no-answer' || status !== 'unknown')
-    expect({ label, down: members.filter(({ state }) => state === 'down'), claims }).toEqual({
-      label,
-      down: [],
-      claims: [],
-    })
-  }
-  for (let i = 0; i < faults.length; i += 5)
-    await Promise.all(faults.slice(i, i + 5).map((one, j) => check(one, i + j)))
-})
+test
+  .runIf(FULL)
+  .concurrent('no member is down, and no session is blamed on a server', { timeout: 1_200_000 }, async () => {
+    const faults = routeFaults(30, FAULTS, { stdout: 900, stdin: 400 })
+    const only = RULES.split(' ').flatMap((rule) => ['--only', rule])
+    const check = async ({ exec, label }, i: number) => {
+      const isFaulty = (id: number) => i % 2 === 0 || id === 1 + (i % 3)
+      const { stdout } = await zkops(['health', 'check', '--json', ...only], (id) => (isFaulty(id) ? exec : 'sh -c'))
+      const { status, members, findings } = JSON.parse(stdout)
+      const claims = findings
+        .filter(({ code, severity }) => severity !== 'info' && !UNKNOWN.includes(code))
+        .filter(({ code }) => code !== 'health.no-answer' || status !== 'unknown')
+      expect({ label, down: members.filter(({ state }) => state === 'down'), claims }).toEqual({
+        label,
+        down: [],
+        claims: [],
+      })
+    }
+    for (let i = 0; i < faults.length; i += 5)
+      await Promise.all(faults.slice(i, i + 5).map((one, j) => check(one, i + j)))
+  })
 
 test.runIf(FULL).concurrent('a session that gets no reply through its relay names the relay', async () => {
   // The first offset is within the reply to the handshake, and the second within the reply to the request.

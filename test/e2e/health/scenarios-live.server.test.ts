@@ -7,6 +7,7 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { health, healthUntil, SKIP_LOAD_RULES } from '../../helpers/commands/health-check.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { fakeMember } from '../../helpers/mocks/fake-member.ts'
 import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
@@ -73,54 +74,58 @@ function pointAt(ensemble: TestEnsemble, id: number, other: number, which: 'quor
 }
 
 describe.each(scenarioReleases(['3.5', '3.6', '3.7', '3.8', '3.9', '3.10']))('%s', (zookeeper) => {
-  test('a follower is killed, is still syncing, and is then synced with a different configuration', async () => {
-    await using ensemble = await startEnsemble({ zookeeper, members: 3 })
-    await write(ensemble.connect, '/a', 20)
-    const healthy = await healthUntil(
-      ['--connect', at(ensemble, 1), ...SKIP_LOAD_RULES],
-      ({ status }) => status === 'ok',
-    )
-    const leader = healthy.result.leader!
-    const [follower, other] = [1, 2, 3].filter((id) => id !== leader) as [number, number]
-    const state = join(folder, `syncing-${zookeeper}.json`)
-    const args = ['--connect', at(ensemble, other), '--state', state, ...SKIP_LOAD_RULES]
+  test.runIf(FULL)(
+    'a follower is killed, is still syncing, and is then synced with a different configuration',
+    async () => {
+      await using ensemble = await startEnsemble({ zookeeper, members: 3 })
+      await write(ensemble.connect, '/a', 20)
+      const healthy = await healthUntil(
+        ['--connect', at(ensemble, 1), ...SKIP_LOAD_RULES],
+        ({ status }) => status === 'ok',
+      )
+      const leader = healthy.result.leader!
+      const [follower, other] = [1, 2, 3].filter((id) => id !== leader) as [number, number]
+      const state = join(folder, `syncing-${zookeeper}.json`)
+      const args = ['--connect', at(ensemble, other), '--state', state, ...SKIP_LOAD_RULES]
 
-    await ensemble.kill(follower)
-    const killed = await healthUntil(args, ({ codes }) => codes.length > 0)
-    expect(killed).toMatchObject({ exitCode: 1, status: 'critical' })
-    expect(killed.codes).toEqual(['health.no-spare', `health.member-down ${follower}`])
-    const { exitCode, stdout } = await zkops(['health', 'check', ...args])
-    expect(exitCode).toBe(1)
-    expect(stdout).toContain(`: CRITICAL: 2 of 3 voters synced; can lose 0; leader ${leader}`)
-    expect(stdout).toMatch(/the server does not respond: cannot connect to 127\.0\.0\.1:\d+: connection refused/)
+      await ensemble.kill(follower)
+      const killed = await healthUntil(args, ({ codes }) => codes.length > 0)
+      expect(killed).toMatchObject({ exitCode: 1, status: 'critical' })
+      expect(killed.codes).toEqual(['health.no-spare', `health.member-down ${follower}`])
+      const { exitCode, stdout } = await zkops(['health', 'check', ...args])
+      expect(exitCode).toBe(1)
+      expect(stdout).toContain(`: CRITICAL: 2 of 3 voters synced; can lose 0; leader ${leader}`)
+      expect(stdout).toMatch(/the server does not respond: cannot connect to 127\.0\.0\.1:\d+: connection refused/)
 
-    await using gate = await gateBefore(serverOf(ensemble, leader).quorumPort!)
-    pointAt(ensemble, follower, leader, 'quorum', gate.port)
-    const started = ensemble.start(follower).catch(() => {})
-    const syncing = await healthUntil(args, ({ codes }) => codes.includes(`health.not-serving ${follower}`))
-    expect(syncing).toMatchObject({ exitCode: 1, status: 'critical' })
-    expect(syncing.codes.filter((code) => !/elections|restarted/.test(code))).toEqual([
-      'health.no-spare',
-      `health.not-serving ${follower}`,
-    ])
-    expect(syncing.members.find(({ id }) => id === follower)).toMatchObject({ state: 'looking' })
-    const stuck = await healthUntil(args, ({ result }) =>
-      result.findings.some(({ code }) => code === 'health.learners-stuck'),
-    )
-    expect(stuck.result.findings.find(({ code }) => code === 'health.learners-stuck')).toMatchObject({
-      severity: 'info',
-      message: `1 of 2 learners of server ${leader} are not synced`,
-    })
-    gate.open()
-    await started
-    // in step, and its file still names another port than those of the others
-    const back = await healthUntil(
-      ['--connect', at(ensemble, other), ...SKIP_LOAD_RULES],
-      ({ result }) => result.quorum!.serving === 3,
-    )
-    expect(back).toMatchObject({ exitCode: 1, status: 'warning', codes: ['health.config-differs'] })
-    expect(back.result.findings[0]!.message).toContain(`server ${follower} has a different server list than`)
-  }, 180_000)
+      await using gate = await gateBefore(serverOf(ensemble, leader).quorumPort!)
+      pointAt(ensemble, follower, leader, 'quorum', gate.port)
+      const started = ensemble.start(follower).catch(() => {})
+      const syncing = await healthUntil(args, ({ codes }) => codes.includes(`health.not-serving ${follower}`))
+      expect(syncing).toMatchObject({ exitCode: 1, status: 'critical' })
+      expect(syncing.codes.filter((code) => !/elections|restarted/.test(code))).toEqual([
+        'health.no-spare',
+        `health.not-serving ${follower}`,
+      ])
+      expect(syncing.members.find(({ id }) => id === follower)).toMatchObject({ state: 'looking' })
+      const stuck = await healthUntil(args, ({ result }) =>
+        result.findings.some(({ code }) => code === 'health.learners-stuck'),
+      )
+      expect(stuck.result.findings.find(({ code }) => code === 'health.learners-stuck')).toMatchObject({
+        severity: 'info',
+        message: `1 of 2 learners of server ${leader} are not synced`,
+      })
+      gate.open()
+      await started
+      // in step, and its file still names another port than those of the others
+      const back = await healthUntil(
+        ['--connect', at(ensemble, other), ...SKIP_LOAD_RULES],
+        ({ result }) => result.quorum!.serving === 3,
+      )
+      expect(back).toMatchObject({ exitCode: 1, status: 'warning', codes: ['health.config-differs'] })
+      expect(back.result.findings[0]!.message).toContain(`server ${follower} has a different server list than`)
+    },
+    180_000,
+  )
 })
 
 test('a member whose configuration cuts it off serves reads only', async () => {

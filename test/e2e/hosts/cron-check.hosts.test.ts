@@ -46,7 +46,7 @@ const DEPLOYMENTS: readonly Deployment[] = [
       'server.4': 'zk4:2888:3888:observer',
       ...(id === 4 && { peerType: 'observer' }),
     }),
-    sample: ['full disk', 'lost quorum'],
+    sample: ['lost quorum'],
   },
   {
     name: 'leaderServes=no without an AdminServer',

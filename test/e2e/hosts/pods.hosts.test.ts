@@ -8,7 +8,6 @@ import { expect, test } from 'vitest'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
 import type { EnsembleStatus } from '../../../src/operations/ensemble/status.ts'
 import { type CliResult, run } from '../../helpers/cli/run.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { BITNAMI_IMAGE, BITNAMI_STATEFULSET } from '../../helpers/hosts/bitnami.ts'
 import { damageLog } from '../../helpers/hosts/damage.ts'
@@ -16,14 +15,14 @@ import { startKubelet } from '../../helpers/hosts/kubelet.ts'
 import { PACKAGE, startNetwork } from '../../helpers/hosts/network.ts'
 import { followGuide } from '../../helpers/hosts/pod-guide.ts'
 import { modeOf, serving } from '../../helpers/hosts/server.ts'
-import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
 import { startWitness } from '../../helpers/hosts/witness.ts'
 import { startApiServer } from '../../helpers/programs/kube-apiserver.ts'
 
 const HOST_ADVICE = /systemctl|journalctl|[Cc]heck the network|another host|clientHost|the host is up/
 
-describeOnHosts('pods that do not run', () => {
+describeInFull('pods that do not run', () => {
   test('the guide repairs a crash loop, and every other state has its reason', { timeout: 1_800_000 }, async () => {
     const cwd = scratchDirectory()
     const api = await startApiServer(cwd)
@@ -101,29 +100,25 @@ describeOnHosts('pods that do not run', () => {
       "kubectl get sts/zk pod/zk-0 pod/zk-2 -o 'jsonpath={.items[*].metadata.uid} {.items[0].metadata.annotations} {.items[0].spec}'"
     const before = await succeed(unchanged)
     expect(await followGuide(shell)).toMatch(/loses: nothing.*all members have the same data/s)
-    if (FULL) {
-      await kubelet.hostOf(1).must(': >/bitnami/zookeeper/data/version-2/currentEpoch')
-      await succeed('kubectl delete pod zk-1')
-      await podIs('zk-1', /CrashLoopBackOff/)
-      expect(await followGuide(shell)).toMatch(/currentEpoch.*all members have the same data/s)
-    }
+    await kubelet.hostOf(1).must(': >/bitnami/zookeeper/data/version-2/currentEpoch')
+    await succeed('kubectl delete pod zk-1')
+    await podIs('zk-1', /CrashLoopBackOff/)
+    expect(await followGuide(shell)).toMatch(/currentEpoch.*all members have the same data/s)
     expect(await succeed(unchanged)).toBe(before)
     for (const id of [1, 2, 3]) {
       expect(await witness.writes(120_000, id)).toBe(true)
       expect(await witness.read(id)).toEqual({ lost: [], voters: [1, 2, 3] })
     }
 
-    if (FULL) {
-      await succeed('zkops znode create /app good --execute && zkops backup create --ensemble main --repo backups')
-      await succeed('zkops znode set /app bad --execute')
-      const restore = 'zkops backup restore --ensemble main --repo backups --install --confirm main --execute'
-      for (const expected of [5, 1]) {
-        const { exitCode, stdout, stderr } = await shell(restore)
-        expect(exitCode, stdout + stderr).toBe(expected)
-        await succeed(/(?<=To (?:hold|release) them, run:\s+)kubectl .*/.exec(stdout + stderr)![0])
-      }
-      expect(await succeed(`${restore} >&2 && zkops znode get /app`)).toContain('good')
+    await succeed('zkops znode create /app good --execute && zkops backup create --ensemble main --repo backups')
+    await succeed('zkops znode set /app bad --execute')
+    const restore = 'zkops backup restore --ensemble main --repo backups --install --confirm main --execute'
+    for (const expected of [5, 1]) {
+      const { exitCode, stdout, stderr } = await shell(restore)
+      expect(exitCode, stdout + stderr).toBe(expected)
+      await succeed(/(?<=To (?:hold|release) them, run:\s+)kubectl .*/.exec(stdout + stderr)![0])
     }
+    expect(await succeed(`${restore} >&2 && zkops znode get /app`)).toContain('good')
 
     const unschedulable = {
       updateStrategy: { type: 'OnDelete', rollingUpdate: null },

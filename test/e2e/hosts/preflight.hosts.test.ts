@@ -37,7 +37,7 @@ describeOnHosts('the preflight', () => {
     await host.must(`rm ${data}/filler`)
   })
 
-  test('a new zoo.cfg is refused until the server can open the files that it names', async () => {
+  test.runIf(FULL)('a new zoo.cfg is refused until the server can open the files that it names', async () => {
     const netty = 'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory'
     const args = `roll config --set secureClientPort=2281 --set ${netty} --set ssl.keyStore.location=/etc/own.p12 --set ssl.keyStore.password=secret --dry-run`
     const onAll = (line: string) => Promise.all(ensemble.ids.map((id) => ensemble.host(id).must(line)))

@@ -13,7 +13,7 @@ import { reservePorts } from '../../helpers/servers/ports.ts'
 
 vi.setConfig({ testTimeout: 900_000 })
 
-test.each(FULL ? [0, 3] : [0])('a broken TLS port is refused or rolled back (%i members)', async (members) => {
+test.runIf(FULL).each([0, 3])('a broken TLS port is refused or rolled back (%i members)', async (members) => {
   const dir = mkdtempSync(join(tmpdir(), 'zkops-client-ports-'))
   onTestFinished(() => rmSync(dir, { recursive: true }))
   const certificates = await createCertificates(dir)
@@ -46,7 +46,6 @@ test.each(FULL ? [0, 3] : [0])('a broken TLS port is refused or rolled back (%i 
     expect(await fourLetterCommand(host, port!, 'srvr', options)).toContain('Mode: ')
   }
   expect((await set('ssl.keyStore.password=incorrect', 5)).refused.code).toBe('refused.stores')
-  if (!FULL) return
 
   await set('ssl.enabledProtocols=TLSv9 --no-rollback', 6)
   expect((await execute(deployment, 'zkops roll resume --rollback', 6)).rollback).toMatchObject({ serving: true })
