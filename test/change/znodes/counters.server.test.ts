@@ -117,7 +117,10 @@ describe.each(FULL ? ['3.4.14', '3.6.4', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (
       await alter(1, 4, `${METADATA}ttl: d\n`)
       const overwrite = ['import', 'e.jsonl', '--on-conflict', 'overwrite']
       expect(await cli.execute(...overwrite)).toMatchObject({ exitCode: 5, refused: { code: 'refused.data-version' } })
-      expect(codes(await cli.execute(...overwrite, '--accept', 'data-version'))).toEqual(['znode.data-version'])
+      expect(codes(await cli.execute(...overwrite, '--accept', 'data-version'))).toEqual([
+        'znode.newer-value',
+        'znode.data-version',
+      ])
       await java.delete(root)
       expect(await cli.execute('restore', root, '--from', config, '--at', `before delete ${root}`)).toMatchObject(DONE)
       expect(await versionOf(`${root}/metadata`)).toBe(5)
