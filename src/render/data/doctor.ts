@@ -108,7 +108,9 @@ function verdictText({ prediction, loss, unknowns, findings }: DoctorResult, { c
     outcome === 'refuses' || failsLater ? color.red : loss.length + unknowns.length > 0 ? color.yellow : color.green
   const drops = loss.length > 0 && outcome === 'serves' ? ', and silently drops transactions' : ''
   const tree = nodes === null ? '' : `, ${countText(nodes)} znodes (as counted by srvr)`
-  const digest = digestMatches === null ? '' : digestMatches ? ', all digests match' : ', digests do not match'
+  const differs = findings.some(({ code }) => code === 'data.digest-mismatch')
+  const mismatch = differs ? ', digests do not match' : ", only the snapshot's own digest differs, which is harmless"
+  const digest = digestMatches === null ? '' : digestMatches ? ', all digests match' : mismatch
   return `${caveat}${paint(failsLater ? FAILS_LATER : OUTCOMES[outcome])}${drops}${tree}${digest}\n  server log: ${message === '' ? 'no message' : printable(message)}\n`
 }
 

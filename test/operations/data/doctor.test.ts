@@ -356,10 +356,10 @@ test("a snapshot's wrong digest is no fault if the digests of later transactions
   const v = victim()
   ENTRIES.find(({ what }) => what.includes('a wrong digest'))!.damage(v)
   const result = await doctor(v.dir)
-  expect(result.prediction).toMatchObject({ digestMatches: true, message: expect.stringContaining('not matching') })
+  expect(result.prediction).toMatchObject({ digestMatches: false, message: expect.stringContaining('not matching') })
   expect([isHealthyResult(result), result.remedies]).toEqual([true, []])
   rmSync(join(v.version2, 'log.4a'))
-  expect((await doctor(v.dir)).prediction.digestMatches).toBe(false)
+  expect((await doctor(v.dir)).findings).toContainEqual(expect.objectContaining({ code: 'data.digest-mismatch' }))
 })
 
 test('reports a later log without digests that follows logs with digests', async () => {

@@ -25,7 +25,7 @@ export interface Prediction {
   /** @description Znode count as srvr reports it; null for an ensemble member. */
   readonly nodes: Count | null
   readonly digest: bigint | null
-  /** @description Null if no digest was compared. */
+  /** @description False if the server will log a mismatch; null if no digest was compared. */
   readonly digestMatches: boolean | null
   /**
    * @description Estimated heap usage of the tree; null if the server refuses to start.
@@ -48,7 +48,7 @@ export function predictionOf(start: Start, settings: LoaderSettings): Prediction
   const { refusal, picked, replayed, lastZxid, tree } = start
   const serves = refusal === null
   const compared = replayed?.digests.compared ?? 0
-  const wrong = (replayed?.digests.mismatches ?? 0) > 0 || replayed?.snapshotDigest === 'wrong'
+  const wrong = (replayed?.digests.mismatches ?? 0) > 0 || (replayed?.snapshotDigest ?? 'right') !== 'right'
   const known = compared > 0 || replayed?.snapshotDigest != null
   return {
     server: release.name,

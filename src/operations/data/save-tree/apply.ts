@@ -158,12 +158,13 @@ async function verify(member: RunningMember, context: SaveContext): Promise<read
   const { picked, lastZxid, tree } = examination.context.start
   if (!picked?.snapshot || picked.unloaded.length > 0 || judgeStop({ ...member, loaded }).answer === 'no')
     return undefined
-  const { outcome, message, digestMatches } = examination.result.prediction
+  const { outcome, message } = examination.result.prediction
+  const differs = examination.result.findings.some(({ code }) => code === 'data.digest-mismatch')
   const start = { check: `server ${id} would start`, ok: outcome === 'serves', detail: message }
   if (lastZxid === null) return [start]
   // The server counts the root twice. Under writes, its count may be from another zxid.
   const [nodes, served] = [tree.counts().nodes + 1, answer?.metrics.get('znode_count')]
-  const isEqual = digestMatches !== false && (lastZxid !== answer?.zxid || nodes === (served ?? nodes))
+  const isEqual = !differs && (lastZxid !== answer?.zxid || nodes === (served ?? nodes))
   const detail = `a start loads ${basename(picked.snapshot.file)} and reaches ${hex64(lastZxid)} with ${nodes} znodes`
   const ok = isEqual && answer?.zxid != null
   return [{ check, ok, detail: ok ? detail : `${detail}, which the running server does not confirm` }, start]
