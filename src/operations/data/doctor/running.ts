@@ -1,5 +1,6 @@
 /* Compares the doctor's result with the server that runs on the files. All other remedies assume a stopped server. */
 import { isSamePath } from '../../../datadir/resolve/stores.ts'
+import { failsOnDamage } from '../../../datadir/startup/damage.ts'
 import { judgeMember } from '../../../ensemble/preflight/judge.ts'
 import type { Loaded } from '../../../ensemble/stop/files.ts'
 import { judgeStop, SAVE_TREE, type StopEvidence, stopWarning } from '../../../ensemble/stop/verdict.ts'
@@ -16,14 +17,11 @@ export interface RunningServer {
   readonly flags: string
 }
 
-/** The other refusals are cured by a setting, or leave the data intact. */
-const DAMAGE: ReadonlySet<string> = new Set(['data.no-valid-snapshot', 'log.checksum', 'log.gap', 'log.magic'])
-
 /** Undefined if the simulated start does not show what the files contain. */
 export function loadedBy({ context: { start, losses }, serverPaths }: Examination): Loaded | undefined {
   const { refusal, lastZxid } = start
   if (serverPaths.layout.unknowns.length > 0) return undefined
-  if (refusal !== null) return DAMAGE.has(refusal.code) ? { damage: refusal.code } : undefined
+  if (refusal !== null) return failsOnDamage(start) ? { damage: refusal.code } : undefined
   return { lastZxid: lastZxid!, firstLostZxid: losses.flatMap(({ firstZxid }) => firstZxid ?? []).sort(ascending)[0] }
 }
 
