@@ -42,6 +42,8 @@ test.each(scenarioReleases(['3.4', '3.5', '3.6', '3.8', '3.10'], ['3.9']))(
       `rm ${newestLog}`,
       `find version-2 -type f ! -path ${newestLog} -delete`,
       ...(FULL ? ['rm -r version-2', `mv ${newestLog} ..`, 'truncate -s 100 version-2/snapshot.*'] : []),
+      // This damages the length of the first record.
+      ...(FULL ? [`printf '\\177' | dd of=${newestLog} bs=1 seek=24 conv=notrunc`] : []),
     ]
     for (const cleanUp of CLEAN_UPS) {
       await write(deployment, 150)
