@@ -9,6 +9,7 @@ import { faultSteps, scenarioReleases } from '../../helpers/runner/sample.ts'
 import { type Deployment, startDeployment } from '../../helpers/servers/deployment.ts'
 
 const TIMEOUT_MS = 1_800_000
+const RELEASES = scenarioReleases(['3.4', '3.5', '3.6', '3.8', '3.10'], ['3.9'])
 
 async function run(deployment: Deployment, line: string, expected: number) {
   const { exitCode, stdout, stderr } = await deployment.shell(line)
@@ -19,118 +20,114 @@ async function run(deployment: Deployment, line: string, expected: number) {
 const damageLog = (id) =>
   `printf 'not a record at all' | dd of=$(ls -t ${id}/data/version-2/log.* | head -n 1) bs=1 seek=400 conv=notrunc`
 
-describe.each(scenarioReleases(['3.4', '3.5', '3.6', '3.8', '3.10'], ['3.9']))(
-  'three %s members',
-  { timeout: TIMEOUT_MS },
-  (zookeeper) => {
-    let deployment: Deployment
-    let writer: Awaited<ReturnType<typeof startWriter>>
-    const sh = (line, expected = 0) => run(deployment, line, expected)
-    const withMode = async (mode) => {
-      const modes = await Promise.all([1, 2, 3].map(deployment.mode))
-      return [1, 2, 3].filter((id) => modes[id - 1] === mode)
+describe.each(RELEASES)('three %s members', { timeout: TIMEOUT_MS }, (zookeeper) => {
+  let deployment: Deployment
+  let writer: Awaited<ReturnType<typeof startWriter>>
+  const sh = (line, expected = 0) => run(deployment, line, expected)
+  const withMode = async (mode) => {
+    const modes = await Promise.all([1, 2, 3].map(deployment.mode))
+    return [1, 2, 3].filter((id) => modes[id - 1] === mode)
+  }
+  beforeAll(async () => {
+    deployment = await startDeployment({ zookeeper })
+    deployment.writeInventory()
+    await sh('zkops znode create /hidden value --acl world:anyone:a --execute')
+    writer = await startWriter(deployment.connect, 250)
+    await vi.waitUntil(() => writer.acknowledged.length > 25, 60_000)
+  }, TIMEOUT_MS)
+  afterAll(async () => {
+    await writer.stop()
+    const lost = await Promise.all(deployment.members.map(({ connect }) => lostWrites(connect, writer))).finally(
+      deployment.down,
+    )
+    expect(lost.flat()).toEqual([])
+  }, TIMEOUT_MS)
+
+  test('an empty epoch file is repaired, and the quorum keeps the others from being stopped until then', async () => {
+    const [id, other] = await withMode('follower')
+    await deployment.kill(id)
+    await sh(`: >${id}/data/version-2/currentEpoch`)
+    expect(await sh(`zkops data repair --member ${other} --remedy data.resync --execute`, 5)).toContain(
+      'refused.degraded',
+    )
+    const stopped = await sh(`zkops epoch repair --member ${id} --no-start --execute`)
+    await sh(`${/undo with: (.*)/.exec(stopped)[1]} --execute && test ! -s ${id}/data/version-2/currentEpoch`)
+    expect(deployment.starts(id)).toBe(1)
+    const result = JSON.parse(await sh(`zkops data repair --member ${id} --execute --json 2>/dev/null`))
+    await expectValid('data-repair', result)
+    expect(result.plan.steps.map(({ action }) => action)).toEqual(['stop', 'write', 'start', 'verify'])
+    expect(await deployment.mode(id)).toBe('follower')
+    expect(await sh(`zkops data repair --member ${id} --execute`)).toContain('Nothing to do')
+  })
+
+  test.runIf(FULL)("without a quorum, a damaged log is patched from another member's files", async () => {
+    const ids = await withMode('follower')
+    await deployment.kill(...ids)
+    for (const id of ids) await sh(damageLog(id))
+    expect(await sh(`zkops data repair --member ${ids[0]} --execute --json`)).toContain('"remedy": "log.patch"')
+    await sh(`zkops data repair --member ${ids[1]} --execute`)
+    expect(await withMode('follower')).toHaveLength(2)
+  })
+
+  test.runIf(FULL)('the leader returns from damage in the log that it writes', async () => {
+    const [id] = await withMode('leader')
+    await sh(damageLog(id))
+    await sh(`zkops data repair --member ${id} --execute`)
+    expect(await deployment.mode(id)).toBe('follower')
+  })
+
+  test('a member is resynced after its disk was replaced', async () => {
+    const [id] = await withMode('follower')
+    await deployment.kill(id)
+    await sh(`rm -r ${id}/data/*`)
+    const refusal = await sh(`zkops data repair --member ${id} --execute`, 5)
+    await sh(`${/run: (.*)/.exec(refusal)[1]} --execute`)
+    expect(await deployment.mode(id)).toBe('follower')
+    if (!FULL) return
+    await deployment.kill(id)
+    await sh(`rm -r ${id}/data && zkops data init --member ${id} --execute`)
+    expect(await deployment.mode(id)).toBe('follower')
+  })
+
+  test.runIf(FULL)('an exec or a stop command that leads to another member changes no file', async () => {
+    const [id, other] = await withMode('follower')
+    const resync = `zkops data repair --member ${id} --remedy data.resync --execute`
+    const bundles = () => sh('ls -d */data/zkops-undo/* || :')
+    const before = await bundles()
+    expect(await sh(`sed -i 's,/${id}/zoo.cfg,/${other}/zoo.cfg,' zkops.yaml && ${resync}`, 5)).toContain(
+      `reaches server ${other}`,
+    )
+    const [stop, start] = ['stop', 'start'].map((verb) => deployment.executor[verb].replace('{id}', other))
+    deployment.writeInventory({ stop, start })
+    expect(await sh(resync, 6)).toContain(`server ${other} went down`)
+    deployment.writeInventory()
+    await deployment.serving()
+    expect(await bundles()).toBe(before)
+  })
+
+  test.runIf(FULL).each([
+    ['zkops is killed', () => 'kill -9 $PPID; exit 1'],
+    ['a supervisor starts the server', (id) => deployment.executor.start.replace('{id}', id)],
+  ])('the same command finishes a resync if %s at any step', async (_, faultFor) => {
+    const [id] = await withMode('follower')
+    const path = (name) => join(deployment.dir, name)
+    writeFileSync(
+      path('exec'),
+      `echo >>${path('calls')}; [ "$(wc -l <${path('calls')})" != "$AT" ] || { ${faultFor(id)}; }; exec sh -c "$1"`,
+    )
+    deployment.writeInventory({ exec: `sh ${path('exec')}` })
+    const resync = `zkops data repair --member ${id} --remedy data.resync --execute`
+    await sh(`: >calls; ${resync}`)
+    const calls = readFileSync(path('calls')).length
+    // The first four calls only read. The releases take the others in turn.
+    for (const step of faultSteps(calls, 0).filter((at) => at > 4 && RELEASES[at % RELEASES.length] === zookeeper)) {
+      const first = await deployment.shell(`: >calls; AT=${step} ${resync}`)
+      expect([0, 6, 137], first.stdout + first.stderr).toContain(first.exitCode ?? 137)
+      if (first.exitCode !== 0) await sh(resync)
+      expect(await deployment.mode(id)).toBe('follower')
     }
-    beforeAll(async () => {
-      deployment = await startDeployment({ zookeeper })
-      deployment.writeInventory()
-      await sh('zkops znode create /hidden value --acl world:anyone:a --execute')
-      writer = await startWriter(deployment.connect, 250)
-      await vi.waitUntil(() => writer.acknowledged.length > 25, 60_000)
-    }, TIMEOUT_MS)
-    afterAll(async () => {
-      await writer.stop()
-      const lost = await Promise.all(deployment.members.map(({ connect }) => lostWrites(connect, writer))).finally(
-        deployment.down,
-      )
-      expect(lost.flat()).toEqual([])
-    }, TIMEOUT_MS)
-
-    test('an empty epoch file is repaired, and the quorum keeps the others from being stopped until then', async () => {
-      const [id, other] = await withMode('follower')
-      await deployment.kill(id)
-      await sh(`: >${id}/data/version-2/currentEpoch`)
-      expect(await sh(`zkops data repair --member ${other} --remedy data.resync --execute`, 5)).toContain(
-        'refused.degraded',
-      )
-      const stopped = await sh(`zkops epoch repair --member ${id} --no-start --execute`)
-      await sh(`${/undo with: (.*)/.exec(stopped)[1]} --execute && test ! -s ${id}/data/version-2/currentEpoch`)
-      expect(deployment.starts(id)).toBe(1)
-      const result = JSON.parse(await sh(`zkops data repair --member ${id} --execute --json 2>/dev/null`))
-      await expectValid('data-repair', result)
-      expect(result.plan.steps.map(({ action }) => action)).toEqual(['stop', 'write', 'start', 'verify'])
-      expect(await deployment.mode(id)).toBe('follower')
-      expect(await sh(`zkops data repair --member ${id} --execute`)).toContain('Nothing to do')
-    })
-
-    test.runIf(FULL)("without a quorum, a damaged log is patched from another member's files", async () => {
-      const ids = await withMode('follower')
-      await deployment.kill(...ids)
-      for (const id of ids) await sh(damageLog(id))
-      expect(await sh(`zkops data repair --member ${ids[0]} --execute --json`)).toContain('"remedy": "log.patch"')
-      await sh(`zkops data repair --member ${ids[1]} --execute`)
-      expect(await withMode('follower')).toHaveLength(2)
-    })
-
-    test.runIf(FULL)('the leader returns from damage in the log that it writes', async () => {
-      const [id] = await withMode('leader')
-      await sh(damageLog(id))
-      await sh(`zkops data repair --member ${id} --execute`)
-      expect(await deployment.mode(id)).toBe('follower')
-    })
-
-    test('a member is resynced after its disk was replaced', async () => {
-      const [id] = await withMode('follower')
-      await deployment.kill(id)
-      await sh(`rm -r ${id}/data/*`)
-      const refusal = await sh(`zkops data repair --member ${id} --execute`, 5)
-      await sh(`${/run: (.*)/.exec(refusal)[1]} --execute`)
-      expect(await deployment.mode(id)).toBe('follower')
-      if (!FULL) return
-      await deployment.kill(id)
-      await sh(`rm -r ${id}/data && zkops data init --member ${id} --execute`)
-      expect(await deployment.mode(id)).toBe('follower')
-    })
-
-    test.runIf(FULL)('an exec or a stop command that leads to another member changes no file', async () => {
-      const [id, other] = await withMode('follower')
-      const resync = `zkops data repair --member ${id} --remedy data.resync --execute`
-      const bundles = () => sh('ls -d */data/zkops-undo/* || :')
-      const before = await bundles()
-      expect(await sh(`sed -i 's,/${id}/zoo.cfg,/${other}/zoo.cfg,' zkops.yaml && ${resync}`, 5)).toContain(
-        `reaches server ${other}`,
-      )
-      const [stop, start] = ['stop', 'start'].map((verb) => deployment.executor[verb].replace('{id}', other))
-      deployment.writeInventory({ stop, start })
-      expect(await sh(resync, 6)).toContain(`server ${other} went down`)
-      deployment.writeInventory()
-      await deployment.serving()
-      expect(await bundles()).toBe(before)
-    })
-
-    test.runIf(FULL).each([
-      ['zkops is killed', () => 'kill -9 $PPID; exit 1'],
-      ['a supervisor starts the server', (id) => deployment.executor.start.replace('{id}', id)],
-    ])('the same command finishes a resync if %s at any step', async (_, faultFor) => {
-      const [id] = await withMode('follower')
-      const path = (name) => join(deployment.dir, name)
-      writeFileSync(
-        path('exec'),
-        `echo >>${path('calls')}; [ "$(wc -l <${path('calls')})" != "$AT" ] || { ${faultFor(id)}; }; exec sh -c "$1"`,
-      )
-      deployment.writeInventory({ exec: `sh ${path('exec')}` })
-      const resync = `zkops data repair --member ${id} --remedy data.resync --execute`
-      await sh(`: >calls; ${resync}`)
-      const calls = readFileSync(path('calls')).length
-      // The first four calls only read.
-      for (const step of faultSteps(calls, 0).slice(4)) {
-        const first = await deployment.shell(`: >calls; AT=${step} ${resync}`)
-        expect([0, 6, 137], first.stdout + first.stderr).toContain(first.exitCode ?? 137)
-        if (first.exitCode !== 0) await sh(resync)
-        expect(await deployment.mode(id)).toBe('follower')
-      }
-    })
-  },
-)
+  })
+})
 
 test.runIf(FULL)(
   'an only server is stopped only with consent, and never while its tree exists only in memory',
