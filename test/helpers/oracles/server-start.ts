@@ -7,7 +7,7 @@ import { predictStart, type Start } from '../../../src/datadir/startup/predict.t
 import { findServerPaths, type ServerPathOptions } from '../../../src/datadir/startup/server-paths.ts'
 import { loaderSettings } from '../../../src/datadir/startup/settings.ts'
 import { type DoctorResult, withLogDir } from '../../../src/operations/data/doctor/doctor.ts'
-import { messageOf } from '../../../src/operations/data/doctor/prediction.ts'
+import { messageOf, predictionOf } from '../../../src/operations/data/doctor/prediction.ts'
 import { hex64, maxOf } from '../../../src/support/bigint.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { BIN, ROOT, run } from '../cli/run.ts'
@@ -65,7 +65,7 @@ export async function predict(version: string, one: StartCase & Partial<DoctorCa
   const settings = loaderSettings(release, one.role, paths.properties)
   const context = { settings, signal: new AbortController().signal, progress: noProgress }
   const start = await predictStart(paths, context)
-  const digestsFit = (start.replayed?.digests.mismatches ?? 0) === 0 && start.replayed?.snapshotDigest !== 'wrong'
+  const digestsFit = predictionOf(start, settings).digestMatches !== false
   const loss = await lossesOf(start, context)
   return {
     ...outcomeOf(start),
