@@ -359,7 +359,9 @@ test("a snapshot's wrong digest is no fault if the digests of later transactions
   expect(result.prediction).toMatchObject({ digestMatches: false, message: expect.stringContaining('not matching') })
   expect([isHealthyResult(result), result.remedies]).toEqual([true, []])
   rmSync(join(v.version2, 'log.4a'))
-  expect((await doctor(v.dir)).findings).toContainEqual(expect.objectContaining({ code: 'data.digest-mismatch' }))
+  const { prediction, findings } = await doctor(v.dir)
+  expect(prediction.digestMatches).toBe(false)
+  expect(findings).toContainEqual(expect.objectContaining({ code: 'data.digest-mismatch' }))
 })
 
 test('reports a later log without digests that follows logs with digests', async () => {
