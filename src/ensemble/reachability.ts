@@ -1,7 +1,7 @@
 /* Uses the other members' responses to decide whether an unresponsive member is down or only unreachable from here. */
 
 import type { Ensemble } from '../config/ensemble.ts'
-import { type ObservedMember, platformOf, routeFailureOf, stateOf } from '../net/observe/model.ts'
+import { type ObservedMember, platformOf, routeFailureOf, servesInEnsemble, stateOf } from '../net/observe/model.ts'
 import { isCutOff, isUnreached } from './outage.ts'
 import { isServingVoter, type Overview, syncedObservers, syncedVoters, votesOf, votingMembers } from './overview.ts'
 
@@ -60,7 +60,7 @@ export function markCutOff(members: readonly ObservedMember[], membership: Ensem
   return members.map((member) => (isUnreached(member) ? { ...member, unreachable: 'cut-off' } : member))
 }
 
-const isSynced = (member: ObservedMember): boolean => isServingVoter(member) || stateOf(member) === 'observing'
+const isSynced = (member: ObservedMember): boolean => servesInEnsemble(stateOf(member))
 
 /** Reports whether the leader's count is high enough to include every unreachable member of this member's role. */
 export function isCountedByLeader(member: ObservedMember, { members, membership }: Overview): boolean {

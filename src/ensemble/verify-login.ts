@@ -1,13 +1,12 @@
 /* Four-letter commands need no login, so a report must test the credentials itself or it would hide a failed login. */
 import { isLoginFailure } from '../net/client/sasl/errors.ts'
 import { withSession } from '../net/client/session.ts'
-import { type ObservedMember, type ObserveOptions, stateOf } from '../net/observe/model.ts'
+import { acceptsWrites, type ObservedMember, type ObserveOptions, stateOf } from '../net/observe/model.ts'
 import { sessionEndpoint } from '../net/observe/source.ts'
 import { isKind, ZkopsError } from '../support/errors.ts'
 import { hostPort } from '../support/host-port.ts'
 import { warn } from '../support/warn.ts'
 
-const SERVING: readonly string[] = ['leading', 'following', 'observing', 'standalone', 'serving']
 /** More attempts would delay the report on an ensemble that accepts no sessions. */
 const MAX_ATTEMPTS = 2
 
@@ -23,7 +22,7 @@ export async function verifyLogins(members: readonly ObservedMember[], options: 
     })
   }
   if (sasl == null) return
-  const serving = members.filter((member) => SERVING.includes(stateOf(member)))
+  const serving = members.filter((member) => acceptsWrites(stateOf(member)))
   let problem = 'no member accepts sessions'
   for (const member of serving.slice(0, MAX_ATTEMPTS)) {
     const at = sessionEndpoint(member, tls)

@@ -208,6 +208,13 @@ export const reportedState = (member: ObservedMember): ReportedState =>
 export const isInQuorum = ({ answer }: Pick<ObservedMember, 'answer'>): boolean =>
   ['leading', 'following', 'observing'].includes(answer?.state ?? '')
 
+/** Whether a member in this state serves as part of an ensemble, also if its role is unknown. */
+export const servesInEnsemble = (state: string | undefined): boolean =>
+  ['leading', 'following', 'observing', 'serving'].includes(state ?? '')
+
+/** Whether a server in this state accepts writes. */
+export const acceptsWrites = (state: string): boolean => state === 'standalone' || servesInEnsemble(state)
+
 /** Whether the member was queried at its real address. If its client port is unknown, a failure is inconclusive. */
 function hasKnownAddress({ address, failures }: ObservedMember): boolean {
   const { clientPort, securePort, guessed = false, unroutable = false } = address

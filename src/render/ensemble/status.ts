@@ -1,6 +1,7 @@
 import type { MemberHealth, VoterSummary } from '../../ensemble/member-status.ts'
 import { CUT_OFF, SINGLE_SERVER_UNRESPONSIVE } from '../../ensemble/outage.ts'
 import { neededText, type QuorumView } from '../../ensemble/overview.ts'
+import { acceptsWrites } from '../../net/observe/model.ts'
 import type { EnsembleStatus } from '../../operations/ensemble/status.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hostText } from '../../support/host-port.ts'
@@ -59,10 +60,6 @@ const mayHaveQuorum = ({ findings = [] }: EnsembleSummary): boolean =>
 const singleServerText = ({ id, host, clientPort, state }: MemberHealth): string =>
   `${id === null ? hostText(host, clientPort) : `server ${id}`} is ${state}`
 
-const SERVING_STATES = ['leading', 'following', 'observing', 'standalone', 'serving']
-
-export const isGoodState = (state: string): boolean => SERVING_STATES.includes(state)
-
 export function ensembleStatusText(status: EnsembleStatus, terminal: TableDisplay): string {
   const { style } = terminal
   return [
@@ -119,5 +116,5 @@ export const MEMBER_HEAD = ['id', 'host', 'role', 'state', 'version', 'zxid', 'l
 /** The colour shows whether a member in this state serves clients. */
 export function colorByState(state: string, text: string, { color }: Style): string {
   if (state === 'unknown') return color.yellow(text)
-  return isGoodState(state) ? color.green(text) : color.red(text)
+  return acceptsWrites(state) ? color.green(text) : color.red(text)
 }

@@ -1,10 +1,11 @@
 /* The HTML report of `health check`: the verdict, the remedies, and a comparison of the members. */
 
 import type { ReportOrigin } from '../../datadir/write/write-page.ts'
+import { acceptsWrites } from '../../net/observe/model.ts'
 import type { HealthResult } from '../../operations/health/check.ts'
 import type { HealthMetric } from '../../operations/health/metrics.ts'
 import { clockText, countText, sizeText } from '../common/amounts.ts'
-import { ensembleSentence, isGoodState, latencyText, MEMBER_HEAD, memberCells } from '../ensemble/status.ts'
+import { ensembleSentence, latencyText, MEMBER_HEAD, memberCells } from '../ensemble/status.ts'
 import { barOf } from './charts.ts'
 import { type Content, html } from './markup.ts'
 import { code, findingsSection, type Page, pageText, section, type Tone, table } from './page.ts'
@@ -61,7 +62,7 @@ export function healthCheckPage(result: HealthResult, pageInfo: ReportOrigin): s
 
 function memberTable({ members }: HealthResult): Content {
   const rows = members.map((member) => {
-    const state = html`<span class="state ${isGoodState(member.state) ? 'good' : 'bad'}">${member.state}</span>`
+    const state = html`<span class="state ${acceptsWrites(member.state) ? 'good' : 'bad'}">${member.state}</span>`
     const why = member.reason === null ? null : html`<p class="note">${member.reason}</p>`
     return memberCells(member).map((cell, i) => (MEMBER_HEAD[i] === 'state' ? [state, why] : cell))
   })

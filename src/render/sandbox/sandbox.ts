@@ -1,7 +1,8 @@
+import { acceptsWrites } from '../../net/observe/model.ts'
 import type { SandboxDownResult, SandboxList, SandboxStatus, VersionsResult } from '../../operations/sandbox/sandbox.ts'
 import type { Style } from '../common/style.ts'
 import { tableText } from '../common/table.ts'
-import { colorByState, isGoodState } from '../ensemble/status.ts'
+import { colorByState } from '../ensemble/status.ts'
 
 /** Prints a sandbox's servers, and how to connect to it and shut it down. */
 export function sandboxText(status: SandboxStatus, style: Style): string {
@@ -32,7 +33,7 @@ export function sandboxListText({ sandboxes }: SandboxList, style: Style): strin
   const rows = sandboxes.map(({ name, zookeeper, servers, connect }) => [
     name,
     zookeeper,
-    `${servers.filter(({ state }) => isGoodState(state)).length} of ${servers.length} serving`,
+    `${servers.filter(({ state }) => acceptsWrites(state)).length} of ${servers.length} serving`,
     connect,
   ])
   return tableText(['name', 'zookeeper', 'servers', 'connect'], rows, style)

@@ -4,7 +4,7 @@ import { type Connection, withConnection } from '../../change/znodes/connection.
 import type { Target } from '../../ensemble/inventory/target.ts'
 import type { SessionAuth } from '../../ensemble/session.ts'
 import { counterOf } from '../../formats/zxid.ts'
-import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
+import { idOf, type ObservedMember, servesInEnsemble, stateOf } from '../../net/observe/model.ts'
 import { hex64, maxOf } from '../../support/bigint.ts'
 import { clock } from '../../support/clock.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -24,7 +24,6 @@ export interface MemberReader {
 /** Why a member could not be read. A member that is listed here is not read again. */
 export type ReadFailures = Map<ObservedMember, string>
 
-const SERVING = ['leading', 'following', 'observing', 'serving']
 const RETRY_MS = 20
 
 /** Runs `work` with the members that accept a session, and records the others in `failures`. */
@@ -68,7 +67,7 @@ async function withMember(
   work: (connection: Connection) => Promise<void>,
 ): Promise<void> {
   const state = stateOf(member)
-  if (!SERVING.includes(state)) throw new ZkopsError('server.answer', `the server is ${state}`)
+  if (!servesInEnsemble(state)) throw new ZkopsError('server.answer', `the server is ${state}`)
   if (member.answer?.refusesClients) throw new ZkopsError('server.answer', 'the leader serves no clients')
   const port = target.tls === null ? member.address.clientPort : member.address.securePort
   if (port === null) throw new ZkopsError('server.no-port', 'its client port is unknown')
