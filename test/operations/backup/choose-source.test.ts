@@ -1,8 +1,11 @@
 /* The sources are mocks; stopped-ensemble.slow.test.ts reads real files through exec. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { chooseSource } from '../../../src/operations/backup/source/choose.ts'
 import { ZkopsError } from '../../../src/support/errors.ts'
+import { creates, log, writeOldFile } from '../../helpers/builders/log.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const OLD = { state: 'down', epoch: 1, zxid: 0x100000005n }
 const NEW = { ...OLD, zxid: 0x100000009n }
@@ -15,13 +18,13 @@ async function choose(members) {
   subscribe('zkops.warning', listener)
   onTestFinished(() => unsubscribe('zkops.warning', listener))
   const unclosed = new Set()
-  const open = async ({ id, epoch, zxid, isCutOff }) => {
+  const open = async ({ id, epoch, zxid, logPath, isCutOff }) => {
     unclosed.add(id)
     const files = zxid === undefined ? [] : [{ zxid }]
     return {
       id,
       list: async () => ({ currentEpoch: epoch, logs: files, snapshots: files }),
-      open: async () => (isCutOff ? Promise.reject(new ZkopsError('stopped.command', 'cut off')) : undefined),
+      open: async () => (isCutOff ? Promise.reject(new ZkopsError('stopped.command', 'cut off')) : logPath),
       close: async () => unclosed.delete(id),
     }
   }
@@ -58,4 +61,13 @@ test.each([
   ['is cut off during the transfer', [OLD, { ...NEW, isCutOff: true }]],
 ])('warns of a stopped source if another member %s', async (_, members) => {
   expect(await choose(members)).toEqual({ id: 1, warnings: expect.stringContaining('server 1 is not serving') })
+})
+
+test('counts the transactions after a record that exceeds the default jute.maxbuffer', async () => {
+  const withLaterWrites = (count) => {
+    const logPath = join(scratchDirectory(), 'log.1')
+    writeOldFile(logPath, log([...creates(1), ...creates(1, 2n, 3 << 20), ...creates(count, 3n)]))
+    return { ...OLD, zxid: 1n, logPath }
+  }
+  expect(await choose([withLaterWrites(1), withLaterWrites(2)])).toEqual({ id: 2, warnings: '' })
 })

@@ -2,7 +2,8 @@
 
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { electionOrder, type Vote } from '../../../datadir/startup/epoch/vote.ts'
-import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
+import { ANY_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
+import { servesInEnsemble } from '../../../net/observe/model.ts'
 import { maxOf } from '../../../support/bigint.ts'
 import { isCode } from '../../../support/errors.ts'
 import { noProgress } from '../../../support/progress.ts'
@@ -23,7 +24,7 @@ const NO_DATA: Vote = { currentEpoch: null, lastZxid: -1n }
 async function voteOf(source: Source, { logs, snapshots, currentEpoch }: Listing, signal: AbortSignal): Promise<Vote> {
   const log = logs.at(-1)
   const path = log && (await source.open(log))
-  const options = { juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, signal, progress: noProgress }
+  const options = { juteMaxbuffer: ANY_JUTE_MAXBUFFER, signal, progress: noProgress }
   const read = path === undefined ? undefined : await verifyLogs({ ...options, logPaths: [path] })
   const logged = read?.files[0]?.lastZxid ?? (log?.zxid ?? 0n) - 1n
   const lastZxid = maxOf(logged, snapshots.at(-1)?.zxid ?? -1n)
@@ -35,7 +36,7 @@ async function voteOf(source: Source, { logs, snapshots, currentEpoch }: Listing
  * lack acknowledged writes, so those are compared as in an election. All sources but the result are closed.
  */
 export async function chooseSource({ servers, states, open }: Candidates, signal: AbortSignal): Promise<Source> {
-  const serves = (id: number): boolean => /^(?:leading|following|observing|serving)$/.test(states.get(id) ?? '')
+  const serves = (id: number): boolean => servesInEnsemble(states.get(id))
   const rank = ({ id, role }: InventoryServer): number => 2 * Number(!serves(id)) + Number(role === 'observer')
   const compared: (Vote & { readonly id: number; readonly source: Source })[] = []
   const opened: Source[] = []
