@@ -19,7 +19,7 @@ export async function runCron(host: Host, name: string): Promise<string> {
   // sendmail runs as the job's user, and must be able to open the shared memory of faketime.
   const cron = host.spawn(`exec faketime -f '@${clock}' sh -c 'chmod 666 /dev/shm/*faketime*; cron -f; true'`)
   // The kernel adds the page faults of a child to field 11 when its parent has waited for it.
-  const done = `p=$(cat /run/crond.pid) && [ "$(cut -d' ' -f11 /proc/$p/stat)" != 0 ] && ! pgrep -P "$p"`
+  const done = `p=$(grep . /run/crond.pid) && [ "$(cut -d' ' -f11 /proc/$p/stat)" != 0 ] && ! pgrep -P "$p"`
   await until(
     async () => `cron has run ${name}: ${cron.output()}`,
     async () => (await host.run(done)).exitCode === 0,
