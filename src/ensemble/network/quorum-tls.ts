@@ -1,5 +1,6 @@
 /* Collects the evidence on quorum TLS: what each member presents now, and what it would load at its next start. */
 
+import type { ServerLine } from '../../config/ensemble.ts'
 import type { Member } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import { type PeerHost, type TlsPolicy, tlsPolicy } from '../../config/security/peer.ts'
@@ -24,6 +25,8 @@ export interface TlsMember {
   readonly release: Release
   /** Null if the member is not running, or the address is unknown. */
   readonly election: HostPort | null
+  /** The member's entry after a membership change. */
+  readonly entry?: ServerLine | undefined
   /** Null if its files are on this machine. */
   readonly executor: Executor | null
 }
@@ -82,9 +85,10 @@ async function diskOf(
   { signal }: ReachOptions,
 ): Promise<TlsOnDisk | null> {
   if (config === null) return null
+  const planned = members.flatMap(({ entry }) => entry ?? [])
   const [stores, peers] = await Promise.all([
     readStores(config, release, host, 'ssl.quorum.'),
-    resolvePeers([config, ...members.flatMap((one) => one.config ?? [])], host, signal),
+    resolvePeers([config, ...members.flatMap((one) => one.config ?? [])], host, signal, planned),
   ])
   const [sslQuorum, portUnification] = [isEnabled(config, 'sslQuorum'), isEnabled(config, 'portUnification')]
   return { sslQuorum, portUnification, policy: tlsPolicy(config, release), stores, peers }

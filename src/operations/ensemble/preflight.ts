@@ -66,10 +66,10 @@ function tlsMember(member: PreflightMember): TlsMember {
   const [address] = [...lists.map((list) => list?.servers.get(BigInt(id))), entry].flatMap(
     (one) => one?.addresses ?? [],
   )
-  const config = typeof next === 'string' ? null : next.config
-  if (answer === null || address?.electionPort == null) return { id, votes, executor, config, release, election: null }
+  const known = { id, votes, executor, entry, release, config: typeof next === 'string' ? null : next.config }
+  if (answer === null || address?.electionPort == null) return { ...known, election: null }
   const host = hostKind(address.host) === 'wildcard' ? observed.address.host : address.host
-  return { id, votes, executor, config, release, election: { host, port: address.electionPort } }
+  return { ...known, election: { host, port: address.electionPort } }
 }
 
 async function checkDataConsistency(request: PreflightRequest): Promise<Answer | []> {

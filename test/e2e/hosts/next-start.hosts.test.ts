@@ -116,6 +116,8 @@ describeInFull('other ensembles', () => {
     expect(await run(ensemble, `${replace} --verbose`, 0)).toMatch(/quorum TLS.*checked on servers 1, 2, 4/)
     await loadCertificate(ensemble.host(4), authority, 'no serverAuth')
     expect(await run(ensemble, replace, 5)).toMatch(/serverAuth.*refused\.quorum-tls/s)
+    await loadCertificate(ensemble.host(4), { ...authority, issue: () => authority.issue('zk9') })
+    expect(await run(ensemble, replace, 5)).toMatch(/not valid for zk4.*refused\.quorum-tls/s)
   })
 
   test('a remote 3.4 member without a snapshot is not upgraded', async () => {
