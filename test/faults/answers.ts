@@ -88,11 +88,11 @@ export const warnings = ({ findings }: Answer): readonly Finding[] =>
 export const admitsUncheckedTls = (findings: readonly Pick<Finding, 'message'>[]): boolean =>
   findings.some(({ message }) => /not checked/.test(message) && /TLS/.test(message))
 
-export type Truth = Pick<State, 'named' | 'needs'> & { readonly harms: Harm | 'its data' }
+export type Truth = Pick<State, 'named' | 'needs' | 'reminder'> & { readonly harms: Harm | 'its data' }
 
 /** Returns the rules that the answers break. A restart has confirmed what the state of server `id` harms. */
 export function disagreements(answers: readonly Answer[], id: number, truth: Truth): readonly string[] {
-  const { harms, named = /^/, needs } = truth
+  const { harms, named = /^/, needs, reminder } = truth
   const mustRefuse: readonly Answer['kind'][] = {
     nothing: [],
     'its next start': ['restart'] as const,
@@ -119,7 +119,10 @@ export function disagreements(answers: readonly Answer[], id: number, truth: Tru
       return `${name} is refused for another reason (${refusal})`
     if (kind !== 'report' && mustAllow(answer) && exitCode !== 0) return `${name} is refused (${refusal})`
     if (harms === 'nothing') {
-      const problems = [...warnings(answer).map(({ code, message }) => `${code}: ${message}`), refusal ?? []].flat()
+      const expected = name === 'health certs' ? reminder : undefined
+      const unexpected = warnings(answer).filter(({ code, member }) => code !== expected || member !== String(id))
+      if (expected !== undefined && unexpected.length === warnings(answer).length) return `${name} omits ${expected}`
+      const problems = [...unexpected.map(({ code, message }) => `${code}: ${message}`), refusal ?? []].flat()
       return problems.map((problem) => `${name} reports ${problem}`)
     }
     // Restarting only the member with other data may be part of its repair, so that is allowed, but never silently.

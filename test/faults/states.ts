@@ -25,6 +25,8 @@ export interface State {
   readonly harms: Harm
   /** A refusal or finding is about this state only if its text matches. */
   readonly named?: RegExp
+  /** The code of the one warning that a harmless state must cause, because it awaits a restart. */
+  readonly reminder?: string
   readonly needs?: 'quorum TLS' | 'reconfig' | 'static servers'
   apply(scene: Scene): Promise<Heal>
 }
@@ -83,7 +85,12 @@ export const STATES = {
       without("'^(# Deployed|globalOutstandingLimit)'"),
     ),
   },
-  'a renewed certificate on disk': { harms: 'nothing', needs: 'quorum TLS', apply: onDisk() },
+  'a renewed certificate on disk': {
+    harms: 'nothing',
+    reminder: 'certs.served-differs',
+    needs: 'quorum TLS',
+    apply: onDisk(),
+  },
   'zoo.cfg without servers': {
     harms: 'its next start',
     named: /standalone|no server/,
