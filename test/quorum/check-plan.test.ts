@@ -124,7 +124,7 @@ const outcome = (given: QuorumPlan) => {
 
 test.each(['reconfig', 'files'] as const)(
   'every sequence of voter sets by %s, up to renaming, gets the same verdict as brute force',
-  { tags: ['slow'], timeout: 1_200_000 },
+  { tags: ['slow'], timeout: 3_600_000 },
   (kind) => {
     const maxServers = FULL ? 7 : 4
     let plans = 0

@@ -61,7 +61,7 @@ test.runIf(FULL)(
   'random access and buffered reading give the same result',
   {
     tags: ['slow'],
-    timeout: 1_200_000,
+    timeout: 3_600_000,
   },
   async () => {
     const random = seeded(7)

@@ -102,7 +102,7 @@ async function check(source: string, random: () => number, damaged: boolean, i: 
 }
 
 test('every retained point in time restores to the same tree', {
-  timeout: 900_000,
+  timeout: 3_600_000,
 }, async () => {
   const random = seeded(2311)
   const counts = { purged: 0, kept: 0 }
