@@ -13,6 +13,7 @@ import {
   idOf,
   type MemberAddress,
   type ObservedMember,
+  servesInEnsemble,
 } from '../../net/observe/model.ts'
 import { ignoreCodes } from '../../support/errors.ts'
 import type { CommittedConfig, EnsembleObservation, JoinerObservation } from './observe.ts'
@@ -114,8 +115,6 @@ export function addressesAfter(
   })
 }
 
-const SERVING_STATES: readonly string[] = ['leading', 'following', 'observing', 'serving']
-
 /**
  * Determines a server's id and configuration when its four-letter commands do not report them; by default only srvr is
  * allowed. A session id contains the server id, and each server reads /zookeeper/config from its own memory.
@@ -123,7 +122,7 @@ const SERVING_STATES: readonly string[] = ['leading', 'following', 'observing', 
  */
 export async function identifyMember(member: ObservedMember, sessions: Pick<Sessions, 'at'>): Promise<ObservedMember> {
   const { answer } = member
-  if (answer === null || !SERVING_STATES.includes(answer.state)) return member
+  if (answer === null || !servesInEnsemble(answer.state)) return member
   // The voting view omits observers, groups and weights, so it cannot be compared with the configuration.
   const complete = answer.membership?.from === 'voting-view' ? null : answer.membership
   if (answer.id !== null && complete !== null) return member

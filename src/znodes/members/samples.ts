@@ -2,7 +2,7 @@
 
 import { memberKey } from '../../ensemble/overview.ts'
 import { resample } from '../../net/observe/ensemble.ts'
-import { type ObservedMember, type ObserveOptions, stateOf } from '../../net/observe/model.ts'
+import { isInQuorum, type ObservedMember, type ObserveOptions, stateOf } from '../../net/observe/model.ts'
 import { trySession } from '../../net/observe/source.ts'
 import { clock } from '../../support/clock.ts'
 import { judgeData, type MemberEvidence } from '../../tree/verdict/verdict.ts'
@@ -26,7 +26,7 @@ function identityOf(member: ObservedMember): MemberEvidence {
 
 function withCounts(member: ObservedMember): MemberEvidence {
   const znodes = metricOf(member, 'znode_count')
-  if (znodes === null || !['leading', 'following', 'observing'].includes(stateOf(member))) return identityOf(member)
+  if (znodes === null || !isInQuorum(member)) return identityOf(member)
   return { ...identityOf(member), counts: { znodes, ephemerals: metricOf(member, 'ephemerals_count') } }
 }
 

@@ -4,7 +4,7 @@ import { lagOf } from '../../../ensemble/member-status.ts'
 import { memberKey, memberName } from '../../../ensemble/overview.ts'
 import type { StoredSample } from '../../../ensemble/state/state.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
-import { type ObservedMember, stateOf } from '../../../net/observe/model.ts'
+import { isInQuorum, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import { ASK_DIAGNOSE } from '../../../support/advice.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { DAY_MS } from '../../../support/duration.ts'
@@ -54,7 +54,7 @@ export const HISTORY_RULES: readonly Rule[] = [
       const ahead = view.leader?.answer?.zxid
       const own = member.answer?.zxid
       if (ahead == null || own == null || member === view.leader || epochOf(own) === epochOf(ahead)) return
-      if (!['following', 'observing', 'leading'].includes(stateOf(member))) return
+      if (!isInQuorum(member)) return
       if (epochOf(own) < epochOf(ahead) && counterOf(ahead) < PROPAGATION_TXNS) return
       const { forMs } = view.breach('health.epoch-differs', memberKey(member))
       const message = `the server is in epoch ${epochOf(own)}, but the leader, ${memberName(view.leader!)}, is in epoch ${epochOf(ahead)}`

@@ -5,7 +5,7 @@ import { differingLists } from '../../../ensemble/overview.ts'
 import { hasUnlistedVoters } from '../../../ensemble/reachability.ts'
 import { isKeeper } from '../../../net/observe/keeper.ts'
 import { listGroups } from '../../../net/observe/membership.ts'
-import { idOf, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
+import { idOf, type ObservedMember, servesInEnsemble, stateOf } from '../../../net/observe/model.ts'
 import { ASK_DIAGNOSE } from '../../../support/advice.ts'
 import { groupBy } from '../../../support/group.ts'
 import { hostText } from '../../../support/host-port.ts'
@@ -31,9 +31,7 @@ const membersUnknown: Rule = rule({
     const learners = leader === null ? null : metric(leader, 'learners')
     const evidence = { named: members.length, learners }
     if (hasUnlistedVoters(view)) return yield { severity: 'warning', message: unlistedVotersMessage(members), evidence }
-    const inEnsemble = members.some((member) =>
-      ['leading', 'following', 'observing', 'serving'].includes(stateOf(member)),
-    )
+    const inEnsemble = members.some((member) => servesInEnsemble(stateOf(member)))
     const votersOnly = membership?.from === 'voting-view'
     if (!inEnsemble || !(membership === null || votersOnly) || expected.servers !== null) return
     const missing = learners === null ? null : learners + 1 - members.length
