@@ -8,7 +8,7 @@
  */
 import { basename } from 'node:path'
 import { isTrue } from '../../config/java/values.ts'
-import { DEFAULT_RELEASE_LINE, RELEASE_LINES, type ReleaseLine } from '../../config/release.ts'
+import { DEFAULT_RELEASE_LINE, RELEASE_LINES, type ReleaseLine, releaseOf } from '../../config/release.ts'
 import { adler32 } from '../../formats/checksum/adler32.ts'
 import { FormatError } from '../../formats/errors.ts'
 import { SNAPSHOT_CHECKSUM_BYTES, TRAILER_BYTES } from '../../formats/snapshot/trailer.ts'
@@ -66,6 +66,16 @@ export async function inferReleases(
 /** Selects the default release line if it is possible, or else the newest possible one. */
 export function assumedReleaseLine(lines: readonly string[]): string {
   return lines.includes(DEFAULT_RELEASE_LINE) ? DEFAULT_RELEASE_LINE : lines[0]!
+}
+
+/** The release line that running servers agree on, if it could have written the files and is not the assumed one. */
+export function reportedReleaseLine(
+  possible: Fact<readonly string[]>,
+  versions: readonly string[],
+): string | undefined {
+  const [line, ...others] = new Set(versions.map((version) => releaseOf(version)?.line))
+  if (line === undefined || others.length > 0 || possible.status !== 'inferred') return undefined
+  return possible.value.includes(line) && line !== assumedReleaseLine(possible.value) ? line : undefined
 }
 
 /** Damaged files are skipped here, and reported by the command that reads them. */

@@ -86,6 +86,19 @@ export async function queryMember(
   return (await queryAdminServer(query, member, first)) ?? queryPorts(query, member, last)
 }
 
+/** Reads one value of `envi`, such as `java.version`. A server also answers while it does not serve. */
+export async function environmentValue(
+  name: string,
+  { address, answer }: Pick<ObservedMember, 'address' | 'answer'>,
+  options: QueryOptions,
+): Promise<string | undefined> {
+  const query = { command: 'environment', fourLetterWord: 'envi' }
+  const response = (await queryMember(query, { address, answer, failures: [] }, options)).answer
+  if (response?.via === 'admin') return response.body[name]?.toString()
+  const line = response?.ports[0]?.text.split(/\r?\n/).find((one) => one.startsWith(`${name}=`))
+  return line?.slice(name.length + 1)
+}
+
 /** Tries HTTP and then HTTPS. Returns null if the AdminServer does not run the command. */
 async function queryAdminServer(
   { command }: MemberQuery,

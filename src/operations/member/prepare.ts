@@ -11,8 +11,10 @@ import { leaseRefusal } from '../../change/member/lease.ts'
 import { withoutOutsiders } from '../../change/member/outsiders.ts'
 import { surveyOf } from '../../change/restart/failed-start.ts'
 import { knownServers } from '../../change/restart/rollout.ts'
-import { actionMember, observerOf } from '../../change/restart/view.ts'
+import { actionMember, observerOf, type RollMember } from '../../change/restart/view.ts'
+import { accessOf } from '../../ensemble/access.ts'
 import { requireReachableAfterStop } from '../../ensemble/survey/container.ts'
+import { environmentValue } from '../../net/observe/query.ts'
 import { podHold } from '../../net/platform/pod-hold.ts'
 import {
   type Applied,
@@ -80,7 +82,8 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
   const unusable = leaseRefusal(copy.files, dataDir) ?? (await identityRefusal(copy, env))
   if (unusable !== null) return refusedChange(emptyPlan(job.kind, { directory: dataDir, member: id }), unusable)
 
-  const now = { target: found.target, responds: member.answer !== null, othersServe: othersServe(view, id) }
+  const versions = await reportedVersions(member.answer === null ? view.members : [member], env)
+  const now = { target: found.target, responds: member.answer !== null, othersServe: othersServe(view, id), versions }
   const rehearsal = await rehearse(job, await withPeerUser(copy, env), request, now)
   const rehearsedMs = Date.now()
   const pod = await podHold({ ...executor, dataDir, dataLogDir: copy.host.dataLogDir }, signal)
@@ -148,6 +151,13 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
     return { ...applied, undo: isUndoable ? `zkops data undo ${basename(applied.journal!)}${env.flags}` : null }
   }
   return { plan, refused: null, findings, typed: rehearsal.typed, apply }
+}
+
+/** A server without a quorum reports its version only in its environment. */
+async function reportedVersions(members: readonly RollMember[], env: MemberEnv): Promise<readonly string[]> {
+  const access = { ...(await accessOf(env.found.target)), signal: env.signal }
+  const versions = members.map((one) => one.version ?? environmentValue('zookeeper.version', one, access))
+  return (await Promise.all(versions)).filter((version) => version !== undefined)
 }
 
 /** The refusal of a loss ends with the command that accepts it, which must keep the user's other choices. */

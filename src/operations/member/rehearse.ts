@@ -6,6 +6,8 @@ import { type Rehearsal, wasPut } from '../../change/member/apply.ts'
 import { editsOf, type MemberCopy } from '../../change/member/edits.ts'
 import type { ReadOptions } from '../../datadir/read/read-logs.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
+import { reportedReleaseLine } from '../../datadir/resolve/releases.ts'
+import { resolveServer } from '../../datadir/resolve/server.ts'
 import type { LiveOptions, Target } from '../../ensemble/inventory/target.ts'
 import type { Loaded } from '../../ensemble/stop/files.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
@@ -76,6 +78,8 @@ interface Circumstances {
   readonly target: Target
   readonly responds: boolean
   readonly othersServe: boolean
+  /** The version that the member reports, or those of the other members if it does not respond. */
+  readonly versions: readonly string[]
 }
 
 /** The files are fetched when they are read. Throws `usage`, `input.*`, `refused.executor` and `server.*`. */
@@ -118,11 +122,13 @@ export async function rehearse(
   const hidden = remote.listing.files.find(({ path, isReadable }) => !isReadable && path.includes('/version-2/'))
   if (hidden !== undefined) throw unreadable(remote.server, hidden.path, 'permission denied', ACCESS_HINT)
   await remote.fetchAll()
+  const { releases } = await resolveServer(layout, { ...job.options, signal })
   let latest: Outlook | undefined
   const options: RepairOptions = {
-    ...{ server: undefined, jvmFlags: [], peers: [], acceptLoss: false, live, signal, progress },
+    ...{ jvmFlags: [], peers: [], acceptLoss: false, live, signal, progress },
     ...job.options,
     ...copyOptions(location),
+    server: job.options?.server ?? reportedReleaseLine(releases, now.versions),
     onExamined(examination, reaches) {
       latest = outlookOf(examination, reaches)
     },

@@ -10,7 +10,7 @@ import { keysOf } from '../../config/file-membership.ts'
 import { accessOf } from '../../ensemble/access.ts'
 import { systemProperties } from '../../ensemble/survey/flags.ts'
 import { queryAdmin } from '../../net/admin/admin-server.ts'
-import { queryMember } from '../../net/observe/query.ts'
+import { environmentValue } from '../../net/observe/query.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { installedJavaMajor } from '../../sandbox/programs.ts'
 import { nullOnFailure } from '../../support/errors.ts'
@@ -38,19 +38,14 @@ export function executorOf(member: RollMember, { actions }: Pick<RollEnv, 'actio
 export async function runtimesOf(members: readonly RollMember[], env: RollEnv): Promise<readonly MemberRuntime[]> {
   const access = { ...(await accessOf(env.found.target)), signal: env.signal }
   const runtimeOf = async (member: RollMember): Promise<MemberRuntime> => {
-    const { address, answer } = member
-    const [host, reported, environment] = await Promise.all([
+    const [host, reported, javaVersion] = await Promise.all([
       surveyOf(member, env).catch(nullOnFailure),
       reportedProperties(member, access).catch(nullOnFailure),
-      queryMember({ command: 'environment', fourLetterWord: 'envi' }, { address, answer, failures: [] }, access),
+      environmentValue('java.version', member, access),
     ])
     const file = host?.files.config?.status === 'read' ? Buffer.from(host.files.config.content, 'latin1') : null
     const live = reported && Object.entries(reported)
-    const reportedEnv = environment.answer
-    const version =
-      (reportedEnv?.via === 'admin'
-        ? reportedEnv.body['java.version']
-        : /^java\.version=(.*)/m.exec(reportedEnv?.ports[0]?.text ?? '')?.[1]) ?? host?.process?.javaVersion
+    const version = javaVersion ?? host?.process?.javaVersion
     const java = env.actions.sandbox === null ? javaMajor(String(version)) : await installedJavaMajor()
     const properties = new Map<string, string>([
       ...systemProperties(host?.process === undefined ? [] : host.flags),
