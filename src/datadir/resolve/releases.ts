@@ -68,7 +68,7 @@ export function assumedReleaseLine(lines: readonly string[]): string {
   return lines.includes(DEFAULT_RELEASE_LINE) ? DEFAULT_RELEASE_LINE : lines[0]!
 }
 
-/** The release line that running servers agree on, if it could have written the files and is not the assumed one. */
+/** The release line that all `versions` share, if it could have written the files and is not the assumed one. */
 export function reportedReleaseLine(
   possible: Fact<readonly string[]>,
   versions: readonly string[],

@@ -82,7 +82,7 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
   const unusable = leaseRefusal(copy.files, dataDir) ?? (await identityRefusal(copy, env))
   if (unusable !== null) return refusedChange(emptyPlan(job.kind, { directory: dataDir, member: id }), unusable)
 
-  const versions = await reportedVersions(member.answer === null ? view.members : [member], env)
+  const versions = await knownVersions(env)
   const now = { target: found.target, responds: member.answer !== null, othersServe: othersServe(view, id), versions }
   const rehearsal = await rehearse(job, await withPeerUser(copy, env), request, now)
   const rehearsedMs = Date.now()
@@ -153,11 +153,15 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
   return { plan, refused: null, findings, typed: rehearsal.typed, apply }
 }
 
-/** A server without a quorum reports its version only in its environment. */
-async function reportedVersions(members: readonly RollMember[], env: MemberEnv): Promise<readonly string[]> {
-  const access = { ...(await accessOf(env.found.target)), signal: env.signal }
-  const versions = members.map((one) => one.version ?? environmentValue('zookeeper.version', one, access))
-  return (await Promise.all(versions)).filter((version) => version !== undefined)
+/** The version that the member reports, or else that of the inventory, or else those of its peers. */
+async function knownVersions({ member, observer, found: { target }, signal }: MemberEnv): Promise<readonly string[]> {
+  const access = { ...(await accessOf(target)), signal }
+  // A server without a quorum reports its version only in its environment.
+  const reportedBy = async (one: RollMember): Promise<string | undefined> =>
+    one.version ?? environmentValue('zookeeper.version', one, access)
+  const own = (await reportedBy(member)) ?? target.zookeeper
+  const versions = own == null ? await Promise.all(observer.first.members.map(reportedBy)) : [own]
+  return versions.filter((version) => version !== undefined)
 }
 
 /** The refusal of a loss ends with the command that accepts it, which must keep the user's other choices. */

@@ -78,7 +78,7 @@ interface Circumstances {
   readonly target: Target
   readonly responds: boolean
   readonly othersServe: boolean
-  /** The version that the member reports, or those of the other members if it does not respond. */
+  /** The member's version, or those of its peers if that is unknown. */
   readonly versions: readonly string[]
 }
 
