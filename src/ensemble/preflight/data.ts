@@ -17,6 +17,7 @@ import { type NextStart, predatesConfig, propertiesOf } from './next-start.ts'
 
 export interface DataEvidence extends SurveyedServer {
   readonly release: Release
+  readonly isReleaseUnknown?: boolean
   /** A string says why the configuration of the next start is unknown. */
   readonly next: NextStart | string
 }
@@ -126,13 +127,19 @@ export function judgeDataFiles(evidence: DataEvidence): Outcome {
   const doctor = `Run "zkops data doctor --config ${next.config.file} --zookeeper ${release.name}" on that host`
   const rejected = (cause: string, remedy = doctor): Outcome =>
     no('data-rejected', `server ${id} would not start with ${release.name}: ${cause}`, remedy)
+  // Old releases accept these layouts. Later ones exit, which costs nothing if the server is already down.
+  const rejectedByRelease = (cause: string): Outcome =>
+    evidence.isReleaseUnknown && answer === null && survey.state === 'absent'
+      ? unknown(`the release is unknown, and ${cause}`)
+      : rejected(cause)
 
   const [mixed] = settings.checksMixed ? mixedDirectories(versionDirs) : []
-  if (mixed !== undefined) return rejected(`${mixed.path} has ${mixed.kind}, which belong in the other directory`)
+  if (mixed !== undefined)
+    return rejectedByRelease(`${mixed.path} has ${mixed.kind}, which belong in the other directory`)
   const logs = logsIn(versionDirs.logs, settings.longNames)
   const snapshots = snapshotsIn(versionDirs.snapshots, settings.longNames)
   if (snapshots.length === 0 && needsSnapshot(logs, settings)) {
-    return rejected(`${versionDirs.snapshots.path} has no snapshot, but there are log entries`)
+    return rejectedByRelease(`${versionDirs.snapshots.path} has no snapshot, but there are log entries`)
   }
   const reads = judgeReads(startOf(evidence)!)
   const unreadable = reads.obstacles.find(({ effect }) => effect !== 'risk')

@@ -27,6 +27,8 @@ export interface MemberEvidence {
   readonly answer: MemberResponse | null
   /** The release that the member will start with. */
   readonly release: Release
+  /** No server and no inventory names a release, so `release` is only the default. */
+  readonly isReleaseUnknown?: boolean
   readonly survey: Survey | undefined
   /** A zoo.cfg that the change will install in place of the one on disk. */
   readonly newConfig?: Uint8Array | undefined
@@ -64,7 +66,7 @@ export function judgeMember(
   const isOwn = survey !== undefined && (seesOwnFiles({ id, answer, survey }) || isStoppedStandalone)
   const withData = (judge: (evidence: DataEvidence) => Outcome): Outcome =>
     isOwn
-      ? judge({ id, answer, release, survey, next })
+      ? judge({ ...evidence, survey, next })
       : unknown(typeof next === 'string' ? next : 'its data directory was not found')
   const outcomes: Partial<Record<Question, Outcome>> = {
     access:

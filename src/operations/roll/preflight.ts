@@ -47,10 +47,13 @@ export async function surveyMembers(view: RollView, ids: readonly number[], env:
 }
 
 /** If a member reports no release, the release in the inventory or that of its peers is assumed. */
-export function releaseFor(member: RollMember, { observer, found }: RollEnv): Release {
+function knownRelease(member: RollMember, { observer, found }: RollEnv): Release | undefined {
   const versions = [member.version, found.target.zookeeper, ...observer.first.members.map(({ version }) => version)]
-  return [...versions, DEFAULT_RELEASE_LINE].flatMap((version) => nearestRelease(version ?? '') ?? [])[0]!
+  return versions.flatMap((version) => nearestRelease(version ?? '') ?? [])[0]
 }
+
+export const releaseFor = (member: RollMember, env: RollEnv): Release =>
+  knownRelease(member, env) ?? nearestRelease(DEFAULT_RELEASE_LINE)!
 
 /** The static list in a member's zoo.cfg, unless the member would take the membership from its peers. */
 export function deployedList(
@@ -114,6 +117,7 @@ export async function rollPreflight(
       executor: executorOf(member, roll),
       votes: member.role === 'participant' && isCounted(id),
       release: kind.release ?? releaseFor(member, roll),
+      isReleaseUnknown: (kind.release ?? knownRelease(member, roll)) === undefined,
       newConfig: draft && current ? withCurrentMembership(draft, current) : draft,
       expected: rollout === undefined ? inUse : nextList(rollout, id),
       storesMembership: kind.kind === 'reconfig enable',

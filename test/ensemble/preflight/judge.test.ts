@@ -348,6 +348,9 @@ test.each([
   ['a standalone server of 3.4.11, which does not swap them', [standalone, release('3.4.11')], ''],
   ['a log of unknown mode', [set('survey.dataLogDir.dataFiles.0.readable', UNKNOWN_ACCESS)], 'data-files?'],
   ['a stopped member without a snapshot', [snapshots(), release('3.4.14'), stop], 'launcher?'],
+  ['the same on 3.5', [snapshots(), release('3.5.10'), stop], 'launcher? data-rejected'],
+  ['the same with an unknown release', [snapshots(), set('isReleaseUnknown', true), stop], 'launcher? data-files?'],
+  ['the same while it runs', [snapshots(), set('isReleaseUnknown', true)], 'data-rejected data-rejected'],
   ['a private log', [set('survey.dataLogDir.dataFiles.0.readable', DENIED)], 'data-rejected'],
   [
     'a private log that is not needed',
