@@ -1,6 +1,7 @@
 /* Operates an ensemble whose firewalls let the operator use nothing but ssh. Clients use TLS, and the AdminServer is on loopback. */
 import { expect, test } from 'vitest'
 import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
+import { NO_LOAD_THRESHOLDS } from '../../helpers/commands/health-check.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { deployEnsemble } from '../../helpers/hosts/ensemble.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
@@ -23,7 +24,12 @@ describeOnHosts('with only ssh', () => {
         'ssl.trustStore.location': '/etc/zookeeper/ca.pem',
         'admin.serverAddress': '127.0.0.1',
       },
-      inventory: { ports: { secure: 2281 }, tls: { ca: 'ca.pem', cert: 'key.pem', key: 'key.pem' }, via: 'exec' },
+      inventory: {
+        ports: { secure: 2281 },
+        tls: { ca: 'ca.pem', cert: 'key.pem', key: 'key.pem' },
+        via: 'exec',
+        thresholds: NO_LOAD_THRESHOLDS,
+      },
       async prepare(host) {
         await host.write('/etc/zookeeper/key.pem', authority.issue(host.name, { address: host.address }))
         await host.write('/etc/zookeeper/ca.pem', authority.trustStore)

@@ -10,11 +10,21 @@ export interface Verdict {
   readonly result: HealthResult
 }
 
-/** Skips the latency rules, which a busy machine would trigger. */
-export const SKIP_LOAD_RULES = [
-  '--skip',
-  ...['slow-answer', 'avg-latency', 'update-latency', 'read-latency', 'fsync-mean', 'fsync-slow', 'jvm-pause'],
+const LOAD_RULES = [
+  'slow-answer',
+  'avg-latency',
+  'update-latency',
+  'read-latency',
+  'fsync-mean',
+  'fsync-slow',
+  'jvm-pause',
 ]
+
+/** Skips the latency rules, which a busy machine would trigger. */
+export const SKIP_LOAD_RULES = ['--skip', ...LOAD_RULES]
+
+/** Disables the same rules in an inventory, for commands without --skip. */
+export const NO_LOAD_THRESHOLDS = Object.fromEntries(LOAD_RULES.map((rule) => [rule, { warn: null, critical: null }]))
 
 /** Runs `health check --json`. `codes` omits findings of severity `info`. */
 export async function health(args: readonly string[], options: CliOptions = {}): Promise<Verdict> {
