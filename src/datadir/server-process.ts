@@ -36,13 +36,21 @@ export async function embeddedCandidates(): Promise<readonly EmbeddedCandidate[]
   const candidates: EmbeddedCandidate[] = []
   for (const { pid, words } of javaProcesses()) {
     if (words.some(isServerMain)) continue
-    const descriptors = await readdir(`/proc/${pid}/fd`).catch(() => [])
-    const files = await Promise.all(descriptors.map((fd) => readlink(`/proc/${pid}/fd/${fd}`).catch(() => '')))
-    const sockets = [...(await listeningSockets(`/proc/${pid}`)).values()]
-    if (!sockets.some((socket) => files.includes(`socket:[${socket}]`))) continue
+    const { files, ports } = await openResources(pid)
+    if (ports.length === 0) continue
     candidates.push({ pid, words, hasZooKeeperJar: files.some((file) => /zookeeper[^/]*\.jar$/.test(file)) })
   }
   return candidates
+}
+
+/** Lists the open files and the listening ports of a process. Both are empty if it is not visible. */
+export async function openResources(
+  pid: number,
+): Promise<{ readonly files: readonly string[]; readonly ports: readonly number[] }> {
+  const descriptors = await readdir(`/proc/${pid}/fd`).catch(() => [])
+  const files = await Promise.all(descriptors.map((fd) => readlink(`/proc/${pid}/fd/${fd}`).catch(() => '')))
+  const own = (await listeners(`/proc/${pid}`)).filter(([, inode]) => files.includes(`socket:[${inode}]`))
+  return { files, ports: own.map(([port]) => port) }
 }
 
 export function isServerMain(argument: string): boolean {
@@ -64,15 +72,17 @@ export function socketOwnerPid(socket: string): number | undefined {
 const LISTEN = '0A'
 
 /** Maps each listening port to the inode of its socket. */
-export async function listeningSockets(proc = '/proc'): Promise<ReadonlyMap<number, string>> {
+export async function listeningSockets(): Promise<ReadonlyMap<number, string>> {
+  return new Map(await listeners('/proc'))
+}
+
+async function listeners(proc: string): Promise<readonly (readonly [port: number, inode: string])[]> {
   const tables = await Promise.all([`${proc}/net/tcp`, `${proc}/net/tcp6`].map(textOrEmpty))
   const rows = tables.flatMap((table) => table.trim().split('\n').slice(1))
   const fields = rows.map((row) => row.trim().split(/\s+/))
   const listening = fields.filter(([, , , state]) => state === LISTEN)
-  return new Map(
-    listening.map(([, local, , , , , , , , inode]) => [
-      Number.parseInt(local!.slice(local!.lastIndexOf(':') + 1), 16),
-      inode!,
-    ]),
-  )
+  return listening.map(([, local, , , , , , , , inode]) => [
+    Number.parseInt(local!.slice(local!.lastIndexOf(':') + 1), 16),
+    inode!,
+  ])
 }

@@ -21,7 +21,7 @@ import { sandboxesDirectory } from './directories.ts'
 import { removeFiles, restoreMembership, serverFiles, writeFiles } from './files.ts'
 import type { Installation } from './locate.ts'
 import { newServers } from './new-servers.ts'
-import { identityOf, isServing, observe, type SandboxStatus } from './observe.ts'
+import { identityOf, isServing, isTlsPortPending, observe, type SandboxStatus } from './observe.ts'
 import {
   forbidStart,
   isPaused,
@@ -133,7 +133,7 @@ export async function waitUntilServing(
   for (;;) {
     if (signal?.aborted) throw interrupted()
     const status = await observe(spec, signal)
-    if (isServing(status)) {
+    if (isServing(status) && !(await isTlsPortPending(spec, status.servers[0]!))) {
       progress.finish()
       return status
     }
@@ -182,6 +182,7 @@ export function processOf(spec: SandboxSpec, id: number): ProcessIdentity | unde
 export async function start(spec: SandboxSpec, ids: readonly number[], options: WaitOptions): Promise<SandboxStatus> {
   const java = findJava()
   const before = await observe(spec, options.signal)
+  if (isServing(before)) return before
   for (const server of selected(spec, ids)) {
     if (before.servers.find(({ id }) => id === server.id)?.state === 'down') launch(java, spec, server)
   }

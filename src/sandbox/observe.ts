@@ -1,12 +1,14 @@
 import { existsSync } from 'node:fs'
+import { openResources } from '../datadir/server-process.ts'
 import { fourLetterCommand } from '../net/admin/four-letter.ts'
 import { stateFrom } from '../net/observe/keys.ts'
 import { namesIn } from '../support/file-status.ts'
 import type { Int } from '../support/json-types.ts'
 import { processIdentity } from '../support/process-identity.ts'
 import { textOrEmptySync } from '../support/text-or-empty.ts'
-import { passwordFile, type ServerFiles, serverFiles } from './files.ts'
+import { currentSetting, passwordFile, type ServerFiles, serverFiles } from './files.ts'
 import { isPaused, isRunning, type ProcessIdentity, readIdentity } from './process.ts'
+import { isAtLeast } from './releases.ts'
 import type { SandboxSpec, ServerSpec } from './state.ts'
 
 export type ServerState =
@@ -74,6 +76,17 @@ export function isServing({ servers }: SandboxStatus): boolean {
   const leaders = servers.filter(({ state }) => state === 'leading').length
   const learners = servers.filter(({ state }) => state === 'following' || state === 'observing').length
   return leaders === 1 && leaders + learners === servers.length
+}
+
+/**
+ * A standalone server serves plaintext clients before it opens its TLS port (ZooKeeperServerMain). This reads the socket
+ * table, because the server would log a connection as a failed handshake. Returns false if no socket is visible.
+ */
+export async function isTlsPortPending(spec: SandboxSpec, { pid, state }: SandboxServer): Promise<boolean> {
+  if (state !== 'standalone' || pid === null || !isAtLeast(spec.zookeeper, '3.5')) return false
+  const port = Number(currentSetting(spec, 'secureClientPort'))
+  const open = port > 0 ? (await openResources(pid)).ports : []
+  return open.length > 0 && !open.includes(port)
 }
 
 /**

@@ -113,7 +113,7 @@ test.each(FULL ? ['3.5', '3.6', '3.8', '3.9', '3.10'] : ['3.9'])(
       inventoryOf(server, {}, () => ({ secure })),
       { only: ['certificate-expiry'], skip: ['client-port'] },
     )
-    expect(warnings()).toEqual([])
+    expect(warnings(), warnings()[0]).toEqual([])
 
     const otherMonitor = inventoryOf(server)
     await check(otherMonitor)
