@@ -22,6 +22,7 @@ const REGRESSIONS: Readonly<Record<string, AgreementPlan>> = {
       { name: 'an edited dataDir', on: 'all members' },
     ],
   },
+  'a valid state of a standalone server': { ...PLAIN, topology: 'standalone', states: ['a new setting on disk'] },
   'expired certificates': { ...PLAIN, quorumTls: true, states: ['expired certificates in all members'] },
   'certificates, disks and other data': {
     ...PLAIN,

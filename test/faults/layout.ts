@@ -85,7 +85,8 @@ function optionsOf(layout: Layout, authority: OpensslCa): EnsembleOptions {
       ...(operatorTls && { tls: INVENTORY_TLS }),
     },
     async prepare(host) {
-      if (topology === 'standalone') await host.must('rm /var/lib/zookeeper/myid')
+      // `reconfig enable` warns if it would write the superuser's digest into a world-readable file.
+      if (topology === 'standalone') await host.must('rm /var/lib/zookeeper/myid && chmod o= /etc/zookeeper/zoo.cfg')
       if (hasSecure) await installClientStores(host, authority)
       if (!hasPlain) await host.write(WITHOUT_PLAIN_PORT, '')
     },
