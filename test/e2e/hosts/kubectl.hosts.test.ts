@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { BIN, run } from '../../helpers/cli/run.ts'
+import { SKIP_LOAD_RULES } from '../../helpers/commands/health-check.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { damageLog } from '../../helpers/hosts/damage.ts'
@@ -51,21 +52,7 @@ describeOnHosts('with only kubectl', () => {
       }
     }
     const expectHealthy = async (size: number): Promise<void> => {
-      const skipped = [
-        'avg-latency',
-        'update-latency',
-        'read-latency',
-        'fsync-mean',
-        'fsync-slow',
-        'slow-answer',
-        'jvm-pause',
-        'disk-usage',
-        'elections',
-        'leader-changed',
-        'restarted',
-        'even-voters',
-      ]
-      const flags = skipped.map((rule) => `--skip ${rule}`).join(' ')
+      const flags = `${SKIP_LOAD_RULES.join(' ')} disk-usage elections leader-changed restarted even-voters`
       const { quorum, members } = JSON.parse(await succeed(`zkops health check ${INVENTORY} ${flags} --json`))
       expect([quorum.serving, members.filter(({ relayed }) => relayed).length]).toEqual([size, size])
     }
