@@ -39,6 +39,7 @@ const KNOWN_FAILURES = new Map([
   [28170, 'stays restorable: 0x100000009 was confirmed: refused.discarded, refused.discarded, refused.discarded'],
   [28173, 'not refused: the time of 0x12 is refused with refused.ambiguous-time'],
   [261229001, 'latest: 0x200000001 does not contain 0x100000007'],
+  [270101019, 'not refused: the time of 0x300000001 is refused with refused.timeline'],
 ])
 
 const kinds = Object.entries(STEP_WEIGHTS).flatMap(([kind, weight]) => Array<Step[0]>(weight).fill(kind as Step[0]))
@@ -388,4 +389,12 @@ test('known limit: latest is refused if a member that missed a rollback is first
   await expect(runHistory({ standalone: false, digests: true, steps })).rejects.toThrow(
     'not refused: latest is refused with refused.timeline',
   )
+})
+
+test('known limit: after a rollback, a member that has left takes latest from a snapshot without logs', async () => {
+  const steps = 'write 0 0, together 0 0, roll back 0 0, discard 0 0, write 0 1, snapshot only 1 0, create 0 0'
+  const run = (text: string) => runHistory({ standalone: false, digests: true, steps: stepsOf(text) })
+  await expect(run(steps)).rejects.toThrow('latest: 0x200000001 does not contain 0x300000001')
+  // The remedy in docs/backup.md is a backup of a serving member's data directory.
+  await expect(run(`${steps}, create 1 0`)).resolves.toBeUndefined()
 })
