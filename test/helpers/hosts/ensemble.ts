@@ -6,7 +6,7 @@ import { stringify } from 'yaml'
 import { type CliResult, ROOT } from '../cli/run.ts'
 import type { Host, Running } from './host.ts'
 import { startNetwork } from './network.ts'
-import { installZooKeeper, logOf, modeOf, serving } from './server.ts'
+import { installZooKeeper, logOf, modeOf, STARTS, serving } from './server.ts'
 import { until } from './until.ts'
 
 type Properties = Readonly<Record<string, string | number | boolean | undefined>>
@@ -30,6 +30,8 @@ export interface EnsembleOptions {
   readonly zkops?: string
   /** The package directory of a zkops to install on the members too. */
   readonly memberZkops?: string
+  /** Whether the members' hosts run the real systemd. */
+  readonly systemd?: boolean
 }
 
 export type HostEnsemble = Awaited<ReturnType<typeof deployEnsemble>>
@@ -45,7 +47,7 @@ ExecStart=/opt/zookeeper/bin/zkServer.sh start-foreground
 
 /** Starts the members and waits until all serve. `await using` ends everything. */
 export async function deployEnsemble(options: EnsembleOptions = {}) {
-  const { members: size = 3, zookeeper = '3.9' } = options
+  const { members: size = 3, zookeeper = '3.9', systemd } = options
   const ids = Array.from({ length: size }, (_, i) => i + 1)
   const network = await startNetwork()
   const hosts = new Map<number, Host>()
@@ -55,11 +57,11 @@ export async function deployEnsemble(options: EnsembleOptions = {}) {
     await Promise.all(selected.map((id) => host(id).must(`systemctl ${verb} zookeeper`)))
   }
   const install = async (id: number, listed: readonly number[]): Promise<void> => {
-    if (!hosts.has(id)) hosts.set(id, await network.start(`zk${id}`, { zkops: options.memberZkops }))
+    if (!hosts.has(id)) hosts.set(id, await network.start(`zk${id}`, { zkops: options.memberZkops, systemd }))
     await installZooKeeper(host(id), zookeeper)
     await installMember(host(id), id, zooCfg(id, listed, options))
     await options.prepare?.(host(id))
-    await systemctl('start', [id])
+    await host(id).must('systemctl daemon-reload && systemctl start zookeeper')
   }
   let operator: Host
   const writeInventory = (fields: EnsembleOptions['inventory'] = {}, listed: readonly number[] = ids): Promise<void> =>
@@ -99,7 +101,7 @@ export async function deployEnsemble(options: EnsembleOptions = {}) {
     },
     /** Boots the host of a future joiner. */
     async addHost(id: number): Promise<Host> {
-      hosts.set(id, await network.start(`zk${id}`))
+      hosts.set(id, await network.start(`zk${id}`, { systemd }))
       return host(id)
     },
     start: (...selected: number[]) => systemctl('start', selected),
@@ -117,7 +119,7 @@ export async function deployEnsemble(options: EnsembleOptions = {}) {
       }),
     /** The number of times a server was started, including the first. */
     starts: async (id: number): Promise<number> =>
-      Number(await host(id).must('wc -l </run/units/zookeeper.service.starts')),
+      Number(await host(id).must(systemd ? STARTS : 'wc -l </run/units/zookeeper.service.starts')),
     log: (id: number) => logOf(host(id)),
     [Symbol.asyncDispose]: () => network[Symbol.asyncDispose](),
   }

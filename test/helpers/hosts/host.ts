@@ -43,24 +43,29 @@ export interface Block {
 export type Heal = () => Promise<void>
 
 const RECONFIG_OPCODE = 16
+/** A test's commands run in the root group of the host, which belongs to no unit. */
+const JOIN_CONTROL_GROUP = 'echo 0 >/sys/fs/cgroup/cgroup.procs && exec "$@"'
 
 export class Host {
   readonly name: string
   readonly address: string
+  readonly hasSystemd: boolean
   readonly #pid: () => number
 
-  constructor(name: string, address: string, pid: () => number) {
+  constructor(name: string, address: string, pid: () => number, hasSystemd: boolean) {
     this.name = name
     this.address = address
+    this.hasSystemd = hasSystemd
     this.#pid = pid
   }
 
   /** Starts a shell command in the user's home directory. */
   spawn(line: string, { user = 'root', input = '', env = {}, binary = false }: RunOptions = {}): Running {
     const home = user === 'root' ? '/root' : `/home/${user}`
-    const enter = ['-t', String(this.#pid()), '-m', '-u', '-i', '-n', '-p', '-r', '-w', 'setsid']
+    const enter = ['-t', String(this.#pid()), '-m', '-u', '-i', '-n', '-p', '-C', '-r', '-w', 'setsid']
+    const join = this.hasSystemd ? ['sh', '-c', JOIN_CONTROL_GROUP, 'sh'] : []
     const become = user === 'root' ? [] : ['setpriv', '--reuid', user, '--regid', user, '--init-groups']
-    const child = spawn('nsenter', [...enter, ...become, 'sh', '-c', `cd; ${line}`], {
+    const child = spawn('nsenter', [...enter, ...join, ...become, 'sh', '-c', `cd; ${line}`], {
       env: { PATH, HOME: home, ...env },
     })
     const text = { stdout: '', stderr: '', both: '' }

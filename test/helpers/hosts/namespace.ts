@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { ROOT } from '../cli/run.ts'
+import { ownControlGroup } from './control-group.ts'
 
 export const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
@@ -13,6 +14,16 @@ export interface Namespaces {
   close(): Promise<void>
 }
 
+const FILES = join(ROOT, 'test/helpers/hosts/files')
+
+/** A control group namespace gets a new group as its root. */
+function launcherOf(flags: readonly string[]): readonly string[] {
+  if (!flags.includes('--cgroup')) return ['unshare']
+  const parent = ownControlGroup()
+  if (parent === undefined) throw new Error('a host with systemd needs a writable cgroup2 mount')
+  return ['bash', join(FILES, 'control-group.sh'), parent, 'unshare']
+}
+
 /** Runs one of files/ under `unshare` with these flags, and waits until it prints "ready". */
 export async function unshare(
   flags: readonly string[],
@@ -20,10 +31,11 @@ export async function unshare(
   args: readonly string[] = [],
   env: Readonly<Record<string, string>> = {},
 ): Promise<Namespaces> {
-  const file = join(ROOT, 'test/helpers/hosts/files', script)
-  const child = spawn('unshare', [...flags, 'bash', file, ...args], { env: { PATH, ...env } })
+  const [program, ...words] = [...launcherOf(flags), ...flags, 'bash', join(FILES, script), ...args]
+  const child = spawn(program!, words, { env: { PATH, ...env } })
   const exited = new Promise<void>((resolve) => child.once('close', () => resolve()))
-  let [stdout, stderr] = ['', '']
+  let stdout = ''
+  let stderr = ''
   child.stdin.on('error', () => {})
   child.stderr.on('data', (chunk: Buffer) => (stderr += chunk))
   await new Promise<void>((resolve, reject) => {

@@ -18,6 +18,8 @@ export interface HostOptions {
   readonly mounts?: Readonly<Record<string, string>>
   /** The package directory of the zkops to install. By default, only `operator` has zkops, and it is `PACKAGE`. */
   readonly zkops?: string | undefined
+  /** Whether process 1 is the real systemd, with journald and D-Bus. */
+  readonly systemd?: boolean | undefined
 }
 
 export interface Network extends AsyncDisposable {
@@ -57,8 +59,12 @@ export async function startNetwork(): Promise<Network> {
       if (address === undefined) throw new Error(`${name} has no address`)
       const zkops = options.zkops ?? (name === 'operator' ? PACKAGE : undefined)
       const flags = ['--net', '--mount', '--uts', '--ipc', '--pid', '--fork', '--kill-child']
-      const init = await unshare(flags, 'init.sh', [name, ...mountsOf(zkops, options.mounts)], env)
-      const host = new Host(name, address, init.pid)
+      const { systemd = false } = options
+      const args = [name, ...mountsOf(zkops, options.mounts)]
+      const init = await (systemd
+        ? unshare([...flags, '--cgroup'], 'init.sh', args, { ...env, SYSTEMD: 'yes' })
+        : unshare(flags, 'init.sh', args, env))
+      const host = new Host(name, address, init.pid, systemd)
       running.set(host, init)
       const cable = `cable${++cables}`
       const plugged = await run('nsenter', ['-t', String(bridge.pid()), '-n', 'ip', '-batch', '-'], {

@@ -89,8 +89,13 @@ function startProbe(host: Host): () => Promise<string | undefined> {
   }
 }
 
+/** Prints what the unit and systemd have written to the journal about the server. */
+export const LOG = '{ journalctl --sync; journalctl -qa -o cat -u zookeeper; }'
+/** Prints how often systemd has started the server. */
+export const STARTS = `${LOG} | grep '^Started ' | wc -l`
+
 export async function logOf(host: Host): Promise<string> {
-  return (await host.run('journalctl -u zookeeper')).stdout
+  return (await host.run(LOG)).stdout
 }
 
 /** Waits until all these hosts serve at the same time. */

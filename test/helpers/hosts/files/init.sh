@@ -1,7 +1,8 @@
 #!/bin/bash
 # Process 1 of a test host: init.sh NAME [SOURCE TARGET]...
 # The host's root is an overlay of the machine's, with all changes in memory. Each SOURCE is mounted read-only at TARGET.
-# Prints its process id on the machine, and exits when its standard input closes, which ends everything on the host.
+# Prints its process id on the machine. If SYSTEMD is set, it becomes systemd. Otherwise it exits when its standard input
+# closes, which ends everything on the host.
 set -eu
 [ "$$" = 1 ] || { echo 'init.sh must run in new namespaces' >&2; exit 1; }
 name=$1
@@ -36,7 +37,9 @@ while [ $# -gt 0 ]; do
   mount --bind -o ro "$1" ".$2"
   shift 2
 done
-install -m 755 "$files/systemctl" "$files/journalctl" "$files/java" "$files/container" usr/local/bin
+install -m 755 "$files/java" "$files/container" usr/local/bin
+[ -n "${SYSTEMD-}" ] || install -m 755 "$files/systemctl" "$files/journalctl" usr/local/bin
+boot_systemd=$(<"$files/systemd.sh")
 ln -s /opt/node/bin/node usr/local/bin
 mkdir opt/zookeeper
 cp -r opt/packages/bin opt/zookeeper
@@ -47,8 +50,9 @@ cd /
 
 # From here on, every path is the host's own.
 hostname "$name"
-rm -rf /etc/hosts /etc/resolv.conf /etc/zookeeper /etc/zkops /var/lib/zookeeper /var/lib/zkops /etc/systemd/system/{zookeeper,zkops}* \
+rm -rf /etc/hostname /etc/hosts /etc/resolv.conf /etc/zookeeper /etc/zkops /var/lib/zookeeper /var/lib/zkops /etc/systemd/system/{zookeeper,zkops}* \
   /etc/crontab /etc/cron.d/* /var/spool/cron/crontabs/*
+echo "$name" >/etc/hostname
 printf '127.0.0.1 localhost\n%s\n' "$HOSTS" >/etc/hosts
 printf '%s: files\n' passwd group shadow hosts services protocols >/etc/nsswitch.conf
 ln -sf /usr/local/bin/java /usr/bin/java
@@ -77,7 +81,6 @@ echo 'KexAlgorithms curve25519-sha256' >/etc/ssh/ssh_config
 printf '%s\n' 'HostKey /etc/ssh/test_key' 'PasswordAuthentication no' 'UsePAM no' 'MaxStartups 100' \
   'Subsystem sftp internal-sftp' "SetEnv PATH=$PATH" >/etc/ssh/sshd_config
 ip link set lo up
-env -i "$(command -v sshd)" -E /var/log/sshd.log
 
 nft -f - <<'RULES'
 table inet faults {
@@ -87,8 +90,11 @@ table inet faults {
 }
 RULES
 
-echo "$pid"
-echo ready
+report_ready() { printf '%s\n' "$pid" ready; }
+[ -z "${SYSTEMD-}" ] || eval "$boot_systemd"
+
+env -i "$(command -v sshd)" -E /var/log/sshd.log
+report_ready
 # While the shell waits, it reaps the orphans of the host, as systemd does. A container has its own process 1.
 cat <&0 >/dev/null &
 wait $!
