@@ -1,5 +1,5 @@
-import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { listJournals } from '../../../src/change/ensemble/find.ts'
@@ -259,6 +259,55 @@ describe('an unfinished change', () => {
     })
     watched.mockRestore()
   })
+})
+
+/** The journal of an installation and three requests, with the fields and step numbers that release 0.5.0 writes. */
+function writeReleasedJournal(memberships: readonly (readonly string[])[], entries: readonly string[]): void {
+  const { connect, version } = model.ensemble
+  const steps = [
+    ['install', 'server 6 (127.0.0.1)'],
+    ['start', 'server 6'],
+    ...memberships.slice(1).map(() => ['reconfig', connect]),
+  ].map(([action, target], i) => ({ n: i + 1, action, target, detail: '', reversible: true }))
+  const base = { ensemble: connect, version: hex64(version), memberships, down: [], behind: [] }
+  const at = '2026-12-30T10:00:00.000Z'
+  const head = {
+    zkopsJournal: 1,
+    id: '20261230T100000Z-reconfig-0a1b2c3d',
+    kind: 'reconfig',
+    ensemble: connect,
+    members: connect.split(','),
+    flags: ` --connect ${connect}`,
+    plan: { id: `sha256:${'0'.repeat(64)}`, kind: 'reconfig apply', base, steps, loses: {}, undo: 'none' },
+    data: { accept: [], steps: [], stop: false },
+    startedAt: at,
+    by: { user: 'operator', host: hostname(), pid: 4194305, startedAt: at },
+  }
+  const lines = entries
+    .map((entry) => entry.split(' '))
+    .map(([event, n]) => ({ at, event, step: Number(n), detail: '' }))
+  mkdirSync(journalsDirectory(), { recursive: true })
+  const text = [head, ...lines].map((fields) => `${JSON.stringify(fields)}\n`).join('')
+  writeFileSync(join(journalsDirectory(), `${head.id}.jsonl`), text)
+}
+
+test.each([
+  [0, 'begin 1, done 1, begin 2', 'done 2, begin 3, done 3, begin 4, done 4, begin 5, done 5'],
+  [1, 'begin 1, done 1, begin 2, done 2, begin 3', 'done 3, begin 4, done 4, begin 5, done 5'],
+  [3, 'begin 1, done 1, begin 2, done 2, begin 3, done 3, begin 4, done 4, begin 5', 'done 5'],
+])('a journal of 0.5.0 is resumed after %i requests, under its own step numbers', async (applied, before, after) => {
+  const scenario = SCENARIOS[4]!
+  const ensemble = begin(scenario)
+  const memberships = (await prepare(scenario)).change.plan.base.memberships as string[][]
+  writeReleasedJournal(memberships, before.split(', '))
+  ensemble.lines = memberships[applied]!
+  const { change } = await resume()
+  expect(change.refused).toBeNull()
+  await change.apply()
+  const [journal] = await listJournals()
+  const recorded = journal!.entries.flatMap((entry) => ('step' in entry ? `${entry.event} ${entry.step}` : []))
+  expect(recorded.join(', ')).toBe(`${before}, ${after}`)
+  expect([isThere(scenario), ensemble.changes, progressOf(journal!).outcome]).toEqual([true, 3 - applied, 'done'])
 })
 
 test('a wrong password changes nothing and leaves no unfinished journal', async () => {
