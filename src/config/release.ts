@@ -85,3 +85,13 @@ export function isSince(release: Release, since: string): boolean {
   const [, minor, patch = 0] = firstReleases.find(([, firstMinor]) => firstMinor === release.minor) ?? firstReleases[0]!
   return release.minor !== minor ? release.minor > minor : release.patch >= patch
 }
+
+/** The versions to assume for a member: the one that it reports, or else the inventory's, or else those of its peers. */
+export function assumedVersions<Peers>(
+  reported: string | null | undefined,
+  listed: string | null | undefined,
+  ofPeers: () => Peers,
+): readonly string[] | Peers {
+  const version = reported ?? listed
+  return version == null ? ofPeers() : [version]
+}

@@ -5,6 +5,7 @@
  * own is later. If storage has lost writes, or a member has returned from an older image, a quorum can therefore discard
  * acknowledged writes that a stopped member still has.
  */
+import { type Ensemble, isQuorum as isQuorumOf, votersOf } from '../config/ensemble.ts'
 import { electionOrder } from '../datadir/startup/epoch/vote.ts'
 import { epochOf } from '../formats/zxid.ts'
 import { ascending, hex64, maxOf } from '../support/bigint.ts'
@@ -38,6 +39,31 @@ export interface ElectionMember {
 export interface Election {
   readonly members: readonly ElectionMember[]
   isQuorum(ids: readonly number[]): boolean
+}
+
+/** Who votes: the voters of the server list, or without a list, the `known` servers that are not observers. */
+export interface Electorate extends Pick<Election, 'isQuorum'> {
+  readonly voters: readonly number[]
+}
+
+export function electorateOf(
+  list: Ensemble | null,
+  known: readonly { readonly id: number; readonly role: string }[],
+): Electorate {
+  if (list !== null) {
+    const voters = votersOf(list).map(({ id }) => Number(id))
+    return { voters, isQuorum: (ids) => isQuorumOf(list, new Set(ids.map(BigInt))) }
+  }
+  const voters = known.filter(({ role }) => role !== 'observer').map(({ id }) => id)
+  return { voters, isQuorum: (ids) => 2 * ids.length > voters.length }
+}
+
+export function electionOf(
+  { voters, isQuorum }: Electorate,
+  members: readonly Omit<ElectionMember, 'votes'>[],
+): Election {
+  const sorted = members.toSorted((a, b) => a.id - b.id)
+  return { members: sorted.map(({ id, data, state }) => ({ id, data, state, votes: voters.includes(id) })), isQuorum }
 }
 
 type ReadMember = ElectionMember & { readonly data: StoredData }

@@ -32,7 +32,11 @@ export function runningRefusal(journal: Journal): Refusal | null {
 
 type Steps = readonly Omit<PlanStep, 'n'>[]
 
-const VERIFY_STEP = reversibleStep('verify', 'all members', 'all steps are done: only the final checks remain')
+export const VERIFY_STEP: Steps[number] = reversibleStep(
+  'verify',
+  'all members',
+  'all steps are done: only the final checks remain',
+)
 
 /** If no step is left, the plan has one step that runs the final checks. */
 export function resumePlan<Base extends PlanBase>(kind: string, base: Base, left: Steps, undo: string): Plan<Base> {

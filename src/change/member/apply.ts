@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { ensembleName, isSameEnsemble } from '../../ensemble/identity.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
+import type { MemberAction } from '../../ensemble/member-actions.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { type Applied, type Check, type Plan, type Refusal, throwIfRefused } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
@@ -27,6 +28,7 @@ import { type DataHost, inspectHost } from './host.ts'
 import { requireNoChange, withLease } from './lease.ts'
 import { commitEdits, stageEdits } from './put.ts'
 import { isRunning, restartedError, type ServiceWork, startMember, stopMember } from './service.ts'
+import { type MemberStep, shownSteps } from './steps.ts'
 
 /** A change that has been applied to a copy of the member's files. */
 export interface Rehearsal {
@@ -42,8 +44,8 @@ export interface MemberWork<R extends Rehearsal> extends ServiceWork {
   readonly plan: Plan
   readonly member: RollMember
   readonly rehearsal: R
-  /** Whether the member is to serve afterwards. */
-  readonly starts: boolean
+  /** The steps that `plan` shows. */
+  readonly steps: readonly MemberStep[]
   /** Judges the stop again, just before it. */
   stopRefusal(view: RollView): Promise<Refusal | null>
   /** Judges the start again, just before it. */
@@ -63,7 +65,8 @@ const directory = (): string => join(journalsDirectory(), 'members')
 
 async function openJournals(target: Target, id: number): Promise<readonly Journal[]> {
   return (await listJournals(directory())).filter(
-    (one) => one.data === id && isSameEnsemble(one, ensembleName(target)) && progressOf(one).outcome === null,
+    (journal) =>
+      journal.data === id && isSameEnsemble(journal, ensembleName(target)) && progressOf(journal).outcome === null,
   )
 }
 
@@ -75,7 +78,7 @@ export async function wasPut(
   bundles: readonly Bundle[],
 ): Promise<boolean> {
   const evidence = { command, bundleIds: bundles.map((bundle) => bundle.id) }
-  const entries = (await openJournals(target, id)).flatMap((one) => one.entries)
+  const entries = (await openJournals(target, id)).flatMap((journal) => journal.entries)
   return entries.some((entry) => entry.event === 'begin' && isDeepStrictEqual(entry.evidence, evidence))
 }
 
@@ -103,27 +106,26 @@ export function applyToMember<R extends Rehearsal>(work: MemberWork<R>): Promise
 }
 
 async function runSteps<R extends Rehearsal>(work: MemberWork<R>, host: DataHost, run: Run): Promise<Applied> {
-  const { plan, service, observer, progress, signal } = work
+  const { plan, steps, service, observer, progress, signal } = work
   const before = await observer.poll()
   const member = before.members.find(({ id }) => id === work.member.id) ?? work.member
-  const numberOf = (action: string): number => plan.steps.find((step) => step.action === action)?.n ?? 0
   let { rehearsal } = work
-  const baseline = work.starts
+  const isToServe = steps.some(({ kind }) => kind === 'start')
+  const baseline = isToServe
     ? await takeBaseline(member, before, { survey: rehearsal.edits.survey, newConfig: undefined }, work)
     : {}
   let view: RollView | undefined
   let isPut = false
 
-  const stop: ChangeStep = {
+  const stop = (n: number, command: MemberAction): ChangeStep => ({
     async gate() {
-      if (numberOf('stop') === 0) return null
       throwIfRefused(await work.stopRefusal(await observer.poll()))
       progress.step(`stopping ${member.name}`)
       const act = async () => void (await stopMember(member, before, host, work))
-      return { n: numberOf('stop'), detail: service!.stop.text, run: act }
+      return { n, detail: command.text, run: act }
     },
-  }
-  const put: ChangeStep = {
+  })
+  const put = (n: number): ChangeStep => ({
     async gate() {
       if (!hasEdits(rehearsal.edits)) return null
       if (member.ready && hasQuorumWithout(before, member.id)) await waitForElection(work)
@@ -135,7 +137,7 @@ async function runSteps<R extends Rehearsal>(work: MemberWork<R>, host: DataHost
       await stageEdits(edits, signal)
       if (await isRunning(member, host, work)) throw restartedError(member)
       return {
-        n: numberOf('stop') + 1,
+        n,
         detail: 'put the files',
         evidence: { command: rehearsal.command, bundleIds: edits.bundleIds },
         atomic: true,
@@ -149,17 +151,16 @@ async function runSteps<R extends Rehearsal>(work: MemberWork<R>, host: DataHost
         },
       }
     },
-  }
-  const start: ChangeStep = {
+  })
+  const start = (n: number, commands: readonly MemberAction[]): ChangeStep => ({
     async gate() {
-      if (!work.starts || !rehearsal.startsAfter) return null
-      const commands = numberOf('start') === 0 ? [] : [service!.start]
+      if (!rehearsal.startsAfter) return null
       const now = await observer.poll()
       if (commands.length > 0) throwIfRefused(await work.startRefusal(now, rehearsal))
       // Another operator may have begun a change while this plan was waiting for its confirmation.
       if (commands.length > 0 && host.lease === undefined) await requireNoChange(rehearsal.edits, signal)
       return {
-        n: numberOf('start') || numberOf('verify'),
+        n,
         detail: `start ${member.name}`,
         async run() {
           view = await startMember(member, now, commands, work)
@@ -167,27 +168,42 @@ async function runSteps<R extends Rehearsal>(work: MemberWork<R>, host: DataHost
         },
       }
     },
+  })
+  const changeStep = (step: MemberStep, i: number): ChangeStep => {
+    const n = shownSteps(steps.slice(0, i)).length + 1
+    switch (step.kind) {
+      case 'stop':
+        return stop(n, step.command)
+      case 'put':
+        return put(n)
+      case 'start':
+        return start(n, step.commands)
+      case 'verify':
+        // The checks change nothing, so they follow the journaled steps.
+        return { unlocked: true, gate: async () => null }
+    }
   }
 
-  const halt = await run.steps([stop, put, start])
+  const halt = await run.steps(steps.map(changeStep))
   const journal = rehearsal.edits.swap?.kind === 'undo' ? null : (rehearsal.edits.swap?.bundle.directory ?? null)
   if (halt === null) {
     const verified = await work.verify(rehearsal, view && { view, baseline })
-    for (const open of await openJournals(work.found.target, member.id))
+    for (const open of await openJournals(work.found.target, member.id)) {
       await (await resumeJournal(open)).end('done', plan.kind)
+    }
     return { stepsDone: plan.steps.length, verified, journal, undo: null }
   }
   const { error, index, step } = halt
   // Only the commit can leave a mixture. If something else acts on the member, its state is unknown.
   const isContended = isCode(error, 'stopped.not-gone', 'refused.busy', 'refused.moved')
-  const isUnchanged = index === 1 && step === undefined && !isPut && !isContended
+  const isBeforeCommit = steps[index]!.kind === 'put' && step === undefined && !isPut
+  const isUnchanged = isBeforeCommit && !isContended
   const mayRestore = isUnchanged && member.answer !== null && rehearsal.startsBefore
   const restored =
     mayRestore && (await startMember(member, await observer.poll(), [service!.start], work).catch(nullOnFailure))
   const state = isUnchanged ? `No file was changed, and ${member.name} ${restored ? 'runs again' : 'is stopped'}.` : []
   const hint = [state, 'Fix the cause, and run the same command again.', error.hint ?? []].flat().join(' ')
-  const putSteps = plan.steps.filter(({ action }) => action !== 'start' && action !== 'verify').length
-  const stepsDone = isPut ? putSteps : Math.min(index, numberOf('stop'))
+  const stepsDone = shownSteps(steps.filter(({ kind }, i) => (kind === 'put' ? isPut : i < index))).length
   const stopped = { code: error.code, why: error.message, hint, ...(step && { step }) }
   return { stepsDone, verified: [], journal: isPut ? journal : null, undo: null, stopped }
 }

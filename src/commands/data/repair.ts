@@ -1,5 +1,4 @@
 import * as Flags from '@oclif/core/flags'
-import { guardLocalChange } from '../../change/files/unseen-server.ts'
 import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
@@ -7,12 +6,8 @@ import { textFlag } from '../../cli/flags/common.ts'
 import { DOCTOR, DOCTOR_INPUT_ARG, doctorOptions, expandJvmFlags } from '../../cli/flags/doctor.ts'
 import { LOGIN, liveContext, liveOptions, RUNNING, runningOptions } from '../../cli/flags/live.ts'
 import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
-import { diagnose } from '../../operations/data/doctor/doctor.ts'
-import { memberToExamine } from '../../operations/data/doctor/member.ts'
-import { planRepair } from '../../operations/data/repair/repair.ts'
-import { refusedWhileUnsaved } from '../../operations/data/save-tree/other-remedies.ts'
-import { type Change, type ChangeResult, type PlanResult, withNotes } from '../../support/change.ts'
-import { forbidsStop } from '../../support/finding.ts'
+import { chooseRepair, type RepairRequest } from '../../operations/member/choose-repair.ts'
+import type { ChangeResult, PlanResult } from '../../support/change.ts'
 
 export default class DataRepair extends ChangeCommand {
   static override summary = 'Repair a data directory as proposed by data doctor, with undo.'
@@ -40,43 +35,25 @@ export default class DataRepair extends ChangeCommand {
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { args, flags } = await this.parse(DataRepair, expandJvmFlags(this.argv))
-    const { prompt } = liveContext(this.signal)
-    const saveTree = async (): Promise<Change> =>
-      (await import('../../operations/data/save-tree/plan.ts')).planSaveTree({
+    const context = { ...liveContext(this.signal), ...this.context }
+    const subject: RepairRequest['subject'] = () => {
+      const member = memberRequest(flags, args.directory, flags.config, flags['log-dir'], flags.connect)
+      const options = { ...doctorOptions(member === undefined ? args.directory : '', flags), ...this.context }
+      if (member !== undefined) return { member: { ...member, ...this.context }, input: this.input(flags), options }
+      const live = runningOptions(flags) && { ...liveOptions(flags), config: undefined }
+      return { path: flags.config ?? args.directory, live, options }
+    }
+    const change = await chooseRepair({
+      choice: { plan: flags.plan, remedy: flags.remedy, acceptLoss: flags['accept-loss'] },
+      save: () => ({
         path: args.directory ?? flags.config,
         member: flags.member,
         live: liveOptions(flags),
-        ...liveContext(this.signal),
-        ...this.context,
-      })
-    if (flags.remedy === 'data.save-tree') return this.changeFiles(await saveTree(), flags)
-    const choice = { plan: flags.plan, remedy: flags.remedy, acceptLoss: flags['accept-loss'] }
-    const selected = memberRequest(flags, args.directory, flags.config, flags['log-dir'], flags.connect)
-    const queried = selected?.live ?? (runningOptions(flags) && { ...liveOptions(flags), config: undefined })
-    const { live, notes = [] } = queried
-      ? await (await import('../../operations/data/repair/login.ts')).withEnteredPassword(queried, prompt)
-      : {}
-    const repair = (change: Change): Promise<PlanResult | ChangeResult> =>
-      this.changeFiles({ ...change, plan: withNotes(change.plan, notes) }, flags)
-    if (selected !== undefined) {
-      const request = { ...selected, live: live!, ...this.context }
-      const given = { ...doctorOptions('', flags), ...choice, ...this.context }
-      if (flags.remedy === 'data.set-aside' || flags.remedy === 'data.resync-others') {
-        const { planHistoryRepair } = await import('../../operations/member/histories.ts')
-        return repair(await planHistoryRepair(given, request))
-      }
-      // For a server with more in memory than in its files, the doctor's first remedy saves the tree.
-      if (flags.plan === 1) {
-        const { findings } = await diagnose({ ...given, ...(await memberToExamine(this.input(flags), undefined)) })
-        if (findings.some(forbidsStop)) return this.changeFiles(await saveTree(), flags)
-      }
-      const { planMemberRepair } = await import('../../operations/member/outage.ts')
-      return repair(await planMemberRepair(given, request))
-    }
-    const options = { ...doctorOptions(args.directory, flags), ...this.context }
-    const refused = await refusedWhileUnsaved(options)
-    if (refused !== undefined) return this.changeFiles(flags.plan === 1 ? await saveTree() : refused, flags)
-    const { change, typed } = await planRepair({ ...options, ...choice, live })
-    return repair(await guardLocalChange({ ...change, typed }, flags.config ?? args.directory))
+        ...context,
+      }),
+      subject,
+      prompt: context.prompt,
+    })
+    return this.changeFiles(change, flags)
   }
 }

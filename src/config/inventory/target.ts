@@ -162,3 +162,12 @@ export function targetFlags(live: LiveOptions): string {
 function nameOf({ ensemble, source }: TargetBase): string {
   return ensemble ?? (source.kind === 'config' ? source.file : 'the ensemble')
 }
+
+/** The server that --member selects. Throws `usage` if the target has none with this id. */
+export function selectedServer({ ensemble, servers }: Target, id: number): TargetServer {
+  const server = servers.find((candidate) => candidate.id === id)
+  if (server !== undefined) return server
+  throw new ZkopsError('usage', `${ensemble} has no server ${id}`, {
+    hint: `Pass one of these ids to --member: ${servers.map((known) => known.id).join(', ')}.`,
+  })
+}

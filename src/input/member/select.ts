@@ -1,4 +1,5 @@
 /* Finds the members that --ensemble and --member select, and their files. */
+import { selectedServer } from '../../config/inventory/target.ts'
 import { findTarget, isNoTarget, type Target } from '../../ensemble/inventory/target.ts'
 import { isLocalHost } from '../../ensemble/member-host.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -22,12 +23,7 @@ export async function selectMembers({
     })
   }
   const servers = [...new Set(ids ?? known)].map((id) => {
-    const server = target.servers.find((one) => one.id === id)
-    if (server === undefined) {
-      throw new ZkopsError('usage', `${target.ensemble} has no server ${id}`, {
-        hint: `Pass one of these ids to --member: ${known.join(', ')}.`,
-      })
-    }
+    const server = selectedServer(target, id)
     if (server.exec !== null || isLocalHost(server.host)) return { ...server, reachesStopped: true }
     throw new ZkopsError('usage', `cannot read the files of server ${id}: the inventory has no exec`, {
       hint: 'Add a line such as "exec: ssh {host}" to the ensemble in zkops.yaml. See: zkops help inventory',

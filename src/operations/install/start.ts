@@ -1,11 +1,12 @@
 /* Starts members whose data may differ, so that no quorum forms without the latest. */
 import { commandsText, queryServer, type ServerWork, startServers } from '../../change/install/servers.ts'
 import { onEach } from '../../change/install/site.ts'
-import { isQuorum } from '../../config/ensemble.ts'
 import {
   canElect,
   type Election,
   type ElectionMember,
+  electionOf,
+  electorateOf,
   judgeStart,
   lastZxidOf,
   latestFirst,
@@ -47,20 +48,11 @@ export async function startInOrder(
 ): Promise<readonly Check[]> {
   const hasLeader = mayRun && (await onEach(sites, (site) => queryServer(site, work))).some(isInQuorum)
   if (hasLeader || sites.length === 1) return startServers(sites, work, mayRun).then(() => [])
-  const votes = (id: number): boolean =>
-    (membership?.servers.get(BigInt(id)) ?? work.target.servers.find((server) => server.id === id))?.role !== 'observer'
   const readings = await readData(sites.map(({ executor }) => executor.id))
-  const voterCount = work.target.servers.filter(({ id }) => votes(id)).length
-  const election: Election = {
-    members: readings.map(({ id, data, hasProcess }) => ({
-      id,
-      data,
-      votes: votes(id),
-      state: hasProcess ? 'running' : 'stopped',
-    })),
-    isQuorum: (ids) =>
-      membership === null ? 2 * ids.length > voterCount : isQuorum(membership, new Set(ids.map(BigInt))),
-  }
+  const election = electionOf(
+    electorateOf(membership, work.target.servers),
+    readings.map((reading) => ({ ...reading, state: reading.hasProcess ? 'running' : 'stopped' })),
+  )
   const { members, loss } = firstQuorum(election)
   if (loss !== undefined) {
     throw new ZkopsError('refused.start-order', `the files are in place, but a start could lose ${loss}`, {

@@ -12,6 +12,7 @@ import {
   NOTHING_APPLIED,
   refusedPreview,
   reversibleStep,
+  throwIfRefused,
 } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -19,6 +20,7 @@ import { applicationPaths } from '../data/member-tree.ts'
 import type { RepairOptions } from '../data/repair/repair.ts'
 import { exportOffline } from '../znode/export.ts'
 import { finishingFirst, repair, repairJob } from './jobs.ts'
+import { applyParts, type Part } from './parts.ts'
 import { planOnMember } from './prepare.ts'
 import { type JobChange, type MemberJob, type MemberRequest, readCopy } from './rehearse.ts'
 
@@ -94,20 +96,25 @@ async function planResyncOthers(given: Given, request: MemberRequest): Promise<J
   ]
   const plan = makePlan({ ...draft, steps, loses: { ...draft.loses, znodes: lost.slice(0, 1000) } })
   const refused =
-    stops.find((one) => one.refused !== null)?.refused ??
+    stops.find((stop) => stop.refused !== null)?.refused ??
     keeperRefusal({ keeper, kept: znodes.get(keeper) ?? [], lost: given.acceptLoss ? [] : lost, accept, flags })
   if (refused !== null) return refusedPreview(plan, refused)
+  // Each part changes what the next one finds, so all but the first are planned again.
+  const replanned = (planPart: () => Promise<JobChange>, stepCount: number): Part => ({
+    stepCount,
+    async apply() {
+      const part = await planPart()
+      throwIfRefused(part.refused)
+      return part.apply()
+    },
+  })
+  const parts = [
+    ...ids.map((id, i) => replanned(async () => (i === 0 ? stops[0]! : planStop(id)), stops[i]!.plan.steps.length)),
+    ...started.map((id) => replanned(() => planStart(id), 1)),
+  ]
   const apply = async (): Promise<Applied> => {
-    let done = NOTHING_APPLIED
-    for (const [i, id] of [...ids, ...started].entries()) {
-      const part = i === 0 ? stops[0]! : await (i < ids.length ? planStop : planStart)(id)
-      const hint = 'Start no member. Fix the cause, and run the same command again.'
-      if (part.refused !== null) return { ...done, stopped: { code: part.refused.code, why: part.refused.why, hint } }
-      const { stepsDone, verified, stopped } = await part.apply()
-      if (stopped !== undefined) return { ...done, stopped }
-      done = { ...done, verified, stepsDone: done.stepsDone + (i < ids.length ? stepsDone : 1) }
-    }
-    return { ...done, stepsDone: steps.length }
+    const { applied } = await applyParts(parts, 'Start no member. Fix the cause, and run the same command again.')
+    return { ...applied, journal: null, undo: null }
   }
   return { plan, refused, findings: [], typed: lost.length === 0 ? null : `server.${keeper}`, apply }
 }

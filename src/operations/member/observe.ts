@@ -5,6 +5,7 @@ import { withoutOutsiders } from '../../change/member/outsiders.ts'
 import { surveyOf } from '../../change/restart/failed-start.ts'
 import { knownServers } from '../../change/restart/rollout.ts'
 import { observerOf, type RollMember } from '../../change/restart/view.ts'
+import { assumedVersions } from '../../config/release.ts'
 import { accessOf } from '../../ensemble/access.ts'
 import { environmentValue } from '../../net/observe/query.ts'
 import { podHold } from '../../net/platform/pod-hold.ts'
@@ -54,7 +55,6 @@ export async function observeForChange(
   return { copy, env: { ...base, member, keeper, readData, flags: `${found.target.flags} --member ${id}` } }
 }
 
-/** The version that the member reports, or else that of the inventory, or else those of its peers. */
 export async function knownVersions({
   member,
   observer,
@@ -65,8 +65,8 @@ export async function knownVersions({
   // A server without a quorum reports its version only in its environment.
   const reportedBy = async (one: RollMember): Promise<string | undefined> =>
     one.version ?? environmentValue('zookeeper.version', one, access)
-  const own = (await reportedBy(member)) ?? target.zookeeper
-  const versions = own == null ? await Promise.all(observer.first.members.map(reportedBy)) : [own]
+  const ofPeers = () => Promise.all(observer.first.members.map(reportedBy))
+  const versions = await assumedVersions(await reportedBy(member), target.zookeeper, ofPeers)
   return versions.filter((version) => version !== undefined)
 }
 

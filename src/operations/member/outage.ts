@@ -1,19 +1,14 @@
 /* A repair while too few members run for a quorum. It also starts the members that a quorum needs, latest data first. */
+import { type MemberStep, shownSteps } from '../../change/member/steps.ts'
 import { canElect, type Election, lastZxidOf, latestFirst, withStarted } from '../../ensemble/start-order.ts'
-import {
-  type Applied,
-  type Check,
-  makePlan,
-  NOTHING_APPLIED,
-  type Plan,
-  refusedPreview,
-  withNotes,
-} from '../../support/change.ts'
+import { type Applied, type Check, makePlan, type Plan, refusedPreview, withNotes } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { RepairOptions } from '../data/repair/repair.ts'
 import { dataReader } from '../data/stored-data.ts'
 import { repairJob } from './jobs.ts'
+import { applyParts } from './parts.ts'
+import { withRisks } from './plan.ts'
 import { type PreparedMember, prepareMember, type StartingMember } from './prepare.ts'
 import type { JobChange, MemberRequest } from './rehearse.ts'
 
@@ -37,7 +32,7 @@ export async function planMemberRepair(given: Given, request: MemberRequest): Pr
   )
   const changes = parts.map((part, i) => part.change(parts.slice(0, i).map(({ starting }) => starting!)))
   const ownChange = changes[parts.indexOf(own)]!
-  const plan = withNotes(combinedPlan(ownChange.plan, changes, needed), notes)
+  const plan = withNotes(combinedPlan(ownChange.plan, parts, changes, needed), notes)
   const findings = parts.flatMap((part, i) => memberFindings(changes[i]!, part.starting!.id, part === own))
   const refused = changes.find((change) => change.refused !== null)?.refused ?? null
   if (refused !== null) return refusedPreview(plan, refused, findings)
@@ -82,14 +77,25 @@ function memberFindings({ findings }: JobChange, id: number, isOwn: boolean): re
   })
 }
 
-function combinedPlan(own: Plan, changes: readonly JobChange[], needed: readonly PreparedMember[]): Plan {
+/** The steps of a part before its verification, which has to wait for the quorum. */
+const changingSteps = ({ starting }: PreparedMember): readonly MemberStep[] =>
+  starting!.steps.filter(({ kind }) => kind !== 'verify')
+
+function combinedPlan(
+  own: Plan,
+  parts: readonly PreparedMember[],
+  changes: readonly JobChange[],
+  needed: readonly PreparedMember[],
+): Plan {
   const plans = changes.map(({ plan }) => plan)
-  const all = plans.flatMap((plan) => plan.steps.map(({ n: _, ...step }) => step))
-  const steps = [...all.filter(({ action }) => action !== 'verify'), ...all.filter(({ action }) => action === 'verify')]
-  const risks = [...new Set(plans.flatMap(({ loses }) => loses.uncounted ?? []))]
-  const loses = { ...own.loses, ...(risks.length > 0 && { uncounted: risks.join('; ') }) }
-  const replacesFiles = ({ steps }: Plan): boolean => steps.some(({ action }) => action === 'stop')
-  const { undo } = plans.find(replacesFiles) ?? own
+  const verifications = parts.flatMap(({ starting }) => starting!.steps.filter(({ kind }) => kind === 'verify'))
+  const steps = shownSteps([...parts.flatMap(changingSteps), ...verifications])
+  const loses = withRisks(
+    own.loses,
+    plans.map((plan) => plan.loses.uncounted),
+  )
+  const replacesFiles = parts.map((part) => changingSteps(part).some(({ kind }) => kind === 'stop'))
+  const { undo } = plans[replacesFiles.indexOf(true)] ?? own
   const names = needed.map(({ starting }) => `server ${starting!.id}`).join(' and ')
   const notes = [`a quorum also needs ${names}. The member with the latest data starts first`]
   return withNotes(makePlan({ ...own, steps, loses, undo }), [
@@ -97,32 +103,23 @@ function combinedPlan(own: Plan, changes: readonly JobChange[], needed: readonly
   ])
 }
 
-/** Each part is a change of its own, so the same command continues after an interruption. */
 async function applyInOrder(
   parts: readonly PreparedMember[],
   changes: readonly JobChange[],
   own: PreparedMember,
 ): Promise<Applied> {
-  let result = NOTHING_APPLIED
-  let stepsDone = 0
-  for (const [i, change] of changes.entries()) {
-    const applied = await change.apply().catch((error): Applied => {
-      if (i === 0) throw error
-      nullOnFailure(error)
-      const hint = 'Fix the cause, and run the same command again.'
-      return { ...NOTHING_APPLIED, stopped: { code: error.code, why: error.message, hint } }
-    })
-    const { journal } = parts[i] === own ? applied : result
-    if (applied.stopped !== undefined) {
-      const { step } = applied.stopped
-      const stopped = { ...applied.stopped, ...(step !== undefined && { step: stepsDone + step }) }
-      return { ...applied, journal, stopped, stepsDone: stepsDone + applied.stepsDone }
-    }
-    // The verification of an earlier member is still to come.
-    stepsDone += applied.stepsDone - 1
-    result = { ...applied, journal }
-  }
+  const { results, applied } = await applyParts(
+    parts.map((part, i) => ({ stepCount: shownSteps(changingSteps(part)).length, apply: changes[i]!.apply })),
+    'Fix the cause, and run the same command again.',
+  )
+  const journal = results[parts.indexOf(own)]?.journal ?? null
+  if (applied.stopped !== undefined) return { ...applied, journal }
   const earlier: Check[] = []
   for (const { starting } of parts.slice(0, -1)) earlier.push(...(await starting!.verifyLater()))
-  return { ...result, stepsDone: stepsDone + changes.length, verified: [...earlier, ...result.verified] }
+  return {
+    ...applied,
+    journal,
+    stepsDone: applied.stepsDone + parts.length,
+    verified: [...earlier, ...applied.verified],
+  }
 }

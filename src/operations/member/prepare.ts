@@ -7,6 +7,7 @@ import { editRefusal } from '../../change/member/edits.ts'
 import { forgetfulStartRefusal, othersServe } from '../../change/member/gates.ts'
 import { leaseRefusal } from '../../change/member/lease.ts'
 import { startMember } from '../../change/member/service.ts'
+import type { MemberStep } from '../../change/member/steps.ts'
 import { rootStartRefusal } from '../../change/restart/root-start.ts'
 import { actionMember, type RollView } from '../../change/restart/view.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
@@ -37,7 +38,7 @@ import {
   stoppedChecks,
 } from './course.ts'
 import { knownVersions, observeForChange, withPeerUser } from './observe.ts'
-import { memberPlan } from './plan.ts'
+import { memberPlan, memberSteps } from './plan.ts'
 import { identityRefusal, idleRefusal, memberStopRefusal } from './refusals.ts'
 import {
   type JobChange,
@@ -58,6 +59,7 @@ type StartedMember = Pick<ElectionMember, 'id' | 'data'>
 /** A member that is to serve, while there is no leader. */
 export interface StartingMember extends StartedMember {
   readonly election: Election
+  readonly steps: readonly MemberStep[]
   /** False if it already runs on the right files. */
   readonly needsStart: boolean
   /** False for a pod, which Kubernetes starts. */
@@ -121,7 +123,7 @@ export async function prepareMember(job: MemberJob, request: MemberRequest): Pro
     ...env,
     service,
     rehearsal,
-    starts: course.verifies,
+    steps: memberSteps(member, rehearsal, course),
     bootMs: env.waitMs,
     outage: false,
     stopRefusal: (current) => memberStopRefusal(current, rehearsal, env),
@@ -184,7 +186,7 @@ export async function prepareMember(job: MemberJob, request: MemberRequest): Pro
   function change(earlier: readonly StartedMember[]): JobChange {
     const isJudged = election !== undefined && needsStart(situation)
     const order = isJudged ? electionOutlook(withStarted(election!, earlier), rehearsal, env) : NO_START
-    const plan = memberPlan(kind, member, rehearsal, course, [join, order])
+    const plan = memberPlan(kind, member, rehearsal, work.steps, [course, join, order])
     const refused = blocked ?? join.refused ?? order.refused ?? releaseRefusal(situation)
     if (refused !== null) return (changes ? refusedPreview : refusedChange)(plan, refused, findings)
     if (plan.steps.length === 0) return idleChange(plan, findings)
@@ -200,6 +202,7 @@ export async function prepareMember(job: MemberJob, request: MemberRequest): Pro
     id,
     data: election.members.find((candidate) => candidate.id === id)!.data,
     election,
+    steps: work.steps,
     needsStart: needsStart(situation),
     isAutomatic: course.verifies && pod === undefined,
     verifyLater,

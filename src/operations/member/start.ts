@@ -4,12 +4,13 @@
  */
 import { joinRefusal } from '../../change/member/gates.ts'
 import { hasQuorumWithout, type RollView } from '../../change/restart/view.ts'
-import { isQuorum, votersOf } from '../../config/ensemble.ts'
 import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
 import {
   type Election,
   type ElectionMember,
   electionNotes,
+  electionOf,
+  electorateOf,
   judgeStart,
   lastZxidOf,
   lossOf,
@@ -45,11 +46,8 @@ export async function observeElection(view: RollView, { copy }: RehearsedJob, en
   // Members without a leader report no membership.
   const next = nextStartOf(id, copy.survey)
   const list = view.membership ?? (typeof next === 'string' ? null : next.list) ?? null
-  const voters =
-    list === null
-      ? view.members.filter(({ role }) => role === 'participant').map((member) => member.id)
-      : votersOf(list).map((server) => Number(server.id))
-  const ids = new Set([...view.members.map((member) => member.id), ...voters])
+  const electorate = electorateOf(list, view.members)
+  const ids = new Set([...view.members.map((member) => member.id), ...electorate.voters])
   const others = await env.readData([...ids].filter((other) => other !== id))
   const own = { id, hasProcess: copy.survey.process !== undefined, data: await ownData(copy, env) }
   const stateOf = (reading: MemberReading): ElectionMember['state'] => {
@@ -57,16 +55,8 @@ export async function observeElection(view: RollView, { copy }: RehearsedJob, en
     if (member?.answer != null && !member.isOutsider) return 'running'
     return reading.hasProcess ? 'silent' : 'stopped'
   }
-  const members = withoutForeignData([own, ...others]).map((reading) => ({
-    id: reading.id,
-    data: reading.data,
-    votes: voters.includes(reading.id),
-    state: stateOf(reading),
-  }))
-  return {
-    members: members.sort((a, b) => a.id - b.id),
-    isQuorum: (up) => (list === null ? 2 * up.length > voters.length : isQuorum(list, new Set(up.map(BigInt)))),
-  }
+  const members = withoutForeignData([own, ...others]).map((reading) => ({ ...reading, state: stateOf(reading) }))
+  return electionOf(electorate, members)
 }
 
 /** The rehearsal has already judged the records that the start does not load. */
@@ -99,11 +89,12 @@ const NO_WRITES: OwnWrites = { conflicts: [], tail: [] }
 export async function joinOutlook(view: RollView, rehearsed: RehearsedJob, env: MemberEnv): Promise<StartOutlook> {
   const { member, found, keeper, flags } = env
   const { leader } = view.overview
-  const isCompared = leader !== null && !member.ready && keeper === undefined && !rehearsed.isEmpty && !rehearsed.typed
+  const keepsOwnData = !rehearsed.isEmpty && !rehearsed.typed
+  const joinsLeader = leader !== null && !member.ready && keeper === undefined
   const notes: string[] = []
   let writes = NO_WRITES
   try {
-    if (isCompared) {
+    if (joinsLeader && keepsOwnData) {
       const { tree, work } = await readCopy(rehearsed.copy, env)
       writes = await writesNotOn(leader, tree, found.target, work)
     }

@@ -13,7 +13,7 @@
 
 import { type Journal, progressOf } from '../../change/ensemble/journal.ts'
 import { hasLock, LOCK_PATH, requireLock } from '../../change/ensemble/lock-znode.ts'
-import { type ChangeStep, type Halt, type OnlineChange, type Run, runChange } from '../../change/ensemble/runner.ts'
+import { type ChangeStep, type OnlineChange, type Run, runChange } from '../../change/ensemble/runner.ts'
 import { portableFlags } from '../../change/ensemble/unfinished.ts'
 import { changeStepOf, type Phase } from '../../change/install/job.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
@@ -23,7 +23,7 @@ import type { Session } from '../../net/client/session.ts'
 import { observeEnsemble } from '../../net/observe/ensemble.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
-import type { Applied, Check, Plan } from '../../support/change.ts'
+import type { Applied, Check, Plan, PlanBase } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { type ErrorCode, errorKind, isCode, isKind, ZkopsError } from '../../support/errors.ts'
 import { entriesOf } from './current-state.ts'
@@ -40,14 +40,16 @@ import {
   readCommittedConfig,
 } from './observe.ts'
 import { pathChecks } from './paths.ts'
-import { installSteps, type ReconfigJournal, type ReconfigStep } from './plan.ts'
+import type { ReconfigJournal, ReconfigStep } from './plan.ts'
 import type { Acceptable } from './refusals.ts'
 import { request, versionChangedError } from './request.ts'
+import { type MembershipStep, ofKind, planOf, type StepOf, settledNumbers, stepsOf } from './steps.ts'
 import { type Stop, stopRemoved } from './stop-removed.ts'
 import { verifyReconfig } from './verify.ts'
 
-export interface ReconfigWork {
-  readonly plan: Plan
+export interface ReconfigWork<Base extends PlanBase = PlanBase> {
+  /** The plan, apart from its steps (steps.ts). */
+  readonly draft: Omit<Plan<Base>, 'id' | 'steps'>
   readonly requests: readonly ReconfigStep[]
   readonly committed: CommittedConfig
   readonly seen: EnsembleObservation
@@ -57,20 +59,20 @@ export interface ReconfigWork {
   readonly leaving: readonly ObservedMember[]
   readonly stops: readonly Stop[]
   readonly joining?: Omit<Joining, 'after'> & { readonly after: readonly Phase[] }
-  /** The journal being resumed, and the number of completed steps. */
+  /** The journal being resumed, and the number of completed requests. */
   readonly resumed: { readonly journal: Journal; readonly done: number } | null
   readonly signal: AbortSignal
 }
 
 /** Throws `refused.*` if nothing was changed, and `stopped.*` if the change is incomplete. */
 export function applyReconfig(work: ReconfigWork): Promise<Applied> {
-  const { seen, plan, requests, committed, accept, stops, resumed, signal } = work
-  const steps = requests.map(({ to, ...parts }) => ({ ...parts, to: entriesOf(to) }))
-  const data = { accept, steps, stop: stops.length > 0, install: work.joining?.record }
-  const offset = installSteps(resumed?.journal ?? work)
-  const done = Array.from({ length: offset + (resumed?.done ?? 0) }, (_, i) => i + 1).slice(
-    work.joining?.before.length ? offset : 0,
-  )
+  const { seen, requests, committed, accept, stops, resumed, signal } = work
+  const plan = planOf(work)
+  const steps = stepsOf(work)
+  const stored = requests.map(({ to, ...parts }) => ({ ...parts, to: entriesOf(to) }))
+  const data = { accept, steps: stored, stop: stops.length > 0, install: work.joining?.record }
+  const settled = resumed === null ? [] : settledNumbers(resumed.journal, resumed.done)
+  const done = settled.filter((n) => !steps.some((repeated) => repeated.n === n))
   const change: OnlineChange<ReconfigJournal> = {
     head: {
       kind: 'reconfig',
@@ -79,18 +81,17 @@ export function applyReconfig(work: ReconfigWork): Promise<Applied> {
       plan,
       data,
     },
-    resumed: resumed && { journal: resumed.journal, done, changed: offset + done.length > 0 },
+    resumed: resumed && { journal: resumed.journal, done, changed: settled.length > 0 },
     signal,
     withLock: (run) =>
       seen.sessions.with(async (session) => {
         const lock = await requireLock(session, plan.kind)
         const now = await readCommittedConfig(session)
-        if (now === null || now.version !== committed.version)
-          throw versionChangedError(now ?? committed, committed.version)
+        if (now?.version !== committed.version) throw versionChangedError(now ?? committed, committed.version)
         return run(lock)
       }),
   }
-  return runChange(change, (run) => runSteps(work, run))
+  return runChange(change, (run) => runSteps(work, steps, run))
 }
 
 const NO_LOCK: Check = {
@@ -99,50 +100,11 @@ const NO_LOCK: Check = {
   detail: `${LOCK_PATH} cannot be created, so only the local lock was held: changes from other hosts were not blocked`,
 }
 
-async function runSteps(work: ReconfigWork, run: Run): Promise<Applied> {
-  const { requests, plan, seen, resumed, signal } = work
+async function runSteps(work: ReconfigWork, steps: readonly MembershipStep[], run: Run): Promise<Applied> {
+  const { seen, resumed, signal } = work
   const { journal, lock } = run
-  const { flags } = seen.target
-  const recorded = resumed?.journal ?? work
-  const before = installSteps(recorded) + (resumed?.done ?? 0)
-  const phaseStep = (one: Phase): ChangeStep => {
-    const n = recorded.plan.steps.find(({ action, target }) => action === one.action && target === one.target)?.n
-    return { ...changeStepOf(one, n ?? 0, work.joining!.progress), unlocked: true }
-  }
-  const runPhases = async (phases: readonly Phase[] | undefined, done: number): Promise<void> => {
-    const halt = await run.steps(phases?.map(phaseStep) ?? [])
-    if (halt !== null) throw stoppedError({ ...halt, step: undefined }, done + halt.index, flags, true)
-  }
-  await runPhases(work.joining?.before, 0)
-  let committed = work.committed
-  const joined: JoinerObservation[] = []
-  const observe = () => observeAgain(seen, signal)
-  const steps = requests.map((step, i): ChangeStep => {
-    const n = before + i + 1
-    const send = async () => {
-      committed = await request(step, committed.version, { sessions: seen.sessions, flags, observe, signal })
-      return { version: committed.version }
-    }
-    const gate = async () => {
-      const joiners = await joinersReady(work, step, committed, lock.session)
-      await requirePreflight(work, { committed, path: [step.to], joiners }, joined)
-      joined.push(...joiners)
-      return {
-        n,
-        detail: plan.steps[installSteps(work) + i]!.detail,
-        evidence: { version: committed.version },
-        atomic: true,
-        run: send,
-      }
-    }
-    return { n, gate }
-  })
-  const halt = await run.steps(steps)
-  if (halt !== null) {
-    const cutOff = isKind(halt.error, 'server') && isCutOff(await observe())
-    const error = cutOff ? cutOffError() : halt.error
-    throw stoppedError({ ...halt, error }, before + halt.index, flags)
-  }
+  await runPhases(ofKind(steps, 'install'), work, run)
+  const { committed, joined } = await runRequests(ofKind(steps, 'request'), work, run)
   const postChecks = await verifyReconfig(committed, {
     target: seen.target,
     sessions: seen.sessions,
@@ -154,34 +116,75 @@ async function runSteps(work: ReconfigWork, run: Run): Promise<Applied> {
     down: new Set(seen.overview.members.filter(({ answer }) => answer === null).map((member) => idOf(member)!)),
   })
   const done = resumed === null ? new Set<number>() : progressOf(resumed.journal).done
-  const context = { seen, run, before: before + requests.length, done, signal }
-  const { open, verified, ...halted } = await stopRemoved(work.stops, postChecks, context)
-  if (halted.stopped === undefined) {
-    await runPhases(work.joining?.after, plan.steps.length - 1)
-    await journal.end('done', `version ${hex64(committed.version)}`)
-  }
-  const all = [...(lock.session === null ? [NO_LOCK] : []), ...postChecks, ...verified]
-  return {
-    stepsDone: plan.steps.length - (open && open + (work.joining?.after.length ?? 0)),
-    verified: all,
-    journal: journal.file,
-    undo: plan.undo,
-    ...halted,
-  }
+  const { open, verified, stopped } = await stopRemoved(ofKind(steps, 'stop'), postChecks, { seen, run, done, signal })
+  const checks = [...(lock.session === null ? [NO_LOCK] : []), ...postChecks, ...verified]
+  const result = { verified: checks, journal: journal.file, undo: work.draft.undo }
+  const records = ofKind(steps, 'record')
+  if (stopped !== undefined) return { stepsDone: steps.length - open - records.length, ...result, stopped }
+  await runPhases(records, work, run)
+  await journal.end('done', `version ${hex64(committed.version)}`)
+  return { stepsDone: steps.length, ...result }
 }
 
-/** Converts a refusal or a server error that came after `done` steps into `stopped.*`. */
-function stoppedError({ error, step }: Halt, done: number, flags: string, lacksHint = false): ZkopsError {
+/** Throws `stopped.*` if a phase fails. */
+async function runPhases(steps: readonly StepOf<'install' | 'record'>[], work: ReconfigWork, run: Run): Promise<void> {
+  const halt = await run.steps(
+    steps.map(({ phase, n }) => ({ ...changeStepOf(phase, n, work.joining!.progress), unlocked: true })),
+  )
+  if (halt !== null) throw stoppedError(halt.error, doneBefore(steps[halt.index]!), work)
+}
+
+/** Returns the last configuration and the servers that joined. Throws `stopped.*` if a request fails. */
+async function runRequests(
+  steps: readonly StepOf<'request'>[],
+  work: ReconfigWork,
+  run: Run,
+): Promise<{ readonly committed: CommittedConfig; readonly joined: readonly JoinerObservation[] }> {
+  const { seen, signal } = work
+  const observe = () => observeAgain(seen, signal)
+  const context = { sessions: seen.sessions, flags: seen.target.flags, observe, signal }
+  let { committed } = work
+  const joined: JoinerObservation[] = []
+  const changeStep = ({ n, shown, request: step }: StepOf<'request'>): ChangeStep => ({
+    n,
+    async gate() {
+      const joiners = await joinersReady(work, step, committed, run.lock.session)
+      await requirePreflight(work, { committed, path: [step.to], joiners }, joined)
+      joined.push(...joiners)
+      return {
+        n,
+        detail: shown.detail,
+        evidence: { version: committed.version },
+        atomic: true,
+        async run() {
+          committed = await request(step, committed.version, context)
+          return { version: committed.version }
+        },
+      }
+    },
+  })
+  const halt = await run.steps(steps.map(changeStep))
+  if (halt === null) return { committed, joined }
+  const cutOff = isKind(halt.error, 'server') && isCutOff(await observe())
+  const error = cutOff ? cutOffError() : halt.error
+  if (!['refused', 'server'].includes(errorKind(error.code))) throw error
+  const isUndecided = isKind(error, 'server') && halt.step !== undefined
+  const state = isUndecided ? `the outcome of step ${halt.step} is unknown` : doneBefore(steps[halt.index]!)
+  throw stoppedError(error, state, work)
+}
+
+function doneBefore({ n }: MembershipStep): string {
+  const done = Math.max(0, n - 1)
+  return `${done} ${done === 1 ? 'step was' : 'steps were'} already done`
+}
+
+/** Converts an error that left the change in `state` into `stopped.*`. */
+function stoppedError(error: ZkopsError, state: string, { seen }: ReconfigWork): ZkopsError {
   const { code, message, hint } = error
-  const kind = errorKind(code)
-  if (kind !== 'refused' && kind !== 'server' && !lacksHint) return error
-  const state =
-    kind === 'server' && step !== undefined
-      ? `the outcome of step ${step} is unknown`
-      : `${done} ${done === 1 ? 'step was' : 'steps were'} already done`
+  const { flags } = seen.target
   const next = `To continue, run "zkops reconfig resume${flags}". To abort, run "zkops reconfig abort${flags}".`
   const details = { hint: hint === undefined ? next : `${hint} ${next}`, cause: error }
-  return new ZkopsError(`stopped${code.slice(kind.length)}` as ErrorCode, `${message}; ${state}`, details)
+  return new ZkopsError(`stopped${code.slice(errorKind(code).length)}` as ErrorCode, `${message}; ${state}`, details)
 }
 
 const RETRY_MS = 200

@@ -9,21 +9,12 @@
 import { unfinishedJournals } from '../../change/ensemble/find.ts'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { unfinishedRefusal } from '../../change/ensemble/unfinished.ts'
-import { planStepOf } from '../../change/install/job.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
 import type { LiveOptions } from '../../ensemble/inventory/target.ts'
 import { enableCommand } from '../../ensemble/member-command.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
 import { idOf, isReplaced, type ObservedMember } from '../../net/observe/model.ts'
-import {
-  type Change,
-  emptyPlan,
-  makePlan,
-  type Refusal,
-  refusal,
-  refusedChange,
-  withNotes,
-} from '../../support/change.ts'
+import { type Change, emptyPlan, type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { InstallOptions } from '../install/hosts.ts'
@@ -43,12 +34,13 @@ import {
   observeReconfig,
 } from './observe.ts'
 import { pathChecks } from './paths.ts'
-import { planReconfig, type ReconfigPlan } from './plan.ts'
+import { planReconfig, type ReconfigBase, type ReconfigPlan } from './plan.ts'
 import type { Acceptable } from './refusals.ts'
 import { namesUnlisted, type Request, resolveRequest } from './requested.ts'
 import { savePlan } from './save-plan.ts'
 import { sessionsFor } from './sessions.ts'
-import { stopsOf, withStops, withSuccessors } from './stop-removed.ts'
+import { planOf } from './steps.ts'
+import { stopsOf, withSuccessors } from './stop-removed.ts'
 import { type DesiredChange, joinerLines, movedEntries, pathsOf } from './wanted.ts'
 
 export interface ReconfigOptions {
@@ -101,7 +93,7 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
   return {
     change: changeOf(work, refused, planned.findings),
     prechecks: planned.prechecks,
-    save: (file) => savePlan(file, { wanted, accept, stop, plan: work.plan }),
+    save: (file) => savePlan(file, { wanted, accept, stop, plan: planOf(work) }),
   }
 }
 
@@ -120,22 +112,12 @@ export async function joiningOf(
 /** A removed server that still runs stays in the inventory, because its stop and the undo need it. */
 export function withJoining<Work extends ReconfigWork>(work: Work, joining: Joining | undefined): Work {
   if (joining === undefined) return work
-  const { plan, leaving, stops } = work
+  const { draft, leaving, stops } = work
   const removed = leaving.filter((member) => stops.length > 0 || member.answer === null || isReplaced(member))
   const after = joining.after(removed.map(({ address }) => address.id!))
-  const steps = [
-    ...joining.before.map(planStepOf),
-    ...plan.steps.map(({ n: _, ...step }) => step),
-    ...after.map(planStepOf),
-  ]
-  const isReinstalled = removed.length > 0 && /^zkops reconfig (add|replace) (?!.* --install)/.test(plan.undo)
-  const undo = isReinstalled ? `${plan.undo} --install` : plan.undo
-  return {
-    ...work,
-    seen: joining.seen,
-    plan: withNotes(makePlan({ ...plan, steps, undo }), joining.notes),
-    joining: { ...joining, after },
-  }
+  const isReinstalled = removed.length > 0 && /^zkops reconfig (add|replace) (?!.* --install)/.test(draft.undo)
+  const undo = isReinstalled ? `${draft.undo} --install` : draft.undo
+  return { ...work, seen: joining.seen, draft: { ...draft, undo }, joining: { ...joining, after } }
 }
 
 /** Throws `usage` if servers are to be stopped and no stop command is configured. */
@@ -145,10 +127,9 @@ export async function workOf(
   { plan: { plan, requests }, leaving }: CheckedPlan,
   { accept, stop = false }: Pick<ReconfigOptions, 'accept' | 'stop'>,
   signal: AbortSignal,
-): Promise<ReconfigWork & Pick<ReconfigPlan, 'plan'>> {
+): Promise<ReconfigWork<ReconfigBase>> {
   const stops = stop && requests.length > 0 ? await stopsOf(leaving, seen, signal) : []
-  const fullPlan = stops.length === 0 ? plan : withStops(plan, stops)
-  return { plan: fullPlan, requests, committed, seen, accept, leaving, stops, resumed: null, signal }
+  return { draft: plan, requests, committed, seen, accept, leaving, stops, resumed: null, signal }
 }
 
 export async function observeForChange(
@@ -160,7 +141,7 @@ export async function observeForChange(
 }
 
 export function changeOf(work: ReconfigWork, refused: Refusal | null, findings: readonly Finding[]): Change {
-  const { plan } = work
+  const plan = planOf(work)
   if (refused !== null) return refusedChange(plan, refused, findings)
   // The id stays that of the saved plan.
   const uncounted = 'whatever only some members have, because differences in their data are accepted'

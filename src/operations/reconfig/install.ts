@@ -45,7 +45,7 @@ import { observeForChange } from './change.ts'
 import type { MemberObservation } from './current-state.ts'
 import { observeJoiners } from './locate.ts'
 import { currentStateOf, type EnsembleObservation } from './observe.ts'
-import { installSteps, type ReconfigJournal } from './plan.ts'
+import { type ReconfigJournal, requestNumbers } from './plan.ts'
 import { sessionsFor } from './sessions.ts'
 import { type DesiredChange, joinerLines, pathsOf } from './wanted.ts'
 
@@ -212,7 +212,9 @@ export async function abortJoining(
 ): Promise<readonly Check[]> {
   const { servers, paths, waitMs } = journal.data.install!
   // After a request, only the committed membership shows whether a server may be stopped.
-  const hasRequested = journal.entries.some((entry) => entry.event === 'begin' && entry.step > installSteps(journal))
+  const hasRequested = journal.entries.some(
+    (entry) => entry.event === 'begin' && requestNumbers(journal).includes(entry.step),
+  )
   const seen = await observeForChange(options.live, context).catch((error) =>
     hasRequested ? Promise.reject(error) : nullOnFailure(error),
   )

@@ -28,7 +28,7 @@ import type { Finding } from '../../support/finding.ts'
 import { type CurrentState, linesOf, type MemberObservation } from './current-state.ts'
 import { addressFromEntry } from './locate.ts'
 import { configOf, type MemberConfig } from './member-configs.ts'
-import { installSteps, type ReconfigJournal } from './plan.ts'
+import { type ReconfigJournal, requestNumbers } from './plan.ts'
 import { inconclusive, probeReconfigEnabled, probeWriteAccess, type Sessions } from './sessions.ts'
 import { isMoved } from './wanted.ts'
 
@@ -230,7 +230,9 @@ async function historyOf(
   const journals = filterByKind<ReconfigJournal>('reconfig', await journalsOf(ensemble))
   const pastEntries = journals.flatMap((journal) => {
     const { done } = progressOf(journal)
-    return journal.plan.base.memberships.filter((_, i) => i === 0 || done.has(i + installSteps(journal))).flat()
+    const [initial = [], ...later] = journal.plan.base.memberships
+    const requests = requestNumbers(journal)
+    return [...initial, ...later.filter((_, i) => done.has(requests[i]!)).flat()]
   })
   const [retired, returning] = [new Set<number>(), new Set<number>()]
   for (const { id, line } of joiners) {

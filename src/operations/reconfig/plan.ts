@@ -20,6 +20,7 @@ import {
   makePlan,
   type Plan,
   type PlanBase,
+  type PlanStep,
   type Refusal,
   reversibleStep,
 } from '../../support/change.ts'
@@ -60,12 +61,16 @@ interface ReconfigData {
 
 export type ReconfigJournal = Journal<'reconfig', ReconfigBase, ReconfigData>
 
-/** The number of steps before the first request. */
-export const installSteps = ({ plan }: Pick<Journal, 'plan'>): number =>
-  Math.max(
-    0,
-    plan.steps.findIndex(({ action }) => action === 'reconfig'),
-  )
+const REQUEST = 'reconfig'
+
+/** The numbers of the requests among the steps that a journal has stored. */
+export const requestNumbers = ({ plan }: Pick<Journal, 'plan'>): readonly number[] =>
+  plan.steps.filter(({ action }) => action === REQUEST).map(({ n }) => n)
+
+export function requestStep(ensemble: string, { joining, leaving, members }: ReconfigStep): Omit<PlanStep, 'n'> {
+  const parts = Object.entries({ 'all members': members, leaving, joining }).filter(([, value]) => value !== null)
+  return reversibleStep(REQUEST, ensemble, parts.map((part) => part.join(': ')).join('; '))
+}
 
 /** Throws `usage` for an invalid server.N entry. */
 export function planReconfig(
@@ -172,10 +177,7 @@ function planOf(wanted: DesiredChange, currentState: CurrentState, path: Path, u
   return makePlan({
     kind: `reconfig ${wanted.kind}`,
     base: { ensemble, version, memberships: [membership, ...path].map(entriesOf), down, behind },
-    steps: requestsOf(path, membership).map(({ joining, leaving, members }) => {
-      const parts = Object.entries({ 'all members': members, leaving, joining }).filter(([, value]) => value !== null)
-      return reversibleStep('reconfig', ensemble, parts.map((part) => part.join(': ')).join('; '))
-    }),
+    steps: requestsOf(path, membership).map((request) => requestStep(ensemble, request)),
     loses: LOSES_NOTHING,
     undo,
   })

@@ -8,7 +8,7 @@
  */
 
 import { type JournalOptions, unfinishedChange } from '../../change/ensemble/find.ts'
-import { resumePlan, runningRefusal } from '../../change/ensemble/unfinished.ts'
+import { runningRefusal } from '../../change/ensemble/unfinished.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
 import { type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
 import { hex64 } from '../../support/bigint.ts'
@@ -29,7 +29,7 @@ import { entriesOf, sameMembership } from './current-state.ts'
 import { observeJoiners } from './locate.ts'
 import type { EnsembleObservation } from './observe.ts'
 import type { ReconfigJournal } from './plan.ts'
-import { stopsOf, withStops, withSuccessors } from './stop-removed.ts'
+import { stopsOf, withSuccessors } from './stop-removed.ts'
 
 export interface ResumeOptions extends JournalOptions, Pick<ReconfigOptions, 'accept' | 'strict'> {
   readonly progress?: Progress
@@ -72,12 +72,12 @@ export async function prepareResume(options: ResumeOptions, context: LiveContext
   const resumed = { journal, done }
   const base = { committed, seen, accept, leaving, stops, resumed, signal: context.signal }
   if (done === memberships.length - 1) {
-    const plan = withStops(resumePlan(KIND, origin, [], undo), stops)
-    return unsavableReconfig(changeOf(withJoining({ ...base, plan, requests: [] }, joining), null, findings))
+    const draft = emptyPlan(KIND, origin, undo)
+    return unsavableReconfig(changeOf(withJoining({ ...base, draft, requests: [] }, joining), null, findings))
   }
   const planned = await planAndCheck(seen, committed, wanted, { ...options, accept }, context.signal, joining)
-  const plan = withStops({ ...planned.plan.plan, kind: KIND, undo }, stops)
-  const work = withJoining({ ...base, plan, requests: planned.plan.requests }, joining)
+  const draft = { ...planned.plan.plan, kind: KIND, undo }
+  const work = withJoining({ ...base, draft, requests: planned.plan.requests }, joining)
   return unsavableReconfig(changeOf(work, planned.refused, planned.findings), planned.prechecks)
 }
 

@@ -10,15 +10,7 @@ import { isUnreached } from '../../ensemble/outage.ts'
 import { verifyExecutors } from '../../ensemble/verify-executors.ts'
 import { observeMember } from '../../net/observe/member.ts'
 import { idOf, isReplaced, type ObservedMember } from '../../net/observe/model.ts'
-import {
-  type Applied,
-  type Check,
-  makePlan,
-  type Plan,
-  type PlanBase,
-  reversibleStep,
-  throwIfRefused,
-} from '../../support/change.ts'
+import { type Applied, type Check, type PlanStep, reversibleStep, throwIfRefused } from '../../support/change.ts'
 import { clock, pollUntil } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { warn } from '../../support/warn.ts'
@@ -75,30 +67,26 @@ function actionMember(member: ObservedMember): ActionMember {
   return { id: idOf(member)!, host, clientPort: clientPort ?? securePort, dataDir, dataLogDir: null }
 }
 
-export function withStops<Base extends PlanBase>(plan: Plan<Base>, stops: readonly Stop[]): Plan<Base> {
-  const own = stops.map(({ member, action }) => reversibleStep(action.verb, `server ${idOf(member)}`, action.text))
-  return makePlan({ ...plan, steps: [...plan.steps.map(({ n: _, ...step }) => step), ...own] })
-}
+export const stopStep = ({ member, action }: Stop): Omit<PlanStep, 'n'> =>
+  reversibleStep(action.verb, `server ${idOf(member)}`, action.text)
 
 interface StopContext {
   readonly seen: EnsembleObservation
   readonly run: Run
-  /** The number of steps that precede the stops. `done` holds the steps that are known to be complete. */
-  readonly before: number
+  /** The steps that are known to be complete. */
   readonly done: ReadonlySet<number>
   readonly signal: AbortSignal
 }
 
 /** Stops the servers one at a time, and aborts on the first failure. */
 export async function stopRemoved(
-  stops: readonly Stop[],
+  stops: readonly (Stop & { readonly n: number })[],
   verified: readonly Check[],
   context: StopContext,
 ): Promise<Pick<Applied, 'verified' | 'stopped'> & { readonly open: number }> {
   const checks: Check[] = []
-  const { run, before, done, signal } = context
-  const steps = stops.map(({ member, action }, i): ChangeStep => {
-    const n = before + i + 1
+  const { run, done, signal } = context
+  const steps = stops.map(({ member, action, n }): ChangeStep => {
     const id = idOf(member)!
     const command = async (): Promise<undefined> => {
       await action.run(signal).catch((error) => {

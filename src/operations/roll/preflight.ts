@@ -5,7 +5,7 @@ import { knownServers, nextList, runningList, votesIn } from '../../change/resta
 import { rollAccess } from '../../change/restart/sessions.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { withCurrentMembership } from '../../config/file-membership.ts'
-import { DEFAULT_RELEASE_LINE, nearestRelease, type Release } from '../../config/release.ts'
+import { assumedVersions, DEFAULT_RELEASE_LINE, nearestRelease, type Release } from '../../config/release.ts'
 import { BLOCKED_DIGEST } from '../../config/security/login.ts'
 import {
   type Answer,
@@ -46,9 +46,9 @@ export async function surveyMembers(view: RollView, ids: readonly number[], env:
   return new Map(await Promise.all(surveyed))
 }
 
-/** If a member reports no release, the release in the inventory or that of its peers is assumed. */
 function knownRelease(member: RollMember, { observer, found }: RollEnv): Release | undefined {
-  const versions = [member.version, found.target.zookeeper, ...observer.first.members.map(({ version }) => version)]
+  const ofPeers = () => observer.first.members.map(({ version }) => version)
+  const versions = assumedVersions(member.version, found.target.zookeeper, ofPeers)
   return versions.flatMap((version) => nearestRelease(version ?? '') ?? [])[0]
 }
 

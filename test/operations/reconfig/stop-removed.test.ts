@@ -16,9 +16,10 @@ afterAll(() => rmSync(state, { recursive: true, force: true }))
 test('skips a completed step, and leaves a server running unless stopping it is verified as safe', async () => {
   const ran: number[] = []
   const stops = [4, 5, 6, 7].map((id) => ({
+    n: id - 3,
     member: { address: { id }, answer: null },
     action: { verb: 'disable', text: 'disable', run: async () => void ran.push(id) },
-  })) as unknown as Stop[]
+  })) as unknown as (Stop & { n: number })[]
   const proofs = [4, 5, 6, 7].map((id) => ({ check: safeToStop(id), ok: id === 6 ? null : true, detail: 'not proved' }))
   const { signal } = new AbortController()
   const change: OnlineChange<Journal> = {
@@ -28,9 +29,7 @@ test('skips a completed step, and leaves a server running unless stopping it is 
     withLock: (work) => work({ session: null, keep: () => Promise.reject(new Error('the lock is not needed')) }),
   }
   const seen = { target: { flags: '' } } as EnsembleObservation
-  const result = await runChange(change, (run) =>
-    stopRemoved(stops, proofs, { seen, run, before: 0, done: new Set([1]), signal }),
-  )
+  const result = await runChange(change, (run) => stopRemoved(stops, proofs, { seen, run, done: new Set([1]), signal }))
   expect(ran).toEqual([5])
   expect(result).toMatchObject({
     open: 2,

@@ -2,6 +2,7 @@
 
 import { type Address, parseConnect } from '../../../config/inventory/connect.ts'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
+import { selectedServer } from '../../../config/inventory/target.ts'
 import { makeSnapshotName } from '../../../datadir/names.ts'
 import type { LayoutOptions } from '../../../datadir/resolve/layout.ts'
 import { accessOf, routesOf } from '../../../ensemble/access.ts'
@@ -121,12 +122,7 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
     throw isNoTarget(error) ? noSource('no member to back up was specified') : error
   })
   const { target } = found
-  const wanted = target.servers.filter(({ id }) => server === undefined || id === server)
-  if (wanted.length === 0 && server !== undefined) {
-    throw new ZkopsError('usage', `${target.ensemble} has no server ${server}`, {
-      hint: `Pass one of these ids to --member: ${target.servers.map(({ id }) => id).join(', ')}.`,
-    })
-  }
+  const wanted = server === undefined ? target.servers : [selectedServer(target, server)]
   const reachable = wanted.filter(
     (one) => one.exec !== null || (isLocalHost(one.host) && (one.dataDir ?? one.config) !== null),
   )
