@@ -16,7 +16,7 @@ type LeadingStdio = readonly ['ignore' | 'pipe', Output, Output]
 
 /**
  * Starts a child with `stdio` as its first descriptors, and /dev/null in place of any that it would inherit. A child
- * that ends with zkops may keep all but the sockets. That saves much time in execa if a shell has passed a high number.
+ * that ends with zkops may keep all but the sockets. That saves time if a shell has passed a high number.
  */
 export function withoutInheritedDescriptors<S extends LeadingStdio, T>(
   stdio: S,

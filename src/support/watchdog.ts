@@ -9,7 +9,8 @@ import { closeAndWait, onShutdown } from './shutdown.ts'
 export const GRACE_MS = 4000
 
 /** Each line of the input replaces the previous one. The input ends with zkops. */
-const SCRIPT = `while IFS=: read -r first second; do pids=$first directories=$second; done
+const SCRIPT = `while IFS=: read -r first second third; do pids=$first idle=$second directories=$third; done
+for pid in $idle; do kill -TERM -$pid; done
 for directory in $directories; do rm -rf -- "$(printf "$directory")"; done
 tenths=${GRACE_MS / 100}
 while running=; for pid in $pids; do ! kill -0 $pid || running="$running $pid"; done; pids=$running; [ -n "$pids" ]; do
@@ -18,8 +19,8 @@ while running=; for pid in $pids; do ! kill -0 $pid || running="$running $pid"; 
   sleep 0.1
 done`
 
-/** The leader of a process group, or an absolute path. */
-export type Leftover = { readonly pid: number } | { readonly directory: string }
+/** The leader of a process group, which ends by itself unless it `needsSignal`, or an absolute path. */
+export type Leftover = { readonly pid: number; readonly needsSignal?: boolean } | { readonly directory: string }
 
 const leftovers = new Set<Leftover>()
 let watchdog: ChildProcess | undefined
@@ -37,11 +38,12 @@ export function cleanUpAfterExit(leftover: Leftover): () => void {
   return () => void (leftovers.delete(leftover) && update())
 }
 
-const processIds = (): readonly number[] => [...leftovers].flatMap((one) => ('pid' in one ? one.pid : []))
+const processIds = (): readonly number[] => [...leftovers].flatMap((item) => ('pid' in item ? item.pid : []))
 
 function update(): void {
-  const directories = [...leftovers].flatMap((one) => ('pid' in one ? [] : printfFormat(Buffer.from(one.directory))))
-  watchdog?.stdin?.write(`${processIds().join(' ')}:${directories.join(' ')}\n`)
+  const directories = [...leftovers].flatMap((item) => ('pid' in item ? [] : printfFormat(Buffer.from(item.directory))))
+  const idle = [...leftovers].flatMap((item) => ('pid' in item && item.needsSignal ? item.pid : []))
+  watchdog?.stdin?.write(`${processIds().join(' ')}:${idle.join(' ')}:${directories.join(' ')}\n`)
 }
 
 function start(): ChildProcess {
@@ -54,7 +56,7 @@ function start(): ChildProcess {
   onShutdown(async () => {
     if (processIds().length > 0) return
     // The remaining directories may still be in use, and are removed by their exit handlers.
-    child.stdin?.write(':\n')
+    child.stdin?.write('::\n')
     watchdog = undefined
     await closeAndWait(child)
   })

@@ -162,9 +162,8 @@ export function containerLogs(container: Container, sinceSeconds: number | undef
       command: { ...logsCommand(container, ...flags, ...more), text: 'kubectl logs' },
     }))
   }
-  const { program, args } = logsCommand(container, ...flags)
-  // Docker forwards the container's standard error to its own.
-  const shell = `exec ${[program, ...args].map(quoted).join(' ')} 2>&1`
   const source = `${tool} logs`
-  return [{ source, name: 'container.log', command: { program: 'sh', args: ['-c', shell], text: source } }]
+  // Docker forwards the container's standard error to its own.
+  const command = { ...logsCommand(container, ...flags), text: source, mergesOutput: true }
+  return [{ source, name: 'container.log', command }]
 }

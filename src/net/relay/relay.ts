@@ -10,18 +10,18 @@
  * then, and only without `cut`, which says that the server did not end it. If zkops abandons a connection, the relay is
  * stopped, and its last report shows whether the server or the route was silent.
  */
-import { type ChildProcess, spawn } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
 import { hostPort, unbracketed } from '../../support/host-port.ts'
-import { withoutInheritedDescriptors } from '../../support/inherited-descriptors.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { ensureWatchdog, GRACE_MS } from '../../support/watchdog.ts'
-import { RES_OPTIONS } from '../lookup.ts'
 import { type Executor, throughExec } from '../remote/command.ts'
-import { argumentsOf, lastLines, type Supervision, supervise } from '../remote/run.ts'
+import { spawnGroup } from '../remote/process-group.ts'
+import { lastLines, type Supervision, supervise } from '../remote/run.ts'
 import { packagedScript } from '../remote/script.ts'
+import { openSession, type Session } from '../remote/shared-ssh.ts'
 import type { Transport, TransportUse } from '../transport.ts'
 import { RelayedSocket } from './relayed-socket.ts'
 
@@ -36,15 +36,20 @@ const MAX_BUFFERED_CHARS = 4096
 const NOT_A_REFUSAL = /no route|unreachable|timed out|no such file|denied|not permitted/i
 const EVENT = /^ (ready|open once|open|refused|cut|closed (?=\d)|end) ?(\d*)$/
 
+type Pipes = readonly [stdin: Socket, stdout: Socket, stderr: Socket]
+
 /** Emits `idle` whenever it can accept a connection, and `end` once, with the reason. */
 export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
   /** The shortest round trip so far. */
   delayMs = Number.POSITIVE_INFINITY
   readonly #host: string
   readonly #mark = `zkops${randomBytes(8).toString('hex')}`
-  readonly #child: ChildProcess
-  readonly #supervision: Supervision
-  readonly #pipes: readonly [stdin: Socket, stdout: Socket, stderr: Socket]
+  readonly #login = new AbortController()
+  /** These are set after the login. */
+  #session: Session | undefined
+  #child: ChildProcess | undefined
+  #supervision: Supervision | undefined
+  #pipes: readonly Socket[] = []
   #banner: string | undefined = ''
   #greetedAt = 0
   #errors = ''
@@ -60,19 +65,24 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
     super()
     this.#host = host
     const words = [LOADER, packagedScript('relay'), this.#mark, unbracketed(host)].map(quoted)
-    const { program, args } = throughExec(`exec sh -c ${words.join(' ')}`, executor.exec, executor)
-    const env = { ...process.env, RES_OPTIONS }
+    const command = throughExec(`exec sh -c ${words.join(' ')}`, executor.exec, executor)
+    openSession(command, this.#login.signal)
+      .then((session) => this.#start(session))
+      .catch((error) => this.#fail(`cannot start ${command.program}: ${error.message}`))
+  }
+
+  #start(session: Session): void {
+    if (this.#hasEnded) return session.end(false)
+    this.#session = session
     ensureWatchdog()
-    this.#child = withoutInheritedDescriptors(['pipe', 'pipe', 'pipe'], (stdio) =>
-      spawn(program, argumentsOf({ program, args }), { stdio, env, detached: true }),
-    )
+    this.#child = spawnGroup(session.invocation, 'pipe', false)
+    this.#child.on('error', (error) => this.#fail(`cannot start ${session.invocation.program}: ${error.message}`))
     this.#supervision = supervise(this.#child)
-    this.#pipes = this.#child.stdio.slice(0, 3) as [Socket, Socket, Socket]
-    const [, stdout, stderr] = this.#pipes
+    this.#pipes = this.#child.stdio.slice(0, 3) as Socket[]
+    const [, stdout, stderr] = this.#pipes as Pipes
     for (const pipe of this.#pipes) pipe.on('error', () => {})
     stdout.on('data', (bytes: Buffer) => this.#onOutput(bytes))
     stderr.setEncoding('utf8').on('data', (text: string) => this.#onErrorOutput(text))
-    this.#child.on('error', (error) => this.#fail(`cannot start ${program}: ${error.message}`))
     this.#child.on('exit', (code) => {
       const drain = setTimeout(() => setImmediate(() => this.#onExit(code)), DRAIN_MS)
       if (this.#socket === undefined) drain.unref()
@@ -82,7 +92,7 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
 
   /** Must be called only while the relay is idle. */
   connect(port: number, use: TransportUse): Transport {
-    const [stdin, stdout] = this.#pipes
+    const [stdin, stdout] = this.#pipes as Pipes
     const socket = new RelayedSocket(stdin, stdout, hostPort({ host: this.#host, port }), use)
     this.#socket = socket
     this.#isReady = false
@@ -103,7 +113,9 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
     if (this.#hasEnded) return
     this.#hasEnded = true
     this.#keepProcessAlive(false)
-    this.#supervision.stop()
+    this.#login.abort()
+    this.#supervision?.stop()
+    if (this.#banner !== undefined) this.#endSession(this.#banner === '')
     clearTimeout(this.#timer)
     this.#timer = setTimeout(() => this.#fail('it stopped responding'), GRACE_MS).unref()
     this.emit('end', why)
@@ -115,9 +127,14 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
     this.stop(why)
   }
 
+  #endSession(isSilent: boolean): void {
+    this.#session?.end(isSilent)
+    this.#session = undefined
+  }
+
   /** A relay keeps the process alive only while it has a connection. During startup, a waiter's timer does that. */
   #keepProcessAlive(keep: boolean): void {
-    for (const handle of [this.#child, ...this.#pipes]) handle[keep ? 'ref' : 'unref']()
+    for (const handle of [this.#child, ...this.#pipes]) handle?.[keep ? 'ref' : 'unref']()
   }
 
   #onOutput(bytes: Buffer): void {
@@ -126,7 +143,7 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
       if (!this.#banner.endsWith(`${this.#mark}\n`)) return
       this.#banner = undefined
       this.#greetedAt = performance.now()
-      this.#pipes[0].write(`${this.#mark}\n`)
+      this.#pipes[0]!.write(`${this.#mark}\n`)
     } else if (this.#socket === undefined) this.stop('it mixes other text into standard output')
     else {
       this.#socket.received(bytes)
@@ -146,7 +163,7 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
 
   #onEvent(event: string, size: number): void {
     const socket = this.#socket
-    if (event === 'end') this.#supervision.spare()
+    if (event === 'end') this.#supervision?.spare()
     else if (event === 'ready') {
       this.#isReady = true
       this.delayMs = Math.min(this.delayMs, performance.now() - this.#greetedAt)
@@ -176,7 +193,9 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
   }
 
   #onExit(code: number | null): void {
-    const printed = lastLines(`${this.#errors}${this.#partialLine}`) || lastLines(this.#banner ?? '')
+    const errors = `${this.#errors}${this.#partialLine}${this.#session?.connectionErrors() ?? ''}`
+    this.#endSession(false)
+    const printed = lastLines(errors) || lastLines(this.#banner ?? '')
     const status = code === null ? 'it was killed' : code === 0 ? 'it was cut off' : `exit code ${code}`
     this.#fail(printed.replaceAll(this.#mark, '').trim() || status)
     clearTimeout(this.#timer)

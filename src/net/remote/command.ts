@@ -28,9 +28,14 @@ export type Executor = CommandValues & {
 
 export const SUDO_EXEC = 'exec: ssh {host} sudo -n sh -c {command}'
 
-export interface MemberCommand {
+export interface Invocation {
   readonly program: string
   readonly args: readonly string[]
+}
+
+export interface MemberCommand extends Invocation {
+  /** Standard error goes to standard output. */
+  readonly mergesOutput?: boolean
   /** The command as a user would type it. */
   readonly text: string
 }

@@ -9,34 +9,16 @@
  */
 
 import type { ChildProcess } from 'node:child_process'
-import { basename, delimiter, join } from 'node:path'
+import type { Socket } from 'node:net'
 import type { Readable } from 'node:stream'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
-import { attempt, systemErrorCode, ZkopsError } from '../../support/errors.ts'
-import { readStart } from '../../support/file-status.ts'
-import { withoutInheritedDescriptors } from '../../support/inherited-descriptors.ts'
+import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { onAbort } from '../../support/on-abort.ts'
 import { closeAndWait, onShutdown } from '../../support/shutdown.ts'
 import { cleanUpAfterExit, ensureWatchdog, GRACE_MS } from '../../support/watchdog.ts'
-import { RES_OPTIONS } from '../lookup.ts'
-import type { MemberCommand } from './command.ts'
-
-/**
- * Keeps zkops's ssh from becoming the master of a shared connection. A master also carries the user's later sessions,
- * which would end with it. With ControlMaster=no, ssh still uses a master that already exists. An `exec` that
- * configures sharing itself is left as it is.
- */
-export function argumentsOf({ program, args }: Pick<MemberCommand, 'program' | 'args'>): readonly string[] {
-  const isConfigured = args.slice(0, -1).some((word) => /Control(Master|Persist)/i.test(word))
-  return basename(program) === 'ssh' && !isConfigured && isBinary(program) ? ['-o', 'ControlMaster=no', ...args] : args
-}
-
-/** A wrapper script with the same name may not accept options. */
-function isBinary(program: string): boolean {
-  const directories = program.includes('/') ? [''] : (process.env.PATH ?? '').split(delimiter)
-  const start = directories.map((directory) => attempt(() => readStart(join(directory, program), 2))).find(Boolean)
-  return start !== undefined && start.toString('latin1') !== '#!'
-}
+import type { Invocation, MemberCommand } from './command.ts'
+import { killGroup, spawnGroup } from './process-group.ts'
+import { openSession } from './shared-ssh.ts'
 
 export interface Supervision {
   /** Closes the input, and kills the process group unless the script ends within the grace period. */
@@ -53,7 +35,7 @@ const closeAll = (): Promise<unknown> => Promise.all([...running].map(closeAndWa
  *
  * A script ends by itself once its pipes are closed, and then reaps its children. A signal could leave them to a process 1
  * that reaps nothing, so the process group is killed only after a grace period. An `exec` whose script has ended is never
- * killed: an ssh that shares its connection stays for the user's other sessions.
+ * killed: an ssh that a wrapper has started may carry the user's other sessions.
  *
  * `child` must lead a process group of its own.
  */
@@ -110,40 +92,63 @@ const KEEP_BYTES = 64 << 10
 /** The time to wait for remaining output after the process has exited. */
 const DRAIN_MS = 100
 const KILL_AFTER_MS = 3000
-/** An ssh that shares its connection exits only with the last session. */
+/** An ssh that a wrapper has made the master of a shared connection exits only with the last session. */
 const LINGER_MS = 1000
 
 /** Throws `environment.command` if the command cannot be started, `server.timeout` and `interrupted`. */
-export async function runCommand({ program, args, text }: MemberCommand, options: RunOptions): Promise<CommandResult> {
-  const { timeoutMs, signal, input } = options
+export async function runCommand(command: MemberCommand, options: RunOptions): Promise<CommandResult> {
+  const { timeoutMs, signal } = options
   signal.throwIfAborted()
-  const { execa } = await import('execa')
-  if (options.isComplete !== undefined) ensureWatchdog()
-  const child = withoutInheritedDescriptors(
-    [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
-    (stdio) =>
-      execa(program, argumentsOf({ program, args }), {
-        reject: false,
-        buffer: false,
-        cleanup: false,
-        detached: true,
-        env: { RES_OPTIONS },
-        // The types of execa do not allow numeric descriptors after the third entry.
-        stdio: stdio as readonly unknown[] as ['pipe', 'pipe', 'pipe'],
-        ...(input === undefined || typeof input === 'function' ? {} : { input }),
-      }),
-    options.isComplete !== undefined,
-  )
-  const script = options.isComplete && supervise(child as ChildProcess)
+  const limit = new AbortController()
+  const timeoutError = new ZkopsError('server.timeout', `${command.text} did not finish within ${timeoutMs / 1000} s`)
+  const timer = setTimeout(() => limit.abort(timeoutError), timeoutMs)
+  const abort = () => limit.abort(signal.reason)
+  onAbort(signal, abort)
+  try {
+    const session = await openSession(command, limit.signal)
+    let child: ChildProcess | undefined
+    try {
+      child = start(command, session.invocation, options)
+      const result = await awaitCommand(child, command.text, { ...options, signal: limit.signal }, timer)
+      const lost = result.exitCode === 0 ? '' : session.connectionErrors()
+      return { ...result, stderr: result.stderr + lost, output: result.output + lost }
+    } finally {
+      session.end(limit.signal.aborted && (child?.stdout as Socket | undefined)?.bytesRead === 0)
+    }
+  } finally {
+    clearTimeout(timer)
+    signal.removeEventListener('abort', abort)
+  }
+}
+
+function start({ text, mergesOutput }: MemberCommand, invocation: Invocation, options: RunOptions): ChildProcess {
+  const isScript = options.isComplete !== undefined
+  const merged = { program: 'sh', args: ['-c', 'exec "$@" 2>&1', 'sh', invocation.program, ...invocation.args] }
+  if (isScript) ensureWatchdog()
+  try {
+    return spawnGroup(mergesOutput ? merged : invocation, options.input === undefined ? 'ignore' : 'pipe', isScript)
+  } catch (error) {
+    throw notStarted(text, error)
+  }
+}
+
+/** `timer` aborts the signal of `options`, and is cleared once a script is complete. */
+async function awaitCommand(
+  child: ChildProcess,
+  text: string,
+  options: RunOptions,
+  timer: NodeJS.Timeout,
+): Promise<CommandResult> {
+  const { signal, input } = options
+  const { pid } = child
+  if (pid === undefined) throw notStarted(text, await new Promise((resolve) => child.once('error', resolve)))
+  const script = options.isComplete && supervise(child)
   const [out, errors, all] = [tail(KEEP_BYTES), tail(KEEP_BYTES), tail(KEEP_BYTES)]
   child.stdout!.on('data', out.add)
   child.stderr!.on('data', errors.add)
   for (const stream of [child.stdout!, child.stderr!]) stream.on('data', all.add)
   const outputClosed = new Promise((resolve) => child.stdout!.once('close', resolve))
-  const { pid } = child
-  const completion = child.then(({ code, cause }) => {
-    if (pid === undefined) throw notStarted(text, code, cause)
-  })
+  const closed = new Promise((resolve) => child.once('close', resolve))
   const ended = new Promise<number | null>((resolve) => child.once('exit', resolve))
   let why: unknown
   let kill: NodeJS.Timeout | undefined
@@ -174,17 +179,18 @@ export async function runCommand({ program, args, text }: MemberCommand, options
     clearTimeout(timer)
     linger = setTimeout(abandon, LINGER_MS)
   })
-  const timeoutError = new ZkopsError('server.timeout', `${text} did not finish within ${timeoutMs / 1000} s`)
-  const timer = setTimeout(() => end(timeoutError), timeoutMs)
   const abort = () => end(signal.reason)
   onAbort(signal, abort)
   let source: Readable | undefined
   try {
-    if (typeof input === 'function') source = input().on('error', end)
+    if (signal.aborted) abort()
     // A command may exit without reading all of its input.
-    source?.pipe(child.stdin!).on('error', () => {})
-    const exitCode = await Promise.race([ended, completion.then(() => ended), abandoned])
-    await Promise.race([completion, sleep(DRAIN_MS)])
+    child.stdin?.on('error', () => {})
+    if (typeof input === 'function') source = input().on('error', end)
+    else child.stdin?.end(input)
+    source?.pipe(child.stdin!)
+    const exitCode = await Promise.race([ended, abandoned])
+    await Promise.race([closed, sleep(DRAIN_MS)])
     if (why !== undefined) throw why
     const outputWaitMs = linger === undefined ? (options.outputWaitMs ?? 0) : 0
     await Promise.race([outputClosed, sleep(outputWaitMs, undefined, { ref: false })])
@@ -193,7 +199,6 @@ export async function runCommand({ program, args, text }: MemberCommand, options
     if (why !== undefined && options.onOutput !== undefined) throw why
     return { exitCode, stdout: out.bytes(), stderr: errors.bytes().toString(), output: all.bytes().toString() }
   } finally {
-    clearTimeout(timer)
     clearTimeout(linger)
     source?.destroy()
     kill?.unref()
@@ -209,8 +214,8 @@ export function lastLines(text: string): string {
   return text.trim().split(/\r?\n/).slice(-2).join('; ').slice(-300)
 }
 
-function notStarted(text: string, code: string | undefined, cause: unknown): ZkopsError {
-  const why = code ?? systemErrorCode(cause) ?? 'unknown'
+function notStarted(text: string, cause: unknown): ZkopsError {
+  const why = systemErrorCode(cause) ?? 'unknown'
   return new ZkopsError('environment.command', `cannot start ${text} (${why})`, {
     cause,
     hint: 'Check that the program is installed on this host and that the command in the inventory is correct.',
@@ -229,15 +234,5 @@ export function tail(maxBytes: number) {
     },
     chunks,
     bytes: () => Buffer.concat(chunks).subarray(-maxBytes),
-  }
-}
-
-/** Signals the group that `pid` leads. The group may have ended, or belong to root by now, as it does after sudo. */
-function killGroup(pid: number | undefined, signal: NodeJS.Signals): void {
-  if (pid === undefined) return
-  try {
-    process.kill(-pid, signal)
-  } catch (error) {
-    if (!['ESRCH', 'EPERM'].includes(systemErrorCode(error) ?? '')) throw error
   }
 }

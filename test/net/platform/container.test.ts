@@ -15,10 +15,10 @@ test.each([
   ['oc -n db exec -it {pod} -c zk --context eu -- sh -c', `oc -n db logs prod-0 -c zk ${OPTIONS} --context eu`],
   ['ssh bastion kubectl exec {pod} -- sh -c {command}', `ssh bastion kubectl logs prod-0 ${OPTIONS}`],
   ['kubectl exec -i deploy/zk{id} -- sh -c', `kubectl logs deploy/zk1 ${OPTIONS}`],
-  ['docker exec -i -u root zk{id} sh -c', `sh -c exec docker logs ${OPTIONS} zk1 2>&1`],
-  ['docker compose -f a.yml exec -T zk{id} sh -c', `sh -c exec docker compose -f a.yml logs ${OPTIONS} zk1 2>&1`],
-  ['docker-compose exec -T zk{id} sh -c', 'sh -c exec docker-compose logs --timestamps --tail=200000 zk1 2>&1'],
-  ['ssh {host} sudo podman exec zk sh -c {command}', `sh -c exec ssh zk1 sudo podman logs ${OPTIONS} zk 2>&1`],
+  ['docker exec -i -u root zk{id} sh -c', `docker logs ${OPTIONS} zk1`],
+  ['docker compose -f a.yml exec -T zk{id} sh -c', `docker compose -f a.yml logs ${OPTIONS} zk1`],
+  ['docker-compose exec -T zk{id} sh -c', 'docker-compose logs --timestamps --tail=200000 zk1'],
+  ['ssh {host} sudo podman exec zk sh -c {command}', `ssh zk1 sudo podman logs ${OPTIONS} zk`],
 ])('the output of the container that "%s" enters is read with: %s', (exec, expected) => {
   expect(line(containerLogs(entered(exec)!, 60).at(-1)!.command)).toBe(expected)
 })

@@ -1,0 +1,111 @@
+/*
+ * Gives the commands that go through ssh one connection to each host, so that a limit on the rate of logins cannot end a
+ * change halfway. A connection that has ended or no longer responds is replaced at the next command.
+ */
+import { delimiter, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { attempt } from '../../support/errors.ts'
+import { readStart } from '../../support/file-status.ts'
+import { onShutdown } from '../../support/shutdown.ts'
+import { ensureWatchdog } from '../../support/watchdog.ts'
+import type { Invocation } from './command.ts'
+import { parseSsh, type SshCommand, timeLimitMs } from './ssh-command.ts'
+import { SshConnection } from './ssh-connection.ts'
+
+/** The way in which one command runs. */
+export interface Session {
+  readonly invocation: Invocation
+  /** What ssh has printed about a connection that ended during the command. */
+  connectionErrors(): string
+  /** Must be called once zkops is done with the command. `isSilent` says that it has neither printed anything nor exited. */
+  end(isSilent: boolean): void
+}
+
+const POLL_MS = 4
+/** A command that is given up after it was silent for this long casts doubt on its connection. */
+const SILENT_MS = 2000
+/** The time after which a connection that could not be shared is tried again. */
+const RETRY_MS = 60_000
+const SSH_FAILED = 255
+const TIMED_OUT = 124
+
+/** The connection for new commands, by the words of its login. */
+const current = new Map<string, SshConnection>()
+/** The number of commands that use or await each connection. A replaced one stays until its last command ends. */
+const users = new Map<SshConnection, number>()
+
+const unchanged = (invocation: Invocation): Session => ({ invocation, connectionErrors: () => '', end() {} })
+
+/** Waits for the login, if the command is one of ssh. Throws the reason of `signal`. */
+export async function openSession(invocation: Invocation, signal: AbortSignal): Promise<Session> {
+  const command = parseSsh(invocation)
+  if (command === undefined || !isBinary(command.ssh)) return unchanged(invocation)
+  const key = JSON.stringify({ ...command, remote: [] })
+  const connection = connectionFor(key, command)
+  const leave = (isSuspect: boolean): void => {
+    if (isSuspect && current.get(key) === connection) current.delete(key)
+    count(connection, -1)
+    if (current.get(key) !== connection) closeIfUnused(connection)
+  }
+  count(connection, 1)
+  const deadline = performance.now() + timeLimitMs(command)
+  while (connection.state === 'opening' && !signal.aborted && performance.now() < deadline) await sleep(POLL_MS)
+  const { state } = connection
+  const startedAt = performance.now()
+  if (state === 'open' && !signal.aborted) {
+    return {
+      invocation: connection.client(command),
+      connectionErrors: () => (connection.state === 'open' ? '' : connection.errors),
+      end: (isSilent) => leave(isSilent && performance.now() - startedAt > SILENT_MS),
+    }
+  }
+  leave(state === 'opening' && (!signal.aborted || startedAt - connection.startedAt > SILENT_MS))
+  signal.throwIfAborted()
+  if (state === 'opening') return unchanged(failure('', TIMED_OUT))
+  if (state === 'closed') return unchanged(failure('', SSH_FAILED))
+  // A second attempt would double the wait, and count towards the lockout of the account.
+  if (state === 'failed') return unchanged(failure(connection.errors, connection.exitCode ?? SSH_FAILED))
+  return unchanged(state === 'foreign' ? invocation : connection.client(command))
+}
+
+function connectionFor(key: string, command: SshCommand): SshConnection {
+  const existing = current.get(key)
+  if (existing !== undefined && isUsable(existing)) return existing
+  if (existing !== undefined) closeIfUnused(existing)
+  ensureWatchdog()
+  onShutdown(closeAll)
+  const connection = new SshConnection(command)
+  current.set(key, connection)
+  return connection
+}
+
+function isUsable({ state, startedAt }: SshConnection): boolean {
+  if (state === 'unshared' || state === 'foreign') return performance.now() - startedAt < RETRY_MS
+  return state === 'opening' || state === 'open'
+}
+
+function count(connection: SshConnection, change: number): void {
+  users.set(connection, (users.get(connection) ?? 0) + change)
+}
+
+function closeIfUnused(connection: SshConnection): void {
+  if (users.get(connection) === 0) void connection.close().then(() => users.delete(connection))
+}
+
+async function closeAll(): Promise<void> {
+  current.clear()
+  await Promise.all([...users.keys()].map((connection) => connection.close()))
+  users.clear()
+}
+
+/** A process that fails as the login has failed. */
+function failure(errors: string, exitCode: number): Invocation {
+  return { program: '/bin/sh', args: ['-c', `printf %s "$1" >&2; exit ${exitCode}`, 'ssh', errors] }
+}
+
+/** A wrapper script with the name of ssh may not accept options. */
+function isBinary(program: string): boolean {
+  const directories = program.includes('/') ? [''] : (process.env.PATH ?? '').split(delimiter)
+  const start = directories.map((directory) => attempt(() => readStart(join(directory, program), 2))).find(Boolean)
+  return start !== undefined && start.toString('latin1') !== '#!'
+}

@@ -1,0 +1,125 @@
+/* Finds the ssh invocation in an `exec`, and rebuilds it with other options. Pure. */
+import { basename } from 'node:path'
+import { quoted } from '../../support/shell-words.ts'
+import type { Invocation } from './command.ts'
+
+/** An option of ssh, with its value if it takes one. */
+type Option = readonly [flag: string] | readonly [flag: string, value: string]
+
+export interface SshCommand {
+  /** The words of each program that runs ssh, such as `sshpass -e`. */
+  readonly wrappers: readonly (readonly string[])[]
+  readonly ssh: string
+  /** Without those that select or create a shared connection. */
+  readonly options: readonly Option[]
+  readonly destination: string
+  readonly remote: readonly string[]
+}
+
+/** The wrappers that run ssh as the same user on this machine, with the arguments that are known to be harmless. */
+const WRAPPERS: Readonly<Record<string, RegExp>> = {
+  env: /^(?:(?:-i|-u\0\w+|(?!PATH=)\w+=[^\0]*)\0)*/,
+  nice: /^(?:-n\0?\d+\0)?/,
+  sshpass: /^(?:(?:-e\w*|-v|-[fP]\0?[^\0]+)\0)+/,
+  timeout:
+    /^(?:(?:-[ks]\0?[\w.]+|--(?:kill-after|signal)[=\0][\w.]+|--foreground|--preserve-status)\0)*[\d.]+[smhd]?\0/,
+}
+const SECONDS: Readonly<Record<string, number>> = { m: 60, h: 3600, d: 86_400 }
+
+const SWITCHES = '46AaCgKkMnqTtvXxYy'
+const WITH_VALUE = 'BbcDEeFIiJLlmoPpRS'
+const SHARING_FLAGS = ['-M', '-S']
+
+/** Undefined unless the invocation runs a remote command with a program named ssh, and all words before it are understood. */
+export function parseSsh({ program, args }: Invocation): SshCommand | undefined {
+  const words = [program, ...args]
+  const wrappers: string[][] = []
+  while (basename(words[0] ?? '') !== 'ssh') {
+    const name = basename(words[0] ?? '')
+    const own = Object.hasOwn(WRAPPERS, name) ? WRAPPERS[name]!.exec(`${words.slice(1).join('\0')}\0`) : null
+    if (own === null) return undefined
+    wrappers.push(words.splice(0, own[0].split('\0').length))
+  }
+  const ssh = words.shift()!
+  const before = takeOptions(words)
+  const hasEnded = takeDashes(words)
+  const destination = words.shift()
+  // ssh also accepts options after the destination.
+  const after = hasEnded ? [] : takeOptions(words)
+  if (!hasEnded) takeDashes(words)
+  if (before === undefined || after === undefined || destination === undefined || words.length === 0) return undefined
+  const options = [...before, ...after].filter(([flag]) => !SHARING_FLAGS.includes(flag))
+  return { wrappers, ssh, options, destination, remote: words }
+}
+
+const takeDashes = (words: string[]): boolean => words[0] === '--' && words.shift() !== undefined
+
+/** Removes the leading options from `words`. Undefined if one is unknown, or makes ssh do more than run a command. */
+function takeOptions(words: string[]): readonly Option[] | undefined {
+  const options: Option[] = []
+  while (words[0]?.startsWith('-') && words[0] !== '--') {
+    let letters = words.shift()!.slice(1)
+    while (letters !== '' && SWITCHES.includes(letters[0]!)) {
+      options.push([`-${letters[0]}`])
+      letters = letters.slice(1)
+    }
+    if (letters === '') continue
+    const value = letters.slice(1) || words.shift()
+    if (value === undefined || !WITH_VALUE.includes(letters[0]!)) return undefined
+    options.push([`-${letters[0]}`, value])
+  }
+  return options
+}
+
+/** ssh uses the first value of a setting, so `settings` override the options of the command and all configuration files. */
+export function withSettings(command: SshCommand, settings: readonly string[]): Invocation {
+  const { wrappers, ssh, options, destination, remote } = command
+  const hasProxy = settings.some((setting) => setting.startsWith('ProxyCommand='))
+  const kept = options.filter(([flag]) => !(hasProxy && flag === '-J'))
+  const own = settings.flatMap((setting) => ['-o', setting])
+  const [program, ...args] = [...wrappers.flat(), ssh, ...own, ...kept.flat(), '--', destination, ...remote]
+  return { program: program!, args }
+}
+
+const isTimeout = ([program]: readonly string[]): boolean => basename(program!) === 'timeout'
+
+/** The same login without a remote command. A `timeout` limits each command, and not the connection that they share. */
+export function loginOf(command: SshCommand, flag: '-G' | '-N'): SshCommand {
+  const wrappers = command.wrappers.filter((wrapper) => !isTimeout(wrapper))
+  return { ...command, wrappers, options: [...command.options, [flag]], remote: [] }
+}
+
+/** The limit that a `timeout` before ssh sets. */
+export function timeLimitMs({ wrappers }: SshCommand): number {
+  const duration = wrappers.find(isTimeout)?.at(-1) ?? '0'
+  return 1000 * Number.parseFloat(duration) * (SECONDS[duration.at(-1)!] ?? 1) || Number.POSITIVE_INFINITY
+}
+
+/**
+ * A jump host is reached by another ssh, which gets no options from the first, and would use or become the user's shared
+ * connection. Returns a ProxyCommand that does neither. `config` is the output of `ssh -G`.
+ */
+export function unsharedProxy(command: SshCommand, config: string): string | undefined {
+  const jumps = settingOf(config, 'proxyjump')
+  if (jumps !== undefined) return jumpCommand(command, jumps.split(','))
+  const [, start, rest] = /^((?:\S*\/)?ssh) (.*)$/.exec(settingOf(config, 'proxycommand') ?? '') ?? []
+  return start === undefined ? undefined : `${start} -o ControlPath=none ${rest}`
+}
+
+export const settingOf = (config: string, name: string): string | undefined =>
+  new RegExp(`^${name} (?!none$)(.*)$`, 'm').exec(config)?.[1]
+
+/** The command that ssh itself derives from ProxyJump. Each ssh expands the percent signs once. */
+function jumpCommand(command: SshCommand, jumps: readonly string[]): string {
+  const [, user, host, port] = /^(?:ssh:\/\/)?(?:(.*)@)?\[?(.*?)\]?(?::(\d+))?$/.exec(jumps.at(-1)!)!
+  const earlier = jumps.slice(0, -1)
+  const words = [
+    ...[command.ssh, '-o', 'ControlPath=none'],
+    ...(command.options.findLast(([flag]) => flag === '-F') ?? []),
+    ...(user === undefined ? [] : ['-l', user]),
+    ...(port === undefined ? [] : ['-p', port]),
+    ...(earlier.length === 0 ? [] : ['-o', `ProxyCommand=${jumpCommand(command, earlier)}`]),
+  ]
+  const literal = (word: string): string => quoted(word).replaceAll('%', '%%')
+  return `${words.map(literal).join(' ')} -W '[%h]:%p' -- ${literal(host!)}`
+}

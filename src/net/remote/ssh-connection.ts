@@ -1,0 +1,152 @@
+/*
+ * One login to a host, which the commands of zkops share: an OpenSSH master on a socket in a private directory.
+ *
+ * The master runs no remote command, and is a child of zkops. It ends with the command, or through the watchdog if zkops is
+ * killed. A client that gets no session from it, because it has died or sshd's MaxSessions is reached, logs in by itself.
+ */
+import type { ChildProcess } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import type { Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { type TemporaryDirectory, temporaryDirectory } from '../../io/temporary-directory.ts'
+import { nullOnFailure } from '../../support/errors.ts'
+import { closeAndWait } from '../../support/shutdown.ts'
+import { cleanUpAfterExit } from '../../support/watchdog.ts'
+import type { Invocation } from './command.ts'
+import { killGroup, spawnGroup } from './process-group.ts'
+import { loginOf, type SshCommand, settingOf, unsharedProxy, withSettings } from './ssh-command.ts'
+
+/**
+ * - `open`: commands share the connection.
+ * - `failed`: the host cannot be reached or refuses the login, so another attempt would fail too.
+ * - `unshared`: each command must log in.
+ * - `foreign`: the program is not OpenSSH, or rejects the command, which therefore runs as it is written.
+ * - `lost`: the connection was open, and has ended.
+ * - `closed`: zkops has ended it.
+ */
+export type ConnectionState = 'opening' | 'open' | 'failed' | 'unshared' | 'foreign' | 'lost' | 'closed'
+
+/** ssh expands some characters in a ControlPath. macOS allows 103 bytes, of which zkops needs 25 and ssh 17. */
+const USABLE_PARENT = /^[\w./+-]{1,60}$/
+const SOCKET = 's'
+const LOGIN_FAILURE =
+  /connect to host|could not resolve|permission denied|host key verification|authentication failures|timed out|connection (closed|reset)/i
+/** A dead link is noticed after a minute, and a firewall does not forget an idle connection. */
+const ALIVE_SECONDS = 15
+const ALIVE_COUNT = 4
+const MAX_OUTPUT_CHARS = 64 << 10
+const DRAIN_MS = 100
+
+export class SshConnection {
+  /** What the master has written to standard error since its start or its login. */
+  errors = ''
+  /** The exit code of the master. */
+  exitCode: number | null = null
+  readonly startedAt = performance.now()
+  #state: ConnectionState = 'opening'
+  #proxy: readonly string[] = []
+  #directory: TemporaryDirectory | undefined
+  #process: ChildProcess | undefined
+  readonly #ended: Promise<void>
+
+  constructor(command: SshCommand) {
+    this.#ended = this.#run(command)
+      .catch(() => this.#settle('unshared'))
+      .finally(() => this.#directory?.remove().catch(() => {}))
+  }
+
+  /** ssh creates the socket after the login. A cleaner of temporary files may remove it. */
+  get state(): ConnectionState {
+    const hasSocket = this.#directory !== undefined && existsSync(this.#socket)
+    if (this.#state === 'opening' && hasSocket) {
+      this.#state = 'open'
+      this.errors = ''
+    }
+    return this.#state === 'open' && !hasSocket ? 'lost' : this.#state
+  }
+
+  /** Runs the command on this connection if it is open, and never on one of the user's. */
+  client(command: SshCommand): Invocation {
+    const path = this.state === 'open' ? this.#socket : 'none'
+    return withSettings(command, ['ControlMaster=no', `ControlPath=${path}`, ...this.#proxy])
+  }
+
+  /** Also ends the sessions on the connection. */
+  async close(): Promise<void> {
+    this.#state = 'closed'
+    const child = this.#process
+    if (child !== undefined) {
+      killGroup(child.pid, 'SIGTERM')
+      await closeAndWait(child)
+      if (child.exitCode === null && child.signalCode === null) return killGroup(child.pid, 'SIGKILL')
+    }
+    await this.#ended
+  }
+
+  get #socket(): string {
+    return join(this.#directory!.directory, SOCKET)
+  }
+
+  get #isClosed(): boolean {
+    return this.#state === 'closed'
+  }
+
+  #settle(outcome: ConnectionState): void {
+    if (!this.#isClosed) this.#state = this.#state === 'opening' ? outcome : 'lost'
+  }
+
+  async #run(command: SshCommand): Promise<void> {
+    const config = await this.#execute(withSettings(loginOf(command, '-G'), []), true)
+    if (settingOf(config, 'controlmaster') === undefined) return this.#settle('foreign')
+    const proxy = unsharedProxy(command, config)
+    if (proxy !== undefined) this.#proxy = [`ProxyCommand=${proxy}`]
+    this.#directory = await socketDirectory()
+    if (this.#directory === undefined || this.#isClosed) return this.#settle('unshared')
+    const sharing = ['ControlMaster=yes', `ControlPath=${this.#socket}`, 'ControlPersist=no']
+    await this.#execute(withSettings(loginOf(command, '-N'), [...sharing, ...keepAlive(config), ...this.#proxy]), false)
+    const isLoginFailure = LOGIN_FAILURE.test(this.errors) && !this.errors.includes(this.#socket)
+    this.#settle(isLoginFailure ? 'failed' : 'unshared')
+  }
+
+  /** Returns the standard output. The process does not keep zkops alive: the commands that wait for it do that. */
+  #execute(invocation: Invocation, isShortLived: boolean): Promise<string> {
+    const child = spawnGroup(invocation, 'ignore', isShortLived)
+    const release = child.pid === undefined ? undefined : cleanUpAfterExit({ pid: child.pid, needsSignal: true })
+    const pipes = [child.stdout, child.stderr] as [Socket, Socket]
+    let output = ''
+    this.#process = child
+    this.errors = ''
+    pipes[0].setEncoding('utf8').on('data', (text) => (output = `${output}${text}`.slice(-MAX_OUTPUT_CHARS)))
+    pipes[1].setEncoding('utf8').on('data', (text) => (this.errors = `${this.errors}${text}`.slice(-MAX_OUTPUT_CHARS)))
+    for (const handle of [child, ...pipes]) handle.unref()
+    return new Promise((done) => {
+      child.on('error', () => done(''))
+      child.once('close', () => done(output))
+      child.once('exit', (code) => {
+        this.exitCode = code
+        this.#process = undefined
+        // A ProxyCommand may outlive ssh, and keep its pipes open.
+        killGroup(child.pid, 'SIGTERM')
+        release?.()
+        const drain = setTimeout(() => setImmediate(() => done(output)), DRAIN_MS)
+        child.once('close', () => clearTimeout(drain))
+      })
+    })
+  }
+}
+
+/** The user's own interval is kept if it is shorter. */
+function keepAlive(config: string): readonly string[] {
+  const seconds = Number(settingOf(config, 'serveraliveinterval'))
+  if (seconds > 0 && seconds <= ALIVE_SECONDS) return []
+  return [`ServerAliveInterval=${ALIVE_SECONDS}`, `ServerAliveCountMax=${ALIVE_COUNT}`]
+}
+
+async function socketDirectory(): Promise<TemporaryDirectory | undefined> {
+  for (const parent of [resolve(tmpdir()), '/tmp', '/dev/shm'].filter((path) => USABLE_PARENT.test(path))) {
+    const directory = await temporaryDirectory('zkops-ssh-', parent).catch(nullOnFailure)
+    if (directory !== null) return directory
+  }
+  return undefined
+}

@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest'
+import { splitWords } from '../../../src/net/remote/command.ts'
+import { loginOf, parseSsh, timeLimitMs, unsharedProxy, withSettings } from '../../../src/net/remote/ssh-command.ts'
+
+function parse(line: string) {
+  const [program, ...args] = splitWords(line)
+  return parseSsh({ program: program!, args })
+}
+
+const lineOf = ({ program, args }: ReturnType<typeof withSettings>): string => [program, ...args].join(' ')
+
+test.each([
+  ['ssh zk1 ls -l', 'ssh -o A=b -- zk1 ls -l'],
+  ['/bin/ssh -Tp22 -l ssh zk1 -i key -- ls', '/bin/ssh -o A=b -T -p 22 -l ssh -i key -- zk1 ls'],
+  ['ssh -MnS /tmp/s -- zk1 -x', 'ssh -o A=b -n -- zk1 -x'],
+  ['sshpass -f ssh ssh zk1 ls', 'sshpass -f ssh ssh -o A=b -- zk1 ls'],
+  [
+    'env -u X A=1 timeout -k 1 5m sshpass -e ssh zk1 ls',
+    'env -u X A=1 timeout -k 1 5m sshpass -e ssh -o A=b -- zk1 ls',
+  ],
+])('%s gets its settings first', (line, expected) => {
+  expect(lineOf(withSettings(parse(line)!, ['A=b']))).toBe(expected)
+})
+
+test.each([
+  'sudo -u deploy ssh zk1 ls',
+  'docker exec bastion ssh zk1 ls',
+  'tsh ssh zk1 ls',
+  'env PATH=/opt ssh zk1 ls',
+  'sshpass -d 3 ssh zk1 ls',
+  'sshpass ssh zk1 ls',
+  'ssh -f zk1 ls',
+  'ssh zk1 -W a:1 ls',
+  'ssh -p',
+  'ssh ls',
+  'constructor ls',
+  'env',
+])('%s is left as it is', (line) => expect(parse(line)).toBeUndefined())
+
+test('a timeout limits the wait for the login, but not the connection', () => {
+  const command = parse('timeout 1.5m sshpass -e ssh zk1 ls')!
+  expect(lineOf(withSettings(loginOf(command, '-N'), []))).toBe('sshpass -e ssh -N -- zk1')
+  expect([timeLimitMs(command), timeLimitMs(parse('ssh zk1 ls')!)]).toEqual([90_000, Number.POSITIVE_INFINITY])
+})
+
+test.each([
+  ['proxyjump a@b@[::1]:2222', "ssh -o ControlPath=none -l a@b -p 2222 -W '[%h]:%p' -- ::1"],
+  ['proxycommand /bin/ssh -W %h:%p jump', '/bin/ssh -o ControlPath=none -W %h:%p jump'],
+  ['proxycommand nc %h %p', undefined],
+  ['proxyjump none', undefined],
+])('the proxy for "%s"', (setting, expected) => {
+  expect(unsharedProxy(parse('ssh zk1 ls')!, `user root\n${setting}\n`)).toBe(expected)
+})
