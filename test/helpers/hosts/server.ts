@@ -98,10 +98,12 @@ export async function logOf(host: Host): Promise<string> {
   return (await host.run(LOG)).stdout
 }
 
+const LATEST_RECORDS = 'journalctl -qa -n 40; tail -n 40 /var/log/journal/*.log'
+
 /** Waits until all these hosts serve at the same time. */
 export async function serving(hosts: readonly Host[]): Promise<void> {
   const tail = async (host: Host): Promise<string> =>
-    (await modeOf(host)) === undefined ? `\n${host.name} does not:\n${(await logOf(host)).slice(-3000)}` : ''
+    (await modeOf(host)) === undefined ? `\n${host.name} does not:\n${(await host.run(LATEST_RECORDS)).stdout}` : ''
   await until(
     async () => `all servers serve${(await Promise.all(hosts.map(tail))).join('')}`,
     async () => {

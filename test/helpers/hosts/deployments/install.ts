@@ -125,7 +125,7 @@ function toolsScript({ sh, packages }: Tools): string {
     [ ! -e nc.openbsd ] || ln -s nc.openbsd nc`
 }
 
-function loggingFile({ file, level, pattern, output }: Logging): string {
+export function loggingFile({ file, level, pattern, output }: Logging): string {
   if (file.endsWith('.xml')) {
     return `<configuration>
   <appender name="CONSOLE" class="ch.qos.logback.core.ConsoleAppender">

@@ -62,3 +62,27 @@ export interface Deployment {
   readonly exec: string
   readonly restart: string
 }
+
+/** An installation on a host with systemd. Its scripts run as root, and stop at the first error. */
+export interface Layout {
+  readonly source: string
+  /** A release line, or `debian`. */
+  readonly release: string
+  readonly user: string
+  readonly group: string
+  readonly config: string
+  readonly settings: Settings
+  /** Installs the software, and configures nothing. `$LIBRARIES` is the release's directory of jars. */
+  readonly install: string
+  /** A member's files besides `config` and myid. */
+  readonly files: Readonly<Record<string, string>>
+  /** Runs once a member's files and data directories exist. */
+  readonly configure: string
+  /** The unit that exists to run the server, if there is one. */
+  readonly unit?: string
+  /** The units that stop with it. */
+  readonly dependents: readonly string[]
+  /** How the administrator starts the server with its dependents, and stops it. */
+  readonly start: string
+  readonly stop: string
+}

@@ -8,9 +8,9 @@ import type { Deployment, Settings, Tools } from './model.ts'
 
 const MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
 const PROMETHEUS = 'org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider'
-const LIMITS: Settings = { tickTime: 2000, initLimit: 10, syncLimit: 5 }
-const APACHE_PATTERN = '%d{ISO8601} [myid:%X{myid}] - %-5p [%t:%C{1}@%L] - %m%n'
-const KAFKA_PATTERN = '[%d] %p %m (%c)%n'
+export const LIMITS: Settings = { tickTime: 2000, initLimit: 10, syncLimit: 5 }
+export const APACHE_PATTERN = '%d{ISO8601} [myid:%X{myid}] - %-5p [%t:%C{1}@%L] - %m%n'
+export const KAFKA_PATTERN = '[%d] %p %m (%c)%n'
 
 const UBI = ['bash', 'coreutils', 'grep', 'sed', 'mawk']
 const debian = (...packages: readonly string[]): Tools => ({
