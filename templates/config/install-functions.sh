@@ -1,3 +1,6 @@
+# The PATH of a systemd service.
+service_path=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+
 has_data() { [ -n "$(ls -A "$1/version-2" 2>/dev/null)" ]; }
 # A server that was only started, such as the sample of Debian's zookeeperd, has nothing but snapshot.0.
 has_transactions() { has_data "$1" && [ "$(ls -A "$1/version-2")" != snapshot.0 ]; }
@@ -34,11 +37,29 @@ refuse_shared_directory() {
 *}, which is not a file of this server. Nothing was changed. Generate the files with $2 ${1%/}/zookeeper"
 }
 
+# Prints the mount point above $1 that is configured but not mounted. The disk would later hide what is written there.
+unmounted_above() {
+  { findmnt --fstab -ln -o TARGET; sed -n 's/^Where=//p' /etc/systemd/system/*.mount; } 2>/dev/null | while IFS= read -r point; do
+    case $point in /?*) ;; *) continue ;; esac
+    case $(readlink -m "$1")/ in "$(readlink -m "$point")"/*) mountpoint -q "$point" || printf '%s\n' "$point" ;; esac
+  done | head -n 1
+}
+
+make_user() {
+  ! id "$user" >/dev/null 2>&1 || return 0
+  if getent group "$user" >/dev/null; then set -- --gid "$user"; else set -- --user-group; fi
+  useradd --system "$@" --home-dir "$data" --shell /usr/sbin/nologin "$user"
+}
+
 make_directories() {
+  for directory in "$conf" "$data" "$logs"; do
+    point=$(unmounted_above "$directory")
+    [ -z "$point" ] || fail "$directory belongs on $point, which is not mounted. Nothing was changed. Run: mount $point"
+  done
   refuse_shared_directory "$conf" --conf-dir
   refuse_shared_directory "$data" --data-dir
   refuse_shared_directory "$logs" --log-dir
-  id "$user" >/dev/null 2>&1 || useradd --system --user-group --home-dir "$data" --shell /usr/sbin/nologin "$user"
+  make_user
   for directory in "$conf" "$data" "$data/version-2" "$logs" "$logs/version-2"; do
     [ "${directory##*/}" = version-2 ] || [ -z "$(foreign_entries "$directory")" ] || continue
     # Debian's zkCli.sh reads the file "environment" for every user.
@@ -46,9 +67,6 @@ make_directories() {
     (umask 022; install -d -o "$user" -g "$(id -g "$user")" -m "$mode" "$directory")
     runuser -u "$user" -- test -w "$directory" || fail "the user $user cannot reach $directory. Allow it to enter the parent directories."
   done
-  # zkServer.sh does not start unless it can create the directory of its output.
-  directory=$(cat "$unit" zookeeper-env.sh java.env 2>/dev/null | tr -d "\"'" | sed -En 's|^[^#]*ZOO_LOG_DIR=(/[^ $%]+)( .*)?$|\1|p' | tail -n 1)
-  [ -e "${directory:-/}" ] || (umask 022; install -d -o "$user" -g "$(id -g "$user")" "$directory")
 }
 
 # "systemctl enable --now" would report success and leave another server running.
@@ -59,14 +77,28 @@ refuse_other_server() {
   fail "$unit is running another server, such as the sample that Debian's zookeeperd starts. If no client uses it, run: systemctl stop $unit"
 }
 
-# Runs a command with the user and environment of the unit. Any variable assignments come first.
+# Runs a command with the user and environment of the unit. The variables may be secret, so none is an argument.
 as_service() (
-  set -f
-  IFS='
-'
-  # shellcheck disable=SC2086 # Each line is one variable.
-  cd / && runuser -u "$user" -- env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin $variables "$@"
+  # shellcheck disable=SC2016,SC2086 # The inner shell expands the variables, and each group is an option.
+  cd / && printf '%s\n' "$variables" | runuser -u "$user" ${group_options:-} -- env -i PATH="$service_path" \
+    sh -c 'while IFS= read -r line; do [ -z "$line" ] || export "$line"; done; exec "$@"' sh "$@"
 )
+
+# Prints each word of the input on a line, without its quotes.
+split_words() {
+  awk '{
+    word = quote = ""
+    for (i = 1; i <= length($0); i++) {
+      c = substr($0, i, 1)
+      if (c == "\\" && quote != "\047") word = word substr($0, ++i, 1)
+      else if (c == quote) quote = ""
+      else if (quote == "" && (c == "\"" || c == "\047")) quote = c
+      else if (quote != "" || c !~ /[ \t]/) word = word c
+      else if (word != "") { print word; word = "" }
+    }
+    if (word != "") print word
+  }'
+}
 
 # Release lines differ in which words of the command they quote.
 unquoted() { printf '%s\n' "$1" | tr -d "\"'"; }
@@ -77,7 +109,7 @@ last_flag() { unquoted "$2" | tr -s ' \t' '[\n*]' | name=$1 awk 'index($0, ENVIR
 check_launcher() {
   text=$(systemctl cat "$unit" 2>/dev/null) || text=$(cat "/etc/systemd/system/$unit")
   values() { printf '%s\n' "$text" | sed -n "s/^$1=//p"; }
-  start=$(values ExecStart | tail -n 1 | xargs printf '%s\n')
+  start=$(values ExecStart | tail -n 1 | split_words)
   script=$(echo "$start" | head -n 1)
   if [ "${script##*/}" != zkServer.sh ] || echo "$start$(values Environment)" | grep -q '[%$]'; then
     echo "Not checked: $unit does not run zkServer.sh with fixed arguments. It must start the server with $conf/zoo.cfg and the flags in $conf/java.env."
@@ -88,7 +120,10 @@ check_launcher() {
   variables=$({
     values Environment
     values EnvironmentFile | while read -r file; do grep -hs '^[A-Za-z_0-9]*=' "${file#-}" | sed "/[\"']/!s/.*/'&'/"; done
-  } | xargs printf '%s\n')
+  } | split_words | sed -n '/^[A-Za-z_][A-Za-z_0-9]*=/p')
+  group_options=$(for gid in $(id -G "$user") $(values Group) $(values SupplementaryGroups); do
+    getent group "$gid" | sed -n 's/^\([^: ]*\):.*/-G \1/p'
+  done)
   set -- "$script"
   while read -r word; do
     case $word in '') ;; start | start-foreground) set -- "$@" print-cmd ;; *) set -- "$@" "$word" ;; esac
@@ -97,7 +132,7 @@ $(echo "$start" | tail -n +2)
 WORDS
   output=$(as_service "$@" 2>&1) || fail "$script fails for the user $user: $(echo "$output" | tail -n 1)"
   command=$(printf '%s\n' "$output" | grep -F QuorumPeerMain | tail -n 1)
-  words=$(printf '%s\n' "$command" | xargs printf '%s\n' 2>/dev/null) || words=
+  words=$(printf '%s\n' "$command" | split_words)
   java=$(printf '%s\n' "$words" | head -n 1)
   config=$(printf '%s\n' "$words" | sed -n '/\.QuorumPeerMain$/{n;p;q;}')
   case ${java##*/}:$config in
@@ -109,10 +144,13 @@ WORDS
   esac
   [ "$(readlink -f "$config")" = "$(readlink -f "$conf/zoo.cfg")" ] ||
     fail "$script would start the server with $config instead of $conf/zoo.cfg. Generate the files with --conf-dir $(readlink -m "${config%/*}"), or with $hint"
+  # zkServer.sh does not start unless it can write its output.
+  directory=$(printf '%s\n' "$words" | sed -n 's|^-Dzookeeper\.log\.dir=/|/|p' | tail -n 1)
+  [ -e "${directory:-/}" ] || (umask 022; install -d -o "$user" -g "$(id -g "$user")" "$(readlink -m "$directory")")
   # shellcheck disable=SC2016 # The inner shell expands the variables.
   as_service bash -c 'command -v "$0"' "$java" >/dev/null || fail "$script would run $java, which does not exist. Install Java."
   # shellcheck disable=SC2016
-  flags=$(as_service BASH_ENV= bash -c '[ ! -e "$0/zookeeper-env.sh" ] || . "$0/zookeeper-env.sh" >&2; SERVER_JVMFLAGS= JVMFLAGS=
+  flags=$(as_service env BASH_ENV= bash -c '[ ! -e "$0/zookeeper-env.sh" ] || . "$0/zookeeper-env.sh" >&2; SERVER_JVMFLAGS= JVMFLAGS=
     [ ! -e "$0/java.env" ] || . "$0/java.env" >&2; echo "$SERVER_JVMFLAGS $JVMFLAGS"' "$conf")
   set -f
   for flag in $(unquoted "$flags"); do

@@ -19,6 +19,8 @@ done
 
 for directory in "$conf" "$data" "$logs"; do
   refuse_shared_directory "$directory" ""
+  point=$(unmounted_above "$directory")
+  [ -z "$point" ] || section unmounted "$point"
   existing=$directory
   until [ -d "$existing/" ]; do existing=${existing%/*}; done
   [ -w "$existing/" ] || section read-only "$directory"
@@ -57,5 +59,5 @@ section launcher "$launcher"
 for directory in "" /lib /libs /share/zookeeper /share/java/kafka /build /zookeeper-server/target; do
   for file in "$homes$directory"/*zookeeper-[0-9]*.jar; do [ ! -e "$file" ] || section jar "${file##*/}"; done
 done
-section java; "$java" -version 2>&1 </dev/null
+section java; PATH=$service_path "$java" -version 2>&1 </dev/null
 exit 0

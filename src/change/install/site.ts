@@ -110,7 +110,12 @@ export async function stageFiles(
 
 function enableLines(unit: string): readonly string[] {
   const failure = call('fail', 1, `${unit} would not start at boot, although "systemctl enable" reported no error`)
-  return [call('systemctl', 'enable', unit), `${call('systemctl', 'is-enabled', '--quiet', unit)} || ${failure}`]
+  return [
+    // An earlier attempt may have reached the unit's limit of starts.
+    `${call('systemctl', 'reset-failed', unit)} 2>/dev/null || :`,
+    call('systemctl', 'enable', unit),
+    `${call('systemctl', 'is-enabled', '--quiet', unit)} || ${failure}`,
+  ]
 }
 
 /** Runs the staged install.sh, unless an earlier run has completed it. Without `unit`, systemd is left alone. */

@@ -9,6 +9,7 @@ import { SUDO_EXEC } from '../../net/remote/command.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
 import type { HostPort } from '../../support/host-port.ts'
+import { quoted } from '../../support/shell-words.ts'
 import type { HostRequest, NewHost } from '../survey/new-host.ts'
 
 export interface HostNeeds extends HostRequest {
@@ -98,6 +99,12 @@ function missingResource({ confDir, dataDir, logDir, ports, snapshotBytes }: Hos
   const taken = host.isRunning ? undefined : ports.find(isTaken)
   if (taken !== undefined)
     return ['host', `has another process on port ${taken.port}. Free the port, or choose another`]
+  if (host.unmounted !== undefined) {
+    return [
+      'disk',
+      `has not mounted ${host.unmounted}, which would hide the files. Run there: mount ${quoted(host.unmounted)}`,
+    ]
+  }
   if (host.readOnly !== undefined) return ['not-writable', `cannot write ${host.readOnly}. Check its mount`]
   // A server writes a second snapshot when it has synced.
   const needed = [MIB, MIB + 2 * snapshotBytes + (logDir === dataDir ? LOG_BYTES : 0), LOG_BYTES]

@@ -55,6 +55,8 @@ export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' 
     unreadable: all('unreadable').join(', '),
     /** Why a directory cannot be given to the server's user. */
     shared: all('shared')[0],
+    /** A mount point above one of the directories that is configured, but not mounted. */
+    unmounted: all('unmounted')[0],
     readOnly: all('read-only')[0],
     /** For the directories of the configuration, the snapshots and the logs. */
     freeBytes: all('free').map((text) => text.split(' ').reduce((product, factor) => product * Number(factor), 1)),

@@ -73,8 +73,10 @@ export async function planInstalled(options: GenerateOptions, install: InstallOp
   const key = sha256(JSON.stringify(generated.members))
   const earlier = await unfinishedJob(target)
   const hasOwnId = (server: NewServer): boolean => factsOf(server)?.myid === server.executor.id
-  const isContinued = earlier?.data.key === key && earlier.begun.includes('start') && servers.every(hasOwnId)
+  // Without a transaction log, nothing can be lost, and the hosts may have changed since the journal was written.
   const isRetried = earlier?.kind === KIND && !servers.some((server) => factsOf(server)?.hasLogs)
+  const hasStarted = earlier?.data.key === key && earlier.begun.includes('start')
+  const isContinued = !isRetried && hasStarted && servers.every(hasOwnId)
   const isOwn = (server: NewServer): boolean => (isContinued || isRetried) && hasOwnId(server)
   const used = servers.filter(
     (one) => !isOwn(one) && (one.observed.answer !== null || (hasOwnId(one) && factsOf(one)!.data)),

@@ -99,6 +99,36 @@ describeOnHosts('install.sh', () => {
     )
   })
 
+  test('uses an existing group or user, and refuses a disk that is not mounted', async () => {
+    const host = await emptyHost()
+    await host.must(`groupadd -f zookeeper; umount ${LOGS}; echo 'ssd ${LOGS} tmpfs defaults 0 0' >/etc/fstab`)
+    expect((await host.run('sh members/1/install.sh')).stderr).toContain(`Run: mount ${LOGS}`)
+    expect(await host.must(`mount ${LOGS}; sh members/1/install.sh >&2; id -gn zookeeper`)).toBe('zookeeper\n')
+    await host.must('groupadd hadoop; usermod -g hadoop zookeeper; groupdel zookeeper; sh members/1/install.sh')
+    expect(await host.must(`stat -c %G ${DATA}; grep ^Group= ${UNIT} || :`)).toBe('hadoop\n')
+  })
+
+  test("passes the unit's variables to the launcher, but to no program as an argument", async () => {
+    const host = await emptyHost()
+    await host.write('/etc/secret', 'JDK_JAVA_OPTIONS=-Da=b -Dpassword=hunter2\nZOO_LOG_DIR="/srv/out put"\n')
+    await host.must("sed -i '/^User=/a EnvironmentFile=/etc/secret' joiner/zookeeper.service")
+    await host.write('/etc/zookeeper/zookeeper-env.sh', 'echo "$JDK_JAVA_OPTIONS" >/tmp/received\n')
+    for (const program of ['runuser', 'env', 'xargs', 'awk', 'sed']) {
+      await host.write(
+        `/spies/${program}`,
+        `#!/bin/sh\necho "$*" >>/tmp/arguments\nPATH=/usr/sbin:/usr/bin exec ${program} "$@"\n`,
+      )
+    }
+    await host.must(
+      'chmod -R 755 /spies; install -m 666 /dev/null /tmp/arguments; PATH=/spies:$PATH sh joiner/install.sh',
+    )
+    expect(await host.must('cat /tmp/received; stat -c %U "/srv/out put"')).toBe(
+      '-Da=b -Dpassword=hunter2\nzookeeper\n',
+    )
+    expect(await host.read('/tmp/arguments')).toContain('print-cmd')
+    expect(await host.read('/tmp/arguments')).not.toContain('hunter2')
+  })
+
   test('of a joiner keeps a unit that the host already has, and removes a first-start marker', async () => {
     const host = await emptyHost()
     await host.write(UNIT, '[Service]\nExecStart=/opt/packaged\n')

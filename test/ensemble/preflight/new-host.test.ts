@@ -22,6 +22,7 @@ test.each([
   [{ unreadable: '/key.p12' }, 'host', 'can read /key.p12'],
   [socket('00000000'), 'host', 'port 2888'],
   [socket('040200C0'), 'host', 'port 2888'],
+  [{ unmounted: '/ssd' }, 'disk', 'mount /ssd'],
   [{ 'read-only': '/data' }, 'not-writable', '/data'],
   [{ free: ['99999 4096', '600 4096', '99999 4096'] }, 'disk', '/data'],
   [{ free: ['99999 4096', '99999 4096', '9999 4096'] }, 'disk', '/logs'],
