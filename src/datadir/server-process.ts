@@ -1,4 +1,4 @@
-/* Finds ZooKeeper servers among the local processes, and the owners of listening ports. This needs /proc. */
+/* Inspects local processes and the owners of listening ports, which needs /proc. installation/ lists the servers. */
 import { readdir, readlink } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { findOpenFile, processIds } from '../io/open-files.ts'
@@ -18,11 +18,6 @@ function javaProcesses(): readonly { readonly pid: number; readonly words: reado
   return processIds()
     .map((pid) => ({ pid, words: textOrEmptySync(`/proc/${pid}/cmdline`).split('\0').filter(Boolean) }))
     .filter(({ words }) => basename(words[0] ?? '') === 'java')
-}
-
-/** Lists the server JVMs with their last argument, which is normally the zoo.cfg. */
-export function serverProcesses(): readonly { readonly pid: number; readonly argument: string }[] {
-  return javaProcesses().flatMap(({ pid, words }) => (words.some(isServerMain) ? { pid, argument: words.at(-1)! } : []))
 }
 
 interface EmbeddedCandidate {

@@ -1,6 +1,12 @@
 #!/bin/sh
-# Precedes survey.sh in a container, whose environment also describes a server that does not run.
-# src/ensemble/survey/container.ts sets "container_args" to the arguments of a stopped container.
+# Takes the place of installation.sh in a container, whose environment also describes a server that does not run.
+# src/ensemble/survey/container.ts sets "container_args" and "container_user" for a stopped container.
+# shellcheck disable=SC2034 # survey.sh uses the variables.
+find_services() { servers=$(list_servers); }
+for name in service_configs select_services service_files describe_installation; do eval "$name() { :; }"; done
+
+# A container without Java is a sidecar, whose user says nothing about the server.
+! command -v java >/dev/null || section container "$(id "${container_user:-}" || id)"
 section inherited; printf "%s\n" "${SERVER_JVMFLAGS:-} ${JVMFLAGS:-} ${KAFKA_OPTS:-} ${container_args:-}"
 
 # A held pod has not run the entry point that writes zoo.cfg. These are the directories of the common images.

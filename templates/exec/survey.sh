@@ -1,19 +1,13 @@
 #!/bin/sh
-# Describes one member's host: survey.sh ID PORT CONFIG DATADIR DATALOGDIR DIAGNOSIS [PATH...]
-# Any argument may be empty. DIAGNOSIS adds what is needed to find and date the logs. The script only reads.
+# Describes one member's host: survey.sh ID PORT CONFIG DATADIR DATALOGDIR DIAGNOSIS INSTALLATION [PATH...]
+# Any argument may be empty. DIAGNOSIS adds what is needed to find and date the logs, and INSTALLATION the whole record
+# of the installation. The script only reads. It follows processes.sh, and either installation.sh or container.sh.
 # Each PATH is a further file that the server would open.
 # "section" and "try" come from src/net/remote/frame.ts, and src/ensemble/survey/parse.ts describes the output.
-# shellcheck disable=SC2010,SC2012,SC2013,SC2046,SC2086,SC3013 # Process directories have plain names, and every shell has -ef.
-id=$1 port=$2 config=$3 given_data=$4 given_logs=$5 diagnosis=$6
-shift 6
-newline="
-"
+# shellcheck disable=SC2010,SC2012,SC2013,SC2046,SC2086,SC2154,SC3013 # Process directories have plain names, and every shell has -ef.
+id=$1 port=$2 config=$3 given_data=$4 given_logs=$5 diagnosis=$6 thorough=$6$7
+shift 7
 variables="^(TZ|ZOO_LOG_DIR|LOG_DIR|JAVA_TOOL_OPTIONS|JDK_JAVA_OPTIONS|_JAVA_OPTIONS)="
-
-words() { tr "\n\0" " \n" <"$1"; }
-setting() { sed -n "s/[[:space:]]*\$//; /^[[:space:]]*$1[[:space:]]*[=:[:space:]][[:space:]]*/{s///;h;}; \${x;p;}" <"$2"; }
-absolute() { case $1 in /* | "") printf "%s\n" "$1" ;; *) [ -z "$2" ] || printf "%s\n" "$2/$1" ;; esac; }
-same() { [ -n "$1" ] && { [ "${1%/}" = "${2%/}" ] || [ "$1" -ef "$2" ]; }; }
 
 # A path is only missing if its nearest existing ancestor can be searched.
 absence() {
@@ -63,25 +57,7 @@ cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/mnt
 # A section counts only once the next has begun, and the following steps can block on a failed disk.
 section checkpoint
 
-# Each server is listed as "PROCESS CONFIG". Wrappers such as sudo and tini repeat the arguments, but are not java.
-servers=$(for file in $(grep -l "zookeeper[.]server[.].*Mai[n]" /proc/[0-9]*/cmdline); do
-  read -r program <"${file%/*}/comm"
-  if [ "$program" = java ]; then program=.; else program="java[^/]*\$"; fi
-  words "$file" | sed -n "1{\\,$program,!q;}; /^org[.]apache[.]zookeeper[.]server[.].*Main\$/{n;p;q;}" | {
-    IFS= read -r name || exit
-    case $name in /*) ;; *) name=$(absolute "$name" "$(readlink "${file%/*}/cwd")") ;; esac
-    printf "%s %s\n" "${file%/*}" "$name"
-  }
-done)
-# A line that begins with no key continues a command.
-units=$(grep -l -E "^ExecStart=.*(zookeeper-server|/zookeeper)|^[[:space:]]*(ExecStart *=|[-/\$\"a-z]).*(zkServer|zookeeper-server-|zookeeper[.]server[.].*Mai[n]|ZOOMAIN)" \
-  /etc/systemd/system/*.service /run/systemd/generator*/*.service /usr/lib/systemd/system/*.service /lib/systemd/system/*.service)
-# A unit that is unreadable or runs a wrapper is recognized by its name.
-for unit in /etc/systemd/system/zookeeper.service /etc/systemd/system/zookeeper@.service /etc/systemd/system/zk.service; do
-  case $units in *"$unit"*) ;; *) [ ! -f "$unit" ] || units=$unit$newline$units ;; esac
-done
-unit_files() { for unit in $units; do printf "%s\n" "$unit" "/etc/systemd/system/${unit##*/}.d/"*.conf; done; }
-unit_text() { unit_files | while IFS= read -r file; do [ ! -f "$file" ] || grep -v "^[#;]" "$file"; done; }
+find_services "$thorough"
 
 # The directory at which the relative path $2 in the configuration $1 starts: the working directory of the server.
 # For a stopped server, it is the directory of the configuration or its parent.
@@ -91,16 +67,7 @@ base_of() {
     for base in "${1%/*}" "${1%/*/*}"; do [ ! -d "$base/$2" ] || printf "%s\n" "$base"; done
   } | head -n 1
 }
-candidates() {
-  printf "%s\n" "$servers" | cut -d " " -f 2-
-  # Any path in a unit may be the configuration, its directory, or the start script.
-  [ -z "$units" ] || unit_text | tr " =\"\047" "\n" |
-    sed -n "/^\//!d; /log4j/d; s|/bin/zkServer.*|/conf|; /[.]cfg\$/p; /[.]properties\$/p; s|/*\$|/zoo.cfg|p"
-  printf "%s/zoo.cfg\n" "${ZOOCFGDIR:-}" "${ZOO_CONF_DIR:-}" /etc/zookeeper/conf /etc/zookeeper /data/conf /conf /opt/bitnami/zookeeper/conf \
-    /opt/*zookeeper*/conf /opt/zookeeper/*/conf /usr/local/*zookeeper*/conf /usr/lib/zookeeper/conf /home/*/*zookeeper*/conf
-  printf "%s\n" /etc/kafka/zookeeper.properties /opt/kafka*/config/zookeeper.properties /usr/local/kafka*/config/zookeeper.properties \
-    /pulsar/conf/zookeeper.conf /opt/*pulsar*/conf/zookeeper.conf
-}
+candidates() { printf "%s\n" "$servers" | cut -d " " -f 2-; service_configs; usual_configs; }
 is_standalone() { ! grep -qE "^[[:space:]]*(server[.]|dynamicConfigFile)" "$1"; }
 names_port() { [ "$port" = any ] || { [ -n "$port" ] && grep -qw "$port" "$1" "$(setting dynamicConfigFile "$1")"; }; }
 # Sets "directory" and "myid" to those of the configuration $1.
@@ -211,20 +178,16 @@ else
   [ -z "$own" ] || [ "$own" != "$its" ] || section namespace shared
   set -- "$process"/fd/*
   [ ! -h "$1" ] || section descriptors $#
-  if [ -n "$diagnosis" ]; then section cgroup; cat "$process/cgroup"; fi
 fi
 section mounts; sed "s/^\([^ ]* \)\{3\}\([^ ]*\) \([^ ]* r.\).* \(r.\)[^ ]*\$/\3 \4 \2/" "${process:-/proc/self}/mountinfo"
-section accounts
-[ -z "$units" ] || for user in $(unit_text | sed -n "s/^[[:space:]]*User *=//p"); do printf "%s %s\n" "$user" "$(id "$user")"; done
+# The configuration of the process counts, because "config" may be a copy.
+started=$config
+for server do [ "${server%% *}" != "$process" ] || started=${server#* }; done
+select_services "$started" "$process"
 
 conf=${config%/*}
 case $data in /* | "") ;; *) cwd=${cwd:-$(base_of "$config" "$data")} ;; esac
-launcher_files() {
-  unit_files
-  unit_text | sed -n "s/^EnvironmentFile=-*//p"
-  printf "%s\n" "$conf/environment" /etc/default/zookeeper /etc/sysconfig/zookeeper "$conf/zookeeper-env.sh" "$conf/java.env"
-}
-launchers=$(launcher_files)
+launchers=$(service_files; printf "%s\n" "$conf/environment" /etc/default/zookeeper /etc/sysconfig/zookeeper "$conf/zookeeper-env.sh" "$conf/java.env")
 printf "%s\n" "$launchers" | show_all launcher
 if [ -n "$config" ]; then
   show config "$config"
@@ -235,7 +198,7 @@ fi
 if [ -n "$diagnosis" ]; then
   {
     printf "%s\n" "$conf/logback.xml" "$conf/log4j.properties" "$conf/log4j2.properties" "$conf/log4j2.xml"
-    { words "$process/cmdline"; launcher_files | while IFS= read -r file; do cat "$file"; done; } |
+    { words "$process/cmdline"; printf "%s\n" "$launchers" | while IFS= read -r file; do cat "$file"; done; } |
       sed -n "s|.*-Dlog[a-z0-9]*[.]configuration[A-Za-z]*=\(file:\)*/*\(/[^ \"]*\).*|\2|p"
   } | show_all logging
   section zone "$(date +%z)"; echo "${TZ:-}"; readlink /etc/localtime; cat /etc/timezone
@@ -282,12 +245,7 @@ for directory in "$data" "$logs" "$given_data" "$given_logs" "$used_logs"; do
 done
 case "|$seen|" in *"|$conf|"*) ;; *) describe "$conf" ;; esac
 
-section configs
-[ -n "$process" ] || [ -z "$units" ] || candidates | while IFS= read -r file; do
-  [ -r "$file" ] || continue
-  read_identity "$file"
-  if same "$directory" "$data"; then printf "own %s\n" "$file"; else printf "other %s\n" "$file"; fi
-done
+section installation; describe_installation "$started" "$process" "$thorough"
 
 opens "$config" "$dynamic" "${data:+$data/myid}"
 opens_lines "$launchers$newline$(sed -n "s/[[:space:]]*\$//; s/Store[.]passwordPath/Store.location/; s/^[[:space:]]*ssl.[A-Za-z.]*.location[=:[:space:]]*//p" <"$config")"

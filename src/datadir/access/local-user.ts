@@ -1,71 +1,37 @@
-/* Gathers the evidence on this machine for the user of a server: its process, its systemd unit and the accounts. */
+/* Gathers the evidence on this machine for the user of a server: its process, its service and the accounts. */
 
-import { readFileSync } from 'node:fs'
-import { isAbsolute, join } from 'node:path'
-import { serviceUnitsOf } from '../../config/launcher/service-unit.ts'
-import { attemptUnless, systemErrorCode, ZkopsError } from '../../support/errors.ts'
-import { namesIn } from '../../support/file-status.ts'
+import { attemptUnless, ZkopsError } from '../../support/errors.ts'
 import { textOrEmptySync } from '../../support/text-or-empty.ts'
+import { localInstallations } from '../installation/local.ts'
 import { configuredPaths } from '../resolve/configs.ts'
 import { isSamePath } from '../resolve/stores.ts'
-import { serverProcesses } from '../server-process.ts'
 import type { Account } from './permissions.ts'
-import { accountFromId, credentialsOf, type UnitEvidence, type UserEvidence } from './server-user.ts'
+import { accountFromId, credentialsOf, type UserEvidence } from './server-user.ts'
 import { toolOutput } from './tool-output.ts'
 
-const LOCAL_UNITS = '/etc/systemd/system'
-/** In order of precedence. The last has the units that systemd generates for init scripts. */
-const OTHER_UNITS = [
-  '/run/systemd/system',
-  '/usr/local/lib/systemd/system',
-  '/usr/lib/systemd/system',
-  '/lib/systemd/system',
-  '/run/systemd/generator.late',
-]
-
-/** Reads only what every user may read. `given` is a name or uid. Throws `usage` for an unknown name. */
+/** `given` is a name or uid. Throws `usage` for an unknown name. */
 export function localUserEvidence(
   dataDir: string,
   given: string | undefined,
 ): Omit<UserEvidence, 'directories' | 'inodeOf'> & { readonly pid: number | undefined } {
-  const pid = serverProcesses().find(({ argument }) => configures(argument, dataDir))?.pid
+  const installations = localInstallations()
+  const pid = installations.servers.find(({ config }) => configures(config, dataDir))?.pid
   if (given === undefined) {
     const groupsOf = (uid: number): readonly number[] => accountOf(String(uid))?.groups ?? []
     const process = pid === undefined ? undefined : credentialsOf(textOrEmptySync(`/proc/${pid}/status`))
-    return { pid, process, units: unitsOf(dataDir), groupsOf }
+    const services = installations.services.map((service) => {
+      const hasSameData = configures(service.config, dataDir)
+      return { ...service, isOwn: hasSameData && !service.isDedicated ? undefined : hasSameData }
+    })
+    return { pid, process, services, groupsOf }
   }
   const account = accountOf(given)
   if (account !== undefined) return { pid, given: account }
   throw new ZkopsError('usage', `invalid --user "${given}": expected a uid, or the name of a user of this machine`)
 }
 
-function unitsOf(dataDir: string): readonly UnitEvidence[] {
-  const entries = [
-    ...filesIn(LOCAL_UNITS, /\.service(\.d)?$/),
-    ...OTHER_UNITS.flatMap((directory) => filesIn(directory, /(zk|zoo).*\.service(\.d)?$/)),
-  ]
-  const paths = entries.flatMap((path) => (path.endsWith('.d') ? filesIn(path, /\.conf$/) : [path]))
-  return serviceUnitsOf(paths, readUnitFile).map((unit) => ({
-    ...unit,
-    account: unit.user === undefined ? undefined : accountOf(unit.user),
-    isOwn: configures(unit.config ?? '', dataDir),
-  }))
-}
-
-function readUnitFile(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch (error) {
-    return systemErrorCode(error) === 'ENOENT' ? '' : undefined
-  }
-}
-
-function filesIn(directory: string, pattern: RegExp): readonly string[] {
-  return namesIn(directory).flatMap((name) => (pattern.test(name) ? [join(directory, name)] : []))
-}
-
-function configures(config: string, dataDir: string): boolean | undefined {
-  const paths = isAbsolute(config) ? attemptUnless(ZkopsError, () => configuredPaths(config)) : undefined
+function configures(config: string | undefined, dataDir: string): boolean | undefined {
+  const paths = config === undefined ? undefined : attemptUnless(ZkopsError, () => configuredPaths(config))
   return paths && isSamePath(paths.dataDir, dataDir)
 }
 

@@ -1,24 +1,26 @@
 /* Determines the user under which a server starts. The user who runs zkops is no evidence. Pure. */
 import { posix } from 'node:path'
-import type { ServiceUnit } from '../../config/launcher/service-unit.ts'
+import type { Service } from '../installation/record.ts'
 import { type Account, type Credentials, type Inode, READ, SEARCH, WRITE } from './permissions.ts'
 
 export interface ServerUser extends Credentials {
-  /** The evidence for the uid, such as "the owner of /data". */
+  /** `directory-owner` is a guess. */
+  readonly origin: 'given' | 'process' | 'service' | 'container' | 'directory-owner'
+  /** The evidence for the uid in words, such as "the owner of /data". */
   readonly source: string
 }
 
-export interface UnitEvidence extends ServiceUnit {
-  /** Undefined if the unit's user is unknown, or has no account. */
-  readonly account: Account | undefined
-  /** Whether the unit starts this server. Undefined if its configuration is unknown or cannot be read. */
+export interface ServiceEvidence extends Pick<Service, 'file' | 'user' | 'account' | 'hasDynamicUser'> {
+  /** Whether the service starts this server. Undefined if that cannot be determined. */
   readonly isOwn: boolean | undefined
 }
 
 export interface UserEvidence {
   readonly given?: Account | undefined
   readonly process?: Credentials | undefined
-  readonly units?: readonly UnitEvidence[]
+  readonly services?: readonly ServiceEvidence[]
+  /** The user with which the server's container starts. */
+  readonly container?: Account | undefined
   /** dataDir and dataLogDir. */
   readonly directories: readonly string[]
   inodeOf(path: string): Inode | undefined
@@ -27,51 +29,69 @@ export interface UserEvidence {
 
 const ALL_RIGHTS = READ | WRITE | SEARCH
 const SHARED_WRITE = 0o022
-const [CAP_DAC_OVERRIDE, CAP_DAC_READ_SEARCH] = [2, 4]
+const CAP_DAC_OVERRIDE = 2
+const CAP_DAC_READ_SEARCH = 4
+
+/** Root passes every check, so this assumption is the one that can hide a fault. */
+export const isAssumedRoot = (user: ServerUser): boolean => user.uid === 0 && user.origin === 'directory-owner'
 
 /** Undefined if there is no evidence, not even a directory. */
 export function serverUserOf(evidence: UserEvidence): ServerUser | undefined {
-  const { given, process, units = [], directories, inodeOf, groupsOf } = evidence
-  const pairs = directories.map((root) => [root, posix.join(root, 'version-2')] as const)
-  const withGroups = ({ uid, groups }: Account, source: string): ServerUser => {
-    const own = pairs.flat().flatMap((path) => inodeOf(path) ?? [])
-    const gids = own.filter((inode) => inode.uid === uid).map(({ gid }) => gid)
-    return { uid, groups: [...groups, ...gids], hasAllGroups: false, overrides: uid === 0 ? ALL_RIGHTS : 0, source }
+  const { given, process, container, directories, inodeOf, groupsOf } = evidence
+  const services = (evidence.services ?? []).filter(({ hasDynamicUser }) => !hasDynamicUser)
+  const userOf = ({ uid, groups }: Account, origin: ServerUser['origin'], source: string): ServerUser => {
+    const inodes = directories.flatMap((root) => [root, storeOf(root)]).flatMap((path) => inodeOf(path) ?? [])
+    const gids = inodes.filter((inode) => inode.uid === uid).map(({ gid }) => gid)
+    const overrides = uid === 0 ? ALL_RIGHTS : 0
+    return { uid, groups: [...groups, ...gids], hasAllGroups: false, overrides, origin, source }
   }
-  if (given !== undefined) return withGroups(given, '--user')
-  const unit = units.find(({ isOwn, account }) => isOwn && account !== undefined)
-  // A server that was started manually as root is started by its unit the next time.
-  if (process !== undefined && (process.uid !== 0 || !unit?.account?.uid))
-    return { ...process, source: 'the running server' }
-  if (unit !== undefined) {
-    const source = unit.user === '0' ? `the user of ${unit.file}` : `User= in ${unit.file}`
-    const rivals = units.filter(({ isOwn, user }) => isOwn && user !== undefined)
-    return withDoubt(withGroups(unit.account!, source), rivals)
+  if (given !== undefined) return userOf(given, 'given', '--user')
+  const service = services.find(({ isOwn, account }) => isOwn && account !== undefined)
+  // A server that was started manually as root is started by its service the next time.
+  const isManualRoot = process?.uid === 0 && Boolean(service?.account?.uid)
+  if (process !== undefined && !isManualRoot) return { ...process, origin: 'process', source: 'the running server' }
+  if (service !== undefined) {
+    const source = service.user === '0' ? `the user of ${service.file}` : `User= in ${service.file}`
+    const rivals = services.filter(({ isOwn, user }) => isOwn && user !== undefined)
+    return withDoubt(userOf(service.account!, 'service', source), rivals)
   }
-  const owners = pairs.flatMap(([root, store]) => {
-    const [outer, inner] = [inodeOf(root), inodeOf(store)]
-    // A server creates version-2. If its owner could not have done so, it is a copy from elsewhere.
-    const isCreator = inner?.uid && (outer === undefined || outer.uid === 0 || (outer.mode & SHARED_WRITE) !== 0)
-    const [path, inode] = isCreator ? [store, inner] : [root, outer]
-    return inode === undefined ? [] : [{ path, uid: inode.uid }]
-  })
-  // What root owns among the directories of another user is the result of a start or a copy as root.
-  const owner = owners.find(({ uid }) => uid !== 0) ?? owners[0]
+  // The entry point of a container that starts as root may change the user.
+  if (container !== undefined && container.uid !== 0) return userOf(container, 'container', 'the user of the container')
+  const owner = likelyOwner(evidence)
   if (owner === undefined) return undefined
   const account = { uid: owner.uid, groups: groupsOf?.(owner.uid) ?? [] }
-  return withDoubt(withGroups(account, `the owner of ${owner.path}`), units)
+  return withDoubt(userOf(account, 'directory-owner', `the owner of ${owner.path}`), services)
 }
 
-/** Marks a user as a mere assumption if a unit may start the server as another, who may have less access. */
-function withDoubt(assumed: ServerUser, units: readonly UnitEvidence[]): ServerUser {
-  const rival = units.find(({ isOwn, user, account }) => {
-    if (isOwn === false || account?.uid === assumed.uid || account?.uid === 0) return false
+const storeOf = (root: string): string => posix.join(root, 'version-2')
+
+function likelyOwner({ directories, inodeOf }: UserEvidence): { path: string; uid: number } | undefined {
+  const owners = directories.flatMap((root) => {
+    const outer = inodeOf(root)
+    // A server creates version-2. If its owner could not have done so, it is a copy from elsewhere.
+    const isOpenToOthers = outer === undefined || outer.uid === 0 || (outer.mode & SHARED_WRITE) !== 0
+    const path = isOpenToOthers && inodeOf(storeOf(root))?.uid ? storeOf(root) : root
+    const uid = inodeOf(path)?.uid
+    return uid === undefined ? [] : [{ path, uid }]
+  })
+  // What root owns among the directories of another user is the result of a start or a copy as root.
+  return owners.find(({ uid }) => uid !== 0) ?? owners[0]
+}
+
+/** Marks a user as a mere assumption if a service may start the server as another, who may have less access. */
+function withDoubt(assumed: ServerUser, services: readonly ServiceEvidence[]): ServerUser {
+  const rival = services.find(({ isOwn, user, account }) => {
+    const hasAsMuchAccess = account?.uid === assumed.uid || account?.uid === 0
+    if (isOwn === false || hasAsMuchAccess) return false
     return user !== undefined || assumed.uid === 0
   })
   if (rival === undefined) return assumed
-  const { file, user, account } = rival
-  const who = user === undefined ? 'another user' : account === undefined ? `${user}, whose uid is unknown` : user
-  return { ...assumed, doubt: `${file} may start the server as ${who}` }
+  return { ...assumed, doubt: `${rival.file} may start the server as ${userText(rival)}` }
+}
+
+function userText({ user, account }: ServiceEvidence): string {
+  if (user === undefined) return 'another user'
+  return account === undefined ? `${user}, whose uid is unknown` : user
 }
 
 /** Parses /proc/PID/status. */

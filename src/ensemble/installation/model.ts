@@ -1,28 +1,29 @@
 /* How a server is installed and run, according to its host. A fact that could not be observed is undefined. */
+import type { Unit } from '../../datadir/installation/record.ts'
 
-/** A systemd service, as `systemctl show` reports it, with its drop-ins merged. */
-export interface Unit {
-  /** The full name, such as zookeeper.service or zookeeper@2.service. */
-  readonly name: string
-  /** The unit file, and then its drop-ins. */
-  readonly files: readonly string[]
-  /** The words of its last ExecStart. */
-  readonly command: readonly string[]
-  readonly environmentFiles: readonly string[]
-  /** Undefined if the unit sets none, and so runs as root. */
-  readonly user: string | undefined
-  readonly activeState: string
-  readonly subState: string
-  readonly isEnabled: boolean
-  /** The server's process is in the unit's control group. */
-  readonly hasServer: boolean
-}
+export type { Unit }
 
 /** The script that starts the server's JVM. */
 export interface Launcher {
   /** Apache's zkServer.sh, or the zookeeper-server-start of Kafka and Confluent. */
   readonly kind: 'zookeeper' | 'kafka'
   readonly path: string
+  /** With `configuration`, it was only found beside the configuration, and the server may be started in another way. */
+  readonly origin?: 'process' | 'unit' | 'configuration'
+}
+
+/** The JVM that runs, or that the next start would run. */
+export interface Jvm {
+  /** `launcher` is the answer of `zkServer.sh print-cmd`, and `unit` an ExecStart that runs Java itself. */
+  readonly origin: 'process' | 'launcher' | 'unit'
+  /** The program, as the command line names it. */
+  readonly java: string | undefined
+  /** The options before the main class, without the class path. They may contain secrets. */
+  readonly flags: readonly string[]
+  /** The command line has no further flags. */
+  readonly isExact: boolean
+  /** The directory of the server's own logs, as the launcher passes it. */
+  readonly logDirectory: string | undefined
 }
 
 /** The file in which `zkServer.sh start` records the process. */
@@ -36,12 +37,17 @@ export interface PidFile {
 
 export interface Installation {
   readonly hasSystemd: boolean
+  /** Why systemd could not be queried. An empty `units` then means unknown. */
+  readonly unitsProblem?: string | undefined
   /**
    * The units that exist to run this server, whether it runs or not. A unit that only contains the process, such as that
    * of sshd, cron or an agent, is not among them.
    */
   readonly units: readonly Unit[]
-  /** The units that run ZooKeeper with a configuration that could not be determined. */
+  /**
+   * The units that may run this server: their configuration could not be determined, they also run another program, or they
+   * are transient and vanish when they stop.
+   */
   readonly undecidedUnits: readonly Unit[]
   /** The script in /etc/init.d that starts this server. With systemd, it is among the units instead. */
   readonly initScript: string | undefined
@@ -50,4 +56,7 @@ export interface Installation {
   readonly pidFile: PidFile | undefined
   /** The parent of the running server. */
   readonly parent: { readonly pid: number; readonly program: string } | undefined
+  /** The unit whose journal receives the output of the running server. It may be an agent's. */
+  readonly journalUnit?: string | undefined
+  readonly jvm?: Jvm | undefined
 }

@@ -82,7 +82,9 @@ async function preludeOf(
   })
   const named = [...Args, ...paths].find((one) => /^\/(?:.*\/)?(?:zoo\.cfg|zookeeper\.properties)$/.test(one)) ?? ''
   const inherited = (Config?.Env ?? []).filter((one) => VARIABLE.test(one))
-  const variables = [...inherited, `container_args=${Args.join(' ')}`, `container_config=${named}`]
+  const [user] = (Config?.User ?? '').split(':')
+  const facts = [`container_args=${Args.join(' ')}`, `container_config=${named}`, `container_user=${user}`]
+  const variables = [...inherited, ...facts]
   return [`export ${variables.map(quoted).join(' ')}`, ...writes].join('\n')
 }
 

@@ -42,7 +42,8 @@ export async function locateMember(
   { signal }: { readonly signal: AbortSignal },
 ): Promise<LocatedMember> {
   const locate = async (port: number | 'any' | null, given = server): Promise<LocatedMember> => {
-    const { survey, failure } = await surveyHost(given, { signal, port, assumesUser: true, timeoutMs: TIMEOUT_MS })
+    const options = { signal, port, assumesUser: true, withInstallation: true, timeoutMs: TIMEOUT_MS }
+    const { survey, failure } = await surveyHost(given, options)
     if (failure !== undefined) throw failure
     return { ...memberPaths(given, survey), survey: survey! }
   }

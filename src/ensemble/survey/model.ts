@@ -2,6 +2,7 @@
 import type { DataDirectory, DiskSpace } from '../../datadir/access/obstacles.ts'
 import type { Inode, Permission } from '../../datadir/access/permissions.ts'
 import type { ServerUser } from '../../datadir/access/server-user.ts'
+import type { Installation } from '../installation/model.ts'
 
 export type ProcessState = 'running' | 'suspended' | 'absent' | 'unknown'
 
@@ -74,7 +75,6 @@ export interface Directory extends DataDirectory {
 export interface LoggingFacts {
   readonly utcOffset: string
   readonly zoneNames: readonly string[]
-  readonly cgroup: string
   /** The files that the process has open for writing. */
   readonly openFiles: readonly { readonly descriptor: number; readonly path: string }[]
   readonly configs: readonly RemoteFile[]
@@ -92,6 +92,8 @@ export interface Survey {
   readonly clock: ClockReading | undefined
   readonly state: ProcessState
   readonly process: ServerProcess | undefined
+  /** Only if it was requested. */
+  readonly installation?: Installation | undefined
   /** The user for whom permissions are judged. */
   readonly user: ServerUser | undefined
   /** The user of `exec`. */
@@ -100,11 +102,11 @@ export interface Survey {
   readonly flags: readonly string[]
   /** Whether `flags` is complete, so that any flag missing from it is known to be unset. */
   readonly flagsComplete: boolean
-  /** The flags that the launcher's files mention. */
+  /** The flags that the launcher's files mention. For a stopped server, those of its next start if they are known. */
   readonly launcherFlags: readonly string[]
   /** A few variables of the process, and those that its launcher's files set. */
   readonly variables: ReadonlyMap<string, string>
-  /** Unit files and environment files. */
+  /** The files of the units that may run this server, and its environment files. */
   readonly launchers: readonly RemoteFile[]
   /**
    * A `matched` file names the member's data directory, or matches its port and myid. Only a survey for a

@@ -4,7 +4,8 @@
  *   clock NANOSECONDS, host NAME, zone OFFSET    the host's identity and the zone's possible names follow
  *   source inventory|matched|guessed             how the configuration was found
  *   process PID|absent|unknown                   the arguments follow, one on each line
- *   cwd PATH, stat FIELDS, descriptors COUNT     process details; also status, java, environment, mounts, cgroup, open
+ *   cwd PATH, stat FIELDS, descriptors COUNT     process details; also status, java, environment, mounts, open
+ *   installation                                 the record of installation.sh
  *   inherited, image                             from container.sh: JVM flags, and the data directories of the image
  *   logs DIRECTORY                               where the process has a transaction log open
  *   namespace shared                             the process has the mounts of the script
@@ -17,10 +18,12 @@ import type { DataFile } from '../../datadir/access/obstacles.ts'
 import { READ, SEARCH, UNKNOWN, WRITE } from '../../datadir/access/permissions.ts'
 import { accountFromId } from '../../datadir/access/server-user.ts'
 import { reservedBytesFor } from '../../datadir/access/space.ts'
+import { InstallationRecord } from '../../datadir/installation/record.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 import type { ScriptResult } from '../../net/remote/script.ts'
 import { LIMITS } from '../../support/limits.ts'
-import { flagsIn, flagsOfCommand, variablesOf, withEnvironment } from './flags.ts'
+import { installationOf } from '../installation/parse.ts'
+import { flagsIn, variablesOf, withEnvironment } from './flags.ts'
 import {
   type ClockReading,
   type Directory,
@@ -122,9 +125,14 @@ const TICK_MS = 10
 /** The position of the start time in /proc/PID/stat, counted from the state. */
 const START_FIELD = 19
 
+interface ParseOptions {
+  readonly assumesUser?: boolean | undefined
+  readonly withInstallation?: boolean | undefined
+}
+
 export function parseSurvey(
   { sections, startedMs }: Pick<ScriptResult, 'sections' | 'startedMs'>,
-  assumesUser = false,
+  { assumesUser = false, withInstallation = false }: ParseOptions = {},
 ): Survey {
   const all = (kind: string): readonly Section[] => sections.filter((section) => section.kind === kind)
   const detail = (kind: string): string => all(kind)[0]?.detail ?? ''
@@ -137,10 +145,15 @@ export function parseSurvey(
   const launcherText = launchers.map(({ content }) => utf8(content).replace(/^[ \t]*[#;].*/gm, '')).join('\n')
   const variables = variablesOf(launcherText, lines('environment'))
   const process = processOf(detail, text)
-  const launcherFlags = flagsIn(process === undefined ? text('inherited') + launcherText : launcherText, variables)
-  const ownFlags = process === undefined ? launcherFlags : flagsOfCommand(lines('process'))
+  const record = new InstallationRecord(text('installation'))
+  const installation = installationOf(record, process && { pid: process.pid, words: lines('process') })
+  const { jvm } = installation
+  const launcherFlags =
+    process === undefined
+      ? (jvm?.flags ?? flagsIn(text('inherited') + launcherText, variables))
+      : flagsIn(launcherText, variables)
   const paths = text('paths').split('\n')
-  const permissions = permissionsOf(sections, { launchers, files }, paths.slice(1).filter(Boolean), assumesUser)
+  const permissions = permissionsOf(sections, record, paths.slice(1).filter(Boolean), assumesUser)
   const directories = directoriesOf(sections, permissions)
   const [configDir, dataDir, dataLogDir] = paths.map((wanted) => directories.find(({ path }) => path === wanted))
   const isEnvironmentRead = all('environment').some(({ error }) => error === undefined)
@@ -150,10 +163,11 @@ export function parseSurvey(
     clock: clockOf(all('clock'), startedMs),
     state: stateOf(detail('process'), detail('stat')),
     process,
+    installation: withInstallation && all('installation').length > 0 ? installation : undefined,
     user: permissions.user,
     callerUid: accountFromId(detail('grants'))?.uid,
-    flags: withEnvironment(ownFlags, variablesOf('', lines('environment'))),
-    flagsComplete: process !== undefined && isEnvironmentRead && !ownFlags.some((flag) => flag.startsWith('@')),
+    flags: withEnvironment(jvm?.flags ?? launcherFlags, variablesOf('', lines('environment'))),
+    flagsComplete: jvm?.origin === 'process' && jvm.isExact && isEnvironmentRead,
     launcherFlags,
     variables,
     launchers,
@@ -174,7 +188,6 @@ export function parseSurvey(
     logging: {
       utcOffset: detail('zone'),
       zoneNames: lines('zone'),
-      cgroup: text('cgroup'),
       openFiles: lines('open').map((line) => ({
         descriptor: Number.parseInt(line, 10),
         path: line.replace(/^\d+ /, ''),

@@ -3,15 +3,12 @@
  * These sections describe the server's user, and each path with its ancestors:
  *
  *   status        /proc/PID/status, if the server is running
- *   accounts      "NAME ID" for the users that the units name, with the output of id
- *   configs       "own PATH" or "other PATH" for the configurations on the host, if the server is not running
+ *   container ID  the output of id for the user of the server's container
  *   mounts        "POINT OPTION SUPERBLOCK-OPTION ROOT" for each mount, in mount order
  *   owners        "UID GID MODE CHANGED DEVICE,INODE USER:PATH"
  *   acls          the lines of ls -l for the paths that have an ACL
  *   grants ID     "RIGHTS PATH" for the exec user's access in the server's namespace, as an octal digit
  */
-import { posix } from 'node:path'
-import { serviceUnitsOf } from '../../config/launcher/service-unit.ts'
 import {
   type FileSystemView,
   type Inode,
@@ -23,11 +20,11 @@ import {
   accountFromId,
   credentialsOf,
   type ServerUser,
+  type ServiceEvidence,
   serverUserOf,
-  type UnitEvidence,
 } from '../../datadir/access/server-user.ts'
+import { HOST, type InstallationRecord, serviceOf } from '../../datadir/installation/record.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
-import type { Survey } from './model.ts'
 
 interface Mount {
   readonly point: string
@@ -49,13 +46,14 @@ export interface Permissions {
 /** `roots` are dataDir and dataLogDir. */
 export function permissionsOf(
   sections: readonly Section[],
-  surveyed: Pick<Survey, 'launchers' | 'files'>,
+  record: InstallationRecord,
   roots: readonly string[],
   assumesUser: boolean,
 ): Permissions {
-  const section = (kind: string): Section | undefined => sections.find((one) => one.kind === kind)
+  const section = (kind: string): Section | undefined => sections.find((candidate) => candidate.kind === kind)
   const text = (kind: string): string => utf8(section(kind)?.body ?? '')
-  const [acls, process] = [text('acls'), credentialsOf(text('status'))]
+  const acls = text('acls')
+  const process = credentialsOf(text('status'))
   const mounts = text('mounts')
     .split('\n')
     .filter(Boolean)
@@ -69,8 +67,8 @@ export function permissionsOf(
   }
   const evidence = {
     process,
-    // The units cannot outrank a process of an ordinary user.
-    units: process?.uid ? [] : unitsOf(surveyed, text),
+    services: servicesOf(record),
+    container: accountFromId(section('container')?.detail ?? ''),
     directories: roots,
     inodeOf: (path: string) => inodes.get(path),
   }
@@ -107,26 +105,11 @@ export function permissionsOf(
   }
 }
 
-function unitsOf(
-  { launchers, files }: Pick<Survey, 'launchers' | 'files'>,
-  text: (kind: string) => string,
-): readonly UnitEvidence[] {
-  const texts = new Map(
-    launchers.map(({ path, status, content }) => [path, status === 'read' ? utf8(content) : undefined]),
-  )
-  const configs = new Map<string | undefined, boolean>()
-  for (const [, kind, path] of text('configs').matchAll(/^(\w+) (.*)/gm))
-    configs.set(posix.normalize(path!), kind === 'own')
-  if (files.config !== undefined && !configs.has(files.config.path))
-    configs.set(posix.normalize(files.config.path), true)
-  return serviceUnitsOf([...texts.keys()], (path) => (texts.has(path) ? texts.get(path) : '')).map((unit) => {
-    const { user = '', config } = unit
-    const line = text('accounts')
-      .split('\n')
-      .find((one) => one.startsWith(`${user} uid=`))
-    const nameless = /^\d+$/.test(user) ? { uid: Number(user), groups: [] } : undefined
-    return { ...unit, account: accountFromId(line ?? '') ?? nameless, isOwn: configs.get(config) }
-  })
+function servicesOf(record: InstallationRecord): readonly ServiceEvidence[] {
+  return [
+    ...record.all(HOST, 'own').map((name) => ({ ...serviceOf(record, name), isOwn: true })),
+    ...record.all(HOST, 'undecided').map((name) => ({ ...serviceOf(record, name), isOwn: undefined })),
+  ]
 }
 
 /** Converts the fields of stat, which prints UNKNOWN as the name of a uid without one. */

@@ -1,4 +1,5 @@
 /* Surveys a member's host in one round trip, for every command that needs its process, files or disks. */
+import { installationLibrary } from '../../datadir/installation/script.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import type { Section } from '../../net/remote/frame.ts'
@@ -19,6 +20,8 @@ export interface SurveyOptions extends Pick<ScriptOptions, 'signal' | 'timeoutMs
   readonly dataLogDir?: string | null
   /** Identifies the server by its id and port alone, whatever paths the executor has. */
   readonly isUnguided?: boolean
+  /** Also returns `installation`. A diagnosis always does. */
+  readonly withInstallation?: boolean
   /** Additional files that the server would open. */
   readonly paths?: readonly string[] | undefined
 }
@@ -38,6 +41,12 @@ export async function surveyHost(executor: Executor, options: SurveyOptions): Pr
   )
 }
 
+/** A container has no services, and its script must fit into the URL of kubectl. */
+export function surveyScript(isContainer: boolean): string {
+  const library = isContainer ? ['processes', 'container'].map(packagedScript) : [installationLibrary()]
+  return [...library, packagedScript('survey')].join('\n')
+}
+
 async function runSurvey(
   executor: Executor,
   options: SurveyOptions & ScriptOptions,
@@ -47,15 +56,18 @@ async function runSurvey(
   const { config, ...listed } = options.isUnguided ? { config: null, dataDir: null, dataLogDir: null } : executor
   const { dataDir = listed.dataDir, dataLogDir = listed.dataLogDir, port, diagnosis, paths = [] } = options
   const directories = [dataDir, dataLogDir].map(withoutVersion)
-  const args = [String(id), String(port ?? ''), config ?? '', ...directories, diagnosis ? 'yes' : '', ...paths]
-  const script = [prelude, containerOf(executor) ? packagedScript('container') : '', packagedScript('survey')].join(
-    '\n',
-  )
+  const switches = [diagnosis, options.withInstallation].map((isSet) => (isSet ? 'yes' : ''))
+  const args = [String(id), String(port ?? ''), config ?? '', ...directories, ...switches, ...paths]
+  const script = `${prelude}\n${surveyScript(containerOf(executor) !== undefined)}`
   const result = await runScript(executor, script, { ...options, args })
   const { failure, startedMs } = result
-  const sections = failure === undefined ? result.sections : diagnosis ? completeGroups(result.sections) : []
+  const isUsable = failure === undefined || diagnosis
+  const received = failure === undefined ? result.sections : completeGroups(result.sections)
+  const sections = isUsable ? received : []
   const hasHost = sections.some(({ kind }) => kind === 'host')
-  const survey = hasHost ? parseSurvey({ sections, startedMs }, options.assumesUser ?? diagnosis) : undefined
+  const assumesUser = options.assumesUser ?? diagnosis
+  const withInstallation = options.withInstallation || diagnosis
+  const survey = hasHost ? parseSurvey({ sections, startedMs }, { assumesUser, withInstallation }) : undefined
   if (survey !== undefined || failure !== undefined || prelude === '') return { survey, failure }
   const message = `cannot copy the configuration of server ${id} into a temporary container: ${result.stderr}`
   return { survey, failure: new ZkopsError('stopped.command', message, { hint: 'Add "--user root" to exec.' }) }

@@ -6,11 +6,9 @@
  * executor forwards none, the script is sent again as an argument, compressed if the member can decompress it.
  */
 import { randomBytes } from 'node:crypto'
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { isCode, ZkopsError } from '../../support/errors.ts'
-import { packageRoot } from '../../support/package-root.ts'
+import { scriptTemplate } from '../../support/script-template.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { exactSizeText } from '../../support/size.ts'
 import { containerOf } from '../platform/container.ts'
@@ -59,7 +57,7 @@ const fallbacks = new Map<string, Transport>()
 
 /** Returns a script of templates/exec without its comments and indentation. */
 export function packagedScript(name: string): string {
-  return readFileSync(join(packageRoot(), `templates/exec/${name}.sh`), 'utf8').replace(/^ *(?:#.*\n|\n)?/gm, '')
+  return scriptTemplate(`${name}.sh`)
 }
 
 /** Throws `usage` for an invalid `exec`, `interrupted`, and whatever `onOutput` throws. */

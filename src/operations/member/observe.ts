@@ -6,6 +6,7 @@ import { surveyOf } from '../../change/restart/failed-start.ts'
 import { knownServers } from '../../change/restart/rollout.ts'
 import { observerOf, type RollMember } from '../../change/restart/view.ts'
 import { assumedVersions } from '../../config/release.ts'
+import { isAssumedRoot } from '../../datadir/access/server-user.ts'
 import { accessOf } from '../../ensemble/access.ts'
 import { environmentValue } from '../../net/observe/query.ts'
 import { podHold } from '../../net/platform/pod-hold.ts'
@@ -73,7 +74,7 @@ export async function knownVersions({
 /** On a new disk, no file shows the server's user. Unless a unit names it, that of a running peer is assumed. */
 export async function withPeerUser(copy: OpenedMember, env: MemberEnv): Promise<OpenedMember> {
   const { user } = copy.survey
-  const isUnknown = user === undefined || (user.uid === 0 && user.source.startsWith('the owner'))
+  const isUnknown = user === undefined || isAssumedRoot(user)
   const peer = env.observer.first.members.find(({ ready }) => ready)
   if (!isUnknown || peer === undefined || existsSync(copy.location.layout.snapshots)) return copy
   return { ...copy, survey: { ...copy.survey, user: (await surveyOf(peer, env))?.user } }

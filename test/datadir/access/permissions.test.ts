@@ -59,7 +59,7 @@ test.each([
 describe("the server's user", () => {
   const process = (uid) => ({ uid, groups: [], hasAllGroups: true, overrides: 0 })
   const unit = (uid, isOwn) => ({ file: 'zk.service', user: String(uid), account: { uid, groups: [] }, isOwn })
-  const units = [unit(7, true)]
+  const services = [unit(7, true)]
   const OWNED = { '/d': '5 5 755', '/d/version-2': '5 5 755' }
 
   test.each([
@@ -72,9 +72,11 @@ describe("the server's user", () => {
     ['root if root owns everything', { '/d': '0 0 755', '/l': '0 0 755' }, {}, 0],
     ['unknown without directories', {}, {}, undefined],
     ['that of its process', OWNED, { process: process(0) }, 0],
-    ['that of its process rather than its unit', OWNED, { process: process(6), units }, 6],
-    ['that of its unit during a manual start as root', OWNED, { process: process(0), units }, 7],
-    ['the specified one', OWNED, { process: process(6), units, given: { uid: 8, groups: [] } }, 8],
+    ['that of its process rather than its unit', OWNED, { process: process(6), services }, 6],
+    ['that of its unit during a manual start as root', OWNED, { process: process(0), services }, 7],
+    ['that of its container if root owns the volume', { '/d': '0 0 755' }, { container: { uid: 9, groups: [] } }, 9],
+    ['the owner if its container starts as root', OWNED, { container: { uid: 0, groups: [] } }, 5],
+    ['the specified one', OWNED, { process: process(6), services, given: { uid: 8, groups: [] } }, 8],
   ])('is %s', (_, owners, more, uid) => {
     const inodeOf = (path) => owners[path] && inode(owners[path])
     expect(serverUserOf({ directories: ['/d', '/l'], inodeOf, ...more })?.uid).toBe(uid)
@@ -91,9 +93,9 @@ describe("the server's user", () => {
     ['an init script', 0, [opaque], 'unknown'],
     ['an init script', 5, [opaque], 'yes'],
     ['two units that disagree', 5, [unit(5, true), unit(7, true)], 'unknown'],
-  ])('with %s and files of uid %i', (_, owner, units, expected) => {
+  ])('with %s and files of uid %i', (_, owner, services, expected) => {
     const view = { inodeOf: () => inode(`${owner} 0 700`) }
-    const user = serverUserOf({ directories: ['/d'], units, ...view })
+    const user = serverUserOf({ directories: ['/d'], services, ...view })
     expect(permissionOf(user, view, '/d', READ).answer).toBe(expected)
   })
 

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { expect, test } from 'vitest'
 import { findTarget } from '../../../src/ensemble/inventory/target.ts'
+import { surveyScript } from '../../../src/ensemble/survey/survey.ts'
 import { FrameReader } from '../../../src/net/remote/frame.ts'
 import { packagedScript, runScript, type ScriptOptions } from '../../../src/net/remote/script.ts'
 import { scriptTimeoutMs } from '../../../src/net/remote/time-limit.ts'
@@ -51,9 +52,13 @@ test.each([
   const { exec, lengths } = recorder(`sh -c "$1" ${redirection}`)
   for (const name of ['survey', 'logs'] as const) {
     const patterns = Array.from({ length: 100 }, (_, i) => `/opt/*zookeeper*/logs/${i}/*.log*`)
-    const { stdout } = await run(exec, `echo ran; exit\n${packagedScript(name)}`, {
-      args: name === 'logs' ? patterns : [],
-    })
+    const { stdout } = await run(
+      exec,
+      `echo ran; exit\n${name === 'survey' ? surveyScript(true) : packagedScript(name)}`,
+      {
+        args: name === 'logs' ? patterns : [],
+      },
+    )
     expect(String(stdout)).toBe('ran\n')
   }
   expect(lengths()).toHaveLength(firstTrips + 1)

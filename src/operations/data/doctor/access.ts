@@ -4,7 +4,7 @@ import { isGranted, localAccess } from '../../../datadir/access/local.ts'
 import { type AccessVerdict, type DataDirectory, judgeStart, type Obstacle } from '../../../datadir/access/obstacles.ts'
 import { type Permission, READ } from '../../../datadir/access/permissions.ts'
 import { accessCommands, obstacleFindings, readOnlyFinding, unknownUser } from '../../../datadir/access/remedies.ts'
-import type { ServerUser } from '../../../datadir/access/server-user.ts'
+import { isAssumedRoot, type ServerUser } from '../../../datadir/access/server-user.ts'
 import { isInstalledConfig, myidFile } from '../../../datadir/resolve/configs.ts'
 import { type Fact, given, inferred, type Unknown, unknown } from '../../../datadir/resolve/fact.ts'
 import { unknownFinding } from '../../../datadir/resolve/findings.ts'
@@ -158,13 +158,10 @@ function requireCallerAccess(
   throw new ZkopsError('input.unreadable', `${file} cannot be opened: permission denied`, { file, hint })
 }
 
-/** Root passes every check, so this assumption is the one that can hide a fault. */
-const isAssumedRoot = ({ uid, source }: ServerUser): boolean => uid === 0 && source.startsWith('the owner')
-
 function userFact(user: ServerUser | undefined): Fact<number | null> {
   if (user === undefined) return unknown(null, 'the owners of the files are not known')
   if (user.doubt !== undefined) return unknown(user.uid, user.doubt)
-  if (user.source === '--user') return given(user.uid, user.source)
+  if (user.origin === 'given') return given(user.uid, user.source)
   return inferred(
     user.uid,
     isAssumedRoot(user) ? `${user.source}; pass --user if the server runs as another` : user.source,

@@ -23,8 +23,6 @@ const USUAL_DIRECTORIES = [
 ]
 /** Other programs also write logs to these directories. */
 const SHARED_DIRECTORIES = ['/logs', '/var/log', '/var/log/kafka', '/var/log/supervisor', '/root', '/home/*']
-/** Units that may launch a server but are not dedicated to it. */
-const FOREIGN_UNIT = /^(?:ssh|cron|docker|containerd|kubelet|supervisor|rc-local|user@|cloud-)/
 const APPENDER_FILE =
   /<(?:file|fileNamePattern)>\s*([^<]{1,1024}?)\s*<|\b(?:fileName|filePattern)="([^"]{1,1024})"|^[ \t]*(?:log4j\.)?appender\.[\w.]+\.(?:file|fileName|filePattern|fileNamePattern)[ \t]*[=:][ \t]*(\S+)/gim
 const PROPERTY =
@@ -49,8 +47,8 @@ export function logSources(survey: Survey): readonly string[] {
 /** The files and units that the server is known to write to. Any other source was found by its name alone. */
 export function certainSources(survey: Survey): ReadonlySet<string> {
   const { open, redirected } = outputsOf(survey)
-  // A server that an agent such as Puppet has started is in that agent's unit, whose journal has other content.
-  const units = unitsOf(survey).filter((unit) => !unit.startsWith('*') && /zookeeper|\bzk/i.test(unit))
+  // The journal of a unit that does not exist for the server, such as an agent's, has other content.
+  const units = survey.installation?.units.map(({ name }) => name) ?? []
   return new Set([...open, ...redirected, ...appenderFiles(survey), ...units.map((unit) => `journalctl -u ${unit}`)])
 }
 
@@ -64,11 +62,11 @@ function outputsOf({ logging, launchers }: Survey): Record<'open' | 'redirected'
   return { open, redirected }
 }
 
-function unitsOf({ logging: { cgroup }, launchers }: Survey): readonly string[] {
-  const own = /\/([\w@:.\\-]+\.service)$/m.exec(cgroup)?.[1]
-  if (own !== undefined && !FOREIGN_UNIT.test(own)) return [own]
-  const installed = launchers.flatMap(({ path }) => /\/(\w[\w@:.-]*\.service)$/.exec(path)?.[1] ?? [])
-  return installed.length > 0 ? installed.map((unit) => unit.replace('@.', '@*.')) : ['*zookeeper*']
+function unitsOf({ installation }: Survey): readonly string[] {
+  const { units = [], undecidedUnits = [], journalUnit } = installation ?? {}
+  const names = (units.length > 0 ? units : undecidedUnits).map(({ name }) => name.replace('@.', '@*.'))
+  if (journalUnit !== undefined) return [journalUnit, ...names]
+  return names.length > 0 ? names : ['*zookeeper*']
 }
 
 function logDirectories(survey: Survey): readonly string[] {

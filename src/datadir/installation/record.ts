@@ -1,0 +1,138 @@
+/*
+ * Parses the record that templates/exec/installation.sh prints. Each line is "NAME KEY VALUE". Pure.
+ *
+ * For a unit or an init script, the keys are the properties of `systemctl show`, and:
+ *   runs yes|maybe           whether it exists to run ZooKeeper and nothing else
+ *   server PID               the server in its control group
+ *   config, launcher PATH    what it starts
+ *   user NAME, account IDS   the server's user, and its uid and groups
+ *   command, logDirectory    the command line of the JVM, and the launcher's ZOO_LOG_DIR
+ *   inexact yes              a part of its environment is unknown
+ * For "host":
+ *   systemd yes, problem TEXT    systemd is running, and why it could not be queried
+ *   server PID CONFIG, config    each server process, and each configuration on the host
+ * src/ensemble/installation/parse.ts reads the keys that describe one server.
+ */
+import type { Account } from '../access/permissions.ts'
+
+/** A systemd service, as `systemctl show` reports it, with its drop-ins merged. */
+export interface Unit {
+  /** The full name, such as zookeeper.service or zookeeper@2.service. */
+  readonly name: string
+  /** The unit file, and then its drop-ins. */
+  readonly files: readonly string[]
+  /** The words of its last ExecStart. systemd does not show which spaces were quoted. */
+  readonly command: readonly string[]
+  readonly environmentFiles: readonly string[]
+  /** Undefined if the unit sets none, and so runs as root. */
+  readonly user: string | undefined
+  readonly activeState: string
+  readonly subState: string
+  readonly isEnabled: boolean
+  /** The server's process is in the unit's control group. */
+  readonly hasServer: boolean
+}
+
+/** A unit or an init script that runs ZooKeeper, or may do so. */
+export interface Service {
+  readonly name: string
+  /** The unit file, or the init script. */
+  readonly file: string
+  /** It exists to run ZooKeeper, and runs no other program. */
+  readonly isDedicated: boolean
+  readonly config: string | undefined
+  /** The name or uid of the server's user. Undefined if root runs a program that may change the user. */
+  readonly user: string | undefined
+  /** Undefined if the user is unknown, or has no account. */
+  readonly account: Account | undefined
+  /** systemd chooses the user, and gives it its directories. */
+  readonly hasDynamicUser: boolean
+}
+
+export interface ServerListing {
+  readonly pid: number
+  /** The absolute path of its configuration. Undefined if that is relative to a directory that the caller may not see. */
+  readonly config: string | undefined
+}
+
+/** The installations of ZooKeeper on a host. */
+export interface HostInstallations {
+  readonly servers: readonly ServerListing[]
+  readonly services: readonly Service[]
+  /** The existing configurations of the servers, of the services, and in the usual places. */
+  readonly configs: readonly string[]
+  /** Why systemd could not be queried. The services are then unknown. */
+  readonly problem: string | undefined
+}
+
+export const HOST = 'host'
+
+export class InstallationRecord {
+  readonly #facts = new Map<string, string[]>()
+
+  constructor(text: string) {
+    for (const [, subject, value] of text.matchAll(/^(\S+ \w+) (.*)/gm)) {
+      this.#facts.set(subject!, [...(this.#facts.get(subject!) ?? []), value!])
+    }
+  }
+
+  all(name: string, key: string): readonly string[] {
+    return this.#facts.get(`${name} ${key}`) ?? []
+  }
+
+  /** The last value counts. */
+  get(name: string, key: string): string | undefined {
+    return this.all(name, key).at(-1) || undefined
+  }
+
+  serviceNames(): readonly string[] {
+    return [...this.#facts.keys()].flatMap((subject) => /^(\S+) runs$/.exec(subject)?.[1] ?? [])
+  }
+}
+
+const wordsOf = (text: string | undefined): readonly string[] => text?.split(' ').filter(Boolean) ?? []
+
+export const isInitScript = (name: string): boolean => name.startsWith('/')
+
+export function unitOf(record: InstallationRecord, name: string, serverPid: number | undefined): Unit {
+  const fact = (key: string): string | undefined => record.get(name, key)
+  return {
+    name,
+    files: [...record.all(name, 'FragmentPath'), ...wordsOf(fact('DropInPaths'))],
+    command: wordsOf(fact('ExecStart')),
+    environmentFiles: record.all(name, 'EnvironmentFiles'),
+    user: fact('User'),
+    activeState: fact('ActiveState') ?? 'unknown',
+    subState: fact('SubState') ?? 'unknown',
+    isEnabled: /^(enabled|generated)/.test(fact('UnitFileState') ?? ''),
+    hasServer: serverPid !== undefined && fact('server') === String(serverPid),
+  }
+}
+
+export function serviceOf(record: InstallationRecord, name: string): Service {
+  const fact = (key: string): string | undefined => record.get(name, key)
+  const [uid, ...groups] = wordsOf(fact('account')).map(Number)
+  return {
+    name,
+    file: fact('SourcePath') ?? fact('FragmentPath') ?? name,
+    isDedicated: fact('runs') === 'yes',
+    config: fact('config'),
+    user: fact('user'),
+    account: uid === undefined ? undefined : { uid, groups },
+    hasDynamicUser: fact('DynamicUser') === 'yes',
+  }
+}
+
+/** Parses the output of `list_installations`. */
+export function parseHostInstallations(text: string): HostInstallations {
+  const record = new InstallationRecord(text)
+  return {
+    servers: record.all(HOST, 'server').map((line) => ({
+      pid: Number.parseInt(line, 10),
+      config: line.replace(/^\d+ ?/, '') || undefined,
+    })),
+    services: record.serviceNames().map((name) => serviceOf(record, name)),
+    configs: record.all(HOST, 'config'),
+    problem: record.get(HOST, 'problem'),
+  }
+}

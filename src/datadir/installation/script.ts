@@ -1,0 +1,8 @@
+import { scriptTemplate } from '../../support/script-template.ts'
+import { quoted } from '../../support/shell-words.ts'
+
+/** The shell functions of templates/exec/installation.sh, with everything that they need. */
+export function installationLibrary(): string {
+  const services = `services_awk=${quoted(scriptTemplate('services.awk'))}`
+  return [scriptTemplate('processes.sh'), services, scriptTemplate('installation.sh')].join('\n')
+}

@@ -1,0 +1,296 @@
+#!/bin/sh
+# Functions that find out how the ZooKeeper servers of a host are installed. They follow processes.sh, and only read.
+# installationLibrary() in src/datadir/installation/script.ts joins the files, and sets "services_awk" to services.awk.
+#
+#   find_services [thorough]     sets "servers" and "services", which the other functions need
+#   fact NAME KEY                prints a fact of a service
+#   list_configs                 prints the configurations of all servers and services, and those in the usual places
+#   list_installations           prints the record of the whole host
+#   select_services CONFIG [/proc/PID]  sets "own" and "undecided" to the services of one server
+#   describe_installation CONFIG [/proc/PID [thorough]]  prints the record of that server
+#   as_unit NAME COMMAND...      runs a command with the user, groups, environment and directory of a service
+#   evaluate_service NAME        prints what its zkServer.sh would start
+#
+# A record has lines "NAME KEY VALUE". NAME is a unit, the path of an init script, or "host".
+# src/datadir/installation/parse.ts lists the keys.
+# shellcheck disable=SC2016,SC2086,SC2154 # Inner shells expand their variables, and names of units have no spaces.
+
+has_systemd() { [ -d /run/systemd/system ]; }
+limited() { if command -v timeout >/dev/null; then timeout 20 "$@"; else "$@"; fi; }
+prefixed() { while IFS= read -r _line; do printf "%s %s\n" "$1" "$_line"; done; }
+
+# Prints the service in whose control group the process $1 is. That need not be a service of the server.
+containing_unit() {
+  while IFS= read -r _line; do
+    case $_line in 0::*.service* | *:name=systemd:*.service*) _line=${_line%%.service*}; printf "%s\n" "${_line##*/}.service"; return ;; esac
+  done <"$1/cgroup"
+}
+
+# The names of the services that may run ZooKeeper. Their text only selects them: systemd says what they run.
+# A thorough search adds all units of the administrator, because a wrapper script can have any name.
+unit_candidates() {
+  printf "%s\n" "$servers" | while read -r _process _; do [ -z "$_process" ] || containing_unit "$_process"; done
+  {
+    _thorough=$1
+    set --
+    for _directory in /etc/systemd/system /run/systemd/system /run/systemd/generator* /usr/local/lib/systemd/system; do
+      for _file in "$_directory"/*.service "$_directory"/*.service.d/*.conf; do
+        [ -f "$_file" ] || continue
+        set -- "$@" "$_file"
+        case ${_file#"$_directory"} in
+          *zookeeper* | *zk*) printf "%s\n" "$_file" ;;
+          *) [ -z "$_thorough" ] || [ -h "$_file" ] || printf "%s\n" "$_file" ;;
+        esac
+      done
+    done
+    _vendor=/lib/systemd/system
+    [ -d $_vendor ] || _vendor=/usr$_vendor
+    grep -lis -e zookeeper -e zkServer -e "zoo[.]cfg" /dev/null "$@" $_vendor/*.service
+  } | sed "s/[.]d\/[^/]*\$//; s/.*\///; /^zkops-/d; /^[A-Za-z0-9][A-Za-z0-9:_.@\\-]*\$/!d"
+}
+
+show_units() {
+  limited systemctl show --all --no-pager -p Id,LoadState,ActiveState,SubState,UnitFileState,FragmentPath,DropInPaths,SourcePath \
+    -p Type,RemainAfterExit,Transient,MainPID,ControlPID,ControlGroup,PIDFile,ExecStart,ExecStartEx,WorkingDirectory \
+    -p User,Group,SupplementaryGroups,DynamicUser,Environment,EnvironmentFile,EnvironmentFiles -- "$@"
+}
+judge_services() { { printf "%s\n" "$servers" | sed "/./s/^/Server=/"; printf "%s\n" "$1"; } | awk "$services_awk"; }
+
+# systemd does not list an instance that is stopped and disabled. Such instances are found by the files that depend on their name.
+template_instances() {
+  judge_services "$(show_units "${1%.service}INSTANCE.service")" |
+    sed -n "s/^[^ ]* config //p; s/^[^ ]* EnvironmentFiles //p" | grep INSTANCE | while IFS= read -r _path; do
+    _before=${_path%%INSTANCE*} _after=${_path#*INSTANCE}
+    _after=${_after%%INSTANCE*}
+    set +f
+    for _file in "$_before"*"$_after"; do
+      _instance=${_file#"$_before"}
+      [ ! -e "$_file" ] || printf "%s\n" "${1%.service}${_instance%"$_after"}.service"
+    done
+  done | grep "^[A-Za-z0-9:_.@-]*\$"
+}
+
+list_units() (
+  names=$(unit_candidates "$1" | sort -u) thorough=$1
+  set -f
+  set --
+  for name in $names; do
+    case $name in
+      *@.service) set -- "$@" "${name%.service}*.service" ${thorough:+$(template_instances "$name")} ;;
+      *) set -- "$@" "$name" ;;
+    esac
+  done
+  [ $# != 0 ] || exit 0
+  shown=$(show_units "$@" 2>&1) && judge_services "$shown" && exit
+  printf "host problem %s\n" "$(printf "%s\n" "$shown" | grep -v "^[A-Za-z]*=" | grep . | tail -n 1)"
+  printf "%s\n" $names | sed -n "/zookeeper/b named; /^zk/!d; :named
+    s/\$/ runs maybe/p"
+)
+
+list_init_scripts() {
+  _scripts=$(grep -lis -e zookeeper -e zkServer /etc/init.d/*) || [ -n "$_scripts" ] || return 0
+  judge_services "$(printf "%s\n" "$_scripts" | sed "/ /d; s/.*/Id=&\\${newline}ExecStart=& start\\$newline/")"
+}
+
+# The search is always thorough if no server runs.
+# Callers must not print "services" itself, because it contains the environment of each service.
+find_services() {
+  servers=$(list_servers)
+  [ -n "$servers" ] || set -- thorough
+  if has_systemd; then services=$(list_units "${1:-}"); else services=$(list_init_scripts); fi
+  for _name in $(service_names); do
+    [ -n "${1:-}" ] || [ -z "$(fact "$_name" server)" ] || continue
+    services=$services$newline$(account_of "$_name" | prefixed "$_name account")
+    # The launcher's answer replaces what was derived from its arguments.
+    if [ -n "${1:-}" ] && [ -z "$(fact "$_name" server)" ]; then
+      services=$services$newline$(evaluate_service "$_name" | prefixed "$_name")
+    fi
+  done
+}
+
+facts() {
+  while IFS= read -r _line; do
+    case $_line in "$1 $2 "*) printf "%s\n" "${_line#"$1 $2 "}" ;; esac
+  done <<FACTS
+$services
+FACTS
+}
+# The last value counts.
+fact() {
+  _rest=$newline$services
+  case $_rest in *"$newline$1 $2 "*) _rest=$(facts "$1" "$2"); printf "%s\n" "${_rest##*"$newline"}" ;; esac
+}
+service_names() { [ -z "$services" ] || printf "%s\n" "$services" | sed -n "s/^\([^ ]*\) runs .*/\1/p"; }
+
+group_id() { case $1 in *[!0-9]*) getent group "$1" | cut -d : -f 3 ;; *) echo "$1" ;; esac; }
+# Prints "UID GID GID..." for a service whose user is known. The first group is the primary one.
+account_of() (
+  user=$(fact "$1" user) group=$(fact "$1" Group)
+  [ -n "$user" ] || exit
+  if uid=$(id -u -- "$user"); then groups=$(id -G -- "$user")
+  else case $user in *[!0-9]*) exit ;; *) uid=$user groups=$user ;; esac; fi
+  [ -z "$group" ] || groups="$(group_id "$group") $(echo "$groups " | cut -d " " -f 2-)"
+  for group in $(fact "$1" SupplementaryGroups); do groups="$groups $(group_id "$group")"; done
+  echo $uid $groups
+)
+
+# run_as "UID GID..." DIRECTORY COMMAND... reads the environment from standard input, so that no command line shows it.
+# Only root and that user may call it. The command gets no terminal and no descriptor of the caller.
+run_as() (
+  uid=${1%% *} groups=${1#* } directory=$2
+  shift 2
+  case $uid in "" | *[!0-9]*) exit 126 ;; esac
+  set -- env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin /bin/sh -c \
+    'while IFS= read -r line; do case $line in [A-Za-z_]*=*) export "$line" ;; esac; done; cd "$0" || cd /; exec "$@" </dev/null' \
+    "${directory:-/}" "$@"
+  caller=$(id -u)
+  if [ "$uid" != "$caller" ]; then
+    [ "$caller" = 0 ] || exit 126
+    set -- setpriv --reuid "$uid" --regid "${groups%% *}" --groups "$(echo "$groups" | tr " " ,)" "$@"
+  fi
+  ! command -v timeout >/dev/null || set -- timeout 20 "$@"
+  exec setsid "$@" 3>&-
+)
+login_environment() { getent passwd "${1%% *}" | { IFS=: read -r _user _ _ _ _ _home _ && printf "%s\n" "USER=$_user" "LOGNAME=$_user" "HOME=$_home"; }; }
+unit_environment() {
+  ! has_systemd || limited systemctl show-environment | grep -v "^[^=]*=[\$]"
+  facts "$1" variable
+  facts "$1" export
+}
+# Fails with 126 if the user of the service is unknown, as when root runs su, or if the caller cannot become that user.
+as_unit() (
+  name=$1 account=$(account_of "$1")
+  shift
+  { login_environment "$account"; unit_environment "$name"; } | run_as "$account" "$(fact "$name" cwd)" "$@"
+)
+
+# Prints the account under which the launcher $1 and the shell files in the directory $2 can be run without giving their
+# owner new rights: that owner's, or the account $3 if root owns them all. Prints nothing if they have several owners.
+owner_account() (
+  owner=$(stat -L -c %u "$1" "${1%/*}" "${1%/*}/zkEnv.sh" "$2" "$2/zookeeper-env.sh" "$2/java.env" | sort -u | grep -vx 0)
+  case $owner in
+    "") echo "$3" ;;
+    *[!0-9]*) ;;
+    *) echo "$owner $(id -G "$owner" || echo "$owner")" ;;
+  esac
+)
+unprivileged_account() { if [ "$(id -u)" = 0 ]; then echo 65534 65534; else echo "$(id -u) $(id -g)"; fi; }
+
+# evaluate_launcher ACCOUNT DIRECTORY LAUNCHER OPTION ARGUMENT prints the facts "config", "pidPath", "logDirectory" and "command".
+# zkServer.sh creates directories even for print-cmd, so it is sourced with such programs disabled. That also shows its
+# variables if it has no print-cmd, or finds no Java.
+evaluate_launcher() {
+  grep -q "zkEnv[.]sh" "$3" || return 0
+  run_as "$1" "$2" bash -c '
+    for program in mkdir touch rm mv cp ln install chown chmod; do eval "$program() { :; }"; done
+    report() {
+      for file in zookeeper-env.sh java.env .; do [ -r "$ZOOCFGDIR/$file" ] || [ ! -e "$ZOOCFGDIR/$file" ] || exit; done
+      [ -z "$ZOOMAIN" ] || printf "\nzkops %s" "config $ZOOCFG" "pidPath $ZOOPIDFILE" "logDirectory $ZOO_LOG_DIR"
+      echo
+    }
+    trap report EXIT
+    . "$0" "$@"' "$3" ${4:+--config "$4"} print-cmd ${5:+"$5"} |
+    sed -n "/^zkops config \//b fact; /^zkops pidPath \//b fact; /^zkops logDirectory ./b fact
+      /org[.]apache[.]zookeeper[.]server[.].*Mai[n]/s/^/command /p; d; :fact
+      s/^zkops //; s/\/bin\/[.][.]\//\//; p"
+}
+evaluate_service() (
+  launcher=$(fact "$1" launcher) account=$(account_of "$1") config=$(fact "$1" config)
+  case $launcher in */zkServer*) ;; *) exit 0 ;; esac
+  case $(fact "$1" option)$(fact "$1" argument) in *[\$\`]*) exit 0 ;; esac
+  case $account in "" | "0 "*) account=$(owner_account "$launcher" "${config%/*}" "${account:-$(unprivileged_account)}") ;; esac
+  { login_environment "$account"; unit_environment "$1"; } |
+    evaluate_launcher "$account" "$(fact "$1" cwd)" "$launcher" "$(fact "$1" option)" "$(fact "$1" argument)"
+)
+# Evaluates the launcher $1 with the configuration $2, for a server without a service. Links are resolved before the owners are checked.
+evaluate_unmanaged() (
+  case $1 in */zkServer*) ;; *) exit 0 ;; esac
+  launcher=$(readlink -f "$1") directory=$(readlink -f "${2%/*}")
+  account=$(owner_account "$launcher" "$directory" "$(unprivileged_account)")
+  login_environment "$account" | evaluate_launcher "$account" / "$launcher" "$directory" "${2##*/}"
+)
+
+# Prints the launcher in the directory $1, for the configuration $2.
+launcher_in() {
+  case $2 in *.properties) set -- "$1/zookeeper-server-start.sh" "$1/zookeeper-server-start" ;; *) set -- "$1/zkServer.sh" ;; esac
+  for _file do [ ! -f "$_file" ] || { printf "%s\n" "$_file"; return; }; done
+  return 1
+}
+# The launchers put paths of the form BIN/../lib on the class path.
+launcher_of_process() {
+  _bin=$({ words "$1/cmdline"; words "$1/environ" | sed -n "s/^CLASSPATH=//p"; } | tr : "\n" | sed -n "/^-/d; s/\(bin\)\/[.][.]\/.*/\1/p" | head -n 1)
+  [ -n "$_bin" ] && _bin=$(absolute "${_bin#./}" "$(readlink "$1/cwd")") &&
+    { launcher_in "$_bin" "$2" || launcher_in "$_bin" zoo.cfg || launcher_in "$_bin" .properties; }
+}
+launcher_of_config() {
+  case $1 in
+    */bin/../*) launcher_in "${1%%/../*}" "$1" ;;
+    /etc/zookeeper/*) launcher_in /usr/share/zookeeper/bin "$1" || launcher_in /usr/lib/zookeeper/bin "$1" ;;
+    /etc/kafka/*) launcher_in /usr/bin "$1" ;;
+    */etc/kafka/*) launcher_in "${1%/etc/kafka/*}/bin" "$1" ;;
+    /*/*) launcher_in "${1%/*/*}/bin" "$1" ;;
+  esac
+}
+
+service_configs() { for _name in $(service_names); do fact "$_name" config; done; }
+list_configs() {
+  { printf "%s\n" "$servers" | cut -d " " -f 2-; service_configs; usual_configs; } | while IFS= read -r _file; do
+    [ ! -f "$_file" ] || printf "%s\n" "$_file"
+  done | awk '!seen[$0]++'
+}
+
+print_services() {
+  ! has_systemd || echo "host systemd yes"
+  printf "%s\n" "$services" | grep -v -e "^[^ ]* variable " -e "^[^ ]* export "
+}
+list_installations() {
+  print_services
+  printf "%s\n" "$servers" | sed -n "s/^\/proc\//host server /p"
+  list_configs | prefixed "host config"
+}
+
+select_services() {
+  own="" undecided=""
+  for _name in $(service_names); do
+    _config=$(fact "$_name" config) _server=$(fact "$_name" server)
+    if [ "/proc/$_server" != "${2:-}" ] && [ -n "$_config" ] && ! same "$_config" "$1"; then continue; fi
+    if [ "$(fact "$_name" runs)" = yes ] && [ -n "$_config$_server" ]; then own="$own $_name"; else undecided="$undecided $_name"; fi
+  done
+}
+# Prints the files that define the services "own" and "undecided".
+service_files() {
+  for _name in $own $undecided; do
+    fact "$_name" FragmentPath; fact "$_name" DropInPaths | tr " " "\n"; facts "$_name" EnvironmentFiles
+  done
+}
+# Follows select_services. For a running server, only a thorough description has more than the services.
+describe_installation() (
+  config=$1 process=${2:-}
+  print_services
+  for name in $own; do printf "host own %s\n" "$name"; done
+  for name in $undecided; do printf "host undecided %s\n" "$name"; done
+  [ -z "$process" ] || [ -n "${3:-}" ] || exit 0
+  service=
+  for name in $own; do [ -n "$service" ] && [ -z "$(fact "$name" server)" ] || service=$name; done
+  if [ -n "$process" ] && launcher=$(launcher_of_process "$process" "$config"); then origin=process
+  elif launcher=$(fact "$service" launcher); [ -n "$launcher" ]; then origin=unit
+  else launcher=$(launcher_of_config "$config") origin=configuration; fi
+  [ -z "$launcher" ] || printf "host launcher %s %s\n" $origin "$launcher"
+  [ -n "$service" ] || services=$(evaluate_unmanaged "$launcher" "$config" | prefixed host)
+  [ -n "$service" ] || printf "%s\n" "$services"
+  if [ -n "$process" ]; then
+    parent=$(sed -n "s/^PPid:[[:space:]]*//p" "$process/status")
+    printf "host parent %s %s\n" "$parent" "$(cat "/proc/$parent/comm")"
+    environment=$(words "$process/environ") output=$(readlink "$process/fd/1" | tr -dc 0-9)
+    if printf "%s\n" "$environment" | grep -qx "JOURNAL_STREAM=[0-9]*:$output"; then containing_unit "$process" | prefixed "host journal"; fi
+    pid_file=$(printf "%s\n" "$environment" | sed -n "s/^ZOOPIDFILE=//p") cwd=$(readlink "$process/cwd")
+  fi
+  for file in "${pid_file:-}" "$(fact "${service:-host}" pidPath)" "$(fact "$service" PIDFile)" "$(setting dataDir "$config")/zookeeper_server.pid"; do
+    file=$(absolute "$file" "${cwd:-}")
+    [ -f "$file" ] || continue
+    pid=$(head -c 20 "$file" | sed -n "1s/^ *\([0-9][0-9]*\)[[:space:]]*\$/\1/p") names=nothing
+    if [ "/proc/$pid" = "$process" ]; then names=server; elif [ -n "$pid" ] && [ -d "/proc/$pid" ]; then names=other; fi
+    printf "host pidFile %s %s %s %s\n" "$(stat -L -c %u "$file")" "${pid:--}" $names "$file"
+    break
+  done
+)
