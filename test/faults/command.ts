@@ -1,6 +1,7 @@
 /* A planned change as a zkops command line, with the checks that it is complete or has changed nothing. */
 
 import type { Host } from '../helpers/hosts/host.ts'
+import { STARTS } from '../helpers/hosts/server.ts'
 import { within } from '../helpers/hosts/until.ts'
 import type { Change } from './plan.ts'
 import { ELECTION_LIMIT_MS, type World } from './world.ts'
@@ -19,8 +20,7 @@ export interface Command {
 
 /** The number of starts and the configuration files of every server. */
 export async function fingerprint({ ensemble, servers }: World): Promise<string> {
-  const script =
-    'wc -l </run/units/zookeeper.service.starts; grep -hv ^dynamicConfigFile /etc/zookeeper/zoo.cfg | sort | cksum'
+  const script = `${STARTS}; grep -hv ^dynamicConfigFile /etc/zookeeper/zoo.cfg | sort | cksum`
   return (await Promise.all(servers.map((id) => ensemble.host(id).must(script)))).join('')
 }
 

@@ -2,8 +2,10 @@
  * Hidden states whose effect depends on the release, the layout and the number of members that have them. They declare
  * no harm: the witness measures it (effects.ts).
  */
+
 import { installClientStores, PLAIN_PORT, SECURE_PORT } from '../helpers/hosts/client-tls.ts'
 import type { Block, Heal, Host } from '../helpers/hosts/host.ts'
+import { FORGET_LOG } from '../helpers/hosts/server.ts'
 import { allPortsWork, type Testbed } from './layout.ts'
 import { keepingConfigTime } from './states.ts'
 
@@ -104,8 +106,7 @@ export async function startAfresh(testbed: Testbed, heal: Heal): Promise<void> {
   const { ensemble, witness } = testbed
   await ensemble.stop(...ensemble.ids)
   await heal()
-  for (const id of ensemble.ids)
-    await ensemble.host(id).must(`rm -rf ${VERSION_2} /var/log/journal/* /var/log/zookeeper/*`)
+  for (const id of ensemble.ids) await ensemble.host(id).must(`rm -rf ${VERSION_2} /var/log/zookeeper/*; ${FORGET_LOG}`)
   witness.forget()
   await ensemble.start(...ensemble.ids)
 }

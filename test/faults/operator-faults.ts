@@ -1,5 +1,6 @@
 /* The faults of the operator test. Most come from the campaign, the recorded incidents and the failure catalogue. */
-import { copyFileSync, readFileSync } from 'node:fs'
+
+import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from '../helpers/cli/run.ts'
 import { ENTRIES } from '../helpers/damage/catalogue.ts'
@@ -7,6 +8,7 @@ import { MEMBER_ENTRIES } from '../helpers/damage/catalogue-members.ts'
 import { DamagedDirectory } from '../helpers/damage/damaged-directory.ts'
 import { CLIENT_PORTS } from '../helpers/hosts/client-tls.ts'
 import { DATA, HOST_INCIDENTS, type IncidentName, LOG_DISK } from '../helpers/hosts/incidents.ts'
+import { LOG } from '../helpers/hosts/server.ts'
 import { until, within } from '../helpers/hosts/until.ts'
 import { DAMAGE, type Damage, type DamageName, NAMED } from './damage.ts'
 import type { Dice } from './dice.ts'
@@ -43,10 +45,8 @@ async function tryStart({ ensemble }: Testbed, id: number): Promise<void> {
   // A member that refuses its leader reconnects without a pause, and would take a whole core.
   await host.must('nft add rule inet faults output tcp dport 2888 tcp flags syn limit rate over 1/second drop')
   await ensemble.start(id)
-  const pid = readFileSync(host.pathOf('/run/units/zookeeper.service.pid'), 'utf8').trim()
-  const refuses = (): boolean =>
-    readFileSync(host.pathOf('/var/log/journal/zookeeper.service.log')).includes('Leaders epoch')
-  await within(30_000, async () => !host.has(`/proc/${pid}`) || refuses() || (await ensemble.mode(id)))
+  const hasFailed = `! systemctl -q is-active zookeeper || ${LOG} | grep -q 'Leaders epoch'`
+  await within(30_000, async () => (await host.run(hasFailed)).exitCode === 0 || (await ensemble.mode(id)))
 }
 
 function damage(name: DamageName): OperatorFault {

@@ -1,5 +1,5 @@
 /* What the hosts and ZooKeeper's Java client say about the result of a job. Each function returns what is wrong. */
-import { modeOf } from '../helpers/hosts/server.ts'
+import { modeOf, STARTS } from '../helpers/hosts/server.ts'
 import { unless } from './judge.ts'
 import { JVM_FLAG, type World } from './world.ts'
 
@@ -46,7 +46,7 @@ export function serves(ids: readonly number[], value = 'good'): HostGoal {
 }
 
 export const restarted = (ids: readonly number[], starts = 2): HostGoal =>
-  holds(ids, `[ "$(wc -l </run/units/zookeeper.service.starts)" -ge ${starts} ]`)
+  holds(ids, `[ "$(${STARTS})" -ge ${starts} ]`)
 
 export const startsAtBoot = (ids: readonly number[]): HostGoal => holds(ids, 'systemctl is-enabled zookeeper')
 

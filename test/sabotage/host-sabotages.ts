@@ -100,7 +100,7 @@ export const SABOTAGES = {
   'the server starts as root': {
     steps: ['start', 'restart'],
     arrange(world, id) {
-      const setUser = (user: string): string => `sed -i 's/^User=.*/User=${user}/' ${UNIT_FILE}`
+      const setUser = (user: string): string => `sed -i 's/^User=.*/User=${user}/' ${UNIT_FILE}; $real daemon-reload`
       const asRoot = `${TOOK_EFFECT}; ${setUser('root')}; $real "$@"; ${setUser('zookeeper')}; exit`
       return shim(world, id, ['systemctl'], `if [[ $1 == ?(re)start ]]; then ${asRoot}; fi`)
     },

@@ -1,4 +1,4 @@
-/* Runs each job on hosts with each sabotage that applies to it. The servers, ssh and sudo are real; systemd is a stand-in. */
+/* Runs each job on hosts with each sabotage that applies to it. The servers, systemd, ssh and sudo are real. */
 import { afterAll, beforeAll, describe, test } from 'vitest'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { describeOnHosts } from '../helpers/hosts/suite.ts'

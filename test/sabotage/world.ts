@@ -10,7 +10,7 @@ import { type CliResult, ROOT } from '../helpers/cli/run.ts'
 import { shareSshConnections } from '../helpers/hosts/containers.ts'
 import type { Host } from '../helpers/hosts/host.ts'
 import { type Network, RELEASES_DIR, startNetwork } from '../helpers/hosts/network.ts'
-import { installZooKeeper, serving } from '../helpers/hosts/server.ts'
+import { FORGET_LOG, installZooKeeper, KILL_SERVER, serving } from '../helpers/hosts/server.ts'
 import { until } from '../helpers/hosts/until.ts'
 import { compiled } from '../helpers/oracles/zookeeper.ts'
 
@@ -33,12 +33,15 @@ Environment=ZOOCFGDIR=${CONF}
 Environment=ZOO_LOG_DIR=/var/log/zookeeper
 LogsDirectory=zookeeper
 ExecStart=/opt/zookeeper/bin/zkServer.sh start-foreground
+[Install]
+WantedBy=multi-user.target
 `
 const KILL = `rm -f ${SHIMS}/*
-  [ ! -e ${UNIT_FILE} ] || { systemctl kill --signal=KILL zookeeper; systemctl stop zookeeper; }`
+  [ ! -e ${UNIT_FILE} ] || { ${KILL_SERVER}; systemctl stop zookeeper; }`
 const WIPE = `${KILL}
-  rm -rf ${CONF}* ${DATA} ${DATA}*.copy /var/log/zookeeper /var/log/journal /run/units ${EFFECTS} ${UNIT_FILE}* \\
+  rm -rf ${CONF}* ${DATA} ${DATA}*.copy /var/log/zookeeper ${EFFECTS} ${UNIT_FILE}* \\
     /etc/systemd/system/*/zookeeper.service
+  systemctl daemon-reload; systemctl reset-failed; ${FORGET_LOG}
   find ${LOGS} -mindepth 1 -delete; chown root: ${LOGS}; chmod 755 ${LOGS}; install -d -m 777 ${EFFECTS}`
 
 export interface Layout {

@@ -1,4 +1,4 @@
-/* Refusals and kills of --install. The servers, ssh and sudo are real; systemd is a stand-in. */
+/* Refusals and kills of --install. The servers, systemd, ssh and sudo are real. */
 import { expect, test } from 'vitest'
 import { shareSshConnections } from '../../helpers/hosts/containers.ts'
 import { emptyHost, installedFiles, operatorShell } from '../../helpers/hosts/empty-hosts.ts'

@@ -1,4 +1,4 @@
-/* --install and the install scripts on other layouts than the generated one. systemd and Docker are stand-ins. */
+/* --install and the install scripts on other layouts than the generated one. Docker is a stand-in. */
 import { expect, test } from 'vitest'
 import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
 import { CLIENT_STORES, INVENTORY_TLS, installClientStores, SECURE_PORT } from '../../helpers/hosts/client-tls.ts'

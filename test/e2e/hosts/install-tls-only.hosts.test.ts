@@ -1,4 +1,4 @@
-/* --install on real servers that accept only TLS and require SASL. systemd is a stand-in. */
+/* --install on real servers that accept only TLS and require SASL. */
 
 import { expect, test } from 'vitest'
 import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'

@@ -1,4 +1,4 @@
-/* The life of an ensemble with --install, from the packed tarball. The servers, ssh and sudo are real; systemd is a stand-in. */
+/* The life of an ensemble with --install, from the packed tarball. The servers, systemd, ssh and sudo are real. */
 
 import { expect, test } from 'vitest'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'

@@ -1,6 +1,6 @@
 /*
- * Repairs a member from the operator's host while a client writes. The servers, ssh, sudo and BusyBox are real, and systemd
- * and Docker are stand-ins. pods.hosts.test.ts does the same for a pod.
+ * Repairs a member from the operator's host while a client writes. The servers, systemd, ssh, sudo and BusyBox are real,
+ * and Docker is a stand-in. pods.hosts.test.ts does the same for a pod.
  */
 import { expect, test } from 'vitest'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'

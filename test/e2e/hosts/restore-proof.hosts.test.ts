@@ -1,4 +1,4 @@
-/* What a restore, its undo and a recovery claim, when a start goes wrong. The servers are real; systemd is a stand-in. */
+/* What a restore, its undo and a recovery claim, when a start goes wrong. The servers and systemd are real. */
 import { expect, test } from 'vitest'
 import { shareSshConnections } from '../../helpers/hosts/containers.ts'
 import { operatorShell } from '../../helpers/hosts/empty-hosts.ts'

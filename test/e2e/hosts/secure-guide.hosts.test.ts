@@ -1,4 +1,4 @@
-/* Follows "Secure an ensemble" as printed, from the packed tarball. The servers, ssh and the client are real; systemd is a stand-in. */
+/* Follows "Secure an ensemble" as printed, from the packed tarball. The servers, systemd, ssh and the client are real. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

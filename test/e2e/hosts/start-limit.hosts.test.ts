@@ -1,4 +1,4 @@
-/* A roll against the start limit of the generated unit. The mock systemctl applies that limit and the restart policy. */
+/* A roll against the start limit of the generated unit. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -8,14 +8,15 @@ import type { Host } from '../../helpers/hosts/host.ts'
 import { describeInFull } from '../../helpers/hosts/suite.ts'
 
 const POLICY = readFileSync(join(ROOT, 'templates/config/zookeeper.service'), 'utf8').match(
-  /^(StartLimit|Restart).*/gm,
+  /^(\[|StartLimit|Restart|WantedBy).*/gm,
 )!
 
 /** Four of the five starts are used before the roll, so that the result does not depend on how fast the server fails. */
 async function prepare(host: Host): Promise<void> {
   if (host.name !== 'zk1') return
-  const script = `set -e; mkdir -p /run/units; touch /run/units/supervise
+  const script = `set -e
     echo "$POLICY" >>/etc/systemd/system/zookeeper.service
+    systemctl enable zookeeper
     for _ in 1 2 3; do systemctl start zookeeper; systemctl stop zookeeper; done`
   await host.must(script, { env: { POLICY: POLICY.join('\n') } })
 }

@@ -53,7 +53,7 @@ export function deployDocker(
       await useImage(host, image)
       await host.write('/usr/local/bin/docker', readFileSync(new URL('files/docker', import.meta.url)))
       await host.must(`chmod 755 /usr/local/bin/docker && container create ${VOLUMES} &&
-        sed -i '/^User=/d; s|^ExecStart=|&/usr/local/bin/docker supervise |' /etc/systemd/system/zookeeper.service`)
+        sed -i 's/^User=.*/KillMode=mixed/; s|^ExecStart=|&/usr/local/bin/docker supervise |' /etc/systemd/system/zookeeper.service`)
     },
   })
 }

@@ -22,6 +22,10 @@ export function controlsOf(network: Network, operator: Host, hosts: ReadonlyMap<
     /** The ids of the initial members. */
     ids,
     host,
+    /** Runs a shell command on several hosts at once. */
+    async onHosts(selected: readonly number[], line: string): Promise<void> {
+      await Promise.all(selected.map((id) => host(id).must(line)))
+    },
     /** Runs zkops as the operator, in the directory of zkops.yaml. The arguments are shell text. */
     zkops: (args: string): Promise<CliResult> => spawn(args).result,
     spawn,

@@ -3,10 +3,11 @@ import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
-import { type CliResult, ROOT } from '../cli/run.ts'
-import type { Host, Running } from './host.ts'
-import { startNetwork } from './network.ts'
-import { installZooKeeper, logOf, modeOf, STARTS, serving } from './server.ts'
+import { ROOT } from '../cli/run.ts'
+import { controlsOf, SSH_EXEC } from './controls.ts'
+import type { Host } from './host.ts'
+import { type Network, startNetwork } from './network.ts'
+import { installZooKeeper, KILL_SERVER, logOf, modeOf, STARTS, serving } from './server.ts'
 import { until } from './until.ts'
 
 type Properties = Readonly<Record<string, string | number | boolean | undefined>>
@@ -30,8 +31,6 @@ export interface EnsembleOptions {
   readonly zkops?: string
   /** The package directory of a zkops to install on the members too. */
   readonly memberZkops?: string
-  /** Whether the members' hosts run the real systemd. */
-  readonly systemd?: boolean
 }
 
 export type HostEnsemble = Awaited<ReturnType<typeof deployEnsemble>>
@@ -47,29 +46,26 @@ ExecStart=/opt/zookeeper/bin/zkServer.sh start-foreground
 
 /** Starts the members and waits until all serve. `await using` ends everything. */
 export async function deployEnsemble(options: EnsembleOptions = {}) {
-  const { members: size = 3, zookeeper = '3.9', systemd } = options
+  const { members: size = 3, zookeeper = '3.9' } = options
   const ids = Array.from({ length: size }, (_, i) => i + 1)
   const network = await startNetwork()
   const hosts = new Map<number, Host>()
-  const host = (id: number): Host => hosts.get(id) ?? fail(`server ${id} has no host`)
-  const orAll = (selected: readonly number[]): readonly number[] => (selected.length > 0 ? selected : ids)
-  const systemctl = async (verb: string, selected: readonly number[]): Promise<void> => {
-    await Promise.all(selected.map((id) => host(id).must(`systemctl ${verb} zookeeper`)))
-  }
+  const operator = await network
+    .start('operator', { zkops: options.zkops })
+    .catch((error: unknown) => abandon(network, error))
+  const controls = controlsOf(network, operator, hosts, ids)
+  const { host, onHosts } = controls
   const install = async (id: number, listed: readonly number[]): Promise<void> => {
-    if (!hosts.has(id)) hosts.set(id, await network.start(`zk${id}`, { zkops: options.memberZkops, systemd }))
+    if (!hosts.has(id)) hosts.set(id, await network.start(`zk${id}`, { zkops: options.memberZkops }))
     await installZooKeeper(host(id), zookeeper)
     await installMember(host(id), id, zooCfg(id, listed, options))
     await options.prepare?.(host(id))
     await host(id).must('systemctl daemon-reload && systemctl start zookeeper')
   }
-  let operator: Host
   const writeInventory = (fields: EnsembleOptions['inventory'] = {}, listed: readonly number[] = ids): Promise<void> =>
     operator.write('zkops.yaml', inventoryOf(listed, { ...options.inventory, ...fields }, options), 'admin')
-  const spawn = (args: string): Running => operator.spawn(`exec zkops ${args}`, { user: 'admin' })
 
   try {
-    operator = await network.start('operator', options.zkops === undefined ? {} : { zkops: options.zkops })
     await operator.must(`umask 077; echo ${PASSWORD} >super.password`, { user: 'admin' })
     await writeInventory()
     for (const id of ids) await install(id, ids)
@@ -79,19 +75,11 @@ export async function deployEnsemble(options: EnsembleOptions = {}) {
       await until('enough servers serve', async () => (await modes()).filter(Boolean).length >= options.serving!)
     }
   } catch (error) {
-    await network[Symbol.asyncDispose]()
-    throw error
+    await abandon(network, error)
   }
 
   return {
-    network,
-    operator,
-    /** The ids of the initial members. */
-    ids,
-    host,
-    /** Runs zkops as the operator, in the directory of zkops.yaml. The arguments are shell text. */
-    zkops: (args: string): Promise<CliResult> => spawn(args).result,
-    spawn,
+    ...controls,
     /** Replaces zkops.yaml, whose only ensemble is `prod`. An undefined field is omitted. */
     writeInventory,
     /** Starts a server that lists `members` and itself, and adds it to zkops.yaml. It does not wait for the server. */
@@ -101,32 +89,22 @@ export async function deployEnsemble(options: EnsembleOptions = {}) {
     },
     /** Boots the host of a future joiner. */
     async addHost(id: number): Promise<Host> {
-      hosts.set(id, await network.start(`zk${id}`, { systemd }))
+      hosts.set(id, await network.start(`zk${id}`))
       return host(id)
     },
-    start: (...selected: number[]) => systemctl('start', selected),
-    stop: (...selected: number[]) => systemctl('stop', selected),
-    signal: (signal: 'KILL' | 'STOP' | 'CONT', ...selected: number[]) => systemctl(`kill --signal=${signal}`, selected),
-    mode: (id: number) => modeOf(host(id)),
-    /** Waits until these servers serve (default: the initial members). */
-    serving: (...selected: number[]) => serving(orAll(selected).map(host)),
-    /** Waits until exactly one of these servers leads (default: the initial members). */
-    leader: (...selected: number[]): Promise<number> =>
-      until('there is one leader', async () => {
-        const modes = await Promise.all(orAll(selected).map((id) => modeOf(host(id))))
-        const leaders = orAll(selected).filter((_, i) => modes[i] === 'leader')
-        return leaders.length === 1 && leaders[0]
-      }),
+    start: (...selected: number[]) => onHosts(selected, 'systemctl start zookeeper'),
+    stop: (...selected: number[]) => onHosts(selected, 'systemctl stop zookeeper'),
+    signal: (signal: 'KILL' | 'STOP' | 'CONT', ...selected: number[]) =>
+      onHosts(selected, signal === 'KILL' ? KILL_SERVER : `systemctl kill --signal=${signal} zookeeper`),
     /** The number of times a server was started, including the first. */
-    starts: async (id: number): Promise<number> =>
-      Number(await host(id).must(systemd ? STARTS : 'wc -l </run/units/zookeeper.service.starts')),
+    starts: async (id: number): Promise<number> => Number(await host(id).must(STARTS)),
     log: (id: number) => logOf(host(id)),
-    [Symbol.asyncDispose]: () => network[Symbol.asyncDispose](),
   }
 }
 
-function fail(message: string): never {
-  throw new Error(message)
+async function abandon(network: Network, error: unknown): Promise<never> {
+  await network[Symbol.asyncDispose]()
+  throw error
 }
 
 /** The ticks are short, but the limits leave a loaded machine 20 s to connect and 5 s to answer. */
@@ -175,7 +153,7 @@ function inventoryOf(ids: readonly number[], fields: EnsembleOptions['inventory'
   const prod = {
     servers: ids.map((id) => ({ id, host: `zk${id}` })),
     config: '/etc/zookeeper/zoo.cfg',
-    exec: 'ssh {host} sudo -n sh -c {command}',
+    exec: SSH_EXEC,
     ...Object.fromEntries(['restart', 'stop', 'start'].map((verb) => [verb, `systemctl ${verb} zookeeper`])),
     auth: options.reconfig ? { user: 'super', passwordFile: 'super.password' } : undefined,
     ...fields,

@@ -103,7 +103,8 @@ int fdatasync(int fd) { if (access("/tmp/slow-disk", F_OK) == 0) usleep(900000);
 export async function installSlowDisk(host: Host): Promise<void> {
   await host.must(
     `cc -shared -fPIC -x c -o /usr/local/slow-disk.so - &&
-     echo Environment=LD_PRELOAD=/usr/local/slow-disk.so >>/etc/systemd/system/zookeeper.service`,
+     echo Environment=LD_PRELOAD=/usr/local/slow-disk.so >>/etc/systemd/system/zookeeper.service &&
+     systemctl daemon-reload`,
     { input: SLOW_DISK },
   )
 }

@@ -18,7 +18,7 @@ export interface HostOptions {
   readonly mounts?: Readonly<Record<string, string>>
   /** The package directory of the zkops to install. By default, only `operator` has zkops, and it is `PACKAGE`. */
   readonly zkops?: string | undefined
-  /** Whether process 1 is the real systemd, with journald and D-Bus. */
+  /** Whether process 1 is the real systemd, with journald and D-Bus. By default, it is on `zkN` only. */
   readonly systemd?: boolean | undefined
 }
 
@@ -59,7 +59,7 @@ export async function startNetwork(): Promise<Network> {
       if (address === undefined) throw new Error(`${name} has no address`)
       const zkops = options.zkops ?? (name === 'operator' ? PACKAGE : undefined)
       const flags = ['--net', '--mount', '--uts', '--ipc', '--pid', '--fork', '--kill-child']
-      const { systemd = false } = options
+      const { systemd = name.startsWith('zk') } = options
       const args = [name, ...mountsOf(zkops, options.mounts)]
       const init = await (systemd
         ? unshare([...flags, '--cgroup'], 'init.sh', args, { ...env, SYSTEMD: 'yes' })

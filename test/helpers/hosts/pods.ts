@@ -61,7 +61,7 @@ export async function bootPodHost(
   container: Container,
   release = '3.9',
 ): Promise<Host> {
-  const host = await network.start(`zk${ordinal + 1}`)
+  const host = await network.start(`zk${ordinal + 1}`, { systemd: false })
   const volumes = container.volumeMounts.flatMap(({ name, mountPath }) => (name === 'files' ? [] : mountPath)).join(' ')
   await installZooKeeper(host, release)
   await resolvePods(host)

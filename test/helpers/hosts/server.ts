@@ -93,12 +93,19 @@ function startProbe(host: Host): () => Promise<string | undefined> {
 export const LOG = '{ journalctl --sync; journalctl -qa -o cat -u zookeeper; }'
 /** Prints how often systemd has started the server. */
 export const STARTS = `${LOG} | grep '^Started ' | wc -l`
+/** Empties the journal. */
+export const FORGET_LOG = 'journalctl -q --sync && journalctl -q --rotate --vacuum-time=1us'
+/** Kills the server, and waits until systemd has noticed, because it ignores a start until then. */
+export const KILL_SERVER = `pid=$(systemctl show -P MainPID zookeeper); [ "$pid" = 0 ] || {
+  systemctl kill --signal=KILL zookeeper
+  while systemctl show -P MainPID -P SubState zookeeper | grep -qxE "$pid|stop-.*|final-.*"; do sleep 0.02; done
+}`
 
 export async function logOf(host: Host): Promise<string> {
   return (await host.run(LOG)).stdout
 }
 
-const LATEST_RECORDS = 'journalctl -qa -n 40; tail -n 40 /var/log/journal/*.log'
+const LATEST_RECORDS = 'journalctl -qa -n 40'
 
 /** Waits until all these hosts serve at the same time. */
 export async function serving(hosts: readonly Host[]): Promise<void> {

@@ -1,5 +1,6 @@
 /* What a command may leave behind on a test host, read without zkops. */
 import type { Host } from './host.ts'
+import { LOG } from './server.ts'
 
 const SERVER = '/proc/$(cat /run/container/pid)'
 const PLACES = '/tmp /var/tmp /dev/shm /home /root /etc/zookeeper /var/lib/zookeeper /var/lib/zookeeper-log'
@@ -65,9 +66,7 @@ export async function totalsOf(host: Host): Promise<{ processes: number; threads
 export function logReader(host: Host): () => Promise<readonly string[]> {
   let seen = 0
   return async () => {
-    const all = await host.run(
-      "grep -E -A1 ' - (WARN|ERROR) ' --group-separator=@@ /var/log/journal/zookeeper.service.log",
-    )
+    const all = await host.run(`${LOG} | grep -E -A1 ' - (WARN|ERROR) ' --group-separator=@@`)
     const records = all.stdout
       .split(/^@@\n|^(?=.* - (?:WARN|ERROR) )/m)
       .filter((record) => / - (WARN|ERROR) /.test(record))

@@ -1,7 +1,9 @@
 /* Incidents on the test hosts whose logs are recorded together with the answers of the members. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { HostEnsemble } from '../hosts/ensemble.ts'
 import { DATA, LOG_DISK, logged, type Roles } from '../hosts/incidents.ts'
+import { FORGET_LOG } from '../hosts/server.ts'
 import { until } from '../hosts/until.ts'
 import { startWitness } from '../hosts/witness.ts'
 
@@ -71,7 +73,7 @@ export const LIVE_FAULTS: Readonly<Record<string, LiveFault>> = {
     cause: /other-id|duplicate-id/,
     async provoke(ensemble, { follower: id, other }) {
       await ensemble.stop(id)
-      await ensemble.host(id).must(`${EMPTY}; rm /var/log/journal/*; echo ${other} >${DATA}/myid`)
+      await ensemble.host(id).must(`${EMPTY}; ${FORGET_LOG}; echo ${other} >${DATA}/myid`)
       await logged(ensemble, id, /Exiting JVM/, () => ensemble.start(id))
       await sleep(12_000)
     },

@@ -33,9 +33,6 @@ export async function deployLayout(name: LayoutName, options: LayoutOptions = {}
   try {
     const hosts = new Map<number, Host>()
     const controls = controlsOf(network, await network.start('operator'), hosts, ids)
-    const onHosts = async (script: string, selected: readonly number[]): Promise<void> => {
-      await Promise.all(selected.map((id) => controls.host(id).must(script)))
-    }
     const ensemble = {
       ...controls,
       layout,
@@ -50,8 +47,8 @@ export async function deployLayout(name: LayoutName, options: LayoutOptions = {}
         return controls.host(id)
       },
       /** Starts servers and their dependents as the administrator does, without waiting until they serve. */
-      start: (...selected: number[]) => onHosts(layout.start, selected),
-      stop: (...selected: number[]) => onHosts(layout.stop, selected),
+      start: (...selected: number[]) => controls.onHosts(selected, layout.start),
+      stop: (...selected: number[]) => controls.onHosts(selected, layout.stop),
     }
     await ensemble.writeInventory()
     await Promise.all(ids.map(async (id) => configure(await ensemble.addHost(id), layout, id, ids, options)))
@@ -70,7 +67,7 @@ const PLAIN_HOST = `rm -r /usr/local/bin/java /opt/zookeeper /home/zookeeper /ho
   sed -i -E '/^(zookeeper|zkops):/d' /etc/passwd /etc/group /etc/shadow /etc/gshadow`
 
 async function installSoftware(network: Network, id: number, layout: Layout, zkops?: string): Promise<Host> {
-  const host = await network.start(`zk${id}`, { systemd: true, zkops, mounts: { [KAFKA_LAUNCHER]: kafkaLauncher() } })
+  const host = await network.start(`zk${id}`, { zkops, mounts: { [KAFKA_LAUNCHER]: kafkaLauncher() } })
   const env = layout.release === 'debian' ? {} : { LIBRARIES: await librariesOf(layout.release) }
   await host.must(`set -e\n${PLAIN_HOST}\n${layout.install}\nsystemctl daemon-reload`, { env })
   return host

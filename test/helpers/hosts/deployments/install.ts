@@ -44,7 +44,7 @@ export async function installMember(
   }
   const system = {
     [ENTRY_POINT]: entryPoint(deployment, text, textOf(listOf(id))),
-    [`/etc/systemd/system/${unit}.service`]: unitFile(deployment),
+    ...(deployment.daemonizes ? {} : { [`/etc/systemd/system/${unit}.service`]: unitFile(deployment) }),
     ...(container === undefined ? {} : { '/run/container/image': imageFile(deployment, container) }),
   }
   const entries = Object.entries({ ...files, ...system })
@@ -60,7 +60,7 @@ export async function installMember(
     `chmod 755 ${ENTRY_POINT}`,
     ...(container?.scripts ?? []).map((file) => `install -D /dev/null ${file}`),
     ...(isPackage
-      ? ['dpkg -x /opt/packages/zookeeperd.deb /']
+      ? ['dpkg -x /opt/packages/zookeeperd.deb / && systemctl daemon-reload']
       : [
           `cp -r /opt/zookeeper/bin ${home} && cp -P /opt/zookeeper/lib ${home} && mkdir -p ${home}/logs`,
           `chown -hR ${owner} ${[...directories, config].join(' ')}`,
@@ -97,9 +97,8 @@ ${start}
 `
 }
 
-function unitFile({ user, release, container }: Deployment): string {
-  if (container === undefined)
-    return `[Service]\nUser=${release === 'debian' ? 'root' : user.name}\nExecStart=${ENTRY_POINT}\n`
+function unitFile({ user, container }: Deployment): string {
+  if (container === undefined) return `[Service]\nUser=${user.name}\nExecStart=${ENTRY_POINT}\n`
   return `[Service]\nExecStart=/usr/local/bin/container run ${container.hasInit ? '--init ' : ''}${ENTRY_POINT}\n`
 }
 

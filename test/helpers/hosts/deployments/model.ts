@@ -56,6 +56,8 @@ export interface Deployment {
   readonly logging?: Logging
   /** The shell command that runs the server, in which `$JARS` is the class path. */
   readonly start: string
+  /** `start` leaves the server in the background, so no unit runs it. */
+  readonly daemonizes?: boolean
   /** Absent if the server runs on a host. */
   readonly container?: Container
   /** The inventory's `exec` and `restart`. */

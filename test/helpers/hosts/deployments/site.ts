@@ -11,8 +11,9 @@ import { INVENTORY_TLS, installCredentials, JAAS_FILE } from '../client-tls.ts'
 import { shareSshConnections } from '../containers.ts'
 import type { Host } from '../host.ts'
 import { PACKAGE, startNetwork } from '../network.ts'
+import { FORGET_LOG } from '../server.ts'
 import { until } from '../until.ts'
-import { installMember, PROMETHEUS_DIR } from './install.ts'
+import { ENTRY_POINT, installMember, PROMETHEUS_DIR } from './install.ts'
 import type { Deployment } from './model.ts'
 import { prometheusJars } from './prometheus.ts'
 
@@ -98,14 +99,18 @@ async function deploy(
       )
     }
   }
+  const start = (host: Host): Promise<string> => {
+    if (!deployment.daemonizes) return host.must(`systemctl start ${unit}`)
+    return host.must(ENTRY_POINT, { user: user.name === 'admin' ? 'admin' : 'root' })
+  }
   // No member can connect to a committed wildcard. That server must therefore not lead, and starts last. The others log
   // their failed connections until then, so their logs start afresh, as on an ensemble that has run for a while.
   const hasUnreachable = deployment.ownHost !== undefined && deployment.settings.reconfigEnabled === true
   for (const group of hasUnreachable ? [hosts.slice(0, -1), hosts.slice(-1)] : [hosts]) {
-    await Promise.all(group.map((host) => host.must(`systemctl start ${unit}`)))
+    await Promise.all(group.map((host) => start(host)))
     await serving(group)
   }
-  if (hasUnreachable) for (const host of hosts) await host.must(`: >/var/log/journal/${unit}.service.log`)
+  if (hasUnreachable) for (const host of hosts) await host.must(FORGET_LOG)
   const listed = hosts.map((host, i) => `${context} ${labels(names[i]!, 1)} ${host.name}\n`)
   await operator.must(`cat >>/etc/containers && install -d -o admin /home/admin/${context}`, { input: listed.join('') })
   const inContext = (command: string): string =>

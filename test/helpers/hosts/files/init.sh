@@ -38,7 +38,6 @@ while [ $# -gt 0 ]; do
   shift 2
 done
 install -m 755 "$files/java" "$files/container" usr/local/bin
-[ -n "${SYSTEMD-}" ] || install -m 755 "$files/systemctl" "$files/journalctl" usr/local/bin
 boot_systemd=$(<"$files/systemd.sh")
 ln -s /opt/node/bin/node usr/local/bin
 mkdir opt/zookeeper
