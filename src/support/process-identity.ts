@@ -1,12 +1,31 @@
 /* Identifies a process by pid and start time, because pids are reused. */
 import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { readFileSync, readlinkSync } from 'node:fs'
 import { attempt, systemErrorCode } from './errors.ts'
 
 export interface ProcessIdentity {
   readonly pid: number
   /** Clock ticks since boot (/proc), or the text of `ps -o lstart`. */
   readonly startedAt: string
+}
+
+/** A pid means one process only within a boot and a PID namespace. Containers may share a host name, but not these. */
+export interface ProcessScope {
+  readonly boot: string
+  readonly namespace: string
+}
+
+/** Undefined if /proc does not provide the boot id and the PID namespace. */
+export function processScope(): ProcessScope | undefined {
+  return attempt(() => ({
+    boot: readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(),
+    namespace: readlinkSync('/proc/self/ns/pid'),
+  }))
+}
+
+export function isOwnScope({ boot, namespace }: ProcessScope): boolean {
+  const own = processScope()
+  return boot === own?.boot && namespace === own.namespace
 }
 
 /** Returns the identity of the process that currently has this pid, or undefined if there is none. */

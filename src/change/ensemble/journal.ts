@@ -27,7 +27,14 @@ import { bigintAsHex } from '../../support/bigint.ts'
 import type { Plan, PlanBase } from '../../support/change.ts'
 import { attempt, systemErrorCode, throwFileError, ZkopsError } from '../../support/errors.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
-import { isRunning, type ProcessIdentity, processIdentity } from '../../support/process-identity.ts'
+import {
+  isOwnScope,
+  isRunning,
+  type ProcessIdentity,
+  type ProcessScope,
+  processIdentity,
+  processScope,
+} from '../../support/process-identity.ts'
 import { stateDirectory } from '../../support/state-directory.ts'
 import { userName } from '../../support/user.ts'
 
@@ -37,6 +44,8 @@ export const SUFFIX = '.jsonl'
 export interface JournalAuthor extends ProcessIdentity {
   readonly user: string
   readonly host: string
+  /** Earlier releases and systems without /proc record none, so that only the host name identifies the machine. */
+  readonly scope?: ProcessScope | undefined
 }
 
 export interface Journal<Kind extends string = string, Base extends PlanBase = PlanBase, Data = unknown>
@@ -106,7 +115,18 @@ export const journalsDirectory = (): string => stateDirectory('journals')
 /** Identifies the current process. */
 export function journalAuthor(): JournalAuthor {
   const { pid, startedAt } = processIdentity(process.pid)!
-  return { user: userName(), host: hostname(), pid, startedAt }
+  return { user: userName(), host: hostname(), pid, startedAt, scope: processScope() }
+}
+
+/** Undefined if the process ran where this one cannot see it: on another machine, in another boot or in a container. */
+export function isAuthorRunning(author: JournalAuthor): boolean | undefined {
+  const isVisible = author.host === hostname() && (!author.scope || isOwnScope(author.scope))
+  return isVisible ? isRunning(author) : undefined
+}
+
+/** Whether the process ran under this host name, but before this boot or on a namesake. */
+export function isFromOtherBoot({ host, scope }: JournalAuthor): boolean {
+  return host === hostname() && Boolean(scope) && scope!.boot !== processScope()?.boot
 }
 
 /** Throws `stopped.output` if the file cannot be written. */
@@ -227,8 +247,9 @@ export function lastAuthor({ by, entries }: Journal): JournalAuthor {
   return entries.findLast((entry) => entry.event === 'resume')?.by ?? by
 }
 
-/** Whether the process that last wrote the journal is still running. Undefined if it ran on another machine. */
+/** Whether the process that last wrote the journal is still running. Undefined if it cannot be seen. */
 export function isInProgress(journal: Journal): boolean | undefined {
   const last = lastAuthor(journal)
-  return last.host === hostname() ? isRunning(last) : undefined
+  // A journal is a local file, so the other boot is an earlier one of this machine.
+  return isFromOtherBoot(last) ? false : isAuthorRunning(last)
 }

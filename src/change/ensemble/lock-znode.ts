@@ -4,15 +4,13 @@
  * delete once it is empty.
  */
 
-import { hostname } from 'node:os'
 import { underlyingError } from '../../net/client/errors.ts'
 import { isLoginFailure } from '../../net/client/sasl/errors.ts'
 import type { Session } from '../../net/client/session.ts'
 import type { OpenSession } from '../../net/client/types.ts'
 import { clock } from '../../support/clock.ts'
 import { attempt, errorKind, ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
-import { isRunning } from '../../support/process-identity.ts'
-import { type JournalAuthor, journalAuthor } from './journal.ts'
+import { isAuthorRunning, type JournalAuthor, journalAuthor } from './journal.ts'
 
 export const LOCK_PARENT = '/zkops'
 export const LOCK_PATH = `${LOCK_PARENT}/lock`
@@ -43,7 +41,7 @@ export function holderOf(data: Buffer | null): LockHolder | 'unknown' {
 
 /** Whether the holder was a local process that has died, and whose session has not expired yet. */
 export function isStaleHolder(holder: LockHolder | 'unknown' | null): boolean {
-  return holder !== null && holder !== 'unknown' && holder.host === hostname() && !isRunning(holder)
+  return holder !== null && holder !== 'unknown' && isAuthorRunning(holder) === false
 }
 
 export function holderText(holder: LockHolder | 'unknown'): string {

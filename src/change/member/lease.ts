@@ -2,9 +2,11 @@
  * A file on the member that keeps a second operator out, also without a quorum for the lock znode. Every script that
  * writes checks and renews it, so a process whose lease was taken over changes nothing more.
  */
+import { uptime } from 'node:os'
 import { join } from 'node:path'
 import { type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
+import { isFromOtherBoot } from '../ensemble/journal.ts'
 import { holderOf, holderText, isStaleHolder, ownHolder } from '../ensemble/lock-znode.ts'
 import { UNDO_DIRECTORY } from '../files/undo-bundle.ts'
 import type { FileEdits, MemberCopy } from './edits.ts'
@@ -19,6 +21,8 @@ export function leaseRefusal({ lease, lockedBy, entries, nowMs }: HostFiles, dat
   const holder = holderOf(Buffer.from(lease ?? ''))
   const ageMs = nowMs - (entries.get(file)?.mtimeMs ?? nowMs)
   if (holder === 'unknown' || isStaleHolder(holder) || ageMs > EXPIRY_MINUTES * 60_000) return null
+  // A lease that was renewed during this boot belongs to another machine with the same name.
+  if (isFromOtherBoot(holder) && ageMs > 1000 * uptime()) return null
   const expiry = `If that process has ended, its lease (${file}) expires within ${EXPIRY_MINUTES} minutes`
   return refusal('busy', `${dataDir} is being changed by ${holderText(holder)}. ${expiry}`)
 }
@@ -40,8 +44,8 @@ export async function withLease<T>(
 ): Promise<T> {
   const leased = { ...host, lease: JSON.stringify(ownHolder(kind)) }
   const lines = [
-    ...directories.map((one) =>
-      call(files.entries.has(one.path) ? 'own' : 'directory', one.path, ...ownerAndMode(one)),
+    ...directories.map((entry) =>
+      call(files.entries.has(entry.path) ? 'own' : 'directory', entry.path, ...ownerAndMode(entry)),
     ),
     call('directory', join(host.dataDir, UNDO_DIRECTORY), ...ownerAndMode({ ...owner, mode: 0o700 })),
     call('acquire', files.lease ?? ''),

@@ -1,3 +1,4 @@
+import { uptime } from 'node:os'
 import { expect, test } from 'vitest'
 import { ownHolder } from '../../../src/change/ensemble/lock-znode.ts'
 import {
@@ -75,6 +76,19 @@ test('a lease is refused until its process has ended or it has expired', () => {
     Array(3).fill('refused.busy'),
   )
   expect([codeFor({ startedAt: '1' }), codeFor({ host: 'other' }, 16), codeFor('')]).toEqual(Array(3).fill(undefined))
+})
+
+test('the pid of a lease is looked up only within its boot and PID namespace', () => {
+  const codeFor = (scope, ageMs = 0) => {
+    const own = ownHolder('data repair')
+    const lease = JSON.stringify({ ...own, startedAt: '1', scope: scope && { ...own.scope, ...scope } })
+    const entries = new Map([['/data/zkops-undo/.lease', { mtimeMs: 0 }]])
+    return leaseRefusal({ lease, entries, nowMs: ageMs }, '/data')?.code
+  }
+  expect([codeFor({ namespace: 'pid:[1]' }), codeFor({ boot: 'other' })]).toEqual(Array(2).fill('refused.busy'))
+  // Earlier releases recorded no scope.
+  expect([codeFor({}), codeFor(undefined)]).toEqual([undefined, undefined])
+  expect(codeFor({ boot: 'earlier' }, 1000 * uptime() + 60_000)).toBeUndefined()
 })
 
 const ONLY_FIRST = membershipOf(['server.1=zk1:2888:3888'], 'conf')

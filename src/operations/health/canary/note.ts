@@ -6,17 +6,20 @@
  * A process can be looked up only on the same machine, within the same boot and PID namespace. The znodes of other
  * processes are removed when their sessions expire.
  */
-import { readFileSync, readlinkSync } from 'node:fs'
 import { attempt } from '../../../support/errors.ts'
-import { isRunning, type ProcessIdentity, processIdentity } from '../../../support/process-identity.ts'
+import {
+  isOwnScope,
+  isRunning,
+  type ProcessIdentity,
+  type ProcessScope,
+  processIdentity,
+  processScope,
+} from '../../../support/process-identity.ts'
 
 /** The data of a parent znode that a canary created. */
 export const PARENT_MARK: Buffer = Buffer.from('zkops health canary')
 
-interface ScopedProcess extends ProcessIdentity {
-  readonly boot: string
-  readonly namespace: string
-}
+type ScopedProcess = ProcessIdentity & ProcessScope
 
 /** `round` makes successive values distinct. */
 export function canaryPayload(round: string): Buffer {
@@ -25,24 +28,14 @@ export function canaryPayload(round: string): Buffer {
 
 /** Whether the process that wrote the data has exited. False if that cannot be verified. */
 export function isFromDeadCanary(data: Buffer | null): boolean {
-  const scope = processScope()
   const writer = processOf(data)
-  if (scope === undefined || writer === undefined) return false
-  return writer.boot === scope.boot && writer.namespace === scope.namespace && !isRunning(writer)
+  return writer !== undefined && isOwnScope(writer) && !isRunning(writer)
 }
 
 function ownProcess(): ScopedProcess | null {
   const scope = processScope()
   const own = processIdentity(process.pid)
   return scope === undefined || own === undefined ? null : { ...scope, ...own }
-}
-
-/** Undefined if /proc does not provide the boot id and the PID namespace. */
-function processScope(): { readonly boot: string; readonly namespace: string } | undefined {
-  return attempt(() => ({
-    boot: readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(),
-    namespace: readlinkSync('/proc/self/ns/pid'),
-  }))
 }
 
 function processOf(data: Buffer | null): ScopedProcess | undefined {
