@@ -179,6 +179,7 @@ export function changeText({ stepsDone, verified, undo, stopped }: ChangeResult,
 
 function planLossText({ kind, loses }: PlanResult['plan']): string {
   const counted = kind.startsWith('znode ') ? lostZnodesText(loses) : lossText(loses)
+  if (kind === 'data purge' && loses.txns > 0) return `the history of ${counted}; the kept snapshots have their effects`
   if (loses.uncounted === undefined) return counted
   return `${counted.startsWith('nothing') ? '' : `${counted}\n         and `}possibly ${printable(loses.uncounted)}`
 }
