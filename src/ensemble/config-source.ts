@@ -19,8 +19,7 @@ const IMAGES: Readonly<Record<string, string>> = {
  * script of generated containers names its source in `.zkops-source`.
  */
 export const factsScript = (file: string): string => `file=$(readlink -f -- ${quoted(file)}); dir=$(dirname -- "$file")
-[ -t 0 ] || read -r line
-echo "input=$line"; echo "file=$file"; echo "host=$(uname -n)"
+echo "file=$file"; echo "host=$(uname -n)"
 [ -w "$dir" ] && echo writable=yes
 entered() { case $(ls -ld -- "$1") in ?????????[xt]*) [ "$1" = / ] || entered "$(dirname -- "$1")" ;; *) false ;; esac; }
 case $(ls -ld -- "$file") in ???????r*) entered "$dir" && echo public=yes ;; esac

@@ -3,6 +3,7 @@ import { isAbsolute } from 'node:path'
 import { lastEntries, parseProperties } from '../config/java/properties.ts'
 import { addressesOf } from '../net/lookup.ts'
 import type { CommandValues } from '../net/remote/command.ts'
+import { type InputFault, probeInput } from '../net/remote/input-probe.ts'
 import { lastLines } from '../net/remote/run.ts'
 import { runScript } from '../net/remote/script.ts'
 import { ZkopsError } from '../support/errors.ts'
@@ -15,16 +16,15 @@ export { SUDO_EXEC } from '../net/remote/command.ts'
 interface ScriptResult {
   readonly exitCode: number
   readonly stdout: Buffer
-  /** The executor allocated a terminal, which alters line endings. */
-  readonly terminal: boolean
   /** The last lines of standard error. Standard output is left out because it may contain secrets. */
   readonly problem: string
 }
 
-/** Both methods throw `stopped.command` if the host is unreachable and `refused.executor` if `exec` is unusable. */
+/** `run` and `read` throw `stopped.command` if the host is unreachable and `refused.executor` if `exec` is unusable. */
 export interface MemberHost {
   run(script: string, input?: string | Uint8Array): Promise<ScriptResult>
   read(file: string): Promise<Buffer | 'missing' | 'denied'>
+  probeInput(): Promise<InputFault | undefined>
 }
 
 const MISSING = 3
@@ -41,11 +41,11 @@ export async function isThisMachine(host: string): Promise<boolean> {
 
 export function memberHost(exec: string | null, values: CommandValues, signal: AbortSignal): MemberHost {
   const run: MemberHost['run'] = async (script, input) => {
-    const { failure, exitCode, stdout, stderr, terminal } = await runScript({ ...values, exec }, script, {
+    const { failure, exitCode, stdout, stderr } = await runScript({ ...values, exec }, script, {
       signal,
       input,
     })
-    if (failure === undefined) return { exitCode: exitCode!, stdout, terminal, problem: lastLines(stderr) }
+    if (failure === undefined) return { exitCode: exitCode!, stdout, problem: lastLines(stderr) }
     throw failure.code === 'server.timeout'
       ? new ZkopsError('stopped.command', failure.message, { cause: failure })
       : failure
@@ -60,7 +60,7 @@ export function memberHost(exec: string | null, values: CommandValues, signal: A
       hint: 'Retry. If this happens again, remove whatever filters or adds to the output of exec.',
     })
   }
-  return { run, read }
+  return { run, read, probeInput: () => probeInput({ ...values, exec }, signal) }
 }
 
 /** Prints the size and then the content. A file is only missing if its nearest existing ancestor can be searched. */

@@ -10,7 +10,11 @@ umask 077
 trap "" HUP
 
 fail() { printf "%s\n" "$2" >&2; exit "$1"; }
-flush() { sync "$@" 2>/dev/null || sync; }
+# Some versions of sync take no files, but a write that the disk has refused is a failure.
+flush() {
+  why=$(sync "$@" 2>&1) ||
+    case $why in *"output error"* | *"I/O error"* | *"No space"* | *"uota exceeded"*) fail 1 "$why" ;; *) sync ;; esac
+}
 
 # Changes whenever a server or another zkops writes. Staging changes only hidden files and the times of directories.
 fingerprint() {

@@ -1,12 +1,19 @@
 #!/bin/sh
 # The functions that replace all data of a stopped server. The caller sets "data", "logs" and "bundle", an undo id.
-# Each disk gets its own undo bundle, so the old files are only renamed. Every function can be repeated.
+# Each disk gets its own undo bundle, so the old files are only renamed, unless version-2 is a mount of its own.
+# Every function can be repeated.
 # shellcheck disable=SC2154,SC3013 # The caller sets the variables, and every shell has -ef.
 kept=$data/zkops-undo/$bundle
 
 on_disks() { "$@" "$data"; [ "$logs/version-2" -ef "$data/version-2" ] || "$@" "$logs"; }
 give() { [ "$(id -u)" != 0 ] || chown -h "${owner:-$(stat -L -c %u:%g "$data/version-2")}" "$@"; }
-sync_paths() { sync "$@" 2>/dev/null || sync; }
+# Some versions of sync take no files, but a write that the disk has refused is a failure.
+sync_paths() {
+  sync_error=$(LC_ALL=C sync "$@" 2>&1) || case $sync_error in
+    *"output error"* | *"I/O error"* | *"No space"* | *"uota exceeded"*) echo "$sync_error" >&2; return 1 ;;
+    *) sync ;;
+  esac
+}
 
 # The manifest lists no other entry of the directory, so "data undo" and "data repair" never apply it to one disk alone.
 open_bundle() (

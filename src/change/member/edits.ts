@@ -139,8 +139,11 @@ function spaceRefusal(edits: FileEdits): Refusal | null {
     .filter(({ sha256 }) => !entries.some(({ old }) => old?.sha256 === sha256))
     .map(({ target }) => target)
   const saved = entries.filter(isElsewhere).flatMap(({ old }) => (old === null ? [] : join(directory, old.name)))
+  // The survey measures the disk of version-2, which may not be that of the bundle.
+  const separate = files.separate.find(({ root }) => root === host.dataDir)
+  const bundleDisk = separate === undefined ? survey.dataDir : { path: separate.root, disk: separate }
   const needs = [
-    [survey.dataDir, swap.kind === 'create' ? OVERHEAD_BYTES + sizeOf([...staged, ...saved]) : 0],
+    [bundleDisk, swap.kind === 'create' ? OVERHEAD_BYTES + sizeOf([...staged, ...saved]) : 0],
     [survey.dataLogDir, sizeOf(incoming.filter(isElsewhere).map(({ target }) => target))],
   ] as const
   for (const [where, neededBytes] of needs) {

@@ -5,6 +5,7 @@
  *   host UID SECONDS FINGERPRINT REAL_DATADIR
  *   entries DIRECTORY                  lines of "MODE UID GID SIZE DEVICE MODIFIED|NAME" follow
  *   link PATH, manifest BUNDLE, lease  the content follows
+ *   separate DEVICE BLOCKS BLOCK_SIZE ROOT
  *   problem TEXT, denied DIRECTORY, locked PID
  */
 import { constants } from 'node:fs'
@@ -33,6 +34,14 @@ export interface HostEntry extends Attributes, Pick<Content, 'kind' | 'bytes'> {
   readonly mtimeMs: number
 }
 
+/** A data directory whose version-2 is on another mount than its undo directory, so that files are copied between them. */
+export interface SeparateStore {
+  readonly root: string
+  /** The device and the free space of the undo directory. */
+  readonly device: string
+  readonly freeBytes: number
+}
+
 export interface HostFiles {
   /** The user of `exec`. */
   readonly uid: number
@@ -50,6 +59,7 @@ export interface HostFiles {
   readonly lockedBy: string | undefined
   /** The directories that the user of `exec` cannot write. */
   readonly denied: readonly string[]
+  readonly separate: readonly SeparateStore[]
   readonly problem: string | undefined
 }
 
@@ -86,7 +96,7 @@ export async function inspectHost(host: DataHost, signal: AbortSignal): Promise<
 }
 
 export function parseHostFiles(sections: readonly Section[]): HostFiles {
-  const all = (kind: string): readonly Section[] => sections.filter((one) => one.kind === kind)
+  const all = (kind: string): readonly Section[] => sections.filter((section) => section.kind === kind)
   const texts = (kind: string): Map<string, string> =>
     new Map(all(kind).map(({ detail, body }) => [detail, utf8(body).replace(/\n$/, '')]))
   const [uid, seconds, fingerprint = '', ...path] = all('host')[0]?.detail.split(' ') ?? []
@@ -101,15 +111,26 @@ export function parseHostFiles(sections: readonly Section[]): HostFiles {
     lease: texts('lease').get(''),
     lockedBy: all('locked')[0]?.detail,
     denied: all('denied').map(({ detail }) => detail),
+    separate: all('separate').flatMap(separateStoreOf),
     problem: all('problem')[0]?.detail,
   }
+}
+
+function separateStoreOf({ detail }: Section): readonly SeparateStore[] {
+  const [, device, blocks, blockBytes, root] = /^(\d+) (\d+) (\d+) (.*)/.exec(detail) ?? []
+  return root === undefined ? [] : [{ root, device: device!, freeBytes: Number(blocks) * Number(blockBytes) }]
+}
+
+function kindOf(mode: number): HostEntry['kind'] {
+  const type = mode & constants.S_IFMT
+  if (type === constants.S_IFDIR) return 'directory'
+  return type === constants.S_IFLNK ? 'link' : 'file'
 }
 
 function entriesOf({ detail: directory, body }: Section): readonly (readonly [string, HostEntry])[] {
   return [...utf8(body).matchAll(ENTRY)].map(([, hex, uid, gid, size, device, day, time, fraction = '0', name]) => {
     const bits = Number.parseInt(hex!, 16)
-    const type = bits & constants.S_IFMT
-    const kind = type === constants.S_IFDIR ? 'directory' : type === constants.S_IFLNK ? 'link' : 'file'
+    const kind = kindOf(bits)
     const mtimeMs = Date.parse(`${day}T${time}Z`) + 1000 * Number(fraction)
     const attributes = { uid: Number(uid), gid: Number(gid), mode: bits & 0o7777, device: device!, mtimeMs }
     return [resolve(directory, name!), { kind, bytes: kind === 'directory' ? 0 : Number(size), ...attributes }]

@@ -10,6 +10,8 @@ import { randomBytes } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
+import { probeInput } from '../../net/remote/input-probe.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { printfFormat } from '../../support/shell-words.ts'
 import { BUNDLE_FILE, type Bundle, bundleText, type Content } from '../files/undo-bundle.ts'
@@ -44,6 +46,15 @@ export async function stageEdits(edits: FileEdits, signal: AbortSignal): Promise
   for (const script of [...parts.filter(({ input }) => input !== undefined), { lines }]) {
     await runOnHost(host, { ...script, lines: [...begin, ...script.lines], timeoutMs: TRANSFER_TIMEOUT_MS }, signal)
   }
+}
+
+/** Refuses edits whose new files could not reach the member. Small ones are part of a script, and need no input. */
+export async function inputRefusal(edits: FileEdits, signal: AbortSignal): Promise<Refusal | null> {
+  const { host, swap } = edits
+  if (swap?.kind !== 'create') return null
+  const fault = await probeInput(host.executor, signal)
+  if (fault === undefined || (await bundleScripts(swap, edits)).every(({ input }) => input === undefined)) return null
+  return refusal('executor', `cannot send the new files to server ${host.executor.id}: ${fault.why}`)
 }
 
 /** A `refused.*` error means that nothing has changed. */
@@ -119,10 +130,10 @@ async function newFileScript(
   const renamed = bundle.entries.find(({ old }) => old?.sha256 === file.sha256 && !target.endsWith('Epoch'))
   if (renamed !== undefined) return { lines: [duplicate(renamed.target, staged, file, lengthOf(edits, target))] }
   const originals = bundle.entries.filter(({ old }) => old?.kind === 'file')
-  const namesake = originals.filter((one) => one.target === target)
+  const namesake = originals.filter((original) => original.target === target)
   const { from, head, sent, tail, tailFrom } = (namesake.length > 0 ? namesake : originals)
     .map(({ target: from, old }) => ({ from, ...deltaOf(root + target, root + join(bundle.directory, old!.name)) }))
-    .reduce((best, one) => (one.sent < best.sent ? one : best), { from: '', ...deltaOf(root + target) })
+    .reduce((best, delta) => (delta.sent < best.sent ? delta : best), { from: '', ...deltaOf(root + target) })
   const read = () => createReadStream(root + target, { start: head, end: head + sent - 1 })
   const isInline = sent <= INLINE_BYTES
   const inline = isInline && sent > 0 ? printfFormat(await buffer(read())) : ''

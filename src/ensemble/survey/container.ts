@@ -10,6 +10,7 @@ import {
   onVolumes,
   runArguments,
   stopRefusal,
+  temporaryRefusal,
   volumeRefusal,
 } from '../../net/platform/stopped.ts'
 import type { Executor } from '../../net/remote/command.ts'
@@ -54,7 +55,8 @@ export async function requireReachableAfterStop(
   signal: AbortSignal,
 ): Promise<void> {
   const found = await inspect(executor, signal)
-  const refusal = found && stopRefusal(found, dataPaths(survey))
+  const paths = dataPaths(survey)
+  const refusal = found && (stopRefusal(found, paths) ?? (await temporaryRefusal(found, executor, paths, signal)))
   if (refusal !== undefined) throw refusal
 }
 

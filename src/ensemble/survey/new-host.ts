@@ -3,6 +3,7 @@
 import { membershipOf } from '../../net/observe/membership.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import type { Section } from '../../net/remote/frame.ts'
+import { probeInput } from '../../net/remote/input-probe.ts'
 import { packagedScript, runScript } from '../../net/remote/script.ts'
 import { javaMajor } from '../../support/java-version.ts'
 import { readSockets } from '../network/script.ts'
@@ -26,7 +27,7 @@ export interface HostRequest {
 
 export type NewHost = Readonly<ReturnType<typeof parseNewHost>>
 
-/** Returns the reason if `exec` fails. Throws `usage` and `interrupted`. */
+/** Returns the reason if `exec` fails, or cannot carry the files. Throws `usage` and `interrupted`. */
 export async function surveyNewHost(
   executor: Executor,
   request: HostRequest,
@@ -37,7 +38,7 @@ export async function surveyNewHost(
   // An ejected install script may have no mode that only reads, so the packaged functions are used.
   const script = ['../config/install-functions', 'new-host'].map(packagedScript).join('\n')
   const { sections, failure } = await runScript(executor, script, { args, signal })
-  return failure?.message ?? parseNewHost(sections)
+  return failure?.message ?? (await probeInput(executor, signal))?.why ?? parseNewHost(sections)
 }
 
 export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' | 'body'>[]) {

@@ -6,15 +6,19 @@ import { detailsText, type PlatformState } from './model.ts'
 export interface InspectedContainer {
   readonly Id?: string
   readonly Image?: string
+  /** The SELinux context of its processes. */
+  readonly ProcessLabel?: string
   readonly Args?: readonly string[]
   readonly Mounts?: readonly { readonly Type?: string; readonly Destination: string }[]
   readonly Config?: Readonly<Partial<Record<'User' | 'Hostname' | 'WorkingDir', string>>> & {
     readonly Env?: readonly string[] | null
+    readonly Annotations?: Readonly<Record<string, string>> | null
     readonly Labels?: Readonly<Record<string, string>> | null
   }
   readonly HostConfig?: {
     readonly AutoRemove?: boolean
     readonly GroupAdd?: readonly string[] | null
+    readonly SecurityOpt?: readonly string[] | null
     readonly UsernsMode?: string
   }
   readonly RestartCount?: number

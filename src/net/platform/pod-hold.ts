@@ -55,10 +55,15 @@ export function keepsData(
   paths: Pick<Executor, 'dataDir' | 'dataLogDir'>,
 ): boolean {
   const persistent = (spec?.volumes ?? []).filter((volume) => !EPHEMERAL.some((kind) => kind in volume))
-  const mounts = spec?.containers?.find((one) => one.name === name)?.volumeMounts ?? []
-  const kept = mounts.filter((mount) => persistent.some((volume) => volume.name === mount.name))
+  const mounts = spec?.containers?.find((container) => container.name === name)?.volumeMounts ?? []
+  const isKept = (mount?: { readonly name?: string }): boolean => persistent.some(({ name }) => name === mount?.name)
+  // The innermost mount has the files, and it may hide a claim.
+  const mountOf = (path: string) =>
+    mounts
+      .filter(({ mountPath }) => `${path}/version-2/`.startsWith(mountPath.replace(/\/*$/, '/')))
+      .sort((a, b) => b.mountPath.length - a.mountPath.length)[0]
   return [paths.dataDir, paths.dataLogDir].every((path) =>
-    kept.some(({ mountPath }) => path === null || `${path}/`.startsWith(mountPath.replace(/\/*$/, '/'))),
+    path === null ? mounts.some(isKept) : isKept(mountOf(path)),
   )
 }
 

@@ -1,6 +1,7 @@
 /* Reaches the volumes of a Docker or Podman container that does not run, through a temporary container of its image. */
 import { ZkopsError } from '../../support/errors.ts'
 import type { Executor } from '../remote/command.ts'
+import { runScript } from '../remote/script.ts'
 import { scriptTimeoutMs } from '../remote/time-limit.ts'
 import { inspectContainer, type Run, runWithin } from './ask.ts'
 import { type Container, containerOf } from './container.ts'
@@ -63,12 +64,50 @@ export function runArguments({ container, inspected }: Omit<Inspection, 'run'>, 
     ['user', container.options.user ?? Config?.User],
     ['hostname', Config?.Hostname],
     ['workdir', Config?.WorkingDir],
-    ['userns', HostConfig?.UsernsMode === 'host' && 'host'],
+    ['userns', userNamespaceOf(inspected)],
+    ...labelOptions(inspected).map((option) => ['security-opt', option]),
     ...(HostConfig?.GroupAdd ?? []).map((group) => ['group-add', group]),
   ].flatMap(([name, value]) => (value ? [`--${name}=${value}`] : []))
   // A log driver would store or forward the data files that a script prints.
   const isolation = ['--network=none', '--log-driver=none', '--no-healthcheck', '--entrypoint=']
   return ['run', '--rm', '-i', ...isolation, ...values, ...flags, Image]
+}
+
+/** Podman reports the mode in an annotation. Its `auto` would choose other ids for another container. */
+function userNamespaceOf({ HostConfig, Config }: InspectedContainer): string | undefined {
+  const modes = [HostConfig?.UsernsMode, Config?.Annotations?.['io.podman.annotations.userns']]
+  return modes.find((mode) => /^(?:host$|keep-id|nomap$)/.test(mode ?? ''))
+}
+
+/** Only a process with the member's SELinux level can read a volume that is mounted with :Z. */
+function labelOptions({ ProcessLabel, HostConfig }: InspectedContainer): readonly string[] {
+  const given = (HostConfig?.SecurityOpt ?? []).filter((option) => /^label[=:]/.test(option))
+  const level = ProcessLabel?.split(':').slice(3).join(':')
+  const isSettled = given.some((option) => /^label.(?:disable|level)/.test(option))
+  return level && !isSettled ? [...given, `label=level:${level}`] : given
+}
+
+/** Undefined if a temporary container starts beside the running one, and has the access to the paths that `exec` has. */
+export async function temporaryRefusal(
+  found: Omit<Inspection, 'run'>,
+  executor: Executor,
+  paths: readonly string[],
+  signal: AbortSignal,
+): Promise<ZkopsError | undefined> {
+  if (found.inspected.State?.Status !== 'running') return undefined
+  const script =
+    'for path do [ ! -e "$path" ] || { ls "$path/" >/dev/null && [ -w "$path" ]; } || section denied "$path"; done'
+  const options = { args: paths, temporary: runArguments(found, '--read-only'), signal }
+  const { failure, sections } = await runScript({ ...executor, reachesStopped: false }, script, options)
+  const why = failure?.message ?? sections.map(({ detail }) => `a temporary container cannot write to ${detail}`)[0]
+  if (why === undefined) return undefined
+  return new ZkopsError(
+    'refused.executor',
+    `cannot reach the files of ${found.container.name} after its stop: ${why}`,
+    {
+      hint: `Allow "${found.container.tool} run", or set exec to the host of the container, and dataDir and dataLogDir to its volumes there.`,
+    },
+  )
 }
 
 /** Undefined if the paths can still be reached after the container is stopped. */
@@ -87,7 +126,7 @@ export function volumeRefusal(
 ): ZkopsError | undefined {
   const mounts = (inspected.Mounts ?? []).filter(({ Type }) => Type !== 'tmpfs')
   const path = paths.find(
-    (one) => !mounts.some(({ Destination }) => `${one}/`.startsWith(Destination.replace(/\/*$/, '/'))),
+    (candidate) => !mounts.some(({ Destination }) => `${candidate}/`.startsWith(Destination.replace(/\/*$/, '/'))),
   )
   if (path === undefined) return undefined
   const copy = container.command('cp', `${container.name}:${path}`, '.').text

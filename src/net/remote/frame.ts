@@ -1,7 +1,7 @@
 /*
  * Separates the output of a script from whatever an executor or a shell profile prints around it:
  *
- *   output   = anything  MARK " " CANARY "\n"  stdout  "\n" MARK " exit " STATUS "\n"  stderr  "\n" MARK " end\n"  anything
+ *   output   = anything  [MARK "-tty"]  MARK " " CANARY "\n"  stdout  "\n" MARK " exit " STATUS "\n"  stderr  "\n" MARK " end\n"  anything
  *   stdout   = text  section*
  *   section  = "\n" MARK " " KIND " " DETAIL "\n"  body
  *
@@ -30,7 +30,7 @@ export interface Frame {
   readonly stderr: string
   /** Only those that are complete, because another section or the end of the frame follows them. */
   readonly sections: readonly Section[]
-  /** The executor allocated a terminal, which alters line endings. */
+  /** The executor allocated a terminal, which carries no input and may alter line endings. */
   readonly terminal: boolean
 }
 
@@ -48,7 +48,7 @@ const TAIL_BYTES = 64 << 10
 export function wrapInFrame(script: string, mark: string): string {
   return String.raw`mark=${mark}; LC_ALL=C; export LC_ALL; unset ${UNSET}
 ${FUNCTIONS}
-printf "%s %s\n" $mark ${quoted(CANARY)}; exec 3>&1
+[ ! -t 1 ] || printf $mark-tty; printf "%s %s\n" $mark ${quoted(CANARY)}; exec 3>&1
 _e=$(exec 2>&1 >&3; (${'\n'}${script}${'\n'})); section exit $?; printf "%.4000s\n%s end\n" "$_e" $mark`
 }
 
@@ -67,6 +67,8 @@ export class FrameReader {
   #recent: Buffer = Buffer.alloc(0)
   #isComplete = false
   #state: 'closed' | 'pipe' | 'terminal' = 'closed'
+  /** A terminal on a shared ssh connection leaves the line endings as they are. */
+  #hasRawTerminal = false
 
   constructor(mark: string, onOutput?: (bytes: Buffer) => void) {
     this.#mark = mark
@@ -134,7 +136,13 @@ export class FrameReader {
     }
     if (end === null) sections.pop()
     const stderr = utf8(normalizeNewlines(end?.[2] ?? ''))
-    return { exitCode: end === null ? null : Number(end[1]), stdout, stderr, sections, terminal }
+    return {
+      exitCode: end === null ? null : Number(end[1]),
+      stdout,
+      stderr,
+      sections,
+      terminal: terminal || this.#hasRawTerminal,
+    }
   }
 
   #open(): void {
@@ -144,6 +152,7 @@ export class FrameReader {
       const at = bytes.indexOf(opening)
       if (at === -1) continue
       this.#state = state
+      this.#hasRawTerminal = bytes.includes(`${this.#mark}-tty`)
       this.#keep(bytes.subarray(at + opening.length))
       return
     }

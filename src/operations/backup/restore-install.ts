@@ -82,6 +82,7 @@ export async function withInstalledRestore<T>(
         epoch?.refused ??
         sites.map((site) => restoreRefusal(site, bytes, draft.required)).find(Boolean) ??
         null,
+      stagedBytes: bytes,
       async stage(leased) {
         await write(isQuorum ? (membership?.text.split('\n') ?? []) : [], [{ subdirectory: '', files: [] }])
         const snapshot = join(request.output, 'version-2', draft.name)

@@ -23,7 +23,9 @@ import type { DataReader } from '../data/stored-data.ts'
 import type { JobChange } from '../member/rehearse.ts'
 import { startPhase } from './hosts.ts'
 import { holdsData, type MemberSite, type Members, startAgain, stopPhase, unheldRefusal } from './members.ts'
+import { ownerNotes, ownerOf, ownerRefusal } from './owner.ts'
 import type { InstalledTree, Launches } from './proof.ts'
+import { moveNotes, moveRefusal, transferRefusal, tryMoves } from './rehearse.ts'
 import { orderText, startInOrder } from './start.ts'
 import { verifyInstalled } from './verify.ts'
 
@@ -37,6 +39,8 @@ export interface Replacement extends Pick<Job, 'kind' | 'base' | 'loses' | 'note
   readonly refused: Refusal | null
   /** Describes the new data. */
   readonly detail: string
+  /** The size of what `stage` sends to each host. */
+  readonly stagedBytes?: number
   /** Sends the new data to all hosts. */
   stage?(sites: readonly MemberSite[]): Promise<unknown>
   /** The calls of templates/exec/swap.sh that replace a member's data. */
@@ -88,9 +92,10 @@ export async function replaceData(members: Members, replacement: Replacement, wo
     await onEach(sites, (site) => runSwap(site, bundle, [...ownerOf(site), ...replacement.put(site)], signal))
     await requireStopped()
   }
+  const stop = stopPhase(sites, work, !isMixed)
   const changes = [
     ...(stage === undefined ? [] : [phase('stage', name, replacement.detail, () => stage(sites))]),
-    stopPhase(sites, work, !isMixed),
+    { ...stop, run: () => tryMoves(sites, signal).then(stop.run) },
     phase(
       'put',
       name,
@@ -129,7 +134,15 @@ export async function replaceData(members: Members, replacement: Replacement, wo
     undoCommand: undo,
     hasEffect: () => hasMoved,
     notes: [
-      ...(isContinued ? [CONTINUED] : [...directoryNotes(sites), downtime, ...replacement.notes]),
+      ...(isContinued
+        ? [CONTINUED]
+        : [
+            ...directoryNotes(sites),
+            ...moveNotes(sites),
+            ...sites.flatMap(ownerNotes),
+            downtime,
+            ...replacement.notes,
+          ]),
       ...members.notes,
     ],
     staysOpen: held.length > 0,
@@ -145,10 +158,23 @@ export async function replaceData(members: Members, replacement: Replacement, wo
       return [...orderChecks, ...checks, ...unverified]
     },
   }
-  const refused =
-    members.refused ?? (isContinued ? null : (replacement.refused ?? unheldRefusal(sites.map(({ pod }) => pod))))
+  const refused = members.refused ?? (isContinued ? null : await changeRefusal(sites, replacement, signal))
   const hasData = sites.some((site) => holdsData(site) || counterOf(site.answer?.zxid ?? 0n) > 0n)
   return { ...jobChange(job, refused, work), typed: hasData && !isContinued ? target.ensemble : null }
+}
+
+async function changeRefusal(
+  sites: readonly MemberSite[],
+  { refused, stage, stagedBytes = 0 }: Replacement,
+  signal: AbortSignal,
+): Promise<Refusal | null> {
+  return (
+    refused ??
+    sites.map((site) => moveRefusal(site, stagedBytes)).find(Boolean) ??
+    (stage === undefined ? null : ownerRefusal(sites)) ??
+    (await transferRefusal(sites, stage !== undefined, signal)) ??
+    unheldRefusal(sites.map(({ pod }) => pod))
+  )
 }
 
 /** An interrupted run may have seen the process of a member that it has since stopped. */
@@ -165,12 +191,6 @@ function directoryNotes(sites: readonly MemberSite[]): readonly string[] {
     dataDir === dataLogDir ? `dataDir ${dataDir}` : `dataDir ${dataDir} and dataLogDir ${dataLogDir}`,
   )
   return [...groups].map(([directories, group]) => `replaces the data in ${directories} on ${sitesName(group)}`)
-}
-
-/** Root owns a volume that the server writes through its group. */
-function ownerOf({ files, dataDir, survey: { user } }: MemberSite): readonly string[] {
-  const { uid, gid } = nearestEntry(files, `${dataDir}/version-2`)!
-  return uid === 0 && user !== undefined ? [`owner=${user.uid}:${user.groups[0] ?? gid}`] : []
 }
 
 /** Also creates what a replaced disk lacks. */

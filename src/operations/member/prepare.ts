@@ -2,10 +2,12 @@
 import { basename } from 'node:path'
 import { listBundles } from '../../change/files/undo-bundle.ts'
 import { undoSwap } from '../../change/files/undo-files.ts'
+import { interruptedJobNotes } from '../../change/install/interrupted.ts'
 import { applyToMember, type MemberWork } from '../../change/member/apply.ts'
 import { editRefusal } from '../../change/member/edits.ts'
 import { forgetfulStartRefusal, othersServe } from '../../change/member/gates.ts'
 import { leaseRefusal } from '../../change/member/lease.ts'
+import { inputRefusal } from '../../change/member/put.ts'
 import { startMember } from '../../change/member/service.ts'
 import type { MemberStep } from '../../change/member/steps.ts'
 import { rootStartRefusal } from '../../change/restart/root-start.ts'
@@ -24,6 +26,7 @@ import {
   refusedChange,
   refusedPreview,
   throwIfRefused,
+  withNotes,
 } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -107,7 +110,7 @@ export async function prepareMember(job: MemberJob, request: MemberRequest): Pro
   const blocked =
     (await (changes ? memberStopRefusal(view, rehearsal, env) : idleRefusal(kind, rehearsal, env))) ??
     withRouteFlags(rehearsal.refused, request) ??
-    (changes ? editRefusal(rehearsal.edits) : null) ??
+    (changes ? (editRefusal(rehearsal.edits) ?? (await inputRefusal(rehearsal.edits, signal))) : null) ??
     courseRefusal(situation) ??
     (course.start === undefined ? null : rootStartRefusal(member, copy.survey, env))
   const joins = blocked === null && (course.verifies || id === request.keeper)
@@ -117,6 +120,7 @@ export async function prepareMember(job: MemberJob, request: MemberRequest): Pro
   let election = votes ? await observeElection(view, rehearsal, env) : undefined
   if (isPossible && course.stop !== undefined) await requireReachableAfterStop(executor, copy.survey, signal)
 
+  const interrupted = member.ready ? [] : await interruptedJobNotes(found.target)
   let saved: string | undefined
   let started: { readonly rehearsed: RehearsedJob; readonly baseline: Baseline } | undefined
   const work: Omit<MemberWork<RehearsedJob>, 'plan'> = {
@@ -186,7 +190,7 @@ export async function prepareMember(job: MemberJob, request: MemberRequest): Pro
   function change(earlier: readonly StartedMember[]): JobChange {
     const isJudged = election !== undefined && needsStart(situation)
     const order = isJudged ? electionOutlook(withStarted(election!, earlier), rehearsal, env) : NO_START
-    const plan = memberPlan(kind, member, rehearsal, work.steps, [course, join, order])
+    const plan = withNotes(memberPlan(kind, member, rehearsal, work.steps, [course, join, order]), interrupted)
     const refused = blocked ?? join.refused ?? order.refused ?? releaseRefusal(situation)
     if (refused !== null) return (changes ? refusedPreview : refusedChange)(plan, refused, findings)
     if (plan.steps.length === 0) return idleChange(plan, findings)

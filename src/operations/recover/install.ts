@@ -57,6 +57,7 @@ import {
 } from '../install/hosts.ts'
 import { type MemberSite, onlyCopyRefusal, openSite, siteRefusal, stopPhase } from '../install/members.ts'
 import type { InstalledTree, Launches } from '../install/proof.ts'
+import { moveNotes, moveRefusal, tryMoves } from '../install/rehearse.ts'
 import { sampleOf } from '../install/served.ts'
 import { verifyInstalled } from '../install/verify.ts'
 import { CLIENT_STEP, fenceStep } from './next-steps.ts'
@@ -124,6 +125,7 @@ export async function planInstalledRecovery(
   const renumbered = servers.find(
     (server) => (survivorOf(server) ?? server).service?.start.text !== server.service?.start.text,
   )
+  const inPlace = servers.flatMap((server) => survivorOf(server) ?? [])
   const inventory = inventoryChange(target, update)
   const unready =
     (renumbered &&
@@ -132,6 +134,7 @@ export async function planInstalledRecovery(
         `the commands of ${siteName(survivorOf(renumbered)!)} depend on its id. Keep that id in --server`,
       )) ??
     hostsRefusal(servers, { releases, snapshotBytes }, (server) => (survivorOf(server) ? 'member' : 'empty')) ??
+    inPlace.map((site) => moveRefusal(site, snapshotBytes)).find(Boolean) ??
     configNameRefusal(servers, survivors[0]?.survey.files.config?.path ?? 'zoo.cfg') ??
     inventory.refused
   const paths = unready === null ? await checkPaths(servers, work) : { refused: unready, notes: [] }
@@ -149,6 +152,7 @@ export async function planInstalledRecovery(
   }
   const stop = stopPhase(survivors, before, true)
   const stopSurvivors = async (): Promise<void> => {
+    await tryMoves(inPlace, work.signal)
     await stop.run()
     await onEach(survivors, (site) => {
       const unit = servers.some((server) => survivorOf(server) === site) ? undefined : unitOf(site.executor)
@@ -184,7 +188,8 @@ export async function planInstalledRecovery(
     ],
     notes: [
       `Your confirmation states that you have done this: ${fenceStep(lost)}`,
-      ...hostNotes(servers.filter((one) => !survivorOf(one))),
+      ...hostNotes(servers.filter((server) => !survivorOf(server))),
+      ...moveNotes(inPlace),
       ...paths.notes,
     ],
     findings: change.findings,
@@ -254,9 +259,12 @@ async function deploymentOf(
       { before: `install -D -m 600 install.sh ${site.script}` },
       work.signal,
     )
+  // After an interruption, a host may have neither the script nor a service to stop.
+  const unlessInstalled = ({ executor, script }: (typeof sites)[number], rest = ''): string =>
+    throughExec(`test ! -e ${script}${rest}`, executor.exec, executor).text
   const undo = [
-    ...sites.map(({ service }) => service?.stop.text),
-    ...sites.map(({ executor, script }) => throughExec(`sh ${script} --undo`, executor.exec, executor).text),
+    ...sites.flatMap((site) => (site.service ? `{ ${site.service.stop.text} || ${unlessInstalled(site)}; }` : [])),
+    ...sites.map((site) => unlessInstalled(site, ` || sh ${site.script} --undo`)),
   ]
   const directories = new Set(data.paths.flatMap(({ confDir, dataDir, logDir }) => [confDir, dataDir, logDir]))
   return {
@@ -272,7 +280,7 @@ async function deploymentOf(
       startPhase(sites, work, mayRun),
     ],
     undo: "a printed command stops the new members, and puts back the survivors' files and zkops.yaml",
-    undoCommand: [...undo, ...data.inventoryUndo].join('; '),
+    undoCommand: [...undo, ...data.inventoryUndo].join(' && '),
     verify: () => verifyInstalled(sites, data, work),
   }
 }

@@ -6,6 +6,7 @@ import { factOf, factsScript, regeneratedFrom } from '../../ensemble/config-sour
 import { readMyId } from '../../ensemble/member-host.ts'
 import { nameList } from '../../ensemble/network/model.ts'
 import { entersContainer, type Judgement } from '../../ensemble/verify-executors.ts'
+import type { InputFault } from '../../net/remote/input-probe.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { isSecretName } from '../../support/secrets.ts'
@@ -13,9 +14,6 @@ import { changedKeys, type MemberDraft, memberOf, refusal } from './draft.ts'
 import { rollFinding } from './findings.ts'
 import { accessAdvice, hostOf } from './member-config.ts'
 import type { RollEnv } from './work.ts'
-
-/** Test input for the `exec` command. It is a shell comment, so it is harmless if a shell reads it. */
-const INPUT = '#zkops'
 
 const RECREATES_CONTAINER = /\b(kubectl|oc)\s|\b(docker|podman)\b.*\s(rm|down|--force-recreate)(\s|$)/
 
@@ -28,7 +26,8 @@ export async function checkReplaceable(
   const checked = await Promise.all(
     drafts.map(async (draft) => {
       const member = memberOf(draft, rollEnv)
-      const { stdout, terminal } = await hostOf(member, rollEnv).run(factsScript(draft.file), `${INPUT}\n`)
+      const host = hostOf(member, rollEnv)
+      const [{ stdout }, fault] = await Promise.all([host.run(factsScript(draft.file)), host.probeInput()])
       const facts = stdout.toString()
       const { exec } = rollEnv.actions.executor(actionMember(member), 'restart')
       const onRecreate = entersContainer(exec) ? regeneratedFrom(facts, true) : undefined
@@ -36,7 +35,7 @@ export async function checkReplaceable(
         id: String(draft.id),
         lost: onRecreate === regeneratedFrom(facts, false) ? undefined : onRecreate,
         exposed: factOf(facts, 'public') === undefined ? [] : newSecrets(draft),
-        refused: await replaceRefusal(draft, facts, terminal, rollEnv),
+        refused: await replaceRefusal(draft, facts, fault, rollEnv),
       }
     }),
   )
@@ -67,7 +66,7 @@ const newSecrets = (draft: MemberDraft): readonly string[] =>
 async function replaceRefusal(
   draft: MemberDraft,
   facts: string,
-  terminal: boolean,
+  fault: InputFault | undefined,
   rollEnv: RollEnv,
 ): Promise<Refusal | null> {
   const member = memberOf(draft, rollEnv)
@@ -79,10 +78,7 @@ async function replaceRefusal(
     const why = `${subject} ${source}, then restart the members: zkops roll restart${rollEnv.flags}`
     return refusal('regenerated', why, draft)
   }
-  if (terminal || factOf(facts, 'input') !== INPUT) {
-    const problem = terminal ? 'allocates a terminal. Remove -t' : 'does not forward standard input. Remove -n from ssh'
-    return refusal('executor', `cannot replace ${subject}: the exec command ${problem}`, draft)
-  }
+  if (fault !== undefined) return refusal('executor', `cannot replace ${subject}: ${fault.why}`, draft)
   if (factOf(facts, 'writable') === undefined) {
     const fix = exec === null ? 'Run zkops as its owner' : accessAdvice(exec)
     return refusal('not-writable', `cannot replace ${subject}: its directory is not writable. ${fix}`, draft)

@@ -64,7 +64,7 @@ test.each([
     ['/data', { uid: 5, device: 'a' }],
     [LOG, { uid: 5, device }],
   ])
-  const files = { uid: 0, entries, links: new Map(), denied: [], ...more }
+  const files = { uid: 0, entries, links: new Map(), denied: [], separate: [], ...more }
   const bundle = {
     directory: '/data/zkops-undo/id',
     entries: [{ target, old: { kind: 'file', name: 'old-1' }, fresh: null }],

@@ -1,9 +1,18 @@
 /* The decisions about stopped containers and held pods. The host tests of repairs run the commands. */
+import { writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { type Container, containerOf } from '../../../src/net/platform/container.ts'
 import { holdOf, keepsData } from '../../../src/net/platform/pod-hold.ts'
-import { needsTemporary, runArguments, staysStopped, stopRefusal } from '../../../src/net/platform/stopped.ts'
+import {
+  needsTemporary,
+  runArguments,
+  staysStopped,
+  stopRefusal,
+  temporaryRefusal,
+} from '../../../src/net/platform/stopped.ts'
 import { quoted, shellWords } from '../../../src/support/shell-words.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const entered = (exec: string): Container =>
   containerOf({ id: 1, host: 'zk1', zone: null, dataDir: null, dataLogDir: null, config: null, exec })!
@@ -34,6 +43,32 @@ test.each([
   ['docker exec --user=5:5 zk', '--user=5:5'],
 ])('the temporary container of "%s" has %s', (exec, flag) => {
   expect(runArguments({ container: entered(exec), inspected: { Config: { User: '1001' } } })).toContain(flag)
+})
+
+test.each([
+  [{ ProcessLabel: 'system_u:system_r:container_t:s0:c1,c2' }, ['--security-opt=label=level:s0:c1,c2']],
+  [
+    { ProcessLabel: '', HostConfig: { SecurityOpt: ['label=disable', 'seccomp={}'] } },
+    ['--security-opt=label=disable'],
+  ],
+  [{ Config: { Annotations: { 'io.podman.annotations.userns': 'keep-id:uid=5' } } }, ['--userns=keep-id:uid=5']],
+  [{ HostConfig: { UsernsMode: 'private' } }, []],
+])('the temporary container of %j has %j', (inspected, expected) => {
+  const flags = runArguments({ container: entered('podman exec zk'), inspected })
+  expect(flags.filter((flag) => /^--(security-opt|userns)/.test(flag))).toEqual(expected)
+})
+
+test.each([
+  ['echo denied by policy >&2; exit 125', 'denied by policy'],
+  ['for last do :; done; exec sh -c "$last"', undefined],
+])('a running container is stopped only if a temporary one works: %s', async (engine, why) => {
+  // This script stands in for Docker.
+  const docker = join(scratchDirectory(), 'docker')
+  writeFileSync(docker, `#!/bin/sh\n${engine}\n`, { mode: 0o755 })
+  const executor = { id: 1, host: 'zk1', exec: `${docker} exec zk` }
+  const found = { container: entered(executor.exec), inspected: { State: { Status: 'running' } } }
+  const refused = await temporaryRefusal(found, executor, [dirname(docker)], new AbortController().signal)
+  expect(refused?.message).toEqual(why && expect.stringContaining(why))
 })
 
 test.each([
@@ -116,6 +151,20 @@ test.each([
   const containers = [{ name: 'zk', volumeMounts: [{ name: 'data', mountPath: '/data' }] }]
   const spec = { containers, volumes: [{ name: 'data', [kind]: {} }] }
   expect(keepsData({ spec }, 'zk', { dataDir, dataLogDir })).toBe(expected)
+})
+
+test.each(['/data/zk', '/data/zk/version-2'])('an emptyDir at %s hides the claim above it', (mountPath) => {
+  const volumeMounts = [
+    { name: 'claim', mountPath: '/data' },
+    { name: 'scratch', mountPath },
+  ]
+  const volumes = [
+    { name: 'claim', persistentVolumeClaim: {} },
+    { name: 'scratch', emptyDir: {} },
+  ]
+  const keeps = (dataDir) =>
+    keepsData({ spec: { containers: [{ name: 'zk', volumeMounts }], volumes } }, 'zk', { dataDir, dataLogDir: null })
+  expect([keeps('/data/zk'), keeps('/data/other')]).toEqual([false, true])
 })
 
 test.each([

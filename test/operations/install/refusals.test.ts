@@ -13,6 +13,8 @@ import {
   siteRefusal,
   unheldRefusal,
 } from '../../../src/operations/install/members.ts'
+import { ownerNotes, ownerRefusal } from '../../../src/operations/install/owner.ts'
+import { moveRefusal } from '../../../src/operations/install/rehearse.ts'
 import { firstQuorum } from '../../../src/operations/install/start.ts'
 import { expectedLaunch, fenceRefusal } from '../../../src/operations/recover/install.ts'
 import { LOSES_NOTHING } from '../../../src/support/change.ts'
@@ -117,6 +119,26 @@ test('a member needs the space and the settings for the restored tree', () => {
   expect(restoreRefusal(site(1), 2 ** 50, [])?.code).toBe('refused.disk')
   expect(restoreRefusal(site(1), 1, required)?.why).toContain('-Djute.maxbuffer=2000000')
   expect(restoreRefusal(site(1, { flags: ['-Djute.maxbuffer=4000000'] }), 1, required)).toBeNull()
+})
+
+test('old files that cannot be renamed need space beside the undo directory', () => {
+  const entries = new Map(['/data', '/logs'].map((root) => [`${root}/version-2/file`, { bytes: 10e6 }]))
+  const codeFor = (devices, stagedBytes = 0) => {
+    const separate = Object.entries(devices).map(([root, device]) => ({ root, device, freeBytes: 15e6 }))
+    return moveRefusal(site(1, {}, { entries, separate }), stagedBytes)?.code
+  }
+  expect([codeFor({}, 1e9), codeFor({ '/logs': 1 }, 1e9), codeFor({ '/data': 1, '/logs': 2 })]).toEqual(
+    Array(3).fill(undefined),
+  )
+  expect([codeFor({ '/data': 1 }, 5e6), codeFor({ '/data': 1, '/logs': 1 })]).toEqual(Array(2).fill('refused.disk'))
+})
+
+test('root gets a new disk only with a note, and only if no other member has another user', () => {
+  const fresh = { ...site(1, { user: undefined }), dataLogDir: '/data' }
+  const peer = (uid) => site(2, { user: { uid } }, { entries: new Map([['/data/version-2', {}]]) })
+  expect(ownerNotes(fresh)).toEqual([expect.stringContaining('chown USER: /data')])
+  expect([ownerNotes(peer(0)), ownerRefusal([fresh, peer(0)]), ownerRefusal([peer(7)])]).toEqual([[], null, null])
+  expect(ownerRefusal([fresh, peer(7)])?.code).toBe('refused.other-user')
 })
 
 test('a backup of other members is pointed out', () => {

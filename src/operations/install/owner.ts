@@ -1,0 +1,42 @@
+/* Decides who owns the files that replace a member's data. Pure. */
+import { siteName } from '../../change/install/site.ts'
+import { nearestEntry } from '../../change/member/host.ts'
+import { isAssumedRoot } from '../../datadir/access/server-user.ts'
+import { containerOf } from '../../net/platform/container.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
+import { quoted } from '../../support/shell-words.ts'
+import type { MemberSite } from './members.ts'
+
+/** The assignment for templates/exec/swap.sh. Root owns a volume that the server writes through its group. */
+export function ownerOf({ files, dataDir, survey: { user } }: MemberSite): readonly string[] {
+  const { uid, gid } = nearestEntry(files, `${dataDir}/version-2`)!
+  return uid === 0 && user !== undefined ? [`owner=${user.uid}:${user.groups[0] ?? gid}`] : []
+}
+
+/** Root owns every new file system, which therefore does not show the server's user. */
+function isGuessed({ executor, dataDir, files, survey: { user } }: MemberSite): boolean {
+  const isNewDisk = files.uid === 0 && !files.entries.has(`${dataDir}/version-2`)
+  return isNewDisk && containerOf(executor) === undefined && (user === undefined || isAssumedRoot(user))
+}
+
+function installCommand({ dataDir, dataLogDir }: MemberSite, user: string): string {
+  const directories = [...new Set([dataDir, dataLogDir])].map(quoted).join(' ')
+  return `mkdir -p ${directories} && chown ${user}: ${directories}`
+}
+
+export function ownerNotes(site: MemberSite): readonly string[] {
+  if (!isGuessed(site)) return []
+  const guess = `the user of ${siteName(site)} is unknown, so root gets its files`
+  return [`${guess}. If the server runs as another user, first run there: ${installCommand(site, 'USER')}`]
+}
+
+/** The other members show that the guess is wrong, but their user may have another uid on this host. */
+export function ownerRefusal(sites: readonly MemberSite[]): Refusal | null {
+  const site = sites.find(isGuessed)
+  const peer = sites.find(({ survey }) => (survey.user?.uid ?? 0) !== 0)
+  if (site === undefined || peer === undefined) return null
+  const { user, dataDir } = peer.survey
+  const name = (dataDir?.owner?.uid === user!.uid && dataDir.owner.user) || 'USER'
+  const problem = `root would get the files of ${siteName(site)}, but ${siteName(peer)} runs as another user`
+  return refusal('other-user', `${problem}. Run on ${site.executor.host}: ${installCommand(site, quoted(name))}`)
+}
