@@ -1,23 +1,32 @@
 /*
- * The commands that stop, start and restart the members of an ensemble, in order of precedence:
+ * The supervisors of an ensemble's members. Their commands are, in order of precedence:
  *
  * 1. --exec: a local shell command that restarts a member.
- * 2. The inventory's restart, else its stop and start.
- * 3. Members that are the servers of a local sandbox need no commands.
+ * 2. The inventory's restart, stop and start.
+ * 3. Those of a local sandbox that has these members.
+ * 4. Those that follow from what the host or the platform of each server says (supervisor/).
  */
 
 import type { ServerCommand } from '../config/inventory/inventory.ts'
 import { podOf } from '../config/inventory/pod.ts'
-import { type CommandValues, type MemberCommand, memberCommand } from '../net/remote/command.ts'
-import { type CommandResult, lastLines, runCommand } from '../net/remote/run.ts'
+import { containerOf } from '../net/platform/container.ts'
+import { type CommandValues, SUDO_EXEC } from '../net/remote/command.ts'
 import { refuseLiteralSecret } from '../net/remote/written-secret.ts'
 import type { SandboxSpec } from '../sandbox/state.ts'
+import { type Refusal, refusal } from '../support/change.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { ownNames } from '../support/own-names.ts'
 import { PLAIN_WORD } from '../support/shell-words.ts'
 import type { Target } from './inventory/target.ts'
-import { stopAndStartCommands } from './stop-and-start.ts'
-import { resetFailedCommand } from './systemctl.ts'
+import { isLocalHost } from './member-host.ts'
+import { containerSupervisor } from './supervisor/container.ts'
+import { type MemberAction, type Supervisor, UNOBSERVED } from './supervisor/model.ts'
+import { hostSupervisor } from './supervisor/on-host.ts'
+import { sandboxSupervisor } from './supervisor/sandbox.ts'
+import { type Subject, writtenActions } from './supervisor/subject.ts'
+import { type WrittenCommands, withStopAndStart } from './supervisor/written.ts'
+
+export type { MemberAction }
 
 export interface ActionMember {
   readonly id: number
@@ -29,18 +38,11 @@ export interface ActionMember {
   readonly dataLogDir: string | null
 }
 
-export interface MemberAction {
-  readonly verb: 'stop' | 'start' | 'restart' | 'install' | 'disable'
-  /** The exact command line. */
-  readonly text: string
-  /** Throws `stopped.command`, `server.timeout`, `environment.*`, `interrupted`. */
-  run(signal: AbortSignal): Promise<void>
-}
-
-/** How a member is reached, and the commands that a change runs for it. */
+/** How a member is reached, and the written commands that a change runs for it. */
 interface Executor {
   readonly exec: string | null
   readonly values: CommandValues
+  /** Empty if the host supplies the commands. */
   readonly commands: readonly (ServerCommand & Pick<MemberAction, 'verb'>)[]
   /** --exec replaces the commands of the inventory. */
   readonly overridden: boolean
@@ -49,22 +51,16 @@ interface Executor {
 export interface MemberActions {
   /** The sandbox that the members belong to. Null if there is none, or if commands are configured. */
   readonly sandbox: SandboxSpec | null
-  /** The actions that restart a member, in order. Throws `usage` if none is configured or one contains a secret. */
+  /** Asks the hosts of these members, unless they have been asked. Throws `usage` if a command contains a secret. */
+  observe(members: readonly ActionMember[], signal: AbortSignal): Promise<void>
+  /** Until its host has been asked, it has only the written commands. */
+  supervisor(member: ActionMember): Supervisor
+  /** The actions that restart a member, in order. Throws `usage` if there are none. */
   restart(member: ActionMember): readonly MemberAction[]
-  /** Throws `usage` if no stop command is configured. */
-  stop(member: ActionMember): MemberAction
-  /** Null if the inventory has no disable command. */
-  disable(member: ActionMember): MemberAction | null
-  /** Null if the inventory has no start command. */
-  start(member: ActionMember): MemberAction | null
-  /** Undefined unless both are configured or can be derived. Throws `usage` if one contains a secret. */
-  stopAndStart(member: ActionMember): { readonly stop: MemberAction; readonly start: MemberAction } | undefined
   /** Throws `usage` if a command contains a secret. */
   executor(member: ActionMember, purpose: 'restart' | 'stop'): Executor
   /** Whether the member runs on this machine, so that its files can be read without `exec`. */
   isLocal(member: ActionMember): boolean
-  /** Whether the process is known to have exited, so that waiting for it is pointless. */
-  hasEnded(member: ActionMember): Promise<boolean>
 }
 
 export interface ActionOptions {
@@ -77,70 +73,104 @@ export interface ActionOptions {
   readonly to?: string | undefined
 }
 
+const NO_COMMANDS: WrittenCommands = { restart: null, stop: null, start: null, disable: null }
+
 export async function memberActions(options: ActionOptions): Promise<MemberActions> {
   const { target, members, exec } = options
   const supplied = exec !== undefined || target.servers.some(({ restart, start }) => restart !== null || start !== null)
   const sandbox = supplied ? null : await findSandbox(members)
+  const observed = new Map<number, Supervisor>()
   const inventoryServer = (member: ActionMember) => target.servers.find(({ id }) => id === member.id)
-  const actionFor = (verb: MemberAction['verb'], member: ActionMember, command: ServerCommand): MemberAction => {
-    const resolved = (text: string): MemberCommand =>
-      memberCommand({ ...command, command: text }, inventoryServer(member)?.exec ?? null, valuesOf(member, options))
-    const resolvedCommand = resolved(command.command)
-    refuseLiteralSecret(resolvedCommand.text)
-    const reset = resetFailedCommand(command.command)
-    return commandAction(verb, resolvedCommand, reset === undefined ? undefined : resolved(reset), options.timeoutMs)
+  const writtenFor = (member: ActionMember): WrittenCommands =>
+    exec === undefined
+      ? (inventoryServer(member) ?? NO_COMMANDS)
+      : { ...NO_COMMANDS, restart: { command: exec, where: 'here' } }
+
+  function subjectOf(member: ActionMember): Subject {
+    const { timeoutMs } = options
+    const executor = { ...valuesOf(member, options), exec: inventoryServer(member)?.exec ?? null }
+    const { dataDir, dataLogDir } = executor
+    const locator = {
+      port: member.clientPort,
+      dataDir: dataDir ?? member.dataDir,
+      dataLogDir: dataLogDir ?? member.dataLogDir,
+    }
+    const written = writtenFor(member)
+    const commands = exec === undefined ? withStopAndStart(written, containerOf(executor) !== undefined) : written
+    return { executor, timeoutMs, locator, commands }
   }
+
+  function supervisor(member: ActionMember): Supervisor {
+    if (sandbox === null) return observed.get(member.id) ?? { ...UNOBSERVED, ...writtenActions(subjectOf(member)) }
+    const { stop, disable } = writtenActions(subjectOf(member))
+    return { ...sandboxSupervisor(sandbox, member.id), finalStop: stop, disable }
+  }
+
+  const hasHost = (member: ActionMember): boolean =>
+    sandbox === null && (inventoryServer(member)?.exec != null || isLocalHost(member.host))
+
   return {
     sandbox,
+    supervisor,
+    async observe(selected, signal) {
+      const pending = selected.filter((member) => hasHost(member) && !observed.has(member.id))
+      const asked = pending.map(async (member) => {
+        const peers = members.filter((peer) => peer.id !== member.id && hasHost(peer)).map(subjectOf)
+        const subject = subjectOf(member)
+        const container = containerOf(subject.executor)
+        const found = container
+          ? containerSupervisor(container, subject, signal)
+          : hostSupervisor(subject, peers, signal)
+        observed.set(member.id, await found)
+      })
+      await Promise.all(asked)
+    },
     restart(member) {
-      if (exec !== undefined) return [actionFor('restart', member, { command: exec, where: 'here' })]
-      if (sandbox !== null)
-        return [sandboxAction('stop', sandbox, member.id), sandboxAction('start', sandbox, member.id)]
-      const { restart = null, stop = null, start = null } = inventoryServer(member) ?? {}
-      if (restart !== null) return [actionFor('restart', member, restart)]
-      if (stop === null || start === null) throw noCommandError(member, 'restarted')
-      return [actionFor('stop', member, stop), actionFor('start', member, start)]
-    },
-    stop(member) {
-      const { stop = null } = inventoryServer(member) ?? {}
-      if (stop !== null) return actionFor('stop', member, stop)
-      if (sandbox !== null) return sandboxAction('stop', sandbox, member.id)
-      throw noCommandError(member, 'stopped')
-    },
-    disable(member) {
-      const { disable = null } = inventoryServer(member) ?? {}
-      return disable === null ? null : actionFor('disable', member, disable)
-    },
-    start(member) {
-      const { start = null } = inventoryServer(member) ?? {}
-      return start === null || exec !== undefined ? null : actionFor('start', member, start)
-    },
-    stopAndStart(member) {
-      const server = inventoryServer(member)
-      const commands = server && stopAndStartCommands({ ...server, ...valuesOf(member, options) })
-      if (commands !== undefined)
-        return { stop: actionFor('stop', member, commands.stop), start: actionFor('start', member, commands.start) }
-      if (sandbox === null) return undefined
-      return { stop: sandboxAction('stop', sandbox, member.id), start: sandboxAction('start', sandbox, member.id) }
+      const actions = restartActions(supervisor(member))
+      if (actions !== undefined) return actions
+      const flag = "pass --exec 'ssh {host} sudo systemctl restart zookeeper'"
+      throw noCommandError(
+        member.id,
+        'restarted',
+        supervisor(member),
+        `Set restart (or stop and start) in zkops.yaml, or ${flag}`,
+      )
     },
     executor(member, purpose) {
-      const server = inventoryServer(member)
-      const restart: ServerCommand | null =
-        exec === undefined ? (server?.restart ?? null) : { command: exec, where: 'here' }
-      const restarting = restart === null ? (['stop', 'start'] as const) : (['restart'] as const)
+      const written = writtenFor(member)
+      const restarting = written.restart === null ? (['stop', 'start'] as const) : (['restart'] as const)
       const commands = (purpose === 'stop' ? (['stop', 'disable'] as const) : restarting).flatMap((verb) => {
-        const command = verb === 'restart' ? restart : server?.[verb]
-        return command == null ? [] : [{ ...command, verb }]
+        const command = written[verb]
+        return command === null ? [] : [{ ...command, verb }]
       })
+      const ownExec = inventoryServer(member)?.exec ?? null
       for (const { command, where } of commands) {
-        refuseLiteralSecret(where === 'here' ? command : `${server?.exec ?? ''} ${command}`)
+        refuseLiteralSecret(where === 'here' ? command : `${ownExec ?? ''} ${command}`)
       }
-      return { exec: server?.exec ?? null, values: valuesOf(member, options), commands, overridden: exec !== undefined }
+      return { exec: ownExec, values: valuesOf(member, options), commands, overridden: exec !== undefined }
     },
     isLocal: ({ host }) => ownNames().has(host),
-    hasEnded: async ({ id }) =>
-      sandbox !== null && (await import('../sandbox/ensemble.ts')).processOf(sandbox, id) === undefined,
   }
+}
+
+/** Undefined if the supervisor cannot restart its server. */
+export function restartActions({ restart, stop, start }: Supervisor): readonly MemberAction[] | undefined {
+  return restart === undefined ? stop && start && [stop, start] : [restart]
+}
+
+const whyOf = ({ doubt }: Supervisor): string => doubt ?? 'no command is configured'
+
+/** `remedy` names the fields of the inventory that supply the command. */
+export function noCommandError(id: number, what: string, supervisor: Supervisor, remedy: string): ZkopsError {
+  return new ZkopsError('usage', `server ${id} cannot be ${what}: ${whyOf(supervisor)}`, {
+    hint: `${remedy}. With "${SUDO_EXEC}", zkops finds a unit or start script itself (zkops help inventory).`,
+  })
+}
+
+export function noServiceRefusal(name: string, { doubt }: Pick<Supervisor, 'doubt'>, alternative = ''): Refusal {
+  const why = doubt === undefined ? '' : `: ${doubt}`
+  const remedy = `Set stop and start in zkops.yaml (zkops help inventory)${alternative}`
+  return refusal('no-executor', `cannot stop and start ${name}${why}. ${remedy}`)
 }
 
 function valuesOf(member: ActionMember, { target, members, to }: ActionOptions): CommandValues {
@@ -168,69 +198,4 @@ async function findSandbox(members: readonly ActionMember[]): Promise<SandboxSpe
   const containsMembers = ({ servers }: SandboxSpec) =>
     members.every(({ id, clientPort }) => servers.some((one) => one.id === id && one.clientPort === clientPort))
   return (await listSandboxes()).find(containsMembers) ?? null
-}
-
-function sandboxAction(verb: 'stop' | 'start', spec: SandboxSpec, id: number): MemberAction {
-  const run = async () => {
-    const { stop, startInBackground } = await import('../sandbox/ensemble.ts')
-    return verb === 'stop' ? stop(spec, [id]) : startInBackground(spec, id)
-  }
-  return { verb, text: `zkops sandbox ${verb} ${spec.name} ${id}`, run }
-}
-
-/** A command was killed or lost its connection, so its exit code does not show whether it has had its effect. */
-export class CutShortError extends ZkopsError {}
-
-/** ssh exits with 255, and a shell reports a signal as 128 plus its number. Other tools say it only in their output. */
-function isCutShort({ exitCode, output }: CommandResult): boolean {
-  const last = lastLines(output)
-  if (/permission denied|could not resolve|connect to host|host key verification/i.test(last)) return false
-  return exitCode === null || exitCode > 128 || /closed by remote|connection (lost|reset)|broken pipe/i.test(last)
-}
-
-/** The exit code of systemctl for a start that failed or was refused. */
-const JOB_FAILED = 1
-
-/**
- * A systemd unit that has reached its start limit refuses manual starts too, and systemctl then reports the last exit
- * instead of the limit. `reset` clears the limit. It runs only after a failed start, because sudo may not allow it.
- */
-function commandAction(
-  verb: MemberAction['verb'],
-  command: MemberCommand,
-  reset: MemberCommand | undefined,
-  timeoutMs: number,
-): MemberAction {
-  return {
-    verb,
-    text: command.text,
-    async run(signal) {
-      const options = { timeoutMs, signal }
-      let result = await runCommand(command, options)
-      const advice: string[] = []
-      if (result.exitCode === JOB_FAILED && reset !== undefined) {
-        if ((await runCommand(reset, options)).exitCode === 0) result = await runCommand(command, options)
-        else advice.push('If the unit has reached its start limit, run "systemctl reset-failed" on it as root.')
-      }
-      const { exitCode, output } = result
-      if (exitCode === 0) return
-      const exitText = exitCode === null ? 'was terminated by a signal' : `failed with exit code ${exitCode}`
-      const Failure = isCutShort(result) ? CutShortError : ZkopsError
-      throw new Failure('stopped.command', `${command.text} ${exitText}`, {
-        hint: [...output.trim().split('\n').slice(-3), ...advice].join('\n').trim() || undefined,
-      })
-    },
-  }
-}
-
-const NO_COMMAND_HINTS = {
-  restarted:
-    "Pass --exec 'ssh {host} sudo systemctl restart zookeeper', or set restart (or stop and start) in zkops.yaml: zkops help inventory.",
-  stopped: 'Set stop in zkops.yaml, for example stop: sudo systemctl stop zookeeper (zkops help inventory).',
-}
-
-function noCommandError({ id }: ActionMember, what: keyof typeof NO_COMMAND_HINTS): ZkopsError {
-  return new ZkopsError('usage', `server ${id} cannot be ${what}: no command is configured`, {
-    hint: NO_COMMAND_HINTS[what],
-  })
 }

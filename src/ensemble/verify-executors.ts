@@ -87,11 +87,14 @@ interface Route {
 const RISK = 'unverified-executor'
 const POD_HINT = 'StatefulSet pods are numbered from 0: use {pod} or {ordinal}, not {id}.'
 
-/** Throws `usage` for a command whose placeholders cannot be filled. */
+/** Also asks the hosts for their supervisors. Throws `usage` for a command whose placeholders cannot be filled. */
 export async function verifyExecutors(options: ExecutorOptions): Promise<Judgement> {
   const selected = options.members.filter(({ id }) => options.ids.includes(id))
   const routes = selected.flatMap((member) => routesOf(member, options))
-  const judged = await Promise.all(routes.map((route) => judgeRoute(route, options)))
+  const [judged] = await Promise.all([
+    Promise.all(routes.map((route) => judgeRoute(route, options))),
+    options.actions.observe(selected, options.signal),
+  ])
   const refusals = judged.flatMap(({ refused }) => refused ?? [])
   return {
     refused: refusals.find(({ code }) => code === 'refused.wrong-member') ?? refusals[0] ?? null,
@@ -106,6 +109,7 @@ export async function verifyExecutors(options: ExecutorOptions): Promise<Judgeme
 function routesOf(member: Member, { actions, members, purpose, signal }: ExecutorOptions): readonly Route[] {
   const { exec, values, commands, overridden } = actions.executor(member, purpose)
   const routes: Route[] = []
+  const isDerived = commands.length === 0 && purpose === 'restart' && !entersContainer(exec)
   const words = exec === null ? [] : throughExec('', exec, values).args
   if (exec !== null) {
     const namesHost = words.some((word) => word.replace(/^.*@/, '') === values.host)
@@ -113,7 +117,7 @@ function routesOf(member: Member, { actions, members, purpose, signal }: Executo
       member,
       template: exec,
       subject: `the exec command of server ${member.id}`,
-      required: commands.some(({ where, verb }) => where === 'member' && (member.up || verb !== 'stop')),
+      required: isDerived || commands.some(({ where, verb }) => where === 'member' && (member.up || verb !== 'stop')),
       plausible: overridden || namesHost || namesOwnPod(exec, values),
       probe: () => probeExecutor(exec, values, signal),
     })

@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { baseOfConnect } from '../../src/config/inventory/target.ts'
-import { CutShortError, memberActions } from '../../src/ensemble/member-actions.ts'
-import { resetFailedCommand } from '../../src/ensemble/systemctl.ts'
+import { memberActions } from '../../src/ensemble/member-actions.ts'
+import { CutShortError } from '../../src/ensemble/supervisor/command.ts'
+import { resetFailedCommand } from '../../src/ensemble/supervisor/systemctl.ts'
 
 test.each([
   ['systemctl restart zookeeper', 'systemctl reset-failed zookeeper'],

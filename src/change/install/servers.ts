@@ -2,20 +2,21 @@
 
 import type { InventoryServer, ServerCommand } from '../../config/inventory/inventory.ts'
 import type { Target } from '../../config/inventory/target.ts'
-import { accessOf } from '../../ensemble/access.ts'
-import { memberActions } from '../../ensemble/member-actions.ts'
+import { accessOf, routesOf } from '../../ensemble/access.ts'
+import { type ActionMember, memberActions, noServiceRefusal } from '../../ensemble/member-actions.ts'
 import { memberAddressesOf } from '../../ensemble/observe-target.ts'
-import { isUnreached } from '../../ensemble/outage.ts'
+import { type Service, type Supervisor, serviceOf } from '../../ensemble/supervisor/model.ts'
+import { hasStopped, waitWhile } from '../../ensemble/supervisor/stopped.ts'
 import { surveyHost } from '../../ensemble/survey/survey.ts'
+import { isListening } from '../../net/listening.ts'
 import { observeMember } from '../../net/observe/member.ts'
 import { isSynced, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
-import { type Refusal, refusal } from '../../support/change.ts'
+import type { Refusal } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode, nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { call } from '../member/host.ts'
-import { hasProcess, type Service } from '../member/service.ts'
-import { type RestartWork, waitWhile } from '../restart/commands.ts'
+import type { RestartWork } from '../restart/commands.ts'
 import { causeText, startWatch } from '../restart/failed-start.ts'
 import { onEach, type Site, siteName } from './site.ts'
 
@@ -25,13 +26,14 @@ export interface ServerWork extends Pick<RestartWork, 'waitMs' | 'signal' | 'pro
 }
 
 export interface ServiceSite extends Site {
-  /** Undefined for a held pod. */
+  readonly supervisor: Supervisor
+  /** Undefined for a pod, and if the supervisor is uncertain. */
   readonly service: Service | undefined
 }
 
 const POLL_MS = 200
 /** The host is examined only for a server that takes longer than this to respond. */
-const QUIET_MS = 5000
+const QUIET_MS = 3000
 
 /** A server without commands in the inventory is controlled through the unit that is installed for it. */
 export function withUnitCommands<T extends InventoryServer>(server: T, unit: string): T {
@@ -41,27 +43,32 @@ export function withUnitCommands<T extends InventoryServer>(server: T, unit: str
     : server
 }
 
-/** Throws `usage` if a command contains a secret. */
+/** Asks the host for the server's supervisor. Throws `usage` if a command contains a secret. */
 export async function withService<T extends Site>(
   site: T,
-  { target, waitMs }: Pick<ServerWork, 'target' | 'waitMs'>,
+  { target, waitMs, signal }: ServerWork,
 ): Promise<T & ServiceSite> {
   const { executor, dataDir, dataLogDir } = site
-  const clientPort = executor.ports.client ?? executor.ports.secure
-  const member = { id: executor.id, host: executor.clientHost, clientPort, dataDir, dataLogDir }
-  const servers = [executor, ...target.servers.filter(({ id }) => id !== executor.id)]
+  const others = target.servers.filter(({ id }) => id !== executor.id)
+  const member = { ...inventoryMember(executor), dataDir, dataLogDir }
   const actions = await memberActions({
-    target: { ...target, servers },
-    members: [member],
+    target: { ...target, servers: [executor, ...others] },
+    members: [member, ...others.map(inventoryMember)],
     exec: undefined,
     timeoutMs: waitMs,
   })
-  return { ...site, service: actions.stopAndStart(member) }
+  await actions.observe([member], signal)
+  const supervisor = actions.supervisor(member)
+  return { ...site, supervisor, service: serviceOf(supervisor) }
+}
+
+function inventoryMember({ id, clientHost, ports, dataDir, dataLogDir }: InventoryServer): ActionMember {
+  return { id, host: clientHost, clientPort: ports.client ?? ports.secure, dataDir, dataLogDir }
 }
 
 export function serviceRefusal(site: ServiceSite): Refusal | null {
-  const why = `cannot stop and start ${siteName(site)}. Set stop and start in zkops.yaml (zkops help inventory)`
-  return site.service === undefined ? refusal('no-executor', why) : null
+  if (site.service !== undefined) return site.supervisor.obstacle ?? null
+  return noServiceRefusal(siteName(site), site.supervisor)
 }
 
 export const commandsText = (sites: readonly ServiceSite[], verb: keyof Service): string =>
@@ -75,9 +82,16 @@ export async function queryServer(
   return observeMember(address, { ...(await accessOf(target)), signal })
 }
 
+/** Also true if that is unknown. Throws the failures of `exec`. */
 export async function stillRuns(site: ServiceSite, work: ServerWork): Promise<boolean> {
-  const member = await queryServer(site, work)
-  return member.answer !== null || ((await hasProcess(site, site.service, work.signal)) ?? isUnreached(member))
+  const { host, clientPort } = inventoryMember(site.executor)
+  const answer = await hasStopped({
+    responds: async () => (await queryServer(site, work)).answer !== null,
+    sighting: () => site.supervisor.sighting(work.signal),
+    isPortOpen: async () =>
+      clientPort !== null && isListening(host, clientPort, work.target.timeoutMs, routesOf(work.target)),
+  })
+  return answer !== 'yes'
 }
 
 /** A server that is down is stopped too, because its supervisor may be about to start it. Throws `stopped.*`. */
@@ -85,7 +99,7 @@ export async function stopServer(site: ServiceSite, work: ServerWork): Promise<v
   await site.service?.stop.run(work.signal).catch(async (error) => {
     if (!isCode(error, 'stopped.command') || (await stillRuns(site, work))) throw error
   })
-  await waitWhile({ name: siteName(site) }, work, () => stillRuns(site, work))
+  await waitWhile(siteName(site), work, () => stillRuns(site, work))
 }
 
 /** Starts the servers that do not run, reports each change of their state, and waits until all serve. */
@@ -99,33 +113,43 @@ export async function startServers(sites: readonly ServiceSite[], work: ServerWo
   )
 }
 
-async function waitUntilServing(site: Site, sinceMs: number, work: ServerWork): Promise<void> {
-  const { executor, dataDir, dataLogDir } = site
+async function waitUntilServing(site: ServiceSite, sinceMs: number, work: ServerWork): Promise<void> {
+  const { executor, dataDir, dataLogDir, supervisor } = site
   const { waitMs, signal, progress } = work
   const watch = startWatch(undefined, {
+    state: () => supervisor.state(signal),
     survey: async () => (await surveyHost(executor, { signal, dataDir, dataLogDir })).survey,
     cause: async () => (await work.loggedCause(executor, sinceMs, signal).catch(nullOnFailure)) ?? undefined,
   })
-  for (let [started, reported] = [clock.now(), '']; ; await clock.sleep(POLL_MS, signal)) {
+  const started = clock.now()
+  for (let reported = ''; ; await clock.sleep(POLL_MS, signal)) {
     const member = await queryServer(site, work)
-    const { answer } = member
-    const serves = isSynced(member) || ['serving', 'standalone'].includes(stateOf(member))
-    const state = serves
-      ? `is in sync${answer!.zxid ? ` at zxid ${hex64(answer!.zxid)}` : ''}`
-      : answer === null
-        ? 'does not answer yet'
-        : `is looking for the leader or syncing${answer.zabState ? ` (${answer.zabState})` : ''}`
+    const state = progressText(member)
     if (state !== reported) progress.step(`${siteName(site)} ${state}`)
-    if (serves) return
+    if (serves(member)) return supervisor.settle(signal, waitMs)
     reported = state
     const waitedMs = clock.now() - started
-    const hasExited = answer === null && waitedMs > QUIET_MS && (await watch.hasExited())
-    if (!hasExited && waitedMs <= waitMs) continue
+    const exit = member.answer === null && waitedMs > QUIET_MS ? await watch.failure() : undefined
+    if (exit === undefined && waitedMs <= waitMs) continue
     const cause = await watch.cause()
-    const what = hasExited ? 'exited during startup' : `${state}, after ${Math.round(waitMs / 1000)} s`
-    const failure = member.failures.find(({ code }) => code === 'server.tls') ?? member.failures.at(-1)
-    const advice = failure?.code === 'server.tls' ? 'Check its certificate and stores' : 'For a slow start, pass --wait'
-    const hint = cause ? causeText(cause) : `${failure?.message ?? 'Its log shows no cause'}. ${advice}.`
+    const what = exit === undefined ? `${state}, after ${Math.round(waitMs / 1000)} s` : 'exited during startup'
+    const hint = [cause && causeText(cause), exit?.reason].filter(Boolean).join('\n') || silenceHint(member)
     throw new ZkopsError('stopped.not-back', `${siteName(site)} ${what}`, { hint })
   }
+}
+
+const serves = (member: ObservedMember): boolean =>
+  isSynced(member) || ['serving', 'standalone'].includes(stateOf(member))
+
+function progressText(member: ObservedMember): string {
+  const { answer } = member
+  if (answer === null) return 'does not answer yet'
+  if (serves(member)) return `is in sync${answer.zxid ? ` at zxid ${hex64(answer.zxid)}` : ''}`
+  return `is looking for the leader or syncing${answer.zabState ? ` (${answer.zabState})` : ''}`
+}
+
+function silenceHint({ failures }: ObservedMember): string {
+  const failure = failures.find(({ code }) => code === 'server.tls') ?? failures.at(-1)
+  const advice = failure?.code === 'server.tls' ? 'Check its certificate and stores' : 'For a slow start, pass --wait'
+  return `${failure?.message ?? 'Its log shows no cause'}. ${advice}.`
 }

@@ -27,7 +27,7 @@ import { type FileEdits, hasEdits } from './edits.ts'
 import { type DataHost, inspectHost } from './host.ts'
 import { requireNoChange, withLease } from './lease.ts'
 import { commitEdits, stageEdits } from './put.ts'
-import { isRunning, restartedError, type ServiceWork, startMember, stopMember } from './service.ts'
+import { mayRun, restartedError, type ServiceWork, startMember, stopMember } from './service.ts'
 import { type MemberStep, shownSteps } from './steps.ts'
 
 /** A change that has been applied to a copy of the member's files. */
@@ -121,7 +121,7 @@ async function runSteps<R extends Rehearsal>(work: MemberWork<R>, host: DataHost
     async gate() {
       throwIfRefused(await work.stopRefusal(await observer.poll()))
       progress.step(`stopping ${member.name}`)
-      const act = async () => void (await stopMember(member, before, host, work))
+      const act = async () => void (await stopMember(member, before, work))
       return { n, detail: command.text, run: act }
     },
   })
@@ -135,7 +135,7 @@ async function runSteps<R extends Rehearsal>(work: MemberWork<R>, host: DataHost
       const edits = { ...rehearsal.edits, host, files }
       progress.step(`changing the files of ${member.name}`)
       await stageEdits(edits, signal)
-      if (await isRunning(member, host, work)) throw restartedError(member)
+      if (await mayRun(member, work)) throw restartedError(member)
       return {
         n,
         detail: 'put the files',
@@ -144,7 +144,7 @@ async function runSteps<R extends Rehearsal>(work: MemberWork<R>, host: DataHost
         run: async () => void (await commitEdits(edits, signal)),
         async after() {
           isPut = true
-          if (!(await isRunning(member, host, work))) return
+          if (!(await mayRun(member, work))) return
           // The server may have read some files before they were replaced.
           await service?.stop.run(signal)
           throw restartedError(member)

@@ -2,12 +2,13 @@
 import type { TargetServer } from '../../config/inventory/target.ts'
 import { routesOf } from '../../ensemble/access.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
-import { CutShortError, type MemberAction, type MemberActions } from '../../ensemble/member-actions.ts'
+import type { MemberAction, MemberActions } from '../../ensemble/member-actions.ts'
+import { CutShortError } from '../../ensemble/supervisor/command.ts'
+import { hasStopped, type StopEvidence, waitWhile } from '../../ensemble/supervisor/stopped.ts'
 import { isListening } from '../../net/listening.ts'
 import { clock } from '../../support/clock.ts'
-import { isCode, ZkopsError } from '../../support/errors.ts'
+import { isCode, nullOnFailure, type ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { isRunning } from '../../support/process-identity.ts'
 import type { Progress } from '../../support/progress.ts'
 import { watchStart } from './failed-start.ts'
 import { waitForRejoin } from './rejoin.ts'
@@ -72,11 +73,11 @@ export async function restartAgain(
     for (const action of steps) {
       cutShort = await runAction(action, true, signal).catch(async (error) => {
         const mayNeedStart = commands === undefined && action.verb === 'restart' && isCode(error, 'stopped.command')
-        const start = mayNeedStart ? actions.start(target) : null
-        if (start === null) throw error
+        const start = mayNeedStart ? actions.supervisor(target).start : undefined
+        if (start === undefined) throw error
         return void (await start.run(signal))
       })
-      if (action.verb === 'stop') await waitForExit(member, trace, work)
+      if (action.verb === 'stop') await waitForExit(member, work)
     }
     return await waitForRejoin(member, before, work, watch, { cutShort, actions: steps }, false, async (now) => {
       const isNew =
@@ -100,32 +101,21 @@ export function watchPort({ address, answer }: RollMember, trace: Trace, { found
   return watch
 }
 
-export async function isPortOpen({ address }: RollMember, { found }: RestartEnv): Promise<boolean> {
+export async function isPortOpen({ address }: RollMember, { found }: RestartEnv): Promise<boolean | null> {
   const port = address.clientPort ?? address.securePort
-  return port !== null && (await isListening(address.host, port, PORT_MS * 10, routesOf(found.target))) === true
+  return port !== null && isListening(address.host, port, PORT_MS * 10, routesOf(found.target))
 }
 
-export function waitForExit(member: RollMember, trace: Trace, work: RestartWork): Promise<void> {
-  const [pid, ...startedAt] = trace.process?.split(' ') ?? []
-  return waitWhile(member, work, async () =>
-    pid === undefined ? isPortOpen(member, work) : isRunning({ pid: Number(pid), startedAt: startedAt.join(' ') }),
-  )
-}
-
-/** Throws `stopped.not-gone` if the member still `runs` after the timeout. */
-export async function waitWhile(
-  member: Pick<RollMember, 'name'>,
-  work: Pick<RestartWork, 'waitMs' | 'signal'>,
-  runs: () => Promise<boolean>,
-): Promise<void> {
-  const { waitMs, signal } = work
-  const deadline = clock.now() + waitMs
-  while (await runs()) {
-    if (clock.now() > deadline) {
-      throw new ZkopsError('stopped.not-gone', `${member.name} did not exit within ${waitMs / 1000} s`, {
-        hint: 'Find out why the process does not exit. SIGKILL does not harm its files.',
-      })
-    }
-    await clock.sleep(PORT_MS, signal)
+/** A start follows, so a host that cannot be asked leaves the answer to the port. Throws `stopped.not-gone`. */
+export function waitForExit(member: RollMember, work: RestartWork): Promise<void> {
+  const { sighting } = work.actions.supervisor(actionMember(member))
+  const evidence: StopEvidence = {
+    responds: async () => false,
+    async sighting() {
+      const seen = await sighting(work.signal).catch(nullOnFailure)
+      return seen ?? undefined
+    },
+    isPortOpen: () => isPortOpen(member, work),
   }
+  return waitWhile(member.name, work, async () => (await hasStopped(evidence)) === 'no')
 }

@@ -1,6 +1,7 @@
 /* Watches a restarted member's process to detect a new process or an exit, and to find the cause of a failed start. */
 
 import { isLocalHost } from '../../ensemble/member-host.ts'
+import type { ServiceState } from '../../ensemble/supervisor/model.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { type SurveyOptions, surveyHost, surveyOrFailure } from '../../ensemble/survey/survey.ts'
 import { serverFiles } from '../../sandbox/files.ts'
@@ -13,21 +14,27 @@ export interface StartWatch {
   /** True if the member's process started after the restart began, and otherwise undefined. */
   isNew(): Promise<true | undefined>
   /**
-   * Whether the process has exited. Call it only while the member is not responding. While the host `reboots`, the
-   * errors of the shutdown do not count as a failed start.
+   * Undefined unless the start has failed. Call it only while the member is not responding. While the host `reboots`,
+   * the errors of the shutdown do not count as a failed start.
    */
-  hasExited(reboots?: boolean): Promise<boolean>
+  failure(reboots?: boolean): Promise<StartFailure | undefined>
   /** The likely cause of the failure, based on the member's log since the restart. */
   cause(): Promise<LoggedCause | undefined>
 }
 
+export interface StartFailure {
+  /** What the supervisor reports. */
+  readonly reason?: string
+}
+
 interface StartEvidence {
+  state(): Promise<ServiceState>
   survey(): Promise<Survey | undefined>
   cause: StartWatch['cause']
 }
 
 const SURVEY_MS = 2000
-/** The time allowed for a launcher to start a new process, in addition to its systemd unit's restart delay. */
+/** The time allowed for a launcher to start a new process. */
 const RETRY_MS = 5000
 const SURVEY_TIMEOUT_MS = 10_000
 /** The tolerance for process start times, which are derived from a boot time in whole seconds. */
@@ -38,6 +45,7 @@ export function watchStart(member: RollMember, oldPid: number | undefined, env: 
   const sinceMs = Date.now()
   const server = env.found.target.servers.find(({ id }) => id === member.id)
   return startWatch(oldPid, {
+    state: () => env.actions.supervisor(actionMember(member)).state(env.signal),
     survey: async () =>
       (await surveyOf(member, env, { timeoutMs: SURVEY_TIMEOUT_MS }).catch(nullOnFailure)) ?? undefined,
     async cause() {
@@ -48,12 +56,15 @@ export function watchStart(member: RollMember, oldPid: number | undefined, env: 
 }
 
 /**
- * A missing process is inconclusive: the command may return before the start, or exec may not see the server. So a
- * new process must have exited, or the log must show a failure, and the launcher must have had time to retry.
+ * The supervisor decides if it can. Otherwise a missing process is inconclusive: the command may return before the start,
+ * or exec may not see the server. So a new process must have exited, or the log must show a failure, and the launcher
+ * must have had time to retry.
  */
-export function startWatch(oldPid: number | undefined, { survey, cause }: StartEvidence): StartWatch {
-  let [isVisible, hasStarted] = [oldPid !== undefined, false]
-  let [nextMs, failedMs] = [0, Number.POSITIVE_INFINITY]
+export function startWatch(oldPid: number | undefined, { state, survey, cause }: StartEvidence): StartWatch {
+  let isVisible = oldPid !== undefined
+  let hasStarted = false
+  let nextMs = 0
+  let failedMs = Number.POSITIVE_INFINITY
   const sinceMs = Date.now()
   return {
     cause,
@@ -65,8 +76,10 @@ export function startWatch(oldPid: number | undefined, { survey, cause }: StartE
       if (process?.startedAtMs === undefined || offset === undefined) return undefined
       return process.startedAtMs - offset.minMs > sinceMs - START_TIME_ERROR_MS || undefined
     },
-    async hasExited(reboots = false) {
-      if (clock.now() < nextMs) return false
+    async failure(reboots = false) {
+      if (clock.now() < nextMs) return undefined
+      const service = await state()
+      if ('reason' in service) return service
       const host = await survey()
       if (host?.process !== undefined && host.process.pid !== oldPid) hasStarted = true
       // If the member was down, a readable myid file shows that the survey runs where its process would be visible.
@@ -76,17 +89,10 @@ export function startWatch(oldPid: number | undefined, { survey, cause }: StartE
         failedMs = clock.now()
       }
       nextMs = clock.now() + SURVEY_MS
-      return isAbsent && clock.now() - failedMs >= RETRY_MS + restartDelayMs(host!)
+      const hasEnded = isAbsent && service.kind !== 'starting' && clock.now() - failedMs >= RETRY_MS
+      return hasEnded ? {} : undefined
     },
   }
-}
-
-const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, m: 60_000, min: 60_000 }
-
-function restartDelayMs({ launchers }: Survey): number {
-  const units = launchers.map(({ content }) => content).join('\n')
-  const delays = [...units.matchAll(/^RestartSec=([\d.]+) *([a-z]*)/gm)]
-  return Math.max(0, ...delays.map(([, count, unit]) => Number(count) * (UNIT_MS[unit!] ?? 1000)))
 }
 
 /** Formats the logged cause and its remedy as a hint. */

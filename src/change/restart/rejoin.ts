@@ -55,6 +55,7 @@ export async function waitForRejoin(
     const rejoinProblem = isSufficient ? undefined : rejoinBlocker(view, id, before)
     const why = rejoinProblem ?? (await unverified(now!))
     if (why === undefined) {
+      if (now?.ready) await actions.supervisor(actionMember(now)).settle(signal, waitMs)
       progress.finish()
       return view
     }
@@ -62,7 +63,7 @@ export async function waitForRejoin(
     reboots ||= now?.unreached === true && now.relayFailed !== true && view.leaders.length > 0
     const limitMs = reboots ? work.bootMs : waitMs
     const isSilent = waited > PROCESS_VISIBLE_MS && now?.answer === null && !now.unreached
-    const ended = isSilent && (await (actions.sandbox ? actions.hasEnded(actionMember(now)) : start.hasExited(reboots)))
+    const ended = isSilent ? await start.failure(reboots) : undefined
     // A member that has only just returned may not have been recognized as a new process yet.
     if (rejoinProblem !== undefined) undecidedUntil = waited + PROCESS_VISIBLE_MS
     else if (waited > Math.max(patienceMs, Math.min(undecidedUntil, limitMs)))
@@ -85,7 +86,8 @@ export async function waitForRejoin(
       const hasLog = !now?.unreached || now.relayFailed === true
       const cause = down.length === 0 && !now?.ready && hasLog ? await start.cause() : undefined
       const tlsHint = now?.tlsFailure && certificateCheck(work)
-      const hint = [tlsHint, cause && causeText(cause), now?.platform?.remedy].filter(Boolean).join(' ') || check
+      const advice = [tlsHint, cause && causeText(cause), now?.platform?.remedy].filter(Boolean).join(' ')
+      const hint = [advice || (ended?.reason ? [] : check), ended?.reason ?? []].flat().join('\n')
       throw new ZkopsError('stopped.not-back', `${name} ${what}${othersText}`, {
         hint: down.length === 0 ? hint : `Start ${namesOf(down)}. ${CHECK_COMMAND}`,
       })
@@ -129,7 +131,7 @@ function otherMembersLostError(
 
 /** Reported immediately, because waiting would give clients more time to write to the standalone server. */
 function standaloneError(member: RollMember, { actions }: RestartWork): ZkopsError {
-  const [stop] = actions.restart(actionMember(member)).filter(({ verb }) => verb === 'stop')
+  const { stop } = actions.supervisor(actionMember(member))
   const message = `${member.name} came back as a standalone server, and accepts writes that the ensemble does not see`
   return new ZkopsError('stopped.standalone', message, {
     hint: `Stop ${member.name} now${stop === undefined ? '' : ` (${stop.text})`}. ${AFTER_STANDALONE}`,

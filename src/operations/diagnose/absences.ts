@@ -6,13 +6,18 @@ import type { CollectedMember } from './collect/result.ts'
 import { listText } from './problem.ts'
 import type { DiagnosisFinding, Present, PresentMember } from './result.ts'
 
+const STALE_PID_REMEDY =
+  'Start the server with zkops data repair, which removes that file. "zkServer.sh stop" would kill the other program.'
+
 export function absences({ members }: Present, hosts: readonly CollectedMember[]): readonly DiagnosisFinding[] {
   const byCondition = groupBy(members, ({ condition }) => condition)
   const notRunning = ({ id, host }: PresentMember): readonly Finding[] => {
-    const { process, platform } = hosts.find((one) => one.id === id) ?? {}
+    const { process, platform, stalePidFile } = hosts.find((member) => member.id === id) ?? {}
     const why = platform?.state === 'down' ? platform.reason : `there is no server process on ${host}`
-    const details = { member: String(id), remedy: platform?.remedy }
-    const message = `server ${id} is not running: ${why}`
+    const blocked =
+      stalePidFile === undefined ? '' : `, and ${stalePidFile} names another program, which blocks a start`
+    const details = { member: String(id), remedy: stalePidFile === undefined ? platform?.remedy : STALE_PID_REMEDY }
+    const message = `server ${id} is not running: ${why}${blocked}`
     return process === 'absent' ? [collectFinding('diagnose.not-running', 'error', message, details)] : []
   }
   return [

@@ -69,8 +69,8 @@ export async function openSite(server: InventoryServer, work: ServerWork): Promi
       `its dataLogDir is unknown, because ${whyUnknown(survey)}. Set config or dataLogDir in zkops.yaml`,
     )
   }
-  const { service } = pod === undefined ? await withService(site, work) : { service: undefined }
-  return { ...site, survey, files, pod, answer, service }
+  const { supervisor, service } = await withService(site, work)
+  return { ...site, survey, files, pod, answer, supervisor, service: pod === undefined ? service : undefined }
 }
 
 /** The names of the snapshots and logs in a directory. */

@@ -1,9 +1,9 @@
 /* Decides whether a change to a member stops and starts its server, and what is left for the operator. Pure. */
 import { hasEdits } from '../../change/member/edits.ts'
 import { forgetfulStartRefusal } from '../../change/member/gates.ts'
-import type { Service } from '../../change/member/service.ts'
 import { downtimeNotes, type RollMember, type RollView } from '../../change/restart/view.ts'
-import type { MemberAction } from '../../ensemble/member-actions.ts'
+import { noServiceRefusal } from '../../ensemble/member-actions.ts'
+import type { MemberAction, Service, Supervisor } from '../../ensemble/supervisor/model.ts'
 import type { PodHold } from '../../net/platform/pod-hold.ts'
 import { type Check, type Refusal, refusal } from '../../support/change.ts'
 import type { RehearsedJob } from './rehearse.ts'
@@ -17,6 +17,7 @@ export interface Situation extends RehearsedJob {
   readonly view: RollView
   readonly member: RollMember
   readonly pod: PodHold | undefined
+  readonly supervisor: Pick<Supervisor, 'doubt'>
   readonly service: Service | undefined
   /** False with --no-start. */
   readonly starts: boolean
@@ -69,33 +70,31 @@ export function courseOf(situation: Situation): Course {
 }
 
 export function courseRefusal(situation: Situation): Refusal | null {
-  const { kind, view, member, pod, service, starts, needsQuorum } = situation
+  const { kind, view, member, pod, supervisor, service, starts, needsQuorum } = situation
   const { id, name } = member
   const changes = changesFiles(situation)
   const problem = startProblem(situation)
-  if (problem !== undefined && (changes ? member.ready && starts && kind !== 'data undo' : kind === 'data repair')) {
+  const stopsServingMember = changes && member.ready && starts && kind !== 'data undo'
+  const hasNoRemedy = !changes && kind === 'data repair'
+  if (problem !== undefined && (stopsServingMember || hasNoRemedy)) {
     const advice = changes ? 'To stop it anyway, pass --no-start' : 'No remedy applies'
     return refusal('no-help', `${name} would not start cleanly. ${advice}. The simulated start shows: ${problem}`)
   }
   const isStarted = needsStart(situation)
-  if (isStarted && !view.members.some((one) => one.id === id)) {
+  if (isStarted && !view.members.some((listed) => listed.id === id)) {
     return refusal('not-listed', `${name} is not in the membership. To change only its files, pass --no-start`)
   }
-  const isAlone = view.members.every((one) => one.id === id || one.answer === null)
+  const isAlone = view.members.every((peer) => peer.id === id || peer.answer === null)
   // A member that has lost only its logs is compared with the files of the others.
   const isCompared = situation.hasVoted && view.members.length > 1
-  if (isStarted && situation.isEmpty && isAlone && !isCompared && kind !== 'data init') {
-    return emptyStartRefusal(name, 'no other member runs')
-  }
+  const startsEmpty = isStarted && situation.isEmpty && kind !== 'data init'
+  if (startsEmpty && isAlone && !isCompared) return emptyStartRefusal(name, 'no other member runs')
   const forgetful = isStarted && needsQuorum ? forgetfulStartRefusal(view, member) : null
   if (forgetful !== null) return forgetful
   if (pod !== undefined) return changes && !pod.isHeld ? holdRefusal(name, pod) : null
-  if (service !== undefined || !(isStarted || (changes && runs(situation)))) return null
-  const manual = runs(situation) ? '' : ', or pass --no-start'
-  return refusal(
-    'no-executor',
-    `cannot stop and start ${name}. Set stop and start in zkops.yaml (zkops help inventory)${manual}`,
-  )
+  const needsService = isStarted || (changes && runs(situation))
+  if (service !== undefined || !needsService) return null
+  return noServiceRefusal(name, supervisor, runs(situation) ? '' : ', or pass --no-start')
 }
 
 export function emptyStartRefusal(name: string, others: string): Refusal {

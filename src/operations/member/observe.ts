@@ -4,7 +4,7 @@ import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { withoutOutsiders } from '../../change/member/outsiders.ts'
 import { surveyOf } from '../../change/restart/failed-start.ts'
 import { knownServers } from '../../change/restart/rollout.ts'
-import { observerOf, type RollMember } from '../../change/restart/view.ts'
+import { actionMember, observerOf, type RollMember } from '../../change/restart/view.ts'
 import { assumedVersions } from '../../config/release.ts'
 import { isAssumedRoot } from '../../datadir/access/server-user.ts'
 import { accessOf } from '../../ensemble/access.ts'
@@ -52,6 +52,8 @@ export async function observeForChange(
     signal,
     progress,
   })
+  const { dataDir, dataLogDir } = copy.host
+  await base.actions.observe([{ ...actionMember(member), dataDir, dataLogDir }], signal)
   const { keeper, readData = dataReader(live, request) } = request
   return { copy, env: { ...base, member, keeper, readData, flags: `${found.target.flags} --member ${id}` } }
 }

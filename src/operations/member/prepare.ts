@@ -10,10 +10,11 @@ import { leaseRefusal } from '../../change/member/lease.ts'
 import { inputRefusal } from '../../change/member/put.ts'
 import { startMember } from '../../change/member/service.ts'
 import type { MemberStep } from '../../change/member/steps.ts'
-import { rootStartRefusal } from '../../change/restart/root-start.ts'
+import { startRefusal } from '../../change/restart/start-refusal.ts'
 import { actionMember, type RollView } from '../../change/restart/view.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { type Election, type ElectionMember, leaderCheck, OLDER_DATA, withStarted } from '../../ensemble/start-order.ts'
+import { serviceOf } from '../../ensemble/supervisor/model.ts'
 import { requireReachableAfterStop } from '../../ensemble/survey/container.ts'
 import { podHold } from '../../net/platform/pod-hold.ts'
 import {
@@ -101,9 +102,20 @@ export async function prepareMember(job: MemberJob, request: MemberRequest): Pro
   const rehearsal = await rehearse(job, await withPeerUser(copy, env), request, now)
   const rehearsedMs = Date.now()
   const pod = await podHold({ ...executor, dataDir, dataLogDir }, signal)
-  const service = pod === undefined ? env.actions.stopAndStart(actionMember(member)) : undefined
+  const supervisor = env.actions.supervisor(actionMember(member))
+  const service = pod === undefined ? serviceOf(supervisor) : undefined
   const { kind } = job
-  const situation = { ...rehearsal, kind, view, member, pod, service, starts: request.starts, flags: env.flags }
+  const situation = {
+    ...rehearsal,
+    kind,
+    view,
+    member,
+    pod,
+    supervisor,
+    service,
+    starts: request.starts,
+    flags: env.flags,
+  }
   const course = courseOf(situation)
   const changes = changesFiles(rehearsal)
   const findings = [...found.findings, ...rehearsal.findings.map(withoutManualStart(rehearsal))]
@@ -112,7 +124,7 @@ export async function prepareMember(job: MemberJob, request: MemberRequest): Pro
     withRouteFlags(rehearsal.refused, request) ??
     (changes ? (editRefusal(rehearsal.edits) ?? (await inputRefusal(rehearsal.edits, signal))) : null) ??
     courseRefusal(situation) ??
-    (course.start === undefined ? null : rootStartRefusal(member, copy.survey, env))
+    (course.start === undefined ? null : startRefusal(member, copy.survey, env))
   const joins = blocked === null && (course.verifies || id === request.keeper)
   const join = joins ? await joinOutlook(view, rehearsal, env) : NO_START
   const isPossible = blocked === null && join.refused === null

@@ -88,7 +88,9 @@ export async function memberStopRefusal(
   }
   if (env.keeper !== undefined) return unsavedRefusal(member.name, files, env.flags)
   const aside = rehearsed.plan.base.remedy === SET_ASIDE ? setAsideRefusal(view, member, env.flags) : null
-  return aside ?? stopRefusal(view, { ...env, member, survey, files, isPortOpen: await isPortOpen(member, env) })
+  return (
+    aside ?? stopRefusal(view, { ...env, member, survey, files, isPortOpen: (await isPortOpen(member, env)) === true })
+  )
 }
 
 /** A repair that finds nothing in the files succeeds only if the member's memory agrees with them and with the others. */

@@ -1,18 +1,20 @@
 /*
  * Stops and disables removed servers on request. Otherwise a removed server keeps running and serving clients
- * unnoticed. The commands (`stop`, `disable`) are looked up in the inventory before anything changes. A server is
+ * unnoticed. The commands (`stop`, `disable`) are determined before anything changes. A server is
  * stopped only after the remaining members were verified to work without it.
  */
 
 import type { ChangeStep, Run } from '../../change/ensemble/runner.ts'
-import { type ActionMember, type MemberAction, memberActions } from '../../ensemble/member-actions.ts'
+import { type ActionMember, type MemberAction, memberActions, noCommandError } from '../../ensemble/member-actions.ts'
 import { isUnreached } from '../../ensemble/outage.ts'
+import type { Supervisor } from '../../ensemble/supervisor/model.ts'
+import { hasStopped } from '../../ensemble/supervisor/stopped.ts'
 import { verifyExecutors } from '../../ensemble/verify-executors.ts'
 import { observeMember } from '../../net/observe/member.ts'
 import { idOf, isReplaced, type ObservedMember } from '../../net/observe/model.ts'
 import { type Applied, type Check, type PlanStep, reversibleStep, throwIfRefused } from '../../support/change.ts'
 import { clock, pollUntil } from '../../support/clock.ts'
-import { isCode, ZkopsError } from '../../support/errors.ts'
+import { isCode, nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { warn } from '../../support/warn.ts'
 import type { Joining } from './install.ts'
 import type { EnsembleObservation } from './observe.ts'
@@ -21,11 +23,13 @@ import { safeToStop } from './verify.ts'
 export interface Stop {
   readonly member: ObservedMember
   readonly action: MemberAction
+  readonly supervisor: Supervisor
 }
 
 /** systemd waits while the server closes its sessions and exits. */
 const COMMAND_MS = 90_000
 const STOP_TIMEOUT_MS = 30_000
+const STOP_EXAMPLE = 'Set stop in zkops.yaml, for example stop: sudo systemctl stop zookeeper'
 
 /** The commands of a dead member would stop the joiner that is installed on its host. */
 export function withSuccessors(
@@ -56,8 +60,10 @@ export async function stopsOf(
   throwIfRefused(refused)
   for (const { message } of findings) warn(message)
   return leaving.flatMap((member, i) => {
-    const disable = actions.disable(members[i]!)
-    return [actions.stop(members[i]!), ...(disable === null ? [] : [disable])].map((action) => ({ member, action }))
+    const supervisor = actions.supervisor(members[i]!)
+    const { finalStop = supervisor.stop, disable = [] } = supervisor
+    if (finalStop === undefined) throw noCommandError(ids[i]!, 'stopped', supervisor, STOP_EXAMPLE)
+    return [finalStop, disable].flat().map((action) => ({ member, action, supervisor }))
   })
 }
 
@@ -86,7 +92,7 @@ export async function stopRemoved(
 ): Promise<Pick<Applied, 'verified' | 'stopped'> & { readonly open: number }> {
   const checks: Check[] = []
   const { run, done, signal } = context
-  const steps = stops.map(({ member, action, n }): ChangeStep => {
+  const steps = stops.map(({ member, action, supervisor, n }): ChangeStep => {
     const id = idOf(member)!
     const command = async (): Promise<undefined> => {
       await action.run(signal).catch((error) => {
@@ -95,7 +101,7 @@ export async function stopRemoved(
       })
     }
     const after = async () =>
-      void checks.push(action.verb === 'stop' ? await verifyStopped(member, context) : disabled(id))
+      void checks.push(action.verb === 'stop' ? await verifyStopped(member, supervisor, context) : disabled(id))
     return {
       // The membership is final, and the lock's session may be connected to the server that is being stopped.
       unlocked: true,
@@ -124,13 +130,25 @@ const disabled = (id: number): Check => ({
   detail: 'the command succeeded; effect not verified',
 })
 
-/** Waits until the server's client port no longer responds. */
-async function verifyStopped({ address }: ObservedMember, { seen: { sessions }, signal }: StopContext): Promise<Check> {
+/** Waits until the server has stopped. */
+async function verifyStopped(
+  { address }: ObservedMember,
+  supervisor: Supervisor,
+  context: StopContext,
+): Promise<Check> {
+  const { seen, signal } = context
   const check = `POST7 server ${address.id} is stopped`
-  const poll = () => observeMember(address, { ...sessions.access, signal })
-  const member = await pollUntil(clock.now() + STOP_TIMEOUT_MS, signal, poll, ({ answer }) => answer === null)
-  if (isUnreached(member))
-    return { check, ok: null, detail: 'the command succeeded; the host is not reachable from here' }
-  if (member.answer === null) return { check, ok: true, detail: 'the server no longer answers' }
-  return { check, ok: false, detail: 'the command succeeded, but the server still answers' }
+  const poll = async () => {
+    const member = await observeMember(address, { ...seen.sessions.access, signal })
+    return hasStopped({
+      responds: async () => member.answer !== null,
+      sighting: async () => (await supervisor.sighting(signal).catch(nullOnFailure)) ?? undefined,
+      // A replacement or a proxy may have the port, so the query has said all that the port can.
+      isPortOpen: async () => (isUnreached(member) ? null : false),
+    })
+  }
+  const answer = await pollUntil(clock.now() + STOP_TIMEOUT_MS, signal, poll, (stopped) => stopped !== 'no')
+  if (answer === 'yes') return { check, ok: true, detail: 'the server no longer answers' }
+  if (answer === 'no') return { check, ok: false, detail: 'the command succeeded, but the server still runs' }
+  return { check, ok: null, detail: 'the command succeeded; the host is not reachable from here' }
 }

@@ -10,7 +10,7 @@ import { unfinishedRefusal } from '../../change/ensemble/unfinished.ts'
 import { planStepOf } from '../../change/install/job.ts'
 import { inRestartOrder, refusalOf } from '../../change/restart/gates.ts'
 import { DOWNTIME, isLeaving, rolloutObserver } from '../../change/restart/rollout.ts'
-import { rootStartRefusal } from '../../change/restart/root-start.ts'
+import { startRefusal } from '../../change/restart/start-refusal.ts'
 import {
   actionMember,
   configText,
@@ -160,10 +160,10 @@ async function changeOf(
   // A member that another change is restarting must not be reported as down, so that change is named first.
   const blocking = blockingChange(unfinished, found.target)
   if (blocking !== null) return refusedChange(plan, blocking, findings)
-  const asRoot = members
+  const unstartable = members
     .filter(({ id }) => ids.includes(id))
-    .flatMap((member) => rootStartRefusal(member, surveys.get(member.id), roll) ?? [])
-  const unusable = executors.refused ?? asRoot[0] ?? (kind.phases.length === 0 ? kind.refused : null) ?? null
+    .flatMap((member) => startRefusal(member, surveys.get(member.id), roll) ?? [])
+  const unusable = executors.refused ?? unstartable[0] ?? (kind.phases.length === 0 ? kind.refused : null) ?? null
   const evidence = { surveys, pending, unhealthy: ensembleRefusal(ids, roll) }
   const checked = unusable === null ? await checkRoll(steps, evidence, roll) : refusedRoll(unusable)
   const { refused, outage } = checked

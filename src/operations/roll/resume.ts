@@ -15,7 +15,14 @@ import { compareWith, regressionOf } from '../../change/restart/baseline.ts'
 import { inRestartOrder, noLeaderHint, noLeaderText, refusalOf } from '../../change/restart/gates.ts'
 import { DOWNTIME } from '../../change/restart/rollout.ts'
 import { hasRestarted, type Trace, traceOf } from '../../change/restart/trace.ts'
-import { configText, type Observer, observerOf, type RollView, sameConfig } from '../../change/restart/view.ts'
+import {
+  actionMember,
+  configText,
+  type Observer,
+  observerOf,
+  type RollView,
+  sameConfig,
+} from '../../change/restart/view.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
 import { isCutOff } from '../../ensemble/outage.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
@@ -80,6 +87,7 @@ export async function prepareResume(options: ResumeRollOptions, context: TaskCon
   const continues = pending.rollout && deployed !== undefined && sameConfig(configText(pending.rollout.to), deployed)
   const roll = continues ? withRollout(plain, pending.rollout!, ids) : plain
   const { members } = roll
+  await env.actions.observe(members.map(actionMember), context.signal)
   const view = roll.observer.first
   const done = await doneSteps(journal, roll)
   const order = inRestartOrder(members, view.rollout).map(({ id }) => id)

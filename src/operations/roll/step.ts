@@ -63,7 +63,7 @@ export async function restartMember(
     for (const action of steps) {
       cutShort = await runAction(action, member.answer === null, signal)
       if (action.verb === 'stop') {
-        await waitForExit(member, trace, work)
+        await waitForExit(member, work)
         wasDown = trace.process === null || wasDown
       }
     }

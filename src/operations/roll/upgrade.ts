@@ -108,7 +108,9 @@ function reversalOf(member: RollMember, from: string, work: RollWork): Reversal 
       }
       const members = work.members.map(actionMember)
       const previous = await memberActions({ target: found.target, members, exec, to: from, timeoutMs })
-      return previous.restart(members.find(({ id }) => id === member.id)!)
+      const target = members.find(({ id }) => id === member.id)!
+      await previous.observe([target], signal)
+      return previous.restart(target)
     },
   }
 }
@@ -221,7 +223,7 @@ function sandboxActions(
     begin(await upgradeServer(name, id, { zookeeper: version, location, classPath }), id)
   }
   const text = `zkops sandbox start ${name} ${id} --zookeeper ${version}`
-  return [actions.stop(actionMember(member)), { verb: 'start', text, run: start }]
+  return [actions.supervisor(actionMember(member)).stop!, { verb: 'start', text, run: start }]
 }
 
 /** Rebuilds the roll from its journal. Throws `usage` for an unknown release. */

@@ -174,7 +174,9 @@ export function changeText({ stepsDone, verified, undo, stopped }: ChangeResult,
   if (stopped === undefined) return `${style.color.green('done')}: ${steps}\n${checks}${undoText}`
   const position = stopped.step === undefined ? `after ${steps}` : `in step ${stopped.step}`
   const reason = `${style.color.red('stopped')} ${position}: ${printable(withoutLabels(stopped.why, style))} (${stopped.code})\n`
-  return `${reason}${style.color.dim('→')} ${printable(stopped.hint)}\n${checks}${undoText}`
+  // A hint may quote the output of a command. The indentation keeps its lines apart from those of zkops.
+  const hint = stopped.hint.split('\n').map(printable).join('\n    ')
+  return `${reason}${style.color.dim('→')} ${hint}\n${checks}${undoText}`
 }
 
 function planLossText({ kind, loses }: PlanResult['plan']): string {

@@ -91,8 +91,8 @@ export const RECONFIG_REFUSALS = errorCatalogue(SHARED, {
   },
   'refused.no-executor': {
     summary: 'The members cannot be edited or restarted from here.',
-    cause: 'zkops.yaml does not list every member with "config" and "restart". A repair needs "stop" and "start".',
-    remedy: 'Add "exec" and those fields to zkops.yaml, or follow the printed manual steps.',
+    cause: 'A member has no "exec", or its host does not show what runs the server, and zkops.yaml has no commands.',
+    remedy: 'Add "exec", or the fields that the refusal names, to zkops.yaml. Or follow the printed manual steps.',
   },
   'refused.no-leader': {
     summary: 'No leader was found.',

@@ -119,6 +119,12 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
     cause: 'A container or start script generates the file.',
     remedy: 'Change its source, and run "zkops roll restart". If the detection is wrong, pass --accept regenerated.',
   },
+  'refused.service': {
+    summary: 'The server could be stopped, but not started again.',
+    cause:
+      'Its unit is masked, or lacks a program, file, user or group. Or its launcher or sudo would reject the start.',
+    remedy: 'Restore what the refusal names. Until then, the server would not return after a reboot either.',
+  },
   'refused.root-start': {
     summary: 'The start command would run the server as root.',
     cause:

@@ -116,6 +116,11 @@ export const STOPPED_ERRORS = errorCatalogue(SHARED, {
     cause: 'The command succeeded, but the member shows no sign of a restart.',
     remedy: 'Correct the command in zkops.yaml, then run "zkops roll resume".',
   },
+  'stopped.dependent': {
+    summary: 'A unit that depends on the server does not run again.',
+    cause: 'systemd has stopped or restarted it together with the server, and its own start fails.',
+    remedy: 'Read its status on the host, start it, and continue the change.',
+  },
   'stopped.no-effect': {
     summary: 'A file operation reported success, but had no effect.',
     cause: 'A faulty file system, or another process that changes the same directory.',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { rootStartRefusal } from '../../../src/change/restart/root-start.ts'
+import { rootStartRefusal } from '../../../src/change/restart/start-refusal.ts'
 import { releaseOf } from '../../../src/config/release.ts'
 import { compareLaunch, launchOf } from '../../../src/ensemble/restart/launch.ts'
 import { launchCheck } from '../../../src/operations/reconfig/joiner-checks.ts'

@@ -27,6 +27,7 @@ function newServer(id, changes = {}) {
   return {
     executor: executor(id),
     dataDir: '/data',
+    supervisor: {},
     service: {},
     needs: { ...NEEDS, id, name: `zk${id}` },
     host: newHost({ identity: `host ${id}`, ...changes }),
@@ -38,6 +39,7 @@ function site(id, survey = {}, files = {}) {
   return {
     executor: executor(id),
     dataDir: '/data',
+    supervisor: {},
     service: {},
     survey: { ...surveyedMember(id).survey, identity: `host ${id}`, flagsComplete: true, ...survey },
     files: { uid: 0, denied: [], entries: new Map(), ...files },

@@ -18,7 +18,17 @@ function situation(states, more = {}) {
   const edits = { directories: [], markers: [], survey: {} }
   const rehearsed = { plan: planOf([{}]), edits, refused: null, startsAfter: true, after: { checks: [] } }
   const service = { stop: 'stop', start: 'start' }
-  return { ...rehearsed, kind: 'data repair', view, member: view.members[0], service, starts: true, flags: '', ...more }
+  return {
+    ...rehearsed,
+    kind: 'data repair',
+    view,
+    member: view.members[0],
+    supervisor: {},
+    service,
+    starts: true,
+    flags: '',
+    ...more,
+  }
 }
 
 test.each([

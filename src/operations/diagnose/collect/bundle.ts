@@ -131,6 +131,7 @@ const MEMBER = record({
   ),
   access: optional(list(FINDING)),
   lastZxid: optional(zxid),
+  stalePidFile: optional(text),
   files: list(record({ kind: oneOf(...MEMBER_FILES), source: text, status: oneOf('read', 'missing', 'denied') })),
   logs: list(
     record({

@@ -39,6 +39,7 @@ export async function surveyMember(server: TargetServer, limits: Limits): Promis
   const { survey, failure } = await surveyHost(server, {
     ...limits,
     diagnosis: true,
+    withInstallation: true,
     port: server.ports.client ?? server.ports.secure,
     name: 'exec',
   })
@@ -67,6 +68,7 @@ export async function collectMember(
   const listing = survey?.logging.listing
   if (listing) writer.text(`${memberDirectory(id)}/data-files.txt`, Buffer.from(listing).toString('latin1'))
   if (jvmFlags.length > 0) writer.javaEnv(`${memberDirectory(id)}/java.env`, jvmFlags)
+  const pidFile = survey?.installation?.pidFile
   const problems = [
     ...(problem === undefined ? [] : [problem]),
     ...raw.problems,
@@ -83,6 +85,7 @@ export async function collectMember(
     disks: survey === undefined ? [] : disksOf(survey),
     directories: survey === undefined ? [] : directoriesOf(survey),
     access: survey === undefined ? [] : accessFindings(id, survey),
+    stalePidFile: pidFile?.names === 'other' ? pidFile.path : undefined,
     files: survey === undefined ? [] : writeFiles(writer, id, survey),
     logs: writeLogs(writer, id, excerpts),
     problems,

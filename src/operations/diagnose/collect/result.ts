@@ -70,6 +70,11 @@ export interface CollectedMember {
    * @optional
    */
   readonly lastZxid?: string | undefined
+  /**
+   * @description The server's pid file, if it names another program.
+   * @optional
+   */
+  readonly stalePidFile?: string | undefined
   readonly files: readonly CollectedFile[]
   readonly logs: readonly CollectedLog[]
   /** @description What could not be collected, and why. */

@@ -9,7 +9,7 @@ import { hasBehavior } from '../../../config/patch-releases.ts'
 import { releaseOf } from '../../../config/release.ts'
 import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
 import type { FoundTarget, SecretPrompt, Target } from '../../../ensemble/inventory/target.ts'
-import { memberActions } from '../../../ensemble/member-actions.ts'
+import { memberActions, restartActions } from '../../../ensemble/member-actions.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import { noAnswerError } from '../../../ensemble/outage.ts'
 import { configPathOf } from '../../../ensemble/survey/locate.ts'
@@ -130,11 +130,8 @@ async function hasFiles(
   return sandbox !== null && members.every(({ state }) => state !== 'standalone' || target.servers.length > 0)
 }
 
-function canRestart({ members, actions, found }: RollEnv): boolean {
-  const manageable = found.target.servers.filter(
-    ({ restart, stop, start }) => restart !== null || (stop !== null && start !== null),
-  )
-  return actions.sandbox !== null || members.every(({ id }) => manageable.some((server) => server.id === id))
+function canRestart({ members, actions }: RollEnv): boolean {
+  return members.every((member) => restartActions(actions.supervisor(actionMember(member))) !== undefined)
 }
 
 function loginOf({ auth }: Target, { credentials }: Sessions): DigestLogin | null {

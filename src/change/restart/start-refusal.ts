@@ -1,4 +1,4 @@
-/* Refuses a command that would start a server as root, whose own user then cannot use the new files. */
+/* Refuses a change whose start would fail, or would run the server as root. */
 import { lastWriterOf } from '../../ensemble/restart/launch.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
@@ -8,6 +8,15 @@ import { actionMember, type RollMember } from './view.ts'
 /** The start scripts of ZooKeeper and Kafka run the server as their caller. */
 const BARE_LAUNCHER = /^\s*(?:\w+=\S*\s+)*\S*(?:zkServer\.sh|zookeeper-server-start(?:\.sh)?)\s/
 
+export function startRefusal(
+  member: RollMember,
+  survey: Survey | undefined,
+  env: Pick<RestartEnv, 'actions' | 'accept'>,
+): Refusal | null {
+  return env.actions.supervisor(actionMember(member)).obstacle ?? rootStartRefusal(member, survey, env)
+}
+
+/** After such a start, the server's own user cannot use the new files. */
 export function rootStartRefusal(
   member: RollMember,
   survey: Survey | undefined,

@@ -1,0 +1,48 @@
+/* Decides from a host's record what runs a server. Pure. */
+import type { Installation, Launcher, Unit } from '../installation/model.ts'
+
+export type Choice =
+  | { readonly kind: 'systemd'; readonly unit: Unit }
+  | { readonly kind: 'init'; readonly script: string }
+  | { readonly kind: 'script'; readonly launcher: Launcher }
+  | { readonly kind: 'unknown'; readonly why: string }
+
+const INIT_PROGRAMS = ['systemd', 'init']
+
+const unknown = (why: string): Choice => ({ kind: 'unknown', why })
+const namesOf = (units: readonly Unit[]): string => units.map(({ name }) => name).join(' and ')
+const isAtRest = ({ activeState }: Unit): boolean => activeState === 'inactive' || activeState === 'failed'
+
+/** For a stopped server, `script` is only a candidate: nothing else claims it. */
+export function chooseSupervisor(installation: Installation, isRunning: boolean): Choice {
+  if (installation.unitsProblem !== undefined) return unknown(`systemd cannot be asked: ${installation.unitsProblem}`)
+  return isRunning ? ofRunning(installation) : ofStopped(installation)
+}
+
+function ofRunning(installation: Installation): Choice {
+  const { units, undecidedUnits, initScript, launcher, pidFile, parent } = installation
+  const unit = units.find(({ hasServer }) => hasServer)
+  if (unit !== undefined) return { kind: 'systemd', unit }
+  const claimants = [
+    ...units.filter((rival) => !isAtRest(rival)),
+    ...undecidedUnits.filter(({ hasServer }) => hasServer),
+  ]
+  if (claimants.length > 0) return unknown(`${namesOf(claimants)} is active, but is not known to run this process`)
+  if (parent === undefined) return unknown('the parent of its process is hidden')
+  // A server that runs in the foreground belongs to its parent, which may start it again or exit with it.
+  if (parent.pid !== 1) return unknown(`it is a child of ${parent.program} (process ${parent.pid})`)
+  const isDaemon = pidFile?.names === 'server' || INIT_PROGRAMS.includes(parent.program)
+  if (!isDaemon) return unknown(`it is a child of ${parent.program} (process 1)`)
+  if (initScript !== undefined && pidFile?.names !== 'server') return { kind: 'init', script: initScript }
+  return launcher === undefined ? unknown('no unit or start script is known to run it') : { kind: 'script', launcher }
+}
+
+function ofStopped({ units, undecidedUnits, initScript, launcher }: Installation): Choice {
+  const preferences = [units, units.filter((unit) => !isAtRest(unit)), units.filter(({ isEnabled }) => isEnabled)]
+  const [unit] = preferences.find((candidates) => candidates.length === 1) ?? []
+  if (unit !== undefined) return { kind: 'systemd', unit }
+  if (units.length > 0) return unknown(`${namesOf(units)} can each start it`)
+  if (undecidedUnits.length > 0) return unknown(`${namesOf(undecidedUnits)} may start it`)
+  if (initScript !== undefined) return { kind: 'init', script: initScript }
+  return launcher === undefined ? unknown('no unit or start script is known to run it') : { kind: 'script', launcher }
+}

@@ -1,0 +1,93 @@
+/* Runs a command of a supervisor, and explains its failure. */
+import type { ServerCommand } from '../../config/inventory/inventory.ts'
+import { type Executor, type MemberCommand, memberCommand } from '../../net/remote/command.ts'
+import { type CommandResult, lastLines, runCommand } from '../../net/remote/run.ts'
+import { refuseLiteralSecret } from '../../net/remote/written-secret.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import type { MemberAction, Verb } from './model.ts'
+import { resetFailedCommand } from './systemctl.ts'
+
+/** The member that commands act on, and the time limit of each. */
+export interface Route {
+  readonly executor: Executor
+  readonly timeoutMs: number
+}
+
+/** A command was killed or lost its connection, so its exit code does not show whether it has had its effect. */
+export class CutShortError extends ZkopsError {}
+
+/** The exit code of systemctl for a start that failed or was refused. */
+const JOB_FAILED = 1
+
+/**
+ * Throws `usage` if the command contains a secret, or a placeholder without a value.
+ *
+ * A systemd unit that has reached its start limit refuses manual starts too, and systemctl then reports the last exit
+ * instead of the limit. The limit is reset only after a failed start, because sudo may not allow that.
+ */
+export function commandAction(verb: Verb, written: ServerCommand, { executor, timeoutMs }: Route): MemberAction {
+  const resolved = (text: string): MemberCommand =>
+    memberCommand({ ...written, command: text }, executor.exec, executor)
+  const command = resolved(written.command)
+  refuseLiteralSecret(command.text)
+  const reset = resetFailedCommand(written.command)
+  return {
+    verb,
+    text: command.text,
+    async run(signal) {
+      const options = { timeoutMs, signal }
+      let result = await runCommand(command, options)
+      const advice: string[] = []
+      if (result.exitCode === JOB_FAILED && reset !== undefined) {
+        if ((await runCommand(resolved(reset), options)).exitCode === 0) result = await runCommand(command, options)
+        else advice.push('If the unit has reached its start limit, run "systemctl reset-failed" on it as root.')
+      }
+      if (result.exitCode !== 0) throw failureOf(command.text, result, advice)
+    },
+  }
+}
+
+function failureOf(text: string, result: CommandResult, advice: readonly string[]): ZkopsError {
+  const { exitCode, stderr, output } = result
+  const exitText = exitCode === null ? 'was terminated by a signal' : `failed with exit code ${exitCode}`
+  // The greeting of a login is on standard output, but so are the errors of some start scripts.
+  const printed = /systemctl /.test(text) && stderr.trim() !== '' ? stderr : output
+  const Failure = isCutShort(result) ? CutShortError : ZkopsError
+  return new Failure('stopped.command', `${text} ${exitText}`, {
+    hint: [...printed.trim().split(/\r?\n/).slice(-3), ...advice].join('\n').trim() || undefined,
+  })
+}
+
+/** ssh exits with 255, and a shell reports a signal as 128 plus its number. Other tools say it only in their output. */
+function isCutShort({ exitCode, output }: CommandResult): boolean {
+  const last = lastLines(output)
+  if (/permission denied|could not resolve|connect to host|host key verification/i.test(last)) return false
+  return exitCode === null || exitCode > 128 || /closed by remote|connection (lost|reset)|broken pipe/i.test(last)
+}
+
+/** A command that zkops has derived. Placeholders in it stay text. */
+export function derivedAction(verb: Verb, command: MemberCommand, route: Route): MemberAction {
+  const { timeoutMs } = route
+  return {
+    verb,
+    text: command.text,
+    async run(signal) {
+      const result = await runCommand(command, { timeoutMs, signal })
+      if (result.exitCode !== 0) throw failureOf(command.text, result, [])
+    },
+  }
+}
+
+/** Adds steps around an action, and the note that tells the plan's reader of them. */
+export function wrapped(
+  action: MemberAction | undefined,
+  note: string | undefined,
+  run: (inner: () => Promise<void>, signal: AbortSignal) => Promise<void>,
+): MemberAction | undefined {
+  if (action === undefined) return undefined
+  return {
+    verb: action.verb,
+    text: note === undefined ? action.text : `${action.text} (${note})`,
+    run: (signal) => run(() => action.run(signal), signal),
+  }
+}

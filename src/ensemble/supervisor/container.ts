@@ -1,0 +1,102 @@
+/* A server that is a container of Docker or Podman, or a pod of a StatefulSet. */
+import { type Container, logsCommand } from '../../net/platform/container.ts'
+import type { InspectedContainer } from '../../net/platform/container-state.ts'
+import { podHold } from '../../net/platform/pod-hold.ts'
+import { inspect, isStopped } from '../../net/platform/stopped.ts'
+import { nullOnFailure } from '../../support/errors.ts'
+import { derivedAction, type Route, wrapped } from './command.ts'
+import { type Actions, type ServiceState, type Sighting, type Supervisor, UNOBSERVED } from './model.ts'
+import { type Subject, sightingOf, surveySubject, writtenFirst } from './subject.ts'
+import { leavesToHost } from './written.ts'
+
+/** Throws `usage` and `interrupted`. */
+export async function containerSupervisor(
+  container: Container,
+  subject: Subject,
+  signal: AbortSignal,
+): Promise<Supervisor> {
+  const { commands, executor } = subject
+  const derived = await derive(container, subject, signal)
+  const stopsInside = commands.stop?.where === 'member' || / exec /.test(commands.stop?.command ?? '')
+
+  /** The engine decides, unless the server is stopped inside its container. */
+  async function sighting(own: AbortSignal): Promise<Sighting | undefined> {
+    const isAtRest = stopsInside ? undefined : await isStopped(executor, own)
+    if (isAtRest === undefined) return sightingOf({ ...subject, executor: { ...executor, reachesStopped: true } }, own)
+    return isAtRest ? 'absent' : 'runs'
+  }
+
+  return {
+    ...UNOBSERVED,
+    ...withState(container, writtenFirst(subject, derived), subject),
+    doubt: derived.doubt,
+    sighting,
+  }
+}
+
+type Derived = Actions & Pick<Supervisor, 'doubt'>
+
+async function derive(container: Container, subject: Subject, signal: AbortSignal): Promise<Derived> {
+  if (!leavesToHost(subject.commands, true)) return {}
+  if (container.platform !== 'kubernetes') return engineActions(container, subject)
+  return subject.commands.restart === null ? podActions(container, subject, signal) : {}
+}
+
+function engineActions(container: Container, route: Route): Actions {
+  const action = (verb: 'stop' | 'start' | 'restart') =>
+    derivedAction(verb, container.command(verb, container.name), route)
+  return { restart: action('restart'), stop: action('stop'), start: action('start') }
+}
+
+/** A StatefulSet creates a deleted pod again, but only its persistent volumes keep their data. */
+async function podActions(container: Container, subject: Subject, signal: AbortSignal): Promise<Derived> {
+  const survey = await surveySubject(subject, signal, false).catch(nullOnFailure)
+  const dataDir = survey?.dataDir?.path ?? subject.executor.dataDir
+  const dataLogDir = survey?.dataLogDir?.path ?? subject.executor.dataLogDir
+  const pod = await podHold({ ...subject.executor, dataDir, dataLogDir }, signal).catch(nullOnFailure)
+  if (pod == null)
+    return { doubt: `${container.name} is not known to be a pod of a StatefulSet with its data on a claim` }
+  if (pod.isHeld) return { doubt: `pod ${container.name} is held without its server` }
+  return { restart: derivedAction('restart', container.command('delete', 'pod', container.name), subject) }
+}
+
+/** `before` is from before the start, and `first` is the first reading after it. */
+export function containerStateOf(
+  before: InspectedContainer,
+  first: InspectedContainer,
+  { State, RestartCount = 0 }: InspectedContainer,
+): ServiceState['kind'] {
+  const hasStarted = State?.StartedAt !== before.State?.StartedAt
+  if (State?.Status === 'exited' || State?.Status === 'dead') return hasStarted ? 'failed' : 'stopped'
+  // The engine restarts a container after 100 ms at first, so one restart says little.
+  return RestartCount > (first.RestartCount ?? 0) + 1 ? 'crash-loop' : 'unknown'
+}
+
+function withState(container: Container, actions: Actions, { executor }: Route): Actions & Pick<Supervisor, 'state'> {
+  let before: InspectedContainer | undefined
+  let first: InspectedContainer | undefined
+  const read = async (signal: AbortSignal) => (await inspect(executor, signal).catch(nullOnFailure))?.inspected
+
+  async function starting(inner: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    before = await read(signal)
+    first = undefined
+    await inner()
+  }
+
+  async function state(signal: AbortSignal): Promise<ServiceState> {
+    const now = await read(signal)
+    if (before?.State === undefined || now === undefined) return { kind: 'unknown' }
+    first ??= now
+    const kind = containerStateOf(before, first, now)
+    if (kind !== 'failed' && kind !== 'crash-loop') return { kind }
+    const what = kind === 'failed' ? `has exited with code ${now.State?.ExitCode}` : 'keeps restarting'
+    return { kind, reason: `Container ${container.name} ${what}. Its log: ${logsCommand(container).text}` }
+  }
+
+  return {
+    ...actions,
+    restart: wrapped(actions.restart, undefined, starting),
+    start: wrapped(actions.start, undefined, starting),
+    state,
+  }
+}

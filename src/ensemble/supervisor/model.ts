@@ -1,0 +1,57 @@
+/* What a change needs from whatever runs a server: systemd, a start script, a container engine or written commands. */
+import type { Refusal } from '../../support/change.ts'
+
+export type Verb = 'stop' | 'start' | 'restart' | 'install' | 'disable'
+
+export interface MemberAction {
+  readonly verb: Verb
+  /** The exact command line, and then its side effects in parentheses. */
+  readonly text: string
+  /** Throws `stopped.command`, `server.timeout`, `environment.*`, `interrupted`. */
+  run(signal: AbortSignal): Promise<void>
+}
+
+/** An action is undefined if the supervisor has none, or if it is not certain. */
+export interface Actions {
+  readonly restart?: MemberAction | undefined
+  readonly stop?: MemberAction | undefined
+  readonly start?: MemberAction | undefined
+  /** The stop of a server that leaves the ensemble, if it differs. */
+  readonly finalStop?: MemberAction | undefined
+  readonly disable?: MemberAction | undefined
+}
+
+/** The actions with which a change stops a server for a while. */
+export interface Service {
+  readonly stop: MemberAction
+  readonly start: MemberAction
+}
+
+export const serviceOf = ({ stop, start }: Actions): Service | undefined => stop && start && { stop, start }
+
+/** The state of the service since zkops has last started it. */
+export type ServiceState =
+  | { readonly kind: 'running' | 'starting' | 'stopped' | 'unknown' }
+  | { readonly kind: 'failed' | 'crash-loop'; readonly reason: string }
+
+export interface Supervisor extends Actions {
+  /** Why the host supplies no actions. */
+  readonly doubt?: string | undefined
+  /** Why a stop or the start after it would fail. */
+  readonly obstacle?: Refusal | undefined
+  state(signal: AbortSignal): Promise<ServiceState>
+  /** Whether the server has a process. Undefined if that cannot be seen. Throws the failures of `exec`. */
+  sighting(signal: AbortSignal): Promise<Sighting | undefined>
+  /** Call it once the server serves. Throws `stopped.dependent` unless all that its stop has stopped runs again. */
+  settle(signal: AbortSignal, waitMs: number): Promise<void>
+}
+
+/** With `not-here`, the host shows neither the server nor its files, so the server may be in a container. */
+export type Sighting = 'runs' | 'absent' | 'not-here'
+
+/** The parts of a supervisor that can observe nothing. */
+export const UNOBSERVED: Pick<Supervisor, 'state' | 'sighting' | 'settle'> = {
+  state: async () => ({ kind: 'unknown' }),
+  sighting: async () => undefined,
+  settle: async () => {},
+}

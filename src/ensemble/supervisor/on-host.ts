@@ -1,0 +1,145 @@
+/* Asks a host what runs its server, and combines the answer with the written commands, which come first. */
+import { type Refusal, refusal } from '../../support/change.ts'
+import { isKind, nullOnFailure } from '../../support/errors.ts'
+import type { Launcher, Unit } from '../installation/model.ts'
+import type { Survey } from '../survey/model.ts'
+import { chooseSupervisor } from './choose.ts'
+import { commandAction } from './command.ts'
+import { call } from './host.ts'
+import { type Actions, type Supervisor, UNOBSERVED } from './model.ts'
+import { withPidFileGuard } from './pid-file.ts'
+import { launchOfRunning, launchOfStopped, notedLaunch, type ScriptLaunch } from './script-launch.ts'
+import { scriptActions, scriptObstacle } from './start-script.ts'
+import { type Subject, sightingOf, surveySubject, writtenFirst } from './subject.ts'
+import { examineUnit, superviseUnit, unitActions, unitObstacle } from './systemd.ts'
+import { leavesToHost, sudoQuestion, writtenUnit } from './written.ts'
+
+/** What the host supplies. */
+interface Derived extends Actions, Pick<Supervisor, 'doubt' | 'obstacle'> {
+  /** The unit that runs the server. */
+  readonly unit?: Unit | undefined
+}
+
+/** `peers` are surveyed only for a stopped server without a unit. Throws `usage` and `interrupted`. */
+export async function hostSupervisor(
+  subject: Subject,
+  peers: readonly Subject[],
+  signal: AbortSignal,
+): Promise<Supervisor> {
+  try {
+    return await observe(subject, peers, signal)
+  } catch (error) {
+    if (isKind(error, 'usage')) throw error
+    nullOnFailure(error)
+    // Written commands may need no exec, and the checks of a change report an exec that it does need.
+    const doubt = (error as Error).message
+    return { ...UNOBSERVED, ...writtenFirst(subject, {}), doubt, sighting: (own) => sightingOf(subject, own) }
+  }
+}
+
+async function observe(given: Subject, peers: readonly Subject[], signal: AbortSignal): Promise<Supervisor> {
+  const survey = await surveySubject(given, signal, true)
+  const { hasSystemd, pidFile } = survey.installation!
+  // Once the server has stopped, its port no longer leads to its configuration.
+  const config = given.executor.config ?? survey.files.config?.path ?? null
+  const subject = { ...given, executor: { ...given.executor, config } }
+  const { commands, executor } = subject
+  const mayDerive = leavesToHost(commands, false)
+  const derived: Derived = mayDerive ? await derive(survey, subject, peers, signal) : { unit: unitOf(survey) }
+  const namedUnit = hasSystemd ? writtenUnit(commands, executor.id) : undefined
+  const name = namedUnit ?? derived.unit?.name
+  const isOwnUnit = name !== undefined && name === derived.unit?.name
+  const program = isOwnUnit ? derived.unit?.command[0] : undefined
+  const facts = name === undefined ? undefined : await examineUnit(subject, name, program, signal)
+  const fromHost = facts !== undefined && mayDerive ? asRoot(survey, facts.name, unitActions(facts, subject)) : derived
+  const actions = withPidFileGuard(writtenFirst(subject, fromHost), pidFile, subject)
+  // An opaque command may itself supply what the unit lacks.
+  const startsUnit = isOwnUnit && (mayDerive || namedUnit !== undefined)
+  const obstacle = startsUnit ? unitObstacle(executor.id, facts!) : fromHost.obstacle
+  const hasProcess = survey.state !== 'absent'
+  const startWithRights = survey.callerUid === 0 ? null : (commands.start ?? commands.restart)
+  return {
+    ...UNOBSERVED,
+    ...(facts === undefined ? actions : superviseUnit(facts, actions, { start: startWithRights, hasProcess }, subject)),
+    doubt: fromHost.doubt,
+    obstacle: obstacle ?? (await sudoObstacle(subject, signal)),
+    sighting: (own) => sightingOf(subject, own),
+  }
+}
+
+function unitOf({ installation, process }: Survey): Unit | undefined {
+  const choice = chooseSupervisor(installation!, process !== undefined)
+  return choice.kind === 'systemd' ? choice.unit : undefined
+}
+
+async function derive(
+  survey: Survey,
+  subject: Subject,
+  peers: readonly Subject[],
+  signal: AbortSignal,
+): Promise<Derived> {
+  const { state, process, files, installation } = survey
+  if (state === 'unknown') return { doubt: 'the user of exec cannot see its process' }
+  if (process === undefined && files.config === undefined) return { doubt: 'its host shows no such server' }
+  const { launcher } = installation!
+  // A server that zkops has stopped is started as it ran, even if a unit could start it too.
+  const noted = process === undefined && launcher ? await notedLaunch(files.config!.path, subject, signal) : undefined
+  if (noted !== undefined) return fromScript(launcher!, noted, subject, signal)
+  const choice = chooseSupervisor(installation!, process !== undefined)
+  switch (choice.kind) {
+    case 'unknown':
+      return { doubt: choice.why }
+    case 'systemd':
+      return { unit: choice.unit }
+    case 'init':
+      return asRoot(survey, choice.script, initActions(choice.script, subject))
+    case 'script': {
+      const launch =
+        process === undefined
+          ? await launchOfStopped(choice.launcher, survey, await scriptPeers(peers, signal), subject, signal)
+          : await launchOfRunning(survey, subject, signal)
+      return typeof launch === 'string' ? { doubt: launch } : fromScript(choice.launcher, launch, subject, signal)
+    }
+  }
+}
+
+/** zkops adds no sudo of its own. */
+function asRoot({ callerUid }: Survey, service: string, actions: Actions): Derived {
+  return callerUid === 0 ? actions : { doubt: `only root can control ${service}, and exec runs as uid ${callerUid}` }
+}
+
+function initActions(script: string, subject: Subject): Actions {
+  const action = (verb: 'stop' | 'start') =>
+    commandAction(verb, { command: call(script, verb), where: 'member' }, subject)
+  return { stop: action('stop'), start: action('start') }
+}
+
+async function fromScript(
+  launcher: Launcher,
+  launch: ScriptLaunch,
+  subject: Subject,
+  signal: AbortSignal,
+): Promise<Derived> {
+  const actions = scriptActions(launcher, launch, (own) => surveySubject(subject, own, true), subject)
+  return { ...actions, obstacle: await scriptObstacle(launcher, launch, subject, signal) }
+}
+
+async function scriptPeers(peers: readonly Subject[], signal: AbortSignal): Promise<readonly Survey[]> {
+  const surveys = await Promise.all(peers.map((peer) => surveySubject(peer, signal, true).catch(nullOnFailure)))
+  return surveys.flatMap((survey) => {
+    const isScript = survey?.process !== undefined && chooseSupervisor(survey.installation!, true).kind === 'script'
+    return isScript ? [survey] : []
+  })
+}
+
+/** sudo may allow the stop and not the start. Some policies answer no question, so only a different answer counts. */
+async function sudoObstacle(subject: Subject, signal: AbortSignal): Promise<Refusal | undefined> {
+  const { commands, executor } = subject
+  async function isAllowed(verb: 'stop' | 'start'): Promise<boolean | undefined> {
+    const question = sudoQuestion(commands[verb])
+    return question && (await commandAction(verb, question, subject).run(signal).catch(nullOnFailure)) !== null
+  }
+  if ((await isAllowed('start')) !== false || (await isAllowed('stop')) !== true) return undefined
+  const why = `sudo allows the stop of server ${executor.id}, but not its start. Allow: ${commands.start!.command}`
+  return refusal('service', why, { server: executor.id })
+}

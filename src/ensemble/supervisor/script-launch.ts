@@ -1,0 +1,139 @@
+/* Finds the account and the environment with which a server's launcher was called. */
+import { posix } from 'node:path'
+import { mustAgree } from '../../config/rules/mismatches.ts'
+import { attempt } from '../../support/errors.ts'
+import type { Launcher } from '../installation/model.ts'
+import { systemProperties } from '../survey/flags.ts'
+import type { Survey } from '../survey/model.ts'
+import { callerEnvironment, type Environment, parseEnvironment } from './caller-environment.ts'
+import type { Route } from './command.ts'
+import { askHost, call, type HostOutput } from './host.ts'
+
+/** The note of a stop has the path of the configuration, and then this. The environment may contain secrets. */
+export interface ScriptLaunch {
+  readonly origin: 'process' | 'note' | 'login'
+  readonly uid: string
+  readonly gid: string
+  /** Separated by commas. */
+  readonly groups: string
+  readonly cwd: string
+  readonly umask: string
+  readonly openFiles: string | undefined
+  readonly config: string
+  /** The directory from which zkServer.sh reads java.env, if that is not left to its default. */
+  readonly confDir: string | undefined
+  readonly environment: Environment
+  /** The names of the flags that were taken from the other members. */
+  readonly borrowed?: readonly string[]
+}
+
+const DEFAULT_UMASK = '022'
+const LAUNCHER_FILES = ['java.env', 'zookeeper-env.sh', 'logback.xml', 'log4j.properties']
+
+export const noteOf = (config: string): string => `find_note launch "$(${call('readlink', '-f', config)})"`
+
+/** A text says why the launch is unknown. Throws the failures of `exec`. */
+export async function launchOfRunning(
+  survey: Survey,
+  route: Route,
+  signal: AbortSignal,
+): Promise<ScriptLaunch | string> {
+  const { pid, cwd } = survey.process!
+  const config = survey.files.config?.path
+  if (cwd === undefined || config === undefined) return 'the user of exec cannot examine its process'
+  const output = await askHost(route, [call('describe_launch', pid)], { signal })
+  const environment = output.text('environment')
+  if (environment === undefined || output.detail('account') === undefined) return 'its environment cannot be read'
+  const limits = output.text('limits') ?? ''
+  const confDir = output.detail('confdir') || undefined
+  const exported = parseEnvironment(output.text('exported') ?? '')
+  return {
+    ...accountIn(output),
+    origin: 'process',
+    cwd,
+    umask: /^Umask:\s*(\d+)/m.exec(limits)?.[1] ?? DEFAULT_UMASK,
+    openFiles: /^Max open files\s+(\d+)/m.exec(limits)?.[1],
+    config,
+    confDir,
+    environment: callerEnvironment(parseEnvironment(environment), exported, confDir),
+  }
+}
+
+function accountIn(output: HostOutput): Pick<ScriptLaunch, 'uid' | 'gid' | 'groups'> {
+  const [uid = '', gid = '', groups = ''] = output.detail('account')!.split(' ')
+  return { uid, gid, groups }
+}
+
+/** The launch of a server that zkops has stopped, and not started again. Throws the failures of `exec`. */
+export async function notedLaunch(
+  config: string,
+  route: Route,
+  signal: AbortSignal,
+): Promise<ScriptLaunch | undefined> {
+  const output = await askHost(route, [`${noteOf(config)}; section note; read_note | sed 1d`], { signal })
+  const noted = attempt(() => JSON.parse(output.text('note') ?? '') as ScriptLaunch)
+  return noted && { ...noted, origin: 'note' }
+}
+
+/**
+ * The launch of a server that has crashed or was stopped by hand. `peers` are the other members that run from a start
+ * script. A text says why the launch is unknown. Throws the failures of `exec`.
+ */
+export async function launchOfStopped(
+  launcher: Launcher,
+  survey: Survey,
+  peers: readonly Survey[],
+  route: Route,
+  signal: AbortSignal,
+): Promise<ScriptLaunch | string> {
+  const config = survey.files.config?.path
+  const pidFile = survey.installation?.pidFile
+  const candidates = [survey.user?.uid, pidFile?.uid].filter((uid) => uid !== undefined)
+  const uid = candidates.find((candidate) => candidate !== 0) ?? candidates[0]
+  if (config === undefined || uid === undefined) return 'it does not run, and its user is unknown'
+  const directory = posix.dirname(config)
+  const logDirectory =
+    systemProperties(survey.flags).get('zookeeper.log.dir') ?? `${posix.dirname(launcher.path)}/../logs`
+  const lines = [
+    call('describe_login', uid),
+    `section own; ls ${call(...LAUNCHER_FILES.map((name) => `${directory}/${name}`))}`,
+    `section output; ${call('ls', logDirectory)} | grep "^zookeeper.*[.]out\\$"`,
+  ]
+  const output = await askHost(route, lines, { signal })
+  // Only a start in the background leaves a pid file or a file with the server's output.
+  const wasDaemon = pidFile !== undefined || output.lines('output').length > 0 || peers.length > 0
+  if (!wasDaemon) return 'it does not run, and nothing shows how it was started'
+  if (output.detail('account') === undefined) return `it does not run, and uid ${uid} has no account`
+  const login = parseEnvironment(output.text('environment') ?? '')
+  if (login.PWD === undefined) return `it does not run, and the user of exec cannot act as uid ${uid}`
+  const flags = flagsToBorrow(survey.flags, peers)
+  const variable = launcher.kind === 'kafka' ? 'KAFKA_OPTS' : 'JVMFLAGS'
+  const borrowed = flags.length === 0 ? {} : { [variable]: [login[variable] ?? [], flags].flat().join(' ') }
+  return {
+    ...accountIn(output),
+    origin: 'login',
+    cwd: login.PWD,
+    umask: DEFAULT_UMASK,
+    openFiles: undefined,
+    config,
+    confDir: output.lines('own').length > 0 ? directory : undefined,
+    environment: { ...login, ...borrowed },
+    borrowed: flags.map(nameOf),
+  }
+}
+
+const nameOf = (flag: string): string => (flag.startsWith('-Xmx') ? '-Xmx' : flag.split('=')[0]!)
+
+/** The heap and the properties that all members need, if all `peers` have them and `own` lacks them. */
+export function flagsToBorrow(own: readonly string[], peers: readonly Pick<Survey, 'flags'>[]): readonly string[] {
+  const effective = (flags: readonly string[]) => new Map(flags.map((flag) => [nameOf(flag), flag]))
+  const isShared = (name: string): boolean =>
+    name === '-Xmx' || (name.startsWith('-D') && mustAgree(name.replace(/^-D(zookeeper\.)?/, ''), true))
+  const ownFlags = effective(own)
+  const [first = new Map<string, string>(), ...others] = peers.map(({ flags }) => effective(flags))
+  return [...first].flatMap(([name, flag]) => {
+    const isMissing = name === '-Xmx' ? ownFlags.get(name) !== flag : !ownFlags.has(name)
+    const isUnanimous = others.every((flags) => flags.get(name) === flag)
+    return isShared(name) && isMissing && isUnanimous && !/\s/.test(flag) ? [flag] : []
+  })
+}

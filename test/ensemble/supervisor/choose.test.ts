@@ -1,0 +1,54 @@
+import { expect, test } from 'vitest'
+import { chooseSupervisor } from '../../../src/ensemble/supervisor/choose.ts'
+
+const launcher = { kind: 'zookeeper', path: '/opt/zookeeper/bin/zkServer.sh' }
+const unit = (name, fields = {}) => ({ name, activeState: 'inactive', isEnabled: false, hasServer: false, ...fields })
+const serving = { activeState: 'active', hasServer: true }
+const daemon = { launcher, parent: { pid: 1, program: 'systemd' } }
+
+function choice(fields, isRunning) {
+  const chosen = chooseSupervisor({ units: [], undecidedUnits: [], ...fields }, isRunning)
+  return `${chosen.kind} ${chosen.unit?.name ?? chosen.script ?? chosen.why ?? ''}`.trim()
+}
+
+test.each([
+  ['its unit', { ...daemon, units: [unit('old'), unit('zk', serving)] }, 'systemd zk'],
+  ['a start by hand, also from the unit of an agent', daemon, 'script'],
+  ['a start by hand beside a stopped unit', { ...daemon, units: [unit('zk', { activeState: 'failed' })] }, 'script'],
+  [
+    'a start by hand beside a unit that keeps trying',
+    { ...daemon, units: [unit('zk', { activeState: 'activating' })] },
+    /^unknown zk is active/,
+  ],
+  [
+    'a unit that may run more than the server',
+    { ...daemon, undecidedUnits: [unit('stack', serving)] },
+    /^unknown stack/,
+  ],
+  ['a child of supervisord', { launcher, parent: { pid: 40, program: 'supervisord' } }, /^unknown .*supervisord/],
+  ['a child of an entry point', { launcher, parent: { pid: 1, program: 'tini' } }, /^unknown .*tini/],
+  [
+    'a daemon in a container',
+    { launcher, parent: { pid: 1, program: 'tini' }, pidFile: { names: 'server' } },
+    'script',
+  ],
+  ['an init script', { ...daemon, initScript: '/etc/init.d/zookeeper' }, 'init /etc/init.d/zookeeper'],
+  ['a bare java command', { parent: daemon.parent }, /^unknown no unit or start script/],
+  ['a systemd that does not answer', { ...daemon, unitsProblem: 'no bus' }, /^unknown systemd cannot be asked/],
+  ['a hidden parent', { launcher }, /^unknown the parent/],
+])('a running server: %s', (_, fields, expected) => expect(choice(fields, true)).toMatch(expected))
+
+test.each([
+  ['its only unit', { launcher, units: [unit('zk')] }, 'systemd zk'],
+  ['the enabled one of two units', { units: [unit('old'), unit('zk', { isEnabled: true })] }, 'systemd zk'],
+  [
+    'the unit that keeps trying',
+    { units: [unit('old', { isEnabled: true }), unit('zk', { activeState: 'activating' })] },
+    'systemd zk',
+  ],
+  ['two equal units', { launcher, units: [unit('a'), unit('b')] }, 'unknown a and b can each start it'],
+  ['a unit whose configuration is unknown', { launcher, undecidedUnits: [unit('zk')] }, 'unknown zk may start it'],
+  ['an init script', { launcher, initScript: '/etc/init.d/zk' }, 'init /etc/init.d/zk'],
+  ['only a launcher', { launcher }, 'script'],
+  ['nothing', {}, /^unknown/],
+])('a stopped server: %s', (_, fields, expected) => expect(choice(fields, false)).toMatch(expected))
