@@ -5,11 +5,11 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { parseHostInstallations } from '../../../src/datadir/installation/record.ts'
 import { installationLibrary } from '../../../src/datadir/installation/script.ts'
-import { type SurveyOptions, surveyHost } from '../../../src/ensemble/survey/survey.ts'
 import { quoted } from '../../../src/support/shell-words.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { type Network, startNetwork } from '../../helpers/hosts/network.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { surveyOn } from '../../helpers/hosts/survey.ts'
 import { until } from '../../helpers/hosts/until.ts'
 
 const MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
@@ -37,16 +37,7 @@ async function install(name: string, settings: string): Promise<void> {
   await host.must(`echo ${UNITS}/${name} >>/srv/installed; systemctl daemon-reload`)
 }
 
-async function survey(id = 1, user = 'root', options: Partial<SurveyOptions> = {}) {
-  const [, , pid] = host.pathOf('').split('/')
-  const exec = `nsenter -t ${pid} -a -r -w setpriv --reuid ${user} --regid ${user} --init-groups sh -c`
-  const executor = { id, host: 'zk1', zone: null, dataDir: null, dataLogDir: null, config: null, exec }
-  const { signal } = new AbortController()
-  const all = { signal, port: 2180 + id, withInstallation: true, assumesUser: true, ...options }
-  const { survey: found, failure } = await surveyHost(executor, all)
-  expect(failure).toBeUndefined()
-  return { ...found!, installation: found!.installation! }
-}
+const survey = (id = 1, user = 'root') => surveyOn(host, { id, user })
 
 async function start(command: string, id = 1): Promise<void> {
   await host.must(command)
