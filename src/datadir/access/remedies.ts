@@ -8,9 +8,10 @@ import { RESOLVER_FINDINGS, unknownFinding } from '../resolve/findings.ts'
 import { dataFinding } from '../startup/findings.ts'
 import type { DataDirectory, Obstacle } from './obstacles.ts'
 import { type Blocker, type Credentials, SEARCH } from './permissions.ts'
+import type { ServerUser } from './server-user.ts'
 
 /** Returns the commands for root, in order. `roots` are dataDir and dataLogDir. They change no file's content. */
-export function accessCommands(obstacles: readonly Obstacle[], user: Credentials, roots: readonly string[]): string[] {
+export function accessCommands(obstacles: readonly Obstacle[], user: ServerUser, roots: readonly string[]): string[] {
   const owner = quoted(user.name ?? String(user.uid))
   const fixes = obstacles.flatMap(({ code, path, denial }): (readonly [command: string, path: string])[] => {
     if (denial?.blocker === undefined) return []
@@ -21,8 +22,9 @@ export function accessCommands(obstacles: readonly Obstacle[], user: Credentials
     if (isAbove && code === 'data.missing') return [[`install -d -o ${owner}`, posix.dirname(path)]]
     return ownerFixes(blocker, blocker.uid === user.uid ? undefined : owner)
   })
+  const prefix = user.commandPrefix === undefined ? [] : [user.commandPrefix]
   return [...groupBy(fixes, ([command]) => command)].map(([command, own]) =>
-    [command, ...new Set(own.map(([, path]) => quoted(path)))].join(' '),
+    [...prefix, command, ...new Set(own.map(([, path]) => quoted(path)))].join(' '),
   )
 }
 

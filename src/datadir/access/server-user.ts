@@ -8,6 +8,8 @@ export interface ServerUser extends Credentials {
   readonly origin: 'given' | 'process' | 'service' | 'container' | 'directory-owner'
   /** The evidence for the uid in words, such as "the owner of /data". */
   readonly source: string
+  /** What a command must begin with to reach the files of this user's stopped container. */
+  readonly commandPrefix?: string
 }
 
 export interface ServiceEvidence extends Pick<Service, 'file' | 'user' | 'account' | 'hasDynamicUser'> {

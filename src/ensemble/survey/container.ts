@@ -22,6 +22,7 @@ import type { SurveyResult } from './survey.ts'
 const VARIABLE = /^(?:TZ|ZOOCFGDIR|ZOO_\w+_DIR|\w*JVMFLAGS|KAFKA_OPTS|\w*JAVA\w*_OPTIONS)=/
 const CONFIGURATION =
   /(?:\.cfg(?:\.dynamic(?:\.\w+)?)?|\/zookeeper\.(?:properties|conf)|\/java\.env|\/zookeeper-env\.sh)$/
+const SHORT_ID_LENGTH = 12
 const TAR_BLOCK = 512
 const TAR_SIZE_OFFSET = 124
 
@@ -40,7 +41,8 @@ export async function surveyContainer(
     if (prelude instanceof ZkopsError) return { survey: undefined, failure: prelude }
     const copy = await survey(prelude, runArguments(found))
     // A file that the temporary container lacks may be in the stopped container's own layer.
-    result = { ...copy, survey: copy.survey && { ...copy.survey, absent: [] } }
+    const user = copy.survey?.user && { ...copy.survey.user, commandPrefix: asRootOnVolumes(found) }
+    result = { ...copy, survey: copy.survey && { ...copy.survey, user, absent: [] } }
   }
   const failure = result.survey && volumeRefusal(found, dataPaths(result.survey))
   if (failure === undefined && result.survey?.dataDir !== undefined) onVolumes.add(found.inspected.Id)
@@ -58,6 +60,14 @@ export async function requireReachableAfterStop(
   const paths = dataPaths(survey)
   const refusal = found && (stopRefusal(found, paths) ?? (await temporaryRefusal(found, executor, paths, signal)))
   if (refusal !== undefined) throw refusal
+}
+
+/** The paths of a volume exist only in a container, and one that is stopped cannot be entered. */
+function asRootOnVolumes({ container, inspected: { Id = '', Image = '', HostConfig } }: Inspection): string {
+  const engine = container.tool.replace('-compose', '')
+  const namespace = HostConfig?.UsernsMode === 'host' ? ['--userns=host'] : []
+  const options = ['--rm', '--network=none', '--entrypoint=', '--user=0', ...namespace]
+  return [engine, 'run', ...options, `--volumes-from=${Id.slice(0, SHORT_ID_LENGTH)}`, Image].map(quoted).join(' ')
 }
 
 const dataPaths = ({ dataDir, dataLogDir }: Survey): readonly string[] =>
@@ -82,9 +92,9 @@ async function preludeOf(
     const prepare = `mkdir -p ${quoted(posix.dirname(path))} && { [ ! -h ${file} ] || rm ${file}; }`
     return content === undefined ? [] : [`${prepare} && printf '${printfFormat(content)}' >${file} || exit`]
   })
-  const named = [...Args, ...paths].find((one) => /^\/(?:.*\/)?(?:zoo\.cfg|zookeeper\.properties)$/.test(one)) ?? ''
-  const inherited = (Config?.Env ?? []).filter((one) => VARIABLE.test(one))
-  const [user] = (Config?.User ?? '').split(':')
+  const named = [...Args, ...paths].find((word) => /^\/(?:.*\/)?(?:zoo\.cfg|zookeeper\.properties)$/.test(word)) ?? ''
+  const inherited = (Config?.Env ?? []).filter((variable) => VARIABLE.test(variable))
+  const [user] = (Config?.User || 'root').split(':')
   const facts = [`container_args=${Args.join(' ')}`, `container_config=${named}`, `container_user=${user}`]
   const variables = [...inherited, ...facts]
   return [`export ${variables.map(quoted).join(' ')}`, ...writes].join('\n')

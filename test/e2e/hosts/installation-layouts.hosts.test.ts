@@ -1,5 +1,6 @@
 /* What zkops observes about real servers in the layouts that others wrote. */
 import { expect, test } from 'vitest'
+import { deployDocker } from '../../helpers/hosts/containers.ts'
 import { deployLayout } from '../../helpers/hosts/deployments/deploy-layout.ts'
 import { LAYOUTS, type LayoutName, SITE_FLAG } from '../../helpers/hosts/deployments/layouts.ts'
 import { describeInFull } from '../../helpers/hosts/suite.ts'
@@ -50,5 +51,23 @@ describeInFull('the installation of a real server', () => {
       exitCode: 5,
       stderr: expect.stringContaining(`is ${properties.dataDir} in the inventory, but ${properties.dataLogDir} in`),
     })
+  })
+
+  test("the volumes of a stopped container are judged for the container's user", async () => {
+    await using ensemble = await deployDocker('bash', { members: 1 })
+    const host = ensemble.host(1)
+    await host.must(`docker stop zk; echo zookeeper >/run/container/user
+      chmod -R go+rX /var/lib/zookeeper*; chown -R 0:0 /var/lib/zookeeper /var/lib/zookeeper-log`)
+    const doctor = await ensemble.zkops('data doctor --member 1 --json')
+    expect(doctor.exitCode, doctor.stdout + doctor.stderr).toBe(1)
+    const { findings, remedies } = JSON.parse(doctor.stdout)
+    expect(findings).toContainEqual(expect.objectContaining({ code: 'data.not-writable' }))
+    for (const { command } of remedies) {
+      expect(command).toMatch(/^docker run /)
+      await host.must(command)
+    }
+    expect(await ensemble.zkops('data doctor --member 1')).toMatchObject({ exitCode: 0 })
+    await host.must('docker start zk')
+    await ensemble.serving()
   })
 })
