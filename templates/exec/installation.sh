@@ -13,40 +13,47 @@
 #
 # A record has lines "NAME KEY VALUE". NAME is a unit, the path of an init script, or "host".
 # src/datadir/installation/parse.ts lists the keys.
-# shellcheck disable=SC2016,SC2086,SC2154 # Inner shells expand their variables, and names of units have no spaces.
+# shellcheck disable=SC2013,SC2016,SC2086,SC2154 # Inner shells expand their variables, and names of units have no spaces.
 
 has_systemd() { [ -d /run/systemd/system ]; }
 limited() { if command -v timeout >/dev/null; then timeout 20 "$@"; else "$@"; fi; }
 prefixed() { while IFS= read -r _line; do printf "%s %s\n" "$1" "$_line"; done; }
 
-# Prints the service in whose control group the process $1 is. That need not be a service of the server.
+# Sets "containing" to the service in whose control group the process $1 is. That need not be a service of the server.
 containing_unit() {
+  containing=
   while IFS= read -r _line; do
-    case $_line in 0::*.service* | *:name=systemd:*.service*) _line=${_line%%.service*}; printf "%s\n" "${_line##*/}.service"; return ;; esac
+    case $_line in 0::*.service* | *:name=systemd:*.service*) _line=${_line%%.service*}; containing=${_line##*/}.service ;; esac
   done <"$1/cgroup"
 }
 
-# The names of the services that may run ZooKeeper. Their text only selects them: systemd says what they run.
+# Adds the unit of a unit file or a drop-in to "names".
+add_candidate() {
+  _name=${1%.d/*.conf}
+  _name=${_name##*/}
+  case $_name in "" | [-.@]* | *[!A-Za-z0-9:_.@\\-]* | zkops-* | ssh.service | sshd.service | cron.service | user@*) return ;; esac
+  case "$names " in *" $_name "*) ;; *) names="$names $_name" ;; esac
+}
+# Sets "names" to the services that may run ZooKeeper. Their text only selects them: systemd says what they run.
 # A thorough search adds all units of the administrator, because a wrapper script can have any name.
-unit_candidates() {
-  printf "%s\n" "$servers" | while read -r _process _; do [ -z "$_process" ] || containing_unit "$_process"; done
-  {
-    _thorough=$1
-    set --
-    for _directory in /etc/systemd/system /run/systemd/system /run/systemd/generator* /usr/local/lib/systemd/system; do
-      for _file in "$_directory"/*.service "$_directory"/*.service.d/*.conf; do
-        [ -f "$_file" ] || continue
-        set -- "$@" "$_file"
-        case ${_file#"$_directory"} in
-          *zookeeper* | *zk*) printf "%s\n" "$_file" ;;
-          *) [ -z "$_thorough" ] || [ -h "$_file" ] || printf "%s\n" "$_file" ;;
-        esac
-      done
+find_candidates() {
+  _thorough=$1 names=
+  for _word in $servers; do
+    case $_word in /proc/[0-9]*) containing_unit "$_word"; add_candidate "$containing" ;; esac
+  done
+  set --
+  for _directory in /etc/systemd/system /run/systemd/system /run/systemd/generator* /usr/local/lib/systemd/system; do
+    for _file in "$_directory"/*.service "$_directory"/*.service.d/*.conf; do
+      [ -f "$_file" ] || continue
+      case ${_file#"$_directory"} in
+        *zookeeper* | *zk*) add_candidate "$_file" ;;
+        *) if [ -n "$_thorough" ] && [ ! -h "$_file" ]; then add_candidate "$_file"; else set -- "$@" "$_file"; fi ;;
+      esac
     done
-    _vendor=/lib/systemd/system
-    [ -d $_vendor ] || _vendor=/usr$_vendor
-    grep -lis -e zookeeper -e zkServer -e "zoo[.]cfg" /dev/null "$@" $_vendor/*.service
-  } | sed "s/[.]d\/[^/]*\$//; s/.*\///; /^zkops-/d; /^[A-Za-z0-9][A-Za-z0-9:_.@\\-]*\$/!d"
+  done
+  _vendor=/lib/systemd/system
+  [ -d $_vendor ] || _vendor=/usr$_vendor
+  for _file in $(grep -lis -e zookeeper -e zkServer -e "zoo[.]cfg" /dev/null "$@" $_vendor/*.service); do add_candidate "$_file"; done
 }
 
 show_units() {
@@ -54,7 +61,7 @@ show_units() {
     -p Type,RemainAfterExit,Transient,MainPID,ControlPID,ControlGroup,PIDFile,ExecStart,ExecStartEx,WorkingDirectory \
     -p User,Group,SupplementaryGroups,DynamicUser,Environment,EnvironmentFile,EnvironmentFiles -- "$@"
 }
-judge_services() { { printf "%s\n" "$servers" | sed "/./s/^/Server=/"; printf "%s\n" "$1"; } | awk "$services_awk"; }
+judge_services() { printf "%s\n" "$servers" "$1" | awk "$services_awk"; }
 
 # systemd does not list an instance that is stopped and disabled. Such instances are found by the files that depend on their name.
 template_instances() {
@@ -70,8 +77,10 @@ template_instances() {
   done | grep "^[A-Za-z0-9:_.@-]*\$"
 }
 
-list_units() (
-  names=$(unit_candidates "$1" | sort -u) thorough=$1
+# Changes the options and variables of its subshell.
+list_units() {
+  thorough=$1
+  find_candidates "$thorough"
   set -f
   set --
   for name in $names; do
@@ -85,7 +94,7 @@ list_units() (
   printf "host problem %s\n" "$(printf "%s\n" "$shown" | grep -v "^[A-Za-z]*=" | grep . | tail -n 1)"
   printf "%s\n" $names | sed -n "/zookeeper/b named; /^zk/!d; :named
     s/\$/ runs maybe/p"
-)
+}
 
 list_init_scripts() {
   _scripts=$(grep -lis -e zookeeper -e zkServer /etc/init.d/*) || [ -n "$_scripts" ] || return 0
@@ -98,29 +107,35 @@ find_services() {
   servers=$(list_servers)
   [ -n "$servers" ] || set -- thorough
   if has_systemd; then services=$(list_units "${1:-}"); else services=$(list_init_scripts); fi
-  for _name in $(service_names); do
-    [ -n "${1:-}" ] || [ -z "$(fact "$_name" server)" ] || continue
+  service_names=
+  each_fact add_service_name
+  for _name in $service_names; do
+    look_up "$_name" server; _server=$fact_value
+    [ -n "${1:-}" ] || [ -z "$_server" ] || continue
     services=$services$newline$(account_of "$_name" | prefixed "$_name account")
     # The launcher's answer replaces what was derived from its arguments.
-    if [ -n "${1:-}" ] && [ -z "$(fact "$_name" server)" ]; then
+    if [ -n "${1:-}" ] && [ -z "$_server" ]; then
       services=$services$newline$(evaluate_service "$_name" | prefixed "$_name")
     fi
   done
 }
 
-facts() {
-  while IFS= read -r _line; do
-    case $_line in "$1 $2 "*) printf "%s\n" "${_line#"$1 $2 "}" ;; esac
-  done <<FACTS
-$services
-FACTS
+# Calls a function with the arguments and each line of "services". A health check runs these functions, so they start no process.
+each_fact() {
+  _options=$- IFS=$newline
+  set -f
+  for _line in $services; do "$@" "$_line"; done
+  unset IFS
+  case $_options in *f*) ;; *) set +f ;; esac
 }
-# The last value counts.
-fact() {
-  _rest=$newline$services
-  case $_rest in *"$newline$1 $2 "*) _rest=$(facts "$1" "$2"); printf "%s\n" "${_rest##*"$newline"}" ;; esac
-}
-service_names() { [ -z "$services" ] || printf "%s\n" "$services" | sed -n "s/^\([^ ]*\) runs .*/\1/p"; }
+add_service_name() { case ${1#* } in "runs "*) service_names="$service_names ${1%% *}" ;; esac; }
+keep_value() { case $2 in "$1"*) fact_value=${2#"$1"} ;; esac; }
+print_value() { case $2 in "$1"*) printf "%s\n" "${2#"$1"}" ;; esac; }
+print_public() { case ${1#* } in "variable "* | "export "*) ;; *) printf "%s\n" "$1" ;; esac; }
+facts() { each_fact print_value "$1 $2 "; }
+# Sets "fact_value". The last value counts.
+look_up() { fact_value=; each_fact keep_value "$1 $2 "; }
+fact() { look_up "$1" "$2"; [ -z "$fact_value" ] || printf "%s\n" "$fact_value"; }
 
 group_id() { case $1 in *[!0-9]*) getent group "$1" | cut -d : -f 3 ;; *) echo "$1" ;; esac; }
 # Prints "UID GID GID..." for a service whose user is known. The first group is the primary one.
@@ -232,7 +247,7 @@ launcher_of_config() {
   esac
 }
 
-service_configs() { for _name in $(service_names); do fact "$_name" config; done; }
+service_configs() { for _name in $service_names; do fact "$_name" config; done; }
 list_configs() {
   { printf "%s\n" "$servers" | cut -d " " -f 2-; service_configs; usual_configs; } | while IFS= read -r _file; do
     [ ! -f "$_file" ] || printf "%s\n" "$_file"
@@ -241,7 +256,7 @@ list_configs() {
 
 print_services() {
   ! has_systemd || echo "host systemd yes"
-  printf "%s\n" "$services" | grep -v -e "^[^ ]* variable " -e "^[^ ]* export "
+  each_fact print_public
 }
 list_installations() {
   print_services
@@ -251,16 +266,21 @@ list_installations() {
 
 select_services() {
   own="" undecided=""
-  for _name in $(service_names); do
-    _config=$(fact "$_name" config) _server=$(fact "$_name" server)
+  for _name in $service_names; do
+    look_up "$_name" config; _config=$fact_value
+    look_up "$_name" server; _server=$fact_value
     if [ "/proc/$_server" != "${2:-}" ] && [ -n "$_config" ] && ! same "$_config" "$1"; then continue; fi
-    if [ "$(fact "$_name" runs)" = yes ] && [ -n "$_config$_server" ]; then own="$own $_name"; else undecided="$undecided $_name"; fi
+    look_up "$_name" runs
+    if [ "$fact_value" = yes ] && [ -n "$_config$_server" ]; then own="$own $_name"; else undecided="$undecided $_name"; fi
   done
 }
 # Prints the files that define the services "own" and "undecided".
 service_files() {
   for _name in $own $undecided; do
-    fact "$_name" FragmentPath; fact "$_name" DropInPaths | tr " " "\n"; facts "$_name" EnvironmentFiles
+    fact "$_name" FragmentPath
+    look_up "$_name" DropInPaths
+    [ -z "$fact_value" ] || printf "%s\n" $fact_value
+    facts "$_name" EnvironmentFiles
   done
 }
 # Follows select_services. For a running server, only a thorough description has more than the services.
@@ -276,16 +296,23 @@ describe_installation() (
   elif launcher=$(fact "$service" launcher); [ -n "$launcher" ]; then origin=unit
   else launcher=$(launcher_of_config "$config") origin=configuration; fi
   [ -z "$launcher" ] || printf "host launcher %s %s\n" $origin "$launcher"
-  [ -n "$service" ] || services=$(evaluate_unmanaged "$launcher" "$config" | prefixed host)
-  [ -n "$service" ] || printf "%s\n" "$services"
+  usual_pid_file=$(setting dataDir "$config")/zookeeper_server.pid
+  # For a running server, the launcher is needed only to locate the pid file.
+  if [ -z "$service" ] && [ "/proc/$(head -c 20 "$usual_pid_file")" != "$process" ]; then
+    services=$(evaluate_unmanaged "$launcher" "$config" | prefixed host)
+    printf "%s\n" "$services"
+  fi
   if [ -n "$process" ]; then
     parent=$(sed -n "s/^PPid:[[:space:]]*//p" "$process/status")
     printf "host parent %s %s\n" "$parent" "$(cat "/proc/$parent/comm")"
     environment=$(words "$process/environ") output=$(readlink "$process/fd/1" | tr -dc 0-9)
-    if printf "%s\n" "$environment" | grep -qx "JOURNAL_STREAM=[0-9]*:$output"; then containing_unit "$process" | prefixed "host journal"; fi
+    if printf "%s\n" "$environment" | grep -qx "JOURNAL_STREAM=[0-9]*:$output"; then
+      containing_unit "$process"
+      printf "host journal %s\n" "$containing"
+    fi
     pid_file=$(printf "%s\n" "$environment" | sed -n "s/^ZOOPIDFILE=//p") cwd=$(readlink "$process/cwd")
   fi
-  for file in "${pid_file:-}" "$(fact "${service:-host}" pidPath)" "$(fact "$service" PIDFile)" "$(setting dataDir "$config")/zookeeper_server.pid"; do
+  for file in "${pid_file:-}" "$(fact "${service:-host}" pidPath)" "$(fact "$service" PIDFile)" "$usual_pid_file"; do
     file=$(absolute "$file" "${cwd:-}")
     [ -f "$file" ] || continue
     pid=$(head -c 20 "$file" | sed -n "1s/^ *\([0-9][0-9]*\)[[:space:]]*\$/\1/p") names=nothing

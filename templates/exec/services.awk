@@ -1,5 +1,5 @@
 # Decides which services run ZooKeeper, and with which configuration. installation.sh describes the output.
-# The input is "Server=/proc/PID CONFIG" for each server, and then the output of "systemctl show".
+# The input is "/proc/PID CONFIG" for each server, and then the output of "systemctl show".
 # A wrapper script cannot be run without starting the server, so its assignments and commands are followed instead.
 # A value that still contains "$" or "`" afterwards is unknown.
 
@@ -9,7 +9,10 @@ function is_known(text) { return text !~ /[$`]/ }
 function resolve(path) { return path ~ /^\// ? path : cwd "/" path }
 
 # Reading a directory ends some versions of awk, and a pipe would block.
-function is_file(path) { return path ~ /^\/[^'*?]*$/ && is_known(path) && system("test -f '" path "'") == 0 }
+function is_file(path) {
+  if (!(path in IS_FILE)) IS_FILE[path] = path ~ /^\/[^'*?]*$/ && is_known(path) && system("test -f '" path "'") == 0
+  return IS_FILE[path]
+}
 
 # Reads a file into L[file, 1...], without comments and with continued lines joined. Returns -1 if it is unreadable.
 function load(file,   count, line, more, status) {
@@ -240,8 +243,8 @@ BEGIN {
   OTHER_PROGRAM = "^(kafka-server-start|solr|hbase|hbase-daemon|start-hbase|pulsar|pulsar-daemon|supervisord|docker|docker-compose|podman|nerdctl)([.]sh)?$"
   HELPER = "^((ba|da)?sh|.*[.]sh|tee|logger|cat|sleep|tail|rotatelogs|cronolog|systemd-cat|.sd-pam.)$"
 }
-/^Server=/ {
-  process = substr($1, 8)
+/^\/proc\/[0-9]+ / {
+  process = $1
   file = process "/cgroup"
   CONFIGS[base(process)] = substr($0, length($1) + 2)
   while ((getline line <file) > 0) if (line ~ /^0::|:name=systemd:/) GROUPS[base(process)] = GROUPS[base(process)] line "/ "
