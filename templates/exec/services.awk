@@ -94,7 +94,9 @@ function apache_launcher(W, at, depth,   path, directory, option, file, argument
   path = resolve(W[at])
   directory = "ZOOCFGDIR" in EXPORTED ? V["ZOOCFGDIR"] : ""
   if (W[at + 1] == "--config") { option = directory = W[at + 2]; at += 2 }
-  if (W[at + 1] !~ /^start(-foreground)?$/) return
+  if (W[at + 1] ~ /^(stop|status|version|print-cmd)$/) return
+  # An action that is not understood may be a start.
+  if (W[at + 1] !~ /^(start|start-foreground|restart)$/) { is_mentioned = 1; return }
   if (W[at + 2] !~ /^([0-9]?[<>]|[;&|#)])/) argument = W[at + 2]
   if (directory == "") {
     directory = path
@@ -200,7 +202,7 @@ function verdict(server,   main, is_named) {
   if (server && main == server) return has_other_program(server) || P["Transient"] == "yes" ? "maybe" : "yes"
   # A job ends after its command, and the scripts of a boot start whatever the host needs.
   if (P["Type"] == "oneshot" && P["RemainAfterExit"] != "yes" || P["Id"] ~ /(^|\/)(rc[-.]local|cloud-)/) return ""
-  if (kind == "") return is_named || is_shared && P["ExecStart"] ~ / zookeeper[ \n]/ ? "maybe" : ""
+  if (kind == "") return is_named || is_mentioned || is_shared && P["ExecStart"] ~ / zookeeper[ \n]/ ? "maybe" : ""
   if (is_shared || P["Transient"] == "yes") return "maybe"
   if (server && (has_other_program(server) || main && !descends(server, main))) return "maybe"
   return "yes"
@@ -210,7 +212,7 @@ function report(   server, runs, count, i, commands, key, values) {
   if (P["Id"] == "" || P["Id"] in REPORTED || P["LoadState"] ~ /masked|not-found/) return
   REPORTED[P["Id"]] = 1
   kind = launcher = config = java = exports = config_option = config_argument = ""
-  is_shared = is_partial = is_wrapped = changes_user = 0
+  is_mentioned = is_shared = is_partial = is_wrapped = changes_user = 0
   split("", V); split("", EXPORTED); split("", FOLLOWED)
   start_cwd = cwd = P["WorkingDirectory"]
   sub(/^[-!]/, "", cwd)

@@ -108,6 +108,7 @@ describeOnHosts('diagnose --collect', () => {
       ),
       '/run/mocks/journalctl': '#!/bin/sh\ncase "$*" in *"-u zk.service") cat /srv/journal ;; esac\n',
     })
+    await member.must('ln -s /usr/bin/systemctl /run/mocks; systemctl daemon-reload')
     const { cause, sources } = await collect()
     expect(sources).toEqual([
       '/srv/4j/server.1',

@@ -221,7 +221,7 @@ describeOnHosts("the server's user and disks", () => {
   test("a new volume of root is judged for the user of the server's unit", async () => {
     await installServer(host, 'standalone')
     const unit =
-      '[Service]\nUser=zookeeper\nEnvironment=ZOOCFGDIR=/etc/zookeeper\nExecStart=/opt/zookeeper/bin/zkServer.sh\n'
+      '[Service]\nUser=zookeeper\nEnvironment=ZOOCFGDIR=/etc/zookeeper\nExecStart=/opt/zookeeper/bin/zkServer.sh start-foreground\n'
     await host.write('/etc/systemd/system/zookeeper.service', unit)
     try {
       await host.must(`cp -r /srv/standalone ${DATA_DIR}`)
