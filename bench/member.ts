@@ -10,7 +10,7 @@ const LOG_BYTES = 100_000_000
 /** A server extends its log in steps of 64 MiB. */
 const PADDED_BYTES = 128 << 20
 
-/** `log dump` of a member through ssh on loopback, against scp and a local dump. No connection is shared. */
+/** `log dump` of a member through ssh on loopback, against scp and a local dump. */
 export async function* member(root: string): AsyncGenerator<Row> {
   const directory = mkdtempSync(join(tmpdir(), 'zkops-bench-'))
   const path = (name: string): string => join(directory, name)
@@ -32,7 +32,7 @@ export async function* member(root: string): AsyncGenerator<Row> {
       5,
       { after: () => rmSync(path('copy'), { recursive: true, force: true }) },
     )
-    yield slower("log dump of a member's 100 MB : scp and a local dump", remote!, copied!, 1.3)
+    yield slower("log dump of a member's 100 MB : scp and a local dump", remote!, copied!, 1.2)
     yield peakAtMost('the same, memory', remote!, 200)
   } finally {
     rmSync(directory, { recursive: true })

@@ -27,6 +27,10 @@ export async function* repair(_root: string, { megabytes }: BenchOptions): Async
   const sentMegabytes = (): number => readFileSync(join(dir, 'sent')).length / 1e6
   writeFileSync(join(dir, 'exec'), `printf %s "$1" >>${dir}/sent; tee -a ${dir}/sent | ${sshd.ssh} member "$1"`)
   writeFileSync(join(dir, '1/java.env'), "SERVER_JVMFLAGS='-Xmx2g -XX:TieredStopAtLevel=4'\n")
+  deployment.writeInventory({ exec: `${sshd.ssh} member` })
+  run(`: >${dataDir}/version-2/snapshot.ffff; zkops data repair --member 1 --execute`)
+  yield atMost('data repair of a running member, logins', sshd.logins(), 1, '')
+
   deployment.writeInventory({ exec: `sh ${dir}/exec` })
 
   run(`${stop}; : >${dataDir}/version-2/currentEpoch; zkops epoch repair --member 1 --no-start --execute`)

@@ -143,6 +143,7 @@ if [ -z "$config" ] && [ -n "$diagnosis$port$given_data" ]; then config=$(candid
 [ "$port" != any ] || config=${config:-${container_config:-}}
 config=$(absolute "$config" "$PWD")
 section source "$source"
+[ -n "$servers" ] || section no-server
 data=$(setting dataDir "$config")
 
 process="" state=absent cwd="" used_logs="" dynamic=""

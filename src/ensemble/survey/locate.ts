@@ -107,6 +107,8 @@ async function surveyUnguided(server: Locatable, survey: Survey, signal: AbortSi
   const file = survey.files.config
   const isFound = config === null ? file !== undefined : survey.process?.config === config
   if (isFound || (config ?? dataDir ?? dataLogDir) === null || containerOf(server) !== undefined) return undefined
+  // Only a running server could contradict `config`.
+  if (config !== null && survey.seesNoServer) return undefined
   // The placeholders of exec still need the inventory's values.
   const options = { signal, port: ports.client ?? ports.secure, isUnguided: true, timeoutMs: TIMEOUT_MS }
   const { survey: found, failure } = await surveyHost(server, options)

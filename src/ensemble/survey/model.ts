@@ -92,6 +92,8 @@ export interface Survey {
   readonly clock: ClockReading | undefined
   readonly state: ProcessState
   readonly process: ServerProcess | undefined
+  /** No ZooKeeper process at all is visible on the host. */
+  readonly seesNoServer?: boolean
   /** Only if it was requested. */
   readonly installation?: Installation | undefined
   /** The user for whom permissions are judged. */

@@ -163,6 +163,7 @@ export function parseSurvey(
     clock: clockOf(all('clock'), startedMs),
     state: stateOf(detail('process'), detail('stat')),
     process,
+    seesNoServer: all('no-server').length > 0,
     installation: withInstallation && all('installation').length > 0 ? installation : undefined,
     user: permissions.user,
     callerUid: accountFromId(detail('grants'))?.uid,

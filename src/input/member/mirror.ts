@@ -251,7 +251,9 @@ export class Mirror {
 
   #publish(file: ListedFile, partial: string, extent: Extent): void {
     fs.utimesSync(partial, file.modifiedMs / 1000, file.modifiedMs / 1000)
-    // A reader may be looking at the placeholder, so the path must exist at all times.
+    // A rename onto a file makes ext4 write the copy to disk. But no concurrent file operation may find the path missing.
+    const isQuiet = !process.getActiveResourcesInfo().some((resource) => resource.startsWith('FSReq'))
+    if (isQuiet) fs.rmSync(this.pathOf(file.path), { force: true })
     fs.renameSync(partial, this.pathOf(file.path))
     this.#fetched.set(file, extent)
   }

@@ -106,6 +106,16 @@ export function unsharedProxy(command: SshCommand, config: string): string | und
   return start === undefined ? undefined : `${start} -o ControlPath=none ${rest}`
 }
 
+/**
+ * OpenSSH prefers ChaCha20, which takes twice as long as AES-GCM on a processor with AES instructions. Returns the setting
+ * that reorders the allowed ciphers. A list with another first choice is the user's own, and stays.
+ */
+export function fastCiphers(config: string): readonly string[] {
+  const ciphers = settingOf(config, 'ciphers')?.split(',') ?? []
+  if (!ciphers[0]?.startsWith('chacha20')) return []
+  return [`Ciphers=${[...new Set([...ciphers.filter((name) => name.includes('-gcm')), ...ciphers])].join(',')}`]
+}
+
 export const settingOf = (config: string, name: string): string | undefined =>
   new RegExp(`^${name} (?!none$)(.*)$`, 'm').exec(config)?.[1]
 

@@ -15,7 +15,7 @@ import { closeAndWait } from '../../support/shutdown.ts'
 import { cleanUpAfterExit } from '../../support/watchdog.ts'
 import type { Invocation } from './command.ts'
 import { killGroup, spawnGroup } from './process-group.ts'
-import { loginOf, type SshCommand, settingOf, unsharedProxy, withSettings } from './ssh-command.ts'
+import { fastCiphers, loginOf, type SshCommand, settingOf, unsharedProxy, withSettings } from './ssh-command.ts'
 
 /**
  * - `open`: commands share the connection.
@@ -104,7 +104,8 @@ export class SshConnection {
     this.#directory = await socketDirectory()
     if (this.#directory === undefined || this.#isClosed) return this.#settle('unshared')
     const sharing = ['ControlMaster=yes', `ControlPath=${this.#socket}`, 'ControlPersist=no']
-    await this.#execute(withSettings(loginOf(command, '-N'), [...sharing, ...keepAlive(config), ...this.#proxy]), false)
+    const settings = [...sharing, ...keepAlive(config), ...fastCiphers(config), ...this.#proxy]
+    await this.#execute(withSettings(loginOf(command, '-N'), settings), false)
     const isLoginFailure = LOGIN_FAILURE.test(this.errors) && !this.errors.includes(this.#socket)
     this.#settle(isLoginFailure ? 'failed' : 'unshared')
   }

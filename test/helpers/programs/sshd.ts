@@ -10,6 +10,8 @@ import { reservePorts } from '../servers/ports.ts'
 export interface Sshd extends AsyncDisposable {
   /** The ssh command up to the host, with its own configuration, keys and known hosts. */
   readonly ssh: string
+  /** The number of successful logins so far. */
+  logins(): number
 }
 
 /** Starts a real sshd on a loopback port, for this user alone. Logins get `path` as their PATH, and print banners, which break scp. */
@@ -48,7 +50,7 @@ export async function startSshd(directory: string, path: string, { hasBanners = 
   ]
   writeFileSync(file('ssh_config'), `${client.join('\n')}\n`)
   // sshd must be started by its absolute path.
-  const child = spawn(findProgram('sshd')!, ['-D', '-e', '-f', file('sshd_config')], { stdio: 'ignore' })
+  const child = spawn(findProgram('sshd')!, ['-D', '-E', file('log'), '-f', file('sshd_config')], { stdio: 'ignore' })
   const ended = new Promise((resolve) => child.once('exit', resolve))
   for (let tries = 0; (await isListening('127.0.0.1', port, 1000, null)) !== true; tries++) {
     if (child.exitCode !== null || tries > 100) throw new Error('sshd does not listen')
@@ -56,6 +58,7 @@ export async function startSshd(directory: string, path: string, { hasBanners = 
   }
   return {
     ssh: `ssh -F ${file('ssh_config')}`,
+    logins: () => readFileSync(file('log'), 'utf8').match(/^Accepted /gm)?.length ?? 0,
     async [Symbol.asyncDispose]() {
       child.kill()
       await ended

@@ -1,6 +1,13 @@
 import { expect, test } from 'vitest'
 import { splitWords } from '../../../src/net/remote/command.ts'
-import { loginOf, parseSsh, timeLimitMs, unsharedProxy, withSettings } from '../../../src/net/remote/ssh-command.ts'
+import {
+  fastCiphers,
+  loginOf,
+  parseSsh,
+  timeLimitMs,
+  unsharedProxy,
+  withSettings,
+} from '../../../src/net/remote/ssh-command.ts'
 
 function parse(line: string) {
   const [program, ...args] = splitWords(line)
@@ -51,3 +58,9 @@ test.each([
 ])('the proxy for "%s"', (setting, expected) => {
   expect(unsharedProxy(parse('ssh zk1 ls')!, `user root\n${setting}\n`)).toBe(expected)
 })
+
+test.each([
+  ['chacha20,aes128-ctr,aes256-gcm', ['Ciphers=aes256-gcm,chacha20,aes128-ctr']],
+  ['chacha20', ['Ciphers=chacha20']],
+  ['aes256-ctr,chacha20,aes128-gcm', []],
+])('no cipher is added to %s', (list, expected) => expect(fastCiphers(`ciphers ${list}\n`)).toEqual(expected))
