@@ -1,0 +1,133 @@
+/*
+ * The changing commands on ensembles that others installed, with an inventory of only the hosts and `exec`, while a client writes.
+ * ZKOPS_TEST_PACKAGE selects the zkops. The full tier runs every job on every layout; select one with -t 'debian: restore'.
+ */
+import { expect, test } from 'vitest'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { damageLog } from '../../helpers/hosts/damage.ts'
+import { deployLayout, type LayoutEnsemble } from '../../helpers/hosts/deployments/deploy-layout.ts'
+import { LAYOUTS, type LayoutName, SITE_FLAG } from '../../helpers/hosts/deployments/layouts.ts'
+import { heapOf, type Services, servicesOf } from '../../helpers/hosts/deployments/services.ts'
+import { operatorShell } from '../../helpers/hosts/empty-hosts.ts'
+import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { startWitness, type Witness } from '../../helpers/hosts/witness.ts'
+
+interface Scene {
+  readonly ensemble: LayoutEnsemble
+  readonly witness: Witness
+  /** Runs a command line as the operator, and expects its exit code. */
+  readonly type: (line: string, exitCode?: number) => Promise<string>
+}
+
+interface Job {
+  readonly reconfig?: boolean
+  /** The servers that have a new process afterwards. The others keep theirs. */
+  readonly started: readonly number[]
+  /** Default: as deployed. */
+  readonly heap?: string
+  run(scene: Scene): Promise<unknown>
+}
+
+function damage({ ensemble, type }: Scene): Promise<void> {
+  const { dataDir, dataLogDir = dataDir } = ensemble.layout.settings
+  return damageLog(ensemble.host(1), String(dataLogDir), type)
+}
+
+async function repair({ ensemble, type }: Scene): Promise<void> {
+  await type('zkops data repair --member 1 --execute')
+  expect(await ensemble.mode(1)).toBe('follower')
+  expect(JSON.parse(await type('zkops data doctor --member 1 --json || :')).prediction.outcome).toBe('serves')
+}
+
+async function crashAndRepair(scene: Scene): Promise<void> {
+  const { ensemble } = scene
+  await damage(scene)
+  const [server] = (await servicesOf(ensemble.host(1))).servers
+  await ensemble.host(1).must(`kill -KILL ${server!.pid}`)
+  await ensemble.serving(2, 3)
+  await repair(scene)
+}
+
+/** The restore keeps every write from before the backup, and drops every later one. */
+async function restore({ ensemble, witness, type }: Scene): Promise<void> {
+  const earlier = witness.names()
+  await type('zkops backup create --repo backups')
+  expect(await witness.writes(60_000)).toBe(true)
+  const later = witness.names().at(-1)
+  await type('zkops backup restore --ensemble prod --repo backups --install --execute --confirm prod')
+  for (const id of ensemble.ids) {
+    const { lost } = await witness.read(id)
+    expect(lost).toContain(later)
+    expect(lost.filter((name) => earlier.includes(name))).toEqual([])
+  }
+  // A server refuses the sessions that have seen a later transaction.
+  witness.reconnectWith({})
+  witness.forget()
+}
+
+async function add({ ensemble, witness, type }: Scene): Promise<void> {
+  const joiner = await ensemble.addHost(4)
+  await type('zkops reconfig add server.4=zk4 --install --execute')
+  witness.writeThrough(4)
+  for (const id of [...ensemble.ids, 4]) expect((await witness.read(id)).voters).toEqual([1, 2, 3, 4])
+  const { unit } = ensemble.layout
+  if (unit !== undefined) await joiner.must(`systemctl is-enabled ${unit}`)
+}
+
+const JOBS = {
+  restart: { started: [1, 2, 3], run: ({ type }) => type('zkops roll restart --execute') },
+  heap: { started: [1, 2, 3], heap: '128m', run: ({ type }) => type('zkops roll config --heap 128m --execute') },
+  'repair of a running member': { started: [1], run: (scene) => damage(scene).then(() => repair(scene)) },
+  'repair of a crashed member': { started: [1], run: crashAndRepair },
+  restore: { started: [1, 2, 3], run: restore },
+  'addition by restarts': { started: [1, 2, 3, 4], run: add },
+  'addition by reconfig': { started: [4], reconfig: true, run: add },
+} satisfies Record<string, Job>
+
+type Cell = readonly [LayoutName, keyof typeof JOBS]
+
+const SAMPLE: readonly Cell[] = [
+  ['confluent', 'repair of a running member'],
+  ['agent', 'heap'],
+  ['ansible', 'addition by reconfig'],
+  ['forking', 'restore'],
+]
+const ALL = Object.keys(LAYOUTS).flatMap((layout) => Object.keys(JOBS).map((job) => [layout, job] as Cell))
+
+/** Every unit that ran before runs, and only the server's own unit and its dependents may have been restarted. */
+function expectUnits({ layout }: LayoutEnsemble, before: Services, after: Services): void {
+  expect(Object.keys(after.units)).toEqual(expect.arrayContaining(Object.keys(before.units)))
+  const mayRestart = [layout.unit, ...layout.dependents]
+  const others = Object.entries(before.units).filter(([unit]) => !mayRestart.includes(unit))
+  expect(after.units).toMatchObject(Object.fromEntries(others))
+}
+
+function expectServer({ layout }: LayoutEnsemble, { servers }: Services, heap = '192m'): void {
+  const { user, group, unit } = layout
+  expect(servers).toMatchObject([{ user, group, ...(unit === undefined ? {} : { unit }) }])
+  expect(servers[0]!.words).toContain(SITE_FLAG)
+  expect(heapOf(servers[0]!)).toBe(heap)
+}
+
+describeOnHosts('with only the hosts and exec', () => {
+  test.each(FULL ? ALL : SAMPLE)('%s: %s', async (name, jobName) => {
+    const job: Job = JOBS[jobName]
+    await using ensemble = await deployLayout(name, { reconfig: job.reconfig ?? false })
+    const witness = await startWitness(ensemble.network, ensemble.ids)
+    const before = new Map<number, Services>()
+    for (const id of ensemble.ids) before.set(id, await servicesOf(ensemble.host(id)))
+
+    await job.run({ ensemble, witness, type: operatorShell(ensemble.operator).type })
+
+    for (const id of new Set([...ensemble.ids, ...job.started])) {
+      const after = await servicesOf(ensemble.host(id))
+      const earlier = before.get(id)
+      if (earlier !== undefined) expectUnits(ensemble, earlier, after)
+      expectServer(ensemble, after, job.heap)
+      const isNew = after.servers[0]!.pid !== earlier?.servers[0]?.pid
+      expect(isNew, `server ${id} has a new process`).toBe(job.started.includes(id))
+      expect(await witness.writes(120_000, id), `server ${id} accepts writes`).toBe(true)
+      expect((await witness.read(id)).lost).toEqual([])
+    }
+  })
+})
