@@ -218,7 +218,7 @@ describeOnHosts('diagnose --collect', () => {
       { id: 2, host: 'zk1', ports: { client: 2182 } },
       { id: 3, host: 'zk1', ports: { client: 2183 }, exec: 'ssh -p 2 {host}' },
     ]
-    const { cause, findings } = await collect({ servers, exec: 'ssh -tt {host}' })
+    const { cause, findings } = await collect({ servers, exec: 'ssh -tt {host} sudo -n sh -c {command}' })
     expect(cause).toBe('diagnose.port-in-use')
     expect(findings.filter(({ code }) => code === 'diagnose.not-collected')).toMatchObject([
       { member: '2', message: expect.stringContaining('the same server as those of server 1') },

@@ -1,10 +1,11 @@
 /* The test hosts themselves: they are separate, their faults work, and they leave nothing behind. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readdirSync, readlinkSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ROOT } from '../../helpers/cli/run.ts'
+import { ownControlGroup } from '../../helpers/hosts/control-group.ts'
 import { startNetwork } from '../../helpers/hosts/network.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
@@ -17,6 +18,13 @@ function processesIn(namespace: string): readonly string[] {
       return false
     }
   })
+}
+
+/** The directory of the control group of the host that has this network namespace. */
+function controlGroupOf(namespace: string): string {
+  const [pid] = processesIn(namespace.trim())
+  const [name] = /zkops-test-host\.\d+/.exec(readFileSync(`/proc/${pid}/cgroup`, 'utf8'))!
+  return join(ownControlGroup()!, name)
 }
 
 describeOnHosts('test hosts', () => {
@@ -45,7 +53,17 @@ describeOnHosts('test hosts', () => {
     await operator.must('ssh zk1 true', admin)
   })
 
-  test('end when the process that started them is killed', async () => {
+  test('run systemd, which any user can query, in a control group that ends with them', async () => {
+    await using network = await startNetwork()
+    const host = await network.start('zk1')
+    const group = controlGroupOf(await host.must('readlink /proc/1/ns/net'))
+    expect(await host.must('systemctl show -P ControlGroup ssh', { user: 'admin' })).toBe('/system.slice/ssh.service\n')
+    expect(existsSync(join(group, 'system.slice/ssh.service'))).toBe(true)
+    await network.destroy(host)
+    expect(existsSync(group)).toBe(false)
+  })
+
+  test.each(['process', 'process group'])('end when the %s that started them is killed', async (victim) => {
     const program = `
       const { startNetwork } = await import(${JSON.stringify(join(ROOT, 'test/helpers/hosts/network.ts'))})
       const host = await (await startNetwork()).start('zk1')
@@ -53,12 +71,22 @@ describeOnHosts('test hosts', () => {
     const child = spawn(process.execPath, ['--import=tsx', '--input-type=module', '-e', program], {
       cwd: ROOT,
       stdio: ['ignore', 'pipe', 'inherit'],
+      detached: true,
     })
     const namespace = String(await once(child.stdout, 'data')).trim()
     // The kernel reuses the numbers of namespaces, so only these processes count.
     const started = processesIn(namespace)
-    child.kill('SIGKILL')
+    const group = controlGroupOf(namespace)
+    process.kill(victim === 'process' ? child.pid! : -child.pid!, 'SIGKILL')
     expect(started.length).toBeGreaterThan(2)
     await until('the host is gone', () => !processesIn(namespace).some((pid) => started.includes(pid)))
+    await until('its control group is gone', async () => {
+      // Nothing is left of a killed process group to remove it, so the next host does.
+      if (victim === 'process group') {
+        await using network = await startNetwork()
+        await network.start('zk1')
+      }
+      return !existsSync(group)
+    })
   })
 })
