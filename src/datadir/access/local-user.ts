@@ -2,7 +2,8 @@
 
 import { attemptUnless, ZkopsError } from '../../support/errors.ts'
 import { textOrEmptySync } from '../../support/text-or-empty.ts'
-import { localInstallations } from '../installation/local.ts'
+import { localInstallations, localServers } from '../installation/local.ts'
+import type { ServerListing, Service } from '../installation/record.ts'
 import { configuredPaths } from '../resolve/configs.ts'
 import { isSamePath } from '../resolve/stores.ts'
 import type { Account } from './permissions.ts'
@@ -14,20 +15,27 @@ export function localUserEvidence(
   dataDir: string,
   given: string | undefined,
 ): Omit<UserEvidence, 'directories' | 'inodeOf'> & { readonly pid: number | undefined } {
-  const installations = localInstallations()
-  const pid = installations.servers.find(({ config }) => configures(config, dataDir))?.pid
-  if (given === undefined) {
-    const groupsOf = (uid: number): readonly number[] => accountOf(String(uid))?.groups ?? []
-    const process = pid === undefined ? undefined : credentialsOf(textOrEmptySync(`/proc/${pid}/status`))
-    const services = installations.services.map((service) => {
-      const hasSameData = configures(service.config, dataDir)
-      return { ...service, isOwn: hasSameData && !service.isDedicated ? undefined : hasSameData }
-    })
-    return { pid, process, services, groupsOf }
+  const pidAmong = (servers: readonly ServerListing[]) => servers.find(({ config }) => configures(config, dataDir))?.pid
+  if (given !== undefined) {
+    const account = accountOf(given)
+    if (account !== undefined) return { pid: pidAmong(localServers()), given: account }
+    throw new ZkopsError('usage', `invalid --user "${given}": expected a uid, or the name of a user of this machine`)
   }
-  const account = accountOf(given)
-  if (account !== undefined) return { pid, given: account }
-  throw new ZkopsError('usage', `invalid --user "${given}": expected a uid, or the name of a user of this machine`)
+  const { servers, services, problem } = localInstallations()
+  const pid = pidAmong(servers)
+  return {
+    pid,
+    process: pid === undefined ? undefined : credentialsOf(textOrEmptySync(`/proc/${pid}/status`)),
+    services: services.map((service) => ({ ...service, isOwn: startsServerOf(service, dataDir) })),
+    servicesProblem: problem,
+    groupsOf: (uid) => accountOf(String(uid))?.groups ?? [],
+  }
+}
+
+/** A service that also runs another program may start the server as another user than its own. */
+function startsServerOf({ config, isDedicated }: Service, dataDir: string): boolean | undefined {
+  const hasSameData = configures(config, dataDir)
+  return hasSameData && !isDedicated ? undefined : hasSameData
 }
 
 function configures(config: string | undefined, dataDir: string): boolean | undefined {
@@ -45,7 +53,7 @@ function accountOf(user: string): Account | undefined {
   const [name, , uid, gid] =
     entriesOf('/etc/passwd').find((entry) => user !== '' && entry[isNumber ? 2 : 0] === user) ?? []
   if (name === undefined)
-    return isNumber ? { uid: Number(user), groups: [] } : accountFromId(toolOutput('id', '--', user) ?? '')
+    return isNumber ? { uid: Number(user), groups: [] } : accountFromId(toolOutput('id', ['--', user]) ?? '')
   const others = entriesOf('/etc/group').filter(([, , , members = '']) => members.split(',').includes(name))
   return { uid: Number(uid), groups: [gid, ...others.map(([, , id]) => id)].map(Number) }
 }

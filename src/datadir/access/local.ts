@@ -137,7 +137,7 @@ function inodeOf(path: string): Inode | undefined {
 function hasAcl(path: string): boolean | undefined {
   const stat = statOf(path)
   const directory = stat?.isDirectory() ? stat : statOf(dirname(path))
-  return (directory?.mode ?? 0) & GROUP_WRITE ? undefined : toolOutput('ls', '-ldnL', '--', path)?.startsWith('+', 10)
+  return (directory?.mode ?? 0) & GROUP_WRITE ? undefined : toolOutput('ls', ['-ldnL', '--', path])?.startsWith('+', 10)
 }
 
 /** Whether the user who runs zkops has these rights. Undefined if something other than permissions is in the way. */

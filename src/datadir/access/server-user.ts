@@ -21,6 +21,8 @@ export interface UserEvidence {
   readonly given?: Account | undefined
   readonly process?: Credentials | undefined
   readonly services?: readonly ServiceEvidence[]
+  /** Why the services could not be listed. */
+  readonly servicesProblem?: string | undefined
   /** The user with which the server's container starts. */
   readonly container?: Account | undefined
   /** dataDir and dataLogDir. */
@@ -39,7 +41,7 @@ export const isAssumedRoot = (user: ServerUser): boolean => user.uid === 0 && us
 
 /** Undefined if there is no evidence, not even a directory. */
 export function serverUserOf(evidence: UserEvidence): ServerUser | undefined {
-  const { given, process, container, directories, inodeOf, groupsOf } = evidence
+  const { given, process, servicesProblem, container, directories, inodeOf, groupsOf } = evidence
   const services = (evidence.services ?? []).filter(({ hasDynamicUser }) => !hasDynamicUser)
   const userOf = ({ uid, groups }: Account, origin: ServerUser['origin'], source: string): ServerUser => {
     const inodes = directories.flatMap((root) => [root, storeOf(root)]).flatMap((path) => inodeOf(path) ?? [])
@@ -62,7 +64,9 @@ export function serverUserOf(evidence: UserEvidence): ServerUser | undefined {
   const owner = likelyOwner(evidence)
   if (owner === undefined) return undefined
   const account = { uid: owner.uid, groups: groupsOf?.(owner.uid) ?? [] }
-  return withDoubt(userOf(account, 'directory-owner', `the owner of ${owner.path}`), services)
+  const guessed = userOf(account, 'directory-owner', `the owner of ${owner.path}`)
+  if (servicesProblem === undefined || !isAssumedRoot(guessed)) return withDoubt(guessed, services)
+  return { ...guessed, doubt: `a service may start the server as another user: ${servicesProblem}` }
 }
 
 const storeOf = (root: string): string => posix.join(root, 'version-2')

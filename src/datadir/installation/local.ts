@@ -5,8 +5,14 @@ import { toolOutput } from '../access/tool-output.ts'
 import { type HostInstallations, parseHostInstallations, type ServerListing } from './record.ts'
 import { installationLibrary } from './script.ts'
 
+/** Longer than the time limits inside the script. */
+const TIMEOUT_MS = 60_000
+
 function recordOf(library: string, commands: string): HostInstallations {
-  const text = existsSync('/proc/self') ? toolOutput('/bin/sh', '-c', `${library}\n${commands}; exit 0`) : undefined
+  // Only Linux shows its processes in this way.
+  if (!existsSync('/proc/self')) return parseHostInstallations('')
+  const script = `PATH=/usr/bin:/bin:$PATH\n${library}\n${commands}; exit 0`
+  const text = toolOutput('/bin/sh', ['-c', script], TIMEOUT_MS)
   return parseHostInstallations(text ?? 'host problem the processes and services of this machine cannot be listed')
 }
 

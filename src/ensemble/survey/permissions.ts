@@ -68,6 +68,7 @@ export function permissionsOf(
   const evidence = {
     process,
     services: servicesOf(record),
+    servicesProblem: record.get(HOST, 'problem'),
     container: accountFromId(section('container')?.detail ?? ''),
     directories: roots,
     inodeOf: (path: string) => inodes.get(path),

@@ -99,6 +99,12 @@ describe("the server's user", () => {
     expect(permissionOf(user, view, '/d', READ).answer).toBe(expected)
   })
 
+  test('is not assumed to be root if the services could not be listed', () => {
+    const userOf = (owner) =>
+      serverUserOf({ directories: ['/d'], inodeOf: () => inode(owner), servicesProblem: 'no bus' })
+    expect([userOf('0 0 755')?.doubt, userOf('5 5 755')?.doubt]).toEqual([expect.stringContaining('no bus'), undefined])
+  })
+
   test.each([
     ['uid=5(zk1) gid=6(domain users) groups=6(a,1),7 context=u:r:t:s0', { uid: 5, groups: [6, 6, 7] }],
     ['', undefined],
