@@ -247,7 +247,11 @@ launcher_of_config() {
   esac
 }
 
-service_configs() { for _name in $service_names; do fact "$_name" config; done; }
+service_configs() {
+  for _name in $service_names; do fact "$_name" config; done
+  # service.sh notes the configuration of a server that it has stopped.
+  for _note in /run/zkops-launch.* /tmp/zkops-launch.*; do [ ! -O "$_note" ] || [ -h "$_note" ] || head -n 1 "$_note"; done
+}
 list_configs() {
   { printf "%s\n" "$servers" | cut -d " " -f 2-; service_configs; usual_configs; } | while IFS= read -r _file; do
     [ ! -f "$_file" ] || printf "%s\n" "$_file"

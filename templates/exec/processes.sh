@@ -26,8 +26,6 @@ usual_configs() {
   printf "%s/zoo.cfg\n" "${ZOOCFGDIR:-}" "${ZOO_CONF_DIR:-}" /etc/zookeeper/conf /etc/zookeeper /data/conf /conf /opt/bitnami/zookeeper/conf \
     /opt/zookeeper/*/conf /usr/lib/zookeeper/conf
   for _top in /opt /usr/local /srv /data /app /apps /root /home/* ""; do printf "%s/zoo.cfg\n" "$_top"/*zookeeper*/conf; done
-  # service.sh notes the configuration of a server that it has stopped.
-  for _note in /run/zkops-launch.* /tmp/zkops-launch.*; do [ ! -O "$_note" ] || [ -h "$_note" ] || head -n 1 "$_note"; done
   printf "%s\n" /etc/kafka/zookeeper.properties /opt/kafka*/config/zookeeper.properties /usr/local/kafka*/config/zookeeper.properties \
     /pulsar/conf/zookeeper.conf /opt/*pulsar*/conf/zookeeper.conf
 }
