@@ -1,6 +1,8 @@
 # The PATH of a systemd service.
 service_path=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 
+config=$conf/zoo.cfg
+
 has_data() { [ -n "$(ls -A "$1/version-2" 2>/dev/null)" ]; }
 # A server that was only started, such as the sample of Debian's zookeeperd, has nothing but snapshot.0.
 has_transactions() { has_data "$1" && [ "$(ls -A "$1/version-2")" != snapshot.0 ]; }
@@ -56,11 +58,14 @@ make_directories() {
     point=$(unmounted_above "$directory")
     [ -z "$point" ] || fail "$directory belongs on $point, which is not mounted. Nothing was changed. Run: mount $point"
   done
-  refuse_shared_directory "$conf" --conf-dir
+  ${peers_conf:-false} || refuse_shared_directory "$conf" --conf-dir
   refuse_shared_directory "$data" --data-dir
   refuse_shared_directory "$logs" --log-dir
+  # Only the scripts that include install-service.sh have this function.
+  ! command -v make_accounts >/dev/null || make_accounts
   make_user
   for directory in "$conf" "$data" "$data/version-2" "$logs" "$logs/version-2"; do
+    if [ "$directory" = "$conf" ] && ${peers_conf:-false}; then continue; fi
     [ "${directory##*/}" = version-2 ] || [ -z "$(foreign_entries "$directory")" ] || continue
     # Debian's zkCli.sh reads the file "environment" for every user.
     if [ -e "$directory/environment" ] || [ -e "$directory/conf/environment" ]; then mode=755; else mode=750; fi
@@ -72,8 +77,8 @@ make_directories() {
 # "systemctl enable --now" would report success and leave another server running.
 refuse_other_server() {
   systemctl is-active --quiet "$unit" 2>/dev/null || return 0
-  running=$(cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\0' '\n' | grep -a '/zoo\.cfg$' | tr '\n' '\0' | xargs -0r readlink -f) || :
-  if [ "$myid" = "$id" ] && printf '%s\n' "$running" | grep -qxF "$(readlink -f "$conf/zoo.cfg")"; then return; fi
+  running=$(cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\0' '\n' | grep -aF "/${config##*/}" | tr '\n' '\0' | xargs -0r readlink -f) || :
+  if [ "$myid" = "$id" ] && printf '%s\n' "$running" | grep -qxF "$(readlink -f "$config")"; then return; fi
   fail "$unit is running another server, such as the sample that Debian's zookeeperd starts. If no client uses it, run: systemctl stop $unit"
 }
 
@@ -112,7 +117,7 @@ check_launcher() {
   start=$(values ExecStart | tail -n 1 | split_words)
   script=$(echo "$start" | head -n 1)
   if [ "${script##*/}" != zkServer.sh ] || echo "$start$(values Environment)" | grep -q '[%$]'; then
-    echo "Not checked: $unit does not run zkServer.sh with fixed arguments. It must start the server with $conf/zoo.cfg and the flags in $conf/java.env."
+    ${like_peers:-false} || echo "Not checked: $unit does not run zkServer.sh with fixed arguments. It must start the server with $config and the flags in $conf/java.env."
     return
   fi
   hint="--zookeeper-home set to the installation directory (/usr/share/zookeeper for Debian's package)."
@@ -134,21 +139,23 @@ WORDS
   command=$(printf '%s\n' "$output" | grep -F QuorumPeerMain | tail -n 1)
   words=$(printf '%s\n' "$command" | split_words)
   java=$(printf '%s\n' "$words" | head -n 1)
-  config=$(printf '%s\n' "$words" | sed -n '/\.QuorumPeerMain$/{n;p;q;}')
-  case ${java##*/}:$config in
+  started=$(printf '%s\n' "$words" | sed -n '/\.QuorumPeerMain$/{n;p;q;}')
+  case ${java##*/}:$started in
     java:/*) ;;
     *)
-      echo "Not checked: $script does not print its command in a known form. It must use $conf/zoo.cfg and the flags in $conf/java.env."
+      echo "Not checked: $script does not print its command in a known form. It must use $config and the flags in $conf/java.env."
       return
       ;;
   esac
-  [ "$(readlink -f "$config")" = "$(readlink -f "$conf/zoo.cfg")" ] ||
-    fail "$script would start the server with $config instead of $conf/zoo.cfg. Generate the files with --conf-dir $(readlink -m "${config%/*}"), or with $hint"
+  [ "$(readlink -f "$started")" = "$(readlink -f "$config")" ] ||
+    fail "$script would start the server with $started instead of $config. Generate the files with --conf-dir $(readlink -m "${started%/*}"), or with $hint"
   # zkServer.sh does not start unless it can write its output.
   directory=$(printf '%s\n' "$words" | sed -n 's|^-Dzookeeper\.log\.dir=/|/|p' | tail -n 1)
   [ -e "${directory:-/}" ] || (umask 022; install -d -o "$user" -g "$(id -g "$user")" "$(readlink -m "$directory")")
   # shellcheck disable=SC2016 # The inner shell expands the variables.
   as_service bash -c 'command -v "$0"' "$java" >/dev/null || fail "$script would run $java, which does not exist. Install Java."
+  # A joiner's flags are compared with the members' after its start. Their units may override java.env too.
+  if ${like_peers:-false}; then return; fi
   # shellcheck disable=SC2016
   flags=$(as_service env BASH_ENV= bash -c '[ ! -e "$0/zookeeper-env.sh" ] || . "$0/zookeeper-env.sh" >&2; SERVER_JVMFLAGS= JVMFLAGS=
     [ ! -e "$0/java.env" ] || . "$0/java.env" >&2; echo "$SERVER_JVMFLAGS $JVMFLAGS"' "$conf")
@@ -161,5 +168,5 @@ WORDS
     fail "$script would start the server without ${flag%%=*}, which $conf/java.env sets. Generate the files with $hint"
   done
   set +f
-  echo "Verified: $script would start the server with $conf/zoo.cfg${flags:+ and the flags in java.env}."
+  echo "Verified: $script would start the server with $config${flags:+ and the flags in java.env}."
 }

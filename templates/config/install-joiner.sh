@@ -15,22 +15,24 @@ files='{{confFiles}}'
 fail() { echo "cannot install server {{id}}: $*" >&2; exit 1; }
 {{functions}}
 
+{{service}}
+
 [ "$(id -u)" = 0 ] || fail 'run this script as root'
 myid=$(sed -En 's/^[[:space:]]*([0-9]+)[[:space:]]*$/\1/p' "$data/myid" 2>/dev/null) || myid=
 if has_data "$data" || has_data "$logs"; then
-  if [ "$myid" != '{{id}}' ] || [ ! -e "$conf/zoo.cfg" ]; then
+  if [ "$myid" != '{{id}}' ] || [ ! -e "$config" ]; then
     fail "$data or $logs has data of another server. If it is not needed, stop that server and move both version-2 directories away."
   fi
   # A server that has joined keeps the membership in a file with a version in its name.
-  members=$(sed -n 's/^dynamicConfigFile=//p' "$conf/zoo.cfg")
-  if [ "$members" != "$conf/zoo.cfg.dynamic" ] && grep -qs '^server\.{{id}} *=' "${members:-$conf/zoo.cfg}"; then
-    echo "Server {{id}} has data and is a member according to $conf/zoo.cfg. Nothing was changed."
+  members=$(sed -n 's/^dynamicConfigFile=//p' "$config")
+  if [ "$members" != "$conf/zoo.cfg.dynamic" ] && grep -qs '^server\.{{id}} *=' "${members:-$config}"; then
+    echo "Server {{id}} has data and is a member according to $config. Nothing was changed."
     exit 0
   fi
 else
-  other=$(sed -n 's/^dataDir *= *//p' "$conf/zoo.cfg" 2>/dev/null) || other=
+  other=$(sed -n 's/^dataDir *= *//p' "$config" 2>/dev/null) || other=
   if [ -n "$other" ] && has_transactions "$other"; then
-    fail "$conf/zoo.cfg belongs to the server in $other. Generate the files with another --conf-dir."
+    fail "$config belongs to the server in $other. Generate the files with another --conf-dir."
   fi
 fi
 refuse_other_server
@@ -43,16 +45,14 @@ make_directories
 # With this file, the server would vote before it has the data.
 rm -f "$logs/initialize"
 for file in $files; do
-  if [ "$(realpath "$file")" = "$(realpath "$conf/$file")" ]; then chown "$user" "$file"; else put "$file" "$conf/$file"; fi
+  path=$(installed_path "$file")
+  back_up "$file" "$path"
+  if [ "$(realpath "$file")" = "$(realpath "$path")" ]; then chown "$user" "$file"; else put "$file" "$path"; fi
 done
 put myid "$data/myid"
+install_files
 [ "${1:-}" != --no-unit ] || exit 0
 
-if systemctl cat "$unit" >/dev/null 2>&1 && ! grep -qsF "$(head -n 1 "$unit")" "/etc/systemd/system/$unit"; then
-  echo "This host already has $unit, which was kept."
-else
-  install -D -m 644 "$unit" "/etc/systemd/system/$unit"
-  systemctl daemon-reload || echo "systemd is not running here. $unit shows how to start the server." >&2
-fi
+install_unit
 check_launcher
 echo "Start the server with: systemctl enable --now $unit"

@@ -17,6 +17,9 @@ option=${1:-}
 
 fail() { echo "cannot install server {{id}}: $*" >&2; exit 1; }
 {{functions}}
+
+{{service}}
+
 {{swap}}
 
 case $option in '' | --undo | --no-unit) ;; *) fail "unknown option $option" ;; esac
@@ -33,14 +36,14 @@ cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\0' '\n' | sed -n '/^org\.apache\.zoo
   [ "$(readlink -m "${other:-/}")" != "$(readlink -m "$data")" ] || fail "a server is running with $file. Stop it first."
 done
 
-set -- "$data/myid" "$data/zkops-restore.json" "$conf/zoo.cfg.dynamic.next"
-for file in $files; do set -- "$@" "$conf/$file"; done
+set -- "$data/myid" "$data/zkops-restore.json" "$config.dynamic.next"
+for file in $files; do set -- "$@" "$(installed_path "$file")"; done
 if [ "$option" = --undo ]; then
   [ -d "$kept" ] || { echo "Server {{id}} is not installed. Nothing was changed."; exit 0; }
   installed=$bundle bundle=$bundle-undo kept=$kept-undo
   revert "$installed"
   put_back "$installed" "$@"
-  [ -e "$conf/zoo.cfg" ] || systemctl disable "$unit" 2>/dev/null || :
+  [ -e "$config" ] || systemctl disable "$unit" 2>/dev/null || :
   on_disks remove_bundle "$installed"
   echo "The earlier files are back. The data of server {{id}} is kept in $kept."
   exit 0
@@ -49,30 +52,29 @@ fi
 # An existing installation keeps its user, and the owners and modes of its directories.
 existing=$(systemctl cat "$unit" 2>/dev/null | sed -n 's/^User=//p' | tail -n 1)
 [ -n "$existing" ] || existing=$(stat -L -c %U "$data/version-2" 2>/dev/null) || :
-! id "$existing" >/dev/null 2>&1 || user=$existing
-if [ ! -e "$conf/zoo.cfg" ] || [ ! -d "$data/version-2" ] || [ ! -d "$logs/version-2" ]; then make_directories; fi
+if ! $like_peers && id "$existing" >/dev/null 2>&1; then user=$existing; fi
+if $like_peers && ! $own_settings; then is_new=true; else is_new=false; fi
+if $is_new || [ ! -e "$config" ] || [ ! -d "$data/version-2" ] || [ ! -d "$logs/version-2" ]; then make_directories; fi
 owner=$(id -u "$user"):$(id -g "$user")
 
 keep_files "$@"
-rm -f "$conf/zoo.cfg.dynamic.next"
+rm -f "$config.dynamic.next"
 for file in $files; do
-  put "$file" "$conf/$file"
+  path=$(installed_path "$file")
+  put "$file" "$path"
   # Settings that were read from this host keep their readers. Others may bring a secret.
-  old=$kept/files/$file
-  [ -f "$old" ] || old=$kept/files/zoo.cfg
+  old=$kept/files/${path##*/}
+  [ -f "$old" ] || old=$kept/files/${config##*/}
   if $own_settings && [ -f "$old" ]; then
-    chmod "$(stat -c %a "$old")" "$conf/$file"
-    chown "$(stat -c %u:%g "$old")" "$conf/$file"
+    chmod "$(stat -c %a "$old")" "$path"
+    chown "$(stat -c %u:%g "$old")" "$path"
   fi
 done
+if $is_new; then install_files; fi
 if [ "$option" != --no-unit ]; then
-  if systemctl cat "$unit" >/dev/null 2>&1; then
-    echo "This host already has $unit, which was kept."
-  else
-    install -D -m 644 "$unit" "/etc/systemd/system/$unit"
-    systemctl daemon-reload || echo "systemd is not running here. $unit shows how to start the server." >&2
-  fi
-  (check_launcher) || { put_back "$bundle" "$@"; exit 1; }
+  if ! $is_new && systemctl cat "$unit" >/dev/null 2>&1; then echo "This host already has $unit, which was kept."; else install_unit; fi
+  # The restored tree may need flags that were added to java.env.
+  (like_peers=false; check_launcher) || { put_back "$bundle" "$@"; exit 1; }
 fi
 set_aside
 # A server may rewrite its snapshot, so only a staged copy is linked.

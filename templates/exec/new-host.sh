@@ -1,63 +1,104 @@
 #!/bin/sh
-# Describes a host before an installation: new-host.sh CONF DATA LOGS USER UNIT KEEPS_UNIT LAUNCHER JAVA [FILE...]
-# It follows config/install-functions.sh, and only reads. src/ensemble/survey/new-host.ts describes the output.
-# shellcheck disable=SC2013,SC2034 # Process directories have plain names, and the functions use the variables.
-conf=$1 data=$2 logs=$3 user=$4 unit=$5 keeps_unit=$6 launcher=$7 java=$8
-shift 8
-setting() { sed -n "s/[[:space:]]*\$//; s/^[[:space:]]*$1 *= *//p" "$conf/zoo.cfg" | tail -n 1; }
+# Describes a host before an installation. It follows installation.sh and config/install-functions.sh, and only reads.
+# src/ensemble/survey/new-host.ts describes the arguments and the output. Each list has one entry on each line.
+# shellcheck disable=SC2034,SC2046,SC2086,SC2154 # The functions use and set variables, and each group is an option.
+config=$1 conf=${1%/*} data=$2 logs=$3 user=$4 unit=$5 keeps_unit=$6 peers_conf=$7 launcher=$8 java=$9
+shift 9
+server_groups=$1 own_files=$2 service_files=$3 destinations=$4
 fail() { section shared "${1%%. Nothing was changed*}"; }
+each() { printf "%s\n" "$2" | while IFS= read -r entry; do [ -z "$entry" ] || "$1" "$entry"; done; }
 
 section uid "$(id -u)"
 section identity "$(cat /proc/sys/kernel/random/boot_id)$(readlink /proc/self/ns/mnt)"
-section myid "$(sed -En "s/^[[:space:]]*([0-9]+)[[:space:]]*\$/\1/p" "$data/myid")"
-section entries; cat "$conf/zoo.cfg" "$(setting dynamicConfigFile)" | grep "^server[.]" | tr -d "\\\\"
-reader=$(id -un "$user" || id -un nobody)
-for file do
-  if [ ! -e "$file" ]; then section missing "$file"
-  elif ! runuser -u "$reader" -- test -r "$file"; then section unreadable "$file"; fi
-done
+myid=$(sed -En "s/^[[:space:]]*([0-9]+)[[:space:]]*\$/\1/p" "$data/myid")
+section myid "$myid"
+section entries; cat "$config" "$(setting dynamicConfigFile "$config")" | grep "^server[.]" | tr -d "\\\\"
 
+# The files are tried with the user and groups that exist already. The others own no file yet.
+reader=$(id -un "$user" || id -un nobody)
+group_option() { getent group "$1" | sed -n "s/^\([^: ]*\):.*/-G \1/p"; }
+group_options=$(each group_option "$(id -G "$reader" | tr " " "\n")$newline$server_groups")
+as_reader() { runuser -u "$reader" $group_options -- "$@"; }
+require() { [ -e "$1" ] || { section missing "$1"; return 1; }; }
+require_readable() { ! require "$1" || as_reader test -r "$1" || section unreadable "$1"; }
+describe_existing() { [ ! -f "$1" ] || section existing "$(sha256sum <"$1" | cut -c 1-64)" "$1"; }
+each require_readable "$own_files"
+each require "$service_files"
+each describe_existing "$destinations"
+
+[ -n "$peers_conf" ] || refuse_shared_directory "$conf" ""
+for directory in "$data" "$logs"; do refuse_shared_directory "$directory" ""; done
 for directory in "$conf" "$data" "$logs"; do
-  refuse_shared_directory "$directory" ""
   point=$(unmounted_above "$directory")
   [ -z "$point" ] || section unmounted "$point"
   existing=$directory
   until [ -d "$existing/" ]; do existing=${existing%/*}; done
   [ -w "$existing/" ] || section read-only "$directory"
   section free "$(stat -f -c "%a %S" "$existing/")"
+  section device "$(stat -c %d "$existing/")"
 done
 for directory in "$data" "$logs"; do
-  ! has_data "$directory" || section data "$directory"
+  if ! has_data "$directory"; then continue; fi
+  if [ -n "$myid" ] || has_transactions "$directory"; then section data "$directory"; else section sample; fi
   for file in "$directory"/version-2/log.*; do [ ! -e "$file" ] || { section logs; break; }; done
 done
-other=$(setting dataDir)
-[ -z "$other" ] || [ "$(readlink -f "$other")" = "$(readlink -f "$data")" ] || ! has_transactions "$other" || section other "$other"
 
-for file in $(grep -l "zookeeper[.]server[.].*Mai[n]" /proc/[0-9]*/cmdline); do
-  name=$(tr "\0" "\n" <"$file" | sed -n "/^org[.]apache[.]zookeeper[.]server[.].*Main\$/{n;p;q;}")
-  [ -n "$name" ] || continue
-  if [ "$(readlink -f "$name")" = "$(readlink -f "$conf/zoo.cfg")" ]; then section running; else section server "$name"; fi
-done
-grep -h " 0A " /proc/net/tcp /proc/net/tcp6 | while read -r _ own peer _; do section socket "$own" "$peer"; done
+# Prints the directories of the configuration $1 that have data. A relative one usually starts at the installation.
+directories_in_use() {
+  for key in dataDir dataLogDir; do
+    directory=$(absolute "$(setting $key "$1")" "${1%/*/*}")
+    [ -z "$directory" ] || ! has_transactions "$directory" || printf "%s\n" "$directory"
+  done
+}
+describe_config() {
+  [ -f "$1" ] || return 0
+  section config "$1"
+  directories_in_use "$1" | while IFS= read -r directory; do
+    if same "$directory" "$data" || same "$directory" "$logs"; then continue; fi
+    if same "$1" "$config"; then section other "$directory"; else section elsewhere "$directory"; fi
+  done
+}
+# Debian's zookeeperd starts a standalone server as soon as it is installed. The first session would give it a log.
+is_sample() {
+  [ "/proc/$(fact "$unit" server)" = "$1" ] && [ -f "$2" ] && [ -z "$(directories_in_use "$2")" ] &&
+    ! grep -qE "^[[:space:]]*(server[.]|dynamicConfigFile)" "$2"
+}
+describe_server() {
+  if is_sample "${1%% *}" "${1#* }"; then section running-sample
+  elif same "${1#* }" "$config"; then section running
+  else section server "${1#* }"; fi
+}
+find_services thorough
+section problem "$(fact host problem)"
+each describe_config "$config$newline$(list_configs)"
+each describe_server "$servers"
+grep -h " 0A " /proc/net/tcp /proc/net/tcp6 | while read -r _ address peer _; do section socket "$address" "$peer"; done
 
-homes=${launcher%/bin/*}
-if [ -n "$unit" ]; then
-  case $(systemctl is-active "$unit" 2>&1) in
-    active | activating) section active ;;
-    *"not been booted"* | *"Failed to connect"* | *"not found"*) section no-systemd ;;
-  esac
-  if [ -n "$keeps_unit" ] && text=$(systemctl cat "$unit"); then
+has_systemd || section no-systemd
+if [ -n "$unit" ] && has_systemd; then
+  case $(systemctl is-active "$unit") in active | activating) section active ;; esac
+  if [ -n "$keeps_unit" ] && systemctl cat "$unit" >/dev/null; then
     section kept-unit
-    launcher=$(printf "%s\n" "$text" | sed -n "s/^ExecStart=[-@+!\"]*\(\/[^ \"]*\).*/\1/p" | tail -n 1)
-    case $launcher in */bin/*[Ss]erver*) homes=${launcher%/bin/*} ;; esac
+    kept=$(fact "$unit" launcher)
+    launcher=${kept:-$launcher}
   fi
 fi
 section launcher "$launcher"
 [ -z "$launcher" ] || [ -x "$launcher" ] || section no-launcher
 [ ! -x /usr/share/zookeeper/bin/zkServer.sh ] || section debian
-[ "$homes" != /usr/share/zookeeper ] || homes=/usr/share/java
+home=${launcher%/bin/*}
+[ "$home" != /usr/share/zookeeper ] || home=/usr/share/java
 for directory in "" /lib /libs /share/zookeeper /share/java/kafka /build /zookeeper-server/target; do
-  for file in "$homes$directory"/*zookeeper-[0-9]*.jar; do [ ! -e "$file" ] || section jar "${file##*/}"; done
+  for file in "$home$directory"/*zookeeper-[0-9]*.jar; do [ ! -e "$file" ] || section jar "${file##*/}"; done
 done
-section java; PATH=$service_path "$java" -version 2>&1 </dev/null
+
+section java
+cd / && as_reader env PATH="$service_path" "$java" -version 2>&1 </dev/null && exit 0
+# A generated unit can name a Java that only a drop-in or a login knows.
+offer_java() { case $1 in /*) ! as_reader test -x "$1/bin/java" || section java-home "$1" ;; esac; }
+each offer_java "$(
+  sed -n "s/^[^#]*JAVA_HOME=[\"']*\([^\"' ]*\).*/\1/p" "/etc/systemd/system/$unit.d/"*.conf /etc/environment
+  # shellcheck disable=SC2016 # The login shell expands the variables.
+  limited bash -lc 'java=$(command -v java); printf "\n%s" "$JAVA_HOME" "${java%/bin/java}"' </dev/null | tail -n 2
+)"
 exit 0

@@ -1,22 +1,24 @@
 #!/bin/sh
-# Prints what a new server copies from a member: settings.sh CONFIG UNIT [NAME...]
-# Each NAME is a file beside CONFIG. The script only reads, and opens no key store.
-# shellcheck disable=SC2012 # Snapshots have plain names.
+# Prints the settings that a new server copies from a member: settings.sh CONFIG UNIT [NAME...]
+# Each NAME is a file beside CONFIG. The script only reads, and opens no key store. It follows processes.sh.
+# shellcheck disable=SC2012,SC2034 # Snapshots have plain names, and peer.sh uses the unit.
 config=$1 unit=$2 conf=$(dirname "$1")
 shift 2
-setting() { sed -n "s/[[:space:]]*\$//; s/^[[:space:]]*$1 *= *//p" "$config" | tail -n 1; }
 show() {
-  if [ -f "$2" ] && [ -r "$2" ]; then section "$1"; cat "$2"
+  if [ -f "$2" ] && [ -r "$2" ]; then section "$1" "$(stat -L -c "%a %U %G" "$2")"; cat "$2"
   elif [ -f "$2" ] || { [ -d "$conf" ] && [ ! -x "$conf" ]; }; then section denied "$2"; fi
 }
 
-show config "$config"
+show zoo.cfg "$config"
 for name do show "$name" "$conf/$name"; done
-section dynamic; cat "$(setting dynamicConfigFile)"
-if text=$(systemctl cat "$unit"); then section unit; printf "%s\n" "$text"; fi
+section dynamic; cat "$(setting dynamicConfigFile "$config")"
 for home in "${conf%/*}" /opt/zookeeper /usr/share/zookeeper; do
   case $home in *[!A-Za-z0-9_./@+-]*) ;; /*) [ ! -x "$home/bin/zkServer.sh" ] || section home "$home" ;; esac
 done
-cd "$(setting dataDir)/version-2" || exit 0
-! id "$(stat -c %U .)" >/dev/null || section owner "$(stat -c %U .)"
-section size "$(stat -L -c %s "$(ls -t snapshot.* | head -n 1)")"
+(
+  logs=$(setting dataLogDir "$config")
+  cd "$(setting dataDir "$config")/version-2" || exit
+  ! id "$(stat -c %U .)" >/dev/null || section owner "$(stat -c %U .)"
+  device=$(stat -L -c %d "${logs:-.}/version-2") && [ "$device" != "$(stat -c %d .)" ] && section separate
+  section size "$(stat -L -c %s "$(ls -t snapshot.* | head -n 1)")"
+)

@@ -45,6 +45,13 @@ export const JOINER_FINDINGS = {
     remedy: 'Correct the value before the first start.',
     source: "the source member's zoo.cfg and JVM flags",
   },
+  'joiner.log-device': {
+    summary: 'The new member has no separate device for its transaction log.',
+    cause: 'The members keep dataLogDir on another device than dataDir. On the new host, both are on the same one.',
+    evidence: 'The two directories.',
+    remedy: 'Mount the log disk on the new host before the installation.',
+    source: "Administrator's Guide: dataLogDir",
+  },
   'joiner.partial': {
     summary: 'Some settings of the members are unknown.',
     cause: 'Running members do not report TLS, SASL, JVM flags or most limits.',

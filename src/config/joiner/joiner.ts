@@ -104,6 +104,8 @@ export type Joiner = Pick<NewMember, 'id' | 'line' | 'value'>
 export interface JoinerPaths {
   /** The directory in which zoo.cfg will be installed. */
   readonly confDir: string
+  /** The name under which it will be installed (default: zoo.cfg). */
+  readonly configName?: string | undefined
   /** Undefined keeps the value of the existing members. */
   readonly dataDir: string | undefined
   readonly logDir: string | undefined
@@ -124,6 +126,8 @@ export interface JoinerInputs {
   readonly companions: readonly JoinerFile[]
   /** Selects the file that holds the membership (default: the dynamic file). */
   readonly layout?: 'static' | 'dynamic'
+  /** The launcher may not read the files beside zoo.cfg, so db.autocreate is set in zoo.cfg. */
+  readonly hasOtherLauncher?: boolean
 }
 
 export interface JoinerFile {
@@ -164,11 +168,8 @@ export function membershipLines({ settings, dynamic, ensemble }: Member): readon
 }
 
 /** Copies the base's zoo.cfg except for per-member settings, keeping comments and order. `lines` are static entries. */
-function zooCfg(
-  { line }: Joiner,
-  { base, paths, release }: JoinerInputs,
-  lines: readonly Pick<Setting, 'key' | 'value'>[],
-): Uint8Array {
+function zooCfg({ line }: Joiner, inputs: JoinerInputs, lines: readonly Pick<Setting, 'key' | 'value'>[]): Uint8Array {
+  const { base, paths, release, hasOtherLauncher } = inputs
   // The server entry specifies the client address and the role.
   const isPerMemberKey = (key: string) =>
     ['clientPort', 'clientPortAddress', 'peerType'].includes(key) || isEntryKey(key)
@@ -192,12 +193,17 @@ function zooCfg(
   if (paths.adminPort !== undefined && isAdminOptIn(release) && settingOf(base, 'admin.enableServer') === undefined) {
     edits.set('admin.enableServer', 'true')
   }
+  if (hasOtherLauncher && mayVoteEmpty(inputs)) edits.set('db.autocreate', 'false')
   return rewriteProperties(base.properties, edits)
 }
 
-function companionFiles({ base, release, companions }: JoinerInputs): readonly JoinerFile[] {
-  const isAlreadySet = base.flags.get(AUTOCREATE)?.value === 'false'
-  if (isAlreadySet || !isSince(release, keySpec('db.autocreate')!.since)) return companions
+function mayVoteEmpty({ base, release }: JoinerInputs): boolean {
+  return base.flags.get(AUTOCREATE)?.value !== 'false' && isSince(release, keySpec('db.autocreate')!.since)
+}
+
+function companionFiles(inputs: JoinerInputs): readonly JoinerFile[] {
+  const { base, companions, hasOtherLauncher } = inputs
+  if (hasOtherLauncher || !mayVoteEmpty(inputs)) return companions
   const name = flagFileName(base.jvm)
   const old = companions.find((file) => file.name === name)?.bytes ?? new Uint8Array()
   const newline = old.length === 0 || old.at(-1) === 0x0a ? '' : '\n'

@@ -22,8 +22,6 @@ export interface HostNeeds extends HostRequest {
   readonly snapshotBytes: number
   /** Another member is on the same host, so other ZooKeeper processes are expected. */
   readonly sharesHost: boolean
-  /** The text of the unit to install, or an empty string. */
-  readonly unitText: string
 }
 
 /** What the job expects on the host: nothing, its own earlier attempt, or a member that has already run there. */
@@ -52,13 +50,20 @@ type Fault = readonly [code: CodeName<'refused'>, problem: string] | undefined
 function faultOf(needs: HostNeeds, host: NewHost, expected: Occupancy): Fault {
   if (!host.isRoot) return ['other-user', `needs root for the installation. In zkops.yaml, set "${SUDO_EXEC}"`]
   if (expected === 'member') return missingResource({ ...needs, ports: [] }, host)
-  return occupant(needs, host, expected === 'leftover') ?? missingSoftware(needs, host) ?? missingResource(needs, host)
+  return (
+    occupant(needs, host, expected === 'leftover') ??
+    missingJava(needs, host) ??
+    missingSoftware(needs, host) ??
+    missingFile(needs, host) ??
+    missingResource(needs, host)
+  )
 }
 
 function occupant({ id, confDir, dataDir, sharesHost }: HostNeeds, host: NewHost, isOwn: boolean): Fault {
   const data = host.otherData ?? (isOwn ? undefined : host.data)
   if (isOwn && data === undefined) return undefined
-  const running = (sharesHost ? undefined : host.otherServers[0]) ?? (host.isRunning ? confDir : undefined)
+  const otherServer = sharesHost ? undefined : host.otherServers[0]
+  const running = host.isRunning && !host.runsSample ? (otherServer ?? confDir) : otherServer
   if (running !== undefined)
     return [
       'running-server',
@@ -66,31 +71,47 @@ function occupant({ id, confDir, dataDir, sharesHost }: HostNeeds, host: NewHost
     ]
   const others = 'Check the host name, or set other directories (config, dataDir, dataLogDir) for it in zkops.yaml'
   if (data !== undefined) return ['not-empty', `has the data of another server in ${data}. ${others}`]
+  if (host.dataElsewhere !== undefined && !sharesHost) {
+    const advice = 'Check the host name. If that server is no longer needed, move its version-2 directories away'
+    return ['not-empty', `has the data of a stopped server in ${host.dataElsewhere}. ${advice}`]
+  }
   if ((host.myid ?? id) !== id) return ['not-empty', `has the id ${host.myid} in ${dataDir}/myid. ${others}`]
   return host.shared === undefined ? undefined : ['shared-directory', `shares a directory: ${host.shared}. ${others}`]
 }
 
-function missingSoftware({ java, releases, user, unitText }: HostNeeds, host: NewHost): Fault {
-  const wanted = `ZooKeeper ${releases.join(' or ')}`.trim()
+function missingJava({ java, releases }: HostNeeds, host: NewHost): Fault {
+  if (java === undefined) return undefined
   const required = minimumJava(host.releases[0] ?? releases[0] ?? DEFAULT_RELEASE_LINE)
-  if (host.java === undefined) return ['host', `has no Java: ${java} does not run. Install Java ${required} or later`]
-  if (host.java < required) return ['java-version', `has Java ${host.java}, but needs Java ${required} or later`]
-  if (host.lacksLauncher || (host.releases.length === 0 && host.launcher.endsWith('/zkServer.sh'))) {
+  if (host.java === undefined) {
+    const place = java === 'java' ? 'in the PATH of its service' : `at ${java}`
+    return ['host', `has no Java ${place}. Install Java ${required} or later there`]
+  }
+  return host.java < required
+    ? ['java-version', `has Java ${host.java}, but needs Java ${required} or later`]
+    : undefined
+}
+
+function missingSoftware({ releases, unit }: HostNeeds, host: NewHost): Fault {
+  const wanted = `ZooKeeper ${releases.join(' or ')}`.trim()
+  const lacksLibraries = host.releases.length === 0 && host.launcher.endsWith('/zkServer.sh')
+  if (host.lacksLauncher || lacksLibraries) {
     return ['host', `has no ZooKeeper at ${host.launcher}. Install ${wanted} there`]
   }
-  const other = host.releases.find((found) => !releases.some((one) => `${found}.`.startsWith(`${one}.`)))
-  if (other !== undefined && releases.length > 0)
+  const other = host.releases.find((found) => !releases.some((release) => `${found}.`.startsWith(`${release}.`)))
+  if (other !== undefined && releases.length > 0) {
     return ['releases-differ', `has ZooKeeper ${other}. Install ${wanted}`]
-  if (host.lacksSystemd) return ['host', 'does not run systemd. Set stop and start in zkops.yaml']
-  // The files were tried with the user's own groups, and a unit can give the server others.
-  const accounts = new Set([...unitText.matchAll(/^(?:User|Group|SupplementaryGroups)=(.*)/gm)].map(([, name]) => name))
-  const isConclusive = !host.hasUnit && accounts.size === 1 && unitText.includes(`\nUser=${user}\n`)
-  if (host.unreadable && isConclusive) return ['host', `needs a user ${user} who can read ${host.unreadable}`]
-  if (host.missing.length === 0) return undefined
-  return [
-    'host',
-    `lacks ${host.missing.join(', ')}, which its configuration names. Give it its own, readable by the user ${user}: zkops copies no keys or credentials files`,
-  ]
+  }
+  if (host.lacksSystemd && unit !== null) return ['host', 'does not run systemd. Set stop and start in zkops.yaml']
+  return undefined
+}
+
+function missingFile({ user }: HostNeeds, host: NewHost): Fault {
+  if (host.missing.length > 0) {
+    const advice = `Give it its own, which the user ${user} or its service can read: zkops copies no keys, programs or private files`
+    return ['host', `lacks ${host.missing.join(', ')}, which the server needs. ${advice}`]
+  }
+  // A unit that is kept may give the server other groups than those that were tried.
+  return host.unreadable && !host.hasUnit ? ['host', `needs a user ${user} who can read ${host.unreadable}`] : undefined
 }
 
 function missingResource({ confDir, dataDir, logDir, ports, snapshotBytes }: HostNeeds, host: NewHost): Fault {

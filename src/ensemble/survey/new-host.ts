@@ -1,5 +1,6 @@
 /* Examines a host on which a server is to be installed, in one round trip (templates/exec/new-host.sh). */
 
+import { installationLibrary } from '../../datadir/installation/script.ts'
 import { membershipOf } from '../../net/observe/membership.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import type { Section } from '../../net/remote/frame.ts'
@@ -11,6 +12,10 @@ import { readSockets } from '../network/script.ts'
 /** What the installation will use. */
 export interface HostRequest {
   readonly confDir: string
+  /** The path of the configuration in that directory. */
+  readonly config: string
+  /** The members keep their configuration in the same directory, so it may have other programs' files. */
+  readonly hasPeersConfDir: boolean
   readonly dataDir: string
   readonly logDir: string
   readonly user: string
@@ -18,11 +23,18 @@ export interface HostRequest {
   readonly unit: string | null
   /** A unit that the host already has is not replaced. */
   readonly keepsUnit: boolean
-  /** The start script, or an empty string if it is unknown. */
-  readonly launcher: string
-  readonly java: string
+  /** The start script. Undefined if it is unknown. */
+  readonly launcher: string | undefined
+  /** A path, or "java" for the one in the PATH of a service. Undefined if only the launcher can tell. */
+  readonly java: string | undefined
+  /** The groups of the server. */
+  readonly groups: readonly string[]
   /** The files that the server reads and that are not installed, such as its key stores. */
   readonly ownFiles: readonly string[]
+  /** The same for the files that systemd reads. */
+  readonly serviceFiles: readonly string[]
+  /** The files that will be written. */
+  readonly destinations: readonly string[]
 }
 
 export type NewHost = Readonly<ReturnType<typeof parseNewHost>>
@@ -33,17 +45,22 @@ export async function surveyNewHost(
   request: HostRequest,
   signal: AbortSignal,
 ): Promise<NewHost | string> {
-  const { confDir, dataDir, logDir, user, unit, keepsUnit, launcher, java, ownFiles } = request
-  const args = [confDir, dataDir, logDir, user, unit ?? '', keepsUnit ? 'yes' : '', launcher, java, ...ownFiles]
+  const { config, dataDir, logDir, user, unit, launcher = '', java = 'java' } = request
+  const switches = [request.keepsUnit, request.hasPeersConfDir].map((isSet) => (isSet ? 'yes' : ''))
+  const lists = [request.groups, request.ownFiles, request.serviceFiles, request.destinations].map((list) =>
+    list.join('\n'),
+  )
+  const args = [config, dataDir, logDir, user, unit ?? '', ...switches, launcher, java, ...lists]
   // An ejected install script may have no mode that only reads, so the packaged functions are used.
-  const script = ['../config/install-functions', 'new-host'].map(packagedScript).join('\n')
+  const script = [installationLibrary(), ...['../config/install-functions', 'new-host'].map(packagedScript)].join('\n')
   const { sections, failure } = await runScript(executor, script, { args, signal })
   return failure?.message ?? (await probeInput(executor, signal))?.why ?? parseNewHost(sections)
 }
 
 export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' | 'body'>[]) {
-  const all = (kind: string): readonly string[] => sections.flatMap((one) => (one.kind === kind ? one.detail : []))
-  const body = (kind: string): string => sections.find((one) => one.kind === kind)?.body ?? ''
+  const all = (kind: string): readonly string[] =>
+    sections.flatMap((section) => (section.kind === kind ? section.detail : []))
+  const body = (kind: string): string => sections.find((section) => section.kind === kind)?.body ?? ''
   const has = (kind: string): boolean => all(kind).length > 0
   return {
     isRoot: all('uid')[0] === '0',
@@ -54,6 +71,8 @@ export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' 
     list: membershipOf(body('entries').split('\n'), 'file'),
     missing: all('missing'),
     unreadable: all('unreadable').join(', '),
+    /** The SHA-256 of each destination that exists, by path. */
+    existing: new Map(all('existing').map((text) => [text.slice(text.indexOf(' ') + 1), text.split(' ', 1)[0]!])),
     /** Why a directory cannot be given to the server's user. */
     shared: all('shared')[0],
     /** A mount point above one of the directories that is configured, but not mounted. */
@@ -61,11 +80,21 @@ export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' 
     readOnly: all('read-only')[0],
     /** For the directories of the configuration, the snapshots and the logs. */
     freeBytes: all('free').map((text) => text.split(' ').reduce((product, factor) => product * Number(factor), 1)),
+    separatesLogs: all('device')[1] !== all('device')[2],
     /** One of the two data directories, if it is not empty. */
     data: all('data')[0],
     hasLogs: has('logs'),
     /** Another dataDir with data, which the existing configuration names. */
     otherData: all('other')[0],
+    /** The configurations that were found, in the usual places and through processes and services. */
+    configs: [...new Set(all('config'))],
+    /** A directory with data, which one of the other configurations names. */
+    dataElsewhere: all('elsewhere')[0],
+    /** Why the services could not be listed. */
+    servicesProblem: all('problem')[0] || undefined,
+    /** A standalone server that no client has used runs in the unit, or has left its empty snapshot. */
+    hasSample: has('sample') || has('running-sample'),
+    runsSample: has('running-sample'),
     /** A server runs with this configuration or unit. */
     isRunning: has('running') || has('active'),
     /** The configuration files of all other running servers. */
@@ -78,5 +107,7 @@ export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' 
     hasDebianPackage: has('debian'),
     releases: [...new Set(all('jar').flatMap((name) => /zookeeper-(\d+\.\d+\.\d+)/.exec(name)?.[1] ?? []))],
     java: javaMajor(body('java')),
+    /** Another Java installation, if the requested one does not run. */
+    javaHome: all('java-home')[0],
   }
 }

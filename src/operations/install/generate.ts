@@ -78,16 +78,18 @@ export async function planInstalled(options: GenerateOptions, install: InstallOp
   const hasStarted = earlier?.data.key === key && earlier.begun.includes('start')
   const isContinued = !isRetried && hasStarted && servers.every(hasOwnId)
   const isOwn = (server: NewServer): boolean => (isContinued || isRetried) && hasOwnId(server)
-  const used = servers.filter(
-    (one) => !isOwn(one) && (one.observed.answer !== null || (hasOwnId(one) && factsOf(one)!.data)),
-  )
+  const serves = (server: NewServer): boolean => server.observed.answer !== null && !factsOf(server)?.runsSample
+  const hasData = (server: NewServer): boolean => hasOwnId(server) && factsOf(server)!.data !== undefined
+  const used = servers.filter((server) => !isOwn(server) && (serves(server) || hasData(server)))
   if (used.length > 0) {
     const advice = `To apply a profile to an existing ensemble, pass --output DIR in place of --install, and run: zkops roll config DIR${target.flags}`
     return refuse(refusal('running', `ZooKeeper already runs or has data on ${sitesName(used)}. ${advice}`))
   }
   const unready =
     tlsRefusal(target, servers) ??
-    hostsRefusal(servers, { releases: [release.name], snapshotBytes: 0 }, (one) => (isOwn(one) ? 'leftover' : 'empty'))
+    hostsRefusal(servers, { releases: [release.name], snapshotBytes: 0 }, (server) =>
+      isOwn(server) ? 'leftover' : 'empty',
+    )
   if (unready !== null) return refuse(unready)
   const paths = await checkPaths(servers, work)
 
@@ -137,7 +139,7 @@ function undoCommand({ executor, service, needs: { unit, dataDir, logDir } }: Ne
   return `${service!.stop.text} && ${throughExec(commands.join(' && '), executor.exec, executor).text}`
 }
 
-/** What all hosts have takes the place of a default. */
+/** What the hosts have takes the place of a default. */
 function detectedOptions(
   options: GenerateOptions,
   target: Target,
@@ -147,6 +149,15 @@ function detectedOptions(
   if (options.zookeeperHome === DEFAULT_HOME && hosts.every((host) => host?.lacksLauncher && host.hasDebianPackage)) {
     return { zookeeperHome: DEBIAN_HOME }
   }
+  const javaHomes = new Map(
+    servers.flatMap((server) => {
+      const home = factsOf(server)?.javaHome
+      return home === undefined ? [] : [[server.executor.id, home] as const]
+    }),
+  )
+  // Debian's launcher ignores JAVA_HOME.
+  if (javaHomes.size > 0 && options.javaHomes === undefined && options.zookeeperHome !== DEBIAN_HOME)
+    return { javaHomes }
   const [line, ...others] = new Set(hosts.map((host) => releaseOf(host?.releases[0] ?? '')?.line))
   const isOpen = (options.zookeeper ?? target.zookeeper) === null && line !== DEFAULT_RELEASE_LINE
   return isOpen && line !== undefined && others.length === 0 ? { zookeeper: line } : undefined
@@ -161,8 +172,8 @@ function inventoryUpdate(
 ): InventoryUpdate {
   const fields: Record<string, unknown> = zookeeper === null ? { zookeeper: release.line } : {}
   const add = (key: keyof InventoryServer, valueFor: (installer: Installer) => string): void => {
-    const patterns = installers.map((one) =>
-      valueFor(one).replace(new RegExp(`(?<=[/-])${one.id}(?=/zoo.cfg$|.service$|$)`), '{id}'),
+    const patterns = installers.map((installer) =>
+      valueFor(installer).replace(new RegExp(`(?<=[/-])${installer.id}(?=/zoo.cfg$|.service$|$)`), '{id}'),
     )
     const common = [installers.map(valueFor), patterns].find((values) => new Set(values).size === 1)
     if (common !== undefined && servers.some((server) => server[key] === null)) fields[key] = common[0]
@@ -176,6 +187,6 @@ function inventoryUpdate(
   }
   if (auth === null && superuser?.file !== undefined)
     fields.auth = { user: superuser.user, passwordFile: resolve(superuser.file) }
-  const closed = servers.filter(({ id }) => installers.some((one) => one.id === id && one.line.client === null))
-  return { fields, servers: closed.map((one) => ({ ...one, ports: { ...one.ports, client: null } })) }
+  const closed = servers.filter(({ id }) => installers.some((other) => other.id === id && other.line.client === null))
+  return { fields, servers: closed.map((server) => ({ ...server, ports: { ...server.ports, client: null } })) }
 }

@@ -1,6 +1,5 @@
 /* The checks of the hosts on which a plan installs servers. */
 
-import { basename } from 'node:path'
 import { type Phase, phase } from '../../change/install/job.ts'
 import {
   commandsText,
@@ -18,9 +17,8 @@ import { call, runOnHost } from '../../change/member/host.ts'
 import { UNREACHED } from '../../change/restart/gates.ts'
 import { readEnsemble } from '../../config/ensemble.ts'
 import { flagSettings, loadMember } from '../../config/files/load.ts'
-import type { InventoryServer } from '../../config/inventory/inventory.ts'
+import type { InventoryServer, ServerCommand } from '../../config/inventory/inventory.ts'
 import type { LiveOptions, Target } from '../../config/inventory/target.ts'
-import { COMPANION_NAMES } from '../../config/joiner/joiner.ts'
 import type { Release } from '../../config/release.ts'
 import { isLocalHost } from '../../ensemble/member-host.ts'
 import type { PathMember } from '../../ensemble/network/model.ts'
@@ -34,7 +32,16 @@ import type { ObservedMember } from '../../net/observe/model.ts'
 import { SUDO_EXEC } from '../../net/remote/command.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { TaskContext } from '../../support/progress.ts'
-import type { Installer, InstallPaths } from '../config/generate/service.ts'
+import { sha256 } from '../../support/sha256.ts'
+import {
+  BACKUP_DIRECTORY,
+  CONFIG_NAME,
+  configPathOf,
+  type Installer,
+  type InstallPaths,
+  type Requirements,
+  UNIT_DIRECTORY,
+} from '../config/generate/service.ts'
 import { launcherOf } from '../config/joiner/member-files.ts'
 import { unitOf } from '../config/joiner/service.ts'
 import { loadMs, loggedCause } from '../roll/env.ts'
@@ -83,18 +90,28 @@ export function containerRefusal(isPod: boolean): Refusal {
 }
 
 /** The server that the target lists under this id, with its commands. `unit` is null unless systemd starts it. */
-export async function siteOf(
-  { id, dataDir, logDir, confDir, unit }: InstallPaths,
-  work: ServerWork,
-): Promise<ServiceSite & Pick<HostRequest, 'unit'>> {
-  const listed = work.target.servers.find((server) => server.id === id)!
-  const executor = withUnitCommands({ ...listed, dataDir, dataLogDir: logDir, config: `${confDir}/zoo.cfg` }, unit)
+export async function siteOf(paths: InstallPaths, work: ServerWork): Promise<ServiceSite & Pick<HostRequest, 'unit'>> {
+  const { dataDir, logDir, unit } = paths
+  const executor = executorOf(paths, work)
   return withService(
     { executor, dataDir, dataLogDir: logDir, unit: unitOf(executor) === undefined ? null : unit },
     work,
   )
 }
 
+/** The inventory's own commands take precedence over those of the installation. */
+function executorOf(paths: InstallPaths, { target }: ServerWork): InventoryServer {
+  const { id, dataDir, logDir, unit, commands } = paths
+  const listed = target.servers.find((server) => server.id === id)!
+  const server = { ...listed, dataDir, dataLogDir: logDir, config: configPathOf(paths) }
+  if (commands === undefined || (server.restart ?? server.start) !== null) return withUnitCommands(server, unit)
+  const onMember = (command: string): ServerCommand => ({ command, where: 'member' })
+  return { ...server, start: onMember(commands.start), stop: server.stop ?? onMember(commands.stop) }
+}
+
+const bytesOf = ({ files }: Installer, name: string): Uint8Array => files.find((file) => file.name === name)!.bytes
+
+/** With `keepsUnit`, a unit that the host has is kept, unless the installer copies a member's. */
 export async function examineHost(
   installer: Installer,
   release: Release,
@@ -102,36 +119,34 @@ export async function examineHost(
   work: ServerWork,
 ): Promise<NewServer> {
   const site = await siteOf(installer, work)
-  const { executor, unit, service } = site
-  const { files, line, confDir } = installer
-  const textOf = (name: string | null): string =>
-    Buffer.from(files.find((file) => file.name === name)?.bytes ?? []).toString()
-  const lastMatch = (text: string, pattern: RegExp): string | undefined => [...text.matchAll(pattern)].at(-1)?.[1]
+  const { executor, unit } = site
+  const { files, line, confDir, origin, fallbackCommands } = installer
   const config = {
-    ...loadMember('zoo.cfg', Buffer.from(textOf('zoo.cfg'))).member,
+    ...loadMember(CONFIG_NAME, Buffer.from(bytesOf(installer, CONFIG_NAME))).member,
     ensemble: readEnsemble([line.setting]),
     flags: flagSettings(launcherOf(files)),
   }
-  const environment = [textOf(unit), service?.start.text, ...COMPANION_NAMES.map(textOf)].join('\n')
-  const javaHome = lastMatch(environment, /^[^#\n]*\bJAVA_HOME=["']?(\/[^\s"'$]+)/gm)
+  const requires = unit === null && origin === undefined ? writtenRequirements(executor) : installer.requires
   const ownFiles = [
     ...securityFiles({ config }, release),
     ...[...config.settings.values()].flatMap(({ key, value }) => (key.endsWith('.passwordPath') ? value : [])),
-    ...[...textOf(unit).matchAll(/^EnvironmentFile=(.*)/gm)].map(([, path]) => path!),
+    ...requires.ownFiles,
   ]
+  const isLiteral = (path: string): boolean => /^\/[^$%]*$/.test(path)
   const needs = {
     ...installer,
+    ...requires,
+    config: configPathOf(installer),
     name: siteName(site),
     unit,
-    keepsUnit,
-    unitText: textOf(unit),
-    launcher:
-      lastMatch(textOf(unit), /^ExecStart=[-@+!"]*(\/[^\s"]+)/gm) ??
-      lastMatch(service?.start.text ?? '', /(?:^|[\s'"])(\/[^\s'"]+\/zkServer\.sh)/g) ??
-      '',
-    java: javaHome === undefined ? 'java' : `${javaHome}/bin/java`,
+    keepsUnit: keepsUnit && origin === undefined,
+    hasPeersConfDir: origin?.hasConfDir ?? false,
     ownFiles: [...new Set(ownFiles)].filter(
-      (path) => /^\/[^$%]*$/.test(path) && !files.some(({ name }) => path === `${confDir}/${name}`),
+      (path) => isLiteral(path) && !files.some(({ name }) => path === `${confDir}/${name}`),
+    ),
+    serviceFiles: requires.serviceFiles.filter(isLiteral),
+    destinations: [...installer.destinations.keys()].filter(
+      (path) => unit !== null || !path.startsWith(UNIT_DIRECTORY),
     ),
     ports: requiredPorts(config, line, release),
     sharesHost:
@@ -139,7 +154,15 @@ export async function examineHost(
       work.target.servers.some(({ id, host }) => id !== executor.id && host === executor.host),
   }
   const [host, observed] = await Promise.all([surveyNewHost(executor, needs, work.signal), queryServer(site, work)])
+  const needsFallback = typeof host !== 'string' && host.lacksSystemd && installer.commands !== fallbackCommands
+  if (needsFallback) return examineHost({ ...installer, commands: fallbackCommands }, release, keepsUnit, work)
   return { ...site, installer, needs, host, observed, servesTls: servesClientTls({ config }, release) }
+}
+
+/** A command of the inventory starts the server in place of the generated unit, and chooses its own Java. */
+function writtenRequirements({ start, restart }: InventoryServer): Requirements {
+  const launcher = /(?:^|[\s'"])(\/[^\s'"]+\/zkServer\.sh)/.exec((start ?? restart)?.command ?? '')?.[1]
+  return { launcher, java: undefined, groups: [], ownFiles: [], serviceFiles: [] }
 }
 
 /** Undefined if the host was not reached. */
@@ -167,28 +190,44 @@ export function hostsRefusal(
   return refusals.length === 0 ? null : { ...refusals[0]!, why: refusals.map(({ why }) => why).join('; ') }
 }
 
-/** install.sh writes zoo.cfg. Only a unit that it installs can be pointed there from the members' file `config`. */
-export function configNameRefusal(servers: readonly NewServer[], config: string): Refusal | null {
-  const other = servers.find((server) => server.needs.unit === null || factsOf(server)?.hasUnit)
-  if (other === undefined || basename(config) === 'zoo.cfg') return null
-  return refusal(
-    'host',
-    `${other.needs.name} would start with ${config}, but install.sh writes zoo.cfg. Install the files without --install`,
-  )
-}
-
+/** What was checked on the hosts, and what the installation does there besides creating its own files. */
 export function hostNotes(servers: readonly NewServer[]): readonly string[] {
   return servers.flatMap((server) => {
-    const { java, releases = [] } = factsOf(server) ?? {}
-    const { name, ownFiles } = server.needs
-    const software = [`Java ${java}`, ...releases.map((release) => `ZooKeeper ${release}`)].join('; ')
-    const checked = `checked: ${software}; ports; space; no other server or data on ${name}`
-    const unchecked = [
-      ...(releases.length > 0 ? [] : [`the release on ${name}: no jar was found beside its start script`]),
-      ...(ownFiles.length > 0 ? [`the contents of ${ownFiles.join(', ')} on ${name}`] : []),
-    ]
-    return [checked, ...unchecked.map((what) => `not checked: ${what}`)]
+    const host = factsOf(server)
+    return host === undefined ? [] : [...effectNotes(server, host), ...checkNotes(server, host)]
   })
+}
+
+function effectNotes({ installer, needs: { name, unit } }: NewServer, host: NewHost): readonly string[] {
+  const { origin, destinations } = installer
+  const replaced = [...host.existing]
+    .filter(([path, checksum]) => checksum !== sha256(bytesOf(installer, destinations.get(path)!)))
+    .map(([path]) => path)
+  const starter = unit === null ? 'is started in the same way' : `gets the unit ${unit}`
+  return [
+    ...(origin?.isByHand ? [`server ${origin.id} has no unit; ${name} ${starter}, with its user and JVM flags`] : []),
+    ...(replaced.length > 0 ? [`replaces ${replaced.join(', ')} on ${name}; copies stay in ${BACKUP_DIRECTORY}`] : []),
+    ...(host.runsSample ? [`stops the standalone server of ${unit} on ${name}, which no client has used`] : []),
+  ]
+}
+
+function checkNotes({ needs }: NewServer, { java, releases, configs, servicesProblem }: NewHost): readonly string[] {
+  const { name } = needs
+  const ownFiles = [...needs.ownFiles, ...needs.serviceFiles]
+  const checked = [
+    ...(needs.java === undefined ? [] : [`Java ${java}`]),
+    ...releases.map((release) => `ZooKeeper ${release}`),
+    'ports; space',
+    ...(needs.sharesHost ? [] : ['no other server runs']),
+    `no other data in its directories${needs.sharesHost || configs.length === 0 ? '' : ` or those of ${configs.join(', ')}`}`,
+  ]
+  const unchecked = [
+    ...(needs.java === undefined ? [`Java on ${name}: its start script chooses it`] : []),
+    ...(releases.length > 0 ? [] : [`the release on ${name}: no jar was found beside its start script`]),
+    ...(ownFiles.length > 0 ? [`the contents of ${ownFiles.join(', ')} on ${name}`] : []),
+    ...(servicesProblem === undefined ? [] : [`the other services of ${name}: ${servicesProblem}`]),
+  ]
+  return [`checked on ${name}: ${checked.join('; ')}`, ...unchecked.map((what) => `not checked: ${what}`)]
 }
 
 /** Probes the paths between the servers of a new ensemble. Their ports may be closed, but must not be filtered. */
@@ -222,8 +261,11 @@ export async function checkPaths(
   return { refused: faults.length === 0 ? null : refusal('blocked-path', faultsText(faults)), notes: [note] }
 }
 
-export function installText({ installer: { confDir, dataDir, logDir, user }, needs: { unit } }: NewServer): string {
-  return `runs install.sh: ${[...new Set([confDir, dataDir, logDir, unit ?? confDir])].join(', ')}, for the user ${user}`
+export function installText({ installer, needs: { unit, destinations } }: NewServer): string {
+  const { confDir, dataDir, logDir, user, origin } = installer
+  const others = destinations.filter((path) => !path.startsWith(`${confDir}/`) && path !== `${UNIT_DIRECTORY}/${unit}`)
+  const parts = new Set([confDir, dataDir, logDir, unit ?? confDir, ...others])
+  return `runs install.sh: ${[...parts].join(', ')}, for the user ${user}${origin ? `, as on server ${origin.id}` : ''}`
 }
 
 /** The unit may never have been installed, so only its state afterwards counts. */
@@ -244,8 +286,8 @@ export async function retire(site: ServiceSite, unit: string | null, work: Serve
 
 /** Installs a server without data, in place of what an earlier attempt has left. */
 export async function installEmpty(server: NewServer, work: ServerWork, after?: string): Promise<void> {
-  const { isRunning, data } = factsOf(server)!
-  if (isRunning || data !== undefined) await retire(server, server.needs.unit, work)
+  const { isRunning, hasSample, data } = factsOf(server)!
+  if (isRunning || hasSample || data !== undefined) await retire(server, server.needs.unit, work)
   await stageFiles(server, server.installer.files, undefined, work.signal)
   await runInstaller(server, server.needs.unit, { after: after ?? ':' }, work.signal)
 }

@@ -8,6 +8,7 @@ import { onEach, siteName } from '../../change/install/site.ts'
 import { canonicalServer, type Ensemble, readEnsemble, similarity } from '../../config/ensemble.ts'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import { serverLineOf } from '../../config/inventory/server-line.ts'
+import { joinerFinding } from '../../config/joiner/findings.ts'
 import { completeJoiner, listedEntry, withMembersPorts } from '../../config/joiner/joiner.ts'
 import type { Member } from '../../config/member.ts'
 import { releaseOf } from '../../config/release.ts'
@@ -26,7 +27,6 @@ import { runningMembers } from '../config/joiner/running.ts'
 import { inventorySource } from '../config/joiner/source.ts'
 import { releaseFor } from '../config/lint.ts'
 import {
-  configNameRefusal,
   examineHost,
   factsOf,
   hostNotes,
@@ -146,11 +146,13 @@ export async function prepareJoining(
     refused:
       unusable ??
       hostsRefusal(servers, expected, (server) => (isFormerJoiner(server, base.ensemble) ? 'leftover' : 'empty')) ??
-      configNameRefusal(servers, base.file) ??
       inventoryChange(target, { servers: entries }).refused,
-    findings: needed.flatMap(({ findings }) => findings),
+    findings: [
+      ...needed.flatMap(({ findings }) => findings),
+      ...(source.separatesLogs ? servers.flatMap(logDeviceFindings) : []),
+    ],
     notes: hostNotes(servers),
-    record: { servers: entries, paths: installers.map(pathsOfInstaller), waitMs },
+    record: { servers: entries, paths: servers.map(({ installer }) => pathsOfInstaller(installer)), waitMs },
     before: servers.flatMap((server) => [
       phase('install', siteName(server), installText(server), () => installEmpty(server, work)),
       startPhase([server], work, false),
@@ -165,6 +167,13 @@ export async function prepareJoining(
 
 const isFollowing = (seen: MemberObservation | undefined): boolean =>
   seen?.synced === true && seen.connectedAs !== 'leader'
+
+function logDeviceFindings(server: NewServer): readonly Finding[] {
+  if (factsOf(server)?.separatesLogs !== false) return []
+  const { dataDir, dataLogDir } = server
+  const message = `${dataLogDir} and ${dataDir} are on the same device on ${siteName(server)}, unlike on the members`
+  return [joinerFinding('joiner.log-device', 'warning', message, { evidence: { dataDir, dataLogDir } })]
+}
 
 /** The host has this id and lists these members, so its data is only a copy of theirs. */
 function isFormerJoiner(server: NewServer, members: Ensemble): boolean {

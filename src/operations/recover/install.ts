@@ -43,7 +43,6 @@ import { listingOf } from '../config/joiner/listing.ts'
 import { unitOf } from '../config/joiner/service.ts'
 import {
   checkPaths,
-  configNameRefusal,
   examineHost,
   factsOf,
   hostNotes,
@@ -135,7 +134,6 @@ export async function planInstalledRecovery(
       )) ??
     hostsRefusal(servers, { releases, snapshotBytes }, (server) => (survivorOf(server) ? 'member' : 'empty')) ??
     inPlace.map((site) => moveRefusal(site, snapshotBytes)).find(Boolean) ??
-    configNameRefusal(servers, survivors[0]?.survey.files.config?.path ?? 'zoo.cfg') ??
     inventory.refused
   const paths = unready === null ? await checkPaths(servers, work) : { refused: unready, notes: [] }
 

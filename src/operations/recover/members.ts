@@ -1,7 +1,7 @@
 /* Generates the new members' configurations, with a survivor's settings and only the new servers as members. */
 
 import { existsSync } from 'node:fs'
-import { dirname, isAbsolute, join, resolve } from 'node:path'
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
 import { normalizeHost } from '../../config/ensemble.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { readMember } from '../../config/files/read-member.ts'
@@ -29,7 +29,7 @@ import { checkedPath } from '../config/generate/options.ts'
 import type { Installer } from '../config/generate/service.ts'
 import type { Listing } from '../config/joiner/listing.ts'
 import { type GeneratedJoiner, parserRefusal } from '../config/joiner/member-files.ts'
-import { installerOf, unitOf } from '../config/joiner/service.ts'
+import { installerOf, peerOf, unitLike, unitOf } from '../config/joiner/service.ts'
 import type { Source } from '../config/joiner/source.ts'
 import { sourceOf } from '../config/joiner/source.ts'
 import { withRequired } from '../snapshot/build/server-settings.ts'
@@ -180,8 +180,10 @@ export function generateMembers(
     const setsAdminPort = (onHost !== null && survivor === undefined) || (plain && isAdminOptIn(release))
     const admin =
       member.adminPort ?? (setsAdminPort ? Number(setting('admin.serverPort') ?? 8080) + (onHost ?? 0) : undefined)
+    const peer = peerOf({ source, zookeeperHome })
     const paths = {
       confDir: directory('confDir')!,
+      configName: peer && basename(peer.config),
       dataDir: directory('dataDir'),
       logDir: directory('logDir'),
       adminPort: release.minor === 4 ? undefined : admin,
@@ -190,7 +192,8 @@ export function generateMembers(
     const inputs = { base, release, present: groups, joiners, companions: source.companions, layout, paths } as const
     const files = withRequired(joinerFiles(own, inputs), required, base)
     refused ??= parserRefusal(own.id, files, inputs) ?? null
-    const unit = (listed && unitOf(listed)) ?? unitName(member)
+    const newUnit = onHost === null ? unitLike(peer, own.id, paths.confDir) : undefined
+    const unit = (listed && unitOf(listed)) ?? survivor?.source.peer?.unit ?? newUnit ?? unitName(member)
     const hasOwnSettings = source === survivor?.source
     const installer = installerOf({ own, files, paths, unit }, { source, zookeeperHome, hasOwnSettings }, bundle)
     return { own, files, paths, installer, survivor: survivor?.server.id }

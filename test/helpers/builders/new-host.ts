@@ -8,7 +8,6 @@ export const NEEDS = {
   dataDir: '/data',
   logDir: '/logs',
   unit: 'zookeeper.service',
-  unitText: '[Service]\nUser=zookeeper\nGroup=zookeeper\n',
   user: 'zookeeper',
   java: 'java',
   releases: ['3.9'],

@@ -6,7 +6,7 @@ import {
   restoreRefusal,
 } from '../../../src/operations/backup/restore-install.ts'
 import { tlsRefusal } from '../../../src/operations/install/generate.ts'
-import { configNameRefusal, hostsRefusal, platformRefusal } from '../../../src/operations/install/hosts.ts'
+import { hostsRefusal, platformRefusal } from '../../../src/operations/install/hosts.ts'
 import {
   absentRefusal,
   contradictionRefusal,
@@ -63,13 +63,6 @@ test('every host that fails is named', () => {
   expect(refusalOf({ ...newServer(2), service: undefined })?.code).toBe('refused.no-executor')
   const observed = { answer: null, failures: [{ unreached: true }] }
   expect(refusalOf({ ...newServer(2), observed })?.code).toBe('refused.unreachable')
-})
-
-test("a host's own unit must read zoo.cfg", () => {
-  const packaged = [newServer(1, { 'kept-unit': '' })]
-  expect(configNameRefusal(packaged, '/conf/zookeeper.properties')?.code).toBe('refused.host')
-  expect(configNameRefusal(packaged, '/conf/zoo.cfg')).toBeNull()
-  expect(configNameRefusal([newServer(1)], '/conf/zookeeper.properties')).toBeNull()
 })
 
 test("the generated files must open the inventory's TLS port", () => {

@@ -6,7 +6,7 @@ import type { NewMember } from '../../../config/profiles/members.ts'
 import type { GeneratedValue, MemberPaths } from '../../../config/profiles/values.ts'
 import type { Release } from '../../../config/release.ts'
 import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
-import { DEFAULT_USER, type Installer, installScript, serviceUnit } from './service.ts'
+import { DEFAULT_USER, type Installer, installScript, serviceUnit, templateRequirements } from './service.ts'
 import { rendered } from './templates.ts'
 
 export interface NewFile {
@@ -33,6 +33,8 @@ export interface FileInputs extends Omit<ConfInputs, 'label'> {
   /** The unit that the inventory's commands name. */
   readonly unit: string | undefined
   readonly zookeeperHome: string
+  /** The Java of its host, if that is not in the PATH of a service. */
+  readonly javaHome?: string | undefined
 }
 
 /** Returns the names of the files that `confFiles` creates. */
@@ -74,7 +76,7 @@ export function unitName({ id, onHost }: Pick<NewMember, 'id' | 'onHost'>): stri
 }
 
 export function memberInstaller(inputs: FileInputs): Installer {
-  const { release, member, paths, openFiles, zookeeperHome, unit = unitName(member) } = inputs
+  const { release, member, paths, openFiles, zookeeperHome, javaHome, unit = unitName(member) } = inputs
   const id = String(member.id)
   const { confDir, dataDir } = paths
   const logDir = paths.logDir ?? dataDir
@@ -85,10 +87,12 @@ export function memberInstaller(inputs: FileInputs): Installer {
     { name: 'myid', text: rendered('config/myid', { id }) },
     // Releases that support db.autocreate need this file for the first start.
     ...(release.minor >= 6 ? [{ name: 'initialize', text: rendered('config/initialize', {}) }] : []),
-    { name: unit, text: serviceUnit({ ...values, openFiles, zookeeperHome }) },
+    { name: unit, text: serviceUnit({ ...values, openFiles, zookeeperHome }, javaHome) },
     { name: 'install.sh', text: installScript('config/install.sh', { ...values, confFiles: names, unit }) },
   ].map(({ name, text }) => ({ name, bytes: Buffer.from(text) }))
-  return { ...values, id: Number(id), line: member.line, unit, user: DEFAULT_USER, files }
+  const requires = templateRequirements(zookeeperHome, javaHome === undefined ? 'java' : `${javaHome}/bin/java`)
+  const destinations = new Map()
+  return { ...values, id: Number(id), line: member.line, unit, user: DEFAULT_USER, files, requires, destinations }
 }
 
 function formatWithComments(

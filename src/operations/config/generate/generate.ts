@@ -62,6 +62,8 @@ export interface GenerateOptions {
   readonly output: string | undefined
   /** Set by --install: the units that the inventory's commands name, by id. */
   readonly units?: ReadonlyMap<number, string | undefined>
+  /** Set by --install: the Java installations that are not in the PATH of a service, by id. */
+  readonly javaHomes?: ReadonlyMap<number, string>
   readonly adopted?: ReadonlyMap<bigint, Member> | undefined
   readonly facts: GivenFacts
   readonly dataDir: string
@@ -176,7 +178,12 @@ export function planGenerate(options: GenerateOptions): Generated {
   checkClientPorts(generated, options.extras, wanted.inventory)
   const shared = { release, profile: profile.name, openFiles: openFiles(profile, facts), zookeeperHome }
   const installers = generated.map((one) =>
-    memberInstaller({ ...shared, ...one, unit: units?.get(Number(one.member.id)) }),
+    memberInstaller({
+      ...shared,
+      ...one,
+      unit: units?.get(Number(one.member.id)),
+      javaHome: options.javaHomes?.get(Number(one.member.id)),
+    }),
   )
   const name = checkedName(options.name)
   const kept = withImmutableFields(

@@ -2,11 +2,19 @@
 
 import type { SiteFile } from '../../../change/install/site.ts'
 import type { ServerLine } from '../../../config/ensemble.ts'
+import type { JoinerPaths } from '../../../config/joiner/joiner.ts'
 import { DEBIAN_HOME } from '../../../config/jvm-env.ts'
+import type { HostRequest } from '../../../ensemble/survey/new-host.ts'
 import { rendered } from './templates.ts'
 
 export const DEFAULT_HOME = '/opt/zookeeper'
 export const DEFAULT_USER = 'zookeeper'
+export const CONFIG_NAME = 'zoo.cfg'
+export const UNIT_DIRECTORY = '/etc/systemd/system'
+/** Where the install scripts keep the files that they replace. */
+export const BACKUP_DIRECTORY = '/var/backups/zkops'
+/** The PATH of a systemd service. */
+export const SERVICE_PATH = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin']
 
 /** Where a server is installed on its host. */
 export interface InstallPaths {
@@ -15,31 +23,61 @@ export interface InstallPaths {
   readonly dataDir: string
   readonly logDir: string
   readonly unit: string
+  /** The name under which zoo.cfg is installed. Journals of earlier releases lack it. */
+  readonly configName?: string
+  /** The shell commands that control the server if it has no unit. */
+  readonly commands?: Readonly<Record<'start' | 'stop', string>> | undefined
 }
+
+/** What a server needs on its host. */
+export type Requirements = Pick<HostRequest, 'launcher' | 'java' | 'groups' | 'ownFiles' | 'serviceFiles'>
 
 /** A server's install.sh, and the files beside it. */
 export interface Installer extends InstallPaths {
   readonly line: ServerLine
   readonly user: string
   readonly files: readonly SiteFile[]
+  readonly requires: Requirements
+  /** The names of the files that replace any at their paths, by path. */
+  readonly destinations: ReadonlyMap<string, string>
+  /** The member whose service is copied. Its configuration directory may be shared with other programs. */
+  readonly origin?: { readonly id: number; readonly isByHand: boolean; readonly hasConfDir: boolean } | undefined
+  /** What `commands` would be on a host without systemd. */
+  readonly fallbackCommands?: InstallPaths['commands']
 }
+
+export const configPathOf = ({
+  confDir,
+  configName = CONFIG_NAME,
+}: Pick<JoinerPaths, 'confDir' | 'configName'>): string => `${confDir}/${configName}`
 
 /** The part of an installer that a journal may record. */
-export function pathsOfInstaller({ id, confDir, dataDir, logDir, unit }: Installer): InstallPaths {
-  return { id, confDir, dataDir, logDir, unit }
+export function pathsOfInstaller(installer: Installer): InstallPaths {
+  const { id, confDir, configName = CONFIG_NAME, dataDir, logDir, unit, commands } = installer
+  return { id, confDir, configName, dataDir, logDir, unit, commands }
 }
 
-export interface UnitValues extends Omit<InstallPaths, 'id' | 'unit'> {
+export interface UnitValues extends Pick<InstallPaths, 'confDir' | 'dataDir' | 'logDir'> {
   readonly id: string
   readonly openFiles: number
   readonly zookeeperHome: string
 }
 
 /** Replacing the line, instead of filling a placeholder, also adapts ejected templates to Debian's package. */
-export function serviceUnit(values: UnitValues): string {
-  const unit = rendered('config/zookeeper.service', { ...values })
+export function serviceUnit(values: UnitValues, javaHome?: string): string {
+  const java = javaHome === undefined ? '' : `Environment=${quoteForUnit(`JAVA_HOME=${javaHome}`)}\n`
+  const unit = rendered('config/zookeeper.service', { ...values }).replace('[Service]\n', (line) => line + java)
   const start = `\nExecStart=${DEBIAN_HOME}/bin/zkServer.sh start-foreground\n`
   return unit.replace(start, () => `\n${rendered('config/debian-launcher.conf', { confDir: values.confDir })}`)
+}
+
+export function quoteForUnit(word: string): string {
+  return /^[\w./@+=-]+$/.test(word) ? word : JSON.stringify(word).replaceAll('%', '%%')
+}
+
+/** What the unit of `serviceUnit` needs. */
+export function templateRequirements(zookeeperHome: string, java: string | undefined): Requirements {
+  return { launcher: `${zookeeperHome}/bin/zkServer.sh`, java, groups: [], ownFiles: [], serviceFiles: [] }
 }
 
 export function installScript(template: string, values: Readonly<Record<string, string>>): string {

@@ -95,6 +95,11 @@ function prepareTemplate(name: string, template: string, values: Readonly<Record
   return /\.ya?ml$/.test(name) ? quoteScalars(template, values) : template
 }
 
+/** A template that an earlier release ejected lacks the placeholders that were added since. Throws `input.*`. */
+export function hasPlaceholder(name: string, placeholder: string): boolean {
+  return readTextFile(templateFile(name)!, LIMITS.template).includes(`{{${placeholder}}}`)
+}
+
 /** Throws `input.*` when a template cannot be read or its placeholders do not match the values. */
 export function rendered(name: string, values: Readonly<Record<string, string | number>>): string {
   const file = templateFile(name) ?? join(packageRoot(), 'templates', name)

@@ -7,7 +7,7 @@
  * 3. The new files are derived from a member's files (config/joiner/joiner.ts) and checked with the parser model.
  * 4. The plan writes the files and lists the next steps.
  */
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { createWriteChange, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
 import { readEnsemble } from '../../../config/ensemble.ts'
 import { memberDefaults, serversOf } from '../../../config/inventory/from-config.ts'
@@ -37,7 +37,7 @@ import type { Installer } from '../generate/service.ts'
 import { releaseFor } from '../lint.ts'
 import type { Listing } from './listing.ts'
 import { type GeneratedJoiner, ownFiles, parserRefusal } from './member-files.ts'
-import { DEFAULT_UNIT, homeText, installerOf, nextSteps, serviceFindings, unitOf } from './service.ts'
+import { DEFAULT_UNIT, homeText, installerOf, nextSteps, peerOf, serviceFindings, unitLike, unitOf } from './service.ts'
 import { localSource, type Source } from './source.ts'
 
 export interface JoinerOptions {
@@ -50,7 +50,7 @@ export interface JoinerOptions {
   readonly live?: LiveOptions | undefined
   readonly zookeeper: string | undefined
   readonly output: string
-  /** Defaults to the directory of `config` in the inventory, or else to /etc/zookeeper. */
+  /** Defaults to the directory of `config` in the inventory, or else to that of the members, or to /etc/zookeeper. */
   readonly confDir: string | undefined
   readonly dataDir: string | undefined
   readonly logDir: string | undefined
@@ -131,18 +131,22 @@ interface GeneratedJoiners {
 /** Generates the files of servers that join together. */
 export function generateJoiners(
   joiners: readonly Joiner[],
-  options: Pick<JoinerOptions, Exclude<keyof JoinerPaths, 'securePort'> | 'output' | 'zookeeperHome'>,
+  options: Pick<JoinerOptions, Exclude<keyof JoinerPaths, 'securePort' | 'configName'> | 'output' | 'zookeeperHome'>,
   { source, release, present, live, listing }: JoinerContext,
 ): GeneratedJoiners {
   const { members, companions } = source
   const { output, zookeeperHome } = options
   const base = members[0]!
-  const shared = { base, release, present, joiners, companions }
+  const service = { source, zookeeperHome }
+  const peer = peerOf(service)
+  const shared = { base, release, present, joiners, companions, hasOtherLauncher: peer !== undefined }
   const generated = joiners.map((own): GeneratedJoiner => {
     const { host } = own.line.addresses[0]!
     const listed = listing?.serverAt(Number(own.id), host)
+    const config = listed?.config ?? peer?.config ?? '/etc/zookeeper/zoo.cfg'
     const paths = {
-      confDir: options.confDir ?? dirname(listed?.config ?? '/etc/zookeeper/zoo.cfg'),
+      confDir: options.confDir ?? dirname(config),
+      configName: peer && basename(config),
       dataDir: options.dataDir ?? listed?.dataDir ?? undefined,
       logDir: options.logDir ?? listed?.dataLogDir ?? undefined,
       adminPort: options.adminPort,
@@ -151,8 +155,10 @@ export function generateJoiners(
     const directory = joiners.length === 1 ? output : join(output, String(own.id))
     const lines = [...readEnsemble(present).servers.values(), ...joiners.map(({ line }) => line)]
     const sharesHost = lines.some((line) => line !== own.line && line.addresses[0]?.host === host)
-    const unit = (listed && unitOf(listed)) ?? (sharesHost ? `zookeeper-${own.id}.service` : DEFAULT_UNIT)
-    return { own, paths, directory, unit, files: joinerFiles(own, { ...shared, paths }) }
+    const copied = unitLike(peer, own.id, paths.confDir) ?? DEFAULT_UNIT
+    const isTaken = sharesHost && copied === (peer?.unit ?? DEFAULT_UNIT)
+    const unit = (listed && unitOf(listed)) ?? (isTaken ? `zookeeper-${own.id}.service` : copied)
+    return { own, paths, directory, unit, sharesHost, files: joinerFiles(own, { ...shared, paths }) }
   })
   const { paths } = generated[0]!
   const inherited = options.dataDir === undefined && paths.dataDir === settingOf(base, 'dataDir')?.value
@@ -160,7 +166,6 @@ export function generateJoiners(
   const refused =
     refuseJoiners(inputs, members, live) ??
     generated.flatMap((one) => parserRefusal(one.own.id, one.files, { paths: one.paths, release }) ?? [])[0]
-  const service = { source, zookeeperHome }
   const installers = refused === undefined ? generated.map((one) => installerOf(one, service)) : []
   const findings = [
     ...(source.findings ?? []),

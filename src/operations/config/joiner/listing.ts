@@ -13,6 +13,7 @@ import { readInventory } from '../../../ensemble/inventory/read.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import { isAccessible } from '../../../support/file-status.ts'
 import { hostPort } from '../../../support/host-port.ts'
+import { configPathOf } from '../generate/service.ts'
 import type { GeneratedJoiner } from './member-files.ts'
 
 type ListedJoiner = Pick<GeneratedJoiner, 'own' | 'files' | 'paths'>
@@ -69,7 +70,7 @@ export function entryOf(
     ...derived,
     clientHost: forwarded?.clientHost ?? (remoteLoopback ? derived.host : derived.clientHost),
     ports: { ...derived.ports, client: (forwarded ?? derived).ports.client },
-    config: listed.some(({ config }) => config !== null) ? `${paths.confDir}/zoo.cfg` : null,
+    config: listed.some(({ config }) => config !== null) ? configPathOf(paths) : null,
   }
   return line.client === null || (matchesServerLine(server, line) && old?.clientAddress === undefined)
     ? server

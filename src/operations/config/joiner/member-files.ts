@@ -42,6 +42,8 @@ export interface GeneratedJoiner {
   readonly directory: string
   /** The name of its systemd unit. */
   readonly unit: string
+  /** A member is on the same host. */
+  readonly sharesHost?: boolean
 }
 
 /** Checks the files with the model of the server's parser. */

@@ -1,20 +1,36 @@
-/* A joiner's systemd unit and install script. The unit is copied from an existing member if possible. */
+/* A new server's service and install script. The service is copied from an existing member if possible. */
 
 import { posix } from 'node:path'
+import type { SiteFile } from '../../../change/install/site.ts'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { joinerFinding } from '../../../config/joiner/findings.ts'
-import { type Member, settingOf } from '../../../config/member.ts'
+import { settingOf } from '../../../config/member.ts'
 import { startedUnit } from '../../../ensemble/supervisor/systemctl.ts'
 import { packagedScript } from '../../../net/remote/script.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { quoted } from '../../../support/shell-words.ts'
-import { DEFAULT_HOME, DEFAULT_USER, type Installer, installScript, serviceUnit } from '../generate/service.ts'
+import {
+  CONFIG_NAME,
+  configPathOf,
+  DEFAULT_HOME,
+  DEFAULT_USER,
+  type Installer,
+  type InstallPaths,
+  installScript,
+  quoteForUnit,
+  SERVICE_PATH,
+  serviceUnit,
+  templateRequirements,
+} from '../generate/service.ts'
 import { installCommand } from '../install-command.ts'
+import { byHandCommands, byHandFiles } from './by-hand.ts'
+import { adaptedText, copyOf, type Moves, type ServiceCopy, serviceFunctions } from './copy.ts'
 import type { GeneratedJoiner } from './member-files.ts'
+import type { Peer } from './peer.ts'
 import type { Source } from './source.ts'
 
+/** A unit of which only the text is known. */
 export interface MemberUnit {
-  /** The unit and its drop-ins, as `systemctl cat` prints them. */
   readonly text: string
   /** The path of the member's zoo.cfg on its own host. */
   readonly config: string
@@ -28,6 +44,14 @@ export interface ServiceInputs {
   readonly hasOwnSettings?: boolean
 }
 
+type Target = Required<Omit<InstallPaths, 'commands'>>
+
+/** The part of an installer that depends on where its service comes from. */
+interface Service extends Pick<Installer, 'user' | 'requires' | 'origin' | 'commands' | 'fallbackCommands'> {
+  readonly files: readonly SiteFile[]
+  readonly copy: ServiceCopy
+}
+
 export const DEFAULT_UNIT = 'zookeeper.service'
 const OPEN_FILES = 65_536
 
@@ -39,64 +63,183 @@ export function unitOf({ id, restart, start }: InventoryServer): string | undefi
   return name.endsWith('.service') ? name : `${name}.service`
 }
 
+/** The member whose installation is copied. */
+export function peerOf({ source, zookeeperHome }: ServiceInputs): Peer | undefined {
+  return zookeeperHome === undefined ? source.peer : undefined
+}
+
+/**
+ * The peer's unit, with the new id in place of its own. An instance keeps its name unless `confDir` differs from the
+ * peer's, because its paths may depend on that name.
+ */
+export function unitLike(peer: Peer | undefined, id: bigint, confDir: string): string | undefined {
+  if (peer?.unit === undefined) return undefined
+  const isInitScript = peer.files.some(({ role }) => role === 'init-script')
+  const keepsName = isInitScript || (peer.unit.includes('@') && confDir === peer.confDir.path)
+  return keepsName ? peer.unit : peer.unit.replace(new RegExp(`(?<=[-_@a-z])${peer.id}(?=\\.service$)`), String(id))
+}
+
 /** With `bundle`, the script also installs a restored tree, and keeps the old data under that undo id. */
 export function installerOf(
   joiner: Omit<GeneratedJoiner, 'directory'>,
   inputs: ServiceInputs,
   bundle?: string,
 ): Installer {
-  const { own, paths: memberPaths, files, unit } = joiner
-  const { source, zookeeperHome = source.home ?? DEFAULT_HOME } = inputs
-  const base = source.members[0]!
-  const id = String(own.id)
-  const copied = copiedUnit(inputs)
+  const { own, paths, unit } = joiner
+  const base = inputs.source.members[0]!
+  const peer = peerOf(inputs)
   // The server resolves relative paths against its working directory.
-  const absolute = (path: string): string => posix.resolve('/', directive(copied, 'WorkingDirectory') ?? '', path)
-  const confDir = absolute(memberPaths.confDir)
-  const dataDir = absolute(memberPaths.dataDir ?? settingOf(base, 'dataDir')!.value)
-  const logDir = absolute(memberPaths.logDir ?? settingOf(base, 'dataLogDir')?.value ?? dataDir)
-  const paths = (quote: (path: string) => string): Readonly<Record<'confDir' | 'dataDir' | 'logDir', string>> => ({
-    confDir: quote(confDir),
-    dataDir: quote(dataDir),
-    logDir: quote(logDir),
-  })
-  const text =
-    copied === undefined
-      ? serviceUnit({ id, ...paths(quoteForUnit), openFiles: OPEN_FILES, zookeeperHome })
-      : adaptUnit(copied, base, id, { confDir, dataDir, logDir })
-  const user = directive(copied, 'User') ?? source.user ?? DEFAULT_USER
+  const cwd = peer?.cwd ?? directives(copiedUnit(inputs), 'WorkingDirectory').at(-1)?.replace(/^-/, '') ?? ''
+  const absolute = (path: string): string => posix.resolve('/', cwd, path)
+  const confDir = absolute(paths.confDir)
+  const dataDir = absolute(paths.dataDir ?? settingOf(base, 'dataDir')!.value)
+  const logDir = absolute(paths.logDir ?? settingOf(base, 'dataLogDir')?.value ?? dataDir)
+  const target = { id: Number(own.id), confDir, configName: paths.configName ?? CONFIG_NAME, dataDir, logDir, unit }
+  const names = joiner.files.flatMap(({ name }) => (name === 'myid' ? [] : [name]))
+  const confPaths = new Map(
+    names.map((name) => [name, name === CONFIG_NAME ? configPathOf(target) : `${confDir}/${name}`]),
+  )
+  const { copy, files, ...service } =
+    peer === undefined ? unitService(target, inputs, bundle) : peerService(peer, joiner, target, inputs, confPaths)
   const hasOwnSettings = String(inputs.hasOwnSettings ?? false)
   const script = installScript(`config/install-${bundle === undefined ? 'joiner' : 'restored'}.sh`, {
     ...(bundle === undefined ? {} : { bundle, hasOwnSettings, swap: packagedScript('swap').trimEnd() }),
-    id,
-    ...paths(quoted),
+    id: String(own.id),
+    confDir: quoted(confDir),
+    dataDir: quoted(dataDir),
+    logDir: quoted(logDir),
     unit: quoted(unit),
-    user: quoted(user),
-    confFiles: files.flatMap(({ name }) => (name === 'myid' ? [] : [name])).join(' '),
+    user: quoted(service.user),
+    confFiles: names.join(' '),
+    service: serviceFunctions(copy, target.configName),
   })
+  const destinations = new Map([
+    ...[...confPaths].map(([name, path]) => [path, name] as const),
+    ...copy.files.filter(({ unless }) => unless === undefined).map(({ path, name }) => [path, name] as const),
+  ])
+  const staged = [...joiner.files, ...files, { name: 'install.sh', bytes: Buffer.from(script) }]
+  return { ...target, ...service, line: own.line, files: staged, destinations }
+}
+
+function movesOf({ source }: ServiceInputs, config: string, target: Target): Moves {
+  const base = source.members[0]!
+  return [
+    [settingOf(base, 'dataLogDir')?.value, target.logDir],
+    [settingOf(base, 'dataDir')?.value, target.dataDir],
+    [posix.dirname(config), target.confDir],
+    [config, configPathOf(target)],
+  ]
+}
+
+/** Unless the unit names the configuration directory, zkServer.sh looks for zoo.cfg in the installation directory. */
+function confDirSetting(texts: readonly string[], config: string, { confDir }: Target): string {
+  const old = posix.dirname(config)
+  const findsConfig = confDir === old || texts.some((text) => text.includes(old))
+  return findsConfig ? '' : `\n[Service]\nEnvironment=${quoteForUnit(`ZOOCFGDIR=${confDir}`)}\n`
+}
+
+function peerService(
+  peer: Peer,
+  { sharesHost = false }: Pick<GeneratedJoiner, 'sharesHost'>,
+  target: Target,
+  inputs: ServiceInputs,
+  confPaths: ReadonlyMap<string, string>,
+): Service {
+  const { id, user, byHand, launcher, java } = peer
+  const setting = confDirSetting(
+    peer.files.map(({ text }) => text),
+    peer.config,
+    target,
+  )
+  const files = peer.files.map((file) => (file.role === 'unit' ? { ...file, text: file.text + setting } : file))
+  const copy = copyOf(
+    { ...peer, files },
+    { ...target, moves: movesOf(inputs, peer.config, target), keepsFiles: sharesHost },
+    confPaths,
+    byHand === undefined ? [] : byHandFiles(peer, byHand, target),
+  )
+  const installed = [...confPaths.values(), ...copy.files.map(({ path }) => path)]
+  const initScript = copy.initScript && quoted(copy.initScript)
+  const fallbackCommands =
+    initScript === undefined
+      ? byHandCommands(peer, target)
+      : { start: `${initScript} start`, stop: `${initScript} stop` }
+  const isInPath = java !== undefined && SERVICE_PATH.includes(posix.dirname(java)) && peer.command[0] !== java
+  return {
+    user,
+    copy,
+    files: copy.files.map(({ name, bytes }) => ({ name, bytes })),
+    origin: { id, isByHand: byHand !== undefined, hasConfDir: copy.confDir !== undefined },
+    requires: {
+      launcher,
+      java: isInPath ? 'java' : java,
+      groups: [...peer.memberOf, ...peer.groups],
+      ownFiles: peer.neededFiles.filter((path) => !installed.includes(path)),
+      serviceFiles: peer.privateFiles,
+    },
+    fallbackCommands,
+    // A member that is replaced in place gets no unit.
+    commands: inputs.hasOwnSettings && byHand !== undefined ? fallbackCommands : undefined,
+  }
+}
+
+/** A service from the text of a member's unit, or from the template. */
+function unitService(target: Target, inputs: ServiceInputs, bundle: string | undefined): Service {
+  const { source } = inputs
+  const copied = copiedUnit(inputs)
+  const zookeeperHome = inputs.zookeeperHome ?? source.home ?? DEFAULT_HOME
+  const text = copied === undefined ? templateUnit(target, zookeeperHome) : adaptedUnit(copied, inputs, target)
+  const groups = ['Group', 'SupplementaryGroups'].flatMap((key) =>
+    directives(copied, key).flatMap((value) => value.split(/\s+/)),
+  )
+  const requires = {
+    launcher: /^[-@+!"]*(\/[^\s"]+)/.exec(directives(copied, 'ExecStart').at(-1) ?? '')?.[1],
+    java: undefined,
+    groups,
+    ownFiles: [],
+    serviceFiles: directives(copied, 'EnvironmentFile').filter((path) => path.startsWith('/')),
+  }
+  const selectedJava = source.members[0]!.jvm?.java
   // The install script recognizes its own unit by the first line.
   const header = `# Generated by zkops${bundle === undefined ? ' config joiner' : ''}.\n`
-  const service = [
-    { name: unit, bytes: Buffer.from(header + text) },
-    { name: 'install.sh', bytes: Buffer.from(script) },
-  ]
-  return { id: Number(id), line: own.line, confDir, dataDir, logDir, unit, user, files: [...files, ...service] }
+  return {
+    user: directives(copied, 'User').at(-1) ?? source.user ?? DEFAULT_USER,
+    files: [{ name: target.unit, bytes: Buffer.from(header + text) }],
+    copy: { isCopied: false, memberOf: [], groups, files: [], directories: [], confDir: undefined, confFiles: [] },
+    requires: copied
+      ? requires
+      : templateRequirements(zookeeperHome, selectedJava === null ? undefined : (selectedJava ?? 'java')),
+  }
+}
+
+function templateUnit({ id, confDir, dataDir, logDir }: Target, zookeeperHome: string): string {
+  const paths = { confDir: quoteForUnit(confDir), dataDir: quoteForUnit(dataDir), logDir: quoteForUnit(logDir) }
+  return serviceUnit({ id: String(id), ...paths, openFiles: OPEN_FILES, zookeeperHome })
+}
+
+function adaptedUnit({ text, config }: MemberUnit, inputs: ServiceInputs, target: Target): string {
+  const adapted = adaptedText(
+    text.replace(/^# Generated by zkops.*\n/gm, ''),
+    target.id,
+    movesOf(inputs, config, target),
+  )
+  return adapted + confDirSetting([text], config, target)
 }
 
 /** Where the unit expects ZooKeeper, as part of an instruction. */
 export function homeText(inputs: ServiceInputs): string {
-  if (copiedUnit(inputs) !== undefined) return 'at the same path as on the members'
+  if ((peerOf(inputs) ?? copiedUnit(inputs)) !== undefined) return 'at the same path as on the members'
   return `in ${inputs.zookeeperHome ?? `${inputs.source.home ?? DEFAULT_HOME} (or pass --zookeeper-home)`}`
 }
 
-/** Reports the files that the unit reads and the new host may lack. */
+/** Reports the files that the service reads, and that are not copied. */
 export function serviceFindings(inputs: ServiceInputs): readonly Finding[] {
-  const files = [...(copiedUnit(inputs)?.text ?? '').matchAll(/^EnvironmentFile=-?(.+)$/gm)].map(([, value]) => ({
-    key: 'EnvironmentFile',
-    value: value!,
-  }))
-  if (files.length === 0) return []
-  const message = `the new member needs the environment files of the unit: ${files.map(({ value }) => value).join(', ')}`
+  const paths =
+    peerOf(inputs)?.privateFiles ??
+    directives(copiedUnit(inputs), 'EnvironmentFile').map((path) => path.replace(/^-/, ''))
+  if (paths.length === 0) return []
+  const files = paths.map((value) => ({ key: 'EnvironmentFile', value }))
+  const message = `the new member needs the environment files of the unit: ${paths.join(', ')}`
   return [joinerFinding('joiner.own-files', 'info', message, { evidence: { files } })]
 }
 
@@ -108,40 +251,10 @@ function copiedUnit({ source: { unit: memberUnit }, zookeeperHome }: ServiceInpu
     : undefined
 }
 
-function directive(unit: MemberUnit | undefined, key: string): string | undefined {
-  return [...(unit?.text.matchAll(new RegExp(`^${key}=-?(.*)$`, 'gm')) ?? [])].at(-1)?.[1]?.trim() || undefined
-}
-
-function quoteForUnit(path: string): string {
-  return /^[\w./@+-]+$/.test(path) ? path : JSON.stringify(path).replaceAll('%', '%%')
-}
-
-/** Replaces the member's id and paths with the joiner's. */
-function adaptUnit(
-  { text, config }: MemberUnit,
-  base: Member,
-  id: string,
-  { confDir, dataDir, logDir }: Readonly<Record<'confDir' | 'dataDir' | 'logDir', string>>,
-): string {
-  const oldConfDir = posix.dirname(config)
-  const pairs = [
-    [settingOf(base, 'dataLogDir')?.value, logDir],
-    [settingOf(base, 'dataDir')?.value, dataDir],
-    [oldConfDir, confDir],
-    [config, `${confDir}/zoo.cfg`],
-  ] as const
-  const moves = new Map(pairs.flatMap(([from, to]) => (from?.startsWith('/') ? [[from, to] as const] : [])))
-  const longestFirst = [...moves.keys()].sort((a, b) => b.length - a.length)
-  const moved = text
-    .replace(/^# (\/\S+|Generated by zkops.*)\n/gm, '')
-    .replace(/^(Description=.*\b(?:member|server) )\d+/m, `$1${id}`)
-    .replace(/(?<![\w.%}/])\/[^\s"':]*/g, (path) => {
-      const from = longestFirst.find((one) => path === one || path.startsWith(`${one}/`))
-      return from === undefined ? path : quoteForUnit(moves.get(from)!) + path.slice(from.length)
-    })
-  // Unless the unit names the configuration directory, zkServer.sh looks for zoo.cfg in the installation directory.
-  const findsConfig = confDir === oldConfDir || text.includes(oldConfDir)
-  return findsConfig ? moved : `${moved}\n[Service]\nEnvironment=ZOOCFGDIR=${quoteForUnit(confDir)}\n`
+function directives(unit: MemberUnit | undefined, key: string): readonly string[] {
+  return [...(unit?.text.matchAll(new RegExp(`^${key}=(.*)$`, 'gm')) ?? [])]
+    .map(([, value]) => value!.trim())
+    .filter(Boolean)
 }
 
 interface StepContext {

@@ -1,23 +1,30 @@
 /* The configuration that a joiner's files are copied from: local files, or a member's files read through its executor. */
 
 import { dirname, join, resolve } from 'node:path'
-import { buildMember } from '../../../config/files/load.ts'
+import { buildMember, flagSettings } from '../../../config/files/load.ts'
 import { modeForCopies } from '../../../config/files/read-by-others.ts'
 import { configsAt, readConfig } from '../../../config/files/read-member.ts'
 import { readBytes } from '../../../config/files/server-view.ts'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { parseProperties } from '../../../config/java/properties.ts'
 import { COMPANION_NAMES, type JoinerFile } from '../../../config/joiner/joiner.ts'
+import { parseJvmFlags } from '../../../config/jvm-env.ts'
 import { type Member, settingOf, settingsOf } from '../../../config/member.ts'
 import { withPeerHosts } from '../../../config/topology.ts'
+import { installationLibrary } from '../../../datadir/installation/script.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
-import type { Section } from '../../../net/remote/frame.ts'
+import { containerOf } from '../../../net/platform/container.ts'
+import { type Section, utf8 } from '../../../net/remote/frame.ts'
 import { packagedScript, runScript } from '../../../net/remote/script.ts'
 import { isCode } from '../../../support/errors.ts'
 import { namesIn } from '../../../support/file-status.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { CONFIG_NAME } from '../generate/service.ts'
+import { hasPlaceholder } from '../generate/templates.ts'
+import { withCallerEnvironment } from './by-hand.ts'
 import { companionsOf, launcherOf } from './member-files.ts'
-import { DEFAULT_UNIT, type MemberUnit, unitOf } from './service.ts'
+import { jvmOptions, type Peer, parsePeer } from './peer.ts'
+import { type MemberUnit, unitOf } from './service.ts'
 
 export interface Source {
   /** The first member is copied, and the others must agree with it. */
@@ -25,6 +32,8 @@ export interface Source {
   readonly companions: readonly JoinerFile[]
   /** The mode of the new files, or undefined for the default. */
   readonly mode: number | undefined
+  /** How the member is installed, if its host was asked. */
+  readonly peer?: Peer | undefined
   readonly unit?: MemberUnit | undefined
   /** The member's installation directory. */
   readonly home?: string | undefined
@@ -32,6 +41,8 @@ export interface Source {
   readonly user?: string | undefined
   /** The size of its newest snapshot. */
   readonly snapshotBytes?: number
+  /** Its transaction logs are on another device than its snapshots. */
+  readonly separatesLogs?: boolean
   readonly findings?: readonly Finding[]
 }
 
@@ -80,31 +91,51 @@ export async function inventorySource(
   return problem
 }
 
-/** Reads a member's files in one round trip (templates/exec/settings.sh). Otherwise returns the reason. */
+/** Reads a member's files in one round trip (templates/exec/settings.sh and peer.sh). Otherwise returns the reason. */
 export async function remoteSource(
   server: InventoryServer,
   config: string,
   signal: AbortSignal,
 ): Promise<Source | string> {
   const { id } = server
-  const args = [config, unitOf(server) ?? DEFAULT_UNIT, ...COMPANION_NAMES]
-  const { sections, failure } = await runScript(server, packagedScript('settings'), { args, signal })
-  const find = (kind: string): Section | undefined => sections.find((one) => one.kind === kind)
+  const args = [config, unitOf(server) ?? '', ...COMPANION_NAMES]
+  // A container has no service to copy.
+  const parts = containerOf(server)
+    ? ['processes', 'settings'].map(packagedScript)
+    : [installationLibrary(), ...['settings', 'peer'].map(packagedScript)]
+  const { sections, failure } = await runScript(server, parts.join('\n'), { args, signal })
+  const find = (kind: string): Section | undefined => sections.find((section) => section.kind === kind)
   const bytesOf = (kind: string): Buffer => Buffer.from(find(kind)?.body ?? '', 'latin1')
   if (failure !== undefined) return failure.message
   if (find('denied')) return `cannot read ${find('denied')!.detail} of server ${id}: permission denied`
-  if (!find('config')) return `${config} does not exist on server ${id}`
-  const companions = COMPANION_NAMES.filter(find).map((name) => ({ name, bytes: bytesOf(name) }))
-  const member = readConfig(config, bytesOf('config'))
+  if (!find(CONFIG_NAME)) return `${config} does not exist on server ${id}`
+  const peer = parsePeer(sections, { id, config, confNames: [CONFIG_NAME, ...COMPANION_NAMES] })
+  const read = COMPANION_NAMES.filter(find).map((name) => ({ name, bytes: bytesOf(name) }))
+  const companions = withCallerEnvironment(read, peer, launcherOf(read))
+  const { properties } = readConfig(config, bytesOf(CONFIG_NAME))
   const dynamic = { file: config, settings: settingsOf(config, parseProperties(bytesOf('dynamic'))) }
+  const member = buildMember(config, properties, launcherOf(companions), dynamic, id)
+  const flags = new Map([...member.flags, ...flagSettings(parseJvmFlags(config, jvmOptions(peer?.command ?? [])))])
+  const hasOwnCommands = (server.restart ?? server.start) !== null && unitOf(server) === undefined
   return {
-    members: [{ ...buildMember(config, member.properties, launcherOf(companions), dynamic, id), dynamic: null }],
+    members: [{ ...member, flags, dynamic: null }],
     companions,
-    // The files may contain secrets, and their original mode is unknown.
+    // The files may contain secrets.
     mode: 0o600,
-    unit: find('unit') && { text: bytesOf('unit').toString(), config },
+    ...(scriptsCopyService() ? { peer } : { unit: peer && mergedUnit(peer) }),
     home: find('home')?.detail,
-    user: (server.restart ?? server.start) !== null && unitOf(server) === undefined ? find('owner')?.detail : undefined,
+    user: hasOwnCommands ? find('owner')?.detail : undefined,
     snapshotBytes: Number(find('size')?.detail) || 0,
+    separatesLogs: find('separate') !== undefined,
   }
+}
+
+/** The install scripts that earlier releases ejected install nothing but one unit file. */
+function scriptsCopyService(): boolean {
+  return ['joiner', 'restored'].every((name) => hasPlaceholder(`config/install-${name}.sh`, 'service'))
+}
+
+function mergedUnit({ files, config }: Peer): MemberUnit {
+  const texts = files.filter(({ role }) => role === 'unit' || role === 'drop-in').map(({ text }) => utf8(text))
+  return { text: texts.join('\n'), config }
 }

@@ -1,0 +1,142 @@
+/* Plans the copy of a member's service for a new server, and renders it as the functions of its install script. */
+import { posix } from 'node:path'
+import type { SiteFile } from '../../../change/install/site.ts'
+import { call } from '../../../change/member/host.ts'
+import { quoted } from '../../../support/shell-words.ts'
+import { BACKUP_DIRECTORY, quoteForUnit, UNIT_DIRECTORY } from '../generate/service.ts'
+import { rendered } from '../generate/templates.ts'
+import type { Attributes, Peer, PeerEntry, PeerFile } from './peer.ts'
+
+/** Pairs of a member's path and the new server's. */
+export type Moves = readonly (readonly [from: string | undefined, to: string])[]
+
+export interface CopiedFile extends SiteFile, PeerEntry {
+  /** It is installed only if this path does not exist. */
+  readonly unless: string | undefined
+}
+
+export interface CopyTarget {
+  readonly id: number
+  readonly unit: string
+  readonly moves: Moves
+  /** The host has a member's installation, whose files stay as they are. */
+  readonly keepsFiles: boolean
+}
+
+export interface ServiceCopy {
+  /** False if only a unit is installed. */
+  readonly isCopied: boolean
+  /** The groups of the user. The first is its primary group. */
+  readonly memberOf: readonly string[]
+  /** The other groups that must exist. */
+  readonly groups: readonly string[]
+  readonly files: readonly CopiedFile[]
+  readonly initScript?: string | undefined
+  readonly directories: readonly PeerEntry[]
+  /** The configuration directory and its files, if it has the member's path. */
+  readonly confDir: PeerEntry | undefined
+  readonly confFiles: readonly PeerEntry[]
+}
+
+const PACKAGED = /^\/(usr\/)?lib\//
+
+function movedPath(path: string, moves: Moves, quote: (path: string) => string = String): string {
+  const applying = moves.filter(([from]) => from?.startsWith('/') && `${path}/`.startsWith(`${from}/`))
+  const [from, to] = applying.toReversed().toSorted(([a], [b]) => b!.length - a!.length)[0] ?? []
+  return to === undefined || to === from ? path : quote(to) + path.slice(from!.length)
+}
+
+/** Replaces the member's id and paths with those of the new server. */
+export function adaptedText(text: string, id: number, moves: Moves): string {
+  return text
+    .replace(/^(Description=.*\b(?:member|server) )\d+/m, `$1${id}`)
+    .replace(/(?<![\w.%}/])\/[^\s"':]*/g, (path) => movedPath(path, moves, quoteForUnit))
+}
+
+/** The files of a unit go where the administrator's belong, under the name of the new unit. */
+function destinationOf({ role, path }: PeerFile, peer: Peer, { unit, moves }: CopyTarget): string {
+  const name = posix.basename(path)
+  if (role === 'unit') return `${UNIT_DIRECTORY}/${name.endsWith('@.service') ? name : unit}`
+  if (role !== 'drop-in') return movedPath(path, moves)
+  const directory = posix.basename(posix.dirname(path))
+  return `${UNIT_DIRECTORY}/${directory === `${peer.unit}.d` ? `${unit}.d` : directory}/${name}`
+}
+
+/** Only the server's user is created, so root takes the place of any other owner. */
+function attributesOf({ mode, owner, group }: Attributes, { user }: Peer): Attributes {
+  return { mode, owner: owner === user ? user : 'root', group: group === 'UNKNOWN' ? 'root' : group }
+}
+
+/** `confPaths` has the path of each file of the configuration on the new host, by name. `generated` needs no changes. */
+export function copyOf(
+  peer: Peer,
+  target: CopyTarget,
+  confPaths: ReadonlyMap<string, string>,
+  generated: readonly PeerFile[],
+): ServiceCopy {
+  const { id, unit, moves, keepsFiles } = target
+  const copies = [...peer.files, ...generated].map((file): CopiedFile => {
+    const path = destinationOf(file, peer, target)
+    const text = generated.includes(file) ? file.text : adaptedText(file.text, id, moves)
+    const isPackaged = PACKAGED.test(file.path) && text === file.text && unit === peer.unit
+    const isShared = keepsFiles && peer.files.some((other) => other.path === path)
+    const name = file.role === 'unit' ? unit : path.slice(1).replaceAll('/', '-')
+    const unless = isPackaged || isShared ? file.path : undefined
+    return { ...attributesOf(file, peer), path, name, bytes: Buffer.from(text, 'latin1'), unless }
+  })
+  const installed = new Set(confPaths.values())
+  const files = [...new Map(copies.map((file) => [file.path, file])).values()].filter(
+    ({ path }) => !installed.has(path),
+  )
+  const hasConfDir = movedPath(peer.confDir.path, moves) === peer.confDir.path
+  const confDir = hasConfDir ? { ...peer.confDir, ...attributesOf(peer.confDir, peer) } : undefined
+  const confFiles = [...(hasConfDir ? peer.confFiles : [])].map(([name, attributes]) => ({
+    ...attributesOf(attributes, peer),
+    path: confPaths.get(name)!,
+  }))
+  const directories = peer.directories.map((entry) => ({
+    ...attributesOf(entry, peer),
+    path: movedPath(entry.path, moves),
+  }))
+  const owning = [...files, ...directories, ...confFiles, ...(confDir ? [confDir] : [])].map(({ group }) => group)
+  const groups = [...new Set([...peer.groups, ...owning])].filter((name) => !['root', ...peer.memberOf].includes(name))
+  const initScript = peer.files.find(({ role }) => role === 'init-script')?.path
+  return { isCopied: true, initScript, memberOf: peer.memberOf, groups, files, directories, confDir, confFiles }
+}
+
+/** A unit that is not known to be a running member's does not replace one that the host has, unless zkops installed that. */
+const UNIT_IF_MISSING = [
+  `if systemctl cat "$unit" >/dev/null 2>&1 && ! grep -qsF "$(head -n 1 "$unit")" "${UNIT_DIRECTORY}/$unit"; then`,
+  '  echo "This host already has $unit, which was kept."',
+  '  return',
+  'fi',
+  `install -D -m 644 "$unit" "${UNIT_DIRECTORY}/$unit"`,
+]
+
+/** The functions make_accounts, install_files and install_unit. */
+export function serviceFunctions(copy: ServiceCopy, configName: string): string {
+  const { isCopied, memberOf, groups, files, directories, confDir, confFiles } = copy
+  const apply = (name: string, { mode, owner, group, path }: PeerEntry, ...rest: readonly string[]): string =>
+    call(name, mode, owner, group, path, ...rest)
+  const install = (file: CopiedFile): string =>
+    `${file.unless === undefined ? '' : `[ -e ${quoted(file.unless)} ] || `}${apply('copy_file', file, `./${file.name}`)}`
+  const belongsToUnit = ({ path }: CopiedFile): boolean => path.startsWith(`${UNIT_DIRECTORY}/`)
+  const body = (lines: readonly string[]): string => lines.join('\n  ') || ':'
+  return rendered('config/install-service.sh', {
+    isCopied: String(isCopied),
+    hasPeersConfDir: String(confDir !== undefined),
+    configName: quoted(configName),
+    backups: BACKUP_DIRECTORY,
+    accounts: body([
+      ...[...memberOf, ...groups].map((name) => call('add_group', name)),
+      ...(memberOf.length === 0 ? [] : [call('add_user', ...memberOf)]),
+      ...(confDir === undefined ? [] : [apply('make_directory', confDir)]),
+    ]),
+    files: body([
+      ...confFiles.map((file) => apply('set_attributes', file)),
+      ...directories.map((directory) => apply('make_writable', directory)),
+      ...files.filter((file) => !belongsToUnit(file)).map(install),
+    ]),
+    unitFiles: body(isCopied ? files.filter(belongsToUnit).map(install) : UNIT_IF_MISSING),
+  }).trimEnd()
+}

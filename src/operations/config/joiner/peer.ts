@@ -1,0 +1,134 @@
+/*
+ * How a member is installed. Pure. templates/exec/peer.sh prints these sections, in which ENTRY is "MODE OWNER GROUP PATH":
+ *
+ *   account USER, groups          the groups of the account follow, and those of the server
+ *   cwd, launcher, java PATH      of the server
+ *   arguments, variables          one on each line; only the variables that a launcher or Java reads
+ *   service NAME                  its unit or init script
+ *   by-hand OPEN-FILES            it has neither; the command that zkServer.sh would run without the caller's flags follows
+ *   unit, drop-in, init-script, variable-file, file ENTRY    the content follows
+ *   conf, directory ENTRY         the directory of its configuration, and others that it needs
+ *   private, needed PATH          a file that the service reads, or the server, and that is not copied
+ */
+import { posix } from 'node:path'
+import { type Section, utf8 } from '../../../net/remote/frame.ts'
+import { shellWords } from '../../../support/shell-words.ts'
+
+export interface Attributes {
+  /** In octal. */
+  readonly mode: string
+  readonly owner: string
+  readonly group: string
+}
+
+export interface PeerEntry extends Attributes {
+  readonly path: string
+}
+
+export const FILE_ROLES = ['unit', 'drop-in', 'init-script', 'variable-file', 'file'] as const
+
+export interface PeerFile extends PeerEntry {
+  readonly role: (typeof FILE_ROLES)[number]
+  /** One character per byte. */
+  readonly text: string
+}
+
+/** A server that has no unit and no init script. */
+export interface ByHand {
+  readonly openFiles: string
+  /** The words of the command that the launcher derives from its files and `variables` alone. */
+  readonly plainCommand: readonly string[]
+}
+
+/** Arguments, variables and files may contain secrets. */
+export interface Peer {
+  readonly id: number
+  readonly config: string
+  readonly user: string
+  /** The groups of the account. The first is its primary group. */
+  readonly memberOf: readonly string[]
+  /** Those of the server, which its unit may extend. */
+  readonly groups: readonly string[]
+  readonly cwd: string
+  readonly launcher: string | undefined
+  readonly java: string | undefined
+  /** The command line of its JVM. Empty if it is unknown. */
+  readonly command: readonly string[]
+  readonly variables: ReadonlyMap<string, string>
+  /** Undefined if it was started by hand. */
+  readonly unit: string | undefined
+  readonly byHand: ByHand | undefined
+  readonly files: readonly PeerFile[]
+  readonly confDir: PeerEntry
+  /** The attributes of zoo.cfg and the files beside it, by name. */
+  readonly confFiles: ReadonlyMap<string, Attributes>
+  readonly directories: readonly PeerEntry[]
+  /** The files of the service that only their owner may read. */
+  readonly privateFiles: readonly string[]
+  /** The files that its JVM flags name, such as agents and JAAS files. */
+  readonly neededFiles: readonly string[]
+}
+
+/** A server has no use for the groups that make a login an administrator. */
+const ADMIN_GROUPS = ['sudo', 'wheel', 'admin', 'adm', 'docker', 'lxd']
+
+type Received = Pick<Section, 'kind' | 'detail' | 'body'>
+
+function entryOf(detail: string): PeerEntry {
+  const [mode = '', owner = '', group = '', ...path] = detail.split(' ')
+  return { mode, owner, group, path: posix.resolve('/', path.join(' ')) }
+}
+
+/** Undefined unless the member has a service or a launcher that can be copied. */
+export function parsePeer(
+  sections: readonly Received[],
+  { id, config, confNames }: Pick<Peer, 'id' | 'config'> & { readonly confNames: readonly string[] },
+): Peer | undefined {
+  const all = (kind: string): readonly Received[] => sections.filter((section) => section.kind === kind)
+  const details = (kind: string): readonly string[] => [...new Set(all(kind).map(({ detail }) => detail))]
+  const detail = (kind: string): string | undefined => details(kind)[0] || undefined
+  const lines = (kind: string): readonly string[] =>
+    utf8(all(kind)[0]?.body ?? '')
+      .split('\n')
+      .filter(Boolean)
+  const files = FILE_ROLES.flatMap((role) =>
+    all(role).map((section): PeerFile => ({ ...entryOf(section.detail), role, text: section.body })),
+  )
+  const hasService = files.some(({ role }) => role === 'unit' || role === 'init-script')
+  const isByHand = all('by-hand').length > 0
+  const [primary, ...others] = lines('account')
+  if (primary === undefined || !(hasService || isByHand)) return undefined
+  const launcher = detail('launcher')
+  const plainCommand = shellWords(lines('by-hand').at(-1) ?? '').words
+  return {
+    id,
+    config: posix.normalize(config),
+    user: detail('account')!,
+    memberOf: [primary, ...others.filter((name) => !ADMIN_GROUPS.includes(name))],
+    groups: lines('groups').filter((name) => hasService && !others.includes(name)),
+    cwd: detail('cwd') ?? '/',
+    launcher: launcher && posix.normalize(launcher),
+    java: detail('java'),
+    command: lines('arguments'),
+    variables: new Map(lines('variables').map((line) => [line.split('=', 1)[0]!, line.slice(line.indexOf('=') + 1)])),
+    unit: detail('service')?.replace(/(\.sh|\.service)?$/, '.service'),
+    byHand: isByHand ? { openFiles: detail('by-hand') ?? 'infinity', plainCommand } : undefined,
+    files,
+    confDir: entryOf(detail('conf') ?? ''),
+    confFiles: new Map(confNames.flatMap((name) => details(name).map((text) => [name, entryOf(text)] as const))),
+    directories: details('directory').map(entryOf),
+    privateFiles: details('private'),
+    neededFiles: details('needed'),
+  }
+}
+
+/** The options of a JVM without its class path. An option with a separate value becomes one word. */
+export function jvmOptions(command: readonly string[]): readonly string[] {
+  const main = command.findIndex((word) => word.startsWith('org.apache.zookeeper.server.'))
+  const words = command.slice(1, Math.max(main, 0))
+  return words.flatMap((word, i) => {
+    if (!/^[-@]/.test(word) || /^--?(cp|class-?path)(=|$)/.test(word)) return []
+    const value = words[i + 1]
+    return word.startsWith('--') && value !== undefined && !/^[-@]/.test(value) ? `${word}=${value}` : word
+  })
+}
