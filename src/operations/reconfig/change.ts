@@ -87,9 +87,15 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
   const unfinished = await refuseIfUnfinished(seen)
   const joining = await joiningOf(seen, wanted, options, context.signal)
   const planned = await planAndCheck(seen, committed, wanted, options, context.signal, joining)
+  const { accept, stop = false } = options
+  const final = planned.plan.requests.at(-1)?.to
+  if (joining !== undefined && unfinished !== null && final !== undefined) {
+    const { planResume, repeatsInstallation } = await import('./resume.ts')
+    if (await repeatsInstallation(seen, final, stop))
+      return planResume(seen, { ...options, ...options.install, journal: undefined }, context)
+  }
   const refused = (joining && unfinished) ?? planned.refused ?? unfinished
   const work = withJoining(await workOf(seen, committed, planned, options, context.signal), joining)
-  const { accept, stop = false } = options
   return {
     change: changeOf(work, refused, planned.findings),
     prechecks: planned.prechecks,

@@ -40,7 +40,26 @@ const KIND = 'reconfig resume'
 
 /** Throws the errors of `observeForChange`, and `usage` for an invalid journal. */
 export async function prepareResume(options: ResumeOptions, context: LiveContext): Promise<PreparedReconfig> {
-  const seen = await observeForChange(options.live, context)
+  return planResume(await observeForChange(options.live, context), options, context)
+}
+
+/** Whether the unfinished change installs servers for the same result as a new command, which then resumes it. */
+export async function repeatsInstallation(
+  seen: EnsembleObservation,
+  final: ParsedMembership,
+  stop: boolean,
+): Promise<boolean> {
+  const name = { ensemble: seen.name, members: seen.sessions.addresses }
+  const journal = await unfinishedChange<ReconfigJournal>('reconfig', name, undefined)
+  if (journal?.data.install === undefined || (journal.data.stop ?? false) !== stop) return false
+  return sameMembership(parseMembership(journal.plan.base.memberships.at(-1)!), final)
+}
+
+export async function planResume(
+  seen: EnsembleObservation,
+  options: ResumeOptions,
+  context: LiveContext,
+): Promise<PreparedReconfig> {
   const { name: ensemble, findings, sessions } = seen
   const { committed } = seen.access
   if (committed === null) return noDynamicConfigRefusal(KIND, seen)
