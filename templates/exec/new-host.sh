@@ -1,7 +1,7 @@
 #!/bin/sh
 # Describes a host before an installation. It follows installation.sh and config/install-functions.sh, and only reads.
 # src/ensemble/survey/new-host.ts describes the arguments and the output. Each list has one entry on each line.
-# shellcheck disable=SC2034,SC2046,SC2086,SC2154 # The functions use and set variables, and each group is an option.
+# shellcheck disable=SC2034,SC2086,SC2154,SC2317 # The functions share variables, "each" calls them, and each group is an option.
 config=$1 conf=${1%/*} data=$2 logs=$3 user=$4 unit=$5 keeps_unit=$6 peers_conf=$7 launcher=$8 java=$9
 shift 9
 server_groups=$1 own_files=$2 service_files=$3 destinations=$4
@@ -55,7 +55,7 @@ describe_config() {
   section config "$1"
   directories_in_use "$1" | while IFS= read -r directory; do
     if same "$directory" "$data" || same "$directory" "$logs"; then continue; fi
-    if same "$1" "$config"; then section other "$directory"; else section elsewhere "$directory"; fi
+    if same "$1" "$config"; then section other "$directory"; else section elsewhere "$directory"; printf %s "$1"; fi
   done
 }
 # Debian's zookeeperd starts a standalone server as soon as it is installed. The first session would give it a log.

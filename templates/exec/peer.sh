@@ -1,7 +1,7 @@
 #!/bin/sh
 # Prints how a member is installed, so that a new server can be installed like it. It follows installation.sh and settings.sh.
 # The script only reads. src/operations/config/joiner/peer.ts describes the output.
-# shellcheck disable=SC2012,SC2086,SC2154 # The earlier scripts set the variables, and names of units have no spaces.
+# shellcheck disable=SC2012,SC2046,SC2086,SC2154 # The earlier scripts set the variables, and names of units have no spaces.
 passed="^(ZOO[A-Z0-9_]*|ZK_[A-Z_]*|JMX[A-Z0-9_]*|KAFKA_[A-Z0-9_]*|LOG_DIR|EXTRA_ARGS|CLASSPATH|JAVA_HOME|_?JAVA_(TOOL_)?OPTIONS|JDK_JAVA_OPTIONS|TZ|LANG|LC_ALL)="
 
 attributes() { stat -L -c "%a %U %G" "$1"; }
@@ -36,6 +36,9 @@ else
   [ -n "$service" ] || exit 0
   account=$(account_of "$service") environment=$(unit_environment "$service") cwd=$(fact "$service" cwd)
   arguments=$(evaluate_service "$service" | sed -n "s/^command //p" | tr -d "\"" | tr -s " " "\n") written="" launcher=""
+  # A service that runs as root may change the user itself.
+  owner=$(stat -L -c %u "$(setting dataDir "$config")/version-2")
+  account=${account:-$owner $(id -G "$owner")}
 fi
 launcher=${launcher:-$(fact "$service" launcher)}
 user=$(id -un "${account%% *}") || exit 0
@@ -46,7 +49,11 @@ section launcher "${launcher:-$(launcher_of_config "$config")}"
 section arguments; printf "%s\n" "$arguments"
 section variables; printf "%s\n" "$environment" | grep -E "$passed"
 java=${arguments%%"$newline"*}
-case $java in /* | "") ;; *) java=$(variable JAVA_HOME)/bin/java; [ "$java" != /bin/java ] && [ -x "$java" ] || java=$(PATH=$(variable PATH) command -v java) ;; esac
+home=$(variable JAVA_HOME)
+case $java in
+  /*) ;;
+  *) if [ -x "${home:-/nonexistent}/bin/java" ]; then java=$home/bin/java; else java=$(PATH=$(variable PATH); command -v java); fi ;;
+esac
 section java "$java"
 section conf "$(attributes "$conf")" "$conf"
 

@@ -46,7 +46,7 @@ export default class ConfigJoiner extends ChangeCommand {
     zookeeper: zookeeperRelease({ summary: 'ZooKeeper release or release line (default: 3.9).' }),
     output: directoryFlag({ summary: 'Output directory (default: joiner-ID).' }),
     'conf-dir': Flags.string({
-      summary: 'Configuration directory on the new member (default: from zkops.yaml, or /etc/zookeeper).',
+      summary: 'Configuration directory on the new member (default: from zkops.yaml or a member, or /etc/zookeeper).',
     }),
     'keep-inventory': Flags.boolean({ summary: 'Do not add the server to zkops.yaml.' }),
     'data-dir': directoryFlag({

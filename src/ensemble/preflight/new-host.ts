@@ -60,6 +60,7 @@ function faultOf(needs: HostNeeds, host: NewHost, expected: Occupancy): Fault {
 }
 
 function occupant({ id, confDir, dataDir, sharesHost }: HostNeeds, host: NewHost, isOwn: boolean): Fault {
+  const { stoppedServer } = host
   const data = host.otherData ?? (isOwn ? undefined : host.data)
   if (isOwn && data === undefined) return undefined
   const otherServer = sharesHost ? undefined : host.otherServers[0]
@@ -71,9 +72,9 @@ function occupant({ id, confDir, dataDir, sharesHost }: HostNeeds, host: NewHost
     ]
   const others = 'Check the host name, or set other directories (config, dataDir, dataLogDir) for it in zkops.yaml'
   if (data !== undefined) return ['not-empty', `has the data of another server in ${data}. ${others}`]
-  if (host.dataElsewhere !== undefined && !sharesHost) {
-    const advice = 'Check the host name. If that server is no longer needed, move its version-2 directories away'
-    return ['not-empty', `has the data of a stopped server in ${host.dataElsewhere}. ${advice}`]
+  if (stoppedServer !== undefined && !sharesHost) {
+    const advice = `Check the host name. If that server is retired, disable its service and rename ${stoppedServer.config}`
+    return ['not-empty', `has the data of a stopped server in ${stoppedServer.data}. ${advice}`]
   }
   if ((host.myid ?? id) !== id) return ['not-empty', `has the id ${host.myid} in ${dataDir}/myid. ${others}`]
   return host.shared === undefined ? undefined : ['shared-directory', `shares a directory: ${host.shared}. ${others}`]

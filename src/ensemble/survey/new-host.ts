@@ -3,7 +3,7 @@
 import { installationLibrary } from '../../datadir/installation/script.ts'
 import { membershipOf } from '../../net/observe/membership.ts'
 import type { Executor } from '../../net/remote/command.ts'
-import type { Section } from '../../net/remote/frame.ts'
+import { type Section, utf8 } from '../../net/remote/frame.ts'
 import { probeInput } from '../../net/remote/input-probe.ts'
 import { packagedScript, runScript } from '../../net/remote/script.ts'
 import { javaMajor } from '../../support/java-version.ts'
@@ -88,8 +88,8 @@ export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' 
     otherData: all('other')[0],
     /** The configurations that were found, in the usual places and through processes and services. */
     configs: [...new Set(all('config'))],
-    /** A directory with data, which one of the other configurations names. */
-    dataElsewhere: all('elsewhere')[0],
+    /** Another configuration, and its directory that has data. */
+    stoppedServer: has('elsewhere') ? { config: utf8(body('elsewhere')), data: all('elsewhere')[0]! } : undefined,
     /** Why the services could not be listed. */
     servicesProblem: all('problem')[0] || undefined,
     /** A standalone server that no client has used runs in the unit, or has left its empty snapshot. */

@@ -47,7 +47,7 @@ describeOnHosts('a joiner is installed like its peer', () => {
       await using ensemble = await deployLayout(name, ONE_MEMBER)
       const { layout } = ensemble
       const joiner = await ensemble.addHost(2)
-      const output = await operatorShell(ensemble.operator).type(ADD)
+      await operatorShell(ensemble.operator).type(ADD)
       await expectLikePeer(ensemble, layout.unit!)
       const files = Object.keys(layout.files).filter((path) => !path.includes('confluent-kafka'))
       const service = `systemctl cat ${layout.unit}; cat ${files.join(' ')}; stat -L -c '%n %U %G %a' ${files.join(' ')} $(dirname ${layout.config})`
@@ -115,13 +115,37 @@ describeInFull('--install on a host that others have prepared', () => {
     expect(joiner.has('/etc/systemd/system/zookeeper.service')).toBe(false)
   })
 
+  test('installs a joiner again when the failed command is repeated', LIMIT, async () => {
+    await using ensemble = await deployLayout('forking', ONE_MEMBER)
+    const joiner = await ensemble.addHost(2)
+    const { type } = operatorShell(ensemble.operator)
+    await joiner.write('/etc/systemd/system/zk.service.d/fail.conf', '[Service]\nExecStartPre=/bin/false\n')
+    await type(ADD, 6)
+    expect(await type(ADD.replace('server.2', 'server.3'), 5)).toContain('is unfinished')
+    await joiner.must('rm -r /etc/systemd/system/zk.service.d /data/zookeeper /opt/zookeeper/logs')
+    await type(ADD)
+    await expectLikePeer(ensemble, 'zk.service')
+  })
+
+  test('recovers an ensemble with the service of its survivor', LIMIT, async () => {
+    await using ensemble = await deployLayout('confluent', { members: 2 })
+    const { type } = operatorShell(ensemble.operator)
+    await type('zkops znode create /app kept --execute')
+    const before = await launchOn(ensemble.host(1))
+    await ensemble.stop(1, 2)
+    await ensemble.addHost(3)
+    await type('zkops recover apply --member 1 --server 11=zk1 13=zk3 --install --confirm prod --execute')
+    for (const id of [1, 3]) expect(await launchOn(ensemble.host(id))).toEqual(before)
+    expect(await type('zkops znode get /app --connect zk3:2181')).toContain('kept')
+  })
+
   test('creates no ensemble beside a stopped one', LIMIT, async () => {
     await using ensemble = await deployLayout('forking', ONE_MEMBER)
     const { type } = operatorShell(ensemble.operator)
     await type('(umask 077; echo secret >password); zkops znode create /app kept --execute')
     await ensemble.stop(1)
     expect(await type(GENERATE, 5)).toContain('has the data of a stopped server in /data/zookeeper')
-    await ensemble.host(1).must('systemctl disable zk; mv /data/zookeeper/version-2 /data/old')
+    await ensemble.host(1).must('systemctl disable zk; mv /opt/zookeeper/conf/zoo.cfg /opt/zookeeper/conf/retired')
     await type(GENERATE)
   })
 

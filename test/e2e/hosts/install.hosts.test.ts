@@ -80,8 +80,7 @@ describeOnHosts.each(Object.entries(LAYOUTS).slice(FULL ? 0 : 1))('--install on 
     await type('zkops recover apply --member 1,2 --server 11=zk1 12=zk2 16=zk6 --install --execute --confirm prod')
     expect(await servers()).toEqual(['11=zk1', '12=zk2', '16=zk6'])
     expect(await valueOn(6)).toBe('bad')
-    expect(await zk[1].must(`stat -c %a ${flags}`)).toContain('644')
-    expect(await zk[6].must(`stat -c %a ${flags}`)).toContain('640')
+    for (const id of [1, 6]) expect(await zk[id].must(`stat -c %a ${flags}`)).toContain('644')
     expect(await type('zkops health check || :')).toContain('3 of 3 voters synced')
     for (const id of [1, 6])
       expect(await zk[id].must('find /var/lib/zookeeper* ! -type l ! -user zookeeper ! -path "*/zkops-undo/*"')).toBe(
