@@ -106,8 +106,10 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
     return { ...sandboxSupervisor(sandbox, member.id), finalStop: stop, disable }
   }
 
-  const hasHost = (member: ActionMember): boolean =>
-    sandbox === null && (inventoryServer(member)?.exec != null || isLocalHost(member.host))
+  function hasHost(member: ActionMember): boolean {
+    if (sandbox !== null) return false
+    return inventoryServer(member)?.exec != null || (exec === undefined && isLocalHost(member.host))
+  }
 
   return {
     sandbox,

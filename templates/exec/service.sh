@@ -17,6 +17,8 @@ write_note() { (umask 077; set -C; rm -f "$note.new"; cat >"$note.new") && mv -f
 
 property() { systemctl show -p "$1" -- "$2" | sed "s/^[^=]*=//"; }
 is_up() { case $(property ActiveState "$1") in active | activating | reloading) ;; *) false ;; esac; }
+# A unit whose start waits for other units is still inactive.
+progress_of() { case $(property Job "$1") in "" | 0) property ActiveState "$1" ;; *) echo activating ;; esac; }
 
 # Prints the units that run, and that systemd stops together with the unit $1.
 running_dependents() {
@@ -32,10 +34,10 @@ running_dependents() {
     queue="$* $queue"
   done
 }
-# Adds those that an earlier stop has stopped.
+# Adds those that an interrupted change has stopped.
 dependents() {
   find_note units "$1"
-  { running_dependents "$1"; is_up "$1" || read_note; } | sort -u
+  { running_dependents "$1"; read_note; } | sort -u
 }
 
 describe_unit() {

@@ -37,6 +37,7 @@ const NOT_CODES = new Set([
   'log.logger',
   'server.log',
   'server.principal',
+  'services.awk',
   'server.realm',
 ])
 

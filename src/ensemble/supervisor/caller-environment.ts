@@ -5,7 +5,7 @@
 
 export type Environment = Readonly<Record<string, string>>
 
-/** The shell and the launcher set these anew. */
+/** The shell and the launcher set these again. */
 const DERIVED = ['_', 'SHLVL', 'PWD', 'OLDPWD', 'ZOOCFG']
 const DEFAULT_HEAP = /^-Xmx\d+m ?/
 

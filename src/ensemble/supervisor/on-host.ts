@@ -5,13 +5,14 @@ import type { Launcher, Unit } from '../installation/model.ts'
 import type { Survey } from '../survey/model.ts'
 import { chooseSupervisor } from './choose.ts'
 import { commandAction } from './command.ts'
+import { withDependents } from './dependents.ts'
 import { call } from './host.ts'
 import { type Actions, type Supervisor, UNOBSERVED } from './model.ts'
 import { withPidFileGuard } from './pid-file.ts'
 import { launchOfRunning, launchOfStopped, notedLaunch, type ScriptLaunch } from './script-launch.ts'
 import { scriptActions, scriptObstacle } from './start-script.ts'
 import { type Subject, sightingOf, surveySubject, writtenFirst } from './subject.ts'
-import { examineUnit, superviseUnit, unitActions, unitObstacle } from './systemd.ts'
+import { examineUnit, type UnitFacts, unitActions, unitObstacle, withStopOfExited, withUnitState } from './systemd.ts'
 import { leavesToHost, sudoQuestion, writtenUnit } from './written.ts'
 
 /** What the host supplies. */
@@ -56,15 +57,25 @@ async function observe(given: Subject, peers: readonly Subject[], signal: AbortS
   // An opaque command may itself supply what the unit lacks.
   const startsUnit = isOwnUnit && (mayDerive || namedUnit !== undefined)
   const obstacle = startsUnit ? unitObstacle(executor.id, facts!) : fromHost.obstacle
-  const hasProcess = survey.state !== 'absent'
-  const startWithRights = survey.callerUid === 0 ? null : (commands.start ?? commands.restart)
   return {
     ...UNOBSERVED,
-    ...(facts === undefined ? actions : superviseUnit(facts, actions, { start: startWithRights, hasProcess }, subject)),
+    ...(facts === undefined ? actions : asUnit(facts, actions, survey, subject)),
     doubt: fromHost.doubt,
     obstacle: obstacle ?? (await sudoObstacle(subject, signal)),
     sighting: (own) => sightingOf(subject, own),
   }
+}
+
+function asUnit(
+  facts: UnitFacts,
+  actions: Actions,
+  { callerUid, state }: Survey,
+  subject: Subject,
+): Partial<Supervisor> {
+  const { start, restart } = subject.commands
+  const startable = state === 'absent' ? withStopOfExited(facts, actions) : actions
+  const watched = withUnitState(facts, startable, subject)
+  return { ...watched, ...withDependents(facts, watched, callerUid === 0 ? null : (start ?? restart), subject) }
 }
 
 function unitOf({ installation, process }: Survey): Unit | undefined {

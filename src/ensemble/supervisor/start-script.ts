@@ -78,7 +78,7 @@ export function scriptActions(
       `${call('terminate', process.pid)} || exit`,
       pidFile === undefined ? ':' : `${call('remove_pid_file', pidFile.path, process.pid)} || :`,
     ]
-    await changeHost(route, 'stop the server', lines, { signal, input: startsAgain ? note : undefined })
+    await changeHost(route, `end process ${process.pid}`, lines, { signal, input: startsAgain ? note : undefined })
   }
 
   async function start(signal: AbortSignal): Promise<void> {

@@ -2,13 +2,11 @@
 import { REDACTED } from '../../config/disclosure.ts'
 import type { ServerCommand } from '../../config/inventory/inventory.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
-import { clock } from '../../support/clock.ts'
 import { isCode, nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { SUSPECT_NAME } from '../../support/secrets.ts'
 import { CutShortError, commandAction, type Route, wrapped } from './command.ts'
-import { askHost, call, changeHost, type HostOutput } from './host.ts'
+import { askHost, call, type HostOutput } from './host.ts'
 import type { Actions, MemberAction, ServiceState, Supervisor } from './model.ts'
-import { startOthersCommand } from './systemctl.ts'
 
 /** The properties that `describe_unit` prints. */
 export type UnitProperties = Readonly<Record<string, string | undefined>>
@@ -16,13 +14,12 @@ export type UnitProperties = Readonly<Record<string, string | undefined>>
 export interface UnitFacts {
   readonly name: string
   readonly properties: UnitProperties
-  /** The units that stop with it. */
+  /** The units that stop with it, and those that an interrupted change has stopped. */
   readonly dependents: readonly string[]
   /** What its next start would not find. */
   readonly missing: readonly string[]
 }
 
-const POLL_MS = 500
 const SECRET_VALUE = new RegExp(`(${SUSPECT_NAME}["']? *[=:]).*`, 'i')
 
 function propertiesOf(output: HostOutput): UnitProperties {
@@ -92,35 +89,29 @@ export function unitStateOf(before: UnitProperties, first: UnitProperties, now: 
   return SubState === 'auto-restart' && Number(NRestarts) > Number(first.NRestarts) ? 'crash-loop' : 'starting'
 }
 
-/**
- * Makes `actions` bring back the units that systemd stops together with this one, which a start alone does not.
- * `start` is the written command, which has the rights to start them.
- */
-export function superviseUnit(
-  facts: UnitFacts,
+/** The unit of an init script stays active after a crash, and then ignores a start. */
+export function withStopOfExited({ name, properties }: UnitFacts, actions: Actions): Actions {
+  const { stop } = actions
+  if (properties.SubState !== 'exited' || stop === undefined) return actions
+  const start = wrapped(actions.start, `first stops ${name}, which counts as active`, async (inner, signal) => {
+    await stop.run(signal)
+    await inner()
+  })
+  return { ...actions, start }
+}
+
+/** Adds the state of the unit, and its status and journal to the error of a start. */
+export function withUnitState(
+  { name, properties }: UnitFacts,
   actions: Actions,
-  { start, hasProcess }: { readonly start: ServerCommand | null; readonly hasProcess: boolean },
   route: Route,
-): Actions & Pick<Supervisor, 'state' | 'settle'> {
-  const { name } = facts
-  const list = facts.dependents.length === 0 ? undefined : facts.dependents.join(', ')
-  const findNote = call('find_note', 'units', name)
-  let { dependents, properties: before } = facts
+): Actions & Pick<Supervisor, 'state'> {
+  let before = properties
   let first: UnitProperties | undefined
 
-  /** A written command may work where a script does not, such as on a host that has not been installed yet. */
-  async function refresh(signal: AbortSignal): Promise<void> {
-    const now = await examineUnit(route, name, undefined, signal).catch(nullOnFailure)
-    dependents = [...new Set([...dependents, ...(now?.dependents ?? [])])]
-    before = now?.properties ?? before
-    first = undefined
-  }
-
-  async function startDependents(signal: AbortSignal): Promise<void> {
-    const written = start && startOthersCommand(start.command, dependents)
-    const command = written ? { ...start, command: written } : systemctl('start', '--no-block', ...dependents)
-    await commandAction('start', command, route).run(signal)
-    await changeHost(route, 'remove a note', [findNote, 'rm -f "$note"'], { signal })
+  async function read(signal: AbortSignal): Promise<UnitProperties> {
+    const output = await askHost(route, [call('describe_unit', name)], { signal }).catch(nullOnFailure)
+    return output === null ? {} : propertiesOf(output)
   }
 
   async function report(signal: AbortSignal): Promise<string> {
@@ -132,73 +123,30 @@ export function superviseUnit(
   }
 
   async function starting(inner: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    await refresh(signal)
+    before = { ...before, ...(await read(signal)) }
+    first = undefined
     try {
       await inner()
     } catch (error) {
       if (!isCode(error, 'stopped.command') || error instanceof CutShortError) throw error
-      if ((await state(signal)).kind === 'unknown') throw error
+      if ((await read(signal)).LoadState !== 'loaded') throw error
       const hint = [error.hint ?? [], await report(signal)].flat().join('\n')
       throw new ZkopsError('stopped.command', error.message, { hint, cause: error })
     }
-    if (dependents.length > 0) await startDependents(signal)
-  }
-
-  async function stopping(inner: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    await refresh(signal)
-    if (dependents.length > 0) {
-      const write = `${call('printf', '%s\\n', ...dependents)} | write_note`
-      await changeHost(route, `note the dependents of ${name}`, [findNote, write], { signal })
-    }
-    await inner()
   }
 
   async function state(signal: AbortSignal): Promise<ServiceState> {
-    const output = await askHost(route, [call('describe_unit', name)], { signal }).catch(nullOnFailure)
-    if (output === null) return { kind: 'unknown' }
-    const now = propertiesOf(output)
+    const now = await read(signal)
+    if (now.LoadState === undefined) return { kind: 'unknown' }
     first ??= now
     const kind = unitStateOf(before, first, now)
     return kind === 'failed' || kind === 'crash-loop' ? { kind, reason: await report(signal) } : { kind }
   }
 
-  /** A dependent unit may have given up while the server did not serve, so it gets one more start. */
-  async function settle(signal: AbortSignal, waitMs: number): Promise<void> {
-    const query = dependents.map((unit, i) => `section state.${i}; ${call('property', 'ActiveState', unit)}`)
-    const deadline = clock.now() + waitMs
-    for (let hasRetried = false; dependents.length > 0; await clock.sleep(POLL_MS, signal)) {
-      const output = await askHost(route, query, { signal })
-      const states = dependents.map((_, i) => output.lines(`state.${i}`)[0])
-      const lagging = dependents.filter((_, i) => states[i] !== 'active')
-      if (lagging.length === 0) return
-      const hasEnded = states.some((activeState) => activeState === 'failed' || activeState === 'inactive')
-      if ((hasEnded && hasRetried) || clock.now() > deadline) throw dependentError(lagging, route)
-      if (hasEnded) await startDependents(signal)
-      hasRetried ||= hasEnded
-    }
-  }
-
-  const stop = wrapped(actions.stop, list && `also stops ${list}`, stopping)
-  const plainStart = wrapped(actions.start, list && `then starts ${list}`, starting)
-  // The unit of an init script stays active after a crash, and ignores a start.
-  const ignoresStart = !hasProcess && before.SubState === 'exited' && stop !== undefined
-  const startAfterStop = wrapped(plainStart, `first stops ${name} if it is still active`, async (inner, signal) => {
-    await stop!.run(signal)
-    await inner()
-  })
   return {
     ...actions,
-    restart: wrapped(actions.restart, list && `also restarts ${list}`, starting),
-    stop,
-    start: ignoresStart ? startAfterStop : plainStart,
-    finalStop: actions.finalStop ?? wrapped(actions.stop, list && `also stops ${list}`, (inner) => inner()),
+    restart: wrapped(actions.restart, undefined, starting),
+    start: wrapped(actions.start, undefined, starting),
     state,
-    settle,
   }
-}
-
-function dependentError(units: readonly string[], { executor: { id } }: Route): ZkopsError {
-  return new ZkopsError('stopped.dependent', `server ${id} serves, but ${units.join(' and ')} does not run again`, {
-    hint: `On its host, run: ${call('systemctl', 'status', ...units)}`,
-  })
 }
