@@ -13,6 +13,16 @@ const IMAGES: Readonly<Record<string, string>> = {
   strimzi: 'spec.zookeeper.config of the Kafka resource',
 }
 
+/** Where each image takes its JVM flags from. */
+const FLAG_SOURCES: Readonly<Record<string, string>> = {
+  bitnami: "the container's ZOO_HEAP_SIZE and JVMFLAGS, which the chart sets from heapSize and jvmFlags",
+  confluent: "the container's KAFKA_HEAP_OPTS and KAFKA_OPTS",
+  official: "the container's JVMFLAGS",
+  pravega: 'SERVER_JVMFLAGS in spec.pod.env of the ZookeeperCluster resource',
+  pulsar: "PULSAR_MEM and PULSAR_EXTRA_OPTS, in the container or in the chart's zookeeper.configData",
+  strimzi: 'spec.zookeeper.jvmOptions of the Kafka resource',
+}
+
 /**
  * Prints one `name=value` line per fact. A `source` is a second zoo.cfg from which a start script builds the one in use,
  * even on a persistent volume: the one in a mounted ConfigMap or Secret, or in /conf, where operators put it. The start
@@ -46,6 +56,12 @@ const factsOf = (facts: string, name: string): string[] =>
   facts.split('\n').flatMap((line) => (line.startsWith(`${name}=`) ? [line.slice(name.length + 1)] : []))
 
 export const factOf = (facts: string, name: string): string | undefined => factsOf(facts, name).at(-1)
+
+/** Where the JVM flags of a container are set. */
+export function flagSourceOf(facts: string): string {
+  const generic = "the java.env of its ConfigMap or mounted directory, or else in the container's SERVER_JVMFLAGS"
+  return FLAG_SOURCES[factOf(facts, 'image') ?? ''] ?? generic
+}
 
 /** Explains why an edit would be lost and where to make it instead. `recreated`: a restart creates a new container. */
 export function regeneratedFrom(facts: string, recreated: boolean): string | undefined {

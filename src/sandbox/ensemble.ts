@@ -10,7 +10,7 @@
  * Guarantees: a server runs only while its sandbox is recorded. Only processes with a known pid and start time are
  * signalled. Only files that the sandbox created are removed.
  */
-import { existsSync, rmSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { cp, readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -19,6 +19,7 @@ import type { Progress } from '../support/progress.ts'
 import { textOrEmpty } from '../support/text-or-empty.ts'
 import { sandboxesDirectory } from './directories.ts'
 import { removeFiles, restoreMembership, serverFiles, writeFiles } from './files.ts'
+import { ownJvmFlags, sharedJvmFlags } from './jvm-flags.ts'
 import type { Installation } from './locate.ts'
 import { newServers } from './new-servers.ts'
 import { identityOf, isServing, isTlsPortPending, observe, type SandboxStatus } from './observe.ts'
@@ -250,11 +251,8 @@ function selected(spec: SandboxSpec, ids: readonly number[]): readonly ServerSpe
   return spec.servers.filter(({ id }) => ids.includes(id))
 }
 
-/** Tuned for low memory use and a fast start, because sandbox servers hold little data. */
-const JVM_FLAGS = ['-Xmx192m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Djava.awt.headless=true']
-
 function launch(java: string, spec: SandboxSpec, server: ServerSpec): void {
-  const { directory, config, pidFile, logFile } = serverFiles(spec, server)
+  const { directory, config, pidFile, logFile, jvmFlags } = serverFiles(spec, server)
   // Remove the stale pid file of an earlier run.
   rmSync(pidFile, { force: true })
   restoreMembership(spec, server)
@@ -264,11 +262,11 @@ function launch(java: string, spec: SandboxSpec, server: ServerSpec): void {
     logFile,
     command: [
       java,
-      ...JVM_FLAGS,
       // Configure both loggers, because the one in use depends on the release and the distribution.
       `-Dlog4j.configuration=file:${join(directory, 'log4j.properties')}`,
       `-Dlogback.configurationFile=${join(directory, 'logback.xml')}`,
-      ...spec.jvmFlags,
+      ...sharedJvmFlags(spec),
+      ...ownJvmFlags(existsSync(jvmFlags) ? readFileSync(jvmFlags, 'utf8') : ''),
       '-cp',
       (server.upgraded ?? spec).classPath.join(':'),
       'org.apache.zookeeper.server.quorum.QuorumPeerMain',

@@ -4,6 +4,7 @@
  *     DIR/superuser.password                 clear text, mode 0600
  *     DIR/server.N/zoo.cfg                   mode 0600: holds the superuser's digest
  *     DIR/server.N/zoo.cfg.dynamic           the members (since 3.5; in zoo.cfg for 3.4 and static servers)
+ *     DIR/server.N/jvm.flags                 the flags that roll config has set, if any
  *     DIR/server.N/logback.xml, log4j.properties
  *     DIR/server.N/server.log, pid           output of the JVM; its pid and start time
  *     DIR/server.N/data, datalog             dataDir with myid, dataLogDir
@@ -27,6 +28,7 @@ export interface ServerFiles {
   readonly logDir: string
   readonly logFile: string
   readonly pidFile: string
+  readonly jvmFlags: string
 }
 
 export function serverFiles(spec: SandboxSpec, { id }: ServerSpec): ServerFiles {
@@ -38,6 +40,7 @@ export function serverFiles(spec: SandboxSpec, { id }: ServerSpec): ServerFiles 
     logDir: join(directory, 'datalog'),
     logFile: join(directory, 'server.log'),
     pidFile: join(directory, 'pid'),
+    jvmFlags: join(directory, 'jvm.flags'),
   }
 }
 

@@ -181,6 +181,13 @@ export const ROLLS: readonly HostJob[] = [
     ),
   },
   {
+    name: 'roll config --jvm-flag',
+    args: `roll config --jvm-flag -Dsite=new --accept downtime ${ROLL}`,
+    layout: STANDALONE,
+    steps: ['put', 'restart'],
+    goal: all(serves([1]), holds([1], 'ps -ww -o args= -C java | grep -e -Dsite=new')),
+  },
+  {
     name: 'roll upgrade',
     args: `roll upgrade --to 3.9 --accept downtime ${ROLL}`,
     layout: { servers: 1, zookeeper: '3.8' },

@@ -105,7 +105,7 @@ export function causeText({ code, message, excerpt, file, remedy }: LoggedCause)
 export async function surveyOf(
   member: RollMember,
   { actions, signal }: Pick<RestartEnv, 'actions' | 'signal'>,
-  options: Pick<SurveyOptions, 'paths' | 'timeoutMs'> = {},
+  options: Pick<SurveyOptions, 'paths' | 'timeoutMs' | 'withInstallation'> = {},
 ): Promise<Survey | undefined> {
   const reported = actionMember(member)
   const { exec, values } = actions.executor(reported, 'restart')

@@ -25,6 +25,7 @@ const RISKS = [
   'client-port',
   'user',
   'jvm-flags',
+  'heap',
 ]
 
 /** Flags shared by all commands that start a rolling restart. */
@@ -60,7 +61,7 @@ export const ROLL = {
 /** For rolling restarts that replace zoo.cfg or the release. */
 export const ROLLBACK = {
   rollback: Flags.boolean({
-    summary: 'Restore the old zoo.cfg of a member that fails, or the release of an only server (default: true).',
+    summary: 'Restore the old files of a member that fails, or the release of an only server (default: true).',
     allowNo: true,
     ...ROLL_GROUP,
   }),

@@ -1,22 +1,25 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { example } from '../../cli/base-command.ts'
+import { REPEATABLE, textFlag } from '../../cli/flags/common.ts'
 import { ROLL, ROLLBACK, rollOptions } from '../../cli/flags/roll.ts'
 import { OnlineChangeCommand } from '../../cli/online-change-command.ts'
-import { configBuilder, configKind } from '../../operations/roll/config.ts'
+import { configKind } from '../../operations/roll/config.ts'
 import type { ConfigDiff } from '../../operations/roll/config-diff.ts'
+import { configRequest } from '../../operations/roll/config-request.ts'
 import { prepareRoll } from '../../operations/roll/prepare.ts'
 import type { RollResult } from '../../render/roll/roll.ts'
 
 export default class RollConfig extends OnlineChangeCommand {
-  static override summary = 'Change zoo.cfg settings with a rolling restart.'
+  static override summary = 'Change zoo.cfg, the heap or JVM flags with a rolling restart.'
   static override description = [
-    "Pass one zoo.cfg for all members, a directory with one for each (DIR/1/zoo.cfg), or --set to edit each member's file. The plan shows the settings that change, with secrets hidden. Files are replaced atomically, and running values are checked after each restart. Members that need no change are skipped.",
+    "Pass one zoo.cfg for all members, a directory with one for each (DIR/1/zoo.cfg), or --set to edit each member's file. --heap and --jvm-flag edit the file that its launcher reads. The plan shows the settings that change, with secrets hidden. Running values are checked after each restart. Members that need no change are skipped.",
     'Each new file is parsed and linted first. zkops refuses (exit 5) a file that the server would reject or that is regenerated at start, a membership change, and a one-step switch of quorum TLS. A new lint error needs --accept with its code.',
-    'If a member fails to rejoin, zkops restores its old file, starts it and stops the roll (exit 6). The printed undo command restores the other members.',
+    'If a member fails to rejoin, zkops restores its old files, starts it and stops the roll (exit 6). The printed undo command restores the other members.',
   ].join('\n\n')
   static override examples = [
     example('Set one key on every member.', '--set snapCount=50000 --settle 1s --execute'),
+    example('Preview a larger heap.', '--heap 512m --dry-run'),
     example('Preview two changes, as JSON.', '--set maxClientCnxns=100 --set initLimit=20 --dry-run --json'),
   ]
   static override related = ['config lint', 'config diff', 'roll status', 'roll resume', 'maintenance start']
@@ -32,11 +35,19 @@ export default class RollConfig extends OnlineChangeCommand {
       helpValue: '<key=value>',
       multiple: true,
     }),
+    heap: textFlag('Maximum heap size, such as 2g (see zkops help heap).', '<size>'),
+    'jvm-flag': Flags.string({
+      summary: 'JVM flag to add or replace. Repeatable.',
+      helpValue: '<flag>',
+      ...REPEATABLE,
+    }),
+    'unset-jvm-flag': Flags.string({ summary: 'JVM flag to remove. Repeatable.', helpValue: '<flag>', ...REPEATABLE }),
   }
 
   async run(): Promise<RollResult & { readonly files: readonly ConfigDiff[] }> {
     const { args, flags } = await this.parse(RollConfig)
-    const wanted = configBuilder({ path: args.file, set: flags.set ?? [] })
+    const jvm = { heap: flags.heap, set: flags['jvm-flag'] ?? [], unset: flags['unset-jvm-flag'] ?? [] }
+    const wanted = configRequest({ path: args.file, set: flags.set ?? [], jvm })
     let files: readonly ConfigDiff[] = []
     const onDiffs = (diffs: readonly ConfigDiff[]): void => {
       files = diffs

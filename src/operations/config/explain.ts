@@ -36,6 +36,10 @@ export interface ExplainOptions {
   readonly zookeeper?: string | undefined
 }
 
+const JVM_SUBJECT = /heap|memory|^ram$|^-?X(?:m[sx]|X:)|jvm_?-?flags?|^jvm$|java_?opts|kafka_\w*opts/i
+const JVM_HINT =
+  'The heap and other JVM flags are not in zoo.cfg. Change them with "zkops roll config --heap 2g", --jvm-flag or --unset-jvm-flag. See: zkops help heap'
+
 /** Throws `usage.unknown-key`, `input.*` for a file that cannot be read. */
 export function explainConfig({ subject, zookeeper }: ExplainOptions): ExplainResult {
   const release = releaseFor(assumeRelease(zookeeper).zookeeper)
@@ -49,7 +53,9 @@ export function explainConfig({ subject, zookeeper }: ExplainOptions): ExplainRe
   }
   const known = KEYS.map(({ name }) => name)
   throw new ZkopsError('usage.unknown-key', `${subject} is neither a known configuration key nor a file`, {
-    hint: suggestionFor(subject, known) ?? 'Run "zkops config explain" to list all keys.',
+    hint: JVM_SUBJECT.test(subject)
+      ? JVM_HINT
+      : (suggestionFor(subject, known) ?? 'Run "zkops config explain" to list all keys.'),
   })
 }
 

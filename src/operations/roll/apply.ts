@@ -174,14 +174,24 @@ async function waitUntilReachable(
     await Promise.all([requirePreflight(view, step, surveys, work), requirePaths(view, member, work, surveys)])
     const survey = surveys.get(member.id)
     const pid = survey?.process?.pid
-    const newConfig = work.kind.phases[step.phase]!.newConfig?.(member)
-    const baseline = await takeBaseline(member, view, { survey, newConfig }, work)
+    const phase = work.kind.phases[step.phase]!
+    const taken = await takeBaseline(member, view, { survey, newConfig: phase.newConfig?.(member) }, work)
+    const baseline = withoutFlags(taken, phase.changedFlags?.(member) ?? [])
     if (clock.now() - started < POLL_MS) return { ...candidate, pid, baseline }
     const probed = candidate
     candidate = await waitForGates(work, due)
     if (candidate.member.id === probed.member.id && candidate.view.leaders[0] === probed.view.leaders[0])
       return { ...candidate, pid, baseline }
   }
+}
+
+/** The flags that a step changes are verified against the request, not against the earlier process. */
+function withoutFlags(baseline: Baseline, names: readonly string[]): Baseline {
+  const { launch } = baseline
+  if (launch === undefined || names.length === 0) return baseline
+  // Without flags of its own, a member would be compared with peers that have not been changed yet.
+  const kept = Object.entries(launch.flags ?? {}).filter(([property]) => !names.includes(`-D${property}`))
+  return { ...baseline, launch: { ...launch, flags: Object.fromEntries(kept) } }
 }
 
 /** Waits until the gates open, and returns the next member to restart. Throws `refused.blocked`. */

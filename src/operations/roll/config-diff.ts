@@ -28,6 +28,8 @@ export interface ConfigDiff {
    * @optional
    */
   readonly settings: readonly SettingChange[]
+  /** @description The file is one of the launcher's, and its settings are JVM flags. */
+  readonly isLauncher?: boolean
 }
 
 export function diffOf({ id, file, before, after, pending }: MemberDraft, release: Release): ConfigDiff {

@@ -3,6 +3,7 @@
  *
  * 1. Each member's zoo.cfg is read and its replacement is built from one shared file, a directory with one file per
  *    member, or individual key changes.
+ *    JVM flags are planned in the same way, for the files that the member's launcher reads (jvm/).
  * 2. Unsafe changes are refused: a membership change, quorum TLS in one step, or a file that the server would reject.
  * 3. Both versions are saved, the new files for a resume and the old ones for the undo.
  * 4. For each member, the file is installed, the member restarted, and its reported settings compared with the file.
@@ -14,26 +15,25 @@ import {
   DYNAMIC_FILE,
   enables,
   isMembershipKey,
-  isMovedByServer,
   keysOf,
-  listsSameMembers,
   membershipText,
   withCurrentMembership,
 } from '../../config/file-membership.ts'
 import { loadMember } from '../../config/files/load.ts'
-import { configsAt, requireReadable } from '../../config/files/read-member.ts'
-import { parseProperties } from '../../config/java/properties.ts'
-import { type Member, memberId } from '../../config/member.ts'
-import { rewriteProperties } from '../../config/rewrite.ts'
 import { closingRefusal, type PortChange } from '../../ensemble/client-ports/closing.ts'
 import { whileStopped } from '../../support/advice.ts'
 import type { Refusal } from '../../support/change.ts'
-import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { type ConfigDiff, diffOf } from './config-diff.ts'
+import type { ConfigBuilder, ConfigRequest } from './config-request.ts'
 import { changedKeys, checksOf, draftPhase, type MemberDraft, memberOf, refusal, settingMismatches } from './draft.ts'
 import { rollFinding } from './findings.ts'
+import { planFlagChange, withFlags } from './jvm/change.ts'
+import { flagDiffs } from './jvm/diff.ts'
+import type { PlannedFlags } from './jvm/draft.ts'
+import { flagChecks } from './jvm/install.ts'
+import { type FlagDraft, readFlagDrafts, saveFlagDrafts } from './jvm/saved.ts'
 import { findPendingDrafts, readSavedDrafts, savedFilesDirectory, saveFiles } from './kept-files.ts'
 import { acceptFlags, lintDrafts } from './lint-drafts.ts'
 import { configOf, readConfig, readMemberFile } from './member-config.ts'
@@ -41,13 +41,6 @@ import { releaseFor } from './preflight.ts'
 import { saslSwitchRefusal } from './quorum-sasl.ts'
 import { checkReplaceable } from './replaceable.ts'
 import type { KindData, RollEnv, RollKind, RollKindOf } from './work.ts'
-
-export interface ConfigOptions {
-  /** One zoo.cfg for all members, or a directory with one per member. */
-  readonly path: string | undefined
-  /** `key=value` sets a key, and `key=` removes it. */
-  readonly set: readonly string[]
-}
 
 interface ConfigKindOptions extends Pick<RollKind, 'removesClientPort'> {
   /** Only the plan is wanted, so a file that the platform regenerates is a warning instead of a refusal. */
@@ -58,64 +51,9 @@ interface ConfigKindOptions extends Pick<RollKind, 'removesClientPort'> {
   readonly force?: (member: RollMember) => boolean
 }
 
-/** Returns the new content of a member's file, or undefined to keep it. Throws `usage`, `input.*`. */
-type ConfigBuilder = (member: RollMember, before: Uint8Array) => Uint8Array | undefined
-
-/** Validates the options before any server is queried. Throws `usage`, `input.*`. */
-export function configBuilder({ path, set }: ConfigOptions): ConfigBuilder {
-  if ((path === undefined) === (set.length === 0)) {
-    throw new ZkopsError('usage', 'specify either a zoo.cfg, a directory of zoo.cfg files, or --set key=value')
-  }
-  if (path === undefined) {
-    const changes = new Map(set.map(parseSetting))
-    return (_, before) => rewriteProperties(parseProperties(before), changes)
-  }
-  const loaded = configsAt(path).map((one) => ({ ...one, member: requireReadable(loadMember(one.file)).member }))
-  if (loaded.length === 1 && loaded[0]!.file === path) {
-    return (_, before) => keepLayout(loaded[0]!.member, before)
-  }
-  const byId = new Map(loaded.map(({ member }) => [idOf(member), member]))
-  return ({ id }, before) => {
-    const file = byId.get(id)
-    return file && keepLayout(file, before)
-  }
-}
-
-/**
- * Keeps the current dynamicConfigFile, because servers rename that file at every membership change. A static list is
- * kept too if the new file only stores or spells it in another way.
- */
-function keepLayout({ properties: file, ensemble }: Member, before: Uint8Array): Uint8Array {
-  const present = keysOf(before)
-  if (present.has(DYNAMIC_FILE)) return rewriteProperties(file, new Map([[DYNAMIC_FILE, present.get(DYNAMIC_FILE)!]]))
-  const given = keysOf(file.bytes)
-  const keys = [...given.keys(), ...present.keys()].filter(isMovedByServer)
-  const isRespelled =
-    keys.some((key) => isMembershipKey(key) && given.get(key) !== present.get(key)) &&
-    listsSameMembers(before, ensemble)
-  const kept = keys.filter((key) => isMembershipKey(key) || !given.has(key))
-  return isRespelled ? rewriteProperties(file, new Map(kept.map((key) => [key, present.get(key) ?? null]))) : file.bytes
-}
-
-function parseSetting(text: string): readonly [string, string | null] {
-  const equals = text.indexOf('=')
-  if (equals < 1) throw new ZkopsError('usage', `invalid setting "${text}": expected key=value`)
-  const value = text.slice(equals + 1)
-  return [text.slice(0, equals).trim(), value === '' ? null : value]
-}
-
-/** Prefers the number in the directory name, because myid may be that of this machine. Throws `usage`. */
-function idOf(member: Member): number {
-  const serverId = /(\d+)\/(?:conf\/)?zoo\.cfg$/.exec(member.file)?.[1] ?? memberId(member)
-  if (serverId !== null) return Number(serverId)
-  throw new ZkopsError('usage', `cannot determine which member ${member.file} belongs to`, {
-    hint: 'Name the files DIR/1/zoo.cfg, DIR/2/zoo.cfg and so on, or put a myid file next to each.',
-  })
-}
-
 /** `onDiffs` receives the diffs for display. */
 export function configKind(
-  wanted: ConfigBuilder,
+  { config: wanted, flags: requestFor = () => undefined }: ConfigRequest,
   onDiffs: (diffs: readonly ConfigDiff[]) => void,
   options: ConfigKindOptions = {},
 ): RollKindOf<'roll config'> {
@@ -123,43 +61,99 @@ export function configKind(
     const pendingDrafts = await findPendingDrafts(env)
     const drafts = await Promise.all(env.members.map((member) => draftOf(member, wanted, pendingDrafts, env, options)))
     const changed = drafts.filter((draft) => draft !== undefined)
-    onDiffs(changed.map((draft) => diffOf(draft, releaseFor(memberOf(draft, env), env))))
-    const savedDirectory = savedFilesDirectory(changed)
+    const jvm = await planFlagChange(requestFor, env)
+    const flagDrafts = jvm.planned.map(({ draft }) => draft)
+    const configDiffs = changed.map((draft) => diffOf(draft, releaseFor(memberOf(draft, env), env)))
+    onDiffs([...configDiffs, ...jvm.planned.flatMap(flagDiffs)])
+    const savedDirectory = savedFilesDirectory(changed, flagDrafts)
     const forbidden =
       (options.membership === true ? null : membershipChangeRefusal(changed)) ??
       wildcardRefusal(changed) ??
       tlsSwitchRefusal(changed, env) ??
       saslSwitchRefusal(changed, env) ??
       closingRefusal(portChanges(changed, env), env.members.length) ??
-      dataDirChangeRefusal(changed, env)
-    const linted = await lintDrafts(forbidden === null ? changed : [], env)
+      dataDirChangeRefusal(changed, env) ??
+      jvm.refused
+    const linted = await lintDrafts(forbidden === null ? await withJvmFlags(changed, jvm.planned, env) : [], env)
     const replaceable =
       (forbidden ?? linted.refused) === null ? await checkReplaceable(changed, env, options.isPreview) : undefined
     const accepted = new Set([...linted.fixed, ...env.accept.filter((code) => code === 'config.rejected')])
+    const flagFiles = flagDrafts.flatMap(({ id, after }) => Object.keys(after.files).map((file) => ({ id, file })))
+    const unread = flagDrafts.length === 0 ? unreadKeyFindings(changed, linted.findings) : []
     return {
-      ...draftKind(changed, savedDirectory, env),
-      base: { files: changed.map(({ id, file }) => ({ id, file })) },
+      ...draftKind(changed, flagDrafts, savedDirectory, env),
+      base: { files: [...changed.map(({ id, file }) => ({ id, file })), ...flagFiles] },
       removesClientPort: options.removesClientPort,
       refused: forbidden ?? linted.refused ?? replaceable!.refused,
-      undo: `zkops roll config ${quoted(`${savedDirectory}/old`)}${env.flags}${acceptFlags([...accepted])}`,
-      findings: [...linted.findings, ...(replaceable?.findings ?? []), ...rewriteFindings(changed)],
-      repairs: changed.flatMap(({ id, pending }) => (pending === undefined ? [] : [id])),
-      begin: () => saveFiles(savedDirectory, changed),
+      undo: undoOf(savedDirectory, env) + acceptFlags([...accepted]),
+      findings: [
+        ...unread,
+        ...linted.findings,
+        ...jvm.findings,
+        ...(replaceable?.findings ?? []),
+        ...rewriteFindings(changed),
+      ],
+      repairs: [
+        ...changed.flatMap(({ id, pending }) => (pending === undefined ? [] : [id])),
+        ...flagDrafts.map(({ id }) => id),
+      ],
+      async begin() {
+        await saveFiles(savedDirectory, changed)
+        await saveFlagDrafts(savedDirectory, flagDrafts)
+      },
     }
   }
 }
 
 /** Rebuilds the roll from its journal and the saved files. */
 export function resumedConfig({ folder }: KindData['roll config']): RollKindOf<'roll config'> {
-  return async (env) => draftKind(await readSavedDrafts(folder, env), folder, env)
+  return async (env) => draftKind(await readSavedDrafts(folder, env), readFlagDrafts(folder), folder, env)
 }
 
-const draftKind = (drafts: readonly MemberDraft[], folder: string, env: RollEnv): RollKind<'roll config'> => ({
-  kind: 'roll config',
-  phases: [draftPhase(drafts, folder, env)],
-  data: { folder },
-  checks: async (members) => checksOf(members, drafts),
-})
+const undoOf = (folder: string, { flags }: RollEnv): string => `zkops roll config ${quoted(`${folder}/old`)}${flags}`
+
+function draftKind(
+  drafts: readonly MemberDraft[],
+  flagDrafts: readonly FlagDraft[],
+  folder: string,
+  env: RollEnv,
+): RollKind<'roll config'> {
+  const saved = { undo: undoOf(folder, env), backup: `${folder}/old` }
+  return {
+    kind: 'roll config',
+    phases: [withFlags(draftPhase(drafts, folder, env), flagDrafts, saved, env)],
+    data: { folder },
+    checks: async (members) => [...checksOf(members, drafts), ...(await flagChecks(members, flagDrafts, env))],
+  }
+}
+
+/** A flag can be a setting too, so a zoo.cfg is linted with the new flags even if the file stays. */
+async function withJvmFlags(
+  drafts: readonly MemberDraft[],
+  planned: readonly PlannedFlags[],
+  env: RollEnv,
+): Promise<readonly MemberDraft[]> {
+  const asked = planned.filter(({ next }) => next !== undefined)
+  const extended = asked.map(async ({ member, next }): Promise<MemberDraft> => {
+    const jvmFlags = { before: next!.launcher.command.flags, after: next!.flags }
+    const draft = drafts.find(({ id }) => id === member.id)
+    if (draft !== undefined) return { ...draft, jvmFlags }
+    const bytes = await readConfig(member, env)
+    return { id: member.id, file: (await configOf(member, env)).file, before: bytes, after: bytes, jvmFlags }
+  })
+  const others = drafts.filter(({ id }) => !asked.some(({ member }) => member.id === id))
+  return [...others, ...(await Promise.all(extended))]
+}
+
+/** `added` are the lint findings that the change adds. */
+function unreadKeyFindings(drafts: readonly MemberDraft[], added: readonly Finding[]): readonly Finding[] {
+  const keys = [...new Set(drafts.flatMap(changedKeys))]
+  const isUnread = (name: string): boolean =>
+    added.some(({ code, key }) => code === 'config.unknown-key' && key === name)
+  if (keys.length === 0 || !keys.every(isUnread)) return []
+  const message = `THIS ROLL HAS NO EFFECT, but restarts the members: its only change is ${keys.join(' and ')}, which no server reads from zoo.cfg`
+  return [rollFinding('roll.no-effect', 'warning', message)]
+}
 
 const enablesReconfig = (bytes: Uint8Array): boolean => enables(bytes, 'reconfigEnabled')
 

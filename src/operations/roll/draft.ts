@@ -20,6 +20,8 @@ export interface MemberDraft {
   readonly after: Uint8Array
   /** The file on disk, if a failed roll installed one that the member has not loaded. */
   readonly pending?: Uint8Array
+  /** All flags that the launcher passes, if the roll changes some. */
+  readonly jvmFlags?: { readonly before: readonly string[]; readonly after: readonly string[] }
 }
 
 export const memberOf = ({ id }: MemberDraft, { members }: RollEnv): RollMember => members.find((one) => one.id === id)!

@@ -68,6 +68,36 @@ export const ROLL_FINDINGS = {
     remedy: 'If the detection is wrong, pass --accept regenerated.',
     source: 'zkops help roll',
   },
+  'roll.no-effect': {
+    summary: 'The only change of the roll is a key that no server reads.',
+    cause: 'The key is misspelled, or is a setting of the JVM, such as the heap size, which zoo.cfg cannot set.',
+    evidence: 'The keys.',
+    remedy:
+      'For the heap, pass --heap SIZE instead of --set. For other JVM flags, pass --jvm-flag FLAG or --unset-jvm-flag FLAG.',
+    source: 'zkops help heap',
+  },
+  'roll.heap': {
+    summary: 'The new heap is large for the memory, or small for the tree.',
+    cause: 'The heap exceeds three quarters of the memory, or the tree fills more than 65% of it.',
+    evidence: 'The heap, and the memory or the size of the tree.',
+    remedy: 'Choose about twice the size of the tree, and at most three quarters of the memory.',
+    source: 'zkops help heap',
+  },
+  'roll.heap-not-applied': {
+    summary: 'The heap size of a profile is not applied.',
+    cause: "No file of the member's launcher can carry it, as in a container.",
+    evidence: 'The members, and where their flags are set.',
+    remedy: 'Set the heap there, and run "zkops roll restart".',
+    source: 'zkops help heap',
+  },
+  'roll.secret-flag': {
+    summary: 'A new JVM flag contains a secret.',
+    cause: 'The arguments of a process are visible to all users of its host.',
+    evidence: 'The name of the flag.',
+    remedy:
+      'Put the setting into a private zoo.cfg. From 3.8 on, passwordPath can name a file with the password of a store.',
+    source: 'zkops help secure-an-ensemble',
+  },
   'roll.port-closes': {
     summary: 'The roll closes a client port.',
     cause: 'The files that the members will start with no longer name the port.',

@@ -18,14 +18,16 @@ import { throwFileError } from '../../support/errors.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
 import { stateDirectory } from '../../support/state-directory.ts'
 import type { MemberDraft } from './draft.ts'
+import type { FlagDraft } from './jvm/saved.ts'
 import { configOf } from './member-config.ts'
 import type { RollEnv, RollJournal } from './work.ts'
 
-export function savedFilesDirectory(drafts: readonly MemberDraft[]): string {
+export function savedFilesDirectory(drafts: readonly MemberDraft[], flagDrafts: readonly FlagDraft[] = []): string {
   const hash = createHash('sha256')
   for (const { id, before, after } of drafts) {
     hash.update(`${id} ${before.length} ${after.length}\n`).update(before).update(after)
   }
+  for (const draft of flagDrafts) hash.update(JSON.stringify(draft))
   return join(stateDirectory('rolls'), hash.digest('hex').slice(0, 16))
 }
 

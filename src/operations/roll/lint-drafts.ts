@@ -6,7 +6,7 @@ import { DYNAMIC_FILE, keysOf } from '../../config/file-membership.ts'
 import { readLauncherEnv } from '../../config/files/launcher-env.ts'
 import { buildMember, type LoadedMember, loadMember } from '../../config/files/load.ts'
 import { parseProperties } from '../../config/java/properties.ts'
-import type { JvmEnv } from '../../config/jvm-env.ts'
+import { type JvmEnv, parseJvmFlags } from '../../config/jvm-env.ts'
 import { settingsOf } from '../../config/member.ts'
 import { releaseOf } from '../../config/release.ts'
 import { rewriteProperties } from '../../config/rewrite.ts'
@@ -133,7 +133,7 @@ async function loadDraft(
   const { file, id } = draft
   const host = hostOf(member, env)
   const { isLocal } = await configOf(member, env)
-  const jvm = isLocal ? readLauncherEnv(dirname(file)) : await remoteEnv(host, dirname(file))
+  const inFiles = isLocal ? readLauncherEnv(dirname(file)) : await remoteEnv(host, dirname(file))
   const dynamicFile = keysOf(draft.after).get(DYNAMIC_FILE)
   const read = dynamicFile !== undefined && isAbsolute(dynamicFile) ? await host.read(dynamicFile) : 'denied'
   // The live membership stands in for a dynamic file that only the server can locate or read.
@@ -144,7 +144,10 @@ async function loadDraft(
   const values = [...keysOf(draft.before).values(), ...entries.map(({ value }) => value)]
   const usedNames = new Set(isLocal ? [] : values.flatMap((value) => value.split(/[:;|]/)))
 
-  const load = (bytes: Uint8Array): LoadedMember => {
+  const load = (side: 'before' | 'after'): LoadedMember => {
+    const bytes = draft[side]
+    const passed = draft.jvmFlags?.[side].filter((flag) => flag.startsWith('-') && flag !== '-cp')
+    const jvm = passed === undefined ? inFiles : parseJvmFlags('the JVM flags', passed)
     const loaded = loadMember(file, withDefaultMetricsProvider(bytes, draft.before), undefined, jvm)
     const { properties, settings } = loaded.member
     const usesDynamic = dynamicFile !== undefined && settings.has(DYNAMIC_FILE)
@@ -160,7 +163,7 @@ async function loadDraft(
       },
     }
   }
-  return { before: load(draft.before), after: load(draft.after) }
+  return { before: load('before'), after: load('after') }
 }
 
 /** A third-party metrics provider that the member already uses is on its class path. */

@@ -4,6 +4,7 @@
  */
 
 import { realpath, stat } from 'node:fs/promises'
+import { posix } from 'node:path'
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
 import { keysOf } from '../../config/file-membership.ts'
 import { isLocalHost, type MemberHost, memberHost, SUDO_EXEC } from '../../ensemble/member-host.ts'
@@ -89,14 +90,18 @@ export async function runOnMember(member: RollMember, command: string, env: Roll
   throw new ZkopsError('stopped.command', `a command failed on ${member.name}: ${problem || `exit code ${exitCode}`}`)
 }
 
-/** The script that replaces the file. It keeps the old file unless the new content is received in full. */
-const replaceScript = (file: string, { length }: Uint8Array) =>
+/**
+ * The script that replaces the file. It keeps the old file unless the new content is received in full. For a file that
+ * does not exist, `prepare` sets the owner and mode of "$new".
+ */
+export const replaceScript = (file: string, { length }: Uint8Array, prepare?: string): string =>
   [
     'set -e',
+    ...(prepare === undefined ? [] : [`(umask 022; mkdir -p -- ${quoted(posix.dirname(file))})`]),
     `file=$(readlink -f -- ${quoted(file)})`,
     'new=$(mktemp "$file.XXXXXX")',
     `trap 'rm -f -- "$new"' EXIT`,
-    'cp -p -- "$file" "$new"',
+    prepare ?? 'cp -p -- "$file" "$new"',
     'cat > "$new"',
     `if [ "$(wc -c < "$new")" -ne ${length} ]; then echo "the new file arrived incomplete" >&2; exit 1; fi`,
     'sync "$new" 2>/dev/null || sync',

@@ -128,7 +128,7 @@ export async function handleFailure(
       ? phase!.revert?.(member, work)
       : {
           subject: `its old ${file.path}`,
-          manual: `Copy ${file.backup} to ${file.path} and restart ${member.name}.`,
+          manual: file.manual ?? `Copy ${file.backup} to ${file.path} and restart ${member.name}.`,
           restore: async () => void (await file.restore()),
         }
   const replaced = file === undefined ? cause : `${cause}${file.path} of ${member.name} was replaced. `

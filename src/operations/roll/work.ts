@@ -93,6 +93,8 @@ export interface RollPhase {
   readonly revert?: (member: RollMember, work: RollWork) => Reversal | undefined
   /** The zoo.cfg that this phase installs on the member, if any. */
   readonly newConfig?: (member: RollMember) => Uint8Array | undefined
+  /** The names of the JVM flags that this phase changes on the member, such as `-Djute.maxbuffer`. */
+  readonly changedFlags?: (member: RollMember) => readonly string[]
   readonly actions?: (member: RollMember) => readonly MemberAction[]
   /** Whether the member needs no restart. It is evaluated for the plan. */
   readonly isDone?: (member: RollMember) => boolean
@@ -113,6 +115,8 @@ interface ReplacedFile {
   readonly path: string
   /** The copy of the old file on this machine. */
   readonly backup: string
+  /** How to restore it by hand, if copying `backup` does not. */
+  readonly manual?: string
   restore(): Promise<void>
 }
 

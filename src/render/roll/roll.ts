@@ -45,9 +45,9 @@ export function rollStatusText({ ensemble, changes, findings }: Changes, style: 
 /** Prints each changed setting once for all members that share the change. --verbose prints a diff per file. */
 export function configDiffsText(files: readonly (ConfigDiff | PhaseDiff)[], style: Style): string {
   if (style.verbose) return files.map((one) => linesText(one, style)).join('')
-  const changes = files.flatMap((one) => changesOf(one).map((text) => ({ id: one.id, phase: phaseOf(one), text })))
-  const rows = [...groupBy(changes, ({ phase, text }) => phase + text).values()].map((group) => ({
-    head: `${group[0]!.phase}zoo.cfg of ${nameList(group.map(({ id }) => String(id)))}:`,
+  const changes = files.flatMap((one) => changesOf(one).map((text) => ({ id: one.id, subject: subjectOf(one), text })))
+  const rows = [...groupBy(changes, ({ subject, text }) => subject + text).values()].map((group) => ({
+    head: `${group[0]!.subject} of ${nameList(group.map(({ id }) => String(id)))}:`,
     text: group[0]!.text,
   }))
   const blocks = [...groupBy(rows, ({ head }) => head)].map(
@@ -61,7 +61,10 @@ const UNCHANGED = 'the file is unchanged, but the member needs a restart to appl
 
 const phaseOf = (diff: ConfigDiff | PhaseDiff): string => ('phase' in diff ? `phase ${diff.phase}, ` : '')
 
-function changesOf({ settings, lines }: ConfigDiff): readonly string[] {
+const subjectOf = (diff: ConfigDiff | PhaseDiff): string => (diff.isLauncher ? 'JVM flags' : `${phaseOf(diff)}zoo.cfg`)
+
+function changesOf({ settings, lines, isLauncher }: ConfigDiff): readonly string[] {
+  if (isLauncher && settings.length === 0) return []
   if (settings.length === 0) return [lines.length === 0 ? UNCHANGED : 'no setting changes its value']
   return settings.map(({ key, before, after, default: defaultValue }) => {
     const unset = defaultValue === null ? 'not set' : `not set (default: ${defaultValue})`
@@ -70,7 +73,8 @@ function changesOf({ settings, lines }: ConfigDiff): readonly string[] {
 }
 
 /** Counts the changed lines that belong to no changed setting, such as comments and moved lines. */
-function otherLines({ settings, lines }: ConfigDiff): number {
+function otherLines({ settings, lines, isLauncher }: ConfigDiff): number {
+  if (isLauncher) return 0
   return Math.max(0, lines.length - settings.flatMap(({ before, after }) => [before ?? [], after ?? []].flat()).length)
 }
 

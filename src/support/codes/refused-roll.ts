@@ -78,6 +78,21 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
     cause: 'The journal is damaged, or has an unknown format version.',
     remedy: 'Use the zkops release that wrote it, or check the ensemble and move the file elsewhere.',
   },
+  'refused.heap': {
+    summary: 'The new heap does not fit the memory or the tree.',
+    cause: 'The JVM would need more memory than the host or its control group has, or could not load the tree.',
+    remedy: 'Choose another size, or pass --accept heap.',
+  },
+  'refused.jvm-flag': {
+    summary: 'Java does not start with the new JVM flags.',
+    cause: "The member's Java does not know a flag, or two flags conflict, such as two garbage collectors.",
+    remedy: 'Correct the flag, or remove the conflicting one with --unset-jvm-flag.',
+  },
+  'refused.launcher': {
+    summary: "No file of a member's launcher can carry the change of its JVM flags.",
+    cause: "The flag is set in a container's definition, in the environment of a start by hand, or in a shared file.",
+    remedy: 'Change it in the place that the message names, and run "zkops roll restart".',
+  },
   'refused.lint': {
     summary: 'The new zoo.cfg has a lint error.',
     cause: 'The change introduces an error that the current file does not have.',

@@ -4,13 +4,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { vi } from 'vitest'
 import { parse, stringify } from 'yaml'
-import { configBuilder, configKind } from '../../../src/operations/roll/config.ts'
+import { configKind } from '../../../src/operations/roll/config.ts'
+import { configRequest } from '../../../src/operations/roll/config-request.ts'
 import { prepareRoll } from '../../../src/operations/roll/prepare.ts'
 import type { RollKindOf, RollOptions } from '../../../src/operations/roll/work.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { FakeEnsemble } from './fake-ensemble.ts'
 
-export const setting = (...set: string[]): RollKindOf => configKind(configBuilder({ path: undefined, set }), () => {})
+export const setting = (...set: string[]): RollKindOf => configKind(configRequest({ path: undefined, set }), () => {})
 
 const kubectl = (dir: string): string => `#!/bin/sh
 [ "$1" = exec ] || exit 2

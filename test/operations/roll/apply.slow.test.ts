@@ -8,7 +8,8 @@ import { findTarget } from '../../../src/ensemble/inventory/target.ts'
 import { endMaintenance, startMaintenance } from '../../../src/ensemble/state/silence.ts'
 import { CutShortError } from '../../../src/ensemble/supervisor/command.ts'
 import { refuseIfUnfinished } from '../../../src/operations/reconfig/change.ts'
-import { configBuilder, configKind } from '../../../src/operations/roll/config.ts'
+import { configKind } from '../../../src/operations/roll/config.ts'
+import { configRequest } from '../../../src/operations/roll/config-request.ts'
 import { prepareRoll } from '../../../src/operations/roll/prepare.ts'
 import { restartKind } from '../../../src/operations/roll/restart.ts'
 import { prepareResume } from '../../../src/operations/roll/resume.ts'
@@ -255,7 +256,7 @@ test('a member that has its new file and was not restarted is part of the next r
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const files = configured(ensemble, () => 'snapCount=1000')
   const live = { inventory: ensemble.inventory }
-  const set = (count: number) => configKind(configBuilder({ path: undefined, set: [`snapCount=${count}`] }), () => {})
+  const set = (count: number) => configKind(configRequest({ path: undefined, set: [`snapCount=${count}`] }), () => {})
   const stopped = await rolled(ensemble, set(2000), { exec: 'false' })
   expect([order(stopped), stopped.stopped?.code]).toEqual([[], 'stopped.command'])
   expect(files.map((file) => readFileSync(file, 'utf8').includes('=2000'))).toEqual([true, false, false])
@@ -276,9 +277,9 @@ test('a member that has its new file and was not restarted is part of the next r
 test('installs each new file before the restart, and keeps the old one for the undo', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const files = configured(ensemble, (id) => `tickTime=2000\nsnapCount=${id}`)
-  const set = configBuilder({ path: undefined, set: ['snapCount=9', 'tickTime='] })
+  const set = configRequest({ path: undefined, set: ['snapCount=9', 'tickTime='] })
   const kind =
-    (wanted: ReturnType<typeof configBuilder>): RollKindOf =>
+    (wanted: ReturnType<typeof configRequest>): RollKindOf =>
     async (scene) => {
       const own = await configKind(wanted, () => {})(scene)
       const run = (id: number) => async () => {
@@ -298,7 +299,7 @@ test('installs each new file before the restart, and keeps the old one for the u
   expect(before[1]).toBe(first[1])
   const [, old, flags] = /^zkops roll config (\S+\/old) (.*)$/.exec(applied.undo!)!
   expect(flags).toBe(`--inventory ${ensemble.inventory} --ensemble prod --exec true`)
-  const back = await rolled(ensemble, kind(configBuilder({ path: old!, set: [] })))
+  const back = await rolled(ensemble, kind(configRequest({ path: old!, set: [] })))
   expect(order(back)).toEqual([1, 3])
   expect(files.map((file) => readFileSync(file, 'utf8'))).toEqual(first)
 })

@@ -2,7 +2,8 @@ import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { describe, expect, test, vi } from 'vitest'
 import { progressOf, readJournal } from '../../../src/change/ensemble/journal.ts'
 import { regeneratedFrom } from '../../../src/ensemble/config-source.ts'
-import { configBuilder, configKind } from '../../../src/operations/roll/config.ts'
+import { configKind } from '../../../src/operations/roll/config.ts'
+import { configRequest } from '../../../src/operations/roll/config-request.ts'
 import type { RollApplied, RollKindOf } from '../../../src/operations/roll/work.ts'
 import { planText } from '../../../src/render/common/plan.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
@@ -39,7 +40,7 @@ describe.each([{}, { exec: 'sh -c' }])('with %j', { tags: ['slow'] }, (fields) =
     const { refused } = await hosts.plan(setting('snapCount=60000'), fields)
     expect(refused).toMatchObject({ code: 'refused.regenerated', why: expect.stringContaining('from /zkops/zoo.cfg') })
     expect((await hosts.plan(setting('snapCount=60000'), fields, { accept: ['regenerated'] })).refused).toBeNull()
-    const wanted = configBuilder({ path: undefined, set: ['snapCount=60000'] })
+    const wanted = configRequest({ path: undefined, set: ['snapCount=60000'] })
     const preview = await hosts.plan(configKind(wanted, vi.fn(), { isPreview: true }), fields)
     expect(preview.refused).toBeNull()
     expect(preview.findings).toContainEqual(
@@ -57,7 +58,7 @@ describe.each([{}, { exec: 'sh -c' }])('with %j', { tags: ['slow'] }, (fields) =
       hosts.text(1).replace(hosts.entries, `reconfigEnabled=true\ndynamicConfigFile=${dynamic}\n`),
     )
     const shown = vi.fn()
-    const undo = () => hosts.plan(configKind(configBuilder({ path: old, set: [] }), shown), fields, { servers: [1] })
+    const undo = () => hosts.plan(configKind(configRequest({ path: old, set: [] }), shown), fields, { servers: [1] })
     expect((await undo()).refused).toBeNull()
     expect(shown.mock.lastCall![0]).toMatchObject([{ lines: [{ sign: '-', text: 'reconfigEnabled=true' }] }])
     appendFileSync(dynamic, 'server.4=127.0.0.1:2003:3003\n')
@@ -117,7 +118,7 @@ test('the plan for a directory of rewritten files fits one screen', { tags: ['sl
     )
   }
   const shown = vi.fn()
-  const change = await hosts.plan(configKind(configBuilder({ path: `${hosts.dir}/new`, set: [] }), shown), {
+  const change = await hosts.plan(configKind(configRequest({ path: `${hosts.dir}/new`, set: [] }), shown), {
     exec: 'sh -c',
   })
   const style = createStyle({ color: false, unicode: true })
@@ -173,7 +174,7 @@ test('without rollback, the undo shows the removed line and repairs the failed m
   // The journal must not look as if this process were still working on it.
   writeFileSync(journal!, readFileSync(journal!, 'utf8').replaceAll(/"pid":\d+/g, '"pid":0'))
   const shown = vi.fn()
-  const kind = configKind(configBuilder({ path: undo!.split(' ')[3], set: [] }), shown)
+  const kind = configKind(configRequest({ path: undo!.split(' ')[3], set: [] }), shown)
   const result = await (await hosts.plan(failingOn(hosts, 3, 'snapCount', kind))).apply()
   expect(shown.mock.lastCall![0]).toMatchObject(
     [1, 3].map((id) => ({ id, lines: [{ sign: '-', text: 'snapCount=60000' }] })),

@@ -2,7 +2,8 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import { configBuilder, configKind } from '../../../src/operations/roll/config.ts'
+import { configKind } from '../../../src/operations/roll/config.ts'
+import { configRequest } from '../../../src/operations/roll/config-request.ts'
 import { prepareRoll } from '../../../src/operations/roll/prepare.ts'
 import { restartKind } from '../../../src/operations/roll/restart.ts'
 import { upgradeKind } from '../../../src/operations/roll/upgrade.ts'
@@ -138,7 +139,7 @@ test('a change of the client port in use is refused, because the roll would lose
     )
   const { refused } = await planOf(
     members,
-    configKind(configBuilder({ path: undefined, set: ['clientPort=2182'] }), () => {}),
+    configKind(configRequest({ path: undefined, set: ['clientPort=2182'] }), () => {}),
   )
   expect(refused?.why).toContain('cannot follow server 1 to another client port')
 })
@@ -162,7 +163,7 @@ test.each([
   }
   const { findings } = await planOf(
     members,
-    configKind(configBuilder({ path: undefined, set: [setting] }), () => {}),
+    configKind(configRequest({ path: undefined, set: [setting] }), () => {}),
   )
   expect(findings?.some(({ code }) => code === 'roll.secret-readable')).toBe(warns)
   expect(JSON.stringify(findings)).not.toContain('hunter2')
@@ -188,7 +189,7 @@ test.each([
   await using members = await FakeEnsemble.start(`restart: 'true'\nconfig: ${config}`)
   const { refused } = await planOf(
     members,
-    configKind(configBuilder({ path: undefined, set }), () => {}),
+    configKind(configRequest({ path: undefined, set }), () => {}),
   )
   expect(refused?.code).toBe(code)
 })
@@ -203,7 +204,7 @@ test('a new settings file leaves the membership unchanged', async () => {
   await using members = await FakeEnsemble.start(`restart: 'true'\nconfig: ${config}`)
   const changes = async (path: string | undefined, set: readonly string[]) => {
     let lines: readonly string[] = []
-    const kind = configKind(configBuilder({ path, set }), ([diff]) => {
+    const kind = configKind(configRequest({ path, set }), ([diff]) => {
       lines = diff!.lines.map(({ sign, text }) => `${sign}${text}`)
     })
     const { refused } = await planOf(members, kind, { servers: [1] })
@@ -217,7 +218,7 @@ test('a changed secret is shown as changed, without its value', async () => {
   const config = join(mkdtempSync(join(folder, 'config-')), 'zoo.cfg')
   writeFileSync(config, `dataDir=${folder}\nclientPort=2181\nssl.keyStore.password=old-secret\n`)
   await using members = await FakeEnsemble.start(`restart: 'true'\nconfig: ${config}`)
-  const wanted = configBuilder({ path: undefined, set: ['ssl.keyStore.password=new-secret', 'snapCount=7'] })
+  const wanted = configRequest({ path: undefined, set: ['ssl.keyStore.password=new-secret', 'snapCount=7'] })
   let shown = ''
   const { plan } = await planOf(
     members,

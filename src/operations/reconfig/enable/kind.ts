@@ -34,7 +34,7 @@ export async function enableKind(restarts: readonly Restart[], env: RollEnv, opt
   const edits = new Map(restarts.map((restart) => [restart.member.id, restart.edits]))
   const wanted = ({ id }: RollMember, before: Uint8Array): Uint8Array | undefined =>
     edits.has(id) ? rewriteProperties(parseProperties(before), edits.get(id)!) : undefined
-  const base = await configKind(wanted, options.show, { membership: true, force: () => true })(env)
+  const base = await configKind({ config: wanted }, options.show, { membership: true, force: () => true })(env)
   const standalone = restarts.find(({ member }) => member.state === 'standalone')
   const myid = standalone === undefined ? {} : await planMyid(standalone, env)
   const warnings = restartWarnings(restarts, view)

@@ -1,6 +1,5 @@
 /* Compares the new files with the ones that they replace, and returns the steps for each requested deployment. */
 
-import { join } from 'node:path'
 import { canonicalServer } from '../../../../config/ensemble.ts'
 import { finding } from '../../../../config/profiles/findings.ts'
 import type { RolloutStep } from '../../../../quorum/rolling-change.ts'
@@ -105,13 +104,12 @@ function movedDataFindings({ output, generated }: PlanInputs): Finding[] {
   return []
 }
 
-/** The members' launchers may have flags of their own, so java.env is not copied over them. */
+/** The members' launchers may have flags of their own, so the roll takes only the heap size from java.env. */
 function profileSteps({ output: { directory }, generated }: PlanInputs, options: GenerateOptions): string[] {
   const downtime =
     generated.filter(({ member }) => member.line.role === 'participant').length < 3 ? ['--accept', 'downtime'] : []
   return [
-    `To apply the heap size too, add the flags of ${join(directory, 'ID/java.env')} to those of each member.`,
-    `Deploy zoo.cfg: ${shell('zkops', 'roll', 'config', directory, ...inventoryFlags(options), ...downtime)}`,
+    `Deploy zoo.cfg and the heap size: ${shell('zkops', 'roll', 'config', directory, ...inventoryFlags(options), ...downtime)}`,
   ]
 }
 

@@ -1,0 +1,124 @@
+/* Asks a host who calls a server's launcher, with which account and environment, and from which files those come. */
+import { posix } from 'node:path'
+import { installationLibrary } from '../../../datadir/installation/script.ts'
+import type { Unit } from '../../../ensemble/installation/model.ts'
+import { memberHost } from '../../../ensemble/member-host.ts'
+import { chooseSupervisor } from '../../../ensemble/supervisor/choose.ts'
+import type { Route } from '../../../ensemble/supervisor/command.ts'
+import { askHost, call } from '../../../ensemble/supervisor/host.ts'
+import { launchOfRunning, notedLaunch } from '../../../ensemble/supervisor/script-launch.ts'
+import type { Survey } from '../../../ensemble/survey/model.ts'
+import { ZkopsError } from '../../../support/errors.ts'
+import type { FlagFile, Texts } from './launcher.ts'
+import { dropInOf, type UnitFiles, unitVariables, type Variables } from './service.ts'
+
+export interface Caller {
+  /** The uid, the gid, and the groups with commas between them. */
+  readonly account: readonly [uid: string, gid: string, groups: string]
+  readonly cwd: string
+  readonly unit: UnitFiles | undefined
+  /** The script in /etc/init.d that starts the server, also under systemd. */
+  readonly initScript: string | undefined
+  environment(edits: Texts): Variables
+}
+
+/** Null if the file is missing. Throws `stopped.command` and `refused.executor`. */
+export async function readText({ executor }: Route, path: string, signal: AbortSignal): Promise<string | null> {
+  const bytes = await memberHost(executor.exec, executor, signal).read(path)
+  if (bytes !== 'denied') return bytes === 'missing' ? null : bytes.toString('latin1')
+  const hint = 'Run exec as the owner of the file or as root.'
+  throw new ZkopsError('stopped.command', `cannot read ${path} of server ${executor.id}: permission denied`, { hint })
+}
+
+/** A text says why the caller is unknown. Throws the failures of `exec`. */
+export async function callerOf(survey: Survey, route: Route, signal: AbortSignal): Promise<Caller | string> {
+  const isRunning = survey.process !== undefined
+  const choice = chooseSupervisor(survey.installation!, isRunning)
+  if (choice.kind === 'systemd') return serviceCaller(choice.unit.name, choice.unit, survey, route, signal)
+  if (choice.kind === 'init') return serviceCaller(choice.script, undefined, survey, route, signal)
+  const launch = isRunning
+    ? await launchOfRunning(survey, route, signal)
+    : await notedLaunch(survey.files.config!.path, route, signal)
+  if (launch === undefined)
+    return 'the server does not run, so the environment of its launcher is unknown. Start it first'
+  if (typeof launch === 'string') return launch
+  const { uid, gid, groups, cwd, confDir, environment } = launch
+  const variables = { ...environment, ...(confDir !== undefined && { ZOOCFGDIR: confDir }) }
+  return { account: [uid, gid, groups], cwd, unit: undefined, initScript: undefined, environment: () => variables }
+}
+
+const UNIT_DIRECTORIES = '/etc/systemd/system /lib/systemd/system /usr/lib/systemd/system'
+
+/** `name` is that of a unit or an init script. */
+async function serviceCaller(
+  name: string,
+  unit: Unit | undefined,
+  survey: Survey,
+  route: Route,
+  signal: AbortSignal,
+): Promise<Caller | string> {
+  const environmentFiles = unit?.environmentFiles ?? []
+  const lines = [
+    installationLibrary(),
+    `find_services ${survey.process === undefined ? 'thorough' : ''}; name=${call(name)}; account=$(account_of "$name")`,
+    'section account "$account"; section cwd "$(fact "$name" cwd)"; section option "$(fact "$name" option)"',
+    'section inherited; login_environment "$account"; ! has_systemd || systemctl show-environment',
+    'section variables; facts "$name" variable',
+    'section exports; facts "$name" export',
+    ...environmentFiles.map(
+      (path, i) => `section users.${i}; grep -rlE ${call(`^EnvironmentFile=-?${path}$`)} ${UNIT_DIRECTORIES}`,
+    ),
+  ]
+  const output = await askHost(route, lines, { signal })
+  const { user } = survey
+  const ids = output.detail('account')?.match(/\d+/g) ?? (user && [user.uid, ...user.groups].map(String))
+  if (ids === undefined) return `the user of ${name} is unknown`
+  const variablesIn = (kind: string): Variables =>
+    Object.fromEntries(output.lines(kind).map((line) => line.split(/=(.*)/s, 2)))
+  const loaded = { ...variablesIn('inherited'), ...variablesIn('variables') }
+  // What a wrapper script assigns overrides the unit's files.
+  const wrapped = Object.entries(variablesIn('exports')).filter(([variable, value]) => loaded[variable] !== value)
+  const option = output.detail('option')
+  const fixed = { ...Object.fromEntries(wrapped), ...(option && { ZOOCFGDIR: option }) }
+  const isShared = (i: number): boolean => output.lines(`users.${i}`).some((path) => !belongsTo(name, path))
+  const files = unit && { name, files: await unitFiles(unit, isShared, route, signal) }
+  const [uid, ...gids] = ids
+  return {
+    account: [uid!, gids[0] ?? uid!, gids.join(',')],
+    cwd: output.detail('cwd') || '/',
+    unit: files,
+    initScript: [unit?.command[0] ?? name].find((path) => path.startsWith('/etc/init.d/')),
+    environment: (edits) => ({ ...loaded, ...(files && unitVariables(files, edits)), ...fixed }),
+  }
+}
+
+/** Whether a path is the file of this unit or one of its drop-ins, as opposed to a template or another unit. */
+const belongsTo = (unit: string, path: string): boolean =>
+  posix.basename(path) === unit || posix.basename(posix.dirname(path)) === `${unit}.d`
+
+async function unitFiles(
+  { name, files: [main, ...dropIns], environmentFiles }: Unit,
+  isShared: (index: number) => boolean,
+  route: Route,
+  signal: AbortSignal,
+): Promise<readonly FlagFile[]> {
+  const sorted = [...new Set([...dropIns, dropInOf(name)])].sort((a, b) =>
+    posix.basename(a) < posix.basename(b) ? -1 : 1,
+  )
+  const files = [
+    ...[main!, ...sorted].map((path) => {
+      return { path, syntax: 'unit' as const, isOwn: path.startsWith('/etc/') && belongsTo(name, path) }
+    }),
+    ...environmentFiles.map((path, i) => {
+      return {
+        path,
+        syntax: 'environment' as const,
+        isOwn: !isShared(i) && !/[*?]|^\/etc\/environment$|^\/run\//.test(path),
+      }
+    }),
+  ]
+  const read = await Promise.all(
+    files.map(async (file) => ({ ...file, text: await readText(route, file.path, signal) })),
+  )
+  return read.filter(({ path, text }) => text !== null || path === dropInOf(name))
+}

@@ -1,0 +1,134 @@
+/* Plans the change of each member's JVM flags. */
+import { surveyOf } from '../../../change/restart/failed-start.ts'
+import { actionMember, type RollMember } from '../../../change/restart/view.ts'
+import { factsScript, flagSourceOf } from '../../../ensemble/config-source.ts'
+import type { Route } from '../../../ensemble/supervisor/command.ts'
+import type { Survey } from '../../../ensemble/survey/model.ts'
+import { entersContainer } from '../../../ensemble/verify-executors.ts'
+import { serverFiles } from '../../../sandbox/files.ts'
+import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
+import { configOf, hostOf } from '../member-config.ts'
+import type { RollEnv } from '../work.ts'
+import { readText } from './caller.ts'
+import { findEdit } from './edit.ts'
+import { isEmpty, unmetFlags, valuesIn, type WantedFlags, withStartHeap } from './flags.ts'
+import { hostLauncher } from './host-launcher.ts'
+import type { FlagLauncher } from './launcher.ts'
+import { sandboxLauncher } from './sandbox-launcher.ts'
+import type { FlagDraft, SavedState } from './saved.ts'
+
+export type FlagRequest =
+  /** The heap of a `profile` is left out, with a warning, where no file can carry it. */
+  | { readonly kind: 'flags' | 'profile'; readonly wanted: WantedFlags }
+  | { readonly kind: 'saved'; readonly state: SavedState }
+
+export interface PlannedFlags {
+  readonly member: RollMember
+  readonly draft: FlagDraft
+  /** What the running server has for the flags that change, or else what its files give. */
+  readonly present: WantedFlags
+  /** The launcher, and all flags that it will pass. Undefined if saved files are restored. */
+  readonly next: { readonly launcher: FlagLauncher; readonly flags: readonly string[] } | undefined
+  readonly pid: number | undefined
+}
+
+export function routeOf(member: RollMember, { actions, waitMs }: RollEnv): Route {
+  const { exec, values } = actions.executor(actionMember(member), 'restart')
+  return { executor: { ...values, exec }, timeoutMs: waitMs }
+}
+
+/** Undefined if the member has the flags. A text says why it cannot get them. Throws the failures of `exec`. */
+export async function planFlags(
+  member: RollMember,
+  request: FlagRequest,
+  env: RollEnv,
+): Promise<PlannedFlags | string | undefined> {
+  const survey = await surveyOf(member, env, { withInstallation: true })
+  const running = survey?.process === undefined ? undefined : survey.flags
+  const planned =
+    request.kind === 'saved'
+      ? await restore(member, request.state, survey, env)
+      : await edit(member, request.wanted, survey, env)
+  if (typeof planned === 'string') {
+    const hasFlags =
+      request.kind !== 'saved' && survey?.flagsComplete && isEmpty(unmetFlags(request.wanted, survey.flags))
+    return hasFlags ? undefined : planned
+  }
+  const { before, after } = planned.draft
+  const lacksFlags = running === undefined ? !member.ready : !isEmpty(unmetFlags(after.flags, running))
+  if (Object.keys(after.files).length === 0 && !lacksFlags) return undefined
+  const present = running === undefined ? before.flags : valuesIn(running, after.flags)
+  return { ...planned, member, present, pid: survey?.process?.pid }
+}
+
+type Planned = Pick<PlannedFlags, 'draft' | 'next'>
+
+async function edit(
+  member: RollMember,
+  requested: WantedFlags,
+  survey: Survey | undefined,
+  env: RollEnv,
+): Promise<Planned | string> {
+  const launcher = await launcherOf(member, survey, env)
+  if (typeof launcher === 'string') return launcher
+  const wanted = withStartHeap(requested, launcher.command.flags)
+  const found = await findEdit(launcher, wanted)
+  if (typeof found === 'string') return found
+  const edited = launcher.files.filter(({ path }) => found.edits.has(path))
+  const draft = {
+    id: member.id,
+    unit: launcher.unit,
+    before: {
+      files: Object.fromEntries(edited.map(({ path, text }) => [path, text])),
+      flags: valuesIn(launcher.command.flags, wanted),
+    },
+    after: { files: Object.fromEntries(found.edits), flags: wanted },
+  }
+  return { draft, next: { launcher, flags: found.command.flags } }
+}
+
+async function launcherOf(
+  member: RollMember,
+  survey: Survey | undefined,
+  env: RollEnv,
+): Promise<FlagLauncher | string> {
+  const {
+    actions: { sandbox },
+    signal,
+  } = env
+  const route = routeOf(member, env)
+  const server = sandbox?.servers.find(({ id }) => id === member.id)
+  if (server !== undefined) {
+    return sandboxLauncher(sandbox!, server, await readText(route, serverFiles(sandbox!, server).jvmFlags, signal))
+  }
+  if (entersContainer(route.executor.exec) && !survey?.installation?.hasSystemd) {
+    const { stdout } = await hostOf(member, env).run(factsScript((await configOf(member, env)).file), '\n')
+    return `it runs in a container. Set the flags in ${flagSourceOf(stdout.toString())}`
+  }
+  if (survey === undefined) return `${SETUP_GAPS.noHost}. Add exec to the ensemble in zkops.yaml`
+  if (survey.installation === undefined || survey.files.config === undefined) {
+    return survey.failure ?? 'its installation was not found. Set config for the server in zkops.yaml'
+  }
+  if (member.answer !== null && survey.process === undefined) return SETUP_GAPS.noProcess
+  return hostLauncher(survey, route, signal)
+}
+
+async function restore(
+  member: RollMember,
+  { unit, files, flags }: SavedState,
+  survey: Survey | undefined,
+  env: RollEnv,
+): Promise<Planned> {
+  const route = routeOf(member, env)
+  const present = await Promise.all(
+    Object.keys(files).map(async (path) => [path, await readText(route, path, env.signal)] as const),
+  )
+  const differing = present.filter(([path, text]) => text !== files[path])
+  const draft = {
+    id: member.id,
+    unit,
+    before: { files: Object.fromEntries(differing), flags: valuesIn(survey?.flags ?? [], flags) },
+    after: { files: Object.fromEntries(differing.map(([path]) => [path, files[path] ?? null])), flags },
+  }
+  return { draft, next: undefined }
+}

@@ -1,0 +1,129 @@
+/* Identifies JVM flags by name, and turns a request into the flags that a server must have. Pure. */
+import { REDACTED, redactJvmFlag } from '../../../config/disclosure.ts'
+import { parseJvmFlags } from '../../../config/jvm-env.ts'
+import { ZkopsError } from '../../../support/errors.ts'
+import { SUSPECT_NAME } from '../../../support/secrets.ts'
+import { sizeBytes } from '../../../support/size.ts'
+
+/** The flag for each name, or null if a server must have no flag of that name. */
+export type WantedFlags = Readonly<Record<string, string | null>>
+
+export interface FlagOptions {
+  readonly heap: string | undefined
+  readonly set: readonly string[]
+  readonly unset: readonly string[]
+}
+
+export const MAX_HEAP = '-Xmx'
+const START_HEAP = '-Xms'
+const MIB = 2 ** 20
+const MIN_HEAP_BYTES = 16 * MIB
+const ALIASES: Readonly<Record<string, string>> = { '-XX:MaxHeapSize': MAX_HEAP, '-XX:InitialHeapSize': START_HEAP }
+const NAME = /^(?:-D[^=]+|-XX:\w+|-Xm[xsn]|-Xss|-Xloggc|-Xshare|-(?:javaagent|agentlib|agentpath):[^=]+)/
+const PROGRAM_OPTION = /^--?(?:cp|class-?path|jar|version|help|dry-run|module|m)(?:=|$)/
+
+/** Of the flags with one name, Java uses the last. A flag that can be repeated, such as -Xlog, is its own name. */
+export function flagName(flag: string): string {
+  const name = NAME.exec(flag.replace(/^-XX:[+-]/, '-XX:'))?.[0] ?? flag
+  return ALIASES[name] ?? name
+}
+
+export function effectiveFlags(flags: readonly string[]): ReadonlyMap<string, string> {
+  return new Map(flags.map((flag) => [flagName(flag), flag]))
+}
+
+/** Null unless the flag is a valid -Xmx or -Xms. */
+export function heapBytesOf(flag: string | null | undefined): number | null {
+  const { heapBytes, startHeapBytes } = parseJvmFlags('', flag == null ? [] : [flag])
+  return heapBytes ?? startHeapBytes
+}
+
+const meaningOf = (flag: string | null): string | number | null => heapBytesOf(flag) ?? flag
+
+/** The part of `wanted` that `flags` do not fulfil. */
+export function unmetFlags(wanted: WantedFlags, flags: readonly string[]): WantedFlags {
+  const present = valuesIn(flags, wanted)
+  return Object.fromEntries(
+    Object.entries(wanted).filter(([name, flag]) => meaningOf(flag) !== meaningOf(present[name] ?? null)),
+  )
+}
+
+export const isEmpty = (flags: WantedFlags): boolean => Object.keys(flags).length === 0
+
+/** What `flags` have for each name in `wanted`. */
+export function valuesIn(flags: readonly string[], wanted: WantedFlags): WantedFlags {
+  const effective = effectiveFlags(flags)
+  return Object.fromEntries(Object.keys(wanted).map((name) => [name, effective.get(name) ?? null]))
+}
+
+export function heapFlag(bytes: number): string {
+  const mib = Math.round(bytes / MIB)
+  return mib % 1024 === 0 ? `${MAX_HEAP}${mib / 1024}g` : `${MAX_HEAP}${mib}m`
+}
+
+/** The initial heap follows the maximum if they were equal, or if it would exceed it. */
+export function withStartHeap(wanted: WantedFlags, flags: readonly string[]): WantedFlags {
+  const effective = effectiveFlags(flags)
+  const maxBytes = heapBytesOf(wanted[MAX_HEAP])
+  const startBytes = heapBytesOf(effective.get(START_HEAP))
+  if (maxBytes === null || startBytes === null || START_HEAP in wanted) return wanted
+  const follows = startBytes > maxBytes || startBytes === heapBytesOf(effective.get(MAX_HEAP))
+  return follows ? { [START_HEAP]: heapFlag(maxBytes).replace(MAX_HEAP, START_HEAP), ...wanted } : wanted
+}
+
+/** Shows a flag without a value that may be secret, or says that there is none of this name. */
+export function flagText(name: string, flag: string | null): string {
+  return flag === null ? `no ${shownFlag(name)}` : shownFlag(flag)
+}
+
+const SECRET = new RegExp(String.raw`${SUSPECT_NAME}\s*[=:]|//[^/]*:[^/]*@`, 'i')
+
+/** Hides the value of a property that may be secret, and the options of an agent. */
+export function shownFlag(flag: string): string {
+  if (!flag.startsWith('-D')) return redactJvmFlag(flag)
+  return isSecretFlag(flag) ? `${flagName(flag)}=${REDACTED}` : flag
+}
+
+export const isSecretFlag = (flag: string): boolean => SECRET.test(flag)
+
+/** Throws `usage`. */
+export function requestedFlags({ heap, set, unset }: FlagOptions): WantedFlags {
+  const entries = [
+    ...(heap === undefined ? [] : [[MAX_HEAP, heapFlag(parseHeap(heap))] as const]),
+    ...set.map((flag) => [flagName(checkedFlag(flag)), checkedValue(flag)] as const),
+    ...unset.map((flag) => [flagName(checkedFlag(flag)), null] as const),
+  ]
+  const wanted = Object.fromEntries(entries)
+  const conflict = entries.find(([name, flag]) => meaningOf(flag) !== meaningOf(wanted[name] ?? null))
+  if (conflict === undefined) return wanted
+  throw new ZkopsError('usage', `${shownFlag(conflict[0])} was specified twice, with different values`)
+}
+
+/** As for Java, every unit is a power of 1024. */
+function parseHeap(text: string): number {
+  const size = text.trim().replace(/^-Xmx/, '')
+  const bytes = sizeBytes(size.replace(/(?<=[kmgt])b$/i, ''))
+  if (bytes !== undefined && bytes >= MIN_HEAP_BYTES) return bytes
+  throw new ZkopsError('usage', `invalid heap size "${text}": expected at least 16m, with a unit, such as 512m or 2g`)
+}
+
+function checkedFlag(flag: string): string {
+  const problem = problemOf(flag)
+  if (problem === undefined) return flag
+  throw new ZkopsError('usage', `invalid JVM flag "${shownFlag(flag)}": ${problem}`)
+}
+
+function problemOf(flag: string): string | undefined {
+  if (!/^--?[a-z]/i.test(flag) || /^-(?:D(?:=|$)|X$|XX:?[+-]?$)/.test(flag)) {
+    return 'expected a flag such as -Dname=value or -XX:+UseG1GC'
+  }
+  if (/\s/.test(flag)) return 'launchers split flags at spaces. Pass each flag separately'
+  if (/[^!-~]|["'\\]/.test(flag)) return 'quotes, backslashes and characters outside ASCII are not supported'
+  return PROGRAM_OPTION.test(flag) ? 'the launcher selects the class path and the program' : undefined
+}
+
+function checkedValue(flag: string): string {
+  const [fatal] = parseJvmFlags('', [flag]).fatal
+  if (fatal === undefined) return flag
+  throw new ZkopsError('usage', `invalid JVM flag: ${fatal.message}`)
+}

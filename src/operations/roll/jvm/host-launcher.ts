@@ -1,0 +1,150 @@
+/* Runs the launcher of a member's host up to its call of Java, as the service's user and with its environment. */
+import { posix } from 'node:path'
+import type { Route } from '../../../ensemble/supervisor/command.ts'
+import { askHost, call } from '../../../ensemble/supervisor/host.ts'
+import { withEnvironment } from '../../../ensemble/survey/flags.ts'
+import type { Survey } from '../../../ensemble/survey/model.ts'
+import { packagedScript } from '../../../net/remote/script.ts'
+import { type Caller, callerOf, readText } from './caller.ts'
+import type { Carrier, FlagFile, FlagLauncher, JavaCommand, Texts } from './launcher.ts'
+import { assignsVariable, commandCarriers, expandedCommand, extendsVariable, type Variables } from './service.ts'
+import { appendToShell } from './text.ts'
+
+/** `java` is a unit that calls Java itself, and `debian` the init script of Debian's package. */
+interface Program {
+  readonly kind: 'zookeeper' | 'kafka' | 'debian' | 'java'
+  readonly path: string
+}
+
+interface Answer {
+  readonly command: JavaCommand | undefined
+  /** The shell files that the launcher reads, in order. */
+  readonly sourced: readonly string[]
+}
+
+const MAIN_CLASS = /org\.apache\.zookeeper\.server\.\S*Main/
+const NO_EDITS: Texts = new Map()
+/** Kafka's scripts cannot print their command. If one still reaches Java, the server finds no configuration. */
+const NO_CONFIG = '/dev/null/zookeeper.properties'
+/** The scripts of the release, and the files that other programs read too. */
+const FOREIGN_SHELL_FILE = /\/zkEnv[.]sh$|^\/etc\/(?:profile|environment|bash)|\/[.](?:bash|profile)[^/]*$/
+/** The files that take new flags, in the order of preference. */
+const FLAG_FILES = [/\/java[.]env$/, /\/zookeeper-env[.]sh$/, /^\/etc\/default\//, /\/environment$/]
+
+const TRY_JAVA = 'read -r -d "" entry; export "$entry:$PATH"; cd /; "$0" "$@" -version 2>&1 || echo "failed $?"'
+
+/** A text says why the launcher cannot be asked. Throws the failures of `exec`. */
+export async function hostLauncher(survey: Survey, route: Route, signal: AbortSignal): Promise<FlagLauncher | string> {
+  const caller = await callerOf(survey, route, signal)
+  if (typeof caller === 'string') return caller
+  const program = await programOf(caller, survey, route, signal)
+  if (program === undefined)
+    return 'neither zkServer.sh nor zookeeper-server-start was found. Set the flags where Java is called'
+
+  const asUser = call('as_account', ...caller.account)
+  const run = async (prefix: string, words: readonly string[], entries: readonly string[]) => {
+    const input = Buffer.from(entries.map((entry) => `${entry}\0`).join(''), 'latin1')
+    const command = `${prefix} env -i PATH="$PATH" timeout 20 ${call('bash', '-c', ...words)}`
+    const output = await askHost(route, [`section output; head -c ${input.length} | ${command} 3>&-`], {
+      signal,
+      input,
+    })
+    return output.lines('output')
+  }
+
+  const ask = async (edits: Texts): Promise<Answer> => {
+    // Kafka's EXTRA_ARGS can select the daemon mode, which would empty the server's output file.
+    const { EXTRA_ARGS: _, ...variables } = caller.environment(edits)
+    if (program.kind === 'java') {
+      return { command: commandIn([expandedCommand(caller.unit!, edits, variables)], variables), sourced: [] }
+    }
+    const words = program.kind === 'kafka' ? [NO_CONFIG] : ['print-cmd', survey.files.config!.path]
+    const entries = [...entriesOf(variables), ...[...edits].flat()]
+    // The init script reads its files before it changes the user.
+    const prefix = program.kind === 'debian' ? '' : asUser
+    const lines = await run(prefix, [packagedScript('launcher'), program.path, caller.cwd, ...words], entries)
+    const reported = (kind: string) => lines.flatMap((line) => new RegExp(`^zkops ${kind} (.*)`).exec(line)?.[1] ?? [])
+    const exported = Object.fromEntries(reported('variable').map((line) => line.split(/=(.*)/s, 2)))
+    return { command: commandIn(lines, exported), sourced: [...new Set(reported('file'))] }
+  }
+
+  const { command, sourced } = await ask(NO_EDITS)
+  if (command === undefined)
+    return `${program.path} does not show its Java command when uid ${caller.account[0]} runs it`
+  const shellFiles = await Promise.all(
+    sourced.map(async (path): Promise<FlagFile> => {
+      return { path, syntax: 'shell', text: await readText(route, path, signal), isOwn: !FOREIGN_SHELL_FILE.test(path) }
+    }),
+  )
+  const environment = caller.environment(NO_EDITS)
+  return {
+    name: program.path,
+    unit: caller.unit?.name,
+    files: [...(caller.unit?.files ?? []), ...shellFiles],
+    command,
+    environment,
+    carriers: (isHeap) => carriersOf(program, caller, shellFiles, isHeap),
+    ask: async (edits) => (await ask(edits)).command,
+    async tryJava(flags) {
+      const lines = await run(asUser, [TRY_JAVA, command.java, ...flags], entriesOf({ PATH: environment.PATH ?? '/usr/bin' }))
+      return lines.at(-1) === 'failed 1' ? lines.slice(0, Math.min(2, lines.length - 1)).join(': ') : undefined
+    },
+  }
+}
+
+/** The host's output is decoded as UTF-8, and its input has one character per byte. */
+const entriesOf = (variables: Variables): readonly string[] =>
+  Object.entries(variables).map(([name, value]) => Buffer.from(`${name}=${value}`).toString('latin1'))
+
+async function programOf(
+  caller: Caller,
+  survey: Survey,
+  route: Route,
+  signal: AbortSignal,
+): Promise<Program | undefined> {
+  const { unit, initScript } = caller
+  if (unit !== undefined && MAIN_CLASS.test(expandedCommand(unit, NO_EDITS, caller.environment(NO_EDITS)))) {
+    return { kind: 'java', path: unit.name }
+  }
+  const script = initScript === undefined ? null : await readText(route, initScript, signal)
+  if (script?.includes('$JAVA_OPTS') && script.includes('. /etc/zookeeper/conf/environment')) {
+    return { kind: 'debian', path: initScript! }
+  }
+  return survey.installation!.launcher
+}
+
+/** Parses the last line that has the main class. zkServer.sh prints some of its words in quotes. */
+function commandIn(lines: readonly string[], variables: Variables): JavaCommand | undefined {
+  const line = lines.findLast((candidate) => MAIN_CLASS.test(candidate))
+  const quotedWords = line?.slice(0, line.search(MAIN_CLASS)).match(/(?:[^\s"']|"[^"]*"|'[^']*')+/g) ?? []
+  const words = quotedWords.map((word) => word.replace(/["']/g, ''))
+  const at = words.findIndex((word) => posix.basename(word) === 'java')
+  if (at === -1) return undefined
+  return { java: words[at]!, flags: withEnvironment(words.slice(at + 1), new Map(Object.entries(variables))) }
+}
+
+/** A variable is extended where it is assigned. Each launcher's last variable overrides the others. */
+function carriersOf(
+  { kind }: Program,
+  { unit }: Caller,
+  shellFiles: readonly FlagFile[],
+  isHeap: boolean,
+): readonly Carrier[] {
+  if (kind === 'java') return commandCarriers(unit!)
+  const variables = {
+    zookeeper: ['SERVER_JVMFLAGS', 'JVMFLAGS'],
+    kafka: isHeap ? ['KAFKA_HEAP_OPTS', 'KAFKA_OPTS'] : ['KAFKA_OPTS'],
+    debian: ['JAVA_OPTS'],
+  }[kind]
+  const flagFiles = FLAG_FILES.flatMap((pattern) => shellFiles.filter(({ path, isOwn }) => isOwn && pattern.test(path)))
+  const appends =
+    (variable: string, file: FlagFile): Carrier =>
+    (edits, flags) =>
+      new Map(edits).set(file.path, appendToShell(edits.get(file.path) ?? file.text ?? '', variable, flags))
+  return variables.flatMap((variable) => [
+    ...flagFiles.filter(({ text }) => text !== null).map((file) => appends(variable, file)),
+    ...(unit === undefined ? [] : [extendsVariable(unit, variable)]),
+    ...flagFiles.filter(({ text }) => text === null).map((file) => appends(variable, file)),
+    ...(unit === undefined ? [] : [assignsVariable(unit, variable)]),
+  ])
+}

@@ -1,0 +1,104 @@
+/* Installs the files with a member's JVM flags, and compares its new process with them. */
+import { surveyOf } from '../../../change/restart/failed-start.ts'
+import type { RollMember } from '../../../change/restart/view.ts'
+import { nameList } from '../../../ensemble/network/model.ts'
+import type { Check } from '../../../support/change.ts'
+import { ZkopsError } from '../../../support/errors.ts'
+import { groupBy } from '../../../support/group.ts'
+import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
+import { quoted } from '../../../support/shell-words.ts'
+import { configOf, hostOf, replaceScript } from '../member-config.ts'
+import type { RollEnv } from '../work.ts'
+import { readText } from './caller.ts'
+import { routeOf } from './draft.ts'
+import { flagText, unmetFlags, valuesIn, type WantedFlags } from './flags.ts'
+import type { FlagDraft } from './saved.ts'
+
+export const isUnitFile = (path: string): boolean => path.startsWith('/etc/systemd/')
+
+/** Can be repeated. Throws `stopped.*` and `refused.executor`. */
+export async function installFlags(
+  member: RollMember,
+  draft: FlagDraft,
+  side: 'before' | 'after',
+  env: RollEnv,
+): Promise<void> {
+  const run = async (what: string, script: string, input?: Uint8Array): Promise<void> => {
+    const { exitCode, problem } = await hostOf(member, env).run(script, input)
+    if (exitCode !== 0) throw new ZkopsError('stopped.command', `cannot ${what} of ${member.name}: ${problem}`)
+  }
+  const { files } = draft[side]
+  for (const [path, text] of Object.entries(files)) {
+    const present = await readText(routeOf(member, env), path, env.signal)
+    if (present === text) continue
+    if (present !== draft.before.files[path] && present !== draft.after.files[path]) {
+      const hint = 'Run the command again, which plans from the present file.'
+      throw new ZkopsError('stopped.not-as-planned', `${path} of ${member.name} was edited after the plan was made`, {
+        hint,
+      })
+    }
+    if (text === null) {
+      await run(`remove ${path}`, removeScript(path))
+      continue
+    }
+    const bytes = Buffer.from(text, 'latin1')
+    const prepare = present === null ? createScript(path, (await configOf(member, env)).file) : undefined
+    await run(`replace ${path}`, replaceScript(path, bytes, prepare), bytes)
+  }
+  if (draft.unit === undefined) return
+  // The launcher was asked with the files on disk, so an earlier edit of the unit has to be loaded too.
+  const ifEdited = `[ "$(systemctl show -p NeedDaemonReload ${quoted(draft.unit)})" != NeedDaemonReload=yes ] || systemctl daemon-reload || :`
+  await run(`load ${draft.unit}`, Object.keys(files).some(isUnitFile) ? 'systemctl daemon-reload' : ifEdited)
+}
+
+const removeScript = (path: string): string =>
+  `file=${quoted(path)}; rm -f -- "$file" && case $file in /etc/systemd/*.d/*) rmdir -- "\${file%/*}" 2>/dev/null || : ;; esac`
+
+/** Whoever can read zoo.cfg can read a new shell file. It gets no further writer, because the launcher runs it. */
+function createScript(path: string, config: string): string {
+  if (isUnitFile(path)) return 'chmod 644 "$new"'
+  return `cp -p -- ${quoted(config)} "$new"; chmod go-w "$new"`
+}
+
+/** What the process has in place of the `wanted` flags. Undefined if it cannot be seen. */
+async function missedFlags(member: RollMember, wanted: WantedFlags, env: RollEnv) {
+  const survey = await surveyOf(member, env)
+  if (survey?.process === undefined) return undefined
+  const unmet = unmetFlags(wanted, survey.flags)
+  const list = (flags: WantedFlags): string =>
+    Object.entries(flags)
+      .map(([name, flag]) => flagText(name, flag))
+      .join(' and ')
+  const problem = list(unmet) && `it runs with ${list(valuesIn(survey.flags, unmet))} instead of ${list(unmet)}`
+  return { problem: problem || undefined, present: list(wanted), isComplete: survey.flagsComplete }
+}
+
+export async function flagProblem(member: RollMember, { after }: FlagDraft, env: RollEnv): Promise<string | undefined> {
+  return (await missedFlags(member, after.flags, env))?.problem
+}
+
+export async function flagChecks(
+  members: readonly RollMember[],
+  drafts: readonly FlagDraft[],
+  env: RollEnv,
+): Promise<readonly Check[]> {
+  const results = await Promise.all(
+    members.flatMap((member) =>
+      drafts.filter(({ id }) => id === member.id).map((draft) => flagCheck(member, draft, env)),
+    ),
+  )
+  return [...groupBy(results, ({ ok, detail }) => `${ok} ${detail}`).values()].map((same) => {
+    const { ok, detail } = same[0]!
+    return { check: 'JVM flags', ok, detail: `${nameList(same.map(({ id }) => String(id)))}: ${detail}` }
+  })
+}
+
+async function flagCheck(member: RollMember, { id, after }: FlagDraft, env: RollEnv) {
+  const seen = await missedFlags(member, after.flags, env)
+  if (seen === undefined) return { id, ok: null, detail: SETUP_GAPS.noProcess }
+  if (seen.problem !== undefined) return { id, ok: false, detail: seen.problem }
+  const detail = `the process has ${seen.present}`
+  return seen.isComplete
+    ? { id, ok: true, detail }
+    : { id, ok: null, detail: `${detail}, but ${SETUP_GAPS.noEnvironment}` }
+}

@@ -1,0 +1,139 @@
+/* Decides whether a member can start with its new JVM flags, before any member is restarted. */
+import { parseJvmFlags } from '../../../config/jvm-env.ts'
+import { jvmOverhead } from '../../../config/profiles/sizing.ts'
+import { heapFindings } from '../../../datadir/startup/heap.ts'
+import { askHost, call } from '../../../ensemble/supervisor/host.ts'
+import type { Judgement } from '../../../ensemble/verify-executors.ts'
+import { type Refusal, refusal } from '../../../support/change.ts'
+import type { Finding } from '../../../support/finding.ts'
+import type { TreeSize } from '../../../tree/needs.ts'
+import { rollFinding } from '../findings.ts'
+import { accessAdvice } from '../member-config.ts'
+import type { RollEnv } from '../work.ts'
+import { type PlannedFlags, routeOf } from './draft.ts'
+import { flagName, heapBytesOf, isSecretFlag, MAX_HEAP } from './flags.ts'
+import { isUnitFile } from './install.ts'
+
+const MIB = 2 ** 20
+const HEAP_RISK = 'heap'
+const mib = (bytes: number): string => `${Math.floor(bytes / MIB)} MiB`
+
+export interface HeapFacts {
+  readonly heapBytes: number
+  readonly directBytes: number | null
+  /** The heap so far, if it is set. */
+  readonly presentBytes: number | null
+  /** The memory of the host, or the lower limit of the server's control group. */
+  readonly memoryBytes: number | undefined
+  readonly tree: TreeSize | undefined
+}
+
+export interface HeapProblem {
+  readonly isFatal: boolean
+  readonly message: string
+}
+
+/** A heap that moves in the right direction is not judged by the limit that it leaves behind. Pure. */
+export function heapProblem({
+  heapBytes,
+  directBytes,
+  presentBytes,
+  memoryBytes,
+  tree,
+}: HeapFacts): HeapProblem | undefined {
+  if (memoryBytes !== undefined && heapBytes > (presentBytes ?? 0)) {
+    const neededBytes = heapBytes + (directBytes ?? 0) + jvmOverhead(memoryBytes)
+    const message = `a heap of ${mib(heapBytes)} needs about ${mib(neededBytes)} with the rest of the JVM, and the server can have ${mib(memoryBytes)} of memory`
+    if (neededBytes > memoryBytes) return { isFatal: true, message }
+    if (heapBytes > 0.75 * memoryBytes) return { isFatal: false, message }
+  }
+  if (tree === undefined || heapBytes >= (presentBytes ?? Infinity)) return undefined
+  const [finding] = heapFindings(tree, heapBytes)
+  return finding && { isFatal: finding.severity === 'error', message: finding.message }
+}
+
+/** The flags that Java can check without opening a port, writing a file or filling its heap. Pure. */
+export function harmlessFlags(flags: readonly string[]): readonly string[] {
+  const isTuning = /^-(?:XX:[+-]?\w+(?:=[\d.]+[a-z]?)?|Xm[xn]\w+|Xss\w+|X[a-z]+)$/i
+  return flags.filter(
+    (flag) => isTuning.test(flag) && !/PreTouch|LargePages|InitialHeap|InitialRAM|^-Xms|Pause(?:At|$)|LogVM/.test(flag),
+  )
+}
+
+/** Prints the limits of the memory in bytes. Each control group of the process and its ancestors can have one. */
+const memoryScript = (pid: number | undefined): string => `section memory
+sed -n "s/^MemTotal: *\\([0-9]*\\) kB/\\1 1024/p" /proc/meminfo
+sed -n "s|^0::|/sys/fs/cgroup|p; s|^[0-9]*:memory:|/sys/fs/cgroup/memory|p" /proc/${pid ?? 'none'}/cgroup | while read -r group; do
+  while [ "$group" != /sys/fs ]; do cat "$group/memory.max" "$group/memory.limit_in_bytes"; group=\${group%/*}; done
+done`
+
+/** systemd loads a unit only for root. A directory that does not exist yet is created in its parent. */
+const accessScript = (path: string): string => `file=$(${call('readlink', '-m', '--', path)}); directory=\${file%/*}
+[ -d "$directory" ] || directory=\${directory%/*}
+[ -w "$directory" ] && ${isUnitFile(path) ? '[ "$(id -u)" = 0 ]' : '{ [ ! -e "$file" ] || [ -O "$file" ] || [ "$(id -u)" = 0 ]; }'} || ${call('echo', path)}`
+
+/** Throws the failures of `exec`. */
+export async function judgeFlags(planned: PlannedFlags, env: RollEnv): Promise<Judgement> {
+  const { member, draft, present, next, pid } = planned
+  const { id, name } = member
+  const route = routeOf(member, env)
+  const paths = Object.keys(draft.after.files)
+  const script = [memoryScript(pid), 'section denied', ...paths.map(accessScript)]
+  const output = await askHost(route, script, { signal: env.signal })
+  const refuse = (refused: Refusal): Judgement => ({ refused, findings: [] })
+  const [denied] = output.lines('denied')
+  if (denied !== undefined) {
+    const why = `cannot replace ${denied} of ${name}: permission denied. ${accessAdvice(route.executor.exec)}`
+    return refuse(refusal('not-writable', why, { server: id, file: denied }))
+  }
+  if (next === undefined) return { refused: null, findings: [] }
+  const findings: Finding[] = []
+  const { heapBytes, directBytes } = parseJvmFlags(
+    '',
+    next.flags.filter((flag) => flag.startsWith('-')),
+  )
+  if (heapBytes !== null && MAX_HEAP in draft.after.flags) {
+    const limits = output
+      .lines('memory')
+      .map((line) => line.split(' ').reduce((bytes, factor) => bytes * Number(factor), 1))
+    const memoryBytes = limits.filter(Number.isFinite).sort((a, b) => a - b)[0]
+    const presentBytes = heapBytesOf(present[MAX_HEAP])
+    const problem = heapProblem({ heapBytes, directBytes, presentBytes, memoryBytes, tree: treeOf(env) })
+    if (problem?.isFatal && !env.accept.includes(HEAP_RISK)) {
+      return refuse(
+        refusal('heap', `${name}: ${problem.message}. Choose another --heap, or pass --accept ${HEAP_RISK}`),
+      )
+    }
+    if (problem !== undefined) findings.push(rollFinding('roll.heap', 'warning', `${name}: ${problem.message}`))
+  }
+  const complaint = await javaComplaint(next)
+  if (complaint !== undefined) {
+    return refuse(refusal('jvm-flag', `the Java of ${name} does not start with the new flags: ${complaint}`))
+  }
+  const secrets = Object.values(draft.after.flags).filter((flag) => flag !== null && isSecretFlag(flag))
+  if (secrets.length > 0) {
+    const message = `every user of a server's host can read ${secrets.map((flag) => flagName(flag!)).join(' and ')} in the process list`
+    findings.push(rollFinding('roll.secret-flag', 'warning', message))
+  }
+  return { refused: null, findings }
+}
+
+/** A complaint that Java also has about the present flags is caused by the trial itself. */
+async function javaComplaint({ launcher, flags }: NonNullable<PlannedFlags['next']>): Promise<string | undefined> {
+  const complaint = await launcher.tryJava(harmlessFlags(flags))
+  if (complaint === undefined) return undefined
+  return complaint === (await launcher.tryJava(harmlessFlags(launcher.command.flags))) ? undefined : complaint
+}
+
+function treeOf({ observer }: RollEnv): TreeSize | undefined {
+  const metrics = observer.first.members.find(({ answer }) => answer?.metrics.has('znode_count'))?.answer?.metrics
+  const count = (name: string): number => metrics?.get(name) ?? 0
+  return (
+    metrics && {
+      dataBytes: count('approximate_data_size'),
+      znodes: count('znode_count'),
+      ephemerals: count('ephemerals_count'),
+      watches: count('watch_count'),
+    }
+  )
+}

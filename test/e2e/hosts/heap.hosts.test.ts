@@ -1,0 +1,189 @@
+/* `roll config` changes the heap and the JVM flags of servers that others have installed, with only hosts and `exec`. */
+import { expect, test } from 'vitest'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { SSH_EXEC } from '../../helpers/hosts/controls.ts'
+import { deployLayout, type LayoutEnsemble } from '../../helpers/hosts/deployments/deploy-layout.ts'
+import { SITE_FLAG } from '../../helpers/hosts/deployments/layouts.ts'
+import { emptyHost, LAYOUTS, operatorShell } from '../../helpers/hosts/empty-hosts.ts'
+import type { Host } from '../../helpers/hosts/host.ts'
+import { startNetwork } from '../../helpers/hosts/network.ts'
+import { describeInFull, describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { startWitness } from '../../helpers/hosts/witness.ts'
+
+const TIMEOUT = { timeout: 600_000 }
+const SINGLE = '--accept downtime --execute'
+const ODD_FLAG = '-Dsite.note=$HOME;%n`id`*'
+
+type Operated = Pick<LayoutEnsemble, 'zkops'>
+
+async function roll({ zkops }: Operated, args: string, exitCode = 0) {
+  const { stdout, stderr, ...result } = await zkops(`roll ${args.replace(/^zkops roll /, '')} --json`)
+  expect(result.exitCode, stdout + stderr).toBe(exitCode)
+  return JSON.parse(stdout)
+}
+
+const commandLine = async (host: Host): Promise<string[]> =>
+  (await host.must("tr '\\0' '\\n' </proc/$(pgrep -x java)/cmdline")).split('\n')
+
+/** The effective -Xmx and -Xms. */
+async function heapOf(host: Host): Promise<string> {
+  const words = await commandLine(host)
+  return ['-Xms', '-Xmx'].flatMap((name) => words.findLast((word) => word.startsWith(name)) ?? []).join(' ')
+}
+
+const FILES = '/etc/systemd/system /etc/default /etc/sysconfig /etc/zookeeper/ /opt/zookeeper/conf/ /srv/*/conf'
+const checksums = (host: Host): Promise<string> =>
+  host.must(`find ${FILES} -type f -exec md5sum {} + -printf '%p %u %g %m\\n' -o -type d -print 2>/dev/null | sort`)
+
+const filesOf = ({ files }: { files: readonly { file: string }[] }): readonly string[] => files.map(({ file }) => file)
+
+const CASES = [
+  ['confluent', '/etc/systemd/system/confluent-zookeeper.service.d/override.conf'],
+  ['forking', '/opt/apache-zookeeper-bin/conf/java.env'],
+  ['manual', '/srv/apache-zookeeper-bin/conf/java.env'],
+  ['debian', '/etc/default/zookeeper'],
+  ['ansible', '/etc/sysconfig/zookeeper'],
+] as const
+
+describeOnHosts('the heap and the flags', () => {
+  test.each(CASES.slice(0, FULL ? undefined : 1))('are changed and restored on %s', TIMEOUT, async (name, file) => {
+    await using ensemble = await deployLayout(name, { members: 1 })
+    const host = ensemble.host(1)
+    const original = { files: await checksums(host), words: await commandLine(host) }
+    const change = `config --heap 320MB --jvm-flag -Djute.maxbuffer=2097152 --jvm-flag '${ODD_FLAG}' ${SINGLE}`
+    const changed = await roll(ensemble, change)
+    expect(filesOf(changed)).toEqual([file])
+    expect(changed.verified).toContainEqual(expect.objectContaining({ check: 'JVM flags', ok: true }))
+    expect(await heapOf(host)).toMatch(/-Xmx320m$/)
+    const words = await commandLine(host)
+    expect(words.findLast((word) => word.startsWith('-Djute'))).toBe('-Djute.maxbuffer=2097152')
+    expect(words).toEqual(expect.arrayContaining([ODD_FLAG, '-XX:+UseSerialGC']))
+    expect(await roll(ensemble, change)).toMatchObject({ outcome: 'nothing' })
+    if (FULL) {
+      const removed = await roll(ensemble, `config --unset-jvm-flag -Dsite.note --set maxClientCnxns=77 ${SINGLE}`)
+      expect(await commandLine(host)).toEqual(words.filter((word) => word !== ODD_FLAG))
+      await roll(ensemble, `${removed.undo} --execute`)
+    }
+    await roll(ensemble, `${changed.undo} --execute`)
+    expect({ files: await checksums(host), words: await commandLine(host) }).toEqual(original)
+    for (const unit of ensemble.layout.dependents) await host.must(`systemctl is-active ${unit}`)
+  })
+})
+
+describeInFull('a change of flags', () => {
+  test('is resumed, rolled back and refused on three members, and a client loses nothing', TIMEOUT, async () => {
+    await using ensemble = await deployLayout('ansible')
+    const witness = await startWitness(ensemble.network, [1, 2, 3])
+    const heaps = () => Promise.all(ensemble.ids.map((id) => heapOf(ensemble.host(id))))
+    await operatorShell(ensemble.operator).killedAfter('roll config --heap 60m --settle 100ms', 'arrived incomplete')
+    await roll(ensemble, 'resume --execute')
+    expect(await heaps()).toEqual(Array(3).fill('-Xms60m -Xmx60m'))
+
+    const files = await checksums(ensemble.host(1))
+    const failed = await roll(ensemble, 'config --member 1 --heap 256m --jvm-flag -javaagent:/missing.jar --execute', 6)
+    expect(failed.rollback).toEqual({ id: 1, restored: true, serving: true })
+    for (const [args, code] of [
+      ['--heap 4t', 'refused.heap'],
+      ['--jvm-flag -XX:+UseG1GC', 'refused.jvm-flag'],
+      ['--jvm-flag -XX:+NoSuchOption', 'refused.jvm-flag'],
+      ['--jvm-flag -Xms1g', 'refused.lint'],
+      ['--jvm-flag -Dzookeeper.forceSync=no', 'refused.lint'],
+      ['--unset-jvm-flag -XX:+HeapDumpOnOutOfMemoryError', 'refused.launcher'],
+    ]) {
+      expect((await roll(ensemble, `config ${args} --execute`, 5)).refused.code, args).toBe(code)
+    }
+    expect(await checksums(ensemble.host(1))).toBe(files)
+
+    await ensemble.stop(2)
+    await roll(ensemble, `config --heap 256m --unset-jvm-flag ${SITE_FLAG} --settle 100ms --execute`)
+    expect(await heaps()).toEqual(Array(3).fill('-Xms256m -Xmx256m'))
+    expect(await witness.writes(60_000)).toBe(true)
+    for (const id of ensemble.ids) expect((await witness.read(id)).lost).toEqual([])
+  })
+
+  test("overrides Kafka's defaults in a new drop-in, and leaves the broker's file alone", TIMEOUT, async () => {
+    const units = '/etc/systemd/system'
+    const prepare = async (host: Host): Promise<void> => {
+      await host.must(`rm -r ${units}/confluent-zookeeper.service.d`)
+    }
+    await using ensemble = await deployLayout('confluent', { members: 1, prepare })
+    const host = ensemble.host(1)
+    const original = await checksums(host)
+    const changed = await roll(ensemble, `config --heap 256m ${SINGLE}`)
+    expect([filesOf(changed), await heapOf(host)]).toEqual([
+      [`${units}/confluent-zookeeper.service.d/zkops.conf`],
+      '-Xms256m -Xmx256m',
+    ])
+    await roll(ensemble, `${changed.undo} --execute`)
+    expect([await checksums(host), await heapOf(host)]).toEqual([original, '-Xms512M -Xmx512M'])
+
+    await host.write('/etc/default/kafka', 'KAFKA_HEAP_OPTS=-Xmx200m\n')
+    for (const unit of ['zookeeper', 'kafka']) {
+      await host.write(
+        `${units}/confluent-${unit}.service.d/env.conf`,
+        '[Service]\nEnvironmentFile=/etc/default/kafka\n',
+      )
+    }
+    await host.must('systemctl daemon-reload')
+    await roll(ensemble, `config --heap 300m ${SINGLE}`)
+    expect([await heapOf(host), await host.read('/etc/default/kafka')]).toEqual([
+      '-Xmx300m',
+      'KAFKA_HEAP_OPTS=-Xmx200m\n',
+    ])
+  })
+
+  test('reaches a unit that calls Java itself, and _JAVA_OPTIONS', TIMEOUT, async () => {
+    const java = '/opt/java/bin/java -Xms64m $SERVER_JVMFLAGS -cp /usr/local/zookeeper/lib/*'
+    const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain /etc/zookeeper/zoo.cfg'
+    const dropIn = `[Service]\nEnvironment=_JAVA_OPTIONS=-Xmx200m\nExecStart=\nExecStart=${java} ${main}\n`
+    const prepare = (host: Host) => host.write('/etc/systemd/system/zookeeper.service.d/java.conf', dropIn)
+    await using ensemble = await deployLayout('ansible', { members: 1, prepare })
+    await roll(ensemble, `config --heap 256m --jvm-flag -Da=b ${SINGLE}`)
+    expect(await commandLine(ensemble.host(1))).toContain('-Da=b')
+    expect(await ensemble.host(1).must('cat /proc/$(pgrep -x java)/environ')).toContain('_JAVA_OPTIONS=-Xmx256m\0')
+  })
+
+  test("cannot remove a flag of the caller's environment, and names the variable", TIMEOUT, async () => {
+    await using ensemble = await deployLayout('manual', { members: 1 })
+    const { refused } = await roll(ensemble, `config --unset-jvm-flag ${SITE_FLAG} ${SINGLE}`, 5)
+    expect(refused).toMatchObject({ code: 'refused.launcher', why: expect.stringContaining('SERVER_JVMFLAGS') })
+  })
+
+  test.each(Object.entries(LAYOUTS))('reaches a server that zkops has installed on %s', TIMEOUT, async (_, install) => {
+    await using network = await startNetwork()
+    const operator = await network.start('operator')
+    const host = await emptyHost(network, 1, install)
+    // The test hosts' wrapper around Java overrides the heap.
+    await host.must('rm /usr/local/bin/java; ln -sf /opt/java/bin/java /usr/bin/java')
+    await operator.write(
+      'zkops.yaml',
+      `ensembles: {prod: {exec: '${SSH_EXEC}', servers: [{id: 1, host: zk1}]}}\n`,
+      'admin',
+    )
+    const { type, undo } = operatorShell(operator)
+    await type('zkops config generate --profile dev --inventory zkops.yaml --install --execute')
+    const original = await commandLine(host)
+    const output = await type(
+      `zkops roll config --heap 200m --jvm-flag -Da=b --unset-jvm-flag -XX:MaxGCPauseMillis ${SINGLE}`,
+    )
+    expect(output).toMatch(/^JVM flags of server 1:\n( {2}.*\n)* {2}-Xmx: \w+ → 200m$/m)
+    const words = (await commandLine(host)).join(' ')
+    expect([await heapOf(host), words.includes('-Da=b'), words.includes('MaxGCPause')]).toEqual([
+      expect.stringMatching(/-Xmx200m$/),
+      true,
+      false,
+    ])
+    await undo(output, '--execute')
+    expect(await commandLine(host)).toEqual(original)
+  })
+
+  test('comes with a profile for an adopted ensemble', TIMEOUT, async () => {
+    await using ensemble = await deployLayout('debian', { members: 1 })
+    const generated = await ensemble.zkops(
+      'config generate --profile small --ram 1GiB --inventory zkops.yaml --output tuned --execute',
+    )
+    const heap = /-Xmx\w+/.exec(await ensemble.operator.read('/home/admin/tuned/1/java.env'))![0]
+    await roll(ensemble, `${/zkops roll config .*/.exec(generated.stdout)![0]} --execute`)
+    expect([await heapOf(ensemble.host(1)), heap]).toEqual([heap, expect.not.stringContaining('192')])
+  })
+})
