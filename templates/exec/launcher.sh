@@ -4,6 +4,7 @@
 # followed by a text that the launcher sees in place of that file. The script changes nothing and starts no server.
 #
 #   zkops file PATH           the launcher has read this file, or would if it existed
+#   zkops settings PATH       that file is java.env or zookeeper-env.sh, or the target of such a link
 #   zkops variable NAME=TEXT  flags that Java takes from its environment
 # shellcheck disable=SC1090,SC1091,SC2317 # The launcher calls the functions, which replace builtins.
 declare -A zkops_texts
@@ -22,6 +23,7 @@ zkops_report() { printf "\nzkops %s %s\n" "$1" "$2" >&4; }
 zkops_replaces() {
   zkops_path=$(readlink -f -- "$1") || return
   zkops_report file "$zkops_path"
+  [[ $1 != */java.env && $1 != */zookeeper-env.sh ]] || zkops_report settings "$zkops_path"
   [[ ${zkops_texts[$zkops_path]+set} && (-r $1 || ! -e $1) ]]
 }
 function . { if zkops_replaces "$1"; then eval "${zkops_texts[$zkops_path]}"; else builtin . "$@"; fi; }

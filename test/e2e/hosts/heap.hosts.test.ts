@@ -143,6 +143,14 @@ describeInFull('a change of flags', () => {
     expect(await ensemble.host(1).must('cat /proc/$(pgrep -x java)/environ')).toContain('_JAVA_OPTIONS=-Xmx256m\0')
   })
 
+  test('starts a server that is down because of its heap', TIMEOUT, async () => {
+    await using ensemble = await deployLayout('ansible', { members: 1 })
+    await ensemble.stop(1)
+    await ensemble.host(1).must('sed -i s/HEAP=192/HEAP=32/ /etc/sysconfig/zookeeper')
+    await roll(ensemble, `config --heap 256m ${SINGLE}`)
+    expect(await heapOf(ensemble.host(1))).toBe('-Xms64m -Xmx256m')
+  })
+
   test("cannot remove a flag of the caller's environment, and names the variable", TIMEOUT, async () => {
     await using ensemble = await deployLayout('manual', { members: 1 })
     const { refused } = await roll(ensemble, `config --unset-jvm-flag ${SITE_FLAG} ${SINGLE}`, 5)

@@ -1,13 +1,11 @@
 /* The part of `roll config` that changes JVM flags. */
 import type { RollMember } from '../../../change/restart/view.ts'
-import { nameList } from '../../../ensemble/network/model.ts'
 import type { Judgement } from '../../../ensemble/verify-executors.ts'
 import { refusal } from '../../../support/change.ts'
 import { groupBy } from '../../../support/group.ts'
 import { rollFinding } from '../findings.ts'
 import type { RollEnv, RollPhase } from '../work.ts'
 import { type FlagRequest, type PlannedFlags, planFlags } from './draft.ts'
-import { flagText } from './flags.ts'
 import { flagProblem, installFlags } from './install.ts'
 import { judgeFlags } from './judge.ts'
 import type { FlagDraft } from './saved.ts'
@@ -21,39 +19,36 @@ export async function planFlagChange(
   requestFor: (id: number) => FlagRequest | undefined,
   env: RollEnv,
 ): Promise<FlagChange> {
-  const outcomes = await Promise.all(
-    env.members.map(async (member) => {
-      const request = requestFor(member.id)
-      return { member, request, outcome: request && (await planFlags(member, request, env)) }
-    }),
-  )
-  const planned = outcomes.flatMap(({ outcome }) => (typeof outcome === 'object' ? [outcome] : []))
-  const obstacles = outcomes.filter(({ outcome }) => typeof outcome === 'string')
-  const blocking = obstacles.find(({ request }) => request!.kind !== 'profile')
-  if (blocking !== undefined) {
-    const why = `cannot change the JVM flags of ${blocking.member.name}: ${blocking.outcome}. Then restart the members: zkops roll restart${env.flags}`
-    return { planned, refused: refusal('launcher', why, { server: blocking.member.id }), findings: [] }
-  }
-  const skipped = [...groupBy(obstacles, ({ outcome }) => outcome as string)].map(([why, same]) => {
-    const { request } = same[0]!
-    const flags = 'wanted' in request! ? Object.entries(request.wanted).map(([name, flag]) => flagText(name, flag)) : []
-    const names = nameList(same.map(({ member }) => String(member.id)))
-    return rollFinding(
-      'roll.heap-not-applied',
-      'warning',
-      `the profile's ${flags.join(' ')} is not applied to ${names}: ${why}`,
-    )
-  })
-  const judged = await Promise.all(planned.map((flags) => judgeFlags(flags, env)))
+  const changes = await Promise.all(env.members.map((member) => memberChange(member, requestFor(member.id), env)))
   const findings = groupBy(
-    judged.flatMap((judgement) => judgement.findings),
+    changes.flatMap((change) => change.findings),
     ({ message }) => message,
   )
   return {
-    planned,
-    refused: judged.find(({ refused }) => refused !== null)?.refused ?? null,
-    findings: [...skipped, ...[...findings.values()].map((same) => same[0]!)],
+    planned: changes.flatMap((change) => change.planned),
+    refused: changes.find(({ refused }) => refused !== null)?.refused ?? null,
+    findings: [...findings.values()].map((same) => same[0]!),
   }
+}
+
+const NO_CHANGE: FlagChange = { planned: [], refused: null, findings: [] }
+
+async function memberChange(member: RollMember, request: FlagRequest | undefined, env: RollEnv): Promise<FlagChange> {
+  const planned = request && (await planFlags(member, request, env))
+  if (planned === undefined) return NO_CHANGE
+  const isOptional = request!.kind === 'profile'
+  const skipped = (why: string): FlagChange => {
+    const message = `the heap size of the profile is not applied: ${why}`
+    return { ...NO_CHANGE, findings: [rollFinding('roll.heap-not-applied', 'warning', message)] }
+  }
+  if (typeof planned === 'string') {
+    const why = `cannot change the JVM flags of ${member.name}: ${planned}`
+    const advice = `Then restart the members: zkops roll restart${env.flags}`
+    return isOptional ? skipped(why) : { ...NO_CHANGE, refused: refusal('launcher', `${why}. ${advice}`) }
+  }
+  const judged = await judgeFlags(planned, env)
+  if (isOptional && judged.refused?.code === 'refused.not-writable') return skipped(judged.refused.why)
+  return { ...judged, planned: [planned] }
 }
 
 /** Extends the phase that installs zoo.cfg. `undo` is the command that restores the saved files, and `backup` their place. */

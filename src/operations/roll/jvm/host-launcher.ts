@@ -20,6 +20,8 @@ interface Answer {
   readonly command: JavaCommand | undefined
   /** The shell files that the launcher reads, in order. */
   readonly sourced: readonly string[]
+  /** Those that zkEnv.sh provides for the operator's settings. */
+  readonly settings: readonly string[]
 }
 
 const MAIN_CLASS = /org\.apache\.zookeeper\.server\.\S*Main/
@@ -28,8 +30,8 @@ const NO_EDITS: Texts = new Map()
 const NO_CONFIG = '/dev/null/zookeeper.properties'
 /** The scripts of the release, and the files that other programs read too. */
 const FOREIGN_SHELL_FILE = /\/zkEnv[.]sh$|^\/etc\/(?:profile|environment|bash)|\/[.](?:bash|profile)[^/]*$/
-/** The files that take new flags, in the order of preference. */
-const FLAG_FILES = [/\/java[.]env$/, /\/zookeeper-env[.]sh$/, /^\/etc\/default\//, /\/environment$/]
+/** The files of Debian's package that take new flags. */
+const DEBIAN_FILE = /^\/etc\/default\/zookeeper$|^\/etc\/zookeeper\/.*\/environment$/
 
 const TRY_JAVA = 'read -r -d "" entry; export "$entry:$PATH"; cd /; "$0" "$@" -version 2>&1 || echo "failed $?"'
 
@@ -56,7 +58,11 @@ export async function hostLauncher(survey: Survey, route: Route, signal: AbortSi
     // Kafka's EXTRA_ARGS can select the daemon mode, which would empty the server's output file.
     const { EXTRA_ARGS: _, ...variables } = caller.environment(edits)
     if (program.kind === 'java') {
-      return { command: commandIn([expandedCommand(caller.unit!, edits, variables)], variables), sourced: [] }
+      return {
+        command: commandIn([expandedCommand(caller.unit!, edits, variables)], variables),
+        sourced: [],
+        settings: [],
+      }
     }
     const words = program.kind === 'kafka' ? [NO_CONFIG] : ['print-cmd', survey.files.config!.path]
     const entries = [...entriesOf(variables), ...[...edits].flat()]
@@ -65,10 +71,14 @@ export async function hostLauncher(survey: Survey, route: Route, signal: AbortSi
     const lines = await run(prefix, [packagedScript('launcher'), program.path, caller.cwd, ...words], entries)
     const reported = (kind: string) => lines.flatMap((line) => new RegExp(`^zkops ${kind} (.*)`).exec(line)?.[1] ?? [])
     const exported = Object.fromEntries(reported('variable').map((line) => line.split(/=(.*)/s, 2)))
-    return { command: commandIn(lines, exported), sourced: [...new Set(reported('file'))] }
+    return {
+      command: commandIn(lines, exported),
+      sourced: [...new Set(reported('file'))],
+      settings: reported('settings'),
+    }
   }
 
-  const { command, sourced } = await ask(NO_EDITS)
+  const { command, sourced, settings } = await ask(NO_EDITS)
   if (command === undefined)
     return `${program.path} does not show its Java command when uid ${caller.account[0]} runs it`
   const shellFiles = await Promise.all(
@@ -76,6 +86,11 @@ export async function hostLauncher(survey: Survey, route: Route, signal: AbortSi
       return { path, syntax: 'shell', text: await readText(route, path, signal), isOwn: !FOREIGN_SHELL_FILE.test(path) }
     }),
   )
+  // Of two files of one kind, the later can override the earlier.
+  const flagFiles = [
+    ...shellFiles.filter(({ path }) => DEBIAN_FILE.test(path)),
+    ...shellFiles.filter(({ path }) => settings.includes(path)),
+  ].reverse()
   const environment = caller.environment(NO_EDITS)
   return {
     name: program.path,
@@ -83,10 +98,14 @@ export async function hostLauncher(survey: Survey, route: Route, signal: AbortSi
     files: [...(caller.unit?.files ?? []), ...shellFiles],
     command,
     environment,
-    carriers: (isHeap) => carriersOf(program, caller, shellFiles, isHeap),
+    carriers: (isHeap) => carriersOf(program, caller, flagFiles, isHeap),
     ask: async (edits) => (await ask(edits)).command,
     async tryJava(flags) {
-      const lines = await run(asUser, [TRY_JAVA, command.java, ...flags], entriesOf({ PATH: environment.PATH ?? '/usr/bin' }))
+      const lines = await run(
+        asUser,
+        [TRY_JAVA, command.java, ...flags],
+        entriesOf({ PATH: environment.PATH ?? '/usr/bin' }),
+      )
       return lines.at(-1) === 'failed 1' ? lines.slice(0, Math.min(2, lines.length - 1)).join(': ') : undefined
     },
   }
@@ -127,7 +146,7 @@ function commandIn(lines: readonly string[], variables: Variables): JavaCommand 
 function carriersOf(
   { kind }: Program,
   { unit }: Caller,
-  shellFiles: readonly FlagFile[],
+  flagFiles: readonly FlagFile[],
   isHeap: boolean,
 ): readonly Carrier[] {
   if (kind === 'java') return commandCarriers(unit!)
@@ -136,7 +155,6 @@ function carriersOf(
     kafka: isHeap ? ['KAFKA_HEAP_OPTS', 'KAFKA_OPTS'] : ['KAFKA_OPTS'],
     debian: ['JAVA_OPTS'],
   }[kind]
-  const flagFiles = FLAG_FILES.flatMap((pattern) => shellFiles.filter(({ path, isOwn }) => isOwn && pattern.test(path)))
   const appends =
     (variable: string, file: FlagFile): Carrier =>
     (edits, flags) =>

@@ -54,7 +54,7 @@ export async function installFlags(
 const removeScript = (path: string): string =>
   `file=${quoted(path)}; rm -f -- "$file" && case $file in /etc/systemd/*.d/*) rmdir -- "\${file%/*}" 2>/dev/null || : ;; esac`
 
-/** Whoever can read zoo.cfg can read a new shell file. It gets no further writer, because the launcher runs it. */
+/** A new shell file has the owner and the readers of zoo.cfg. Only its owner may write it, because the launcher runs it. */
 function createScript(path: string, config: string): string {
   if (isUnitFile(path)) return 'chmod 644 "$new"'
   return `cp -p -- ${quoted(config)} "$new"; chmod go-w "$new"`
