@@ -23,3 +23,15 @@ test.each([
   const { properties, unknown } = surveyedJvm(survey, '/conf/zoo.cfg', 'zk1:')!
   expect([properties.get('a')?.value, unknown.length === 0]).toEqual([value, isComplete])
 })
+
+test("the launcher's answer for a stopped server outranks its files", () => {
+  const flags = ['-Xmx768m', '-Da=8']
+  const survey = {
+    installation: { jvm: { isExact: true } },
+    launchers: [{ path: ENV, content: 'SERVER_JVMFLAGS="-Xmx1g -Da=4 $(more)"', modifiedMs: 0, status: 'read' }],
+    launcherFlags: flags,
+    flags,
+  } as unknown as Survey
+  const { properties, heapBytes, unknown } = surveyedJvm(survey, '/conf/zoo.cfg', 'zk1:')!
+  expect([properties.get('a')?.value, heapBytes, unknown]).toEqual(['8', 768 << 20, []])
+})

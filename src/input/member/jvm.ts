@@ -3,11 +3,14 @@ import { type JvmEnv, parseJvmFlags } from '../../config/jvm-env.ts'
 import { isAfterStart, launcherEnv } from '../../ensemble/preflight/next-start.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 
-/** The process takes precedence over the files, unless one is newer. `prefix` is put before each path. */
+/** The process takes precedence over the files unless one is newer, and so does the launcher's answer. `prefix` is put before each path. */
 export function surveyedJvm(survey: Survey, config: string, prefix: string): JvmEnv | null {
   const { process, launchers, flags, launcherFlags } = survey
   const files = launcherEnv(survey, config, prefix)
-  const isCurrent = process !== undefined && !launchers.some(({ modifiedMs }) => isAfterStart(survey, modifiedMs))
+  const isPredicted = process === undefined && survey.installation?.jvm?.isExact === true
+  const isUnedited = process !== undefined && !launchers.some(({ modifiedMs }) => isAfterStart(survey, modifiedMs))
+  const isCurrent = isPredicted || isUnedited
+  const isComplete = isPredicted || (isUnedited && survey.flagsComplete)
   // A flag that an environment file mentions may never reach the server. Only the evaluation of the file shows that.
   const evaluated = [...(files?.files ?? []), ...(files?.ignored ?? []).map(({ file }) => file)]
   const isEvaluated = (flag: string): boolean =>
@@ -28,6 +31,6 @@ export function surveyedJvm(survey: Survey, config: string, prefix: string): Jvm
     ...(files ?? { ...seen, fatal: [], removed: [] }),
     properties,
     heapBytes: isCurrent ? seen.heapBytes : (files?.heapBytes ?? seen.heapBytes),
-    unknown: isCurrent && survey.flagsComplete ? [] : (files?.unknown ?? [partly]),
+    unknown: isComplete ? [] : (files?.unknown ?? [partly]),
   }
 }
