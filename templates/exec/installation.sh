@@ -2,17 +2,17 @@
 # Functions that find out how the ZooKeeper servers of a host are installed. They follow processes.sh, and only read.
 # installationLibrary() in src/datadir/installation/script.ts joins the files, and sets "services_awk" to services.awk.
 #
-#   find_services [thorough]     sets "servers" and "services", which the other functions need
-#   fact NAME KEY                prints a fact of a service
-#   list_configs                 prints the configurations of all servers and services, and those in the usual places
-#   list_installations           prints the record of the whole host
+#   find_services [thorough]            sets "servers" and "services", which the other functions need
+#   fact NAME KEY                       prints a fact of a service
+#   list_configs                        prints the configurations of all servers and services, and those in the usual places
+#   list_installations                  prints the record of the whole host
 #   select_services CONFIG [/proc/PID]  sets "own" and "undecided" to the services of one server
-#   describe_installation CONFIG [/proc/PID [thorough]]  prints the record of that server
-#   as_unit NAME COMMAND...      runs a command with the user, groups, environment and directory of a service
-#   evaluate_service NAME        prints what its zkServer.sh would start
+#   describe_services, describe_start   print the record of that server
+#   as_unit NAME COMMAND...             runs a command with the user, groups, environment and directory of a service
+#   evaluate_service NAME               prints what its zkServer.sh would start
 #
 # A record has lines "NAME KEY VALUE". NAME is a unit, the path of an init script, or "host".
-# src/datadir/installation/parse.ts lists the keys.
+# src/datadir/installation/record.ts lists the keys.
 # shellcheck disable=SC2013,SC2016,SC2086,SC2154 # Inner shells expand their variables, and names of units have no spaces.
 
 has_systemd() { [ -d /run/systemd/system ]; }
@@ -287,13 +287,14 @@ service_files() {
     facts "$_name" EnvironmentFiles
   done
 }
-# Follows select_services. For a running server, only a thorough description has more than the services.
-describe_installation() (
-  config=$1 process=${2:-}
+describe_services() {
   print_services
-  for name in $own; do printf "host own %s\n" "$name"; done
-  for name in $undecided; do printf "host undecided %s\n" "$name"; done
-  [ -z "$process" ] || [ -n "${3:-}" ] || exit 0
+  for _name in $own; do printf "host own %s\n" "$_name"; done
+  for _name in $undecided; do printf "host undecided %s\n" "$_name"; done
+}
+# describe_start CONFIG [/proc/PID] prints the launcher, the parent and the pid file. It reads the data directory.
+describe_start() (
+  config=$1 process=${2:-}
   service=
   for name in $own; do [ -n "$service" ] && [ -z "$(fact "$name" server)" ] || service=$name; done
   if [ -n "$process" ] && launcher=$(launcher_of_process "$process" "$config"); then origin=process

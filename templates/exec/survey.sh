@@ -185,6 +185,7 @@ section mounts; sed "s/^\([^ ]* \)\{3\}\([^ ]*\) \([^ ]* r.\).* \(r.\)[^ ]*\$/\3
 started=$config
 for server do [ "${server%% *}" != "$process" ] || started=${server#* }; done
 select_services "$started" "$process"
+section installation; describe_services
 
 conf=${config%/*}
 case $data in /* | "") ;; *) cwd=${cwd:-$(base_of "$config" "$data")} ;; esac
@@ -246,7 +247,8 @@ for directory in "$data" "$logs" "$given_data" "$given_logs" "$used_logs"; do
 done
 case "|$seen|" in *"|$conf|"*) ;; *) describe "$conf" ;; esac
 
-section installation; describe_installation "$started" "$process" "$thorough"
+section installation
+if [ -z "$process" ] || [ -n "$thorough" ]; then describe_start "$started" "$process"; fi
 
 opens "$config" "$dynamic" "${data:+$data/myid}"
 opens_lines "$launchers$newline$(sed -n "s/[[:space:]]*\$//; s/Store[.]passwordPath/Store.location/; s/^[[:space:]]*ssl.[A-Za-z.]*.location[=:[:space:]]*//p" <"$config")"

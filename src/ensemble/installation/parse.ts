@@ -1,5 +1,5 @@
 /*
- * Builds the installation of one server from the record of its host. `describe_installation` adds these keys for "host":
+ * Builds the installation of one server from the record of its host. installation.sh adds these keys for "host":
  *   own NAME, undecided NAME         the services of this server, and those that may be
  *   launcher ORIGIN PATH
  *   pidFile UID PID NAMES PATH

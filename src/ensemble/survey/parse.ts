@@ -5,7 +5,7 @@
  *   source inventory|matched|guessed             how the configuration was found
  *   process PID|absent|unknown                   the arguments follow, one on each line
  *   cwd PATH, stat FIELDS, descriptors COUNT     process details; also status, java, environment, mounts, open
- *   installation                                 the record of installation.sh
+ *   installation                                 the record of installation.sh, in two parts
  *   inherited, image                             from container.sh: JVM flags, and the data directories of the image
  *   logs DIRECTORY                               where the process has a transaction log open
  *   namespace shared                             the process has the mounts of the script
@@ -145,7 +145,11 @@ export function parseSurvey(
   const launcherText = launchers.map(({ content }) => utf8(content).replace(/^[ \t]*[#;].*/gm, '')).join('\n')
   const variables = variablesOf(launcherText, lines('environment'))
   const process = processOf(detail, text)
-  const record = new InstallationRecord(text('installation'))
+  const record = new InstallationRecord(
+    all('installation')
+      .map(({ body }) => utf8(body))
+      .join('\n'),
+  )
   const installation = installationOf(record, process && { pid: process.pid, words: lines('process') })
   const { jvm } = installation
   const launcherFlags =

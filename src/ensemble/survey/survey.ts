@@ -61,9 +61,8 @@ async function runSurvey(
   const script = `${prelude}\n${surveyScript(containerOf(executor) !== undefined)}`
   const result = await runScript(executor, script, { ...options, args })
   const { failure, startedMs } = result
-  const isUsable = failure === undefined || diagnosis
-  const received = failure === undefined ? result.sections : completeGroups(result.sections)
-  const sections = isUsable ? received : []
+  const partial = diagnosis ? completeGroups(result.sections) : []
+  const sections = failure === undefined ? result.sections : partial
   const hasHost = sections.some(({ kind }) => kind === 'host')
   const assumesUser = options.assumesUser ?? diagnosis
   const withInstallation = options.withInstallation || diagnosis
