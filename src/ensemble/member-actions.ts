@@ -36,6 +36,8 @@ export interface ActionMember {
   /** The directory that the running server reports, if any. */
   readonly dataDir: string | null
   readonly dataLogDir: string | null
+  /** Whether it has answered a query. */
+  readonly up?: boolean
 }
 
 /** How a member is reached, and the written commands that a change runs for it. */
@@ -97,7 +99,7 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
     }
     const written = writtenFor(member)
     const commands = exec === undefined ? withStopAndStart(written, containerOf(executor) !== undefined) : written
-    return { executor, timeoutMs, locator, commands }
+    return { executor, timeoutMs, locator, commands, responds: member.up === true }
   }
 
   function supervisor(member: ActionMember): Supervisor {

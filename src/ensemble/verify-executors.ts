@@ -54,8 +54,8 @@ async function identify(executor: Executor, signal: AbortSignal): Promise<Probe>
 
 export interface ExecutorOptions {
   readonly actions: MemberActions
-  /** All members. `up` is false for one that does not answer. */
-  readonly members: readonly (ActionMember & { readonly up: boolean })[]
+  /** All members. */
+  readonly members: readonly ActionMember[]
   /** The ids of the members that the change acts on. */
   readonly ids: readonly number[]
   readonly purpose: 'restart' | 'stop'
@@ -117,7 +117,8 @@ function routesOf(member: Member, { actions, members, purpose, signal }: Executo
       member,
       template: exec,
       subject: `the exec command of server ${member.id}`,
-      required: isDerived || commands.some(({ where, verb }) => where === 'member' && (member.up || verb !== 'stop')),
+      required:
+        isDerived || commands.some(({ where, verb }) => where === 'member' && (member.up === true || verb !== 'stop')),
       plausible: overridden || namesHost || namesOwnPod(exec, values),
       probe: () => probeExecutor(exec, values, signal),
     })

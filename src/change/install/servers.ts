@@ -43,14 +43,15 @@ export function withUnitCommands<T extends InventoryServer>(server: T, unit: str
     : server
 }
 
-/** Asks the host for the server's supervisor. Throws `usage` if a command contains a secret. */
+/** Asks the host for the supervisor of a server, which is `up` if it has answered. Throws `usage` if a command contains a secret. */
 export async function withService<T extends Site>(
   site: T,
   { target, waitMs, signal }: ServerWork,
+  up = false,
 ): Promise<T & ServiceSite> {
   const { executor, dataDir, dataLogDir } = site
   const others = target.servers.filter(({ id }) => id !== executor.id)
-  const member = { ...inventoryMember(executor), dataDir, dataLogDir }
+  const member = { ...inventoryMember(executor), dataDir, dataLogDir, up }
   const actions = await memberActions({
     target: { ...target, servers: [executor, ...others] },
     members: [member, ...others.map(inventoryMember)],

@@ -214,7 +214,8 @@ export function sameConfig(...configs: readonly (string | null)[]): boolean {
 export function actionMember({ id, address, answer }: RollMember): ActionMember {
   const directory = (name: string) => answer?.settings.get(name)?.replace(/\/version-2\/?$/, '') ?? null
   const clientPort = address.clientPort ?? address.securePort
-  return { id, host: address.host, clientPort, dataDir: directory('dataDir'), dataLogDir: directory('dataLogDir') }
+  const directories = { dataDir: directory('dataDir'), dataLogDir: directory('dataLogDir') }
+  return { id, host: address.host, clientPort, ...directories, up: answer !== null }
 }
 
 export const votersIn = ({ members }: RollView): readonly RollMember[] =>

@@ -1,6 +1,6 @@
 /*
- * Recovers the variables with which a start script was called from those of the server that it has started. zkServer.sh
- * extends several variables, so passing them on unchanged would repeat flags, and keep those that were removed. Pure.
+ * Recovers the variables with which a start script was called from those of the server that it has started. The launchers
+ * extend several variables, so passing them on unchanged would repeat flags, and keep those that were removed. Pure.
  */
 
 export type Environment = Readonly<Record<string, string>>
@@ -48,9 +48,18 @@ function withoutLauncher(server: Environment, confDir: string | undefined): Reco
     replace('SERVER_JVMFLAGS', serverFlags.replace(DEFAULT_HEAP, ''))
     replace('CLIENT_JVMFLAGS', clientFlags.replace(DEFAULT_HEAP, ''))
   }
-  // The launcher's entries end with the configuration directory.
-  const entries = classPath?.split(':') ?? []
-  if (confDir && entries.includes(confDir)) replace('CLASSPATH', entries.slice(entries.indexOf(confDir) + 1).join(':'))
+  if (server.KAFKA_LOG4J_OPTS)
+    replace('KAFKA_LOG4J_OPTS', server.KAFKA_LOG4J_OPTS.replace(/^-Dkafka\.logs\.dir=\S*/, ''))
+  // Both launchers find their libraries relative to their own directory.
+  const isOwn = (entry: string): boolean => entry === confDir || entry.includes('/bin/../')
+  if (classPath)
+    replace(
+      'CLASSPATH',
+      classPath
+        .split(':')
+        .filter((entry) => !isOwn(entry))
+        .join(':'),
+    )
   return caller
 }
 

@@ -1,5 +1,6 @@
 /* Decides from a host's record what runs a server. Pure. */
 import type { Installation, Launcher, Unit } from '../installation/model.ts'
+import type { Survey } from '../survey/model.ts'
 
 export type Choice =
   | { readonly kind: 'systemd'; readonly unit: Unit }
@@ -12,6 +13,15 @@ const INIT_PROGRAMS = ['systemd', 'init']
 const unknown = (why: string): Choice => ({ kind: 'unknown', why })
 const namesOf = (units: readonly Unit[]): string => units.map(({ name }) => name).join(' and ')
 const isAtRest = ({ activeState }: Unit): boolean => activeState === 'inactive' || activeState === 'failed'
+
+/** Undefined if the survey is that of the server. A stopped installation beside an embedded server is not. */
+export function whyUnseen({ state, process, files }: Survey, responds: boolean): string | undefined {
+  if (state === 'unknown') return 'the user of exec cannot see its process'
+  if (process !== undefined) return undefined
+  if (responds)
+    return 'it responds, but its host has no such process: it may be embedded in another program, or in a container'
+  return files.config === undefined ? 'its host shows no such server' : undefined
+}
 
 /** For a stopped server, `script` is only a candidate: nothing else claims it. */
 export function chooseSupervisor(installation: Installation, isRunning: boolean): Choice {

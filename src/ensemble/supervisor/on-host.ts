@@ -3,7 +3,7 @@ import { type Refusal, refusal } from '../../support/change.ts'
 import { isKind, nullOnFailure } from '../../support/errors.ts'
 import type { Launcher, Unit } from '../installation/model.ts'
 import type { Survey } from '../survey/model.ts'
-import { chooseSupervisor } from './choose.ts'
+import { chooseSupervisor, whyUnseen } from './choose.ts'
 import { commandAction } from './command.ts'
 import { withDependents } from './dependents.ts'
 import { call } from './host.ts'
@@ -89,9 +89,9 @@ async function derive(
   peers: readonly Subject[],
   signal: AbortSignal,
 ): Promise<Derived> {
-  const { state, process, files, installation } = survey
-  if (state === 'unknown') return { doubt: 'the user of exec cannot see its process' }
-  if (process === undefined && files.config === undefined) return { doubt: 'its host shows no such server' }
+  const { process, files, installation } = survey
+  const doubt = whyUnseen(survey, subject.responds)
+  if (doubt !== undefined) return { doubt }
   const { launcher } = installation!
   // A server that zkops has stopped is started as it ran, even if a unit could start it too.
   const noted = process === undefined && launcher ? await notedLaunch(files.config!.path, subject, signal) : undefined

@@ -9,6 +9,8 @@ export interface Subject extends Route {
   /** They identify the server on its host. */
   readonly locator: Pick<SurveyOptions, 'port' | 'dataDir' | 'dataLogDir'>
   readonly commands: WrittenCommands
+  /** It has answered a query. */
+  readonly responds: boolean
 }
 
 /** Throws `usage` if a command contains a secret, or a placeholder without a value. */

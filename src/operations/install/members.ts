@@ -69,7 +69,7 @@ export async function openSite(server: InventoryServer, work: ServerWork): Promi
       `its dataLogDir is unknown, because ${whyUnknown(survey)}. Set config or dataLogDir in zkops.yaml`,
     )
   }
-  const { supervisor, service } = await withService(site, work)
+  const { supervisor, service } = await withService(site, work, answer !== null)
   return { ...site, survey, files, pod, answer, supervisor, service: pod === undefined ? service : undefined }
 }
 

@@ -43,10 +43,7 @@ export async function identityRefusal({ survey }: MemberCopy, env: MemberEnv): P
     typeof next === 'string' ? undefined : (next.list ?? undefined),
   )
   if (foreign !== null || survey.dataDir?.myid === member.id || observer.first.members.length === 1) return foreign
-  const members = [...new Set([...observer.first.members, member])].map((one) => ({
-    ...actionMember(one),
-    up: one.answer !== null,
-  }))
+  const members = [...new Set([...observer.first.members, member])].map(actionMember)
   return (await verifyExecutors({ actions, members, ids: [member.id], purpose: 'stop', accept, signal })).refused
 }
 

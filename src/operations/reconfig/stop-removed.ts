@@ -55,7 +55,7 @@ export async function stopsOf(
   const actions = await memberActions({ target, members, exec: undefined, timeoutMs: COMMAND_MS })
   const ids = members.map(({ id }) => id)
   const staying = overview.members.filter((member) => idOf(member) !== null && !ids.includes(idOf(member)!))
-  const allMembers = [...leaving, ...staying].map((member) => ({ ...actionMember(member), up: member.answer !== null }))
+  const allMembers = [...leaving, ...staying].map(actionMember)
   const { refused, findings } = await verifyExecutors({ actions, members: allMembers, ids, purpose: 'stop', signal })
   throwIfRefused(refused)
   for (const { message } of findings) warn(message)
@@ -70,7 +70,14 @@ export async function stopsOf(
 function actionMember(member: ObservedMember): ActionMember {
   const { host, clientPort, securePort } = member.address
   const dataDir = member.answer?.settings.get('dataDir')?.replace(/\/version-2\/?$/, '') ?? null
-  return { id: idOf(member)!, host, clientPort: clientPort ?? securePort, dataDir, dataLogDir: null }
+  return {
+    id: idOf(member)!,
+    host,
+    clientPort: clientPort ?? securePort,
+    dataDir,
+    dataLogDir: null,
+    up: member.answer !== null,
+  }
 }
 
 export const stopStep = ({ member, action }: Stop): Omit<PlanStep, 'n'> =>

@@ -21,6 +21,7 @@ import {
 } from '../../change/restart/view.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
+import { type MemberAction, type MemberActions, restartActions } from '../../ensemble/member-actions.ts'
 import { targetName } from '../../ensemble/observe-target.ts'
 import { isCutOff, noAnswerError } from '../../ensemble/outage.ts'
 import type { Rollout, RolloutVerdict } from '../../ensemble/preflight/rollout.ts'
@@ -105,7 +106,7 @@ export function checkExecutors(
   selected: readonly RollMember[],
   { observer, actions, accept, signal }: RollEnv,
 ): Promise<Judgement> {
-  const members = observer.first.members.map((member) => ({ ...actionMember(member), up: member.answer !== null }))
+  const members = observer.first.members.map(actionMember)
   return verifyExecutors({ actions, members, ids: selected.map(({ id }) => id), purpose: 'restart', accept, signal })
 }
 
@@ -168,6 +169,7 @@ async function changeOf(
   const checked = unusable === null ? await checkRoll(steps, evidence, roll) : refusedRoll(unusable)
   const { refused, outage } = checked
   if (refused !== null) return refusedChange(plan, await rootCause(refused, roll), findings)
+  requireCommands(steps, roll)
   const ports = await judgeClientPorts(ids, surveys, roll)
   if (ports.refused !== null) return refusedChange(plan, ports.refused, findings)
   findings.push(...ports.findings)
@@ -200,13 +202,28 @@ export function planSteps(steps: readonly RollStep[], roll: Unplanned): readonly
 function planStep({ phase, id }: RollStep, { kind, actions, members, observer }: Unplanned): Omit<PlanStep, 'n'> {
   const { verb, detail, actions: phaseActions } = kind.phases[phase]!
   const member = members.find((one) => one.id === id)!
-  const commands = (phaseActions?.(member) ?? actions.restart(actionMember(member))).map(({ text }) => text)
+  const commands = (phaseActions?.(member) ?? shownRestart(member, actions)).map(({ text }) => text)
   // The leader in a later phase is not known yet.
   const roleNotes = phase > 0 ? [] : [member.ready ? roleText(member, observer.first) : `${member.state}, so first`]
   const what = [...roleNotes, ...(detail === undefined ? [] : [detail(member)]), `runs: ${commands.join(' ; ')}`].join(
     '; ',
   )
   return { action: verb, target: `${member.name} (${member.address.host})`, detail: what, reversible: true }
+}
+
+/** A host may show no supervisor because of a fault that has its own refusal, which then comes first. */
+function shownRestart(member: RollMember, actions: MemberActions): readonly Pick<MemberAction, 'text'>[] {
+  const supervisor = actions.supervisor(actionMember(member))
+  if (supervisor.doubt === undefined) return actions.restart(actionMember(member))
+  return restartActions(supervisor) ?? [{ text: 'unknown' }]
+}
+
+/** Throws `usage` for a step without a command. */
+export function requireCommands(steps: readonly RollStep[], { kind, actions, members }: Unplanned): void {
+  for (const { phase, id } of steps) {
+    if (kind.phases[phase]!.actions === undefined)
+      actions.restart(actionMember(members.find((member) => member.id === id)!))
+  }
 }
 
 function roleText({ id, state, role }: RollMember, { rollout }: RollView): string {

@@ -36,7 +36,7 @@ import { checkedPlan, checkRoll, type RollEvidence, type RollJudgement, refusedR
 import { resumedConfig } from './config.ts'
 import { envOf } from './env.ts'
 import { pendingRollout, surveyMembers } from './preflight.ts'
-import { checkExecutors, planSteps, withRollout } from './prepare.ts'
+import { checkExecutors, planSteps, requireCommands, withRollout } from './prepare.ts'
 import { restartKind } from './restart.ts'
 import { resumedTls } from './tls.ts'
 import { resumedUpgrade } from './upgrade.ts'
@@ -207,6 +207,7 @@ async function checkRemaining(
   const members = roll.members.filter(({ id }) => left.some((step) => step.id === id))
   const executors = await checkExecutors(members, roll)
   if (executors.refused !== null) return refusedRoll(executors.refused)
+  requireCommands(left, roll)
   // The first member may have been left stopped. The others are checked after it has rejoined.
   const unhealthy = refusalOf(roll.observer.first, [first.id], roll.accept.includes(DOWNTIME))
   // The refusals specific to this kind of roll apply only to the state before the roll began.

@@ -64,9 +64,10 @@ describeInFull('pods that do not run', () => {
       'kubectl apply -f statefulset.json && kubectl wait --for=jsonpath={.status.readyReplicas}=3 --timeout=3m sts/zk',
     )
     await serving([0, 1, 2].map(kubelet.hostOf))
-    const commands = "--exec 'kubectl exec -i {pod} -- sh -c' --restart 'kubectl delete pod {pod}'"
+    const commands = "--exec 'kubectl exec -i {pod} -- sh -c'"
     await succeed(`zkops config inventory init --connect zk-0.zk-headless:2181 --via exec ${commands} --execute`)
     const witness = await startWitness(network, [1, 2, 3])
+    expect(await succeed('zkops roll restart --member 1 --execute')).toMatch(/kubectl\s+delete\s+pod\s+zk-0/)
 
     expect(await status('-n other')).toEqual({
       states: ['unknown', 'unknown', 'unknown'],

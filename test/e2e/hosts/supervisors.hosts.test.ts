@@ -1,5 +1,6 @@
 /* Stops and starts that zkops derives from the host, under the real systemd and with the real launchers. */
 import { expect, test } from 'vitest'
+import { deployDocker } from '../../helpers/hosts/containers.ts'
 import { damageLog } from '../../helpers/hosts/damage.ts'
 import { deployLayout, type LayoutEnsemble } from '../../helpers/hosts/deployments/deploy-layout.ts'
 import { SITE_FLAG } from '../../helpers/hosts/deployments/layouts.ts'
@@ -11,7 +12,7 @@ const PID_FILE = '/var/lib/zookeeper/zookeeper_server.pid'
 const SERVER = "$(pgrep -f '^[^ ]*java .*QuorumPeerMai[n]')"
 
 /** Expects an exit code, and returns the output on one line. */
-async function output(ensemble: LayoutEnsemble, args: string, expected = 0): Promise<string> {
+async function output(ensemble: Pick<LayoutEnsemble, 'zkops'>, args: string, expected = 0): Promise<string> {
   const { exitCode, stdout, stderr } = await ensemble.zkops(args)
   expect(exitCode, stdout + stderr).toBe(expected)
   return (stdout + stderr).replaceAll(/\s+/g, ' ')
@@ -157,5 +158,50 @@ describeInFull('a unit', () => {
     await host.must('systemctl daemon-reload')
     const failure = await output(ensemble, `${RESTART} --wait 1h --execute`, 6)
     expect(failure).toMatch(/exited during startup.*status=200\/CHDIR/)
+  })
+})
+
+describeInFull('other supervisors', () => {
+  test("Kafka's launcher is called again as it was", async () => {
+    await using ensemble = await deployLayout('confluent', { members: 1 })
+    await ensemble.stop(1)
+    await ensemble
+      .host(1)
+      .must(`cd /tmp && KAFKA_HEAP_OPTS=-Xmx99m setpriv --reuid cp-kafka --regid confluent --init-groups \\
+      zookeeper-server-start -daemon /etc/kafka/zookeeper.properties >/dev/null 2>&1`)
+    await ensemble.serving()
+    const before = await launchOf(ensemble)
+    expect(await output(ensemble, `${RESTART} --execute`)).toContain('zookeeper-server-start -daemon')
+    expect(await launchOf(ensemble)).toBe(before)
+  })
+
+  test("Debian's init script is used on a host that does not run systemd", async () => {
+    await using ensemble = await deployLayout('debian', { members: 1 })
+    const host = ensemble.host(1)
+    await ensemble.stop(1)
+    // Init scripts and zkops recognize systemd by this directory.
+    await host.must('mv /run/systemd/system /run/systemd/hidden && /etc/init.d/zookeeper start >/dev/null 2>&1')
+    await ensemble.serving()
+    const before = await host.must(`echo ${SERVER}`)
+    expect(await output(ensemble, `${RESTART} --execute`)).toContain('/etc/init.d/zookeeper stop')
+    expect(await host.must(`echo ${SERVER}`)).not.toBe(before)
+    expect(await host.must(`ps -o user= -p ${SERVER}`)).toMatch(/^zookeep/)
+  })
+
+  test('a container is restarted by its engine, which is a stand-in', async () => {
+    await using ensemble = await deployDocker('bash', { members: 1 })
+    expect(await output(ensemble, `${RESTART} --execute`)).toContain('docker restart zk')
+    expect(await ensemble.starts(1)).toBe(2)
+  })
+
+  test('the failed unit of a joiner ends the wait, with the end of its journal', async () => {
+    await using ensemble = await deployLayout('ansible', { reconfig: true })
+    const host = await ensemble.addHost(4)
+    await host.write(
+      '/run/systemd/system/service.d/fault.conf',
+      '[Service]\nExecStartPost=/bin/sh -c "echo sabotaged; exit 3"\n',
+    )
+    const failure = await output(ensemble, 'reconfig add server.4=zk4 --install --wait 1h --execute', 6)
+    expect(failure).toMatch(/The end of its journal:.* sabotaged/)
   })
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { chooseSupervisor } from '../../../src/ensemble/supervisor/choose.ts'
+import { chooseSupervisor, whyUnseen } from '../../../src/ensemble/supervisor/choose.ts'
 
 const launcher = { kind: 'zookeeper', path: '/opt/zookeeper/bin/zkServer.sh' }
 const unit = (name, fields = {}) => ({ name, activeState: 'inactive', isEnabled: false, hasServer: false, ...fields })
@@ -52,3 +52,13 @@ test.each([
   ['only a launcher', { launcher }, 'script'],
   ['nothing', {}, /^unknown/],
 ])('a stopped server: %s', (_, fields, expected) => expect(choice(fields, false)).toMatch(expected))
+
+test.each([
+  ['a running server', { state: 'running', process: {}, files: {} }, true, undefined],
+  ['a stopped server', { state: 'absent', files: { config: {} } }, false, undefined],
+  ['a stopped installation beside an embedded server', { state: 'absent', files: { config: {} } }, true, /embedded/],
+  ['a host without the server', { state: 'absent', files: {} }, false, /no such server/],
+  ['hidden processes', { state: 'unknown', files: { config: {} } }, false, /cannot see/],
+])('the survey of %s', (_, survey, responds, why) => {
+  expect(whyUnseen(survey, responds)).toEqual(why && expect.stringMatching(why))
+})

@@ -64,3 +64,14 @@ test.each([
 ])('the launcher of %s gets %s and %s as: %s', (kind, config, confDir, expected) => {
   expect(launcherCommand({ kind, path: 'launcher' }, { config, confDir }).slice(1).join(' ')).toBe(expected)
 })
+
+test("Kafka's launcher does not get its own additions back", () => {
+  const server = {
+    KAFKA_LOG4J_OPTS: '-Dkafka.logs.dir=/logs -Dlog4j.configuration=file:/log4j',
+    CLASSPATH: '/opt/agent.jar:/opt/kafka/bin/../libs/zookeeper.jar',
+  }
+  expect(callerEnvironment(server, {})).toEqual({
+    KAFKA_LOG4J_OPTS: '-Dlog4j.configuration=file:/log4j',
+    CLASSPATH: '/opt/agent.jar',
+  })
+})
