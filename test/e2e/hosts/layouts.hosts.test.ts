@@ -2,6 +2,7 @@
  * The changing commands on ensembles that others installed, with an inventory of only the hosts and `exec`, while a client writes.
  * ZKOPS_TEST_PACKAGE selects the zkops. The full tier runs every job on every layout; select one with -t 'debian: restore'.
  */
+import { posix } from 'node:path'
 import { expect, test } from 'vitest'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { damageLog } from '../../helpers/hosts/damage.ts'
@@ -65,13 +66,29 @@ async function restore({ ensemble, witness, type }: Scene): Promise<void> {
   witness.forget()
 }
 
-async function add({ ensemble, witness, type }: Scene): Promise<void> {
+async function add({ ensemble, witness, type }: Scene, login = ''): Promise<void> {
   const joiner = await ensemble.addHost(4)
-  await type('zkops reconfig add server.4=zk4 --install --execute')
+  await type(`zkops reconfig add server.4=zk4 --install --execute ${login}`)
   witness.writeThrough(4)
   for (const id of [...ensemble.ids, 4]) expect((await witness.read(id)).voters).toEqual([1, 2, 3, 4])
   const { unit } = ensemble.layout
   if (unit !== undefined) await joiner.must(`systemctl is-enabled ${unit}`)
+}
+
+/** With reconfig, a server writes beside its configuration. Where it may not, the administrator must allow that first. */
+async function enableAndAdd(scene: Scene): Promise<void> {
+  const { ensemble, type } = scene
+  const { user, config } = ensemble.layout
+  const directory = posix.dirname(config)
+  const login = '--auth-user super --password-file super.password'
+  const enable = `zkops reconfig enable --execute ${login}`
+  await type('umask 077; echo secret >super.password')
+  if ((await ensemble.host(1).run(`runuser -u ${user} -- test -w ${directory}`)).exitCode !== 0) {
+    expect(await type(enable, 5)).toContain('refused.config-read-only')
+    await ensemble.onHosts(ensemble.ids, `chown -R ${user} ${directory}/`)
+  }
+  await type(enable)
+  await add(scene, login)
 }
 
 const JOBS = {
@@ -80,8 +97,8 @@ const JOBS = {
   'repair of a running member': { started: [1], run: (scene) => damage(scene).then(() => repair(scene)) },
   'repair of a crashed member': { started: [1], run: crashAndRepair },
   restore: { started: [1, 2, 3], run: restore },
-  'addition by restarts': { started: [1, 2, 3, 4], run: add },
-  'addition by reconfig': { started: [4], reconfig: true, run: add },
+  addition: { started: [4], reconfig: true, run: add },
+  'first addition': { started: [1, 2, 3, 4], run: enableAndAdd },
 } satisfies Record<string, Job>
 
 type Cell = readonly [LayoutName, keyof typeof JOBS]
@@ -89,8 +106,7 @@ type Cell = readonly [LayoutName, keyof typeof JOBS]
 const SAMPLE: readonly Cell[] = [
   ['confluent', 'repair of a running member'],
   ['agent', 'heap'],
-  ['ansible', 'addition by reconfig'],
-  ['forking', 'restore'],
+  ['ansible', 'addition'],
 ]
 const ALL = Object.keys(LAYOUTS).flatMap((layout) => Object.keys(JOBS).map((job) => [layout, job] as Cell))
 
