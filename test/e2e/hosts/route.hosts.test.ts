@@ -1,7 +1,8 @@
 /* What a change needs from the route to its members is tried before the stop. Servers, ssh, sudo and the firewall are real. */
 import { expect, test } from 'vitest'
-import { operatorShell } from '../../helpers/hosts/empty-hosts.ts'
+import { emptyHost, operatorShell } from '../../helpers/hosts/empty-hosts.ts'
 import { deployEnsemble } from '../../helpers/hosts/ensemble.ts'
+import { startNetwork } from '../../helpers/hosts/network.ts'
 import { describeInFull, describeOnHosts } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
 
@@ -97,8 +98,12 @@ describeInFull('a restore is refused before the stop', () => {
     const { type, undo } = operatorShell(ensemble.operator)
     const value = async () => (await type('zkops znode get /app')).trim()
     await type(`${BACKUP} && zkops znode set /app bad --execute`)
-    const restored = await type(RESTORE)
+    await ensemble.writeInventory({ start: 'false' })
+    const restored = await type(RESTORE, 6)
     expect(restored).toContain('its old files are copied')
+    expect(await type('zkops data repair --member 1 --dry-run')).toMatch(/"zkops backup restore" .* is unfinished/)
+    await ensemble.writeInventory()
+    await type(RESTORE)
     expect(await value()).toBe('good')
     await undo(restored, '--execute')
     expect(await value()).toBe('bad')
@@ -119,5 +124,21 @@ describeInFull('a restore is refused before the stop', () => {
     await host.must(/first run there: (.*)/.exec(plan)![1]!.replace('USER', 'zookeeper'))
     await type(RESTORE)
     expect(await value()).toBe('good')
+  })
+})
+
+describeInFull('an installation', () => {
+  test('is refused through an exec that carries no files', LIMIT, async () => {
+    await using network = await startNetwork()
+    const [operator] = await Promise.all([network.start('operator'), emptyHost(network, 1)])
+    for (const [flag, remedy] of [
+      ['-tt', '!requiretty'],
+      ['-n', 'Remove -n'],
+    ]) {
+      const prod = { exec: `ssh ${flag} {host} sudo -n sh -c {command}`, servers: [{ id: 1, host: 'zk1' }] }
+      await operator.write('zkops.yaml', JSON.stringify({ ensembles: { prod } }), 'admin')
+      const generate = 'zkops config generate --profile small --inventory zkops.yaml --install --execute'
+      expect(await operatorShell(operator).type(generate, 5)).toContain(remedy)
+    }
   })
 })

@@ -19,6 +19,12 @@ test('an open-ended loss has no size', () => {
   expect(planText({ ...planned, plan }, style)).toContain('loses: transactions from 0x400000213 on (total unknown)\n')
 })
 
+test('a purge loses only history', () => {
+  const loses = { ...LOSES_NOTHING, txns: 2, firstZxid: 1n, lastZxid: 2n }
+  const plan = { ...planned.plan, kind: 'data purge', loses }
+  expect(planText({ ...planned, plan }, style)).toContain('loses: the history of 2 transactions')
+})
+
 const verbose = { ...style, verbose: true }
 const planOf = (kind: string, action: string, targets: readonly string[]) => {
   const steps = targets.map((target, i) => ({ n: i + 1, action, target, detail: '9 bytes', reversible: false }))
