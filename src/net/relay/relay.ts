@@ -192,8 +192,9 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
     this.emit('idle')
   }
 
-  #onExit(code: number | null): void {
-    const errors = `${this.#errors}${this.#partialLine}${this.#session?.connectionErrors() ?? ''}`
+  async #onExit(code: number | null): Promise<void> {
+    const lost = (await this.#session?.connectionErrors(code)) ?? ''
+    const errors = `${this.#errors}${this.#partialLine}${lost}`
     this.#endSession(false)
     const printed = lastLines(errors) || lastLines(this.#banner ?? '')
     const status = code === null ? 'it was killed' : code === 0 ? 'it was cut off' : `exit code ${code}`

@@ -110,7 +110,7 @@ export async function runCommand(command: MemberCommand, options: RunOptions): P
     try {
       child = start(command, session.invocation, options)
       const result = await awaitCommand(child, command.text, { ...options, signal: limit.signal }, timer)
-      const lost = result.exitCode === 0 ? '' : session.connectionErrors()
+      const lost = await session.connectionErrors(result.exitCode)
       return { ...result, stderr: result.stderr + lost, output: result.output + lost }
     } finally {
       session.end(limit.signal.aborted && (child?.stdout as Socket | undefined)?.bytesRead === 0)

@@ -15,8 +15,8 @@ import { SshConnection } from './ssh-connection.ts'
 /** The way in which one command runs. */
 export interface Session {
   readonly invocation: Invocation
-  /** What ssh has printed about a connection that ended during the command. */
-  connectionErrors(): string
+  /** What ssh has printed about the connection, if its end has caused this exit code of the command. */
+  connectionErrors(exitCode: number | null): Promise<string>
   /** Must be called once zkops is done with the command. `isSilent` says that it has neither printed anything nor exited. */
   end(isSilent: boolean): void
 }
@@ -26,6 +26,8 @@ const POLL_MS = 4
 const SILENT_MS = 2000
 /** The time after which a connection that could not be shared is tried again. */
 const RETRY_MS = 60_000
+/** A master ends its sessions before it says why. */
+const REPORT_MS = 500
 const SSH_FAILED = 255
 const TIMED_OUT = 124
 
@@ -34,7 +36,7 @@ const current = new Map<string, SshConnection>()
 /** The number of commands that use or await each connection. A replaced one stays until its last command ends. */
 const users = new Map<SshConnection, number>()
 
-const unchanged = (invocation: Invocation): Session => ({ invocation, connectionErrors: () => '', end() {} })
+const unchanged = (invocation: Invocation): Session => ({ invocation, connectionErrors: async () => '', end() {} })
 
 /** Waits for the login, if the command is one of ssh. Throws the reason of `signal`. */
 export async function openSession(invocation: Invocation, signal: AbortSignal): Promise<Session> {
@@ -55,7 +57,7 @@ export async function openSession(invocation: Invocation, signal: AbortSignal): 
   if (state === 'open' && !signal.aborted) {
     return {
       invocation: connection.client(command),
-      connectionErrors: () => (connection.state === 'open' ? '' : connection.errors),
+      connectionErrors: async (exitCode) => (exitCode === SSH_FAILED ? lastErrors(connection) : ''),
       end: (isSilent) => leave(isSilent && performance.now() - startedAt > SILENT_MS),
     }
   }
@@ -66,6 +68,13 @@ export async function openSession(invocation: Invocation, signal: AbortSignal): 
   // A second attempt would double the wait, and count towards the lockout of the account.
   if (state === 'failed') return unchanged(failure(connection.errors, connection.exitCode ?? SSH_FAILED))
   return unchanged(state === 'foreign' ? invocation : connection.client(command))
+}
+
+async function lastErrors(connection: SshConnection): Promise<string> {
+  const deadline = performance.now() + REPORT_MS
+  while (connection.state === 'open' && performance.now() < deadline) await sleep(POLL_MS)
+  await sleep(POLL_MS)
+  return connection.state === 'open' ? '' : connection.errors
 }
 
 function connectionFor(key: string, command: SshCommand): SshConnection {

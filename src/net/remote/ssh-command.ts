@@ -83,10 +83,14 @@ export function withSettings(command: SshCommand, settings: readonly string[]): 
 
 const isTimeout = ([program]: readonly string[]): boolean => basename(program!) === 'timeout'
 
-/** The same login without a remote command. A `timeout` limits each command, and not the connection that they share. */
+/**
+ * The same login without a remote command. A `timeout` limits each command, and not the connection that they share.
+ * It is never quiet, because only its message tells a failed login from a socket that cannot be created.
+ */
 export function loginOf(command: SshCommand, flag: '-G' | '-N'): SshCommand {
   const wrappers = command.wrappers.filter((wrapper) => !isTimeout(wrapper))
-  return { ...command, wrappers, options: [...command.options, [flag]], remote: [] }
+  const options = command.options.filter(([name]) => name !== '-q')
+  return { ...command, wrappers, options: [...options, [flag]], remote: [] }
 }
 
 /** The limit that a `timeout` before ssh sets. */

@@ -103,7 +103,7 @@ export class SshConnection {
     if (proxy !== undefined) this.#proxy = [`ProxyCommand=${proxy}`]
     this.#directory = await socketDirectory()
     if (this.#directory === undefined || this.#isClosed) return this.#settle('unshared')
-    const sharing = ['ControlMaster=yes', `ControlPath=${this.#socket}`, 'ControlPersist=no']
+    const sharing = ['ControlMaster=yes', `ControlPath=${this.#socket}`, 'ControlPersist=no', 'LogLevel=INFO']
     const settings = [...sharing, ...keepAlive(config), ...fastCiphers(config), ...this.#proxy]
     await this.#execute(withSettings(loginOf(command, '-N'), settings), false)
     const isLoginFailure = LOGIN_FAILURE.test(this.errors) && !this.errors.includes(this.#socket)

@@ -144,7 +144,7 @@ test('a connection is replaced after a reset, a cut link and the removal of its 
 
 test('a failed login is attempted once, and reported in the words of ssh', async () => {
   await using host = await startHost()
-  const exec = `${host.ssh} -o UserKnownHostsFile=/dev/null {host}`
+  const exec = `${host.ssh} -q -o UserKnownHostsFile=/dev/null {host}`
   const failure = expect.stringMatching(/^255: .*Host key verification failed/s)
   expect(await Promise.all([echo(exec), echo(exec)])).toEqual([failure, failure])
   expect(host.logins()).toBe(1)
