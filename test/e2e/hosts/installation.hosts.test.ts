@@ -55,7 +55,7 @@ const library = (commands: string, user = 'root') =>
 describeOnHosts('the record of an installation', () => {
   beforeAll(async () => {
     network = await startNetwork()
-    host = await network.start('zk1', { systemd: true })
+    host = await network.start('zk1')
     await script(JAVA, `exec -a ${JAVA} bash --norc -c 'sleep infinity & wait' "$@"`)
     await script('/srv/kafka/bin/zookeeper-server-start.sh', `exec ${JAVA} -cp /srv/kafka/bin/../libs ${MAIN} "$1"`)
     await script('/srv/kafka/bin/kafka-server-start.sh', 'exec -a java /srv/broker infinity')

@@ -81,7 +81,7 @@ async function enableAndAdd(scene: Scene): Promise<void> {
   const { user, config } = ensemble.layout
   const directory = posix.dirname(config)
   const login = '--auth-user super --password-file super.password'
-  const enable = `zkops reconfig enable --execute ${login}`
+  const enable = `zkops reconfig enable --settle 1s --execute ${login}`
   await type('umask 077; echo secret >super.password')
   if ((await ensemble.host(1).run(`runuser -u ${user} -- test -w ${directory}`)).exitCode !== 0) {
     expect(await type(enable, 5)).toContain('refused.config-read-only')
@@ -92,8 +92,12 @@ async function enableAndAdd(scene: Scene): Promise<void> {
 }
 
 const JOBS = {
-  restart: { started: [1, 2, 3], run: ({ type }) => type('zkops roll restart --execute') },
-  heap: { started: [1, 2, 3], heap: '128m', run: ({ type }) => type('zkops roll config --heap 128m --execute') },
+  restart: { started: [1, 2, 3], run: ({ type }) => type('zkops roll restart --settle 1s --execute') },
+  heap: {
+    started: [1, 2, 3],
+    heap: '128m',
+    run: ({ type }) => type('zkops roll config --heap 128m --settle 1s --execute'),
+  },
   'repair of a running member': { started: [1], run: (scene) => damage(scene).then(() => repair(scene)) },
   'repair of a crashed member': { started: [1], run: crashAndRepair },
   restore: { started: [1, 2, 3], run: restore },

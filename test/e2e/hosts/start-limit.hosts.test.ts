@@ -11,19 +11,17 @@ const POLICY = readFileSync(join(ROOT, 'templates/config/zookeeper.service'), 'u
   /^(\[|StartLimit|Restart|WantedBy).*/gm,
 )!
 
-/** Four of the five starts are used before the roll, so that the result does not depend on how fast the server fails. */
 async function prepare(host: Host): Promise<void> {
-  if (host.name !== 'zk1') return
-  const script = `set -e
-    echo "$POLICY" >>/etc/systemd/system/zookeeper.service
-    systemctl enable zookeeper
-    for _ in 1 2 3; do systemctl start zookeeper; systemctl stop zookeeper; done`
+  const script = 'echo "$POLICY" >>/etc/systemd/system/zookeeper.service && systemctl enable zookeeper'
   await host.must(script, { env: { POLICY: POLICY.join('\n') } })
 }
 
 describeInFull('a unit at its start limit', () => {
   test('is started by the rollback of roll config', async () => {
     await using ensemble = await deployEnsemble({ prepare })
+    // Four of the five starts are used before the roll, so that the result does not depend on how fast the server fails.
+    await ensemble.host(1).must('for _ in 1 2 3; do systemctl restart zookeeper; done')
+    await ensemble.serving()
     const { stdout, stderr } = await ensemble.zkops(
       'roll config --set clientPortAddress=192.0.2.77 --servers 1 --wait 40s --execute',
     )
