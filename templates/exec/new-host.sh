@@ -83,13 +83,21 @@ if [ -n "$unit" ] && has_systemd; then
     launcher=${kept:-$launcher}
   fi
 fi
+jars_of() (
+  home=${1%/bin/*}
+  [ "$home" != /usr/share/zookeeper ] || home=/usr/share/java
+  for directory in "" /lib /libs /share/zookeeper /share/java/kafka /build /zookeeper-server/target; do
+    for file in "$home$directory"/*zookeeper-[0-9]*.jar; do [ ! -e "$file" ] || printf "%s\n" "${file##*/}"; done
+  done
+)
+for name in $(jars_of "$launcher"); do section jar "$name"; done
 section launcher "$launcher"
 [ -z "$launcher" ] || [ -x "$launcher" ] || section no-launcher
-[ ! -x /usr/share/zookeeper/bin/zkServer.sh ] || section debian
-home=${launcher%/bin/*}
-[ "$home" != /usr/share/zookeeper ] || home=/usr/share/java
-for directory in "" /lib /libs /share/zookeeper /share/java/kafka /build /zookeeper-server/target; do
-  for file in "$home$directory"/*zookeeper-[0-9]*.jar; do [ ! -e "$file" ] || section jar "${file##*/}"; done
+for file in /usr/share/zookeeper/bin/zkServer.sh /usr/bin/zookeeper-server-start \
+  /opt/*/bin/z* /opt/*zookeeper*/*/bin/z* /usr/local/*/bin/z* /usr/lib/zookeeper/bin/z* /srv/*/bin/z*; do
+  case $file in *[!A-Za-z0-9_./@+-]*) ;; */zkServer.sh | */zookeeper-server-start | */zookeeper-server-start.sh)
+    [ ! -x "$file" ] || [ -z "$(jars_of "$file")" ] || section found "$file" "$(readlink -f "$file")" ;;
+  esac
 done
 
 section java

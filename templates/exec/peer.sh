@@ -95,7 +95,11 @@ flags=$(printf "%s\n" "$arguments" "$(variable "[A-Z_]*JAVA_[A-Z_]*OPTIONS" | tr
 printf "%s\n" "$flags" | while IFS= read -r flag; do
   printf "%s\n" "${flag#@}" | paths_in | while IFS= read -r file; do
     case $newline$written$newline in *"$newline$file$newline"*) continue ;; esac
-    case $flag in -X*) ;; -Dlog*.configuration*) copy file "$file" ;; *) [ ! -f "$file" ] || section needed "$file" ;; esac
+    case $flag:$file in
+      -X*) ;;
+      -Dlog*.configuration*.xml | -Dlog*.configuration*.properties | -Dlog*.configuration*.yaml) copy file "$file" ;;
+      *) [ ! -f "$file" ] || section needed "$file" ;;
+    esac
   done
 done
 # These are the directories in which the server writes its logs, dumps and pid file.

@@ -15,7 +15,7 @@ const RUN_BY: Readonly<Record<string, readonly string[]>> = {
   'e2e/hosts/first-ensemble.hosts.test.ts': ['config/java.env', 'config/zookeeper.service'],
   'e2e/hosts/install.hosts.test.ts': ['config/install-restored.sh'],
   'e2e/hosts/install-scripts.hosts.test.ts': ['config/install-joiner.sh', 'config/install.sh'],
-  'e2e/hosts/install-peers.hosts.test.ts': ['config/by-hand.service'],
+  'e2e/hosts/install-peers.hosts.test.ts': ['config/by-hand.service', 'config/kafka-launcher.conf'],
   'e2e/hosts/launchers.hosts.test.ts': ['config/debian-launcher.conf'],
   'e2e/hosts/jobs.hosts.test.ts': [
     ...['cron/install-job.sh', 'cron/zkops-backup', 'cron/zkops-backup-expire', 'cron/zkops-purge'],

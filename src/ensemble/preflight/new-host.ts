@@ -96,7 +96,9 @@ function missingSoftware({ releases, unit }: HostNeeds, host: NewHost): Fault {
   const wanted = `ZooKeeper ${releases.join(' or ')}`.trim()
   const lacksLibraries = host.releases.length === 0 && host.launcher.endsWith('/zkServer.sh')
   if (host.lacksLauncher || lacksLibraries) {
-    return ['host', `has no ZooKeeper at ${host.launcher}. Install ${wanted} there`]
+    const others = host.launchers.filter((path) => path !== host.launcher)
+    const found = others.length === 0 ? '' : `, only at ${others.join(' and ')}`
+    return ['host', `has no ZooKeeper at ${host.launcher}${found}. Install ${wanted} at the expected path`]
   }
   const other = host.releases.find((found) => !releases.some((release) => `${found}.`.startsWith(`${release}.`)))
   if (other !== undefined && releases.length > 0) {

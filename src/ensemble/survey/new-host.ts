@@ -104,10 +104,16 @@ export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' 
     hasUnit: has('kept-unit'),
     launcher: all('launcher')[0] ?? '',
     lacksLauncher: has('no-launcher'),
-    hasDebianPackage: has('debian'),
+    launchers: shortestPaths(all('found')),
     releases: [...new Set(all('jar').flatMap((name) => /zookeeper-(\d+\.\d+\.\d+)/.exec(name)?.[1] ?? []))],
     java: javaMajor(body('java')),
     /** Another Java installation, if the requested one does not run. */
     javaHome: all('java-home')[0],
   }
+}
+
+/** The start scripts in the usual places, from lines of "PATH REAL-PATH". A link such as /opt/kafka outlasts an upgrade. */
+function shortestPaths(lines: readonly string[]): readonly string[] {
+  const pairs = lines.map((line) => line.split(' ')).sort(([a], [b]) => b!.length - a!.length)
+  return [...new Map(pairs.map(([path, real]) => [real, path!])).values()]
 }

@@ -21,7 +21,7 @@ import { type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import { plural } from '../../support/plural.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { type Generated, type GenerateOptions, planGenerate } from '../config/generate/generate.ts'
-import { DEFAULT_HOME, type Installer } from '../config/generate/service.ts'
+import { APACHE_LAUNCHER, DEFAULT_HOME, type Installer } from '../config/generate/service.ts'
 import type { Superuser } from '../config/generate/superuser.ts'
 import { unitOf } from '../config/joiner/service.ts'
 import {
@@ -146,9 +146,11 @@ function detectedOptions(
   servers: readonly NewServer[],
 ): Partial<GenerateOptions> | undefined {
   const hosts = servers.map(factsOf)
-  if (options.zookeeperHome === DEFAULT_HOME && hosts.every((host) => host?.lacksLauncher && host.hasDebianPackage)) {
-    return { zookeeperHome: DEBIAN_HOME }
-  }
+  const usesDefault = options.zookeeperHome === DEFAULT_HOME && options.kafkaLauncher === undefined
+  const lacksDefault = usesDefault && servers.every((server) => server.needs.unit && factsOf(server)?.lacksLauncher)
+  const launcher = lacksDefault ? commonLauncher(hosts.map((host) => host!.launchers)) : undefined
+  if (launcher?.endsWith(APACHE_LAUNCHER)) return { zookeeperHome: launcher.slice(0, -APACHE_LAUNCHER.length) }
+  if (launcher !== undefined) return { kafkaLauncher: launcher }
   const javaHomes = new Map(
     servers.flatMap((server) => {
       const home = factsOf(server)?.javaHome
@@ -156,11 +158,20 @@ function detectedOptions(
     }),
   )
   // Debian's launcher ignores JAVA_HOME.
-  if (javaHomes.size > 0 && options.javaHomes === undefined && options.zookeeperHome !== DEBIAN_HOME)
+  if (javaHomes.size > 0 && options.javaHomes === undefined && options.zookeeperHome !== DEBIAN_HOME) {
     return { javaHomes }
+  }
   const [line, ...others] = new Set(hosts.map((host) => releaseOf(host?.releases[0] ?? '')?.line))
   const isOpen = (options.zookeeper ?? target.zookeeper) === null && line !== DEFAULT_RELEASE_LINE
   return isOpen && line !== undefined && others.length === 0 ? { zookeeper: line } : undefined
+}
+
+/** The start script that all hosts have, unless there is a choice. ZooKeeper's own takes precedence over Kafka's. Pure. */
+export function commonLauncher(found: readonly (readonly string[])[]): string | undefined {
+  const common = found[0]!.filter((path) => found.every((paths) => paths.includes(path)))
+  const apache = common.filter((path) => path.endsWith(APACHE_LAUNCHER))
+  const [launcher, ...others] = apache.length > 0 ? apache : common
+  return others.length === 0 ? launcher : undefined
 }
 
 /** Adds what later commands need and the inventory lacks, as far as it is the same for all servers. */

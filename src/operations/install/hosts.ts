@@ -39,6 +39,7 @@ import {
   configPathOf,
   type Installer,
   type InstallPaths,
+  plainRequirements,
   type Requirements,
   UNIT_DIRECTORY,
 } from '../config/generate/service.ts'
@@ -162,7 +163,7 @@ export async function examineHost(
 /** A command of the inventory starts the server in place of the generated unit, and chooses its own Java. */
 function writtenRequirements({ start, restart }: InventoryServer): Requirements {
   const launcher = /(?:^|[\s'"])(\/[^\s'"]+\/zkServer\.sh)/.exec((start ?? restart)?.command ?? '')?.[1]
-  return { launcher, java: undefined, groups: [], ownFiles: [], serviceFiles: [] }
+  return plainRequirements(launcher, undefined)
 }
 
 /** Undefined if the host was not reached. */

@@ -149,13 +149,23 @@ describeInFull('--install on a host that others have prepared', () => {
     await type(GENERATE)
   })
 
+  test("creates and grows an ensemble on hosts that have only Kafka's launcher", LIMIT, async () => {
+    await using ensemble = await deployLayout('confluent', { members: 1 })
+    const hosts = [await ensemble.addHost(2), await ensemble.addHost(3)]
+    await ensemble.writeInventory({}, [2])
+    const { type } = operatorShell(ensemble.operator)
+    await type(`(umask 077; echo secret >password); ${GENERATE} --jute-maxbuffer 4MiB`)
+    await type('zkops reconfig add server.3=zk3 --install --execute')
+    for (const host of hosts) expect(await launchOn(host)).toContain(SITE_FLAG)
+  })
+
   test("creates an ensemble with the login's Java, and installs again after a failed start", LIMIT, async () => {
     await using ensemble = await deployLayout('ansible', { members: 1 })
     const host = await ensemble.addHost(2)
     await ensemble.writeInventory({}, [2])
     const { type, undo } = operatorShell(ensemble.operator)
     await type('umask 077; echo secret >password')
-    const generate = `${GENERATE} --zookeeper-home /usr/local/zookeeper --wait 20s`
+    const generate = `${GENERATE} --wait 20s`
     expect(await type(generate, 5)).toContain('has no Java')
     await host.write('/etc/profile.d/java.sh', 'export JAVA_HOME=/opt/java\n')
     await host.write('/etc/systemd/system/zookeeper.service.d/fail.conf', '[Service]\nExecStartPre=/bin/false\n')

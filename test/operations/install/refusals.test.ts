@@ -5,7 +5,7 @@ import {
   originNote,
   restoreRefusal,
 } from '../../../src/operations/backup/restore-install.ts'
-import { tlsRefusal } from '../../../src/operations/install/generate.ts'
+import { commonLauncher, tlsRefusal } from '../../../src/operations/install/generate.ts'
 import { hostsRefusal, platformRefusal } from '../../../src/operations/install/hosts.ts'
 import {
   absentRefusal,
@@ -63,6 +63,18 @@ test('every host that fails is named', () => {
   expect(refusalOf({ ...newServer(2), service: undefined })?.code).toBe('refused.no-executor')
   const observed = { answer: null, failures: [{ unreached: true }] }
   expect(refusalOf({ ...newServer(2), observed })?.code).toBe('refused.unreachable')
+})
+
+test('a new ensemble uses the start script that all hosts have, unless there is a choice', () => {
+  const [apache, other, kafka] = ['/a/bin/zkServer.sh', '/b/bin/zkServer.sh', '/usr/bin/zookeeper-server-start']
+  expect(
+    commonLauncher([
+      [kafka, apache, other],
+      [kafka, apache],
+    ]),
+  ).toBe(apache)
+  expect(commonLauncher([[kafka, apache], [kafka]])).toBe(kafka)
+  expect(commonLauncher([[apache, other]])).toBeUndefined()
 })
 
 test("the generated files must open the inventory's TLS port", () => {

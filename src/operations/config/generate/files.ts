@@ -6,7 +6,15 @@ import type { NewMember } from '../../../config/profiles/members.ts'
 import type { GeneratedValue, MemberPaths } from '../../../config/profiles/values.ts'
 import type { Release } from '../../../config/release.ts'
 import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
-import { DEFAULT_USER, type Installer, installScript, serviceUnit, templateRequirements } from './service.ts'
+import {
+  APACHE_LAUNCHER,
+  DEFAULT_USER,
+  type HostSoftware,
+  type Installer,
+  installScript,
+  plainRequirements,
+  serviceUnit,
+} from './service.ts'
 import { rendered } from './templates.ts'
 
 export interface NewFile {
@@ -26,15 +34,13 @@ export interface ConfInputs {
   readonly zookeeperHome?: string
 }
 
-export interface FileInputs extends Omit<ConfInputs, 'label'> {
+export interface FileInputs extends Omit<ConfInputs, 'label'>, HostSoftware {
   readonly member: NewMember
   readonly paths: MemberPaths
   readonly openFiles: number
   /** The unit that the inventory's commands name. */
   readonly unit: string | undefined
   readonly zookeeperHome: string
-  /** The Java of its host, if that is not in the PATH of a service. */
-  readonly javaHome?: string | undefined
 }
 
 /** Returns the names of the files that `confFiles` creates. */
@@ -87,10 +93,13 @@ export function memberInstaller(inputs: FileInputs): Installer {
     { name: 'myid', text: rendered('config/myid', { id }) },
     // Releases that support db.autocreate need this file for the first start.
     ...(release.minor >= 6 ? [{ name: 'initialize', text: rendered('config/initialize', {}) }] : []),
-    { name: unit, text: serviceUnit({ ...values, openFiles, zookeeperHome }, javaHome) },
+    { name: unit, text: serviceUnit({ ...values, openFiles, zookeeperHome }, inputs) },
     { name: 'install.sh', text: installScript('config/install.sh', { ...values, confFiles: names, unit }) },
   ].map(({ name, text }) => ({ name, bytes: Buffer.from(text) }))
-  const requires = templateRequirements(zookeeperHome, javaHome === undefined ? 'java' : `${javaHome}/bin/java`)
+  const requires = plainRequirements(
+    inputs.kafkaLauncher ?? zookeeperHome + APACHE_LAUNCHER,
+    javaHome === undefined ? 'java' : `${javaHome}/bin/java`,
+  )
   const destinations = new Map()
   return { ...values, id: Number(id), line: member.line, unit, user: DEFAULT_USER, files, requires, destinations }
 }

@@ -64,6 +64,8 @@ export interface GenerateOptions {
   readonly units?: ReadonlyMap<number, string | undefined>
   /** Set by --install: the Java installations that are not in the PATH of a service, by id. */
   readonly javaHomes?: ReadonlyMap<number, string>
+  /** Set by --install: the launcher of hosts that have Kafka, but no zkServer.sh. */
+  readonly kafkaLauncher?: string
   readonly adopted?: ReadonlyMap<bigint, Member> | undefined
   readonly facts: GivenFacts
   readonly dataDir: string
@@ -182,6 +184,7 @@ export function planGenerate(options: GenerateOptions): Generated {
       ...shared,
       ...one,
       unit: units?.get(Number(one.member.id)),
+      kafkaLauncher: options.kafkaLauncher,
       javaHome: options.javaHomes?.get(Number(one.member.id)),
     }),
   )

@@ -8,6 +8,7 @@ import type { HostRequest } from '../../../ensemble/survey/new-host.ts'
 import { rendered } from './templates.ts'
 
 export const DEFAULT_HOME = '/opt/zookeeper'
+export const APACHE_LAUNCHER = '/bin/zkServer.sh'
 export const DEFAULT_USER = 'zookeeper'
 export const CONFIG_NAME = 'zoo.cfg'
 export const UNIT_DIRECTORY = '/etc/systemd/system'
@@ -63,21 +64,34 @@ export interface UnitValues extends Pick<InstallPaths, 'confDir' | 'dataDir' | '
   readonly zookeeperHome: string
 }
 
-/** Replacing the line, instead of filling a placeholder, also adapts ejected templates to Debian's package. */
-export function serviceUnit(values: UnitValues, javaHome?: string): string {
+/** What --install has found on a host in place of the defaults. */
+export interface HostSoftware {
+  /** A Java that is not in the PATH of a service. */
+  readonly javaHome?: string | undefined
+  /** The zookeeper-server-start of Kafka or Confluent, on a host without zkServer.sh. */
+  readonly kafkaLauncher?: string | undefined
+}
+
+/** Replacing the line, instead of filling a placeholder, also adapts ejected templates to other launchers. */
+export function serviceUnit(values: UnitValues, { javaHome, kafkaLauncher }: HostSoftware = {}): string {
   const java = javaHome === undefined ? '' : `Environment=${quoteForUnit(`JAVA_HOME=${javaHome}`)}\n`
   const unit = rendered('config/zookeeper.service', { ...values }).replace('[Service]\n', (line) => line + java)
-  const start = `\nExecStart=${DEBIAN_HOME}/bin/zkServer.sh start-foreground\n`
-  return unit.replace(start, () => `\n${rendered('config/debian-launcher.conf', { confDir: values.confDir })}`)
+  const { confDir, zookeeperHome } = values
+  const start = `\nExecStart=${zookeeperHome}${APACHE_LAUNCHER} start-foreground\n`
+  const startWith = (lines: string): string => unit.replace(start, () => `\n${lines}`)
+  if (kafkaLauncher !== undefined) {
+    return startWith(rendered('config/kafka-launcher.conf', { confDir, launcher: kafkaLauncher }))
+  }
+  return zookeeperHome === DEBIAN_HOME ? startWith(rendered('config/debian-launcher.conf', { confDir })) : unit
 }
 
 export function quoteForUnit(word: string): string {
   return /^[\w./@+=-]+$/.test(word) ? word : JSON.stringify(word).replaceAll('%', '%%')
 }
 
-/** What the unit of `serviceUnit` needs. */
-export function templateRequirements(zookeeperHome: string, java: string | undefined): Requirements {
-  return { launcher: `${zookeeperHome}/bin/zkServer.sh`, java, groups: [], ownFiles: [], serviceFiles: [] }
+/** What a server needs if it reads no files besides those that are installed. */
+export function plainRequirements(launcher: string | undefined, java: string | undefined): Requirements {
+  return { launcher, java, groups: [], ownFiles: [], serviceFiles: [] }
 }
 
 export function installScript(template: string, values: Readonly<Record<string, string>>): string {

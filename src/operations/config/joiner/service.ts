@@ -10,6 +10,7 @@ import { packagedScript } from '../../../net/remote/script.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import {
+  APACHE_LAUNCHER,
   CONFIG_NAME,
   configPathOf,
   DEFAULT_HOME,
@@ -17,10 +18,10 @@ import {
   type Installer,
   type InstallPaths,
   installScript,
+  plainRequirements,
   quoteForUnit,
   SERVICE_PATH,
   serviceUnit,
-  templateRequirements,
 } from '../generate/service.ts'
 import { installCommand } from '../install-command.ts'
 import { byHandCommands, byHandFiles } from './by-hand.ts'
@@ -68,14 +69,15 @@ export function peerOf({ source, zookeeperHome }: ServiceInputs): Peer | undefin
   return zookeeperHome === undefined ? source.peer : undefined
 }
 
+const hasInitScript = ({ files }: Peer): boolean => files.some(({ role }) => role === 'init-script')
+
 /**
  * The peer's unit, with the new id in place of its own. An instance keeps its name unless `confDir` differs from the
  * peer's, because its paths may depend on that name.
  */
 export function unitLike(peer: Peer | undefined, id: bigint, confDir: string): string | undefined {
   if (peer?.unit === undefined) return undefined
-  const isInitScript = peer.files.some(({ role }) => role === 'init-script')
-  const keepsName = isInitScript || (peer.unit.includes('@') && confDir === peer.confDir.path)
+  const keepsName = hasInitScript(peer) || (peer.unit.includes('@') && confDir === peer.confDir.path)
   return keepsName ? peer.unit : peer.unit.replace(new RegExp(`(?<=[-_@a-z])${peer.id}(?=\\.service$)`), String(id))
 }
 
@@ -87,9 +89,11 @@ export function installerOf(
 ): Installer {
   const { own, paths, unit } = joiner
   const base = inputs.source.members[0]!
-  const peer = peerOf(inputs)
+  const model = peerOf(inputs)
+  // An init script can start only the server that it was written for.
+  const peer = model && hasInitScript(model) && model.unit !== unit ? undefined : model
   // The server resolves relative paths against its working directory.
-  const cwd = peer?.cwd ?? directives(copiedUnit(inputs), 'WorkingDirectory').at(-1)?.replace(/^-/, '') ?? ''
+  const cwd = model?.cwd ?? directives(copiedUnit(inputs), 'WorkingDirectory').at(-1)?.replace(/^-/, '') ?? ''
   const absolute = (path: string): string => posix.resolve('/', cwd, path)
   const confDir = absolute(paths.confDir)
   const dataDir = absolute(paths.dataDir ?? settingOf(base, 'dataDir')!.value)
@@ -208,7 +212,10 @@ function unitService(target: Target, inputs: ServiceInputs, bundle: string | und
     copy: { isCopied: false, memberOf: [], groups, files: [], directories: [], confDir: undefined, confFiles: [] },
     requires: copied
       ? requires
-      : templateRequirements(zookeeperHome, selectedJava === null ? undefined : (selectedJava ?? 'java')),
+      : plainRequirements(
+          zookeeperHome + APACHE_LAUNCHER,
+          selectedJava === null ? undefined : (selectedJava ?? 'java'),
+        ),
   }
 }
 
