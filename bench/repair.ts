@@ -11,8 +11,25 @@ import { atMost, type Row, slower } from './rows.ts'
 /** For each megabyte of logs. */
 const [ZNODES, TXNS] = [100, 3_200]
 
+/** Resyncs a running member. Each of the three has its own sshd. */
+async function loginsRow(): Promise<Row> {
+  await using deployment = await startDeployment()
+  const hostOf = (id: number) => startSshd(join(deployment.dir, `ssh${id}`), process.env.PATH!)
+  await using first = await hostOf(1)
+  await using second = await hostOf(2)
+  await using third = await hostOf(3)
+  deployment.writeInventory({ exec: `ssh -F ${deployment.dir}/ssh{id}/ssh_config member` })
+  const { exitCode, stdout, stderr } = await deployment.shell(
+    'zkops data repair --member 1 --remedy data.resync --execute',
+  )
+  if (exitCode !== 0) throw new Error(`the repair exited with ${exitCode}: ${stdout}${stderr}`)
+  const logins = Math.max(...[first, second, third].map((sshd) => sshd.logins()))
+  return atMost('data repair of a running member, most logins to a host', logins, 1, 'logins')
+}
+
 /** Truncates the damaged log of a real server through ssh on loopback, against scp, the local repair and a restart. */
 export async function* repair(_root: string, { megabytes }: BenchOptions): AsyncGenerator<Row> {
+  yield await loginsRow()
   await using deployment = await startDeployment({ members: 0 })
   const { dir, executor } = deployment
   const { config, dataDir, clientHost, ports } = deployment.member(1)
@@ -27,10 +44,6 @@ export async function* repair(_root: string, { megabytes }: BenchOptions): Async
   const sentMegabytes = (): number => readFileSync(join(dir, 'sent')).length / 1e6
   writeFileSync(join(dir, 'exec'), `printf %s "$1" >>${dir}/sent; tee -a ${dir}/sent | ${sshd.ssh} member "$1"`)
   writeFileSync(join(dir, '1/java.env'), "SERVER_JVMFLAGS='-Xmx2g -XX:TieredStopAtLevel=4'\n")
-  deployment.writeInventory({ exec: `${sshd.ssh} member` })
-  run(`: >${dataDir}/version-2/snapshot.ffff; zkops data repair --member 1 --execute`)
-  yield atMost('data repair of a running member, logins', sshd.logins(), 1, '')
-
   deployment.writeInventory({ exec: `sh ${dir}/exec` })
 
   run(`${stop}; : >${dataDir}/version-2/currentEpoch; zkops epoch repair --member 1 --no-start --execute`)
