@@ -95,7 +95,8 @@ export function configKind(
       ],
       repairs: [
         ...changed.flatMap(({ id, pending }) => (pending === undefined ? [] : [id])),
-        ...flagDrafts.map(({ id }) => id),
+        // New flags may be what a member needs to start, so their refusal precedes the advice to start it.
+        ...(jvm.refused === null ? flagDrafts : env.members).map(({ id }) => id),
       ],
       async begin() {
         await saveFiles(savedDirectory, changed)

@@ -151,6 +151,18 @@ describeInFull('a change of flags', () => {
     expect(await heapOf(ensemble.host(1))).toBe('-Xms64m -Xmx256m')
   })
 
+  test('overrides the heap that a wrapper script sets', TIMEOUT, async () => {
+    const prepare = async (host: Host): Promise<void> => {
+      const start = 'exec /usr/local/zookeeper/bin/zkServer.sh --config /etc/zookeeper start-foreground'
+      await host.write('/usr/local/bin/start-zk.sh', `#!/bin/sh\nexport JVMFLAGS=-Xmx200m\n${start}\n`)
+      await host.must(`chmod 755 /usr/local/bin/start-zk.sh; sed -i /ZOOCFGDIR/d /etc/sysconfig/zookeeper
+        sed -i 's|^ExecStart=.*|ExecStart=/usr/local/bin/start-zk.sh|' /etc/systemd/system/zookeeper.service`)
+    }
+    await using ensemble = await deployLayout('ansible', { members: 1, prepare })
+    expect(filesOf(await roll(ensemble, `config --heap 256m ${SINGLE}`))).toContain('/etc/zookeeper/java.env')
+    expect(await heapOf(ensemble.host(1))).toBe('-Xms64m -Xmx256m')
+  })
+
   test("cannot remove a flag of the caller's environment, and names the variable", TIMEOUT, async () => {
     await using ensemble = await deployLayout('manual', { members: 1 })
     const { refused } = await roll(ensemble, `config --unset-jvm-flag ${SITE_FLAG} ${SINGLE}`, 5)

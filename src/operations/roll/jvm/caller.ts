@@ -59,10 +59,12 @@ async function serviceCaller(
 ): Promise<Caller | string> {
   const environmentFiles = unit?.environmentFiles ?? []
   const lines = [
+    // These functions need the file name patterns that service.sh turns off.
+    'set +f',
     installationLibrary(),
     `find_services ${survey.process === undefined ? 'thorough' : ''}; name=${call(name)}; account=$(account_of "$name")`,
     'section account "$account"; section cwd "$(fact "$name" cwd)"; section option "$(fact "$name" option)"',
-    'section inherited; login_environment "$account"; ! has_systemd || systemctl show-environment',
+    'section inherited; login_environment "$account"; ! has_systemd || systemctl show-environment | grep -v "^[^=]*=[$]"',
     'section variables; facts "$name" variable',
     'section exports; facts "$name" export',
     ...environmentFiles.map(
