@@ -29,7 +29,7 @@ export type SavedState = FlagState & Pick<FlagDraft, 'id' | 'unit'>
 
 const FORMAT_VERSION = 1
 
-export const savedFlagsFile = (directory: string): string => join(directory, 'jvm-flags.json')
+const savedFlagsFile = (directory: string): string => join(directory, 'jvm-flags.json')
 
 /** Throws `stopped.output`. */
 export async function saveFlagDrafts(directory: string, drafts: readonly FlagDraft[]): Promise<void> {
