@@ -9,6 +9,7 @@ import { build } from 'esbuild'
  * copy of every class, so these modules may exchange only plain data with the script.
  */
 const SHARED = [
+  'node_modules/execa/index.js',
   'src/operations/health/backup-reader.ts',
   // A check that bin/run.js passes to the script needs neither of these.
   'src/cli/help.ts',
@@ -53,8 +54,8 @@ function sharedChunks(root, { outputs }) {
   return {
     name: 'shared-chunks',
     setup({ onResolve, onLoad }) {
-      onResolve({ filter: /\.ts$/ }, ({ path, kind, resolveDir }) => {
-        const chunk = chunks.get(join(resolveDir, path))
+      onResolve({ filter: /^execa$|\.ts$/ }, ({ path, kind, resolveDir }) => {
+        const chunk = chunks.get(path === 'execa' ? join(root, SHARED[0]) : join(resolveDir, path))
         return kind === 'dynamic-import' && chunk !== undefined ? { path: chunk, namespace: 'shared' } : undefined
       })
       // The promise of import() adopts a module that has a `then`.

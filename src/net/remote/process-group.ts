@@ -5,12 +5,25 @@ import { withoutInheritedDescriptors } from '../../support/inherited-descriptors
 import { RES_OPTIONS } from '../lookup.ts'
 import type { Invocation } from './command.ts'
 
-/** `isShortLived` says that the process ends with zkops. */
-export function spawnGroup(
-  { program, args }: Invocation,
-  stdin: 'ignore' | 'pipe',
-  isShortLived: boolean,
-): ChildProcess {
+type Stdin = 'ignore' | 'pipe'
+
+/** Loads the function that starts a command of the user, a supervisor or a platform. */
+export async function commandStarter(): Promise<(invocation: Invocation, stdin: Stdin) => ChildProcess> {
+  const { execa } = await import('execa')
+  const options = { reject: false, buffer: false, cleanup: false, detached: true, env: { RES_OPTIONS } } as const
+  return ({ program, args }, stdin) =>
+    withoutInheritedDescriptors([stdin, 'pipe', 'pipe'], (stdio) => {
+      // The types of execa do not allow numeric descriptors after the third entry.
+      const descriptors = stdio as readonly unknown[] as ['pipe', 'pipe', 'pipe']
+      return execa(program, args, { ...options, stdio: descriptors }) as ChildProcess
+    })
+}
+
+/**
+ * Starts one of zkops's own scripts or connections. Every check from cron does that, so it does not load execa.
+ * `isShortLived` says that the process ends with zkops.
+ */
+export function spawnGroup({ program, args }: Invocation, stdin: Stdin, isShortLived: boolean): ChildProcess {
   const { spawn } = process.getBuiltinModule('node:child_process')
   const env = { ...process.env, RES_OPTIONS }
   return withoutInheritedDescriptors(

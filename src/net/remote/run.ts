@@ -17,7 +17,7 @@ import { onAbort } from '../../support/on-abort.ts'
 import { closeAndWait, onShutdown } from '../../support/shutdown.ts'
 import { cleanUpAfterExit, ensureWatchdog, GRACE_MS } from '../../support/watchdog.ts'
 import type { Invocation, MemberCommand } from './command.ts'
-import { killGroup, spawnGroup } from './process-group.ts'
+import { commandStarter, killGroup, spawnGroup } from './process-group.ts'
 import { openSession } from './shared-ssh.ts'
 
 export interface Supervision {
@@ -98,6 +98,7 @@ const LINGER_MS = 1000
 /** Throws `environment.command` if the command cannot be started, `server.timeout` and `interrupted`. */
 export async function runCommand(command: MemberCommand, options: RunOptions): Promise<CommandResult> {
   const { timeoutMs, signal } = options
+  const spawn = options.isComplete === undefined ? await commandStarter() : startScript
   signal.throwIfAborted()
   const limit = new AbortController()
   const timeoutError = new ZkopsError('server.timeout', `${command.text} did not finish within ${timeoutMs / 1000} s`)
@@ -108,7 +109,7 @@ export async function runCommand(command: MemberCommand, options: RunOptions): P
     const session = await openSession(command, limit.signal)
     let child: ChildProcess | undefined
     try {
-      child = start(command, session.invocation, options)
+      child = start(command, session.invocation, options, spawn)
       const result = await awaitCommand(child, command.text, { ...options, signal: limit.signal }, timer)
       const lost = await session.connectionErrors(result.exitCode)
       return { ...result, stderr: result.stderr + lost, output: result.output + lost }
@@ -121,12 +122,20 @@ export async function runCommand(command: MemberCommand, options: RunOptions): P
   }
 }
 
-function start({ text, mergesOutput }: MemberCommand, invocation: Invocation, options: RunOptions): ChildProcess {
-  const isScript = options.isComplete !== undefined
+function startScript(invocation: Invocation, stdin: 'ignore' | 'pipe'): ChildProcess {
+  ensureWatchdog()
+  return spawnGroup(invocation, stdin, true)
+}
+
+function start(
+  { text, mergesOutput }: MemberCommand,
+  invocation: Invocation,
+  { input }: RunOptions,
+  spawn: typeof startScript,
+): ChildProcess {
   const merged = { program: 'sh', args: ['-c', 'exec "$@" 2>&1', 'sh', invocation.program, ...invocation.args] }
-  if (isScript) ensureWatchdog()
   try {
-    return spawnGroup(mergesOutput ? merged : invocation, options.input === undefined ? 'ignore' : 'pipe', isScript)
+    return spawn(mergesOutput ? merged : invocation, input === undefined ? 'ignore' : 'pipe')
   } catch (error) {
     throw notStarted(text, error)
   }
@@ -141,7 +150,7 @@ async function awaitCommand(
 ): Promise<CommandResult> {
   const { signal, input } = options
   const { pid } = child
-  if (pid === undefined) throw notStarted(text, await new Promise((resolve) => child.once('error', resolve)))
+  if (pid === undefined) throw notStarted(text, await startError(child))
   const script = options.isComplete && supervise(child)
   const [out, errors, all] = [tail(KEEP_BYTES), tail(KEEP_BYTES), tail(KEEP_BYTES)]
   child.stdout!.on('data', out.add)
@@ -214,6 +223,11 @@ async function awaitCommand(
 /** The last lines of error output, joined into one short line. */
 export function lastLines(text: string): string {
   return text.trim().split(/\r?\n/).slice(-2).join('; ').slice(-300)
+}
+
+/** execa reports the error as the result of its process. */
+function startError(child: ChildProcess): Promise<unknown> {
+  return new Promise((resolve) => ('then' in child ? resolve(child) : child.once('error', resolve)))
 }
 
 function notStarted(text: string, cause: unknown): ZkopsError {
