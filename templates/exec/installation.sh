@@ -8,7 +8,6 @@
 #   list_installations                  prints the record of the whole host
 #   select_services CONFIG [/proc/PID]  sets "own" and "undecided" to the services of one server
 #   describe_services, describe_start   print the record of that server
-#   as_unit NAME COMMAND...             runs a command with the user, groups, environment and directory of a service
 #   evaluate_service NAME               prints what its zkServer.sh would start
 #
 # A record has lines "NAME KEY VALUE". NAME is a unit, the path of an init script, or "host".
@@ -172,12 +171,6 @@ unit_environment() {
   facts "$1" variable
   facts "$1" export
 }
-# Fails with 126 if the user of the service is unknown, as when root runs su, or if the caller cannot become that user.
-as_unit() (
-  name=$1 account=$(account_of "$1")
-  shift
-  { login_environment "$account"; unit_environment "$name"; } | run_as "$account" "$(fact "$name" cwd)" "$@"
-)
 
 # Prints the account under which the launcher $1 and the shell files in the directory $2 can be run without giving their
 # owner new rights: that owner's, or the account $3 if root owns them all. Prints nothing if they have several owners.

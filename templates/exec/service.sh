@@ -67,13 +67,15 @@ unit_report() {
 # Removes the pid file $1 if it still names the process $2, which a launcher would take for the server.
 remove_pid_file() { [ "$(tr -cd 0-9 <"$1")" != "$2" ] || rm "$1"; }
 
-# Runs a command as the uid $1 with the gid $2 and the groups $3, which are separated by commas.
+# Runs a command as the uid $1 with the gid $2 and the groups $3, which are separated by commas. It gets no terminal.
+scope=""
 as_account() {
   uid=$1 gid=$2 groups=${3:-$2}
   shift 3
-  if [ "$(id -u)" = "$uid" ]; then "$@"
-  elif command -v setpriv >/dev/null; then setpriv --reuid "$uid" --regid "$gid" --groups "$groups" -- "$@"
-  else chroot --userspec "$uid:$gid" --groups "$groups" / "$@"; fi
+  if [ "$(id -u)" = "$uid" ]; then :
+  elif command -v setpriv >/dev/null; then set -- setpriv --reuid "$uid" --regid "$gid" --groups "$groups" -- "$@"
+  else set -- chroot --userspec "$uid:$gid" --groups "$groups" / "$@"; fi
+  $scope setsid "$@" 3>&-
 }
 # Standard input has the variables, each followed by a null byte, so that no value is an argument.
 read_variables='while IFS= read -r -d "" variable; do export -- "$variable" 2>/dev/null; done; exec </dev/null'
@@ -82,7 +84,9 @@ read_launcher_files='for file in "$1/zookeeper-env.sh" "$1/java.env"; do [ ! -f 
 # Describes how the process $1 was started. Of the directories that zkServer.sh puts on the class path, only one has settings.
 describe_launch() {
   ids() { sed -n "s/^$1:[[:space:]]*//p" "/proc/$2/status" | tr -s " \t" , | sed "s/,\$//"; }
-  uid=$(ids Uid "$1" | cut -d , -f 2) gid=$(ids Gid "$1" | cut -d , -f 2) groups=$(ids Groups "$1")
+  # Any program can have the arguments of a server, including one that is set-user-ID.
+  case $(readlink "/proc/$1/exe") in */java | */"java (deleted)") ;; *) return 0 ;; esac
+  uid=$(ids Uid "$1" | cut -d , -f 1) gid=$(ids Gid "$1" | cut -d , -f 1) groups=$(ids Groups "$1")
   confdir=$(tr "\0" "\n" <"/proc/$1/cmdline" | sed -n "/^-cp\$/{n;p;q;}" | tr : "\n" | grep -v -e "[.]jar\$" -e "/classes\$" -e "[*]\$" | head -n 1)
   section account "$uid $gid $groups"
   section confdir "$confdir"
@@ -111,7 +115,7 @@ try_launcher() {
     [ -x "$JAVA_HOME/bin/java" ] || type -P java >/dev/null || echo "finds no Java"
     echo done' - "$5" "$6" "$4"
 }
-# launch UID GID GROUPS DIRECTORY UMASK OPENFILES COMMAND...: the server gets no descriptor and no terminal of this script.
+# launch UID GID GROUPS DIRECTORY UMASK OPENFILES COMMAND... keeps its output beside the note, because a pipe would stay open.
 launch() {
   uid=$1 gid=$2 groups=$3
   # shellcheck disable=SC3045 # Every shell on Linux has these options.
@@ -119,8 +123,10 @@ launch() {
   umask "$5"
   directory=$4
   shift 6
-  output=$(mktemp) || return
-  as_account "$uid" "$gid" "$groups" setsid -w env -i "$(command -v bash)" -c "$read_variables"'; cd "$0" && exec "$@"' "$directory" "$@" >"$output" 2>&1 3>&-
+  # The end of a login or of a job can kill every process in its control group.
+  if [ "$(id -u)" = 0 ] && systemd-run --scope --quiet true </dev/null 2>/dev/null; then scope="systemd-run --scope --quiet"; fi
+  output=$(mktemp "${note%/*}/zkops-output.XXXXXX") || return
+  as_account "$uid" "$gid" "$groups" env -i "$(command -v bash)" -c "$read_variables"'; cd "$0" && exec "$@"' "$directory" "$@" >"$output" 2>&1
   status=$?
   cat "$output" >&2
   rm "$output"

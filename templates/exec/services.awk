@@ -117,8 +117,13 @@ function is_apache(path,   count) {
   return 0
 }
 
+# Root reads these scripts for the user of the service, who may have written them and gets the values that they export.
+function is_withheld(file) {
+  if (P["User"] !~ /^[A-Za-z0-9_][A-Za-z0-9_.-]*$/ || P["User"] ~ /^(root|0)$/) return 0
+  return system("find -L '" file "' ! -perm -040 ! -perm -004 ! -user " P["User"] " 2>/dev/null | grep -q .") == 0
+}
 function follow(file, depth,   count, i) {
-  if (depth > 4 || file in FOLLOWED) return
+  if (depth > 4 || file in FOLLOWED || is_withheld(file)) return
   FOLLOWED[file] = 1
   count = load(file)
   for (i = 1; i <= count; i++) scan(L[file, i], depth)
@@ -199,9 +204,10 @@ function server_in(group,   pid) {
 function verdict(server,   main, is_named) {
   main = P["MainPID"] + 0
   is_named = P["Id"] ~ /(^|[-\/])(zookeeper|zk)(-server)?([-0-9]*|@.*)([.]service)?$/
+  # The scripts of a boot start whatever the host needs, and a job ends after its command.
+  if (P["Id"] ~ /(^|\/)(rc[-.]local|cloud-)/) return ""
   if (server && main == server) return has_other_program(server) || P["Transient"] == "yes" ? "maybe" : "yes"
-  # A job ends after its command, and the scripts of a boot start whatever the host needs.
-  if (P["Type"] == "oneshot" && P["RemainAfterExit"] != "yes" || P["Id"] ~ /(^|\/)(rc[-.]local|cloud-)/) return ""
+  if (P["Type"] == "oneshot" && P["RemainAfterExit"] != "yes") return ""
   if (kind == "") return is_named || is_mentioned || is_shared && P["ExecStart"] ~ / zookeeper[ \n]/ ? "maybe" : ""
   if (is_shared || P["Transient"] == "yes") return "maybe"
   if (server && (has_other_program(server) || main && !descends(server, main))) return "maybe"

@@ -68,7 +68,7 @@ function inventoryMember({ id, clientHost, ports, dataDir, dataLogDir }: Invento
 }
 
 export function serviceRefusal(site: ServiceSite): Refusal | null {
-  if (site.service !== undefined) return site.supervisor.obstacle ?? null
+  if (site.service !== undefined) return site.supervisor.obstacle ?? site.supervisor.stopObstacle ?? null
   return noServiceRefusal(siteName(site), site.supervisor)
 }
 

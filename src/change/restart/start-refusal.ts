@@ -12,8 +12,11 @@ export function startRefusal(
   member: RollMember,
   survey: Survey | undefined,
   env: Pick<RestartEnv, 'actions' | 'accept'>,
+  purpose: 'restart' | 'stop',
 ): Refusal | null {
-  return env.actions.supervisor(actionMember(member)).obstacle ?? rootStartRefusal(member, survey, env)
+  const { obstacle, stopObstacle, restart } = env.actions.supervisor(actionMember(member))
+  const isStopped = purpose === 'stop' || restart === undefined
+  return obstacle ?? (isStopped ? stopObstacle : undefined) ?? rootStartRefusal(member, survey, env)
 }
 
 /** After such a start, the server's own user cannot use the new files. */

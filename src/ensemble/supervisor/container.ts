@@ -38,14 +38,25 @@ type Derived = Actions & Pick<Supervisor, 'doubt'>
 
 async function derive(container: Container, subject: Subject, signal: AbortSignal): Promise<Derived> {
   if (!leavesToHost(subject.commands, true)) return {}
-  if (container.platform !== 'kubernetes') return engineActions(container, subject)
+  if (container.platform !== 'kubernetes') return engineActions(container, subject, signal)
   return subject.commands.restart === null ? podActions(container, subject, signal) : {}
 }
 
-function engineActions(container: Container, route: Route): Actions {
+async function engineActions(container: Container, subject: Subject, signal: AbortSignal): Promise<Derived> {
   const action = (verb: 'stop' | 'start' | 'restart') =>
-    derivedAction(verb, container.command(verb, container.name), route)
+    derivedAction(verb, container.command(verb, container.name), subject)
+  const found = subject.commands.restart === null ? await inspect(subject.executor, signal).catch(nullOnFailure) : null
+  const owner = found && ownerOf(found.inspected)
+  if (owner) return { doubt: `${owner} runs container ${container.name}, and would replace it` }
   return { restart: action('restart'), stop: action('stop'), start: action('start') }
+}
+
+/** The supervisor above the engine, according to the container's labels. */
+export function ownerOf({ Config }: InspectedContainer): string | undefined {
+  const labels = Config?.Labels ?? {}
+  if (labels['com.docker.swarm.task.id'] !== undefined) return 'Swarm'
+  // podman-compose sets this label whether or not such a unit exists.
+  return labels.PODMAN_SYSTEMD_UNIT?.startsWith('podman-compose@') ? undefined : labels.PODMAN_SYSTEMD_UNIT
 }
 
 /** A StatefulSet creates a deleted pod again, but only its persistent volumes keep their data. */

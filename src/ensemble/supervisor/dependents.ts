@@ -7,25 +7,34 @@ import { askHost, call, changeHost } from './host.ts'
 import type { Actions, Supervisor } from './model.ts'
 import { startOthersCommand } from './systemctl.ts'
 import { systemctl, type UnitFacts } from './systemd.ts'
+import type { WrittenCommands } from './written.ts'
 
 const POLL_MS = 500
 
-/** `written` is a command that starts the server, if only that route has the right to start units. */
+/** The command that starts these units. Unless `exec` is root, it takes the route of the written start. */
+export function dependentsCommand(
+  units: readonly string[],
+  { start, restart }: WrittenCommands,
+  callerUid: number | undefined,
+): ServerCommand | null {
+  if (units.length === 0) return null
+  const plain = systemctl('start', '--no-block', ...units)
+  const written = start ?? restart
+  if (callerUid === 0 || written === null) return plain
+  const rewritten = startOthersCommand(written.command, units)
+  if (rewritten !== undefined) return { ...written, command: rewritten }
+  return /\bsudo\s/.test(written.command) ? { ...plain, command: `sudo -n ${plain.command}` } : plain
+}
+
 export function withDependents(
   { name, dependents }: UnitFacts,
   actions: Actions,
-  written: ServerCommand | null,
+  command: ServerCommand,
   route: Route,
-): Actions & Partial<Pick<Supervisor, 'settle'>> {
-  if (dependents.length === 0) return actions
+): Actions & Pick<Supervisor, 'settle'> {
   const list = dependents.join(', ')
   const findNote = call('find_note', 'units', name)
-
-  async function start(signal: AbortSignal): Promise<void> {
-    const rewritten = written && startOthersCommand(written.command, dependents)
-    const command = rewritten ? { ...written, command: rewritten } : systemctl('start', '--no-block', ...dependents)
-    await commandAction('start', command, route).run(signal)
-  }
+  const start = commandAction('start', command, route).run
 
   /** A dependent unit may have given up while the server did not serve, so it gets one more start. */
   async function settle(signal: AbortSignal, waitMs: number): Promise<void> {

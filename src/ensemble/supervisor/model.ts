@@ -37,8 +37,10 @@ export type ServiceState =
 export interface Supervisor extends Actions {
   /** Why the host supplies no actions. */
   readonly doubt?: string | undefined
-  /** Why a stop or the start after it would fail. */
+  /** Why the server would not start again. */
   readonly obstacle?: Refusal | undefined
+  /** The same, if that concerns a stop and a start, but not a restart. */
+  readonly stopObstacle?: Refusal | undefined
   state(signal: AbortSignal): Promise<ServiceState>
   /** Whether the server has a process. Undefined if that cannot be seen. Throws the failures of `exec`. */
   sighting(signal: AbortSignal): Promise<Sighting | undefined>

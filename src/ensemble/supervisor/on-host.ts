@@ -1,19 +1,19 @@
 /* Asks a host what runs its server, and combines the answer with the written commands, which come first. */
-import { type Refusal, refusal } from '../../support/change.ts'
 import { isKind, nullOnFailure } from '../../support/errors.ts'
 import type { Launcher, Unit } from '../installation/model.ts'
 import type { Survey } from '../survey/model.ts'
 import { chooseSupervisor, whyUnseen } from './choose.ts'
 import { commandAction } from './command.ts'
-import { withDependents } from './dependents.ts'
+import { dependentsCommand, withDependents } from './dependents.ts'
 import { call } from './host.ts'
 import { type Actions, type Supervisor, UNOBSERVED } from './model.ts'
-import { withPidFileGuard } from './pid-file.ts'
+import { stalePidFile, withPidFileGuard } from './pid-file.ts'
+import { sudoObstacle } from './rights.ts'
 import { launchOfRunning, launchOfStopped, notedLaunch, type ScriptLaunch } from './script-launch.ts'
 import { scriptActions, scriptObstacle } from './start-script.ts'
 import { type Subject, sightingOf, surveySubject, writtenFirst } from './subject.ts'
 import { examineUnit, type UnitFacts, unitActions, unitObstacle, withStopOfExited, withUnitState } from './systemd.ts'
-import { leavesToHost, sudoQuestion, writtenUnit } from './written.ts'
+import { leavesToHost, writtenUnit } from './written.ts'
 
 /** What the host supplies. */
 interface Derived extends Actions, Pick<Supervisor, 'doubt' | 'obstacle'> {
@@ -40,7 +40,7 @@ export async function hostSupervisor(
 
 async function observe(given: Subject, peers: readonly Subject[], signal: AbortSignal): Promise<Supervisor> {
   const survey = await surveySubject(given, signal, true)
-  const { hasSystemd, pidFile } = survey.installation!
+  const { hasSystemd } = survey.installation!
   // Once the server has stopped, its port no longer leads to its configuration.
   const config = given.executor.config ?? survey.files.config?.path ?? null
   const subject = { ...given, executor: { ...given.executor, config } }
@@ -53,29 +53,31 @@ async function observe(given: Subject, peers: readonly Subject[], signal: AbortS
   const program = isOwnUnit ? derived.unit?.command[0] : undefined
   const facts = name === undefined ? undefined : await examineUnit(subject, name, program, signal)
   const fromHost = facts !== undefined && mayDerive ? asRoot(survey, facts.name, unitActions(facts, subject)) : derived
-  const actions = withPidFileGuard(writtenFirst(subject, fromHost), pidFile, subject)
+  const actions = withPidFileGuard(
+    writtenFirst(subject, fromHost),
+    stalePidFile(survey, subject.responds),
+    facts === undefined,
+    subject,
+  )
   // An opaque command may itself supply what the unit lacks.
   const startsUnit = isOwnUnit && (mayDerive || namedUnit !== undefined)
   const obstacle = startsUnit ? unitObstacle(executor.id, facts!) : fromHost.obstacle
+  const dependentsStart = dependentsCommand(facts?.dependents ?? [], commands, survey.callerUid)
   return {
     ...UNOBSERVED,
     ...(facts === undefined ? actions : asUnit(facts, actions, survey, subject)),
     doubt: fromHost.doubt,
-    obstacle: obstacle ?? (await sudoObstacle(subject, signal)),
+    obstacle,
+    stopObstacle: await sudoObstacle(subject, [commands.start, dependentsStart], signal),
     sighting: (own) => sightingOf(subject, own),
   }
 }
 
-function asUnit(
-  facts: UnitFacts,
-  actions: Actions,
-  { callerUid, state }: Survey,
-  subject: Subject,
-): Partial<Supervisor> {
-  const { start, restart } = subject.commands
-  const startable = state === 'absent' ? withStopOfExited(facts, actions) : actions
+function asUnit(facts: UnitFacts, actions: Actions, survey: Survey, subject: Subject): Partial<Supervisor> {
+  const startable = survey.state === 'absent' ? withStopOfExited(facts, actions) : actions
   const watched = withUnitState(facts, startable, subject)
-  return { ...watched, ...withDependents(facts, watched, callerUid === 0 ? null : (start ?? restart), subject) }
+  const start = dependentsCommand(facts.dependents, subject.commands, survey.callerUid)
+  return { ...watched, ...(start && withDependents(facts, watched, start, subject)) }
 }
 
 function unitOf({ installation, process }: Survey): Unit | undefined {
@@ -92,9 +94,10 @@ async function derive(
   const { process, files, installation } = survey
   const doubt = whyUnseen(survey, subject.responds)
   if (doubt !== undefined) return { doubt }
-  const { launcher } = installation!
-  // A server that zkops has stopped is started as it ran, even if a unit could start it too.
-  const noted = process === undefined && launcher ? await notedLaunch(files.config!.path, subject, signal) : undefined
+  const { launcher, units } = installation!
+  // A server that zkops has stopped is started as it ran, unless a unit has taken it over.
+  const isUnclaimed = process === undefined && units.every(({ activeState }) => activeState === 'inactive')
+  const noted = isUnclaimed && launcher ? await notedLaunch(files.config!.path, subject, signal) : undefined
   if (noted !== undefined) return fromScript(launcher!, noted, subject, signal)
   const choice = chooseSupervisor(installation!, process !== undefined)
   switch (choice.kind) {
@@ -141,16 +144,4 @@ async function scriptPeers(peers: readonly Subject[], signal: AbortSignal): Prom
     const isScript = survey?.process !== undefined && chooseSupervisor(survey.installation!, true).kind === 'script'
     return isScript ? [survey] : []
   })
-}
-
-/** sudo may allow the stop and not the start. Some policies answer no question, so only a different answer counts. */
-async function sudoObstacle(subject: Subject, signal: AbortSignal): Promise<Refusal | undefined> {
-  const { commands, executor } = subject
-  async function isAllowed(verb: 'stop' | 'start'): Promise<boolean | undefined> {
-    const question = sudoQuestion(commands[verb])
-    return question && (await commandAction(verb, question, subject).run(signal).catch(nullOnFailure)) !== null
-  }
-  if ((await isAllowed('start')) !== false || (await isAllowed('stop')) !== true) return undefined
-  const why = `sudo allows the stop of server ${executor.id}, but not its start. Allow: ${commands.start!.command}`
-  return refusal('service', why, { server: executor.id })
 }

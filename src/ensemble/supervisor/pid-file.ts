@@ -1,16 +1,34 @@
 /* Keeps a launcher from trusting a pid file that names another program, as one may after a reboot. */
+import { nullOnFailure } from '../../support/errors.ts'
 import type { PidFile } from '../installation/model.ts'
+import type { Survey } from '../survey/model.ts'
 import { type Route, wrapped } from './command.ts'
 import { call, changeHost } from './host.ts'
 import type { Actions, MemberAction } from './model.ts'
 
-/** The launcher would kill that program at a stop, and refuse to start beside it. */
-export function withPidFileGuard(actions: Actions, pidFile: PidFile | undefined, route: Route): Actions {
-  if (pidFile?.names !== 'other') return actions
+/** The file may rightly name a wrapper of the server, or a server that the survey cannot see. */
+export function stalePidFile({ installation, process }: Survey, responds: boolean): PidFile | undefined {
+  const { pidFile, parent } = installation!
+  const isUnseen = responds && process === undefined
+  return pidFile?.names === 'other' && pidFile.pid !== parent?.pid && !isUnseen ? pidFile : undefined
+}
+
+/**
+ * The launcher would kill that program at a stop, and refuse to start beside it. The removal `isRequired` unless systemd
+ * runs the server: a unit may not use the file, and `exec` may have no right to remove it.
+ */
+export function withPidFileGuard(
+  actions: Actions,
+  pidFile: PidFile | undefined,
+  isRequired: boolean,
+  route: Route,
+): Actions {
+  if (pidFile === undefined) return actions
   const { path, pid } = pidFile
   const guarded = (action: MemberAction | undefined) =>
     wrapped(action, `first removes ${path}, which names another program, process ${pid}`, async (inner, signal) => {
-      await changeHost(route, `remove ${path}`, [call('remove_pid_file', path, pid!)], { signal })
+      const removal = changeHost(route, `remove ${path}`, [call('remove_pid_file', path, pid!)], { signal })
+      await (isRequired ? removal : removal.catch(nullOnFailure))
       await inner()
     })
   return { ...actions, restart: guarded(actions.restart), stop: guarded(actions.stop), start: guarded(actions.start) }

@@ -88,8 +88,7 @@ export async function launchOfStopped(
 ): Promise<ScriptLaunch | string> {
   const config = survey.files.config?.path
   const pidFile = survey.installation?.pidFile
-  const candidates = [survey.user?.uid, pidFile?.uid].filter((uid) => uid !== undefined)
-  const uid = candidates.find((candidate) => candidate !== 0) ?? candidates[0]
+  const uid = userOfStopped(survey, peers)
   if (config === undefined || uid === undefined) return 'it does not run, and its user is unknown'
   const directory = posix.dirname(config)
   const logDirectory =
@@ -120,6 +119,14 @@ export async function launchOfStopped(
     environment: { ...login, ...borrowed },
     borrowed: flags.map(nameOf),
   }
+}
+
+/** Root owns a new disk and many copies, so its files alone do not show that it has run the server. */
+export function userOfStopped({ user, installation }: Survey, peers: readonly Survey[]): number | undefined {
+  const pidFileOwner = installation?.pidFile?.uid
+  const unprivileged = [user?.uid, pidFileOwner].find((uid) => uid !== undefined && uid !== 0)
+  const hasRunAsRoot = peers.length === 0 ? pidFileOwner === 0 : peers.every(({ process }) => process?.uid === 0)
+  return unprivileged ?? (hasRunAsRoot ? 0 : undefined)
 }
 
 const nameOf = (flag: string): string => (flag.startsWith('-Xmx') ? '-Xmx' : flag.split('=')[0]!)

@@ -84,7 +84,7 @@ export function scriptActions(
   async function start(signal: AbortSignal): Promise<void> {
     const input = environmentText(environment)
     const line = call('launch', uid, gid, groups, cwd, umask, openFiles ?? '', ...command)
-    const lines = [`head -c ${Buffer.byteLength(input)} | ${line} || exit`, `${findNote}; rm -f "$note"`]
+    const lines = [findNote, `head -c ${Buffer.byteLength(input)} | ${line} || exit`, 'rm -f "$note"']
     await changeHost(route, `run ${call(...command)}`, lines, { signal, input })
   }
 

@@ -124,7 +124,7 @@ export async function prepareMember(job: MemberJob, request: MemberRequest): Pro
     withRouteFlags(rehearsal.refused, request) ??
     (changes ? (editRefusal(rehearsal.edits) ?? (await inputRefusal(rehearsal.edits, signal))) : null) ??
     courseRefusal(situation) ??
-    (course.start === undefined ? null : startRefusal(member, copy.survey, env))
+    (course.start === undefined ? null : startRefusal(member, copy.survey, env, 'stop'))
   const joins = blocked === null && (course.verifies || id === request.keeper)
   const join = joins ? await joinOutlook(view, rehearsal, env) : NO_START
   const isPossible = blocked === null && join.refused === null

@@ -163,7 +163,7 @@ async function changeOf(
   if (blocking !== null) return refusedChange(plan, blocking, findings)
   const unstartable = members
     .filter(({ id }) => ids.includes(id))
-    .flatMap((member) => startRefusal(member, surveys.get(member.id), roll) ?? [])
+    .flatMap((member) => startRefusal(member, surveys.get(member.id), roll, 'restart') ?? [])
   const unusable = executors.refused ?? unstartable[0] ?? (kind.phases.length === 0 ? kind.refused : null) ?? null
   const evidence = { surveys, pending, unhealthy: ensembleRefusal(ids, roll) }
   const checked = unusable === null ? await checkRoll(steps, evidence, roll) : refusedRoll(unusable)

@@ -61,6 +61,16 @@ describe.each(AWKS)('with %s', (awk) => {
   })
 
   test.each([
+    [0o644, CONFIG],
+    [0o600, '/none/zk/conf/zoo.cfg'],
+  ])("a sourced file with the mode %i, which is not the service user's, leads to %s", (mode, config) => {
+    const settings = join(scratchDirectory(), 'settings')
+    writeFileSync(settings, 'export ZOOCFGDIR=/none/conf\n', { mode })
+    const run = `#!/bin/sh\n. ${settings}\n${SCRIPT} start\n`
+    expect(serviceOf('DIR/run', 'User=nobody', { run })).toMatchObject({ config })
+  })
+
+  test.each([
     `${SCRIPT} start $UNSET`,
     '$(dirname $0)/zkServer.sh start',
     `export ZOOCFGDIR=\`cat /where\`\n${SCRIPT} start`,

@@ -181,8 +181,6 @@ describeOnHosts('the record of an installation', () => {
     expect(evaluated).toBe((await host.read('/srv/seen')).replace(/\d+\n$/, '0\n'))
     expect(stopped.flags).toEqual(expect.arrayContaining(['-Xmx768m', '-Dtoken=hunter2']))
     expect((await survey(4)).flags).toEqual(['--norc', '-c', ...stopped.flags])
-    expect((await library('as_unit zk.service printenv ZOO_LOG_DIR')).stdout).toBe('/srv/data4/new\n')
-    expect(await library('as_unit zk.service true', 'admin')).toMatchObject({ exitCode: 126 })
   })
 
   test("a server's shell files are never run as root or as the caller", async () => {
@@ -191,7 +189,6 @@ describeOnHosts('the record of an installation', () => {
     await install('zk.service', `ExecStart=/sbin/runuser -u zookeeper ${LAUNCHER} start-foreground`)
     for (const caller of ['root', 'admin'])
       expect(await unitsOf(1, caller)).toEqual({ own: ['zk.service'], undecided: [] })
-    expect(await library('as_unit zk.service true')).toMatchObject({ exitCode: 126 })
     expect(await host.read('/srv/seen')).toMatch(/^(zookeeper\n)+$/)
   })
 

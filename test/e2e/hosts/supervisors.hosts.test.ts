@@ -39,6 +39,7 @@ describeOnHosts('a server that an agent has started', () => {
     expect(await host.read(PID_FILE)).not.toBe(before.pid)
     expect(await launchOf(ensemble)).toBe(before.launch)
     expect(await agent()).toBe(before.agent)
+    expect(await host.must(`grep ^0:: /proc/${SERVER}/cgroup`)).toMatch(/\/run-\w+\.scope$/m)
     expect(await host.must('ls /run /tmp')).not.toContain('zkops')
 
     await crash(ensemble)

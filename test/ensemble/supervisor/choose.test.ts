@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { chooseSupervisor, whyUnseen } from '../../../src/ensemble/supervisor/choose.ts'
 
-const launcher = { kind: 'zookeeper', path: '/opt/zookeeper/bin/zkServer.sh' }
+const launcher = { kind: 'zookeeper', path: '/opt/zookeeper/bin/zkServer.sh', origin: 'process' }
 const unit = (name, fields = {}) => ({ name, activeState: 'inactive', isEnabled: false, hasServer: false, ...fields })
 const serving = { activeState: 'active', hasServer: true }
 const daemon = { launcher, parent: { pid: 1, program: 'systemd' } }
@@ -35,6 +35,7 @@ test.each([
   ['an init script', { ...daemon, initScript: '/etc/init.d/zookeeper' }, 'init /etc/init.d/zookeeper'],
   ['a bare java command', { parent: daemon.parent }, /^unknown no unit or start script/],
   ['a systemd that does not answer', { ...daemon, unitsProblem: 'no bus' }, /^unknown systemd cannot be asked/],
+  ['a bare java command beside a launcher', { ...daemon, launcher: { origin: 'configuration' } }, /^unknown no unit/],
   ['a hidden parent', { launcher }, /^unknown the parent/],
 ])('a running server: %s', (_, fields, expected) => expect(choice(fields, true)).toMatch(expected))
 

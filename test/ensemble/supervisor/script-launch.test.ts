@@ -6,7 +6,7 @@ import {
   environmentText,
   parseEnvironment,
 } from '../../../src/ensemble/supervisor/caller-environment.ts'
-import { flagsToBorrow } from '../../../src/ensemble/supervisor/script-launch.ts'
+import { flagsToBorrow, userOfStopped } from '../../../src/ensemble/supervisor/script-launch.ts'
 import { launcherCommand } from '../../../src/ensemble/supervisor/start-script.ts'
 
 /** A model of the assignments in zkEnv.sh and zkServer.sh. The host tests use the real scripts. */
@@ -74,4 +74,21 @@ test("Kafka's launcher does not get its own additions back", () => {
     KAFKA_LOG4J_OPTS: '-Dlog4j.configuration=file:/log4j',
     CLASSPATH: '/opt/agent.jar',
   })
+})
+
+test.each([
+  ['files of its user', 500, undefined, [500], 500],
+  ['a new disk, and a pid file of its user', 0, 500, [], 500],
+  ["root's files, and unprivileged peers", 0, 0, [500], undefined],
+  ["root's files, and nothing else", 0, undefined, [], undefined],
+  ["root's files and pid file", 0, 0, [], 0],
+  ['peers that run as root', 0, undefined, [0, 0], 0],
+])('the user of a stopped server with %s', (_, owner, pidFileOwner, peers, expected) => {
+  const survey = { user: { uid: owner }, installation: { pidFile: { uid: pidFileOwner } } }
+  expect(
+    userOfStopped(
+      survey,
+      peers.map((uid) => ({ process: { uid } })),
+    ),
+  ).toBe(expected)
 })

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
-import { containerStateOf } from '../../../src/ensemble/supervisor/container.ts'
+import { containerStateOf, ownerOf } from '../../../src/ensemble/supervisor/container.ts'
+import { dependentsCommand } from '../../../src/ensemble/supervisor/dependents.ts'
+import { stalePidFile } from '../../../src/ensemble/supervisor/pid-file.ts'
 import { hasStopped } from '../../../src/ensemble/supervisor/stopped.ts'
 import { unitObstacle, unitStateOf } from '../../../src/ensemble/supervisor/systemd.ts'
 
@@ -53,4 +55,33 @@ test.each([
 ])('a unit with %j that lacks %j is refused with %s', (properties, missing, why) => {
   const expected = why && expect.objectContaining({ code: 'refused.service', why: expect.stringMatching(why) })
   expect(unitObstacle(1, { name: 'zk.service', properties, missing })).toEqual(expected)
+})
+
+test.each([
+  [{ 'com.docker.swarm.task.id': 'a' }, 'Swarm'],
+  [{ PODMAN_SYSTEMD_UNIT: 'zk.service' }, 'zk.service'],
+  [{ PODMAN_SYSTEMD_UNIT: 'podman-compose@zk.service' }, undefined],
+  [null, undefined],
+])('a container with the labels %j belongs to %s', (Labels, owner) =>
+  expect(ownerOf({ Config: { Labels } })).toBe(owner),
+)
+
+test.each([
+  ['another program', { pid: 7, names: 'other' }, undefined, false, true],
+  ['the server', { pid: 9, names: 'server' }, {}, true, false],
+  ["the server's wrapper", { pid: 8, names: 'other' }, {}, true, false],
+  ['a server that responds, and is not seen', { pid: 7, names: 'other' }, undefined, true, false],
+])('a pid file that names %s', (_, pidFile, process, responds, isStale) => {
+  const installation = { pidFile, parent: process && { pid: 8 } }
+  expect(stalePidFile({ installation, process }, responds)).toBe(isStale ? pidFile : undefined)
+})
+
+test.each([
+  [0, 'sudo systemctl start zk', 'systemctl start --no-block kafka'],
+  [1000, 'sudo systemctl start zk', 'sudo systemctl start --no-block kafka'],
+  [1000, 'sudo service zk start', 'sudo -n systemctl start --no-block kafka'],
+  [1000, 'service zk start', 'systemctl start --no-block kafka'],
+])('uid %i, with the start "%s", starts a broker with "%s"', (uid, command, expected) => {
+  const start = { command, where: 'member' }
+  expect(dependentsCommand(['kafka'], { start, restart: null }, uid)?.command).toBe(expected)
 })

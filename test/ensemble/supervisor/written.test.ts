@@ -49,7 +49,10 @@ test.each([
 ])('%j gives %j', (fields, expected) => expect(derived(fields)).toEqual(expected))
 
 test.each([
-  [{ exec: 'ssh {host} docker exec zk sh -c {command}' }, ['ssh zk1 docker stop zk', 'ssh zk1 docker start zk']],
+  [
+    { exec: 'ssh {host} docker exec zk sh -c {command}', restart: 'zkServer.sh restart' },
+    ['ssh zk1 docker stop zk', 'ssh zk1 docker start zk'],
+  ],
   [{ exec: 'docker exec zk{id}', restart: 'zkServer.sh restart' }, ['docker stop zk1', 'docker start zk1']],
   [
     { exec: 'docker compose exec -T zk', restart: { here: 'docker compose up -d --force-recreate zk' } },
