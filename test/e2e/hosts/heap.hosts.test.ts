@@ -163,6 +163,18 @@ describeInFull('a change of flags', () => {
     expect(await heapOf(ensemble.host(1))).toBe('-Xms64m -Xmx256m')
   })
 
+  test('leaves a file that other programs source alone', TIMEOUT, async () => {
+    const shared = 'HADOOP_NAMENODE_OPTS="-Xmx8g -Xms8g"\nHADOOP_OPTS=-Xmx200m\n'
+    const prepare = async (host: Host): Promise<void> => {
+      await host.write('/etc/hadoop-env.sh', shared)
+      await host.write('/etc/zookeeper/zookeeper-env.sh', '. /etc/hadoop-env.sh\nJVMFLAGS=$HADOOP_OPTS\n')
+    }
+    await using ensemble = await deployLayout('ansible', { members: 1, prepare })
+    const host = ensemble.host(1)
+    expect(filesOf(await roll(ensemble, `config --heap 256m ${SINGLE}`))).toEqual(['/etc/zookeeper/zookeeper-env.sh'])
+    expect([await heapOf(host), await host.read('/etc/hadoop-env.sh')]).toEqual(['-Xms64m -Xmx256m', shared])
+  })
+
   test("cannot remove a flag of the caller's environment, and names the variable", TIMEOUT, async () => {
     await using ensemble = await deployLayout('manual', { members: 1 })
     const { refused } = await roll(ensemble, `config --unset-jvm-flag ${SITE_FLAG} ${SINGLE}`, 5)

@@ -164,6 +164,25 @@ describe('an edit', () => {
     expect(await findEdit(deaf(more), request(undefined, ['-Da=2']))).toMatch(why)
   })
 
+  test.each([
+    ['NAMENODE="-Xmx8g -Xms8g"; JVMFLAGS="-Xms1g -Xmx1g"\n', 'NAMENODE="-Xmx8g -Xms8g"; JVMFLAGS="-Xms2g -Xmx2g"\n'],
+    ['NAMENODE="-Xmx8g -Xms8g"\n', 'NAMENODE="-Xmx8g -Xms8g"\nJVMFLAGS="$JVMFLAGS -Xmx2g -Xms2g"\n'],
+  ])('of %j leaves the heap of another program alone', async (before, after) => {
+    const commandOf = (text: string) => {
+      const flags = execFileSync('bash', ['-c', `JVMFLAGS=; ${text}echo -Xmx1000m $JVMFLAGS`], { encoding: 'utf8' })
+      return { java: 'java', flags: flags.trim().split(' ') }
+    }
+    const launcher = deaf({
+      files: [file('/own', 'shell', before)],
+      command: commandOf(before),
+      carriers: () => [
+        (edits, flags) => new Map([['/own', appendToShell(edits.get('/own') ?? before, 'JVMFLAGS', flags)]]),
+      ],
+      ask: async (edits) => commandOf(edits.get('/own')!),
+    })
+    expect(await findEdit(launcher, request('2g', ['-Xms2g']))).toMatchObject({ edits: new Map([['/own', after]]) })
+  })
+
   test('is shown without secrets', () => {
     const state = (password: string) => ({
       files: { '/f': `Environment="A=-Dssl.keyStore.password=${password}" "DB_PASSWORD=two words"\n` },

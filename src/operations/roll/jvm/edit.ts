@@ -2,9 +2,9 @@
  * Finds the edit that gives a server the wanted flags. Flags are replaced where they are written, and the others are
  * appended. An edit counts only if the launcher then passes the wanted flags, and all others as before.
  */
-import { effectiveFlags, flagName, isEmpty, shownFlag, unmetFlags, type WantedFlags } from './flags.ts'
+import { effectiveFlags, flagName, isEmpty, shownFlag, unmetFlags, valuesIn, type WantedFlags } from './flags.ts'
 import type { FlagLauncher, JavaCommand, Texts } from './launcher.ts'
-import { mentions, replaceFlags } from './text.ts'
+import { mentions, occurrencesIn, replaceFlags } from './text.ts'
 
 export interface FlagEdit {
   /** The new content of the files that change. */
@@ -14,21 +14,10 @@ export interface FlagEdit {
 
 /** A text says why no file can carry the change. */
 export async function findEdit(launcher: FlagLauncher, wanted: WantedFlags): Promise<FlagEdit | string> {
-  const { command, files } = launcher
+  const { command } = launcher
   let unmet = unmetFlags(wanted, command.flags)
   if (isEmpty(unmet)) return { edits: new Map(), command }
-  const attempt = async (edits: Texts): Promise<JavaCommand | undefined> => {
-    const next = edits.size === 0 ? command : await launcher.ask(edits)
-    return next !== undefined && keepsOthers(command.flags, next.flags, wanted) ? next : undefined
-  }
-  const replaced = new Map(
-    files.flatMap(({ path, text, isOwn }) => {
-      const edited = isOwn && text !== null ? replaceFlags(text, unmet) : text
-      return edited === text ? [] : [[path, edited!] as const]
-    }),
-  )
-  const afterReplacing = await attempt(replaced)
-  const base: FlagEdit = afterReplacing ? { edits: replaced, command: afterReplacing } : { edits: new Map(), command }
+  const base = await replaceInPlace(launcher, unmet, wanted)
   unmet = unmetFlags(wanted, base.command.flags)
   if (isEmpty(unmet)) return base
   const unremoved = Object.keys(unmet).find((name) => unmet[name] === null)
@@ -36,13 +25,49 @@ export async function findEdit(launcher: FlagLauncher, wanted: WantedFlags): Pro
   const added = Object.values(unmet) as string[]
   for (const carry of launcher.carriers(added.every((flag) => /^-Xm[xs]/.test(flag)))) {
     const edits = carry(base.edits, added)
-    const next = edits && (await attempt(edits))
+    const next = edits && (await attempt(launcher, edits, wanted))
     if (next === undefined) continue
     const left = unmetFlags(wanted, next.flags)
     if (isEmpty(left)) return { edits: edits!, command: next }
     unmet = left
   }
   return obstacle(launcher, Object.keys(unmet)[0]!)
+}
+
+/** Undefined if the launcher would fail, or would change a flag that is not in `wanted`. */
+async function attempt(launcher: FlagLauncher, edits: Texts, wanted: WantedFlags): Promise<JavaCommand | undefined> {
+  const next = edits.size === 0 ? launcher.command : await launcher.ask(edits)
+  return next !== undefined && keepsOthers(launcher.command.flags, next.flags, wanted) ? next : undefined
+}
+
+/** A file can also have the flags of other programs, so an occurrence is replaced only if the server's flags depend on it. */
+async function replaceInPlace(launcher: FlagLauncher, unmet: WantedFlags, wanted: WantedFlags): Promise<FlagEdit> {
+  const files = launcher.files.filter(({ isOwn, text }) => isOwn && text !== null)
+  const places = files.flatMap(({ path, text }) => occurrencesIn(text!, unmet).map((index) => ({ path, index })))
+  const replaceAt = async (chosen: typeof places): Promise<FlagEdit | undefined> => {
+    const edits = new Map(
+      files.flatMap(({ path, text }) => {
+        const isChosen = (index: number): boolean =>
+          chosen.some((place) => place.path === path && place.index === index)
+        const edited = replaceFlags(text!, unmet, isChosen)
+        return edited === text ? [] : [[path, edited] as const]
+      }),
+    )
+    const command = await attempt(launcher, edits, wanted)
+    return command && { edits, command }
+  }
+  let needed = places
+  let edit = await replaceAt(needed)
+  if (edit === undefined) return { edits: new Map(), command: launcher.command }
+  const reached = valuesIn(edit.command.flags, wanted)
+  for (const place of places) {
+    const others = needed.filter((other) => other !== place)
+    const smaller = await replaceAt(others)
+    if (smaller === undefined || !isEmpty(unmetFlags(reached, smaller.command.flags))) continue
+    needed = others
+    edit = smaller
+  }
+  return edit
 }
 
 function keepsOthers(before: readonly string[], after: readonly string[], wanted: WantedFlags): boolean {

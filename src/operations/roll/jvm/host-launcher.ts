@@ -28,8 +28,6 @@ const MAIN_CLASS = /org\.apache\.zookeeper\.server\.\S*Main/
 const NO_EDITS: Texts = new Map()
 /** Kafka's scripts cannot print their command. If one still reaches Java, the server finds no configuration. */
 const NO_CONFIG = '/dev/null/zookeeper.properties'
-/** The scripts of the release, and the files that other programs read too. */
-const FOREIGN_SHELL_FILE = /\/zkEnv[.]sh$|^\/etc\/(?:profile|environment|bash)|\/[.](?:bash|profile)[^/]*$/
 /** The files of Debian's package that take new flags. */
 const DEBIAN_FILE = /^\/etc\/default\/zookeeper$|^\/etc\/zookeeper\/.*\/environment$/
 
@@ -83,7 +81,9 @@ export async function hostLauncher(survey: Survey, route: Route, signal: AbortSi
     return `${program.path} does not show its Java command when uid ${caller.account[0]} runs it`
   const shellFiles = await Promise.all(
     sourced.map(async (path): Promise<FlagFile> => {
-      return { path, syntax: 'shell', text: await readText(route, path, signal), isOwn: !FOREIGN_SHELL_FILE.test(path) }
+      // Any other file is a script of the release, or may be read by other programs too.
+      const isOwn = DEBIAN_FILE.test(path) || settings.includes(path)
+      return { path, syntax: 'shell', text: await readText(route, path, signal), isOwn }
     }),
   )
   // Of two files of one kind, the later can override the earlier.

@@ -19,22 +19,40 @@ const IDLE_LINE = /^(?:export +)?(\w+)="\$\1 *"$/
 /** These characters need no quotes or escapes in any of the files. */
 const PLAIN = /^[\w.,:=/@+*-]+$/
 
-/** Replaces or removes the flags that the text already has. One that needs escapes is removed, to be appended again. */
-export function replaceFlags(text: string, wanted: WantedFlags): string {
+/**
+ * Replaces or removes the flags that the text already has. One that needs escapes is removed, to be appended again.
+ * `isChosen` is called with the number of each occurrence.
+ */
+export function replaceFlags(
+  text: string,
+  wanted: WantedFlags,
+  isChosen: (occurrence: number) => boolean = () => true,
+): string {
+  let occurrence = 0
   const heapBytes = heapBytesOf(wanted[MAX_HEAP])
   const replaceFlag = (match: string, space: string, flag: string): string => {
     const replacement = wanted[flagName(flag)]
-    if (replacement === undefined) return match
+    if (replacement === undefined || !isChosen(occurrence++)) return match
     return replacement !== null && PLAIN.test(replacement) ? space + replacement : ''
   }
+  const replaceSize = (size: string): string =>
+    heapBytes !== null && isChosen(occurrence++) ? String(Math.round(heapBytes / 2 ** 20)) : size
   const lines = text.split('\n').flatMap((line) => {
     if (FOREIGN_LINE.test(line)) return line
-    const edited = line
-      .replace(FLAG, replaceFlag)
-      .replace(SERVER_HEAP, (size) => (heapBytes === null ? size : String(Math.round(heapBytes / 2 ** 20))))
+    const edited = line.replace(FLAG, replaceFlag).replace(SERVER_HEAP, replaceSize)
     return edited !== line && IDLE_LINE.test(edited) ? [] : edited
   })
   return lines.join('\n')
+}
+
+/** The numbers of the occurrences that `replaceFlags` can replace. */
+export function occurrencesIn(text: string, wanted: WantedFlags): readonly number[] {
+  const found: number[] = []
+  replaceFlags(text, wanted, (occurrence) => {
+    found.push(occurrence)
+    return false
+  })
+  return found
 }
 
 /** Whether the text sets a flag of this name. */
