@@ -209,6 +209,24 @@ describeInFull('a change of flags', () => {
     expect(await commandLine(host)).toEqual(original)
   })
 
+  test("is a warning for a profile, and else refused, if exec cannot read the unit's files", TIMEOUT, async () => {
+    await using ensemble = await deployLayout('ansible', { members: 1 })
+    const generated = await ensemble.zkops(
+      'config generate --profile small --ram 1GiB --inventory zkops.yaml --output tuned --execute',
+    )
+    await ensemble.host(1).must('chown root: /etc/sysconfig/zookeeper; chmod 600 /etc/sysconfig/zookeeper')
+    await ensemble.host(1).must('chown -R zksvc /etc/zookeeper')
+    await ensemble.writeInventory({
+      exec: SSH_EXEC.replace('sudo -n', 'sudo -n runuser -u zksvc --'),
+      restart: 'ssh {host} sudo -n systemctl restart zookeeper',
+    })
+    const denied = expect.stringContaining('cannot read /etc/sysconfig/zookeeper')
+    const { refused } = await roll(ensemble, `config --heap 256m ${SINGLE}`, 5)
+    expect(refused).toMatchObject({ code: 'refused.not-writable', why: denied })
+    const { findings } = await roll(ensemble, `${/zkops roll config .*/.exec(generated.stdout)![0]} --execute`)
+    expect(findings).toContainEqual(expect.objectContaining({ code: 'roll.heap-not-applied', message: denied }))
+  })
+
   test('comes with a profile for an adopted ensemble', TIMEOUT, async () => {
     await using ensemble = await deployLayout('debian', { members: 1 })
     const generated = await ensemble.zkops(

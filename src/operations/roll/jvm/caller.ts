@@ -22,12 +22,16 @@ export interface Caller {
   environment(edits: Texts): Variables
 }
 
+/** The user of `exec` may not read a file. */
+export class DeniedRead extends ZkopsError {}
+
 /** Null if the file is missing. Throws `stopped.command` and `refused.executor`. */
 export async function readText({ executor }: Route, path: string, signal: AbortSignal): Promise<string | null> {
   const bytes = await memberHost(executor.exec, executor, signal).read(path)
   if (bytes !== 'denied') return bytes === 'missing' ? null : bytes.toString('latin1')
   const hint = 'Run exec as the owner of the file or as root.'
-  throw new ZkopsError('stopped.command', `cannot read ${path} of server ${executor.id}: permission denied`, { hint })
+  const message = `cannot read ${path} of server ${executor.id}: permission denied`
+  throw new DeniedRead('stopped.command', message, { file: path, hint })
 }
 
 /** A text says why the caller is unknown. Throws the failures of `exec`. */

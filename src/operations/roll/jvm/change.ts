@@ -4,8 +4,10 @@ import type { Judgement } from '../../../ensemble/verify-executors.ts'
 import { refusal } from '../../../support/change.ts'
 import { groupBy } from '../../../support/group.ts'
 import { rollFinding } from '../findings.ts'
+import { accessAdvice } from '../member-config.ts'
 import type { RollEnv, RollPhase } from '../work.ts'
-import { type FlagRequest, type PlannedFlags, planFlags } from './draft.ts'
+import { DeniedRead } from './caller.ts'
+import { type FlagRequest, type PlannedFlags, planFlags, routeOf } from './draft.ts'
 import { flagProblem, installFlags } from './install.ts'
 import { judgeFlags } from './judge.ts'
 import type { FlagDraft } from './saved.ts'
@@ -40,6 +42,11 @@ async function memberChange(member: RollMember, request: FlagRequest | undefined
   const skipped = (why: string): FlagChange => {
     const message = `the heap size of the profile is not applied: ${why}`
     return { ...NO_CHANGE, findings: [rollFinding('roll.heap-not-applied', 'warning', message)] }
+  }
+  if (planned instanceof DeniedRead) {
+    const why = `${planned.message}. ${accessAdvice(routeOf(member, env).executor.exec)}`
+    const refused = refusal('not-writable', why, { server: member.id, file: planned.file! })
+    return isOptional ? skipped(why) : { ...NO_CHANGE, refused }
   }
   if (typeof planned === 'string') {
     const why = `cannot change the JVM flags of ${member.name}: ${planned}`

@@ -9,7 +9,7 @@ import { serverFiles } from '../../../sandbox/files.ts'
 import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
 import { configOf, hostOf } from '../member-config.ts'
 import type { RollEnv } from '../work.ts'
-import { readText } from './caller.ts'
+import { DeniedRead, readText } from './caller.ts'
 import { findEdit } from './edit.ts'
 import { isEmpty, unmetFlags, valuesIn, type WantedFlags, withStartHeap } from './flags.ts'
 import { hostLauncher } from './host-launcher.ts'
@@ -37,19 +37,19 @@ export function routeOf(member: RollMember, { actions, waitMs }: RollEnv): Route
   return { executor: { ...values, exec }, timeoutMs: waitMs }
 }
 
-/** Undefined if the member has the flags. A text says why it cannot get them. Throws the failures of `exec`. */
+/** Undefined if the member has the flags. A text or a denied read says why it cannot get them. Throws the failures of `exec`. */
 export async function planFlags(
   member: RollMember,
   request: FlagRequest,
   env: RollEnv,
-): Promise<PlannedFlags | string | undefined> {
+): Promise<PlannedFlags | string | DeniedRead | undefined> {
   const survey = await surveyOf(member, env, { withInstallation: true })
   const running = survey?.process === undefined ? undefined : survey.flags
   const planned =
     request.kind === 'saved'
       ? await restore(member, request.state, survey, env)
-      : await edit(member, request.wanted, survey, env)
-  if (typeof planned === 'string') {
+      : await edit(member, request.wanted, survey, env).catch(ifDenied)
+  if (typeof planned === 'string' || planned instanceof DeniedRead) {
     const hasFlags =
       request.kind !== 'saved' && survey?.flagsComplete && isEmpty(unmetFlags(request.wanted, survey.flags))
     return hasFlags ? undefined : planned
@@ -59,6 +59,11 @@ export async function planFlags(
   if (Object.keys(after.files).length === 0 && !lacksFlags) return undefined
   const present = running === undefined ? before.flags : valuesIn(running, after.flags)
   return { ...planned, member, present, pid: survey?.process?.pid }
+}
+
+function ifDenied(error: unknown): DeniedRead {
+  if (error instanceof DeniedRead) return error
+  throw error
 }
 
 type Planned = Pick<PlannedFlags, 'draft' | 'next'>
