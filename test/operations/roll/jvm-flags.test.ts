@@ -183,6 +183,22 @@ describe('an edit', () => {
     expect(await findEdit(launcher, request('2g', ['-Xms2g']))).toMatchObject({ edits: new Map([['/own', after]]) })
   })
 
+  test.each([
+    '-Dotel.exporter.otlp.headers=Authorization=hunter',
+    "-Dheaders='Bearer hunter'",
+    '-Dheaders=\\"Bearer hunter\\"',
+    "'-Dheaders=Bearer hunter'",
+  ])('is shown without the value of its neighbour %s', (neighbour) => {
+    const state = (heap: string) => ({
+      files: { '/f': `A="${neighbour} ${heap} -Djute.maxbuffer=1"\n` },
+      flags: { '-Xmx': heap },
+    })
+    const draft = { id: 1, unit: undefined, before: state('-Xmx1g'), after: state('-Xmx2g') }
+    const [diff] = flagDiffs({ draft, present: draft.before.flags } as unknown as PlannedFlags)
+    expect(diff!.lines[1]!.text).toMatch(/headers=\[redacted\]'? -Xmx2g -Djute.maxbuffer=1"$/)
+    expect(JSON.stringify(diff)).not.toContain('hunter')
+  })
+
   test('is shown without secrets', () => {
     const state = (password: string) => ({
       files: { '/f': `Environment="A=-Dssl.keyStore.password=${password}" "DB_PASSWORD=two words"\n` },

@@ -1,20 +1,23 @@
 /* The change of a member's JVM flags, as shown in the plan. Pure. */
-import { REDACTED } from '../../../config/disclosure.ts'
+import { REDACTED, redactJvmFlag } from '../../../config/disclosure.ts'
 import { lineDiff } from '../../../support/line-diff.ts'
 import { SUSPECT_NAME } from '../../../support/secrets.ts'
 import type { ConfigDiff, SettingChange } from '../config-diff.ts'
 import type { PlannedFlags } from './draft.ts'
-import { shownFlag, unmetFlags } from './flags.ts'
+import { unmetFlags } from './flags.ts'
 
 /** A value can be quoted in too many ways to find its end, so the rest of the line is hidden. */
 const SECRET_TAIL = new RegExp(`(${SUSPECT_NAME}\\s*[=:]).*`, 'is')
 
+/** A flag with its value, which can be quoted, or continue in words that are neither flags nor variables. */
+const WRITTEN_FLAG = /(?<![^\s"'=])-(?:\\".*?\\"|\\.|(?<==)(?:"[^"]*"|'[^']*')|[^\s"']|\s+(?=[^\s"'$\\-]))+/g
+
 const shownLine = (line: string): string =>
-  line.replace(/(?<![^\s"'=])-[^\s"']+/g, shownFlag).replace(SECRET_TAIL, `$1${REDACTED}`)
+  line.replace(WRITTEN_FLAG, redactJvmFlag).replace(SECRET_TAIL, `$1${REDACTED}`)
 
 function shownValue(name: string, flag: string | null): string | null {
   if (flag === null) return null
-  const shown = shownFlag(flag)
+  const shown = redactJvmFlag(flag)
   return (shown.startsWith(name) && shown.slice(name.length).replace(/^[=:]/, '')) || shown
 }
 
@@ -32,7 +35,7 @@ export function flagDiffs({ draft: { id, before, after }, present, next }: Plann
   }
   const settings = Object.entries(changes(old)).map(
     ([name, flag]): SettingChange => ({
-      key: shownFlag(name),
+      key: redactJvmFlag(name),
       before: shownValue(name, old[name] ?? null),
       after: shownValue(name, flag),
       default: null,

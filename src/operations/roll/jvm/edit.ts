@@ -2,7 +2,8 @@
  * Finds the edit that gives a server the wanted flags. Flags are replaced where they are written, and the others are
  * appended. An edit counts only if the launcher then passes the wanted flags, and all others as before.
  */
-import { effectiveFlags, flagName, isEmpty, shownFlag, unmetFlags, valuesIn, type WantedFlags } from './flags.ts'
+import { redactJvmFlag } from '../../../config/disclosure.ts'
+import { effectiveFlags, flagName, isEmpty, unmetFlags, valuesIn, type WantedFlags } from './flags.ts'
 import type { FlagLauncher, JavaCommand, Texts } from './launcher.ts'
 import { mentions, occurrencesIn, replaceFlags } from './text.ts'
 
@@ -78,7 +79,7 @@ function keepsOthers(before: readonly string[], after: readonly string[], wanted
 
 /** Names the place that decides a flag. */
 function obstacle({ name: launcher, unit, files, environment, command }: FlagLauncher, name: string): string {
-  const flag = shownFlag(name)
+  const flag = redactJvmFlag(name)
   const foreign = files.findLast(({ text, isOwn }) => !isOwn && mentions(text ?? '', name))
   if (foreign !== undefined)
     return `${flag} is set in ${foreign.path}, which is not this server's own file. Edit that file`

@@ -1,5 +1,5 @@
 /* Identifies JVM flags by name, and turns a request into the flags that a server must have. Pure. */
-import { REDACTED, redactJvmFlag } from '../../../config/disclosure.ts'
+import { redactJvmFlag } from '../../../config/disclosure.ts'
 import { parseJvmFlags } from '../../../config/jvm-env.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { SUSPECT_NAME } from '../../../support/secrets.ts'
@@ -73,16 +73,10 @@ export function withStartHeap(wanted: WantedFlags, flags: readonly string[]): Wa
 
 /** Shows a flag without a value that may be secret, or says that there is none of this name. */
 export function flagText(name: string, flag: string | null): string {
-  return flag === null ? `no ${shownFlag(name)}` : shownFlag(flag)
+  return flag === null ? `no ${redactJvmFlag(name)}` : redactJvmFlag(flag)
 }
 
 const SECRET = new RegExp(String.raw`${SUSPECT_NAME}\s*[=:]|//[^/]*:[^/]*@`, 'i')
-
-/** Hides the value of a property that may be secret, and the options of an agent. */
-export function shownFlag(flag: string): string {
-  if (!flag.startsWith('-D')) return redactJvmFlag(flag)
-  return isSecretFlag(flag) ? `${flagName(flag)}=${REDACTED}` : flag
-}
 
 export const isSecretFlag = (flag: string): boolean => SECRET.test(flag)
 
@@ -96,7 +90,7 @@ export function requestedFlags({ heap, set, unset }: FlagOptions): WantedFlags {
   const wanted = Object.fromEntries(entries)
   const conflict = entries.find(([name, flag]) => meaningOf(flag) !== meaningOf(wanted[name] ?? null))
   if (conflict === undefined) return wanted
-  throw new ZkopsError('usage', `${shownFlag(conflict[0])} was specified twice, with different values`)
+  throw new ZkopsError('usage', `${redactJvmFlag(conflict[0])} was specified twice, with different values`)
 }
 
 /** As for Java, every unit is a power of 1024. */
@@ -110,7 +104,7 @@ function parseHeap(text: string): number {
 function checkedFlag(flag: string): string {
   const problem = problemOf(flag)
   if (problem === undefined) return flag
-  throw new ZkopsError('usage', `invalid JVM flag "${shownFlag(flag)}": ${problem}`)
+  throw new ZkopsError('usage', `invalid JVM flag "${redactJvmFlag(flag)}": ${problem}`)
 }
 
 function problemOf(flag: string): string | undefined {
