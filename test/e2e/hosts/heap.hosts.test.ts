@@ -1,5 +1,8 @@
 /* `roll config` changes the heap and the JVM flags of servers that others have installed, with only hosts and `exec`. */
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { ROOT } from '../../helpers/cli/run.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { SSH_EXEC } from '../../helpers/hosts/controls.ts'
 import { deployLayout, type LayoutEnsemble } from '../../helpers/hosts/deployments/deploy-layout.ts'
@@ -130,6 +133,29 @@ describeInFull('a change of flags', () => {
       '-Xmx300m',
       'KAFKA_HEAP_OPTS=-Xmx200m\n',
     ])
+  })
+
+  test("removes a flag from Kafka's EXTRA_ARGS, but not one that the unit's command adds", TIMEOUT, async () => {
+    const launch = await readFile(join(ROOT, 'templates/config/kafka-launcher.conf'), 'utf8')
+    const prepare = async (host: Host): Promise<void> => {
+      const start = launch
+        .replaceAll('{{confDir}}', '/etc/kafka')
+        .replace('{{launcher}}', '/usr/bin/zookeeper-server-start')
+        .replace('zoo.cfg', 'zookeeper.properties')
+        .replace('/var/log/zookeeper', '/var/log/kafka')
+      await host.write('/etc/kafka/java.env', 'SERVER_JVMFLAGS=-Dwrapped=1\n')
+      await host.write(
+        '/etc/systemd/system/confluent-zookeeper.service.d/start.conf',
+        `[Service]\nEnvironment="EXTRA_ARGS=-Dextra=1 -Dkept=1"\nExecStart=\n${start}`,
+      )
+    }
+    await using ensemble = await deployLayout('confluent', { members: 1, prepare })
+    const words = await commandLine(ensemble.host(1))
+    expect(words).toEqual(expect.arrayContaining(['-Dwrapped=1', '-Dextra=1']))
+    const { refused } = await roll(ensemble, `config --unset-jvm-flag -Dwrapped ${SINGLE}`, 5)
+    expect(refused).toMatchObject({ code: 'refused.launcher', why: expect.stringContaining('ExecStart') })
+    await roll(ensemble, `config --unset-jvm-flag -Dextra ${SINGLE}`)
+    expect(await commandLine(ensemble.host(1))).toEqual(words.filter((word) => word !== '-Dextra=1'))
   })
 
   test('reaches a unit that calls Java itself, and _JAVA_OPTIONS', TIMEOUT, async () => {

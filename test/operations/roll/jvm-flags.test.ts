@@ -199,6 +199,14 @@ describe('an edit', () => {
     expect(JSON.stringify(diff)).not.toContain('hunter')
   })
 
+  test('is not taken for done if a wrapper may pass the running flag', async () => {
+    const wanted = request(undefined, [], ['-Db'])
+    const wrapped = deaf({ wrapper: '/bin/wrapper' })
+    expect(await findEdit(wrapped, wanted, ['-Db=1'])).toMatch(/-Db .* Change it in \/bin\/wrapper/)
+    expect(await findEdit(wrapped, wanted, [])).toMatchObject({ edits: new Map() })
+    expect(await findEdit(deaf({}), wanted, ['-Db=1'])).toMatchObject({ edits: new Map() })
+  })
+
   test('is shown without secrets', () => {
     const state = (password: string) => ({
       files: { '/f': `Environment="A=-Dssl.keyStore.password=${password}" "DB_PASSWORD=two words"\n` },

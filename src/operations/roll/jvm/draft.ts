@@ -77,7 +77,7 @@ async function edit(
   const launcher = await launcherOf(member, survey, env)
   if (typeof launcher === 'string') return launcher
   const wanted = withStartHeap(requested, launcher.command.flags)
-  const found = await findEdit(launcher, wanted)
+  const found = await findEdit(launcher, wanted, survey?.process && survey.flags)
   if (typeof found === 'string') return found
   const edited = launcher.files.filter(({ path }) => found.edits.has(path))
   const draft = {

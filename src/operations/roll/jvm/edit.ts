@@ -13,10 +13,18 @@ export interface FlagEdit {
   readonly command: JavaCommand
 }
 
-/** A text says why no file can carry the change. */
-export async function findEdit(launcher: FlagLauncher, wanted: WantedFlags): Promise<FlagEdit | string> {
-  const { command } = launcher
+/** A text says why no file can carry the change. `running` has the flags of the server's process. */
+export async function findEdit(
+  launcher: FlagLauncher,
+  wanted: WantedFlags,
+  running?: readonly string[],
+): Promise<FlagEdit | string> {
+  const { command, wrapper } = launcher
   let unmet = unmetFlags(wanted, command.flags)
+  const unexplained = running && Object.keys(unmetFlags(wanted, running)).find((name) => !Object.hasOwn(unmet, name))
+  if (wrapper !== undefined && unexplained !== undefined) {
+    return `its ${redactJvmFlag(unexplained)} does not come from the present files of ${launcher.name}. Change it in ${wrapper} or in a file that this reads, unless that is already done`
+  }
   if (isEmpty(unmet)) return { edits: new Map(), command }
   const base = await replaceInPlace(launcher, unmet, wanted)
   unmet = unmetFlags(wanted, base.command.flags)

@@ -54,7 +54,8 @@ export async function hostLauncher(survey: Survey, route: Route, signal: AbortSi
 
   const ask = async (edits: Texts): Promise<Answer> => {
     // Kafka's EXTRA_ARGS can select the daemon mode, which would empty the server's output file.
-    const { EXTRA_ARGS: _, ...variables } = caller.environment(edits)
+    const variables = { ...caller.environment(edits) }
+    if (variables.EXTRA_ARGS) variables.EXTRA_ARGS = variables.EXTRA_ARGS.replace(/(?<!\S)-daemon(?!\S)/g, '')
     if (program.kind === 'java') {
       return {
         command: commandIn([expandedCommand(caller.unit!, edits, variables)], variables),
@@ -95,6 +96,7 @@ export async function hostLauncher(survey: Survey, route: Route, signal: AbortSi
   return {
     name: program.path,
     unit: caller.unit?.name,
+    wrapper: wrapperOf(program, caller),
     files: [...(caller.unit?.files ?? []), ...shellFiles],
     command,
     environment,
@@ -130,6 +132,13 @@ async function programOf(
     return { kind: 'debian', path: initScript! }
   }
   return survey.installation!.launcher
+}
+
+function wrapperOf({ kind, path }: Program, { unit, initScript, environment }: Caller): string | undefined {
+  if (kind === 'java' || kind === 'debian') return undefined
+  if (initScript !== undefined || unit === undefined) return initScript
+  const [first = ''] = expandedCommand(unit, NO_EDITS, environment(NO_EDITS)).split(' ')
+  return posix.basename(first) === posix.basename(path) ? undefined : `the ExecStart of ${unit.name}`
 }
 
 /** Parses the last line that has the main class. zkServer.sh prints some of its words in quotes. */

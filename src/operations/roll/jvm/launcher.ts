@@ -26,6 +26,8 @@ export interface FlagLauncher {
   /** Its name in messages. */
   readonly name: string
   readonly unit: string | undefined
+  /** Names the command that calls it, if that can pass flags which `command` does not show. */
+  readonly wrapper?: string | undefined
   readonly files: readonly FlagFile[]
   /** What it starts with the present files. */
   readonly command: JavaCommand
