@@ -29,7 +29,7 @@ const canAddJson = (example: string): boolean => !example.includes('|') && !exam
 describe.each(offline.flatMap((command) => command.examples.map((example) => [example, command] as const)))(
   '%s',
   (example, command) => {
-    test('runs, without the native client, a child process or a socket', async () => {
+    test('runs, without the native client, a socket, or a child process other than the survey of this host', async () => {
       const { exitCode, stdout, stderr } = await shell(example)
       expect(stderr).not.toContain('offline guard')
       expect([0, 1], stderr).toContain(exitCode)
