@@ -31,6 +31,9 @@ export function quoted(word: string): string {
   return `'${word.replaceAll("'", `'\\''`)}'`
 }
 
+/** Escapes text for the inside of a shell's double quotes. */
+export const escapeInQuotes = (text: string): string => text.replace(/["$`\\]/g, '\\$&')
+
 /** A format with which `printf` prints exactly these bytes. */
 export const printfFormat = (bytes: Uint8Array): string =>
   Array.from(bytes, (byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('')

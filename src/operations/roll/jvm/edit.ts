@@ -3,7 +3,8 @@
  * appended. An edit counts only if the launcher then passes the wanted flags, and all others as before.
  */
 import { redactJvmFlag } from '../../../config/disclosure.ts'
-import { effectiveFlags, flagName, isEmpty, unmetFlags, valuesIn, type WantedFlags } from './flags.ts'
+import { flagName } from '../../../config/launcher/flag-name.ts'
+import { effectiveFlags, isEmpty, unmetFlags, valuesIn, type WantedFlags } from './flags.ts'
 import type { FlagLauncher, JavaCommand, Texts } from './launcher.ts'
 import { mentions, occurrencesIn, replaceFlags } from './text.ts'
 

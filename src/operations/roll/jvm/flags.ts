@@ -1,6 +1,7 @@
 /* Identifies JVM flags by name, and turns a request into the flags that a server must have. Pure. */
 import { redactJvmFlag } from '../../../config/disclosure.ts'
 import { parseJvmFlags } from '../../../config/jvm-env.ts'
+import { flagName } from '../../../config/launcher/flag-name.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { SUSPECT_NAME } from '../../../support/secrets.ts'
 import { sizeBytes } from '../../../support/size.ts'
@@ -18,15 +19,7 @@ export const MAX_HEAP = '-Xmx'
 const START_HEAP = '-Xms'
 const MIB = 2 ** 20
 const MIN_HEAP_BYTES = 16 * MIB
-const ALIASES: Readonly<Record<string, string>> = { '-XX:MaxHeapSize': MAX_HEAP, '-XX:InitialHeapSize': START_HEAP }
-const NAME = /^(?:-D[^=]+|-XX:\w+|-Xm[xsn]|-Xss|-Xloggc|-Xshare|-(?:javaagent|agentlib|agentpath):[^=]+)/
 const PROGRAM_OPTION = /^--?(?:cp|class-?path|jar|version|help|dry-run|module|m)(?:=|$)/
-
-/** Of the flags with one name, Java uses the last. A flag that can be repeated, such as -Xlog, is its own name. */
-export function flagName(flag: string): string {
-  const name = NAME.exec(flag.replace(/^-XX:[+-]/, '-XX:'))?.[0] ?? flag
-  return ALIASES[name] ?? name
-}
 
 export function effectiveFlags(flags: readonly string[]): ReadonlyMap<string, string> {
   return new Map(flags.map((flag) => [flagName(flag), flag]))

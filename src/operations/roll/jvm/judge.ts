@@ -1,5 +1,6 @@
 /* Decides whether a member can start with its new JVM flags, before any member is restarted. */
 import { parseJvmFlags } from '../../../config/jvm-env.ts'
+import { flagName } from '../../../config/launcher/flag-name.ts'
 import { jvmOverhead } from '../../../config/profiles/sizing.ts'
 import { heapFindings } from '../../../datadir/startup/heap.ts'
 import { askHost, call } from '../../../ensemble/supervisor/host.ts'
@@ -11,7 +12,7 @@ import { rollFinding } from '../findings.ts'
 import { accessAdvice } from '../member-config.ts'
 import type { RollEnv } from '../work.ts'
 import { type PlannedFlags, routeOf } from './draft.ts'
-import { flagName, heapBytesOf, isSecretFlag, MAX_HEAP } from './flags.ts'
+import { heapBytesOf, isSecretFlag, MAX_HEAP } from './flags.ts'
 import { isUnitFile } from './install.ts'
 
 const MIB = 2 ** 20

@@ -1,5 +1,8 @@
 /* Edits the JVM flags in shell files, environment files and units. The launcher has the last word on the result. Pure. */
-import { flagName, heapBytesOf, MAX_HEAP, type WantedFlags } from './flags.ts'
+
+import { flagName } from '../../../config/launcher/flag-name.ts'
+import { escapeInQuotes } from '../../../support/shell-words.ts'
+import { heapBytesOf, MAX_HEAP, type WantedFlags } from './flags.ts'
 
 export type Syntax = 'shell' | 'environment' | 'unit'
 
@@ -60,7 +63,7 @@ export const mentions = (text: string, name: string): boolean => replaceFlags(te
 
 /** For the inside of double quotes. */
 function escaped(text: string, syntax: Syntax): string {
-  return syntax === 'unit' ? text.replace(/["\\]/g, '\\$&').replaceAll('%', '%%') : text.replace(/["\\$`]/g, '\\$&')
+  return syntax === 'unit' ? text.replace(/["\\]/g, '\\$&').replaceAll('%', '%%') : escapeInQuotes(text)
 }
 
 const withLine = (text: string, line: string): string => `${text}${/(?:^|\n)$/.test(text) ? '' : '\n'}${line}\n`
