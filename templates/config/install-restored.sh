@@ -61,11 +61,12 @@ keep_files "$@"
 rm -f "$config.dynamic.next"
 for file in $files; do
   path=$(installed_path "$file")
+  $own_settings || back_up "$file" "$path"
   put "$file" "$path"
   # Settings that were read from this host keep their readers. Others may bring a secret.
   old=$kept/files/${path##*/}
   [ -f "$old" ] || old=$kept/files/${config##*/}
-  if $own_settings && [ -f "$old" ]; then
+  if $own_settings && [ -f "$old" ] && [ "$file" != "${private_file:-}" ]; then
     chmod "$(stat -c %a "$old")" "$path"
     chown "$(stat -c %u:%g "$old")" "$path"
   fi

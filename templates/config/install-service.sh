@@ -2,6 +2,10 @@
 # shellcheck disable=SC2034 # The other functions use them.
 like_peers={{isCopied}} peers_conf={{hasPeersConfDir}}
 
+# This file has variables that only the member's user could see, so it does not get the mode of an older file.
+# shellcheck disable=SC2034
+private_file={{privateFile}}
+
 # The generated zoo.cfg is installed under the name that the members use.
 config=$conf/{{configName}}
 installed_path() { if [ "$1" = zoo.cfg ]; then printf '%s\n' "$config"; else printf '%s\n' "$conf/$1"; fi; }
@@ -12,18 +16,22 @@ add_user() {
   id "$user" >/dev/null 2>&1 || useradd --system --gid "$1" --home-dir "$data" --shell /usr/sbin/nologin "$user"
   for name do id -G "$user" | grep -qw "$(getent group "$name" | cut -d : -f 3)" || usermod -a -G "$name" "$user"; done
 }
-# Keeps a copy of the file $2 if $1 is about to replace it with other contents.
-back_up() {
-  if [ ! -f "$2" ] || cmp -s "$1" "$2"; then return; fi
-  install -d -m 700 {{backups}} "{{backups}}${2%/*}"
-  cp -pL --backup=numbered "$2" "{{backups}}$2"
-  echo "$2 was replaced. The old file is in {{backups}}."
+as_reader() {
+  # shellcheck disable=SC2046 # Each group is an option.
+  runuser -u "$user" $(getent group $(id -G "$user") {{serverGroups}} | sed 's/:.*//; s/^/-G /') -- "$@"
 }
 # These functions take MODE OWNER GROUP PATH.
 copy_file() { back_up "$5" "$4"; (umask 022; install -D -m "$1" -o "$2" -g "$3" "$5" "$4"); }
 set_attributes() { chown "$2:$3" "$4"; chmod "$1" "$4"; }
-make_directory() { (umask 022; install -d -m "$1" -o "$2" -g "$3" "$4"); }
-make_writable() { runuser -u "$user" -- test -w "$4" || make_directory "$@"; }
+copy_variables() { if keeps_variables "$4"; then echo "This host already has $4, which was kept."; else copy_file "$@"; fi; }
+# $5 is the access that the server needs. Other programs may use an existing directory, so it keeps its group and their rights.
+make_directory() {
+  [ -d "$4" ] || (umask 022; install -d -m "$1" -o "$2" -g "$3" "$4")
+  lacks_access "$5" "$4" || return 0
+  chown "$user" "$4"
+  chmod u+rwx "$4"
+  echo "$4 now belongs to $user."
+}
 
 make_accounts() {
   {{accounts}}

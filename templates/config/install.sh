@@ -11,6 +11,7 @@ fail() { echo "cannot install member $id: $*" >&2; exit 1; }
 
 put_unit() {
   [ "$option" != --no-unit ] || return 0
+  back_up "$unit" "/etc/systemd/system/$unit"
   install -D -m 644 "$unit" "/etc/systemd/system/$unit"
   systemctl daemon-reload || echo "systemd is not running here. $unit shows how to start the server." >&2
 }
@@ -45,7 +46,7 @@ else
     echo 'Member {{id}} was installed before and has lost its data. It will vote after it has fetched the data from the others.'
     echo "Only if the whole ensemble is to start empty, run: touch $logs/initialize"
   fi
-  for file in $files; do put "$file" "$conf/$file"; done
+  for file in $files; do back_up "$file" "$conf/$file"; put "$file" "$conf/$file"; done
   put myid "$data/myid"
   put_unit
 fi

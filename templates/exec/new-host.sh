@@ -1,10 +1,10 @@
 #!/bin/sh
-# Describes a host before an installation. It follows installation.sh and config/install-functions.sh, and only reads.
+# Describes a host before an installation. It follows installation.sh, config/install-functions.sh and existing.sh, and only reads.
 # src/ensemble/survey/new-host.ts describes the arguments and the output. Each list has one entry on each line.
 # shellcheck disable=SC2034,SC2086,SC2154,SC2317 # The functions share variables, "each" calls them, and each group is an option.
 config=$1 conf=${1%/*} data=$2 logs=$3 user=$4 unit=$5 keeps_unit=$6 peers_conf=$7 launcher=$8 java=$9
 shift 9
-server_groups=$1 own_files=$2 service_files=$3 destinations=$4
+server_groups=$1 own_files=$2 service_files=$3 destinations=$4 variable_files=$5 directories=$6
 fail() { section shared "${1%%. Nothing was changed*}"; }
 each() { printf "%s\n" "$2" | while IFS= read -r entry; do [ -z "$entry" ] || "$1" "$entry"; done; }
 
@@ -25,6 +25,10 @@ describe_existing() { [ ! -f "$1" ] || section existing "$(sha256sum <"$1" | cut
 each require_readable "$own_files"
 each require "$service_files"
 each describe_existing "$destinations"
+describe_variables() { ! keeps_variables "$1" || section kept-file "$1"; }
+each describe_variables "$variable_files"
+describe_directory() { ! lacks_access "${1%% *}" "${1#* }" || section closed "${1#* }"; }
+each describe_directory "$directories"
 
 [ -n "$peers_conf" ] || refuse_shared_directory "$conf" ""
 for directory in "$data" "$logs"; do refuse_shared_directory "$directory" ""; done

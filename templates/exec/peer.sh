@@ -70,6 +70,9 @@ if [ -n "$service" ]; then
       case $file in /bin/* | /sbin/* | /usr/bin/* | /usr/sbin/* | */zkServer.sh | */zookeeper-server-st*) continue ;; esac
       [ ! -f "$file" ] || [ "$(head -c 2 "$file")" != "#!" ] || copy file "$file"
     done
+    unit_property ExecStartPre,ExecStart,ExecStartPost | grep -v ignore_errors=yes | paths_in | while IFS= read -r file; do
+      [ ! -f "$file" ] || [ ! -x "$file" ] || section program "$file"
+    done
   fi
   # The drop-ins in service.d apply to all units of the host.
   for file in $(fact "$service" DropInPaths); do case $file in */service.d/* | /run/systemd/generator*) ;; *) copy drop-in "$file" ;; esac; done

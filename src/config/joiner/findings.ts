@@ -41,7 +41,7 @@ export const JOINER_FINDINGS = {
   'joiner.source-host': {
     summary: 'A copied setting names the host of an existing member.',
     cause: 'The value is specific to that member, such as a JMX host name, a principal or a key store.',
-    evidence: 'The key and the host.',
+    evidence: 'The key or the file, and the host.',
     remedy: 'Correct the value before the first start.',
     source: "the source member's zoo.cfg and JVM flags",
   },

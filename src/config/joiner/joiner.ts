@@ -75,8 +75,13 @@ function reboundSettings(base: Member, { addresses, client }: ServerLine): Reado
   return rebound
 }
 
-/** Reports each rewritten address, and each other setting or JVM flag that still names the source's host. */
-export function hostFindings(base: Member, line: ServerLine): readonly Finding[] {
+export interface CopiedText {
+  readonly path: string
+  readonly text: string
+}
+
+/** Reports each rewritten address, and each other setting, JVM flag or copied file that still names the source's host. */
+export function hostFindings(base: Member, line: ServerLine, files: readonly CopiedText[] = []): readonly Finding[] {
   const sourceHosts = [...peerHosts(base), normalizeHost(clientHost(base) ?? '')].filter((host) => !isPortable(host))
   const rewritten = [...reboundSettings(base, line)].map(([key, to]) => {
     const from = settingOf(base, key)!.value
@@ -86,13 +91,27 @@ export function hostFindings(base: Member, line: ServerLine): readonly Finding[]
     return joinerFinding('joiner.address-rewritten', severity, message, { evidence: { key, from, to } })
   })
   const otherHosts = sourceHosts.filter((host) => host !== normalizeHost(line.addresses[0]!.host))
-  const copied = [...base.settings.values(), ...base.flags.values()].flatMap(({ key, value }) => {
+  const hostIn = (text: string): string | undefined => {
+    const words = text.toLowerCase().split(/[^\w.-]+/)
+    return otherHosts.find((host) => words.some((word) => word === host || word.startsWith(`${host}.`)))
+  }
+  const settings = [...base.settings.values(), ...base.flags.values()].filter(({ key }) => {
     const name = key.replace(/^zookeeper\./, '')
     const replaced =
       BIND_KEYS.includes(name) || /^(server\.|clientPortAddress$|dynamicConfigFile$|data(Log)?Dir$)/.test(name)
-    const words = value.toLowerCase().split(/[^\w.-]+/)
-    const host = otherHosts.find((one) => words.some((word) => word === one || word.startsWith(`${one}.`)))
-    if (replaced || isSecretName(key) || host === undefined) return []
+    return !replaced && !isSecretName(key)
+  })
+  // A flag is reported under its own name, and a comment has no effect.
+  const texts = files.map(({ path, text }) => {
+    const rest = [...base.flags.values()].reduce(
+      (left, { key, value }) => left.replaceAll(`-D${key}=${value}`, ''),
+      text,
+    )
+    return { key: path, value: rest.replace(/^\s*#.*/gm, '') }
+  })
+  const copied = [...settings, ...texts].flatMap(({ key, value }) => {
+    const host = hostIn(value)
+    if (host === undefined) return []
     const message = `${key} names the host ${host} and is copied unchanged to server ${line.id}`
     return [joinerFinding('joiner.source-host', 'warning', message, { evidence: { key, host } })]
   })
@@ -133,6 +152,8 @@ export interface JoinerInputs {
 export interface JoinerFile {
   readonly name: 'zoo.cfg' | 'zoo.cfg.dynamic' | 'myid' | (typeof COMPANION_NAMES)[number]
   readonly bytes: Uint8Array
+  /** It has values that other users could not read on the member. */
+  readonly isPrivate?: boolean
 }
 
 /** The files next to zoo.cfg that a new member needs too. */

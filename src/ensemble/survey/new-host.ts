@@ -35,6 +35,10 @@ export interface HostRequest {
   readonly serviceFiles: readonly string[]
   /** The files that will be written. */
   readonly destinations: readonly string[]
+  /** Those among them that are written only in place of a package's default. */
+  readonly variableFiles: readonly string[]
+  /** The directories that the server shares with other programs, if they exist. */
+  readonly directories: readonly { readonly access: 'r' | 'w'; readonly path: string }[]
 }
 
 export type NewHost = Readonly<ReturnType<typeof parseNewHost>>
@@ -47,12 +51,17 @@ export async function surveyNewHost(
 ): Promise<NewHost | string> {
   const { config, dataDir, logDir, user, unit, launcher = '', java = 'java' } = request
   const switches = [request.keepsUnit, request.hasPeersConfDir].map((isSet) => (isSet ? 'yes' : ''))
-  const lists = [request.groups, request.ownFiles, request.serviceFiles, request.destinations].map((list) =>
+  const { groups, ownFiles, serviceFiles, destinations, variableFiles } = request
+  const directories = request.directories.map(({ access, path }) => `${access} ${path}`)
+  const lists = [groups, ownFiles, serviceFiles, destinations, variableFiles, directories].map((list) =>
     list.join('\n'),
   )
   const args = [config, dataDir, logDir, user, unit ?? '', ...switches, launcher, java, ...lists]
   // An ejected install script may have no mode that only reads, so the packaged functions are used.
-  const script = [installationLibrary(), ...['../config/install-functions', 'new-host'].map(packagedScript)].join('\n')
+  const script = [
+    installationLibrary(),
+    ...['../config/install-functions', 'existing', 'new-host'].map(packagedScript),
+  ].join('\n')
   const { sections, failure } = await runScript(executor, script, { args, signal })
   return failure?.message ?? (await probeInput(executor, signal))?.why ?? parseNewHost(sections)
 }
@@ -73,6 +82,10 @@ export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' 
     unreadable: all('unreadable').join(', '),
     /** The SHA-256 of each destination that exists, by path. */
     existing: new Map(all('existing').map((text) => [text.slice(text.indexOf(' ') + 1), text.split(' ', 1)[0]!])),
+    /** The environment files that stay as they are. */
+    keptFiles: all('kept-file'),
+    /** The existing directories in which the server lacks the access that it needs. */
+    closedDirectories: all('closed'),
     /** Why a directory cannot be given to the server's user. */
     shared: all('shared')[0],
     /** A mount point above one of the directories that is configured, but not mounted. */

@@ -1,5 +1,6 @@
 /* The checks of the hosts on which a plan installs servers. */
 
+import { posix } from 'node:path'
 import { type Phase, phase } from '../../change/install/job.ts'
 import {
   commandsText,
@@ -191,6 +192,17 @@ export function hostsRefusal(
   return refusals.length === 0 ? null : { ...refusals[0]!, why: refusals.map(({ why }) => why).join('; ') }
 }
 
+/** A script that copies no service writes zoo.cfg. Only a unit that it installs can be pointed there from the members' `config`. */
+export function configNameRefusal(servers: readonly NewServer[], config: string): Refusal | null {
+  const writesOtherName = ({ installer }: NewServer): boolean =>
+    installer.origin === undefined && installer.configName === CONFIG_NAME && posix.basename(config) !== CONFIG_NAME
+  const other = servers.filter(writesOtherName).find((server) => server.needs.unit === null || factsOf(server)?.hasUnit)
+  if (other === undefined) return null
+  const advice =
+    'Eject the install templates again if they are from an earlier release, or install the files without --install'
+  return refusal('host', `${other.needs.name} would start with ${config}, but install.sh writes zoo.cfg. ${advice}`)
+}
+
 /** What was checked on the hosts, and what the installation does there besides creating its own files. */
 export function hostNotes(servers: readonly NewServer[]): readonly string[] {
   return servers.flatMap((server) => {
@@ -200,14 +212,20 @@ export function hostNotes(servers: readonly NewServer[]): readonly string[] {
 }
 
 function effectNotes({ installer, needs: { name, unit } }: NewServer, host: NewHost): readonly string[] {
-  const { origin, destinations } = installer
+  const { origin, destinations, user } = installer
   const replaced = [...host.existing]
     .filter(([path, checksum]) => checksum !== sha256(bytesOf(installer, destinations.get(path)!)))
     .map(([path]) => path)
+    .filter((path) => !host.keptFiles.includes(path))
+  // The scripts that earlier releases ejected do not call this function.
+  const keepsCopies = Buffer.from(bytesOf(installer, 'install.sh')).includes('back_up "$file"')
+  const copies = keepsCopies ? `; copies stay in ${BACKUP_DIRECTORY}` : ''
   const starter = unit === null ? 'is started in the same way' : `gets the unit ${unit}`
   return [
     ...(origin?.isByHand ? [`server ${origin.id} has no unit; ${name} ${starter}, with its user and JVM flags`] : []),
-    ...(replaced.length > 0 ? [`replaces ${replaced.join(', ')} on ${name}; copies stay in ${BACKUP_DIRECTORY}`] : []),
+    ...(replaced.length > 0 ? [`replaces ${replaced.join(', ')} on ${name}${copies}`] : []),
+    ...host.keptFiles.map((path) => `keeps the existing ${path} on ${name}, in place of the member's`),
+    ...host.closedDirectories.map((path) => `makes ${user} the owner of ${path} on ${name}; its group stays`),
     ...(host.runsSample ? [`stops the standalone server of ${unit} on ${name}, which no client has used`] : []),
   ]
 }
@@ -262,7 +280,10 @@ export async function checkPaths(
   return { refused: faults.length === 0 ? null : refusal('blocked-path', faultsText(faults)), notes: [note] }
 }
 
-export function installText({ installer, needs: { unit, destinations } }: NewServer): string {
+export function installText(server: NewServer): string {
+  const { installer } = server
+  const { unit } = server.needs
+  const destinations = server.needs.destinations.filter((path) => !factsOf(server)?.keptFiles.includes(path))
   const { confDir, dataDir, logDir, user, origin } = installer
   const others = destinations.filter((path) => !path.startsWith(`${confDir}/`) && path !== `${UNIT_DIRECTORY}/${unit}`)
   const parts = new Set([confDir, dataDir, logDir, unit ?? confDir, ...others])

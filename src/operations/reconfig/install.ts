@@ -27,6 +27,7 @@ import { runningMembers } from '../config/joiner/running.ts'
 import { inventorySource } from '../config/joiner/source.ts'
 import { releaseFor } from '../config/lint.ts'
 import {
+  configNameRefusal,
   examineHost,
   factsOf,
   hostNotes,
@@ -146,6 +147,7 @@ export async function prepareJoining(
     refused:
       unusable ??
       hostsRefusal(servers, expected, (server) => (isFormerJoiner(server, base.ensemble) ? 'leftover' : 'empty')) ??
+      configNameRefusal(servers, base.file) ??
       inventoryChange(target, { servers: entries }).refused,
     findings: [
       ...needed.flatMap(({ findings }) => findings),

@@ -43,6 +43,7 @@ import { listingOf } from '../config/joiner/listing.ts'
 import { unitOf } from '../config/joiner/service.ts'
 import {
   checkPaths,
+  configNameRefusal,
   examineHost,
   factsOf,
   hostNotes,
@@ -133,6 +134,7 @@ export async function planInstalledRecovery(
         `the commands of ${siteName(survivorOf(renumbered)!)} depend on its id. Keep that id in --server`,
       )) ??
     hostsRefusal(servers, { releases, snapshotBytes }, (server) => (survivorOf(server) ? 'member' : 'empty')) ??
+    configNameRefusal(servers, survivors[0]?.survey.files.config?.path ?? 'zoo.cfg') ??
     inPlace.map((site) => moveRefusal(site, snapshotBytes)).find(Boolean) ??
     inventory.refused
   const paths = unready === null ? await checkPaths(servers, work) : { refused: unready, notes: [] }

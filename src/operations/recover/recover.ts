@@ -44,6 +44,7 @@ import {
 import { distinctBy } from '../../support/group.ts'
 import { listingOf } from '../config/joiner/listing.ts'
 import { ownFiles } from '../config/joiner/member-files.ts'
+import { copiedTexts } from '../config/joiner/service.ts'
 import { releaseFor } from '../config/lint.ts'
 import type { InstallOptions } from '../install/hosts.ts'
 import { draftTree, type TreeDraft } from '../snapshot/build/draft.ts'
@@ -149,11 +150,14 @@ export async function planRecover(options: RecoverOptions, target?: Target): Pro
     loses: lossOf(tree, survivors, old),
     undo: `The surviving directories are not changed; ${removalOf(options.output)}.`,
   })
+  const copied = copiedTexts({ source: wanted.source, zookeeperHome: options.zookeeperHome })
   const findings = [
     ...[...wanted.findings, ...survivors.findings, ...tree.findings],
     ...old.findings(tree.content.zxid, generated),
     ...(wanted.plain ? [plainSettings()] : ownFiles(wanted.base)),
-    ...generated.flatMap(({ own, survivor }) => (survivor === undefined ? hostFindings(wanted.base, own.line) : [])),
+    ...generated.flatMap(({ own, survivor }) =>
+      survivor === undefined ? hostFindings(wanted.base, own.line, copied) : [],
+    ),
   ]
   const refused = tree.refused ?? epoch.refused ?? rejected
   if (refused !== null) return { change: refusedChange(plan, refused, findings), next: [] }

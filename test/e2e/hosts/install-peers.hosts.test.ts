@@ -50,7 +50,7 @@ describeOnHosts('a joiner is installed like its peer', () => {
       await operatorShell(ensemble.operator).type(ADD)
       await expectLikePeer(ensemble, layout.unit!)
       const files = Object.keys(layout.files).filter((path) => !path.includes('confluent-kafka'))
-      const service = `systemctl cat ${layout.unit}; cat ${files.join(' ')}; stat -L -c '%n %U %G %a' ${files.join(' ')} $(dirname ${layout.config})`
+      const service = `systemctl cat ${layout.unit}; cat ${files.join(' ')}; stat -L -c '%n %U %G %a' ${files.join(' ')}; stat -L -c '%U %a' $(dirname ${layout.config})`
       expect(await joiner.must(service)).toBe(await ensemble.host(1).must(service))
       expect(await joiner.read(layout.config)).toContain('db.autocreate=false')
     },
@@ -62,6 +62,7 @@ describeOnHosts('a joiner is installed like its peer', () => {
     const output = await operatorShell(ensemble.operator).type(ADD)
     expect(output).toContain('gets the unit zookeeper.service')
     await expectLikePeer(ensemble, 'zookeeper.service')
+    expect(await ensemble.host(2).must('stat -c %a /srv/*/conf/java.env')).toBe('640\n')
   })
 })
 
@@ -91,6 +92,29 @@ describeInFull('--install on a host that others have prepared', () => {
     expect(await type(ADD)).toContain('joiner.log-device')
     await expectLikePeer(ensemble, 'zookeeper.service')
   })
+
+  test(
+    "keeps the host's environment file and shared directories, and requires the unit's programs",
+    LIMIT,
+    async () => {
+      const prepare = (host: Host) =>
+        host.must(`cp /bin/true /opt/prepare; echo AGENT=zk1 >/etc/default/agent
+        printf '%s\\n' ExecStartPre=/opt/prepare EnvironmentFile=/etc/default/agent >>/etc/systemd/system/zookeeper.service.d/10-site.conf`)
+      await using ensemble = await deployLayout('ansible', { ...ONE_MEMBER, prepare })
+      const joiner = await ensemble.addHost(2)
+      const { type } = operatorShell(ensemble.operator)
+      await joiner.must(`echo AGENT=zk2 >/etc/default/agent; groupadd broker
+      install -d -g broker -m 750 /etc/zookeeper; install -d -g broker -m 777 /var/log/zookeeper`)
+      expect(await type(ADD, 5)).toContain('lacks /opt/prepare,')
+      await joiner.must('cp /bin/true /opt/prepare')
+      const output = (await type(ADD)).replace(/\s+/g, ' ')
+      expect(output).toContain('keeps the existing /etc/default/agent')
+      expect(output).toContain('makes zksvc the owner of /etc/zookeeper')
+      expect(await joiner.must("cat /etc/default/agent; stat -c '%U %G %a' /etc/zookeeper /var/log/zookeeper")).toBe(
+        'AGENT=zk2\nzksvc broker 750\nroot broker 777\n',
+      )
+    },
+  )
 
   test("stops Debian's unused sample server, and keeps the files that it replaces", LIMIT, async () => {
     await using ensemble = await deployLayout('debian', ONE_MEMBER)
@@ -133,8 +157,10 @@ describeInFull('--install on a host that others have prepared', () => {
     await type('zkops znode create /app kept --execute')
     const before = await launchOn(ensemble.host(1))
     await ensemble.stop(1, 2)
-    await ensemble.addHost(3)
+    const added = await ensemble.addHost(3)
+    const sample = await added.read(ensemble.layout.config)
     await type('zkops recover apply --member 1 --server 11=zk1 13=zk3 --install --confirm prod --execute')
+    expect(await added.read(`/var/backups/zkops${ensemble.layout.config}`)).toBe(sample)
     for (const id of [1, 3]) expect(await launchOn(ensemble.host(id))).toEqual(before)
     expect(await type('zkops znode get /app --connect zk3:2181')).toContain('kept')
   })
@@ -169,7 +195,10 @@ describeInFull('--install on a host that others have prepared', () => {
     expect(await type(generate, 5)).toContain('has no Java')
     await host.write('/etc/profile.d/java.sh', 'export JAVA_HOME=/opt/java\n')
     await host.write('/etc/systemd/system/zookeeper.service.d/fail.conf', '[Service]\nExecStartPre=/bin/false\n')
-    await undo(await type(generate, 6))
+    await host.write('/etc/systemd/system/zookeeper.service', '[Service]\nExecStart=/bin/true\n')
+    const output = await type(generate, 6)
+    expect(output).toMatch(/replaces\s+\/etc\/systemd\/system\/zookeeper\.service/)
+    await undo(output)
     await host.must('rm -r /etc/systemd/system/zookeeper.service.d')
     await type(generate)
     expect(await modeOf(host)).toBe('leader')

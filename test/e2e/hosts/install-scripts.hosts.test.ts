@@ -45,6 +45,14 @@ describeOnHosts('install.sh', () => {
     expect((await host.run('cp -r ~/* /tmp && su admin -c "sh /tmp/members/1/install.sh"')).stderr).toContain('as root')
   })
 
+  test('keeps a copy of a unit and a configuration that it replaces', async () => {
+    const host = await emptyHost()
+    const paths = [UNIT, '/etc/zookeeper/zoo.cfg', '/etc/zookeeper/java.env']
+    for (const path of paths) await host.write(path, `# ${path}\n`)
+    await host.must('sh members/1/install.sh')
+    for (const path of paths) expect(await host.read(`/var/backups/zkops${path}`)).toBe(`# ${path}\n`)
+  })
+
   test('leaves a member with data alone, and never lets one that lost its data vote', async () => {
     const host = await emptyHost()
     await host.must(`sh members/1/install.sh; ${FIRST_START}; echo snapCount=5 >>/etc/zookeeper/zoo.cfg`)

@@ -1,9 +1,11 @@
 /* What a joiner copies from a member, for the layouts that the tests on hosts do not have. */
 import { expect, test } from 'vitest'
+import { loadMember } from '../../../src/config/files/load.ts'
+import { completeJoiner, hostFindings } from '../../../src/config/joiner/joiner.ts'
 import { byHandFiles, callerFlags, withCallerEnvironment } from '../../../src/operations/config/joiner/by-hand.ts'
 import { copyOf } from '../../../src/operations/config/joiner/copy.ts'
 import { parsePeer } from '../../../src/operations/config/joiner/peer.ts'
-import { unitLike } from '../../../src/operations/config/joiner/service.ts'
+import { copiedTexts, installerOf, unitLike } from '../../../src/operations/config/joiner/service.ts'
 import { run } from '../../helpers/cli/run.ts'
 
 const MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
@@ -89,4 +91,94 @@ test("Kafka's launcher gets the caller's variables from its unit", () => {
   expect(unit!.text).toContain(`EnvironmentFile=${variables!.path}\n`)
   expect(unit!.text).toContain('ExecStart=/opt/kafka/bin/zookeeper-server-start.sh /c/zk.properties\n')
   expect(variables!.text).toBe('KAFKA_HEAP_OPTS="-Xms1g -Xmx1g"\n')
+})
+
+const base = loadMember('zoo.cfg', Buffer.from('dataDir=/data\nserver.1=zk1:2888:3888;2181\n')).member
+const own = completeJoiner(4n, 'zk4', base)!
+
+function installerLike(peer, { companions = [], unit = 'zk.service', confDir = '/etc/zk/1' } = {}) {
+  const paths = { confDir, dataDir: undefined, logDir: undefined, adminPort: undefined }
+  const source = { members: [base], companions, mode: undefined, peer }
+  const installer = installerOf({ own, paths, unit, files: companions }, { source, zookeeperHome: undefined })
+  return { ...installer, script: `${installer.files.at(-1)!.bytes}` }
+}
+
+test("a java.env with the caller's variables does not get the member's mode", () => {
+  const sections = [
+    ['by-hand', '1024'],
+    ['launcher', '/opt/zk/bin/zkServer.sh'],
+  ]
+  const scriptWith = (variables: string): string => {
+    const received = [
+      ...sections,
+      ['variables', '', variables],
+      ['account', 'zk', 'zk\n'],
+      ['conf', '755 zk zk /etc/zk/1'],
+      ['java.env', '644 root root'],
+    ].map(([kind = '', detail = '', body = '']) => ({ kind, detail, body }))
+    const peer = parsePeer(received, { id: 1, config: '/etc/zk/1/zoo.cfg', confNames: ['java.env'] })
+    const companions = withCallerEnvironment([{ name: 'java.env', bytes: Buffer.from('') }], peer, null)
+    return installerLike(peer, { companions }).script
+  }
+  expect(scriptWith('')).toMatch(/set_attributes.*644.*java\.env/)
+  expect(scriptWith('JDK_JAVA_OPTIONS=-Dpassword=a')).not.toMatch(/set_attributes.*java\.env/)
+  expect(scriptWith('JDK_JAVA_OPTIONS=-Dpassword=a')).toContain('\nprivate_file=java.env\n')
+})
+
+test("a copied file that names the member's host is reported, unless only a comment does", () => {
+  const peer = withUnit(
+    'zk.service',
+    undefined,
+    ['variable-file', '644 root root /etc/default/zk', 'AGENT=zk1.example.org:9000\n'],
+    ['variable-file', '644 root root /etc/default/other', '# Written for zk1.\nAGENT=zk10\n'],
+  )
+  const texts = copiedTexts({
+    source: { members: [base], companions: [], mode: undefined, peer },
+    zookeeperHome: undefined,
+  })
+  expect(hostFindings(base, own.line, texts)).toMatchObject([
+    { code: 'joiner.source-host', evidence: { key: '/etc/default/zk', host: 'zk1' } },
+  ])
+})
+
+test('the files that a template unit names after its instance get the new name', () => {
+  const peer = peerWith(
+    ['service', 'zk@1.service'],
+    [
+      'unit',
+      `644 root root ${SYSTEM}/zk@.service`,
+      'EnvironmentFile=-/etc/default/zk-%i\nEnvironmentFile=/etc/%N.d/*\n',
+    ],
+    ['variable-file', '644 root root /etc/default/zk-1', 'A=b\n'],
+    ['private', '/etc/zk@1.d/secret'],
+  )
+  expect(installerLike(peer, { unit: 'zk@4.service', confDir: '/etc/zk/4' }).requires).toMatchObject({
+    variableFiles: ['/etc/default/zk-4'],
+    serviceFiles: ['/etc/zk@4.d/secret'],
+  })
+})
+
+test.each([
+  ['/opt/jdk-17.0.9/bin/java', 'JAVA_HOME="/opt/jdk-17.0.9/"', '/opt/jdk-17.0.9/bin/java'],
+  ['/opt/jdk/bin/java', 'PATH=/opt/jdk/bin:/bin', '/opt/jdk/bin/java'],
+  ['/opt/jdk-17.0.9/bin/java', 'JAVA_HOME=$(readlink -f /opt/jdk)', undefined],
+  ['/usr/bin/java', 'JAVA=/usr/bin/java', '/usr/bin/java'],
+  ['/usr/bin/java', '', 'java'],
+])('a member that runs %s with "%s" requires %s', (java, text, expected) => {
+  const companions = [{ name: 'java.env', bytes: Buffer.from(text) }]
+  const peer = withUnit('zk.service', undefined, ['java', java])
+  expect(installerLike(peer, { companions }).requires.java).toBe(expected)
+})
+
+test('the programs of a unit are required unless they are copied', () => {
+  const programs = ['/usr/bin/numactl', '/opt/prepare', '/opt/zkServer.sh'].map((path) => ['program', path])
+  const copied = ['file', '755 root root /opt/prepare', '#!/bin/sh\n']
+  const peer = withUnit('zk.service', undefined, ['launcher', '/opt/zkServer.sh'], copied, ...programs)
+  expect(installerLike(peer).requires.serviceFiles).toEqual(['/usr/bin/numactl'])
+})
+
+test('a directory must be writable only if the server can write it on the member', () => {
+  const directories = ['775 root hadoop /a', '775 root syslog /b', '700 zk zk /c'].map((entry) => ['directory', entry])
+  const { requires } = installerLike(withUnit('zk.service', undefined, ...directories))
+  expect(requires.directories.map(({ access, path }) => access + path)).toEqual(['w/etc/zk/1', 'w/a', 'r/b', 'w/c'])
 })

@@ -6,7 +6,7 @@ import {
   restoreRefusal,
 } from '../../../src/operations/backup/restore-install.ts'
 import { commonLauncher, tlsRefusal } from '../../../src/operations/install/generate.ts'
-import { hostsRefusal, platformRefusal } from '../../../src/operations/install/hosts.ts'
+import { configNameRefusal, hostsRefusal, platformRefusal } from '../../../src/operations/install/hosts.ts'
 import {
   absentRefusal,
   contradictionRefusal,
@@ -205,4 +205,14 @@ test('after an undo, the first quorum includes the latest data, or is not starte
   const { members, loss } = quorumOf(member(1, 5n), member(2, 6n), member(3, 9n))
   expect([members.map(({ id }) => id), loss]).toEqual([[3, 2], undefined])
   expect(quorumOf(member(1, 5n), member(2, 6n, 2n), member(3, 9n)).loss).toContain('server 3 has up to 0x9')
+})
+
+test.each([
+  ['/etc/kafka/zookeeper.properties', undefined, { 'kept-unit': '' }, 'refused.host'],
+  ['/etc/kafka/zookeeper.properties', undefined, {}, undefined],
+  ['/etc/kafka/zookeeper.properties', { id: 1 }, { 'kept-unit': '' }, undefined],
+  ['/etc/zookeeper/zoo.cfg', undefined, { 'kept-unit': '' }, undefined],
+])('a script that writes zoo.cfg for %s, with the origin %o on a host with %o: %s', (config, origin, host, code) => {
+  const server = { ...newServer(4, host), installer: { configName: 'zoo.cfg', origin } }
+  expect(configNameRefusal([server], config)?.code).toBe(code)
 })

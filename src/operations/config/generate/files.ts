@@ -14,6 +14,7 @@ import {
   installScript,
   plainRequirements,
   serviceUnit,
+  UNIT_DIRECTORY,
 } from './service.ts'
 import { rendered } from './templates.ts'
 
@@ -87,20 +88,23 @@ export function memberInstaller(inputs: FileInputs): Installer {
   const { confDir, dataDir } = paths
   const logDir = paths.logDir ?? dataDir
   const values = { id, confDir, dataDir, logDir }
-  const names = confFileNames(release, zookeeperHome).join(' ')
+  const names = confFileNames(release, zookeeperHome)
   const files = [
     ...confFiles({ ...inputs, label: id }),
     { name: 'myid', text: rendered('config/myid', { id }) },
     // Releases that support db.autocreate need this file for the first start.
     ...(release.minor >= 6 ? [{ name: 'initialize', text: rendered('config/initialize', {}) }] : []),
     { name: unit, text: serviceUnit({ ...values, openFiles, zookeeperHome }, inputs) },
-    { name: 'install.sh', text: installScript('config/install.sh', { ...values, confFiles: names, unit }) },
+    { name: 'install.sh', text: installScript('config/install.sh', { ...values, confFiles: names.join(' '), unit }) },
   ].map(({ name, text }) => ({ name, bytes: Buffer.from(text) }))
   const requires = plainRequirements(
     inputs.kafkaLauncher ?? zookeeperHome + APACHE_LAUNCHER,
     javaHome === undefined ? 'java' : `${javaHome}/bin/java`,
   )
-  const destinations = new Map()
+  const destinations = new Map([
+    ...names.map((name) => [`${confDir}/${name}`, name] as const),
+    [`${UNIT_DIRECTORY}/${unit}`, unit],
+  ])
   return { ...values, id: Number(id), line: member.line, unit, user: DEFAULT_USER, files, requires, destinations }
 }
 

@@ -5,6 +5,7 @@ import type { ServerLine } from '../../../config/ensemble.ts'
 import type { JoinerPaths } from '../../../config/joiner/joiner.ts'
 import { DEBIAN_HOME } from '../../../config/jvm-env.ts'
 import type { HostRequest } from '../../../ensemble/survey/new-host.ts'
+import { packagedScript } from '../../../net/remote/script.ts'
 import { rendered } from './templates.ts'
 
 export const DEFAULT_HOME = '/opt/zookeeper'
@@ -12,7 +13,7 @@ export const APACHE_LAUNCHER = '/bin/zkServer.sh'
 export const DEFAULT_USER = 'zookeeper'
 export const CONFIG_NAME = 'zoo.cfg'
 export const UNIT_DIRECTORY = '/etc/systemd/system'
-/** Where the install scripts keep the files that they replace. */
+/** Where the install scripts keep the files that they replace (templates/exec/existing.sh). */
 export const BACKUP_DIRECTORY = '/var/backups/zkops'
 /** The PATH of a systemd service. */
 export const SERVICE_PATH = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin']
@@ -31,7 +32,10 @@ export interface InstallPaths {
 }
 
 /** What a server needs on its host. */
-export type Requirements = Pick<HostRequest, 'launcher' | 'java' | 'groups' | 'ownFiles' | 'serviceFiles'>
+export type Requirements = Pick<
+  HostRequest,
+  'launcher' | 'java' | 'groups' | 'ownFiles' | 'serviceFiles' | 'variableFiles' | 'directories'
+>
 
 /** A server's install.sh, and the files beside it. */
 export interface Installer extends InstallPaths {
@@ -91,9 +95,10 @@ export function quoteForUnit(word: string): string {
 
 /** What a server needs if it reads no files besides those that are installed. */
 export function plainRequirements(launcher: string | undefined, java: string | undefined): Requirements {
-  return { launcher, java, groups: [], ownFiles: [], serviceFiles: [] }
+  return { launcher, java, groups: [], ownFiles: [], serviceFiles: [], variableFiles: [], directories: [] }
 }
 
 export function installScript(template: string, values: Readonly<Record<string, string>>): string {
-  return rendered(template, { ...values, functions: rendered('config/install-functions.sh', {}).trimEnd() })
+  const functions = [rendered('config/install-functions.sh', {}), packagedScript('existing')]
+  return rendered(template, { ...values, functions: functions.join('\n').trimEnd() })
 }

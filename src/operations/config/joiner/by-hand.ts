@@ -5,7 +5,8 @@
 import { posix } from 'node:path'
 import type { JoinerFile } from '../../../config/joiner/joiner.ts'
 import { flagAssignment, flagFileName, type JvmEnv } from '../../../config/jvm-env.ts'
-import { quoted } from '../../../support/shell-words.ts'
+import { flagName } from '../../../config/launcher/flag-name.ts'
+import { escapeInQuotes, quoted } from '../../../support/shell-words.ts'
 import { type InstallPaths, quoteForUnit, SERVICE_PATH, UNIT_DIRECTORY } from '../generate/service.ts'
 import { rendered } from '../generate/templates.ts'
 import { type ByHand, jvmOptions, type Peer, type PeerFile } from './peer.ts'
@@ -18,15 +19,12 @@ const LOG_FLAG = /^-Dzookeeper\.log\.(dir|file)=/
 
 const isApache = ({ launcher }: Peer): boolean => launcher!.endsWith('/zkServer.sh')
 
-/** Two flags with the same name set the same thing, and the last one wins. */
-const nameOf = (flag: string): string => /^-D[^=]*|^-X(m[xsn]|ss)|(?<=^-XX:[+-]?)\w+/.exec(flag)?.[0] ?? flag
-
 /** The flags that the launcher's files do not give, and those that overrode them on the member. Pure. */
 export function callerFlags(command: readonly string[], plainCommand: readonly string[]): readonly string[] {
   const plain = new Set(jvmOptions(plainCommand))
   const flags = jvmOptions(command).filter((flag) => !LOG_FLAG.test(flag) && !/\s/.test(flag))
   const isOverriding = (flag: string, i: number): boolean =>
-    flags.slice(0, i).some((earlier) => !plain.has(earlier) && nameOf(earlier) === nameOf(flag))
+    flags.slice(0, i).some((earlier) => !plain.has(earlier) && flagName(earlier) === flagName(flag))
   return flags.filter((flag, i) => !plain.has(flag) || isOverriding(flag, i))
 }
 
@@ -42,8 +40,6 @@ function callerVariables(peer: Peer): ReadonlyMap<string, string> {
   if (isOutsidePath && !variables.has('JAVA_HOME')) variables.set('JAVA_HOME', posix.join(java, '../..'))
   return variables
 }
-
-const escapeInQuotes = (text: string): string => text.replace(/["$`\\]/g, '\\$&')
 
 /** Adds the caller's variables and flags to the file that zkServer.sh reads. */
 export function withCallerEnvironment(
@@ -62,7 +58,7 @@ export function withCallerEnvironment(
     flags.length === 0 ? '' : `\n# The flags that ${origin}${flagAssignment(jvm, escapeInQuotes(flags.join(' ')))}\n`
   const old = companions.find((file) => file.name === name)?.bytes ?? new Uint8Array()
   const bytes = Buffer.concat([Buffer.from(before), old, Buffer.from(after)])
-  return [{ name, bytes }, ...companions.filter((file) => file.name !== name)]
+  return [{ name, bytes, isPrivate: true }, ...companions.filter((file) => file.name !== name)]
 }
 
 /** Kafka's launcher reads no file, so its unit has one with the variables. */

@@ -3,7 +3,7 @@ import { posix } from 'node:path'
 import type { SiteFile } from '../../../change/install/site.ts'
 import { call } from '../../../change/member/host.ts'
 import { quoted } from '../../../support/shell-words.ts'
-import { BACKUP_DIRECTORY, quoteForUnit, UNIT_DIRECTORY } from '../generate/service.ts'
+import { quoteForUnit, UNIT_DIRECTORY } from '../generate/service.ts'
 import { rendered } from '../generate/templates.ts'
 import type { Attributes, Peer, PeerEntry, PeerFile } from './peer.ts'
 
@@ -13,6 +13,13 @@ export type Moves = readonly (readonly [from: string | undefined, to: string])[]
 export interface CopiedFile extends SiteFile, PeerEntry {
   /** It is installed only if this path does not exist. */
   readonly unless: string | undefined
+  /** It is a member's environment file, which replaces only a package's default. */
+  readonly hasVariables: boolean
+}
+
+export interface CopiedDirectory extends PeerEntry {
+  /** What the server may do there on the member. */
+  readonly access: 'r' | 'w'
 }
 
 export interface CopyTarget {
@@ -21,6 +28,8 @@ export interface CopyTarget {
   readonly moves: Moves
   /** The host has a member's installation, whose files stay as they are. */
   readonly keepsFiles: boolean
+  /** The name of a file beside zoo.cfg that must not get the member's mode. */
+  readonly privateFile?: string | undefined
 }
 
 export interface ServiceCopy {
@@ -32,15 +41,15 @@ export interface ServiceCopy {
   readonly groups: readonly string[]
   readonly files: readonly CopiedFile[]
   readonly initScript?: string | undefined
-  readonly directories: readonly PeerEntry[]
+  readonly directories: readonly CopiedDirectory[]
   /** The configuration directory and its files, if it has the member's path. */
-  readonly confDir: PeerEntry | undefined
+  readonly confDir: CopiedDirectory | undefined
   readonly confFiles: readonly PeerEntry[]
 }
 
 const PACKAGED = /^\/(usr\/)?lib\//
 
-function movedPath(path: string, moves: Moves, quote: (path: string) => string = String): string {
+export function movedPath(path: string, moves: Moves, quote: (path: string) => string = String): string {
   const applying = moves.filter(([from]) => from?.startsWith('/') && `${path}/`.startsWith(`${from}/`))
   const [from, to] = applying.toReversed().toSorted(([a], [b]) => b!.length - a!.length)[0] ?? []
   return to === undefined || to === from ? path : quote(to) + path.slice(from!.length)
@@ -51,6 +60,19 @@ export function adaptedText(text: string, id: number, moves: Moves): string {
   return text
     .replace(/^(Description=.*\b(?:member|server) )\d+/m, `$1${id}`)
     .replace(/(?<![\w.%}/])\/[^\s"':]*/g, (path) => movedPath(path, moves, quoteForUnit))
+}
+
+/** systemd expands the name of a unit in its paths, so each such path of the member becomes another for the new unit. */
+export function instanceMoves({ files, unit: old = '' }: Peer, unit: string, moves: Moves): Moves {
+  const expand = (path: string, name: string): string => {
+    const stem = name.replace(/\.service$/, '')
+    const instance = stem.split('@')[1] ?? ''
+    const values: Readonly<Record<string, string>> = { i: instance, I: instance.replaceAll('-', '/'), n: name, N: stem }
+    return path.replace(/%([iInN])/g, (_, letter: string) => values[letter]!)
+  }
+  const texts = files.filter(({ role }) => role === 'unit' || role === 'drop-in').map(({ text }) => text)
+  const paths = texts.join('\n').match(/(?<![\w.%}/])\/[^\s"':]*%[iInN][^\s"':/]*/g) ?? []
+  return paths.map((path) => [expand(path, old), expand(movedPath(path, moves), unit)])
 }
 
 /** The files of a unit go where the administrator's belong, under the name of the new unit. */
@@ -67,6 +89,13 @@ function attributesOf({ mode, owner, group }: Attributes, { user }: Peer): Attri
   return { mode, owner: owner === user ? user : 'root', group: group === 'UNKNOWN' ? 'root' : group }
 }
 
+function directoryOf(entry: PeerEntry, peer: Peer, moves: Moves): CopiedDirectory {
+  const isInGroup = [...peer.memberOf, ...peer.groups].includes(entry.group)
+  const writeBits = (entry.owner === peer.user ? 0o200 : 0) | (isInGroup ? 0o020 : 0) | 0o002
+  const access = Number.parseInt(entry.mode, 8) & writeBits ? 'w' : 'r'
+  return { ...attributesOf(entry, peer), path: movedPath(entry.path, moves), access }
+}
+
 /** `confPaths` has the path of each file of the configuration on the new host, by name. `generated` needs no changes. */
 export function copyOf(
   peer: Peer,
@@ -74,7 +103,7 @@ export function copyOf(
   confPaths: ReadonlyMap<string, string>,
   generated: readonly PeerFile[],
 ): ServiceCopy {
-  const { id, unit, moves, keepsFiles } = target
+  const { id, unit, moves, keepsFiles, privateFile } = target
   const copies = [...peer.files, ...generated].map((file): CopiedFile => {
     const path = destinationOf(file, peer, target)
     const text = generated.includes(file) ? file.text : adaptedText(file.text, id, moves)
@@ -82,22 +111,19 @@ export function copyOf(
     const isShared = keepsFiles && peer.files.some((other) => other.path === path)
     const name = file.role === 'unit' ? unit : path.slice(1).replaceAll('/', '-')
     const unless = isPackaged || isShared ? file.path : undefined
-    return { ...attributesOf(file, peer), path, name, bytes: Buffer.from(text, 'latin1'), unless }
+    const hasVariables = file.role === 'variable-file' && !generated.includes(file)
+    return { ...attributesOf(file, peer), path, name, bytes: Buffer.from(text, 'latin1'), unless, hasVariables }
   })
   const installed = new Set(confPaths.values())
   const files = [...new Map(copies.map((file) => [file.path, file])).values()].filter(
     ({ path }) => !installed.has(path),
   )
   const hasConfDir = movedPath(peer.confDir.path, moves) === peer.confDir.path
-  const confDir = hasConfDir ? { ...peer.confDir, ...attributesOf(peer.confDir, peer) } : undefined
-  const confFiles = [...(hasConfDir ? peer.confFiles : [])].map(([name, attributes]) => ({
-    ...attributesOf(attributes, peer),
-    path: confPaths.get(name)!,
-  }))
-  const directories = peer.directories.map((entry) => ({
-    ...attributesOf(entry, peer),
-    path: movedPath(entry.path, moves),
-  }))
+  const confDir = hasConfDir ? directoryOf(peer.confDir, peer, moves) : undefined
+  const confFiles = [...(hasConfDir ? peer.confFiles : [])]
+    .filter(([name]) => name !== privateFile)
+    .map(([name, attributes]) => ({ ...attributesOf(attributes, peer), path: confPaths.get(name)! }))
+  const directories = peer.directories.map((entry) => directoryOf(entry, peer, moves))
   const owning = [...files, ...directories, ...confFiles, ...(confDir ? [confDir] : [])].map(({ group }) => group)
   const groups = [...new Set([...peer.groups, ...owning])].filter((name) => !['root', ...peer.memberOf].includes(name))
   const initScript = peer.files.find(({ role }) => role === 'init-script')?.path
@@ -110,31 +136,41 @@ const UNIT_IF_MISSING = [
   '  echo "This host already has $unit, which was kept."',
   '  return',
   'fi',
+  `back_up "$unit" "${UNIT_DIRECTORY}/$unit"`,
   `install -D -m 644 "$unit" "${UNIT_DIRECTORY}/$unit"`,
 ]
 
 /** The functions make_accounts, install_files and install_unit. */
-export function serviceFunctions(copy: ServiceCopy, configName: string): string {
+export function serviceFunctions(
+  copy: ServiceCopy,
+  configName: string,
+  serverGroups: readonly string[],
+  privateFile: string = '',
+): string {
   const { isCopied, memberOf, groups, files, directories, confDir, confFiles } = copy
   const apply = (name: string, { mode, owner, group, path }: PeerEntry, ...rest: readonly string[]): string =>
     call(name, mode, owner, group, path, ...rest)
-  const install = (file: CopiedFile): string =>
-    `${file.unless === undefined ? '' : `[ -e ${quoted(file.unless)} ] || `}${apply('copy_file', file, `./${file.name}`)}`
+  const install = (file: CopiedFile): string => {
+    const command = apply(file.hasVariables ? 'copy_variables' : 'copy_file', file, `./${file.name}`)
+    return file.unless === undefined ? command : `[ -e ${quoted(file.unless)} ] || ${command}`
+  }
+  const makeDirectory = (directory: CopiedDirectory): string => apply('make_directory', directory, directory.access)
   const belongsToUnit = ({ path }: CopiedFile): boolean => path.startsWith(`${UNIT_DIRECTORY}/`)
   const body = (lines: readonly string[]): string => lines.join('\n  ') || ':'
   return rendered('config/install-service.sh', {
     isCopied: String(isCopied),
     hasPeersConfDir: String(confDir !== undefined),
     configName: quoted(configName),
-    backups: BACKUP_DIRECTORY,
+    privateFile: quoted(privateFile),
+    serverGroups: serverGroups.map(quoted).join(' '),
     accounts: body([
       ...[...memberOf, ...groups].map((name) => call('add_group', name)),
       ...(memberOf.length === 0 ? [] : [call('add_user', ...memberOf)]),
-      ...(confDir === undefined ? [] : [apply('make_directory', confDir)]),
+      ...(confDir === undefined ? [] : [makeDirectory(confDir)]),
     ]),
     files: body([
       ...confFiles.map((file) => apply('set_attributes', file)),
-      ...directories.map((directory) => apply('make_writable', directory)),
+      ...directories.map(makeDirectory),
       ...files.filter((file) => !belongsToUnit(file)).map(install),
     ]),
     unitFiles: body(isCopied ? files.filter(belongsToUnit).map(install) : UNIT_IF_MISSING),

@@ -37,7 +37,17 @@ import type { Installer } from '../generate/service.ts'
 import { releaseFor } from '../lint.ts'
 import type { Listing } from './listing.ts'
 import { type GeneratedJoiner, ownFiles, parserRefusal } from './member-files.ts'
-import { DEFAULT_UNIT, homeText, installerOf, nextSteps, peerOf, serviceFindings, unitLike, unitOf } from './service.ts'
+import {
+  copiedTexts,
+  DEFAULT_UNIT,
+  homeText,
+  installerOf,
+  nextSteps,
+  peerOf,
+  serviceFindings,
+  unitLike,
+  unitOf,
+} from './service.ts'
 import { localSource, type Source } from './source.ts'
 
 export interface JoinerOptions {
@@ -171,7 +181,7 @@ export function generateJoiners(
     ...(source.findings ?? []),
     ...ownFiles(base),
     ...reconfigFindings(base, release),
-    ...joiners.flatMap(({ line }) => hostFindings(base, line)),
+    ...joiners.flatMap(({ line }) => hostFindings(base, line, copiedTexts(service))),
     ...serviceFindings(service),
   ]
   return { generated, installers, refused, findings }

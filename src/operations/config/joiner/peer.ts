@@ -9,6 +9,7 @@
  *   unit, drop-in, init-script, variable-file, file ENTRY    the content follows
  *   conf, directory ENTRY         the directory of its configuration, and others that it needs
  *   private, needed PATH          a file that the service reads, or the server, and that is not copied
+ *   program PATH                  an executable file in the commands that start the unit
  */
 import { posix } from 'node:path'
 import { type Section, utf8 } from '../../../net/remote/frame.ts'
@@ -67,6 +68,8 @@ export interface Peer {
   readonly privateFiles: readonly string[]
   /** The files that its JVM flags name, such as agents and JAAS files. */
   readonly neededFiles: readonly string[]
+  /** The executable files that its unit needs for a start, copied or not. */
+  readonly programs: readonly string[]
 }
 
 /** A server has no use for the groups that make a login an administrator. */
@@ -119,6 +122,7 @@ export function parsePeer(
     directories: details('directory').map(entryOf),
     privateFiles: details('private'),
     neededFiles: details('needed'),
+    programs: details('program').map(posix.normalize),
   }
 }
 

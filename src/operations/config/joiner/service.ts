@@ -4,6 +4,7 @@ import { posix } from 'node:path'
 import type { SiteFile } from '../../../change/install/site.ts'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { joinerFinding } from '../../../config/joiner/findings.ts'
+import type { CopiedText } from '../../../config/joiner/joiner.ts'
 import { settingOf } from '../../../config/member.ts'
 import { startedUnit } from '../../../ensemble/supervisor/systemctl.ts'
 import { packagedScript } from '../../../net/remote/script.ts'
@@ -25,7 +26,15 @@ import {
 } from '../generate/service.ts'
 import { installCommand } from '../install-command.ts'
 import { byHandCommands, byHandFiles } from './by-hand.ts'
-import { adaptedText, copyOf, type Moves, type ServiceCopy, serviceFunctions } from './copy.ts'
+import {
+  adaptedText,
+  copyOf,
+  instanceMoves,
+  type Moves,
+  movedPath,
+  type ServiceCopy,
+  serviceFunctions,
+} from './copy.ts'
 import type { GeneratedJoiner } from './member-files.ts'
 import type { Peer } from './peer.ts'
 import type { Source } from './source.ts'
@@ -68,6 +77,15 @@ export function unitOf({ id, restart, start }: InventoryServer): string | undefi
 export function peerOf({ source, zookeeperHome }: ServiceInputs): Peer | undefined {
   return zookeeperHome === undefined ? source.peer : undefined
 }
+
+/** The files that a new server gets from the member, besides zoo.cfg. */
+export function copiedTexts(inputs: ServiceInputs): readonly CopiedText[] {
+  const companions = inputs.source.companions.map(({ name, bytes }) => ({ path: name, text: `${Buffer.from(bytes)}` }))
+  return [...companions, ...(peerOf(inputs)?.files ?? [])]
+}
+
+const privateFileOf = ({ source }: ServiceInputs): string | undefined =>
+  source.companions.find(({ isPrivate }) => isPrivate)?.name
 
 const hasInitScript = ({ files }: Peer): boolean => files.some(({ role }) => role === 'init-script')
 
@@ -115,7 +133,7 @@ export function installerOf(
     unit: quoted(unit),
     user: quoted(service.user),
     confFiles: names.join(' '),
-    service: serviceFunctions(copy, target.configName),
+    service: serviceFunctions(copy, target.configName, service.requires.groups, privateFileOf(inputs)),
   })
   const destinations = new Map([
     ...[...confPaths].map(([name, path]) => [path, name] as const),
@@ -142,6 +160,15 @@ function confDirSetting(texts: readonly string[], config: string, { confDir }: T
   return findsConfig ? '' : `\n[Service]\nEnvironment=${quoteForUnit(`ZOOCFGDIR=${confDir}`)}\n`
 }
 
+/** A launcher's file may compute the path of Java, so the member's is required only if one of the texts has it. */
+function requiredJava(java: string | undefined, texts: readonly string[]): string | undefined {
+  if (java === undefined) return undefined
+  const paths = new Set(texts.flatMap((text) => text.match(/\/[^\s"':;}]*/g) ?? []).map((path) => posix.resolve(path)))
+  if (paths.has(posix.normalize(java))) return java
+  if (SERVICE_PATH.includes(posix.dirname(java))) return 'java'
+  return [posix.dirname(java), posix.join(java, '../..')].some((path) => paths.has(path)) ? java : undefined
+}
+
 function peerService(
   peer: Peer,
   { sharesHost = false }: Pick<GeneratedJoiner, 'sharesHost'>,
@@ -156,11 +183,14 @@ function peerService(
     target,
   )
   const files = peer.files.map((file) => (file.role === 'unit' ? { ...file, text: file.text + setting } : file))
+  const ownMoves = movesOf(inputs, peer.config, target)
+  const moves = [...instanceMoves(peer, target.unit, ownMoves), ...ownMoves]
+  const generated = byHand === undefined ? [] : byHandFiles(peer, byHand, target)
   const copy = copyOf(
     { ...peer, files },
-    { ...target, moves: movesOf(inputs, peer.config, target), keepsFiles: sharesHost },
+    { ...target, moves, keepsFiles: sharesHost, privateFile: privateFileOf(inputs) },
     confPaths,
-    byHand === undefined ? [] : byHandFiles(peer, byHand, target),
+    generated,
   )
   const installed = [...confPaths.values(), ...copy.files.map(({ path }) => path)]
   const initScript = copy.initScript && quoted(copy.initScript)
@@ -168,7 +198,13 @@ function peerService(
     initScript === undefined
       ? byHandCommands(peer, target)
       : { start: `${initScript} start`, stop: `${initScript} stop` }
-  const isInPath = java !== undefined && SERVICE_PATH.includes(posix.dirname(java)) && peer.command[0] !== java
+  const texts = [...copiedTexts(inputs), ...generated].map(({ text }) => text)
+  const provided = [launcher, peer.config, ...peer.files.map(({ path }) => path)]
+  const programs = peer.programs.filter((path) => !provided.includes(path))
+  // The server's own directories are given to its user anyway.
+  const directories = [...(copy.confDir ? [copy.confDir] : []), ...copy.directories].filter(
+    ({ path }) => path !== target.dataDir && path !== target.logDir,
+  )
   return {
     user,
     copy,
@@ -176,10 +212,14 @@ function peerService(
     origin: { id, isByHand: byHand !== undefined, hasConfDir: copy.confDir !== undefined },
     requires: {
       launcher,
-      java: isInPath ? 'java' : java,
+      java: requiredJava(java, texts),
       groups: [...peer.memberOf, ...peer.groups],
       ownFiles: peer.neededFiles.filter((path) => !installed.includes(path)),
-      serviceFiles: peer.privateFiles,
+      serviceFiles: [...new Set([...peer.privateFiles, ...programs])].map((path) => movedPath(path, moves)),
+      variableFiles: copy.files
+        .filter((file) => file.hasVariables && file.unless === undefined)
+        .map(({ path }) => path),
+      directories: [...new Map(directories.map((directory) => [directory.path, directory])).values()],
     },
     fallbackCommands,
     // A member that is replaced in place gets no unit.
@@ -197,10 +237,8 @@ function unitService(target: Target, inputs: ServiceInputs, bundle: string | und
     directives(copied, key).flatMap((value) => value.split(/\s+/)),
   )
   const requires = {
-    launcher: /^[-@+!"]*(\/[^\s"]+)/.exec(directives(copied, 'ExecStart').at(-1) ?? '')?.[1],
-    java: undefined,
+    ...plainRequirements(/^[-@+!"]*(\/[^\s"]+)/.exec(directives(copied, 'ExecStart').at(-1) ?? '')?.[1], undefined),
     groups,
-    ownFiles: [],
     serviceFiles: directives(copied, 'EnvironmentFile').filter((path) => path.startsWith('/')),
   }
   const selectedJava = source.members[0]!.jvm?.java
