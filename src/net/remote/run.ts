@@ -191,7 +191,7 @@ async function awaitCommand(
   const abort = () => end(signal.reason)
   onAbort(signal, abort)
   let source: Readable | undefined
-  let drain: NodeJS.Timeout | undefined
+  const drain = new AbortController()
   try {
     if (signal.aborted) abort()
     // A command may exit without reading all of its input.
@@ -200,7 +200,7 @@ async function awaitCommand(
     else child.stdin?.end(input)
     source?.pipe(child.stdin!)
     const exitCode = await Promise.race([ended, abandoned])
-    await Promise.race([closed, new Promise((resolve) => (drain = setTimeout(resolve, DRAIN_MS)))])
+    await Promise.race([closed, sleep(DRAIN_MS, undefined, { signal: drain.signal }).catch(() => {})])
     if (why !== undefined) throw why
     const outputWaitMs = linger === undefined ? (options.outputWaitMs ?? 0) : 0
     await Promise.race([outputClosed, sleep(outputWaitMs, undefined, { ref: false })])
@@ -209,7 +209,7 @@ async function awaitCommand(
     if (why !== undefined && options.onOutput !== undefined) throw why
     return { exitCode, stdout: out.bytes(), stderr: errors.bytes().toString(), output: all.bytes().toString() }
   } finally {
-    clearTimeout(drain)
+    drain.abort()
     clearTimeout(linger)
     source?.destroy()
     kill?.unref()
