@@ -15,7 +15,9 @@
 # shellcheck disable=SC2013,SC2016,SC2086,SC2154 # Inner shells expand their variables, and names of units have no spaces.
 
 has_systemd() { [ -d /run/systemd/system ]; }
-limited() { if command -v timeout >/dev/null; then timeout 20 "$@"; else "$@"; fi; }
+# The timeout of BusyBox leaves an orphan, which process 1 of a container may not reap.
+has_timeout() { timeout --version >/dev/null 2>&1; }
+limited() { if has_timeout; then timeout 20 "$@"; else "$@"; fi; }
 prefixed() { while IFS= read -r _line; do printf "%s %s\n" "$1" "$_line"; done; }
 
 # Sets "containing" to the service in whose control group the process $1 is. That need not be a service of the server.
@@ -162,7 +164,7 @@ run_as() (
     [ "$caller" = 0 ] || exit 126
     set -- setpriv --reuid "$uid" --regid "${groups%% *}" --groups "$(echo "$groups" | tr " " ,)" "$@"
   fi
-  ! command -v timeout >/dev/null || set -- timeout 20 "$@"
+  ! has_timeout || set -- timeout 20 "$@"
   exec setsid "$@" 3>&-
 )
 login_environment() { getent passwd "${1%% *}" | { IFS=: read -r _user _ _ _ _ _home _ && printf "%s\n" "USER=$_user" "LOGNAME=$_user" "HOME=$_home"; }; }
