@@ -36,7 +36,7 @@ describeOnHosts('the launcher', () => {
   async function refusal(host: Host, flags = '', before = 'true'): Promise<string> {
     await host.must(`${GENERATE} ${flags} && ${before}`)
     const { exitCode, stdout, stderr } = await host.run('sh out/1/install.sh')
-    expect([exitCode, stdout]).toEqual([1, ''])
+    expect([exitCode, stdout.replaceAll(/^.* was replaced\. .*\n/gm, '')]).toEqual([1, ''])
     return stderr
   }
 

@@ -107,11 +107,8 @@ const JOBS = {
 
 type Cell = readonly [LayoutName, keyof typeof JOBS]
 
-const SAMPLE: readonly Cell[] = [
-  ['confluent', 'repair of a running member'],
-  ['agent', 'heap'],
-  ['ansible', 'addition'],
-]
+/** Outside the full tier, heap.hosts.test.ts and install-peers.hosts.test.ts cover the other kinds of job. */
+const SAMPLE: readonly Cell[] = [['confluent', 'repair of a running member']]
 const ALL = Object.keys(LAYOUTS).flatMap((layout) => Object.keys(JOBS).map((job) => [layout, job] as Cell))
 
 /** Every unit that ran before runs, and only the server's own unit and its dependents may have been restarted. */
