@@ -44,7 +44,7 @@ function ofRunning(installation: Installation): Choice {
   const isDaemon = pidFile?.names === 'server' || INIT_PROGRAMS.includes(parent.program)
   if (!isDaemon) return unknown(`it is a child of ${parent.program} (process 1)`)
   if (initScript !== undefined && pidFile?.names !== 'server') return { kind: 'init', script: initScript }
-  // A launcher that only lies beside the configuration would start the server with other flags.
+  // A launcher that was only found beside the configuration would start the server with other flags.
   const isLaunched = launcher !== undefined && (launcher.origin === 'process' || pidFile?.names === 'server')
   return isLaunched ? { kind: 'script', launcher } : unknown('no unit or start script is known to run it')
 }
