@@ -34,6 +34,9 @@ export function quoted(word: string): string {
 /** Escapes text for the inside of a shell's double quotes. */
 export const escapeInQuotes = (text: string): string => text.replace(/["$`\\]/g, '\\$&')
 
+/** A command line whose words are each quoted. */
+export const call = (...words: readonly (string | number)[]): string => words.map((word) => quoted(`${word}`)).join(' ')
+
 /** A format with which `printf` prints exactly these bytes. */
 export const printfFormat = (bytes: Uint8Array): string =>
   Array.from(bytes, (byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('')

@@ -10,7 +10,7 @@
 import { zxidFromName } from '../../datadir/names.ts'
 import type { Section } from '../../net/remote/frame.ts'
 import { packagedScript } from '../../net/remote/script.ts'
-import { call } from '../member/host.ts'
+import { call } from '../../support/shell-words.ts'
 import { runSwap, type Site } from './site.ts'
 
 export interface Placement {

@@ -9,8 +9,9 @@ import { nameList } from '../../ensemble/network/model.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import type { Section } from '../../net/remote/frame.ts'
 import { packagedScript } from '../../net/remote/script.ts'
+import { call } from '../../support/shell-words.ts'
 import { bundleId } from '../files/undo-bundle.ts'
-import { call, type DataHost, runOnHost } from '../member/host.ts'
+import { type DataHost, runOnHost } from '../member/host.ts'
 import { TRANSFER_TIMEOUT_MS } from '../member/put.ts'
 
 /** A server, and its data directories on its host. */

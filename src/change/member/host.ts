@@ -15,7 +15,6 @@ import { type Section, utf8 } from '../../net/remote/frame.ts'
 import { lastLines } from '../../net/remote/run.ts'
 import { packagedScript, runScript, type ScriptOptions } from '../../net/remote/script.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { quoted } from '../../support/shell-words.ts'
 import { type BundleDirectory, type Content, LEFTOVER, type OldFile } from '../files/undo-bundle.ts'
 
 /** A member's two data directories, and the way to reach them. */
@@ -72,8 +71,6 @@ const EXIT_CODES = { 3: 'refused.moved', 4: 'refused.busy', 5: 'stopped.purge' }
 const ENTRY = /^([0-9a-f]+) (\d+) (\d+) (\d+) (\d+) (\S+) ([\d:]+)(\.\d+)?[^|]*\|(.*)$/gm
 
 /** One shell command, in which every word stays text. */
-export const call = (...words: readonly (string | number)[]): string => words.map((word) => quoted(`${word}`)).join(' ')
-
 /** The arguments of the shell functions for an owner and a mode. */
 export const ownerAndMode = ({ uid, gid, mode }: Attributes): readonly string[] => [`${uid}:${gid}`, mode.toString(8)]
 

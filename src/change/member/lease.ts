@@ -6,11 +6,12 @@ import { uptime } from 'node:os'
 import { join } from 'node:path'
 import { type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
+import { call } from '../../support/shell-words.ts'
 import { isFromOtherBoot } from '../ensemble/journal.ts'
 import { holderOf, holderText, isStaleHolder, ownHolder } from '../ensemble/lock-znode.ts'
 import { UNDO_DIRECTORY } from '../files/undo-bundle.ts'
 import type { FileEdits, MemberCopy } from './edits.ts'
-import { call, type DataHost, type HostFiles, inspectHost, ownerAndMode, runOnHost } from './host.ts'
+import { type DataHost, type HostFiles, inspectHost, ownerAndMode, runOnHost } from './host.ts'
 
 const EXPIRY_MINUTES = 15
 const RELEASE_TIMEOUT_MS = 30_000

@@ -13,11 +13,11 @@ import { buffer } from 'node:stream/consumers'
 import { probeInput } from '../../net/remote/input-probe.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { sha256 } from '../../support/sha256.ts'
-import { printfFormat } from '../../support/shell-words.ts'
+import { call, printfFormat } from '../../support/shell-words.ts'
 import { BUNDLE_FILE, type Bundle, bundleText, type Content } from '../files/undo-bundle.ts'
 import { deltaOf } from './delta.ts'
 import { type FileEdits, incomingFiles, lengthOf, type Swap } from './edits.ts'
-import { type Attributes, call, type HostScript, nearestEntry, otherFiles, ownerAndMode, runOnHost } from './host.ts'
+import { type Attributes, type HostScript, nearestEntry, otherFiles, ownerAndMode, runOnHost } from './host.ts'
 
 /** More bytes than these are sent on standard input, which takes an `exec` of its own. */
 const INLINE_BYTES = 256

@@ -2,7 +2,6 @@
 import { utf8 } from '../../net/remote/frame.ts'
 import { packagedScript, runScript, type ScriptOptions } from '../../net/remote/script.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { quoted } from '../../support/shell-words.ts'
 import type { Route } from './command.ts'
 
 export interface HostOutput {
@@ -13,8 +12,6 @@ export interface HostOutput {
   readonly exitCode: number | null
   readonly stderr: string
 }
-
-export const call = (...words: readonly (string | number)[]): string => words.map((word) => quoted(`${word}`)).join(' ')
 
 /** Throws the failures of `exec`. */
 export async function askHost(

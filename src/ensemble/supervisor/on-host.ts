@@ -1,11 +1,12 @@
 /* Asks a host what runs its server, and combines the answer with the written commands, which come first. */
+import type { ServerCommand } from '../../config/inventory/inventory.ts'
 import { isKind, nullOnFailure } from '../../support/errors.ts'
+import { call } from '../../support/shell-words.ts'
 import type { Launcher, Unit } from '../installation/model.ts'
 import type { Survey } from '../survey/model.ts'
 import { chooseSupervisor, whyUnseen } from './choose.ts'
 import { commandAction } from './command.ts'
 import { dependentsCommand, withDependents } from './dependents.ts'
-import { call } from './host.ts'
 import { type Actions, type Supervisor, UNOBSERVED } from './model.ts'
 import { stalePidFile, withPidFileGuard } from './pid-file.ts'
 import { sudoObstacle } from './rights.ts'
@@ -65,7 +66,7 @@ async function observe(given: Subject, peers: readonly Subject[], signal: AbortS
   const dependentsStart = dependentsCommand(facts?.dependents ?? [], commands, survey.callerUid)
   return {
     ...UNOBSERVED,
-    ...(facts === undefined ? actions : asUnit(facts, actions, survey, subject)),
+    ...(facts === undefined ? actions : asUnit(facts, actions, dependentsStart, survey, subject)),
     doubt: fromHost.doubt,
     obstacle,
     stopObstacle: await sudoObstacle(subject, [commands.start, dependentsStart], signal),
@@ -73,11 +74,16 @@ async function observe(given: Subject, peers: readonly Subject[], signal: AbortS
   }
 }
 
-function asUnit(facts: UnitFacts, actions: Actions, survey: Survey, subject: Subject): Partial<Supervisor> {
+function asUnit(
+  facts: UnitFacts,
+  actions: Actions,
+  dependentsStart: ServerCommand | null,
+  survey: Survey,
+  subject: Subject,
+): Partial<Supervisor> {
   const startable = survey.state === 'absent' ? withStopOfExited(facts, actions) : actions
   const watched = withUnitState(facts, startable, subject)
-  const start = dependentsCommand(facts.dependents, subject.commands, survey.callerUid)
-  return { ...watched, ...(start && withDependents(facts, watched, start, subject)) }
+  return { ...watched, ...(dependentsStart && withDependents(facts, watched, dependentsStart, subject)) }
 }
 
 function unitOf({ installation, process }: Survey): Unit | undefined {

@@ -1,9 +1,10 @@
 /* Keeps a launcher from trusting a pid file that names another program, as one may after a reboot. */
 import { nullOnFailure } from '../../support/errors.ts'
+import { call } from '../../support/shell-words.ts'
 import type { PidFile } from '../installation/model.ts'
 import type { Survey } from '../survey/model.ts'
 import { type Route, wrapped } from './command.ts'
-import { call, changeHost } from './host.ts'
+import { changeHost } from './host.ts'
 import type { Actions, MemberAction } from './model.ts'
 
 /** The file may rightly name a wrapper of the server, or a server that the survey cannot see. */

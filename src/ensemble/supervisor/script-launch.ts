@@ -2,12 +2,13 @@
 import { posix } from 'node:path'
 import { mustAgree } from '../../config/rules/mismatches.ts'
 import { attempt } from '../../support/errors.ts'
+import { call } from '../../support/shell-words.ts'
 import type { Launcher } from '../installation/model.ts'
 import { systemProperties } from '../survey/flags.ts'
 import type { Survey } from '../survey/model.ts'
 import { callerEnvironment, type Environment, parseEnvironment } from './caller-environment.ts'
 import type { Route } from './command.ts'
-import { askHost, call, type HostOutput } from './host.ts'
+import { askHost, type HostOutput } from './host.ts'
 
 /** The note of a stop has the path of the configuration, and then this. The environment may contain secrets. */
 export interface ScriptLaunch {

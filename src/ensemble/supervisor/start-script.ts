@@ -5,11 +5,12 @@
 import { posix } from 'node:path'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { call } from '../../support/shell-words.ts'
 import type { Launcher } from '../installation/model.ts'
 import type { Survey } from '../survey/model.ts'
 import { environmentText } from './caller-environment.ts'
 import type { Route } from './command.ts'
-import { askHost, call, changeHost } from './host.ts'
+import { askHost, changeHost } from './host.ts'
 import type { Actions } from './model.ts'
 import { noteOf, type ScriptLaunch } from './script-launch.ts'
 

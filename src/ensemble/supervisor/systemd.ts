@@ -4,8 +4,9 @@ import type { ServerCommand } from '../../config/inventory/inventory.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { isCode, nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { SUSPECT_NAME } from '../../support/secrets.ts'
+import { call } from '../../support/shell-words.ts'
 import { CutShortError, commandAction, type Route, wrapped } from './command.ts'
-import { askHost, call, type HostOutput } from './host.ts'
+import { askHost, type HostOutput } from './host.ts'
 import type { Actions, MemberAction, ServiceState, Supervisor } from './model.ts'
 
 /** The properties that `describe_unit` prints. */

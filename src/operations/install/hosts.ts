@@ -14,7 +14,7 @@ import {
   withUnitCommands,
 } from '../../change/install/servers.ts'
 import { clearSite, runInstaller, siteName, sitesName, stageFiles } from '../../change/install/site.ts'
-import { call, runOnHost } from '../../change/member/host.ts'
+import { runOnHost } from '../../change/member/host.ts'
 import { UNREACHED } from '../../change/restart/gates.ts'
 import { readEnsemble } from '../../config/ensemble.ts'
 import { flagSettings, loadMember } from '../../config/files/load.ts'
@@ -34,6 +34,7 @@ import { SUDO_EXEC } from '../../net/remote/command.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import { sha256 } from '../../support/sha256.ts'
+import { call } from '../../support/shell-words.ts'
 import {
   BACKUP_DIRECTORY,
   CONFIG_NAME,

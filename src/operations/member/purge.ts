@@ -1,10 +1,11 @@
 /* Purges a member's files through its `exec`. The server keeps running, and nothing is written, so the disk may be full. */
 import { dirname } from 'node:path'
 import { accessRefusal } from '../../change/member/edits.ts'
-import { call, runOnHost } from '../../change/member/host.ts'
+import { runOnHost } from '../../change/member/host.ts'
 import { leaseRefusal, requireNoChange } from '../../change/member/lease.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { type Applied, makePlan, refusedPreview } from '../../support/change.ts'
+import { call } from '../../support/shell-words.ts'
 import { type PurgeChange, type PurgeOptions, planPurge } from '../data/purge.ts'
 import { onMember } from './plan.ts'
 import { type MemberRequest, openCopy } from './rehearse.ts'

@@ -25,7 +25,7 @@ import {
   sitesName,
   stageFiles,
 } from '../../change/install/site.ts'
-import { call, runOnHost } from '../../change/member/host.ts'
+import { runOnHost } from '../../change/member/host.ts'
 import type { Target } from '../../config/inventory/target.ts'
 import { epochTextFiles } from '../../datadir/write/member-texts.ts'
 import { serializedSize } from '../../datadir/write/tree-bytes.ts'
@@ -38,6 +38,7 @@ import { throughExec } from '../../net/remote/command.ts'
 import { type Change, LOSES_NOTHING, type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { sha256 } from '../../support/sha256.ts'
+import { call } from '../../support/shell-words.ts'
 import { type InstallPaths, pathsOfInstaller } from '../config/generate/service.ts'
 import { listingOf } from '../config/joiner/listing.ts'
 import { unitOf } from '../config/joiner/service.ts'

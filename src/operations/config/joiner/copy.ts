@@ -1,8 +1,7 @@
 /* Plans the copy of a member's service for a new server, and renders it as the functions of its install script. */
 import { posix } from 'node:path'
 import type { SiteFile } from '../../../change/install/site.ts'
-import { call } from '../../../change/member/host.ts'
-import { quoted } from '../../../support/shell-words.ts'
+import { call, quoted } from '../../../support/shell-words.ts'
 import { quoteForUnit, UNIT_DIRECTORY } from '../generate/service.ts'
 import { rendered } from '../generate/templates.ts'
 import type { Attributes, Peer, PeerEntry, PeerFile } from './peer.ts'

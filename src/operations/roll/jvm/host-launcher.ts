@@ -1,10 +1,11 @@
 /* Runs the launcher of a member's host up to its call of Java, as the service's user and with its environment. */
 import { posix } from 'node:path'
 import type { Route } from '../../../ensemble/supervisor/command.ts'
-import { askHost, call } from '../../../ensemble/supervisor/host.ts'
+import { askHost } from '../../../ensemble/supervisor/host.ts'
 import { withEnvironment } from '../../../ensemble/survey/flags.ts'
 import type { Survey } from '../../../ensemble/survey/model.ts'
 import { packagedScript } from '../../../net/remote/script.ts'
+import { call } from '../../../support/shell-words.ts'
 import { type Caller, callerOf, readText } from './caller.ts'
 import type { Carrier, FlagFile, FlagLauncher, JavaCommand, Texts } from './launcher.ts'
 import { assignsVariable, commandCarriers, expandedCommand, extendsVariable, type Variables } from './service.ts'
