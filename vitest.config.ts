@@ -61,6 +61,9 @@ const common = {
     OCLIF_COLUMNS: '80',
     TZ: 'UTC',
     SUDO_UID: '0',
+    // A command without a target must reach neither the servers of other tests nor those of the developer.
+    ZKOPS_NO_LOCAL: '1',
+    ZKOPS_CONNECT: '',
     MAVEN_OPTS: `${process.env.MAVEN_OPTS ?? ''} -XX:TieredStopAtLevel=1`,
   },
 }

@@ -25,6 +25,7 @@ import { snapshot } from './snapshot.ts'
 import { snapshotDiff } from './snapshot-diff.ts'
 import { snapshotLs } from './snapshot-ls.ts'
 import { startup } from './startup.ts'
+import { targets } from './targets.ts'
 import { walk } from './walk.ts'
 import { znodes } from './znodes.ts'
 
@@ -57,6 +58,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   changes,
   preflight,
   relay,
+  targets,
   member,
   repair,
   addition,

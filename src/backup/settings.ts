@@ -1,23 +1,24 @@
 /* Selects the repository of a command. Flags take precedence over the `backup` entry of the inventory. */
+
 import type { InventoryBackup } from '../config/inventory/inventory.ts'
-import { findTarget, isNoTarget } from '../ensemble/inventory/target.ts'
+import { type Selector, selectorOf } from '../config/inventory/target.ts'
+import { findListedTarget } from '../ensemble/inventory/target.ts'
 import { ZkopsError } from '../support/errors.ts'
 
 /** The flags that select a repository, as they were passed. */
-export interface RepositoryOptions {
+export interface RepositoryOptions extends Selector {
   readonly repo?: string | undefined
   readonly identity?: string | undefined
   readonly recipients?: readonly string[] | undefined
   readonly endpoint?: string | undefined
-  readonly ensemble?: string | undefined
-  readonly inventory?: string | undefined
 }
 
 /** With `--repo`, the inventory is read only if `--ensemble` or `--inventory` is passed too. Throws `usage`. */
 export async function backupSettings(options: RepositoryOptions): Promise<InventoryBackup> {
   const { ensemble, inventory } = options
   const usesInventory = (ensemble ?? inventory) !== undefined
-  const stored = usesInventory || options.repo === undefined ? await inventorySettings(ensemble, inventory) : undefined
+  const stored =
+    usesInventory || options.repo === undefined ? (await findListedTarget(selectorOf(options)))?.backup : undefined
   const repo = options.repo ?? stored?.repo
   if (repo === undefined) {
     throw new ZkopsError('usage', 'no backup repository specified', {
@@ -31,11 +32,4 @@ export async function backupSettings(options: RepositoryOptions): Promise<Invent
     recipients: options.recipients ?? stored?.recipients,
     endpoint: options.endpoint ?? stored?.endpoint,
   }
-}
-
-async function inventorySettings(ensemble?: string, inventory?: string): Promise<InventoryBackup | undefined> {
-  const found = await findTarget({ ensemble, inventory }).catch((error) =>
-    isNoTarget(error) ? undefined : Promise.reject(error),
-  )
-  return found?.target.backup
 }

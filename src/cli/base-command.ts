@@ -3,14 +3,16 @@ import * as Flags from '@oclif/core/flags'
 import { findingText } from '../render/common/findings.ts'
 import { writeJson } from '../render/common/json-stream.ts'
 import { printable, type Style } from '../render/common/style.ts'
+import { type ChosenTarget, onChosenTarget } from '../support/chosen-target.ts'
 import { interrupted, ZkopsError } from '../support/errors.ts'
 import { temporaryNameNotes, withArchivePaths } from '../support/extracted-archives.ts'
 import type { Finding, Severity } from '../support/finding.ts'
 import { noProgress, type Progress, type TaskContext } from '../support/progress.ts'
-import { shutDown } from '../support/shutdown.ts'
+import { setCommandSignal, shutDown } from '../support/shutdown.ts'
 import type { ParsedTime } from '../support/time.ts'
 import type { ValueKinds } from '../support/value-kinds.ts'
 import { onWarning, warn } from '../support/warn.ts'
+import { accessHint } from './access-hint.ts'
 import { extractInputs, rewritingSink } from './archive/inputs.ts'
 import { describeError } from './error-text.ts'
 import { ExitCode } from './exit-codes.ts'
@@ -27,7 +29,17 @@ const LOG_LEVELS = ['error', 'warning', 'info'] as const
 /** Output formats that do not escape control characters in data. */
 const RAW_FORMATS = ['csv', 'toolkit', 'prometheus']
 
-type OutputFlags = Readonly<{ 'log-level'?: Severity; verbose?: boolean; format?: string }>
+type OutputFlags = Readonly<{
+  'log-level'?: Severity
+  verbose?: boolean
+  format?: string
+  quiet?: boolean
+  changes?: boolean
+}>
+
+/** Cron mails every line, and a monitor reads the first. */
+const isUnattended = ({ quiet, changes, format }: OutputFlags): boolean =>
+  quiet === true || changes === true || format === 'nagios' || format === 'prometheus'
 
 /**
  * The base of all commands: global flags, output of results, findings and errors, exit codes, progress and
@@ -65,6 +77,10 @@ export abstract class ZkopsCommand extends Command {
    */
   protected exitsOnClosedPipe = false
   protected isOutputClosed = false
+  /** Whether the command keeps reading files of this host as they grow, which --sudo cannot do for it. */
+  protected followsFiles = false
+  /** The server that was found on this host or at an address. */
+  protected chosenTarget: ChosenTarget | undefined
   private exitsAfterOutput = false
 
   private readonly controller = new AbortController()
@@ -94,6 +110,7 @@ export abstract class ZkopsCommand extends Command {
       firstSignalMs = performance.now()
       this.controller.abort(interrupted())
     }
+    setCommandSignal(this.signal)
     process.on('SIGINT', stop)
     process.on('SIGTERM', stop)
     process.on('SIGHUP', stop)
@@ -113,6 +130,11 @@ export abstract class ZkopsCommand extends Command {
     const { 'log-level': logLevel = 'info', verbose = false, format = '' } = output.flags as OutputFlags
     this.globals = { ...this.globals, verbose, logLevel }
     warnAssumedUtc(output.flags)
+    onChosenTarget((chosen) => {
+      const isNews = chosen.isImplicit && this.chosenTarget === undefined && !isUnattended(output.flags as OutputFlags)
+      if (isNews) this.note(`Using ${printable(chosen.description)}.`)
+      this.chosenTarget = chosen
+    })
     if (RAW_FORMATS.includes(format) && process.stdout.isTTY) this.sink = escapingSink(this.output)
     const { archiveInputs } = this.constructor as typeof ZkopsCommand
     await extractInputs(archiveInputs, output, this.signal, () => this.progress)
@@ -177,6 +199,18 @@ export abstract class ZkopsCommand extends Command {
     this.report(findings)
   }
 
+  /** Prints the same command with more access, if that may resolve the error or refusal with this code. */
+  protected suggestAccess(code: string): void {
+    if (this.chosenTarget === undefined) return
+    const hint = accessHint(code, this.chosenTarget, {
+      command: this.id ?? '',
+      argv: this.argv,
+      takesSudo: 'sudo' in this.ctor.flags && !this.followsFiles,
+    })
+    this.sink?.flush()
+    if (hint !== undefined) this.note(`→ ${printable(hint)}`, 'error')
+  }
+
   /** Call this if a member did not respond: its DNS lookup may hang and keep the process alive. */
   protected exitAfterOutput(): void {
     this.exitsAfterOutput = true
@@ -199,13 +233,20 @@ export abstract class ZkopsCommand extends Command {
     // Any error from a cancelled operation is reported as an interruption.
     const error = this.signal.aborted ? interrupted() : thrown
     const { id: command, argv, ctor: usage } = this
-    const { exitCode, json, text } = describeError(error, { bin: this.config.bin, command, argv, usage })
+    const { exitCode, json, text } = describeError(error, {
+      bin: this.config.bin,
+      command,
+      argv,
+      usage,
+      hasTarget: this.chosenTarget !== undefined,
+    })
     process.exitCode = exitCode
     // The error has to reach stderr even if stdout is closed.
     this.exitsOnClosedPipe = false
     if (this.jsonEnabled()) this.logJson(json)
     this.sink?.flush()
     writeAll(2, Buffer.from(withArchivePaths(text(this.stderrTerminal.style))))
+    this.suggestAccess(json.error.code)
     return undefined
   }
 

@@ -41,9 +41,10 @@ export abstract class ChangeCommand extends ZkopsCommand {
     const { plan, refused, findings } = change
     const planned: PlanResult = { plan, refused, findings }
     const { style } = this.stdoutTerminal
-    this.print(planText(planned, style))
+    this.print(planText(planned, style, this.chosenTarget?.description))
     if (refused !== null) {
       this.repeatIfUnread((errorStyle) => planText(planned, errorStyle))
+      this.suggestAccess(refused.code)
       process.exitCode = ExitCode.Refused
       return flags.execute ? { ...planned, outcome: 'refused', ...NOTHING_APPLIED } : planned
     }

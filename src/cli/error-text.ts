@@ -40,6 +40,8 @@ const CHANGES_FILES = /^(log|snapshot|data|epoch):/
 interface ErrorContext extends Partial<Invocation> {
   readonly bin: string
   readonly usage?: Usage
+  /** The command has found its server, so an example with another one would mislead. */
+  readonly hasTarget?: boolean
 }
 
 /** Converts any thrown value to an exit code, a JSON document, and a message with a hint. */
@@ -67,6 +69,7 @@ type RedactedError = Pick<ZkopsError, 'message' | 'hint' | 'file'> & { readonly 
 /** Derives the hint from the redacted message, so that the hint cannot reveal a hidden argument. */
 function usageHint(code: string, { message, hint }: RedactedError, context: ErrorContext): string | undefined {
   const { bin, command, argv = [], usage } = context
+  if (context.hasTarget) return hint
   const connect = connectHint(message, argv, usage)
   if (connect !== undefined) return redactSecretArguments(connect, secretArguments({ argv, environment: {} }))
   // Some commands take the znode first, and others the files.

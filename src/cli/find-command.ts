@@ -1,6 +1,8 @@
 /** Matches a word of a command name, such as `log`, or several joined by colons, such as `log:dump`. */
 const NAME = /^[a-z][a-z-]*(:[a-z][a-z-]*)*$/
 
+const SHORT_FORMS: ReadonlyMap<string, string> = new Map([['init', 'config:inventory:init']])
+
 /** Finds the longest prefix of `argv` that names a command (`log dump` or `log:dump`), and the remaining arguments. */
 export function findCommand(
   isCommand: (id: string) => boolean,
@@ -8,7 +10,8 @@ export function findCommand(
 ): { id: string | undefined; rest: string[] } {
   const firstOther = argv.findIndex((word) => !NAME.test(word))
   for (let n = firstOther === -1 ? argv.length : firstOther; n > 0; n--) {
-    const id = argv.slice(0, n).join(':')
+    const typed = argv.slice(0, n).join(':')
+    const id = SHORT_FORMS.get(typed) ?? typed
     if (isCommand(id)) return { id, rest: argv.slice(n) }
   }
   return { id: undefined, rest: [...argv] }

@@ -1,5 +1,7 @@
 /* Hints for common usage errors: servers that are specified without --connect, and missing required input. */
+
 import type { Command } from '@oclif/core/command'
+import { isHostAddress } from '../support/host-address.ts'
 
 /** The arguments, flags and examples that a command's class declares. */
 export type Usage = Pick<Command.Class, 'args' | 'examples' | 'flags'>
@@ -9,12 +11,18 @@ const ADDRESSES = new RegExp(String.raw`^${HOST}:\d{2,5}(?:,${HOST}(?::\d{2,5})?
 const NAMES = new RegExp(`^${HOST}(?:,${HOST})*$`, 'i')
 /** The flags that zkCli.sh, Kafka's tools and others use to specify servers. */
 const SERVER_FLAG = /^--?(?:servers?|hosts?|zk|zookeeper|bootstrap-server)$/
-const TARGET_FLAG = /^--(?:connect|ensemble|inventory)\b/
+const TARGET_FLAG = /^-(?:c|-connect|-ensemble|-inventory)\b/
 const MISSING_INPUT = /^(?:missing |expected at least|pass a |specify either |no [a-z ]+ specified)/i
+
+const takesClientPorts = ({ flags }: Pick<Usage, 'flags'>): boolean => flags?.connect?.helpGroup === 'CONNECTION'
 
 /** Suggests --connect if the error `message` is about servers that were specified in another way. */
 export function connectHint(message: string, argv: readonly string[], usage: Usage | undefined): string | undefined {
-  if (usage !== undefined && (usage.flags?.connect === undefined || usage.flags.server?.required)) return undefined
+  if (usage?.args?.address !== undefined) return undefined
+  const address = argv.find((word) => isHostAddress(word) && message.includes(word))
+  if (address && usage?.flags?.connect && !argv.some((word) => TARGET_FLAG.test(word)))
+    return `Did you mean --connect ${address}?`
+  if (usage !== undefined && (!takesClientPorts(usage) || usage.flags.server?.required)) return undefined
   if (argv.some((word) => TARGET_FLAG.test(word))) return undefined
   const words = argv.flatMap((word) => /^(-[^=]+)=(.*)$/s.exec(word)?.slice(1) ?? word)
   const isInMessage = (word: string): boolean => message.split(/[\s"=]+|[:,] /).includes(word)
@@ -42,7 +50,7 @@ export function lacksInput(message: string, argv: readonly string[]): boolean {
 export function memberHint(message: string, { flags }: Usage): string | undefined {
   const readsMember = flags?.member !== undefined && flags.member.helpGroup !== 'ROLL'
   const lacksFiles = readsMember && /logs|input|source|director|argument (A|B|CONFIGS)\b/.test(message)
-  return lacksFiles ? "To read a member's files through exec, pass --ensemble NAME --member ID." : undefined
+  return lacksFiles ? "To read a member's files, pass --connect ssh://HOST, or --ensemble NAME --member ID." : undefined
 }
 
 /** Returns an example of the command, without the surrounding pipeline and with --dry-run instead of --execute. */
@@ -52,7 +60,7 @@ export function exampleOf(name: string, { examples = [], flags }: Usage): string
   const [first] = tails
   if (first === undefined) return undefined
   // A new user has no zkops.yaml, so prefer an example that lists its servers explicitly.
-  const needsInventory = flags?.connect !== undefined && /^($| --)/.test(first) && !/ --(config|from) /.test(first)
+  const needsInventory = takesClientPorts({ flags }) && /^($| --)/.test(first) && !/ --(config|from) /.test(first)
   const named = first.includes(' --ensemble ') ? first : `${first} --ensemble prod`
   const tail = needsInventory ? (tails.find((one) => one.includes(' --connect ')) ?? named) : first
   return name + tail.replace(' --execute', ' --dry-run').replace(' --json', '')

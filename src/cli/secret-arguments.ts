@@ -72,7 +72,12 @@ export function secretArguments({ argv, environment }: Invocation): SecretArgume
     } else if (SECRET_FLAG.test(name)) secrets.push({ text: value })
     else if (name.endsWith('auth-user') && /:./.test(value)) secrets.push({ text: value.slice(value.indexOf(':') + 1) })
   }
-  const variables = [environment.AWS_ENDPOINT_URL, environment.AWS_ENDPOINT_URL_S3, environment.ZKOPS_ENSEMBLE]
+  const variables = [
+    environment.AWS_ENDPOINT_URL,
+    environment.AWS_ENDPOINT_URL_S3,
+    environment.ZKOPS_ENSEMBLE,
+    environment.ZKOPS_CONNECT,
+  ]
   const parts = [...argv, ...variables].flatMap((word) => matchesOf(word ?? '', ARGUMENT_PATTERNS))
   return [...secrets, ...parts.map((text) => ({ text }))]
 }

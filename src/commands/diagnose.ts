@@ -6,9 +6,11 @@ import { html, time } from '../cli/flags/common.ts'
 import { LIVE, liveOptions, RUNNING, stateFile } from '../cli/flags/live.ts'
 import { writeHtmlReport } from '../datadir/write/write-page.ts'
 import type { CollectedBundle } from '../operations/diagnose/collect/collect.ts'
+import { defaultEvidence } from '../operations/diagnose/default-evidence.ts'
 import { diagnoseIncident } from '../operations/diagnose/diagnose.ts'
 import type { DiagnoseResult } from '../operations/diagnose/result.ts'
 import { diagnoseText } from '../render/diagnose/text.ts'
+import { ZkopsError } from '../support/errors.ts'
 import { parseTimeZone } from '../support/time.ts'
 
 const { config: _, ...CONNECTION } = LIVE
@@ -53,12 +55,10 @@ export default class Diagnose extends ZkopsCommand {
     collect: Flags.boolean({ summary: 'Collect logs and host state from all members of the ensemble.' }),
     since: time({
       summary: 'Start of the collected logs: an age such as 2h, or a time (default: 24h).',
-      dependsOn: ['collect'],
     }),
     save: Flags.string({
       summary: 'New file for the collected bundle.',
       helpValue: '<file.tar.gz>',
-      dependsOn: ['collect'],
     }),
     state: stateFile,
     ...CONNECTION,
@@ -71,10 +71,13 @@ export default class Diagnose extends ZkopsCommand {
     const zone = flags['time-zone']
     const timeZone = zone === undefined ? undefined : { name: zone, zone: parseTimeZone(zone) }
     const live = { ...liveOptions({ ...flags, config: undefined }), state: flags.state }
-    const isLive = (flags.ensemble ?? flags.connect ?? flags.inventory) !== undefined
     const paths = [...(argv as string[])]
+    const evidence = flags.collect ? 'hosts' : await defaultEvidence(paths, live)
+    if (evidence !== 'hosts' && (flags.since ?? flags.save) !== undefined) {
+      throw new ZkopsError('usage', `--${flags.since ? 'since' : 'save'} requires --collect`)
+    }
     let bundle: CollectedBundle | undefined
-    if (flags.collect) {
+    if (evidence === 'hosts') {
       const { collectBundle } = await import('../operations/diagnose/collect/collect.ts')
       bundle = await collectBundle({ live, sinceMs: flags.since?.timeMs, save: flags.save, ...this.context })
       paths.push(bundle.directory)
@@ -83,7 +86,7 @@ export default class Diagnose extends ZkopsCommand {
     const result = await diagnoseIncident({
       paths,
       // A bundle contains its own health check.
-      live: isLive && !flags.collect ? live : undefined,
+      live: evidence === 'ports' ? live : undefined,
       inventory: flags.inventory,
       collected: bundle?.target,
       timeZone,
@@ -95,7 +98,7 @@ export default class Diagnose extends ZkopsCommand {
       (await import('../render/diagnose/page.ts')).diagnosePage(result, pageInfo),
     )
     process.exitCode = exitCodeOfFindings(result.findings)
-    if (isLive || flags.collect || result.configs.length > 0) this.exitAfterOutput()
+    if (evidence !== 'files' || result.configs.length > 0) this.exitAfterOutput()
     return result
   }
 }

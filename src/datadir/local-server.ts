@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import { attemptUnless, ZkopsError } from '../support/errors.ts'
 import { rootOf } from './data-files.ts'
-import { localServers } from './installation/local.ts'
+import { localServers } from './installation/processes.ts'
 import { configuredPaths } from './resolve/configs.ts'
 import { isSamePath } from './resolve/stores.ts'
 

@@ -4,6 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { hasInventory } from '../config/inventory/target.ts'
 import { resample } from '../net/observe/ensemble.ts'
 import { sameHost } from '../net/observe/identify.ts'
 import { isKeeper } from '../net/observe/keeper.ts'
@@ -56,7 +57,7 @@ export async function assessEnsemble(found: FoundTarget, options: AssessOptions)
     ),
   )
   const reported = observed.overview.membership
-  const hasOnlyInventory = target.source.kind === 'inventory' && reported === null && !queried.some(isInQuorum)
+  const hasOnlyInventory = hasInventory(target) && reported === null && !queried.some(isInQuorum)
   const isElecting = queried.some((member) => ['looking', 'read-only'].includes(stateOf(member)) && !isKeeper(member))
   const stored =
     hasOnlyInventory && isElecting && readsFiles && server === undefined

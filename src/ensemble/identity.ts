@@ -14,7 +14,7 @@ export interface EnsembleName {
   readonly ensemble: string
   /** The members' client addresses as `host:port`, which identify the ensemble even under another name. */
   readonly members: readonly string[]
-  /** The absolute path of the inventory. Records of earlier releases lack it. */
+  /** The absolute path of the inventory, or the place of a named server. Records of earlier releases lack it. */
   readonly inventory?: string | undefined
   /** A hash of the `exec` commands, if the addresses are only valid behind them. */
   readonly route?: string | undefined
@@ -22,13 +22,20 @@ export interface EnsembleName {
 
 export function ensembleName(target: Target, members: readonly string[] = target.connect.map(hostPort)): EnsembleName {
   const { source, servers } = target
-  const relays = servers.flatMap(({ exec, via }) => (via === 'exec' || /\sexec\s/.test(exec ?? '') ? [exec] : []))
+  const relays = servers
+    .filter(({ execProblem }) => execProblem === undefined)
+    .flatMap(({ exec, via }) => (via === 'exec' || /\sexec\s/.test(exec ?? '') ? [exec] : []))
   return {
     ensemble: targetName(target),
     members,
-    inventory: source.kind === 'inventory' ? resolve(source.file) : undefined,
+    inventory: originOf(source),
     route: relays.length === 0 ? undefined : sha256([...new Set(relays)].sort().join('\n')).slice(0, 16),
   }
+}
+
+function originOf(source: Target['source']): string | undefined {
+  if (source.kind === 'host') return source.place
+  return source.kind === 'inventory' ? resolve(source.file) : undefined
 }
 
 export const sharesMember = (stored: readonly string[], { members }: EnsembleName): boolean =>

@@ -66,7 +66,7 @@ export interface MemberActions {
 }
 
 export interface ActionOptions {
-  readonly target: Target
+  readonly target: Pick<Target, 'servers' | 'ensemble'>
   readonly members: readonly ActionMember[]
   /** A local shell command that restarts a member. */
   readonly exec: string | undefined
@@ -132,7 +132,7 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
     restart(member) {
       const actions = restartActions(supervisor(member))
       if (actions !== undefined) return actions
-      const flag = "pass --exec 'ssh {host} sudo systemctl restart zookeeper'"
+      const flag = "pass --exec 'ssh {host} COMMAND' with the command that restarts it"
       throw noCommandError(
         member.id,
         'restarted',
@@ -167,7 +167,7 @@ const whyOf = ({ doubt }: Supervisor): string => doubt ?? 'no command is configu
 /** `remedy` names the fields of the inventory that supply the command. */
 export function noCommandError(id: number, what: string, supervisor: Supervisor, remedy: string): ZkopsError {
   return new ZkopsError('usage', `server ${id} cannot be ${what}: ${whyOf(supervisor)}`, {
-    hint: `${remedy}. With "${SUDO_EXEC}", zkops finds a unit or start script itself (zkops help inventory).`,
+    hint: `${remedy}. With --connect ssh://HOST --sudo, or "${SUDO_EXEC}", zkops finds a unit or start script itself (zkops help inventory).`,
   })
 }
 
@@ -190,6 +190,7 @@ function valuesOf(member: ActionMember, { target, members, to }: ActionOptions):
     config: server?.config ?? null,
     dataDir: server?.dataDir ?? supplied(dataDir),
     dataLogDir: server?.dataLogDir ?? supplied(dataLogDir),
+    execProblem: server?.execProblem,
     to: to ?? null,
   }
 }

@@ -15,7 +15,13 @@ export function memberCommand(
   return server?.exec ? `zkops ${command}${target!.flags} --member ${server.id}` : undefined
 }
 
-/** The command that prepares the target for reconfig. Without a password source, it prompts for the password. */
-export function enableCommand({ flags, auth }: Pick<Target, 'flags' | 'auth'>): string {
-  return `zkops reconfig enable${flags}${auth === null ? ' --auth-user super' : ''}`
+/** The command that prepares the target for reconfig. It creates a superuser only if it can reach the members' hosts. */
+export function enableCommand({
+  flags,
+  auth,
+  servers,
+  source,
+}: Pick<Target, 'flags' | 'auth' | 'servers' | 'source'>): string {
+  const reachesHosts = source.kind === 'host' || (servers.length > 0 && servers.every(({ exec }) => exec !== null))
+  return `zkops reconfig enable${flags}${auth === null && !reachesHosts ? ' --auth-user super' : ''}`
 }

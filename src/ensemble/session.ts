@@ -3,6 +3,7 @@
  * TLS. The session is always closed afterwards.
  */
 
+import { clientAddresses } from '../config/inventory/target.ts'
 import { type ConnectionEvent, type Session, type SessionOptions, withSession } from '../net/client/session.ts'
 import { isCode, ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
@@ -45,6 +46,17 @@ export interface LiveSession {
   readonly real: (path: string) => string
 }
 
+/** A peer that its host has not confirmed may belong to another ensemble, so it is used only if the named server is down. */
+function sessionAddresses({ source, servers, connect, tls }: Target): Target['connect'] {
+  if (source.kind !== 'host' || !source.isRunning) return connect
+  const own = clientAddresses(
+    servers.filter(({ config }) => config !== null),
+    tls !== null,
+  )
+  const confirmed = connect.filter((address) => own.map(hostPort).includes(hostPort(address)))
+  return confirmed.length > 0 ? confirmed : connect
+}
+
 /** Throws as findTarget and withSession do. */
 export async function withLiveSession<T>(
   options: LiveOptions | FoundTarget,
@@ -52,7 +64,8 @@ export async function withLiveSession<T>(
   work: (live: LiveSession, opened: SessionOptions) => Promise<T>,
 ): Promise<T> {
   const { target, findings } = 'target' in options ? options : await findTarget(options)
-  const { connect, chroot } = target
+  const { chroot } = target
+  const connect = sessionAddresses(target)
   const opened: SessionOptions = {
     connect: connect.map(hostPort).join(','),
     ...(await sessionAccess(auth === undefined ? target : { ...target, auth: null }, prompt)),

@@ -1,6 +1,6 @@
 /* The part of `openInput` that needs the resolver. */
 import { existsSync } from 'node:fs'
-import { basename, dirname, join, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { isDirectory, rootOf, versionDirectoryIn } from '../datadir/data-files.ts'
 import { isRepository } from '../datadir/file-kind.ts'
 import type { ReadLogsOptions } from '../datadir/read/read-logs.ts'
@@ -8,7 +8,7 @@ import type { DataInput, DataLocation } from '../datadir/resolve/input.ts'
 import { type Layout, type LayoutOptions, namedConfig, resolveLayout } from '../datadir/resolve/layout.ts'
 import { pairOf } from '../datadir/resolve/pairs.ts'
 import { ancestors, canonical, hasData, requireReadable, storeAt } from '../datadir/resolve/stores.ts'
-import { isCode, ZkopsError } from '../support/errors.ts'
+import { ZkopsError } from '../support/errors.ts'
 import { quoted } from '../support/shell-words.ts'
 import { warn } from '../support/warn.ts'
 import type { MemberSelection } from './open.ts'
@@ -128,18 +128,6 @@ function warnOfOtherLogs({ unknowns: [unknown], candidates, snapshots }: Layout)
 /** Whether `path` is a directory, and the configuration names the directories of another machine. */
 export async function isCopyOf(path: string, config: string): Promise<boolean> {
   return !existsSync(namedConfig(config).dataDir) && path !== '-' && (await isDirectory(path))
-}
-
-/** Adds a hint to the error for a missing log or snapshot, if its server keeps such files in another directory. */
-export function withOtherDirectoryHint(error: unknown, file: string): unknown {
-  const kind = /^(log|snapshot)\./.exec(basename(file))?.[1]
-  if (!isCode(error, 'input.missing') || kind === undefined || !hasData(storeAt(dirname(file)))) return error
-  const { logs, snapshots } = resolveLayout({ directory: dirname(file) })
-  const [other, key] = kind === 'log' ? [logs, 'dataLogDir'] : [snapshots, 'dataDir']
-  if (canonical(other) === canonical(dirname(file))) return error
-  const moved = join(other, basename(file))
-  const hint = `This server keeps its ${kind}s in its ${key}. Pass ${quoted(existsSync(moved) ? moved : other)}.`
-  return new ZkopsError(error.code, error.message, { file, hint })
 }
 
 /** Throws `input.ambiguous` if the path contains several servers. */

@@ -6,7 +6,7 @@
 
 import { resolve } from 'node:path'
 import type { RepositorySource, TreeRequest } from '../backup/source.ts'
-import type { LiveOptions } from '../config/inventory/target.ts'
+import type { LiveOptions, Selector } from '../config/inventory/target.ts'
 import { findLogs, isDirectory, listLogs, versionDirectoryIn } from '../datadir/data-files.ts'
 import { isRepository, rejectEmptyFile, rejectForeignFile } from '../datadir/file-kind.ts'
 import { isConfigName } from '../datadir/names.ts'
@@ -16,18 +16,19 @@ import type { DataInput, DataLocation } from '../datadir/resolve/input.ts'
 import type { Layout, LayoutOptions } from '../datadir/resolve/layout.ts'
 import { isCode, ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
+import { requireLocalPaths } from '../support/host-address.ts'
 import type { MemberLocation } from './member/open.ts'
 
-/** The values of --ensemble, --inventory and --member. */
-export interface MemberSelection {
-  readonly ensemble: string | undefined
-  readonly inventory: string | undefined
+/** The values of --member, and of the flags that select its ensemble. */
+export interface MemberSelection extends Selector {
   /** Undefined selects every member. */
   readonly ids: readonly number[] | undefined
 }
 
 interface DataRequest extends Omit<LayoutOptions, 'directory'> {
   readonly member?: MemberSelection | undefined
+  /** Selects the server whose files are read if the request names no input. Without it, there is no default. */
+  readonly fallback?: Selector | undefined
   /** A member that `openSides` has opened. It replaces every other input. */
   readonly opened?: MemberLocation | undefined
   /** The values of --repo and its related flags. */
@@ -63,7 +64,8 @@ const directories = () => import('./directories.ts')
 export function openInput(request: LogOptions, need: 'logs'): Promise<LogInput>
 export function openInput(request: TreeOptions, need: 'tree'): Promise<DataInput>
 export function openInput(request: LayoutOptions, need: 'server'): Promise<DataLocation>
-export async function openInput(request: LayoutOptions & DataRequest, need: string): Promise<object> {
+export async function openInput(given: AnyRequest, need: string): Promise<object> {
+  const request = await withDefault(given)
   if (need === 'logs') return logInput(request as LogOptions)
   if (need === 'tree') {
     const input = await treeInput(await forEnsemble(request as TreeOptions))
@@ -71,6 +73,17 @@ export async function openInput(request: LayoutOptions & DataRequest, need: stri
   }
   const member = await openMember(request as MemberOptions, [request.directory])
   return member ?? (await directories()).resolveServerDirectories(request)
+}
+
+type AnyRequest = LayoutOptions & TreeLocation & { readonly logPaths?: readonly string[] }
+
+async function withDefault(request: AnyRequest): Promise<AnyRequest> {
+  const { fallback, member, opened, live, directory, location, logPaths = [], config, logDir, repository } = request
+  if (fallback === undefined || (member ?? opened ?? live) !== undefined) return request
+  const paths = [directory, location, ...logPaths, config, logDir, repository?.repo]
+  requireLocalPaths(fallback, paths)
+  if (paths.some((path) => path !== undefined)) return request
+  return { ...request, ...(await (await import('./default.ts')).defaultFiles(fallback)) }
 }
 
 async function forEnsemble(request: TreeOptions): Promise<TreeOptions> {
@@ -207,7 +220,7 @@ async function directoryIfHasLogs(directory: string | undefined): Promise<readon
 
 async function isFile(path: string): Promise<boolean> {
   const explain = async (error: unknown): Promise<never> =>
-    Promise.reject((await directories()).withOtherDirectoryHint(error, path))
+    Promise.reject(await (await import('./missing-file.ts')).withNearestFiles(error, path))
   if (path !== '-' && (await isDirectory(path).catch(explain))) return false
   rejectForeignFile(path)
   return true

@@ -7,6 +7,15 @@ type Step = () => Promise<unknown>
 
 const steps: Step[] = []
 
+let signal: AbortSignal | undefined
+
+export function setCommandSignal(next: AbortSignal | undefined): void {
+  signal = next
+}
+
+/** Cancels work that belongs to the whole command, and whose result several operations share. */
+export const commandSignal = (): AbortSignal => signal ?? new AbortController().signal
+
 /** The steps run once, in the reverse order of their registration. */
 export function onShutdown(step: Step): void {
   if (!steps.includes(step)) steps.push(step)

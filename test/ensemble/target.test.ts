@@ -2,7 +2,8 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writ
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { findInventory, readInventory } from '../../src/ensemble/inventory/read.ts'
+import { findInventory } from '../../src/ensemble/inventory/find.ts'
+import { readInventory } from '../../src/ensemble/inventory/read.ts'
 import { findTarget, type LiveOptions, passwordOf } from '../../src/ensemble/inventory/target.ts'
 
 let root: string

@@ -4,8 +4,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { inventoryEnsemble } from '../../config/inventory/inventory.ts'
 import { type DiscoveredEnsemble, mergedInventory } from '../../config/inventory/merge.ts'
 import { clientAddresses, type Target } from '../../config/inventory/target.ts'
+import { readYaml, type YamlText } from '../../config/inventory/yaml.ts'
 import { readInventory } from '../../ensemble/inventory/read.ts'
-import { SUDO_EXEC } from '../../net/remote/command.ts'
 import { sandboxesDirectory } from '../../sandbox/directories.ts'
 import type { Change } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -23,28 +23,43 @@ export function inventoryFile({ source, servers }: Target): string | undefined {
     : undefined
 }
 
-/** Throws `usage` unless an inventory lists the servers. */
-export function requireInventory(target: Target): string {
-  const file = inventoryFile(target)
-  if (file !== undefined) return file
-  throw new ZkopsError('usage', '--install requires a zkops.yaml that lists the servers, with exec', {
-    hint: `Create one: zkops config inventory init --connect HOST:PORT --exec '${SUDO_EXEC.slice('exec: '.length)}'`,
-  })
+/** Throws `usage` unless an inventory lists the servers, on disk or in memory. */
+export function requireInventory(target: Target): void {
+  if (inventoryFile(target) !== undefined || target.source.kind === 'host') return
+  throw new ZkopsError(
+    'usage',
+    '--install requires a zkops.yaml that lists the servers, with exec, or an ssh:// address',
+    {
+      hint: 'Pass --connect ssh://HOST --sudo, or save that: zkops init ssh://HOST --sudo',
+    },
+  )
 }
 
-/** The new file, and the target that it gives. Throws `input.*` and `refused.inventory-alias`. */
+/** The inventory of a target that satisfies `requireInventory`. Throws `input.*`. */
+export function inventoryOf(target: Target): { readonly text: string; readonly yaml: YamlText } {
+  if (target.source.kind === 'host') {
+    const text = JSON.stringify({ ensembles: { [target.ensemble!]: target.source.entry } })
+    return { text, yaml: readYaml(text) as YamlText }
+  }
+  const file = inventoryFile(target)!
+  return { yaml: readInventory(file).yaml, text: readTextFile(file, LIMITS.inventory) }
+}
+
+/** The new file, if there is one, and the target that it gives. Throws `input.*` and `refused.inventory-alias`. */
 export function updatedInventory(
   target: Target,
   update: InventoryUpdate,
 ): { readonly drafts: readonly Draft[]; readonly target: Target } {
-  const [file, name] = [requireInventory(target), target.ensemble!]
-  const { yaml } = readInventory(file)
+  requireInventory(target)
+  const file = inventoryFile(target)
+  const name = target.ensemble!
+  const { text: old, yaml } = inventoryOf(target)
   const known = { name, zookeeper: null, connect: null, exact: true, servers: [], ...update }
   const before = yaml.document.toJS()
-  const text = mergedInventory(readTextFile(file, LIMITS.inventory), yaml, known)
+  const text = mergedInventory(old, yaml, known)
   const after = yaml.document.toJS()
   const { servers } = inventoryEnsemble(name, after.ensembles[name])
-  const drafts = isDeepStrictEqual(before, after) ? [] : [draftOf(file, text)!]
+  const drafts = file === undefined || isDeepStrictEqual(before, after) ? [] : [draftOf(file, text)!]
   return { drafts, target: { ...target, servers, connect: clientAddresses(servers, target.tls !== null) } }
 }
 

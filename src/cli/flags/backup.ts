@@ -23,12 +23,15 @@ export const BACKUP_SOURCE = {
   ...TIMELINE,
 }
 
-type RepositoryFlags = Pick<InputFlags, 'repo' | 's3-endpoint' | 'identity' | 'ensemble' | 'inventory'> & {
+type RepositoryFlags = Pick<
+  InputFlags,
+  'repo' | 's3-endpoint' | 'identity' | 'ensemble' | 'inventory' | 'connect' | 'sudo'
+> & {
   readonly recipient?: string[] | undefined
 }
 
 /** Converts the flags to options for `backupSettings`. */
 export function repositoryOptions(flags: RepositoryFlags) {
-  const { repo, identity, recipient, ensemble, inventory } = flags
-  return { repo, endpoint: flags['s3-endpoint'], identity, recipients: recipient, ensemble, inventory }
+  const { repo, identity, recipient, ensemble, inventory, connect, sudo } = flags
+  return { repo, endpoint: flags['s3-endpoint'], identity, recipients: recipient, ensemble, inventory, connect, sudo }
 }

@@ -4,7 +4,8 @@ import { ZkopsError } from '../../support/errors.ts'
 import { configFlag, directoryFlag, type FlagValues, SERVER_USER, zookeeperRelease } from './common.ts'
 
 export const DOCTOR_INPUT_ARG = Args.string({
-  description: 'volume, data directory, version-2 directory or zoo.cfg (default: the dataDir of --config)',
+  description:
+    'volume, data directory, version-2 directory or zoo.cfg (default: the dataDir of --config, or the server of this host)',
 })
 
 /** Flags that describe how the server would be started. */

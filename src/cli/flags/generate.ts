@@ -1,5 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { directoryFlag, duration, fileFlag, INVENTORY_MEMBERS, juteMaxbuffer, size } from './common.ts'
+import { ADDRESS } from './input.ts'
 
 /** Directories on the members' hosts. */
 export const MEMBER_DIRECTORIES = {
@@ -31,14 +32,15 @@ export const LOAD = {
   'jute-maxbuffer': juteMaxbuffer,
 }
 
-/** The members, either listed with --server or read from an inventory. */
+/** The members, either listed with --server or read from an inventory or a host. */
 export const MEMBERS = {
   server: Flags.string({
     summary: 'Members, as [ID=]HOST[:QUORUM:ELECTION[:ROLE]][;CLIENT]. Hosts without ids are numbered from 1.',
     multiple: true,
-    exactlyOne: ['server', 'inventory'],
+    exactlyOne: ['server', 'inventory', 'connect'],
   }),
   ...INVENTORY_MEMBERS,
+  ...ADDRESS,
 }
 
 export const RECONFIG = {

@@ -1,12 +1,15 @@
 /* The flags that select offline input: data directories, and the files of members. */
+
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
+import { ZkopsError } from '../../support/errors.ts'
+import { isHostAddress } from '../../support/host-address.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
 import { configFlag, directoryFlag, REPEATABLE } from './common.ts'
 
 /** Optional, because the configuration file can specify the directory instead. */
 export const DATA_DIRECTORY = Args.string({
-  description: 'volume, data directory, version-2 directory or zoo.cfg',
+  description: 'volume, data directory, version-2 directory or zoo.cfg (default: the server of this host)',
 })
 
 export const DATA_DIRECTORIES = Args.string({
@@ -28,8 +31,28 @@ export const MULTI_DATA_DIR_FLAGS = {
   }),
 }
 
+/** Flags that name a member's host, for commands that need its files. */
+export const ADDRESS = {
+  connect: Flags.string({
+    char: 'c',
+    summary: 'Address of a member: ssh://[USER@]HOST, docker://NAME, podman://NAME or kubectl://[NAMESPACE/]POD.',
+    helpValue: '<address>',
+    helpGroup: 'MEMBER',
+    async parse(input) {
+      if (isHostAddress(input)) return input
+      throw new ZkopsError('usage', "a client port gives no access to a member's files", {
+        hint: 'Pass ssh://HOST, docker://NAME, podman://NAME or kubectl://POD.',
+      })
+    },
+  }),
+  sudo: Flags.boolean({
+    summary: 'Use "sudo -n" on this host, or with the address in --connect.',
+    helpGroup: 'MEMBER',
+  }),
+}
+
 const ID = {
-  summary: "Member whose files are read through the inventory's exec, in place of a path.",
+  summary: 'Member whose files are read, in place of a path (default: the one in --connect).',
   helpValue: '<id>',
   helpGroup: 'MEMBER',
   min: 0,
@@ -38,6 +61,7 @@ const ID = {
 /** Flags that read the files of several members in place of paths. */
 export const MEMBERS = {
   member: Flags.integer({ ...ID, multiple: true, multipleNonGreedy: true, delimiter: ',' }),
+  ...ADDRESS,
   ensemble: Flags.string({
     summary: 'Ensemble of --member (default: ZKOPS_ENSEMBLE, then the default or only ensemble).',
     helpValue: '<name>',
@@ -53,6 +77,7 @@ export const MEMBERS = {
 /** The same for one member. */
 export const MEMBER = {
   member: Flags.integer(ID),
+  ...ADDRESS,
   ensemble: { ...MEMBERS.ensemble, dependsOn: ['member'] },
   inventory: { ...MEMBERS.inventory, dependsOn: ['member'] },
 }
@@ -61,12 +86,14 @@ export interface MemberFlags {
   readonly member?: number | readonly number[] | undefined
   readonly ensemble?: string | undefined
   readonly inventory?: string | undefined
+  readonly connect?: string | undefined
+  readonly sudo?: boolean | undefined
 }
 
 /** Only a flag selects members. ZKOPS_ENSEMBLE alone never makes an offline command contact one. */
-export function membersOf({ member, ensemble, inventory }: MemberFlags) {
-  if ((member ?? ensemble ?? inventory) === undefined) return undefined
-  return { ensemble, inventory, ids: member === undefined ? undefined : [member].flat() }
+export function membersOf({ member, ensemble, inventory, connect, sudo }: MemberFlags) {
+  if ((member ?? ensemble ?? inventory) === undefined && !isHostAddress(connect)) return undefined
+  return { ensemble, inventory, connect, sudo, ids: member === undefined ? undefined : [member].flat() }
 }
 
 export interface InputFlags extends MemberFlags {
@@ -86,7 +113,8 @@ export function inputOf(flags: InputFlags) {
   const repository = { repo, endpoint: flags['s3-endpoint'], identity, timeline }
   // Without --member, --ensemble has the meaning that the command gives it.
   const member = typeof flags.member === 'number' ? membersOf(flags) : undefined
-  return { at, config, logDir, juteMaxbuffer, repository, member }
+  const { ensemble, inventory, connect, sudo } = flags
+  return { at, config, logDir, juteMaxbuffer, repository, member, fallback: { ensemble, inventory, connect, sudo } }
 }
 
 type ServersFlags = Omit<InputFlags, 'log-dir'> & { readonly 'log-dir': readonly string[] | undefined }

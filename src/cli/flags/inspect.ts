@@ -1,6 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
+import { isHostAddress } from '../../support/host-address.ts'
 import { BACKUP_SOURCE } from './backup.ts'
 import { configFlag, type FlagValues, time, znodePath } from './common.ts'
 import { inputOf, MEMBER } from './input.ts'
@@ -56,7 +57,9 @@ export function inspectInput(inputPath: string | undefined, flags: InspectFlags,
     names.find((name) => Boolean((flags as unknown as Readonly<Record<string, unknown>>)[name]))
   const hasMember = flags.member !== undefined
   const offline = hasMember ? 'member' : firstPassed(OFFLINE_FLAGS)
-  const live = firstPassed(LIVE_FLAGS.filter((name) => !hasMember || name !== 'ensemble'))
+  const selectsFiles = (name: string): boolean =>
+    (name === 'ensemble' && hasMember) || (name === 'connect' && isHostAddress(flags.connect))
+  const live = firstPassed(LIVE_FLAGS.filter((name) => !selectsFiles(name)))
   if (inputPath === undefined && offline === undefined) {
     return { live: liveOptions(flags), context: liveContext(signal), sync: flags.sync, heavy: flags.heavy ?? false }
   }

@@ -8,7 +8,7 @@ import type { MemberFlags } from './input.ts'
 
 export const INSTALL = {
   install: Flags.boolean({
-    summary: "Put the files on the hosts through the inventory's exec, start the servers and verify them.",
+    summary: "Put the files on the hosts through the inventory's exec or --connect, start the servers and verify them.",
   }),
   wait: duration({
     summary: 'Timeout for the start of a server (default: 3m, and more for a large tree).',
@@ -24,8 +24,8 @@ export const missingFlag = (flag: string): ZkopsError =>
 
 /** Undefined without --install. */
 export function installOptions(
-  { install, wait, inventory, ensemble }: FlagValues<typeof INSTALL> & Pick<MemberFlags, 'inventory' | 'ensemble'>,
+  { install, wait, inventory, ensemble, connect, sudo }: FlagValues<typeof INSTALL> & Omit<MemberFlags, 'member'>,
   context: TaskContext,
 ) {
-  return install ? { live: { inventory, ensemble }, waitMs: wait, ...context } : undefined
+  return install ? { live: { inventory, ensemble, connect, sudo }, waitMs: wait, ...context } : undefined
 }

@@ -41,7 +41,14 @@ export const LOGIN = {
 /** Flags shared by all live commands: the target servers and the credentials. */
 export const LIVE = {
   ensemble: flag('Ensemble in zkops.yaml (default: ZKOPS_ENSEMBLE, then the default or only ensemble).', '<name>'),
-  connect: flag('Client addresses of the servers.', '<host:port,…>'),
+  connect: Flags.string({
+    char: 'c',
+    summary:
+      'Client addresses of the servers, or one member as ssh://, docker://, podman:// or kubectl:// (default: ZKOPS_CONNECT, zkops.yaml, this host).',
+    helpValue: '<host:port,…>',
+    ...CONNECTION,
+  }),
+  sudo: { ...MEMBERS.sudo, ...CONNECTION },
   config: flag('Configuration file that lists the servers.', '<zoo.cfg>'),
   inventory: { ...MEMBERS.inventory, ...CONNECTION },
   ...LOGIN,
@@ -54,11 +61,12 @@ export const LIVE = {
 type LiveFlags = FlagValues<typeof LIVE>
 
 /** Converts the flags to options for live operations. */
-export function liveOptions(flags: LiveFlags) {
+export function liveOptions(flags: Pick<LiveFlags, keyof typeof RUNNING> & Partial<LiveFlags>) {
   const { ensemble, connect, config, inventory } = flags
   return {
     ensemble,
     connect,
+    sudo: flags.sudo,
     config,
     inventory,
     timeoutMs: flags.timeout,
@@ -78,7 +86,12 @@ export function liveContext(signal: AbortSignal) {
 /** Flags for offline commands that can optionally query running members. */
 export const RUNNING = {
   ensemble: flag('Ensemble in zkops.yaml whose running members are queried.', '<name>'),
-  connect: { ...LIVE.connect, summary: 'Client addresses of running members to query.' },
+  connect: {
+    ...LIVE.connect,
+    summary:
+      'Client addresses of running members to query, or one member as ssh://, docker://, podman:// or kubectl://.',
+  },
+  sudo: LIVE.sudo,
   inventory: LIVE.inventory,
   ...JAVA_CLIENT,
   ...TLS,
@@ -88,10 +101,10 @@ export const RUNNING = {
 
 /** Returns undefined if no members are to be queried. Throws `usage`. */
 export function runningOptions(flags: Pick<LiveFlags, keyof typeof RUNNING>) {
-  const { ensemble, connect, inventory, timeout } = flags
+  const { ensemble, connect, sudo, inventory, timeout } = flags
   const security = { ...credentialFileOptions(flags), admin: adminOptions(flags) }
   if ((ensemble ?? connect ?? inventory) !== undefined)
-    return { ensemble, connect, inventory, timeoutMs: timeout, ...security }
+    return { ensemble, connect, sudo, inventory, timeoutMs: timeout, ...security }
   const given = Object.keys({ ...TLS, ...JAVA_CLIENT, ...ADMIN_SERVER }).find(
     (name) => flags[name as keyof typeof flags] !== undefined,
   )

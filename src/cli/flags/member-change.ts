@@ -1,19 +1,20 @@
 /* The flags with which an offline change acts on a member through its `exec`. */
+
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
+import { isHostAddress, requireLocalPaths } from '../../support/host-address.ts'
 import { COMMA_SEPARATED, duration, type FlagValues } from './common.ts'
+import { ADDRESS } from './input.ts'
 import { LIVE, liveOptions } from './live.ts'
 
-const { connect: _connect, config: _config, ...TARGET } = LIVE
-const ON_MEMBER = { dependsOn: ['member'] }
+const { connect: _connect, sudo: _sudo, config: _config, ...TARGET } = LIVE
 
 /** Selects the member. */
 export const MEMBER_TARGET = {
-  ...(Object.fromEntries(
-    Object.entries(TARGET).map(([name, flag]) => [name, { ...flag, dependsOn: ['member'] }]),
-  ) as typeof TARGET),
+  ...TARGET,
+  ...ADDRESS,
   member: Flags.integer({
-    summary: 'Member to change through exec, in place of a path.',
+    summary: 'Member to change, in place of a path (default: the one in --connect, or on this host).',
     helpValue: '<id>',
     min: 0,
   }),
@@ -22,27 +23,38 @@ export const MEMBER_TARGET = {
 /** For the changes that stop and start the member. */
 export const MEMBER_CHANGE = {
   ...MEMBER_TARGET,
-  'no-start': Flags.boolean({ summary: 'Leave the member stopped.', ...ON_MEMBER }),
+  'no-start': Flags.boolean({ summary: 'Leave the member stopped.' }),
   wait: duration({
     summary: 'Timeout for each command, and then for the member to rejoin (default: initLimit plus one minute).',
-    ...ON_MEMBER,
   }),
   accept: Flags.string({
     summary: 'Risk to accept.',
     options: ['downtime', 'older-data', 'user', 'jvm-flags', 'unverified-executor'],
     helpValue: '<risk>',
     ...COMMA_SEPARATED,
-    ...ON_MEMBER,
   }),
 }
 
 type MemberFlags = FlagValues<typeof MEMBER_TARGET> & Partial<FlagValues<typeof MEMBER_CHANGE>>
 
-/** Undefined without --member. Throws `usage` if one of the `others`, which select local files, is passed too. */
-export function memberRequest(flags: MemberFlags, ...others: readonly (string | undefined)[]) {
-  if (flags.member === undefined) return undefined
+/** Throws `usage` for a flag that has no effect without a member. `own` are those that the command also uses otherwise. */
+function requireNoMemberFlags(flags: MemberFlags, paths: readonly (string | undefined)[], own: object = {}): void {
+  if (!('connect' in own)) requireLocalPaths(flags, paths)
+  const stray = Object.keys(MEMBER_CHANGE).find(
+    (name) => !(name in own) && flags[name as keyof MemberFlags] !== undefined,
+  )
+  if (stray !== undefined) throw new ZkopsError('usage', `--${stray} requires --member`)
+}
+
+/** Undefined without --member. Throws `usage` if one of the `paths`, which select local files, is passed too. */
+export function memberRequest(flags: MemberFlags, paths: readonly (string | undefined)[], own?: object) {
+  if (flags.member === undefined) {
+    requireNoMemberFlags(flags, paths, own)
+    return undefined
+  }
+  const others = [...paths, isHostAddress(flags.connect) ? undefined : flags.connect]
   const other = others.find((one) => one !== undefined)
   if (other !== undefined) throw new ZkopsError('usage', `cannot use both --member and "${other}": pass one of them`)
-  const live = liveOptions({ ...flags, connect: undefined, config: undefined })
+  const live = liveOptions({ ...flags, config: undefined })
   return { id: flags.member, live, starts: !flags['no-start'], waitMs: flags.wait, accept: flags.accept ?? [] }
 }

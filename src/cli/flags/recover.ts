@@ -57,7 +57,7 @@ export function recoverOptions(flags: FlagValues<typeof RECOVER>) {
     })
   }
   return {
-    members: flags.member && membersOf(flags),
+    members: flags.member === undefined ? undefined : membersOf(flags),
     zookeeperHome: flags['zookeeper-home'],
     config,
     truth,

@@ -40,8 +40,9 @@ export const ROLL = {
   }),
   exec: Flags.string({
     summary:
-      'Local shell command that restarts a member, with placeholders such as {id} and {host} (default: from zkops.yaml).',
+      'Local shell command that restarts a member, with placeholders such as {id} and {host} (default: from the host or zkops.yaml). Also spelled --restart.',
     helpValue: '<command>',
+    aliases: ['restart'],
     ...ROLL_GROUP,
   }),
   settle: duration({ summary: 'Pause between members (default: twice syncLimit).', ...ROLL_GROUP }),

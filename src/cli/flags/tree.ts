@@ -8,7 +8,7 @@ import { type TimeZone, timeOf, unixTimeMs } from '../../support/time.ts'
 import { parseZnodePath } from '../../support/znode-path.ts'
 import { ExitCode } from '../exit-codes.ts'
 import { juteMaxbuffer, startTimeMs, TIME_ZONE, timeZoneFromArgv } from './common.ts'
-import { DATA_DIR_FLAGS, type InputFlags, MEMBER } from './input.ts'
+import { DATA_DIR_FLAGS, MEMBER } from './input.ts'
 
 const INPUT_DESCRIPTION =
   'snapshot file (read without logs), - for standard input, or a data directory or zoo.cfg (newest usable snapshot plus logs)'
@@ -66,15 +66,6 @@ export const TREE_FILES = {
 
 /** For commands that only read. */
 export const TREE = { ...TREE_FILES, ...MEMBER }
-
-/** Resolves the input and the znode path. With --config or --member, a single argument is the znode path. */
-export function treeArguments(
-  { place: inputPath, path }: Readonly<Record<'place' | 'path', string | undefined>>,
-  { config, member }: InputFlags,
-) {
-  const isPathOnly = (config ?? member) !== undefined && path === undefined
-  return { location: isPathOnly ? undefined : inputPath, path: parseZnodePath((isPathOnly ? inputPath : path) ?? '/') }
-}
 
 /** An error finding means that the tree is unreliable, and gives exit code 1. */
 export function treeExitCode(findings: readonly Finding[]): number {

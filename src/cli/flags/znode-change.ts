@@ -57,8 +57,8 @@ export const FROM = {
   member: {
     ...MEMBER.member,
     helpGroup: 'TREE',
-    summary: "Member whose files are read through the inventory's exec, in place of --from.",
-    exclusive: ['connect', 'config'],
+    summary: 'Member whose files are read, in place of --from.',
+    exclusive: ['config'],
   },
   ...SOURCE_TREE,
 }

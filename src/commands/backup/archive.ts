@@ -4,11 +4,14 @@ import { repositoryOptions } from '../../cli/flags/backup.ts'
 import { REPOSITORY, WRITE_FLAGS } from '../../cli/flags/backup-commands.ts'
 import { interval, textOrJsonl } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/input.ts'
+import { withDefaultInput } from '../../input/default.ts'
 import { archive } from '../../operations/backup/archive.ts'
 import type { ArchiveEvent } from '../../operations/backup/archiver.ts'
 import { createdText, eventText } from '../../render/backup/backup.ts'
 import { jsonLine } from '../../render/common/json.ts'
 import { printable } from '../../render/common/style.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import { requireLocalPaths } from '../../support/host-address.ts'
 
 export type JsonLine = ArchiveEvent
 
@@ -44,9 +47,17 @@ export default class BackupArchive extends StreamCommand {
 
   /** The output is only informational, so archiving continues if stdout is closed. */
   protected override exitsOnClosedPipe = false
+  protected override followsFiles = true
 
   async run(): Promise<void> {
-    const { args, flags } = await this.parse(BackupArchive)
+    const { args, flags: typed } = await this.parse(BackupArchive)
+    const flags = await withDefaultInput(typed, [args.directory], 'files')
+    if ('member' in flags) {
+      throw new ZkopsError('usage', 'backup archive follows the files of this host, as this user', {
+        hint: 'Run it on the member, with its data directory. From elsewhere, schedule "zkops backup create".',
+      })
+    }
+    requireLocalPaths(flags, [args.directory, flags.config])
     const isComplete = await archive({
       directory: args.directory,
       config: flags.config,

@@ -58,7 +58,7 @@ export default class BackupCreate extends ZkopsCommand {
       timeline: flags.timeline,
       noCreate: flags['no-create'] ?? false,
       onCreated: (repository) => this.note(createdText(repository)),
-      live: liveOptions({ ...flags, connect: undefined, config: undefined }),
+      live: liveOptions({ ...flags, config: undefined }),
       repository: repositoryOptions(flags),
       ...liveContext(this.signal),
       progress: this.progress,

@@ -6,6 +6,7 @@ import { zookeeperRelease } from '../../cli/flags/common.ts'
 import { LOAD, MACHINE, MEMBER_DIRECTORIES, MEMBERS, OUTPUT, RECONFIG } from '../../cli/flags/generate.ts'
 import { INSTALL, installOptions } from '../../cli/flags/install.ts'
 import { askSecret } from '../../cli/terminal/ask-secret.ts'
+import { findServers } from '../../ensemble/inventory/target.ts'
 import {
   EXTRAS,
   type ExplainedResult,
@@ -70,6 +71,7 @@ export default class ConfigGenerate extends ChangeCommand {
       output: flags.output,
       inventory,
       ensemble,
+      found: flags.connect === undefined ? undefined : await findServers({ connect: flags.connect, sudo: flags.sudo }),
       name: flags.name,
       extras: flags.with ?? [],
       dataDir: flags['data-dir'],

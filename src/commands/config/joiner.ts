@@ -1,9 +1,11 @@
 import * as Flags from '@oclif/core/flags'
 import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { configFlag, directoryFlag, zookeeperRelease } from '../../cli/flags/common.ts'
-import { RUNNING, runningOptions } from '../../cli/flags/live.ts'
+import { configFlag, directoryFlag, type FlagValues, zookeeperRelease } from '../../cli/flags/common.ts'
+import { liveOptions, RUNNING, runningOptions } from '../../cli/flags/live.ts'
+import { findInventory } from '../../ensemble/inventory/find.ts'
 import { searchContext } from '../../ensemble/inventory/search-context.ts'
+import { findServers, isNoTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
 import { planJoiner } from '../../operations/config/joiner/joiner.ts'
 import { fmtText } from '../../render/config/fmt.ts'
 import { stepsText } from '../../render/config/steps.ts'
@@ -80,9 +82,7 @@ export default class ConfigJoiner extends ChangeCommand {
         adminPort: flags['admin-port'],
         zookeeperHome: flags['zookeeper-home'],
         keepInventory: flags['keep-inventory'],
-        live:
-          runningOptions(flags) ??
-          (flags.from === undefined ? runningOptions({ ...flags, inventory: await defaultInventory() }) : undefined),
+        live: flags.from === undefined ? await defaultTarget(flags) : runningOptions(flags),
       },
       this.signal,
     )
@@ -94,10 +94,15 @@ export default class ConfigJoiner extends ChangeCommand {
   }
 }
 
-async function defaultInventory(): Promise<string> {
-  const file = (await import('../../ensemble/inventory/read.ts')).findInventory(searchContext())
-  if (file !== undefined) return file
-  throw new ZkopsError('usage', 'no zkops.yaml was found, and no existing member was given', {
-    hint: "Pass --from with a member's zoo.cfg, or --connect, --ensemble or --inventory.",
+/** The printed commands name an inventory that was found, because they may be run in another directory. */
+async function defaultTarget(flags: FlagValues<typeof RUNNING>): Promise<LiveOptions> {
+  const live = liveOptions(flags)
+  if ((flags.ensemble ?? flags.connect ?? flags.inventory) !== undefined) return live
+  const { source } = await findServers(live).catch((error) => {
+    if (!isNoTarget(error)) throw error
+    throw new ZkopsError('usage', 'no zkops.yaml was found, and no existing member was given', {
+      hint: "Pass --from with a member's zoo.cfg, or --connect, --ensemble or --inventory.",
+    })
   })
+  return source.kind === 'inventory' ? { ...live, inventory: findInventory(searchContext()) } : live
 }

@@ -6,6 +6,7 @@ import { MEMBERS } from '../../cli/flags/input.ts'
 import { LINT_CHECKS, LINT_POLICY, lintedMembers, reachesLevel } from '../../cli/flags/lint.ts'
 import { RUNNING, runningOptions } from '../../cli/flags/live.ts'
 import { hasAbandonedLookups } from '../../config/files/names.ts'
+import { withDefaultInput } from '../../input/default.ts'
 import { type LintResult, lintConfigs } from '../../operations/config/lint.ts'
 import { listExplanations } from '../../operations/meta/explain.ts'
 import { lintText } from '../../render/config/lint.ts'
@@ -46,12 +47,14 @@ export default class ConfigLint extends ZkopsCommand {
   }
 
   async run(): Promise<LintResult> {
-    const { argv, flags } = await this.parse(ConfigLint)
-    const members = lintedMembers(argv, flags)
-    const running = runningOptions(flags) ?? (members && { timeoutMs: flags.timeout })
+    const { argv, flags: typed } = await this.parse(ConfigLint)
+    const flags = await withDefaultInput({ ...typed, config: undefined }, argv as string[], 'files')
+    const paths = flags.config === undefined ? (argv as string[]) : [flags.config]
+    const members = lintedMembers(paths, flags)
+    const running = runningOptions(flags) ?? (members && { sudo: flags.sudo, timeoutMs: flags.timeout })
     const isLive = flags.live || running !== undefined
     const result = await lintConfigs({
-      paths: argv as string[],
+      paths,
       members,
       zookeeper: flags.zookeeper,
       checkFiles: flags['check-files'],

@@ -4,6 +4,7 @@ import { ExitCode } from '../../cli/exit-codes.ts'
 import { html, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIRECTORIES, MEMBERS, MULTI_DATA_DIR_FLAGS, multiInputOf } from '../../cli/flags/input.ts'
 import { writeHtmlReport } from '../../datadir/write/write-page.ts'
+import { addressOf } from '../../input/default.ts'
 import { type CompareDataResult, compareData } from '../../operations/data/compare.ts'
 import { membersAgree } from '../../operations/data/snapshot-sync.ts'
 import { dataCompareText } from '../../render/data/compare.ts'
@@ -31,7 +32,12 @@ export default class DataCompare extends ZkopsCommand {
 
   async run(): Promise<CompareDataResult> {
     const { argv, flags } = await this.parse(DataCompare)
-    const result = await compareData({ ...multiInputOf(argv, flags), trees: flags.trees, ...this.context })
+    const connect = flags.connect ?? (argv.length === 0 && process.env.ZKOPS_CONNECT ? addressOf(flags) : undefined)
+    const result = await compareData({
+      ...multiInputOf(argv, { ...flags, connect }),
+      trees: flags.trees,
+      ...this.context,
+    })
     this.print(dataCompareText(result, this.stdoutTerminal.style))
     await writeHtmlReport(flags.html, this.config.version, async (pageInfo) =>
       (await import('../../render/html/data-compare.ts')).dataComparePage(result, pageInfo),

@@ -3,9 +3,11 @@ import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { DOCTOR, DOCTOR_INPUT_ARG, doctorOptions, expandJvmFlags } from '../../cli/flags/doctor.ts'
 import { MEMBER } from '../../cli/flags/input.ts'
+import { withDefaultInput } from '../../input/default.ts'
 import { type DoctorResult, diagnose, isHealthyResult } from '../../operations/data/doctor/doctor.ts'
 import { memberToExamine } from '../../operations/data/doctor/member.ts'
 import { doctorText } from '../../render/data/doctor.ts'
+import { requireLocalPaths } from '../../support/host-address.ts'
 
 export default class DataDoctor extends ZkopsCommand {
   static override summary = 'Diagnose why a server does not start, or what it would lose.'
@@ -35,7 +37,9 @@ export default class DataDoctor extends ZkopsCommand {
   }
 
   async run(): Promise<DoctorResult> {
-    const { args, flags } = await this.parse(DataDoctor, expandJvmFlags(this.argv))
+    const { args, flags: typed } = await this.parse(DataDoctor, expandJvmFlags(this.argv))
+    const flags = await withDefaultInput(typed, [args.directory], 'files')
+    if (flags.member === undefined) requireLocalPaths(flags, [args.directory, flags.config])
     const member = await memberToExamine(this.input(flags), args.directory)
     const result = await diagnose({
       ...doctorOptions(member?.dir ?? args.directory, flags),

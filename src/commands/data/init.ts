@@ -4,6 +4,7 @@ import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { DATA_DIR_FLAGS } from '../../cli/flags/input.ts'
 import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
+import { withDefaultInput } from '../../input/default.ts'
 import { planInit } from '../../operations/data/init.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -34,16 +35,16 @@ export default class DataInit extends ChangeCommand {
   }
 
   async run(): Promise<PlanResult | ChangeResult> {
-    const { args, flags } = await this.parse(DataInit)
+    const { args, flags: typed } = await this.parse(DataInit)
+    const flags = await withDefaultInput(typed, [args.target], 'member')
     const { config, myid = flags.member, role } = flags
     if (myid === undefined) throw new ZkopsError('usage', 'missing required flag --myid, or --member')
-    const member = memberRequest(
-      flags,
+    const member = memberRequest(flags, [
       args.target,
       config,
       flags['log-dir'],
       myid === flags.member ? undefined : `--myid ${myid}`,
-    )
+    ])
     if (member !== undefined) {
       const { planOnMember, initJob } = await import('../../operations/member/jobs.ts')
       const job = initJob(role)

@@ -6,8 +6,10 @@ import { ExitCode } from '../../cli/exit-codes.ts'
 import { duration, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/input.ts'
 import { MEMBER_TARGET, memberRequest } from '../../cli/flags/member-change.ts'
+import { withDefaultInput } from '../../input/default.ts'
 import { planPurge } from '../../operations/data/purge.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
+import { ZkopsError } from '../../support/errors.ts'
 
 export default class DataPurge extends ChangeCommand {
   static override summary = 'Purge old snapshots and logs without losing restorability.'
@@ -25,7 +27,7 @@ export default class DataPurge extends ChangeCommand {
   static override flags = {
     ...DATA_DIR_FLAGS,
     keep: Flags.integer({
-      summary: 'Number of valid snapshots to keep.',
+      summary: 'Number of valid snapshots to keep (default without a path or --member: autopurge.snapRetainCount).',
       min: 1,
       exclusive: ['keep-for'],
     }),
@@ -35,9 +37,14 @@ export default class DataPurge extends ChangeCommand {
   }
 
   async run(): Promise<PlanResult | ChangeResult> {
-    const { args, flags } = await this.parse(DataPurge)
+    const { args, flags: typed } = await this.parse(DataPurge)
+    const flags = await withDefaultInput(typed, [args.directory], 'files')
+    const namesInput = (args.directory ?? typed.config ?? typed.member) !== undefined
+    if (namesInput && (flags.keep ?? flags['keep-for']) === undefined) {
+      throw new ZkopsError('usage', 'no retention specified: pass --keep N or --keep-for 7d')
+    }
     const options = { directory: args.directory, keep: flags.keep, keepForMs: flags['keep-for'], ...this.input(flags) }
-    const member = memberRequest(flags, args.directory, flags.config, flags['log-dir'])
+    const member = memberRequest(flags, [args.directory, flags.config, flags['log-dir']])
     const change = await (member === undefined
       ? planPurge(options)
       : (await import('../../operations/member/purge.ts')).planMemberPurge({ ...member, ...this.context }, options))

@@ -6,6 +6,7 @@ import { textFlag } from '../../cli/flags/common.ts'
 import { DOCTOR, DOCTOR_INPUT_ARG, doctorOptions, expandJvmFlags } from '../../cli/flags/doctor.ts'
 import { LOGIN, liveContext, liveOptions, RUNNING, runningOptions } from '../../cli/flags/live.ts'
 import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
+import { withDefaultInput } from '../../input/default.ts'
 import { chooseRepair, type RepairRequest } from '../../operations/member/choose-repair.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
 
@@ -34,10 +35,11 @@ export default class DataRepair extends ChangeCommand {
   }
 
   async run(): Promise<PlanResult | ChangeResult> {
-    const { args, flags } = await this.parse(DataRepair, expandJvmFlags(this.argv))
+    const { args, flags: typed } = await this.parse(DataRepair, expandJvmFlags(this.argv))
+    const flags = await withDefaultInput(typed, [args.directory], 'member')
     const context = { ...liveContext(this.signal), ...this.context }
     const subject: RepairRequest['subject'] = () => {
-      const member = memberRequest(flags, args.directory, flags.config, flags['log-dir'], flags.connect)
+      const member = memberRequest(flags, [args.directory, flags.config, flags['log-dir']], { ...RUNNING, ...LOGIN })
       const options = { ...doctorOptions(member === undefined ? args.directory : '', flags), ...this.context }
       if (member !== undefined) return { member: { ...member, ...this.context }, input: this.input(flags), options }
       const live = runningOptions(flags) && { ...liveOptions(flags), config: undefined }

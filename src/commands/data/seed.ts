@@ -5,6 +5,7 @@ import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
 import { juteMaxbuffer, zookeeperRelease } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/input.ts'
 import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
+import { withDefaultInput } from '../../input/default.ts'
 import { openInput } from '../../input/open.ts'
 import { planSeed } from '../../operations/data/repair/seed.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
@@ -28,9 +29,10 @@ export default class DataSeed extends ChangeCommand {
   }
 
   async run(): Promise<PlanResult | ChangeResult> {
-    const { args, flags } = await this.parse(DataSeed)
+    const { args, flags: typed } = await this.parse(DataSeed)
+    const flags = await withDefaultInput(typed, [args.directory], 'member')
     const { config, zookeeper, 'accept-loss': acceptLoss } = flags
-    const member = memberRequest(flags, args.directory, config, flags['log-dir'])
+    const member = memberRequest(flags, [args.directory, config, flags['log-dir']])
     if (member !== undefined) {
       const { planOnMember, seedJob } = await import('../../operations/member/jobs.ts')
       const job = seedJob({ server: zookeeper, juteMaxbuffer: flags['jute-maxbuffer'], acceptLoss })

@@ -6,10 +6,11 @@ import { ChangeCommand } from '../../cli/change-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
 import { DATA_DIR_FLAGS } from '../../cli/flags/input.ts'
-import { installOptions } from '../../cli/flags/install.ts'
-import { LIVE } from '../../cli/flags/live.ts'
+import { liveOptions } from '../../cli/flags/live.ts'
 import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
+import { withDefaultInput } from '../../input/default.ts'
 import { listUndo, planUndo, type UndoListing } from '../../operations/data/repair/undo.ts'
+import { undoScope } from '../../operations/data/repair/undo-scope.ts'
 import { undoListText } from '../../render/data/undo.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -29,25 +30,24 @@ export default class DataUndo extends ChangeCommand {
     config: DATA_DIR_FLAGS.config,
     list: Flags.boolean({ summary: 'List the changes that can be undone.' }),
     ...MEMBER_CHANGE,
-    ensemble: LIVE.ensemble,
-    inventory: LIVE.inventory,
-    wait: { ...MEMBER_CHANGE.wait, dependsOn: [] },
     confirm: { ...ACCEPT_LOSS.confirm, summary: 'Confirmation for all members: the name of the ensemble.' },
   }
 
   async run(): Promise<PlanResult | ChangeResult | UndoListing> {
-    const { argv, flags } = await this.parse(DataUndo)
+    const { argv, flags: typed } = await this.parse(DataUndo)
+    const scope = undoScope(argv as string[], typed)
+    const flags = scope === 'server' ? await withDefaultInput(typed, [], 'member') : typed
     const undoInput = { args: argv as string[], config: flags.config }
-    const member = memberRequest(flags, flags.config)
-    if (member === undefined && (flags.ensemble ?? flags.inventory) !== undefined) {
+    if (scope === 'ensemble') {
       if (flags.list || flags.config !== undefined)
         throw new ZkopsError('usage', '--list and --config select one server: pass --member or a path')
       const { planEnsembleUndo } = await import('../../operations/install/undo.ts')
       return this.changeFiles(
-        await planEnsembleUndo(undoInput.args, installOptions({ ...flags, install: true }, this.context)!),
+        await planEnsembleUndo(undoInput.args, { live: liveOptions(flags), waitMs: flags.wait, ...this.context }),
         flags,
       )
     }
+    const member = memberRequest(flags, [flags.config], { wait: MEMBER_CHANGE.wait })
     const remote = member && {
       ...(await import('../../operations/member/jobs.ts')),
       request: { ...member, ...this.context },

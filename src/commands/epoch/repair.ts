@@ -5,6 +5,7 @@ import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIRECTORIES, MULTI_DATA_DIR_FLAGS, multiInputOf } from '../../cli/flags/input.ts'
 import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
+import { withDefaultInput } from '../../input/default.ts'
 import { planEpochRepair } from '../../operations/data/epoch/repair.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
 
@@ -31,8 +32,9 @@ export default class EpochRepair extends ChangeCommand {
   }
 
   async run(): Promise<PlanResult | ChangeResult> {
-    const { argv, flags } = await this.parse(EpochRepair)
-    const member = memberRequest(flags, ...(argv as string[]), flags.config, flags['log-dir']?.[0])
+    const { argv, flags: typed } = await this.parse(EpochRepair)
+    const flags = await withDefaultInput(typed, argv as string[], 'member')
+    const member = memberRequest(flags, [...(argv as string[]), flags.config, flags['log-dir']?.[0]])
     if (member !== undefined) {
       const { planOnMember, epochJob } = await import('../../operations/member/jobs.ts')
       const job = epochJob({ juteMaxbuffer: flags['jute-maxbuffer'], acceptLoss: flags['accept-loss'] })

@@ -1,6 +1,7 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIRECTORIES, MEMBERS, MULTI_DATA_DIR_FLAGS, multiInputOf } from '../../cli/flags/input.ts'
+import { withDefaultInput } from '../../input/default.ts'
 import { type EpochResult, showEpochs } from '../../operations/data/epoch/inspect.ts'
 import { epochText } from '../../render/data/epoch.ts'
 
@@ -19,7 +20,8 @@ export default class EpochShow extends ZkopsCommand {
   static override flags = { ...MULTI_DATA_DIR_FLAGS, ...MEMBERS, 'jute-maxbuffer': juteMaxbuffer }
 
   async run(): Promise<EpochResult> {
-    const { argv, flags } = await this.parse(EpochShow)
+    const { argv, flags: typed } = await this.parse(EpochShow)
+    const flags = await withDefaultInput(typed, argv as string[], 'files')
     return this.present(await showEpochs({ ...multiInputOf(argv, flags), ...this.context }), epochText)
   }
 }

@@ -3,6 +3,7 @@ import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { directoryFlag, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { MEMBERS, membersOf } from '../../cli/flags/input.ts'
+import { withDefaultInput } from '../../input/default.ts'
 import { openSides, type Side } from '../../input/sides.ts'
 import { type CompareLogsResult, compareLogs } from '../../operations/log/diff/compare.ts'
 import { diffText } from '../../render/log/diff.ts'
@@ -32,7 +33,8 @@ export default class LogDiff extends ZkopsCommand {
   }
 
   async run(): Promise<CompareLogsResult> {
-    const { args, flags } = await this.parse(LogDiff)
+    const { args, flags: typed } = await this.parse(LogDiff)
+    const flags = typed.connect === undefined ? typed : await withDefaultInput(typed, [], 'member')
     const [a, b] = await openSides([args.a, args.b], membersOf(flags), { ...this.input(flags), mayEvict: true })
     if (a === undefined || b === undefined) throw new ZkopsError('usage', `missing argument ${a ? 'B' : 'A and B'}`)
     const inputOf = (side: Side, data: string | undefined) =>

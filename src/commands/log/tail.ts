@@ -7,6 +7,7 @@ import { DATA_DIR_FLAGS, MEMBER } from '../../cli/flags/input.ts'
 import { TXN_DATA, TXN_SELECTION } from '../../cli/flags/log.ts'
 import { valueOptions } from '../../cli/flags/value.ts'
 import { resolveSelection } from '../../datadir/read/log-selection.ts'
+import { withDefaultInput } from '../../input/default.ts'
 import { isRepositoryPath, openInput } from '../../input/open.ts'
 import { dumpFilter } from '../../operations/log/dump.ts'
 import { tailLogs } from '../../operations/log/tail/tail-logs.ts'
@@ -43,13 +44,15 @@ export default class LogTail extends StreamCommand {
   }
 
   async run(): Promise<void> {
-    const { args, flags } = await this.parse(LogTail)
+    const { args, flags: typed } = await this.parse(LogTail)
+    this.followsFiles = typed.follow
+    const flags = await withDefaultInput(typed, [args.place], 'files')
     const command = flags['decode-with']
     const decode = command === undefined ? flags.decode : { command }
     const paths = args.place === undefined ? [] : [args.place]
     if (flags.follow && paths.some(isRepositoryPath)) throw new ZkopsError('usage', 'cannot follow a backup repository')
     if (flags.follow && flags.member !== undefined) {
-      throw new ZkopsError('usage', 'cannot follow the log of --member', {
+      throw new ZkopsError('usage', 'cannot follow the log of --member, an address or --sudo', {
         hint: 'Run the command on the member, or watch the changes with "zkops znode watch".',
       })
     }

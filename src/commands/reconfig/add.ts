@@ -4,7 +4,8 @@ import { example } from '../../cli/base-command.ts'
 import { liveContext } from '../../cli/flags/live.ts'
 import { installOf, JOINER_FLAGS, PLAN_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'
-import { prepareReconfig } from '../../operations/reconfig/change.ts'
+import { type PreparedReconfig, prepareReconfig } from '../../operations/reconfig/change.ts'
+import { stepsText } from '../../render/config/steps.ts'
 
 export default class ReconfigAdd extends OnlineChangeCommand {
   static override summary = 'Add servers to a running ensemble.'
@@ -38,10 +39,12 @@ export default class ReconfigAdd extends OnlineChangeCommand {
     }),
   }
 
-  async run(): Promise<CheckedResult> {
+  async run(): Promise<CheckedResult & Pick<PreparedReconfig, 'next'>> {
     const { argv, flags } = await this.parse(ReconfigAdd)
     const request = { kind: 'add', servers: argv as string[], specs: flags.spec ?? [] } as const
     const options = { ...reconfigOptions(flags), request, install: installOf(flags, this.progress) }
-    return this.applyPrepared(await prepareReconfig(options, liveContext(this.signal)), flags)
+    const result = await this.applyPrepared(await prepareReconfig(options, liveContext(this.signal)), flags)
+    this.print(stepsText('The whole addition takes these steps', result.next ?? []))
+    return result
   }
 }

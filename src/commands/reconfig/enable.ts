@@ -12,9 +12,9 @@ const { member: _, ...ALL_MEMBERS } = ROLL
 export default class ReconfigEnable extends OnlineChangeCommand {
   static override summary = 'Enable dynamic reconfiguration with one rolling restart.'
   static override description = [
-    'Set what membership changes need and each zoo.cfg lacks: reconfigEnabled=true, standaloneEnabled=false and a superuser (superDigest) for --auth-user. Each member restarts at most once. A second run changes nothing.',
-    'An existing superuser is never replaced, skipACL is never set, and only the digest of the password is stored. A standalone server becomes an ensemble of one, and is unavailable while it restarts.',
-    'Requires ZooKeeper 3.5.5 or later, and "config" and "restart" in zkops.yaml. Without those fields, the edits and the restart order are printed and the exit code is 5. If interrupted, run "zkops roll resume".',
+    'Set what membership changes need and each zoo.cfg lacks: reconfigEnabled=true, standaloneEnabled=false and a superuser (superDigest). Without --auth-user, its password is created in a private file, and recorded in zkops.yaml. Each member restarts at most once. A second run changes nothing.',
+    'An existing superuser is never replaced, skipACL is never set, and the members get only the digest of the password. A standalone server becomes an ensemble of one, and is unavailable while it restarts.',
+    'Requires ZooKeeper 3.5.5 or later, and access to the hosts through --connect ssh://HOST or zkops.yaml. Without it, the edits and the restart order are printed and the exit code is 5. If interrupted, run "zkops roll resume".',
   ].join('\n\n')
   static override examples = [
     example(

@@ -4,6 +4,7 @@ import { ACCEPT_LOSS, requireConfirmation } from '../../cli/flags/accept-loss.ts
 import { DATA_DIRECTORIES } from '../../cli/flags/input.ts'
 import { installOptions } from '../../cli/flags/install.ts'
 import { RECOVER, recoverOptions } from '../../cli/flags/recover.ts'
+import { withDefaultInput } from '../../input/default.ts'
 import { prepareRecovery } from '../../operations/recover/recover.ts'
 import { stepsText } from '../../render/config/steps.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
@@ -35,7 +36,8 @@ export default class RecoverApply extends ChangeCommand {
   }
 
   async run(): Promise<(PlanResult | ChangeResult) & { readonly next: readonly string[] }> {
-    const { argv, flags } = await this.parse(RecoverApply)
+    const { argv, flags: given } = await this.parse(RecoverApply)
+    const flags = given.install ? given : await withDefaultInput(given, argv as string[], 'files')
     const request = { ...recoverOptions(flags), directories: argv as string[], ...this.context }
     const needsConfirmation =
       flags.execute && !flags['dry-run'] && (flags.output === undefined || flags.confirm !== flags.output)

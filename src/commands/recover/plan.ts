@@ -3,6 +3,7 @@ import { ExitCode } from '../../cli/exit-codes.ts'
 import { DATA_DIRECTORIES } from '../../cli/flags/input.ts'
 import { installOptions } from '../../cli/flags/install.ts'
 import { RECOVER, recoverOptions } from '../../cli/flags/recover.ts'
+import { withDefaultInput } from '../../input/default.ts'
 import { prepareRecovery } from '../../operations/recover/recover.ts'
 import { planText } from '../../render/common/plan.ts'
 import { stepsText } from '../../render/config/steps.ts'
@@ -26,7 +27,8 @@ export default class RecoverPlan extends ZkopsCommand {
   static override flags = RECOVER
 
   async run(): Promise<PlanResult & { readonly next: readonly string[] }> {
-    const { argv, flags } = await this.parse(RecoverPlan)
+    const { argv, flags: given } = await this.parse(RecoverPlan)
+    const flags = given.install ? given : await withDefaultInput(given, argv as string[], 'files')
     const request = { ...recoverOptions(flags), directories: argv as string[], ...this.context }
     const { change, next } = await prepareRecovery(request, installOptions(flags, this.context))
     const { plan, refused, findings } = change

@@ -1,8 +1,9 @@
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
-import { TREE, TREE_INPUT_ARG, TREE_PATH, treeArguments, treeExitCode } from '../../cli/flags/tree.ts'
+import { TREE, TREE_INPUT_ARG, TREE_PATH, treeExitCode } from '../../cli/flags/tree.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
 import { openInput } from '../../input/open.ts'
+import { treeArguments } from '../../input/tree-arguments.ts'
 import type { ValueJson } from '../../render/znode/json.ts'
 import { terminalValueText, valueJson } from '../../render/znode/value.ts'
 import { openOfflineTree } from '../../znodes/offline.ts'
@@ -27,7 +28,7 @@ export default class SnapshotCat extends ZkopsCommand {
 
   async run(): Promise<ValueJson> {
     const { args, flags } = await this.parse(SnapshotCat)
-    const { location, path } = treeArguments(args, flags)
+    const { location, path } = await treeArguments(args, flags)
     const input = await openInput({ ...this.input(flags), location }, 'tree')
     const source = await openOfflineTree({ ...input, focus: { path, children: false } })
     const stored = await valueAt(source, path, flags.decode)

@@ -7,6 +7,7 @@ import { MEMBERS, membersOf } from '../../cli/flags/input.ts'
 import { NODE_VALUES } from '../../cli/flags/snapshot.ts'
 import { pointInTimeFlag } from '../../cli/flags/tree.ts'
 import { valueOptions } from '../../cli/flags/value.ts'
+import { withDefaultInput } from '../../input/default.ts'
 import type { TreeLocation } from '../../input/open.ts'
 import { openSides, type Side } from '../../input/sides.ts'
 import { type DiffSnapshotsResult, diffSnapshots } from '../../operations/snapshot/diff/diff.ts'
@@ -51,7 +52,10 @@ export default class SnapshotDiff extends ZkopsCommand {
   }
 
   async run(): Promise<DiffSnapshotsResult> {
-    const { args, flags } = await this.parse(SnapshotDiff)
+    const { args, flags: typed } = await this.parse(SnapshotDiff)
+    const flags = await (typed.connect === undefined
+      ? withDefaultInput(typed, [args.a], 'files')
+      : withDefaultInput(typed, [], 'member'))
     const { format, stat, config } = flags
     const { style } = this.stdoutTerminal
     const writer = changeWriter({ format, style, ...valueOptions(flags) }, (text) => this.output.write(text))

@@ -1,8 +1,9 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { usageFlags } from '../../cli/flags/browse.ts'
 import { fileFlag, html } from '../../cli/flags/common.ts'
-import { TREE, TREE_INPUT_ARG, TREE_PATH, treeArguments, treeExitCode } from '../../cli/flags/tree.ts'
+import { TREE, TREE_INPUT_ARG, TREE_PATH, treeExitCode } from '../../cli/flags/tree.ts'
 import { writeHtmlReport } from '../../datadir/write/write-page.ts'
+import { treeArguments } from '../../input/tree-arguments.ts'
 import { duSnapshot } from '../../operations/snapshot/du.ts'
 import { diskUsageText } from '../../render/snapshot/du.ts'
 import { type UsageJson, usageJson } from '../../render/znode/json.ts'
@@ -33,7 +34,7 @@ export default class SnapshotDu extends ZkopsCommand {
     const { args, flags } = await this.parse(SnapshotDu)
     const result = await duSnapshot({
       ...this.input(flags),
-      ...treeArguments(args, flags),
+      ...(await treeArguments(args, flags)),
       depth: flags.depth,
       top: flags.top ?? (this.jsonEnabled() ? undefined : DEFAULT_TOP),
       ncdu: flags.ncdu === undefined ? undefined : { file: flags.ncdu, version: this.config.version },

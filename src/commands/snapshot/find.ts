@@ -1,7 +1,8 @@
 import { example, StreamCommand } from '../../cli/base-command.ts'
 import { criteriaOf, FIND } from '../../cli/flags/find.ts'
-import { TREE, TREE_INPUT_ARG, TREE_PATH, treeArguments, treeExitCode } from '../../cli/flags/tree.ts'
+import { TREE, TREE_INPUT_ARG, TREE_PATH, treeExitCode } from '../../cli/flags/tree.ts'
 import { openInput } from '../../input/open.ts'
+import { treeArguments } from '../../input/tree-arguments.ts'
 import type { ZnodeJson } from '../../render/znode/json.ts'
 import { foundLine } from '../../render/znode/text.ts'
 import { findZnodes, KINDS, type NodeKind } from '../../znodes/find.ts'
@@ -31,7 +32,7 @@ export default class SnapshotFind extends StreamCommand {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(SnapshotFind)
-    const { location, path } = treeArguments(args, flags)
+    const { location, path } = await treeArguments(args, flags)
     const criteria = criteriaOf<NodeKind>(flags, path)
     const source = await openOfflineTree(await openInput({ ...this.input(flags), location }, 'tree'))
     const line = foundLine(flags, source)

@@ -1,7 +1,8 @@
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
-import { TREE, TREE_INPUT_ARG, TREE_PATH, treeArguments, treeExitCode } from '../../cli/flags/tree.ts'
+import { TREE, TREE_INPUT_ARG, TREE_PATH, treeExitCode } from '../../cli/flags/tree.ts'
 import { openInput } from '../../input/open.ts'
+import { treeArguments } from '../../input/tree-arguments.ts'
 import { type ListingJson, listingJson } from '../../render/znode/json.ts'
 import { listingText } from '../../render/znode/text.ts'
 import { listChildren } from '../../znodes/listing.ts'
@@ -25,7 +26,7 @@ export default class SnapshotLs extends ZkopsCommand {
 
   async run(): Promise<ListingJson> {
     const { args, flags } = await this.parse(SnapshotLs)
-    const { location, path } = treeArguments(args, flags)
+    const { location, path } = await treeArguments(args, flags)
     const input = await openInput({ ...this.input(flags), location }, 'tree')
     const source = await openOfflineTree({ ...input, focus: { path, children: true } })
     const listing = await listChildren(source, path)

@@ -1,6 +1,7 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
-import { TREE, TREE_INPUT_ARG, TREE_PATH, treeArguments, treeExitCode } from '../../cli/flags/tree.ts'
+import { TREE, TREE_INPUT_ARG, TREE_PATH, treeExitCode } from '../../cli/flags/tree.ts'
 import { openInput } from '../../input/open.ts'
+import { treeArguments } from '../../input/tree-arguments.ts'
 import { treeStateJson, type ZnodeStatJson, znodeJson } from '../../render/znode/json.ts'
 import { statText } from '../../render/znode/text.ts'
 import { znodeAt } from '../../znodes/listing.ts'
@@ -21,7 +22,7 @@ export default class SnapshotStat extends ZkopsCommand {
 
   async run(): Promise<ZnodeStatJson> {
     const { args, flags } = await this.parse(SnapshotStat)
-    const { location, path } = treeArguments(args, flags)
+    const { location, path } = await treeArguments(args, flags)
     const input = await openInput({ ...this.input(flags), location }, 'tree')
     const source = await openOfflineTree({ ...input, focus: { path, children: false } })
     const znode = await znodeAt(source, path)

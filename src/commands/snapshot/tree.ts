@@ -1,7 +1,8 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { TREE_LIMITS } from '../../cli/flags/browse.ts'
-import { TREE, TREE_INPUT_ARG, TREE_PATH, treeArguments, treeExitCode } from '../../cli/flags/tree.ts'
+import { TREE, TREE_INPUT_ARG, TREE_PATH, treeExitCode } from '../../cli/flags/tree.ts'
 import { openInput } from '../../input/open.ts'
+import { treeArguments } from '../../input/tree-arguments.ts'
 import { branchJson, type TreeJson, treeStateJson } from '../../render/znode/json.ts'
 import { treeText } from '../../render/znode/text.ts'
 import { treeBelow } from '../../znodes/listing.ts'
@@ -22,7 +23,7 @@ export default class SnapshotTree extends ZkopsCommand {
 
   async run(): Promise<TreeJson> {
     const { args, flags } = await this.parse(SnapshotTree)
-    const { location, path } = treeArguments(args, flags)
+    const { location, path } = await treeArguments(args, flags)
     const source = await openOfflineTree(await openInput({ ...this.input(flags), location }, 'tree'))
     const branch = await treeBelow(source, { ...flags, path })
     this.print(treeText(branch, this.stdoutTerminal.style))

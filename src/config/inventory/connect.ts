@@ -49,6 +49,6 @@ export function parseAddress(text: string): Address {
 
 function invalidAddress(text: string): ZkopsError {
   return new ZkopsError('usage', `invalid address "${text}": expected host:port`, {
-    hint: 'For example --connect zk1:2181,zk2:2181; IPv6 addresses in brackets.',
+    hint: 'For example --connect zk1:2181,zk2:2181; IPv6 addresses in brackets. Or name one member: ssh://HOST, docker://NAME, podman://NAME or kubectl://POD.',
   })
 }

@@ -54,6 +54,8 @@ export interface InventoryServer {
   readonly ordinal?: number
   /** A command prefix, to which a shell command is appended as the last argument. */
   readonly exec: string | null
+  /** Why no way to this member was found from an address. Every command on it fails with this message. */
+  readonly execProblem?: string | undefined
   readonly via?: Via
   readonly restart: ServerCommand | null
   readonly stop: ServerCommand | null
@@ -137,7 +139,7 @@ interface RawServerDefaults extends Record<CommandName, string | { readonly here
   readonly via: Via
 }
 
-type RawServer = Raw<RawServerDefaults> &
+export type RawServer = Raw<RawServerDefaults> &
   Raw<Omit<InventoryServer, keyof RawServerDefaults>> & { readonly id: number; readonly host: string }
 
 interface RawCredentials {

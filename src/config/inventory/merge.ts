@@ -14,6 +14,8 @@ import {
 } from './inventory.ts'
 import type { YamlText } from './yaml.ts'
 
+type Fields = Readonly<Record<string, unknown>>
+
 export interface DiscoveredEnsemble extends Pick<InventoryEnsemble, 'name' | 'zookeeper' | 'servers'> {
   /** The connect string, for servers that do not report their membership. */
   readonly connect: string | null
@@ -26,8 +28,10 @@ export interface DiscoveredEnsemble extends Pick<InventoryEnsemble, 'name' | 'zo
   readonly removed?: readonly number[]
   /** A server that gets a new id on its host keeps its other fields. */
   readonly renamed?: readonly (readonly [from: number, to: number])[]
-  /** Fields to set on the ensemble, such as `exec`. */
-  readonly fields?: Readonly<Record<string, unknown>>
+  /** Fields to set on the ensemble, such as `exec`. An undefined one is removed. */
+  readonly fields?: Fields
+  /** The same for each server, by id. */
+  readonly serverFields?: ReadonlyMap<number, Fields>
 }
 
 const PORT_NAMES = ['quorum', 'election', 'client', 'secure', 'admin'] as const
@@ -84,10 +88,17 @@ function putEnsemble(document: Document, raw: RawEnsemble | undefined, discovere
     if (!entry.has('servers')) entry.set('servers', new YAMLSeq())
     const list = entry.get('servers')
     if (!isSeq(list)) throw aliasError(path.join('.'))
-    putServer(document, list, { ...raw, ...common }, server, discovered.exact === true)
+    const listed = putServer(document, list, { ...raw, ...common }, server, discovered.exact === true)
+    putFields(document, listed, discovered.serverFields?.get(server.id) ?? {})
   }
-  for (const [key, one] of Object.entries({ ...common, ...discovered.fields }))
-    entry.set(key, document.createNode(one, { flow: true }))
+  putFields(document, entry, { ...common, ...discovered.fields })
+}
+
+function putFields(document: Document, entry: YAMLMap, fields: Fields): void {
+  for (const [key, value] of Object.entries(fields)) {
+    if (value === undefined) entry.delete(key)
+    else entry.set(key, document.createNode(value, { flow: true }))
+  }
 }
 
 /** Returns the fields that all servers of a new ensemble share, so that they are written only once. */
@@ -117,7 +128,7 @@ function putServer(
   all: RawEnsemble,
   desired: InventoryServer,
   exact: boolean,
-): void {
+): YAMLMap {
   const { id, host } = desired
   const at = list.items.findIndex((item) => isMap(item) && Number(item.get('id')) === id)
   const raw = (all.servers ?? []).find((server) => Number(server.id) === id)
@@ -138,6 +149,7 @@ function putServer(
       entry.setIn([field, port], value ?? document.createNode(null))
     }
   }
+  return entry
 }
 
 type Field = readonly [key: string, value: unknown]

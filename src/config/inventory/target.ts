@@ -1,8 +1,10 @@
 /*
- * The target of a live command. It comes from one source: an ensemble in the inventory, a connect string or a zoo.cfg.
- * Flags and environment variables override the inventory's passwords, TLS settings and timeout.
+ * The target of a live command. It comes from one source: an ensemble in the inventory, a connect string, a zoo.cfg
+ * or a host. Flags and environment variables override the inventory's passwords, TLS settings and timeout.
  */
+
 import { ZkopsError } from '../../support/errors.ts'
+import { type HostAddress, hostAddressText, isHostAddress, parseHostAddress } from '../../support/host-address.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { type Address, type Connect, parseConnect } from './connect.ts'
 import {
@@ -14,14 +16,28 @@ import {
   type Environment,
   type StoredCredentials,
 } from './credentials.ts'
-import type { InventoryBackup, InventoryEnsemble, InventoryServer, Via } from './inventory.ts'
+import type { InventoryBackup, InventoryEnsemble, InventoryServer, RawEnsemble, Via } from './inventory.ts'
 
 export type { Environment, TargetAuth } from './credentials.ts'
 
 export type TargetServer = InventoryServer
 
+/** An ensemble that was found from this host or from one address. */
+export interface HostSource {
+  readonly kind: 'host'
+  readonly address: HostAddress
+  readonly sudo: boolean
+  /** Identifies the named server in journals and health states, as the path of an inventory does. */
+  readonly place: string
+  /** The id of the named server, if it is known. */
+  readonly ownId: number | undefined
+  readonly isRunning: boolean
+  /** The ensemble as an entry of an inventory that exists only in memory. */
+  readonly entry: RawEnsemble
+}
+
 export interface Target extends Credentials, Pick<InventoryEnsemble, 'thresholds' | 'zookeeper'> {
-  /** The name in the inventory, or null for a connect string or a zoo.cfg. */
+  /** The name in the inventory or that of the named host, or null for a connect string or a zoo.cfg. */
   readonly ensemble: string | null
   /** The name in results, if `connect` no longer has the addresses as they were specified. */
   readonly name?: string
@@ -29,6 +45,7 @@ export interface Target extends Credentials, Pick<InventoryEnsemble, 'thresholds
     | { readonly kind: 'inventory'; readonly file: string }
     | { readonly kind: 'connect' }
     | { readonly kind: 'config'; readonly file: string }
+    | HostSource
   /** The members that are known before connecting. Empty for a connect string. */
   readonly servers: readonly TargetServer[]
   /** Ids of servers whose client port is unknown and was copied from another member. */
@@ -46,13 +63,24 @@ export interface Target extends Credentials, Pick<InventoryEnsemble, 'thresholds
   readonly executor?: LiveOptions['executor']
   /** The flags that select this target and user in another command, such as ` --ensemble prod`. */
   readonly flags: string
+  /** The part of them that offline commands take. */
+  readonly selector: Selector
 }
 
-/** The flags of live commands. A flag that was not passed is undefined. */
-export interface LiveOptions extends CredentialOptions {
+/** The flags that select an ensemble whose members can be reached. */
+export interface Selector {
   readonly inventory?: string | undefined
   readonly ensemble?: string | undefined
   readonly connect?: string | undefined
+  readonly sudo?: boolean | undefined
+}
+
+export function selectorOf({ inventory, ensemble, connect, sudo }: Selector): Selector {
+  return { inventory, ensemble, connect, sudo }
+}
+
+/** The flags of live commands. A flag that was not passed is undefined. */
+export interface LiveOptions extends CredentialOptions, Selector {
   readonly config?: string | undefined
   /** The server that the zoo.cfg belongs to runs on this machine. */
   readonly local?: boolean | undefined
@@ -64,10 +92,18 @@ export interface LiveOptions extends CredentialOptions {
 export type TargetSelection =
   | { readonly kind: 'connect'; readonly connect: Connect }
   | { readonly kind: 'config'; readonly file: string }
-  /** A null name selects the only ensemble or the default one. */
+  | { readonly kind: 'host'; readonly address: HostAddress }
+  /** A null name selects the only ensemble or the default one, and without an inventory this host. */
   | { readonly kind: 'ensemble'; readonly name: string | null }
 
-const DEFAULT_TIMEOUT_MS = 5000
+export const DEFAULT_TIMEOUT_MS = 5000
+
+/** ZKOPS_CONNECT stands for --connect, unless a flag or ZKOPS_ENSEMBLE selects the target. */
+export function withConnectVariable(options: LiveOptions, { ZKOPS_CONNECT, ZKOPS_ENSEMBLE }: Environment): LiveOptions {
+  const { inventory, ensemble, connect, config } = options
+  const isSelected = (inventory ?? ensemble ?? connect ?? config) !== undefined || Boolean(ZKOPS_ENSEMBLE)
+  return isSelected || !ZKOPS_CONNECT ? options : { ...options, connect: ZKOPS_CONNECT }
+}
 
 /** Throws `usage` if more than one source is specified. */
 export function selectTargetSource(options: LiveOptions, environment: Environment): TargetSelection {
@@ -81,6 +117,7 @@ export function selectTargetSource(options: LiveOptions, environment: Environmen
   if (inventory !== undefined && (connect ?? config) !== undefined) {
     throw new ZkopsError('usage', `--inventory cannot be used with --${given[0]![0]}`)
   }
+  if (isHostAddress(connect)) return { kind: 'host', address: parseHostAddress(connect!) }
   if (connect !== undefined) return { kind: 'connect', connect: parseConnect(connect) }
   if (config !== undefined) return { kind: 'config', file: config }
   return { kind: 'ensemble', name: ensemble ?? (environment.ZKOPS_ENSEMBLE || null) }
@@ -88,7 +125,7 @@ export function selectTargetSource(options: LiveOptions, environment: Environmen
 
 /** A target as its source defines it, before flags are applied. */
 export interface TargetBase
-  extends Omit<Target, keyof Credentials | 'timeoutMs' | 'flags' | 'clientConfig'>,
+  extends Omit<Target, keyof Credentials | 'timeoutMs' | 'flags' | 'selector' | 'clientConfig'>,
     StoredCredentials {
   readonly timeoutMs: number | null
   /** Replaces `connect` if TLS is enabled. */
@@ -137,8 +174,9 @@ export function withOptions(
   const connect = secure ? (secureConnect ?? base.connect) : base.connect
   if (connect.length === 0) throw noClientPort(base, secure)
   const timeoutMs = options.timeoutMs ?? base.timeoutMs ?? DEFAULT_TIMEOUT_MS
-  const flags = targetFlags({ ...options, ensemble: base.ensemble ?? undefined })
-  const target = { ...common, connect, timeoutMs, flags, clientConfig: options.clientConfig ?? clientConfig }
+  const selector = selectorOf({ ...options, ensemble: base.source.kind === 'inventory' ? base.ensemble! : undefined })
+  const flags = targetFlags({ ...options, ...selector })
+  const target = { ...common, connect, timeoutMs, flags, selector, clientConfig: options.clientConfig ?? clientConfig }
   return { ...target, ...credentials, ...(options.executor && { executor: options.executor }) }
 }
 
@@ -154,9 +192,10 @@ function noClientPort(base: TargetBase, secure: boolean): ZkopsError {
 
 export function targetFlags(live: LiveOptions): string {
   const { inventory, ensemble, connect, config } = live
-  return Object.entries({ inventory, ensemble, connect, config, ...credentialFlags(live) })
+  const values = Object.entries({ inventory, ensemble, connect, config, ...credentialFlags(live) })
     .map(([name, value]) => (value === undefined ? '' : ` --${name} ${quoted(value)}`))
     .join('')
+  return live.sudo ? `${values} --sudo` : values
 }
 
 function nameOf({ ensemble, source }: TargetBase): string {
@@ -164,10 +203,18 @@ function nameOf({ ensemble, source }: TargetBase): string {
 }
 
 /** The server that --member selects. Throws `usage` if the target has none with this id. */
-export function selectedServer({ ensemble, servers }: Target, id: number): TargetServer {
+export function selectedServer({ ensemble, servers }: Pick<Target, 'ensemble' | 'servers'>, id: number): TargetServer {
   const server = servers.find((candidate) => candidate.id === id)
   if (server !== undefined) return server
   throw new ZkopsError('usage', `${ensemble} has no server ${id}`, {
     hint: `Pass one of these ids to --member: ${servers.map((known) => known.id).join(', ')}.`,
   })
+}
+
+/** Whether the servers come from an inventory, on disk or in memory. */
+export const hasInventory = ({ source }: Pick<Target, 'source'>): boolean =>
+  source.kind === 'inventory' || source.kind === 'host'
+
+export function addressFlags({ address, sudo }: HostSource): string[] {
+  return ['--connect', hostAddressText(address), ...(sudo ? ['--sudo'] : [])]
 }

@@ -2,7 +2,8 @@
 
 import { attemptUnless, ZkopsError } from '../../support/errors.ts'
 import { textOrEmptySync } from '../../support/text-or-empty.ts'
-import { localInstallations, localServers } from '../installation/local.ts'
+import { localInstallations } from '../installation/local.ts'
+import { localServers } from '../installation/processes.ts'
 import type { ServerListing, Service } from '../installation/record.ts'
 import { configuredPaths } from '../resolve/configs.ts'
 import { isSamePath } from '../resolve/stores.ts'

@@ -1,4 +1,5 @@
 /* Answers whether clients can use each client port of a member now, as seen from this machine. */
+import { hasInventory } from '../../config/inventory/target.ts'
 import { type Member, memberId, settingOf } from '../../config/member.ts'
 import { observeMember } from '../../net/observe/member.ts'
 import type { Membership } from '../../net/observe/membership.ts'
@@ -54,7 +55,7 @@ async function sourcesOf(member: ObservedMember, target: Target, options: PortCh
   const container = server?.exec && (await import('../../net/platform/container.ts')).containerOf(server)
   return {
     member,
-    inventory: target.source.kind === 'inventory' ? server?.ports : undefined,
+    inventory: hasInventory(target) && !target.guessed?.has(server?.id ?? -1) ? server?.ports : undefined,
     membership: member.answer?.membership ?? options.membership ?? file?.config.ensemble,
     fileSetting: file && ((key) => settingOf(file.config, key)?.value),
     isFileUncertain: file?.isUncertain,

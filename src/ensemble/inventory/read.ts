@@ -1,6 +1,3 @@
-/* Finds, reads and validates zkops.yaml. */
-import { existsSync, statSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
 import { inventoryProblems } from '../../config/inventory/check.ts'
 import { type InventoryEnsemble, inventoryEnsemble, type RawEnsemble } from '../../config/inventory/inventory.ts'
 import { normalizeInventory } from '../../config/inventory/normalize.ts'
@@ -12,9 +9,6 @@ import { ZkopsError } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
 import type { Finding } from '../../support/finding.ts'
 import { LIMITS, readTextFile } from '../../support/limits.ts'
-import type { SearchContext } from './search-context.ts'
-
-export const INVENTORY_NAME = 'zkops.yaml'
 
 export interface Inventory {
   readonly file: string
@@ -29,32 +23,6 @@ export interface Inventory {
    * if the selected entry is invalid. Errors in other entries are ignored.
    */
   ensemble(name: string | null): InventoryEnsemble
-}
-
-/** Searches the directory, its ancestors and then the user's configuration. Throws `refused.foreign-inventory`. */
-export function findInventory({ directory: startDirectory, home, environment }: SearchContext): string | undefined {
-  const candidates: string[] = []
-  for (let candidate = resolve(startDirectory); ; candidate = dirname(candidate)) {
-    candidates.push(join(candidate, INVENTORY_NAME))
-    if (candidate === dirname(candidate)) break
-  }
-  candidates.push(join(environment.XDG_CONFIG_HOME || join(home, '.config'), 'zkops', INVENTORY_NAME))
-  const file = candidates.find((candidate) => existsSync(candidate))
-  if (file !== undefined) refuseForeign(file, environment)
-  return file
-}
-
-/** An inventory names programs to run, so one that another user could have planted is not used automatically. */
-function refuseForeign(file: string, { SUDO_UID }: SearchContext['environment']): void {
-  const own = process.getuid?.()
-  const { uid, mode } = statSync(file)
-  const trusted = own === undefined || [0, own, SUDO_UID === undefined ? own : Number(SUDO_UID)].includes(uid)
-  if (trusted && (mode & 0o002) === 0) return
-  const why = trusted ? 'the file is world-writable' : 'the file belongs to another user'
-  throw new ZkopsError('refused.foreign-inventory', `refusing to use ${file} automatically: ${why}`, {
-    file,
-    hint: `If you trust the file, pass --inventory ${file}`,
-  })
 }
 
 /** Throws `input.*` if the file is unreadable or invalid outside its ensembles. Other problems become findings. */

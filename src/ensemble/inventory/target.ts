@@ -1,7 +1,8 @@
 /*
  * Determines the target of a live command:
  *
- * 1. --connect, --config or --ensemble selects it, else ZKOPS_ENSEMBLE, else the inventory's only or default ensemble.
+ * 1. --connect, --config or --ensemble selects it, else ZKOPS_ENSEMBLE, else ZKOPS_CONNECT, else the inventory's only or
+ *    default ensemble, else this host.
  * 2. The inventory is --inventory, else zkops.yaml in the working directory or an ancestor, else the user's own.
  *    A name that is not in it may refer to a sandbox. A sandbox is never selected implicitly.
  * 3. Flags take precedence over the environment, and the environment over the inventory.
@@ -15,11 +16,13 @@ import type { InventoryAdmin } from '../../config/inventory/inventory.ts'
 import {
   baseOfConnect,
   baseOfEnsemble,
+  type Environment,
   type LiveOptions,
   selectTargetSource,
   type Target,
   type TargetAuth,
   type TargetBase,
+  withConnectVariable,
   withOptions,
 } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
@@ -27,8 +30,10 @@ import { clientSettings } from '../../net/client/settings.ts'
 import { allowScriptTime } from '../../net/remote/time-limit.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import { isHostAddress } from '../../support/host-address.ts'
 import { LIMITS, readTextFile } from '../../support/limits.ts'
 import { warn } from '../../support/warn.ts'
+import { findInventory, INVENTORY_NAME } from './find.ts'
 import { type SearchContext, searchContext } from './search-context.ts'
 
 const NO_SERVERS = 'no servers specified'
@@ -42,14 +47,14 @@ export interface FoundTarget {
 }
 
 /** Throws `usage.*` if the target is ambiguous or missing, and `input.*` if a file cannot be read. */
-export async function findTarget(options: LiveOptions, search: SearchContext = searchContext()): Promise<FoundTarget> {
+export async function findTarget(flags: LiveOptions, search: SearchContext = searchContext()): Promise<FoundTarget> {
+  const options = withConnectVariable(flags, search.environment)
   // Invalid settings must not be mistaken for a member's failure later.
   clientSettings()
   const { base, findings, isSandbox } = await baseOf(options, search)
-  const configs = await clientConfigsOf(base, options)
   // A sandbox's superuser has its own password. The one in the environment belongs to a real ensemble.
   const masked = isSandbox && options.authUser === undefined ? { ZKOPS_PASSWORD: undefined } : {}
-  const target = withOptions(base, options, { ...search.environment, ...masked }, configs)
+  const target = await targetOf(base, options, { ...search.environment, ...masked })
   allowScriptTime(target.timeoutMs)
   const hasWildcard =
     target.source.kind === 'config' && target.servers.some(({ host }) => hostKind(host) === 'wildcard')
@@ -57,6 +62,33 @@ export async function findTarget(options: LiveOptions, search: SearchContext = s
     target: hasWildcard ? await (await import('./own-host.ts')).withOwnHost(target, options.local === true) : target,
     findings: [...findings, ...passwordFindings(target.auth)],
   }
+}
+
+/** Applies the flags and the credential files. Throws `usage` and `input.*`. */
+export async function targetOf(
+  base: TargetBase,
+  options: LiveOptions,
+  environment: Environment = process.env,
+): Promise<Target> {
+  return withOptions(base, options, environment, await clientConfigsOf(base, options))
+}
+
+/** The target without its credentials, for a command that reads the members' files. Throws like `findTarget`. */
+export async function findServers(flags: LiveOptions, search: SearchContext = searchContext()): Promise<TargetBase> {
+  const { base } = await baseOf(withConnectVariable(flags, search.environment), search)
+  allowScriptTime(flags.timeoutMs ?? base.timeoutMs ?? 0)
+  return base
+}
+
+/** The target as far as the user has written it down. It asks no host, and is undefined if one would have to be asked. */
+export async function findListedTarget(flags: LiveOptions): Promise<Target | undefined> {
+  const search = searchContext()
+  if (flags.sudo || isHostAddress(withConnectVariable(flags, search.environment).connect)) return undefined
+  const environment = { ...search.environment, ZKOPS_NO_LOCAL: 'yes' }
+  const found = await findTarget(flags, { ...search, environment }).catch((error) =>
+    isNoTarget(error) ? undefined : Promise.reject(error),
+  )
+  return found?.target
 }
 
 /** The TLS settings on the command line, for a command that selects no ensemble. Throws `usage` and `input.*`. */
@@ -90,11 +122,23 @@ interface FoundBase {
   readonly isSandbox?: boolean
 }
 
-/** The file readers are imported lazily, so that a check with --connect starts quickly. */
 async function baseOf(options: LiveOptions, search: SearchContext): Promise<FoundBase> {
+  const found = await selectedBase(options, search)
+  if (!options.sudo || found.base.source.kind === 'host') return found
+  throw new ZkopsError('usage', '--sudo applies only to the server of this host, or to an address such as ssh://HOST', {
+    hint: 'For an ensemble in zkops.yaml, put sudo into its exec, or run "zkops init ADDRESS --sudo" again.',
+  })
+}
+
+const discovery = () => import('../discovery/discover.ts')
+
+/** The readers are imported lazily, so that a check with --connect starts quickly. */
+async function selectedBase(options: LiveOptions, search: SearchContext): Promise<FoundBase> {
   const choice = selectTargetSource(options, search.environment)
   if (choice.kind === 'connect') return { base: baseOfConnect(choice.connect), findings: [] }
-  if (choice.kind === 'ensemble') return ensembleBase(choice.name, options.inventory, search)
+  if (choice.kind === 'host')
+    return { base: await (await discovery()).baseOfAddress(choice.address, options), findings: [] }
+  if (choice.kind === 'ensemble') return ensembleBase(choice.name, options, search)
   const [{ readMember }, { baseOfConfig }] = await Promise.all([
     import('../../config/files/read-member.ts'),
     import('../../config/inventory/from-config.ts'),
@@ -102,19 +146,28 @@ async function baseOf(options: LiveOptions, search: SearchContext): Promise<Foun
   return { base: baseOfConfig(readMember(choice.file).member), findings: [] }
 }
 
-async function ensembleBase(name: string | null, given: string | undefined, search: SearchContext): Promise<FoundBase> {
-  const { findInventory, INVENTORY_NAME, readInventory } = await import('./read.ts')
+async function hostBase(options: LiveOptions, { environment }: SearchContext): Promise<FoundBase> {
+  const base = environment.ZKOPS_NO_LOCAL ? undefined : await (await discovery()).baseOfThisHost(options)
+  if (base !== undefined) return { base, findings: [] }
+  const looked = environment.ZKOPS_NO_LOCAL ? '' : 'No server runs or is installed on this host. '
+  throw new ZkopsError('usage', NO_SERVERS, {
+    hint: `${looked}Pass --connect with host:port, ssh://HOST, docker://NAME or kubectl://POD, or save that address: zkops init ADDRESS`,
+  })
+}
+
+async function ensembleBase(name: string | null, options: LiveOptions, search: SearchContext): Promise<FoundBase> {
+  const given = options.inventory
   const file = given ?? findInventory(search)
-  const inventory = file === undefined ? undefined : readInventory(file)
+  if (file === undefined && name === null) return hostBase(options, search)
+  const inventory = file === undefined ? undefined : (await import('./read.ts')).readInventory(file)
   if (name !== null && given === undefined && !inventory?.names.includes(name)) {
     const sandbox = await (await import('./sandbox-ensemble.ts')).sandboxEnsemble(name)
     if (sandbox !== undefined)
       return { base: baseOfEnsemble(sandbox.file, sandbox.ensemble), findings: [], isSandbox: true }
   }
   if (file === undefined || inventory === undefined) {
-    const message = name === null ? NO_SERVERS : `cannot find ensemble ${name}: no ${INVENTORY_NAME} was found`
-    throw new ZkopsError('usage', message, {
-      hint: `Pass --connect host:port or --config zoo.cfg, or create ${INVENTORY_NAME}: zkops config inventory init${name === null ? '' : ` --ensemble ${name}`} --connect host:port.`,
+    throw new ZkopsError('usage', `cannot find ensemble ${name}: no ${INVENTORY_NAME} was found`, {
+      hint: `Pass --connect host:port or --config zoo.cfg, or create ${INVENTORY_NAME}: zkops init ADDRESS --ensemble ${name}`,
     })
   }
   const base = baseOfEnsemble(file, inventory.ensemble(name))

@@ -1,4 +1,5 @@
 /* Checks whether a member will start, rejoin and serve, using only the survey of its host. Pure. */
+
 import { isOn } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import type { Membership } from '../../net/observe/membership.ts'
@@ -8,6 +9,7 @@ import { seesOwnFiles } from '../stop/directories.ts'
 import { judgeStop, stopWarning, type UnsafeStop } from '../stop/verdict.ts'
 import type { Survey } from '../survey/model.ts'
 import { type Answer, checkItem, no, type Outcome, passIfExamined, type Question, unknown } from './answer.ts'
+import { configDirectoryCommand } from './config-directory.ts'
 import {
   type DataEvidence,
   hasData,
@@ -118,13 +120,16 @@ function myidOf({ id, answer }: MemberEvidence, survey: Survey): string | null |
 const migratesToDynamicFile = ({ config }: NextStart, release: Release): boolean =>
   release.minor > 4 && config.dynamic === null && isOn(config, 'reconfigEnabled', release)
 
-function judgeConfigDirectory(id: number, { survey: { configDir }, config }: NextStart): Outcome {
+function judgeConfigDirectory(id: number, { survey, config }: NextStart): Outcome {
+  const { configDir } = survey
   if (configDir?.writable.answer !== 'no') {
     return passIfExamined([
       checkItem(`the directory of ${config.file}`, configDir?.writable.answer === 'yes', UNKNOWN_USER),
     ])
   }
   const problem = `server ${id} cannot store the membership in ${configDir.path}: ${configDir.writable.why}`
-  const fault = no('config-read-only', problem, 'Make that directory writable for the server')
+  const command = configDirectoryCommand(survey)
+  const example = command === undefined ? '' : `, as with "sudo ${command}" on each member`
+  const fault = no('config-read-only', problem, `Make that directory writable for the server${example}`)
   return { ...fault, starts: config.dynamic !== null }
 }

@@ -73,7 +73,8 @@ function asRootOnVolumes({ container, inspected: { Id = '', Image = '', HostConf
 const dataPaths = ({ dataDir, dataLogDir }: Survey): readonly string[] =>
   [dataDir, dataLogDir].flatMap((directory) => directory?.realPath ?? directory?.path ?? [])
 
-async function preludeOf(
+/** The shell code that restores the variables and configuration files of the stopped container. */
+export async function preludeOf(
   { container, inspected, run }: Inspection,
   config: string | null,
 ): Promise<string | ZkopsError> {

@@ -10,7 +10,7 @@ export interface CopiedMember {
 /** A shell word, without the punctuation of the sentence around it. */
 const WORD = String.raw`(?:'[^'\n]*'|\\'|[\w@%+=/-]|[.,:]+(?=[\w/]))+`
 /** A flag with its value, a path, or the id of an undo bundle. */
-const ARGUMENT = new RegExp(String.raw` (?:(?!--list )(--[a-z-]+)(?:=| (?!-))|(?=[-/'\d]))(${WORD})`, 'g')
+const ARGUMENT = new RegExp(String.raw` (?:(?!--(?:list|sudo) )(--[a-z-]+)(?:=| (?!-))|(?=[-/'\d]))(${WORD})`, 'g')
 const NAMES =
   'data [a-z-]+|epoch [a-z]+|log (?:verify|dump|stat|diff)|snapshot (?:verify|show|du)|config lint|znode export'
 const COMMAND = new RegExp(`zkops (${NAMES})((?:${ARGUMENT.source})+)`, 'g')
@@ -25,7 +25,7 @@ export function withMemberCommands(text: string, members: readonly CopiedMember[
       const { id, layout } = members.find((one) => path.startsWith(`${one.layout.root}/`)) ?? {}
       if (layout === undefined) {
         if (!argument.startsWith(' -')) args += argument
-        else if (!/^ --(ensemble|inventory|check-files)\b/.test(argument)) flags += argument
+        else if (!/^ --(ensemble|inventory|connect|sudo|check-files)\b/.test(argument)) flags += argument
       } else if (flag === '--log-dir') {
         if (![layout.dataLogDir.value, layout.logs].includes(path)) return command
       } else if (name === 'snapshot verify' && path.startsWith(`${layout.snapshots}/`)) {

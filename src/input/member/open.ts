@@ -2,7 +2,7 @@
 
 import { basename, dirname, join, resolve } from 'node:path'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
-import { targetFlags } from '../../config/inventory/target.ts'
+import { selectorOf, targetFlags } from '../../config/inventory/target.ts'
 import type { SelectionFlags } from '../../datadir/read/log-selection.ts'
 import { given, inferred, unknown } from '../../datadir/resolve/fact.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
@@ -85,7 +85,7 @@ export async function openMembers(selection: MemberSelection, options: MemberOpt
   })
   const members = await openLocated(await Promise.all(servers.map(locate)), options)
   const copies = members.map(({ layout, remote }) => ({ id: remote.server.id, layout }))
-  const target = targetFlags({ ensemble: selection.ensemble, inventory: selection.inventory })
+  const target = targetFlags(selectorOf(selection))
   const repair = `zkops data repair${target} --member ${copies.length === 1 ? copies[0]!.id : 'ID'}`
   registerRewrite((text, note) => {
     if (!members.some(({ remote }) => text.includes(remote.root))) return text

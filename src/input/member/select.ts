@@ -1,6 +1,6 @@
 /* Finds the members that --ensemble and --member select, and their files. */
 import { selectedServer } from '../../config/inventory/target.ts'
-import { findTarget, isNoTarget, type Target } from '../../ensemble/inventory/target.ts'
+import { findServers, isNoTarget, type Target } from '../../ensemble/inventory/target.ts'
 import { isLocalHost } from '../../ensemble/member-host.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { MemberSelection } from '../open.ts'
@@ -10,12 +10,17 @@ export async function selectMembers({
   ids,
   ...names
 }: MemberSelection): Promise<Pick<Target, 'servers' | 'zookeeper'>> {
-  const { target } = await findTarget(names).catch((error) => {
+  const target = await findServers(names).catch((error) => {
     if (!isNoTarget(error)) throw error
     throw new ZkopsError('usage', '--member requires an inventory, but no zkops.yaml was found', {
-      hint: 'Pass --inventory, or create one: zkops config inventory init --connect host:port',
+      hint: 'Pass --connect with ssh://HOST, docker://NAME or kubectl://POD, or create one: zkops init ADDRESS',
     })
   })
+  if (target.source.kind === 'connect') {
+    throw new ZkopsError('usage', "cannot read a member's files through a client port", {
+      hint: 'Pass --connect with ssh://HOST, docker://NAME or kubectl://POD.',
+    })
+  }
   const known = target.servers.map(({ id }) => id)
   if (known.length === 0) {
     throw new ZkopsError('usage', `the inventory lists no servers for ${target.ensemble}`, {
@@ -25,6 +30,11 @@ export async function selectMembers({
   const servers = [...new Set(ids ?? known)].map((id) => {
     const server = selectedServer(target, id)
     if (server.exec !== null || isLocalHost(server.host)) return { ...server, reachesStopped: true }
+    if (target.source.kind === 'host') {
+      throw new ZkopsError('usage', `cannot read the files of server ${id}: it is on another host`, {
+        hint: `Pass --connect ssh://${server.host} --sudo.`,
+      })
+    }
     throw new ZkopsError('usage', `cannot read the files of server ${id}: the inventory has no exec`, {
       hint: 'Add a line such as "exec: ssh {host}" to the ensemble in zkops.yaml. See: zkops help inventory',
     })

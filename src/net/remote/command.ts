@@ -14,7 +14,10 @@ import { PLAIN_WORD, quoted } from '../../support/shell-words.ts'
 
 /** The values of the placeholders. Null if the member has no such value. */
 export interface CommandValues
-  extends Pick<InventoryServer, 'id' | 'host' | 'zone' | 'dataDir' | 'dataLogDir' | 'config' | 'pod' | 'ordinal'> {
+  extends Pick<
+    InventoryServer,
+    'id' | 'host' | 'zone' | 'dataDir' | 'dataLogDir' | 'config' | 'pod' | 'ordinal' | 'execProblem'
+  > {
   /** The target release of an upgrade. */
   readonly to?: string | null
 }
@@ -52,6 +55,11 @@ export function memberCommand(
 /** Passes a finished shell command to `exec`, or to the local shell if that is null. */
 export function throughExec(shell: string, exec: string | null, values: CommandValues): MemberCommand {
   if (exec === null) return { program: 'sh', args: ['-c', shell], text: shell }
+  if (values.execProblem !== undefined) {
+    // The message is one encoded word, so that nothing in it is taken for a part of the command.
+    const report = `printf '${[...Buffer.from(values.execProblem)].map((byte) => `\\${byte.toString(8)}`).join('')}' >&2`
+    return { program: 'sh', args: ['-c', `${report}; exit 1`], text: exec }
+  }
   const template = withShell(splitWords(exec))
   const argument = DIRECT_EXEC.test(template.join(' ')) && template.at(-1) === '{command}' ? shell : quoted(shell)
   const words = template.map((word) =>

@@ -48,7 +48,7 @@ export async function withInstalledRestore<T>(
     ...options,
     zookeeper,
     output: join(temporary.directory, 'tree'),
-    repository: { ...options.repository, ensemble: target.ensemble! },
+    repository: { ...options.repository, ensemble: target.selector.ensemble },
   }
   return withRestoredTree(request, use, async (catalog, restored) => {
     const { fetched, draft } = restored

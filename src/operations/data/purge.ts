@@ -19,6 +19,7 @@ import { realpath, stat, unlink } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
 import { changeLockFor } from '../../change/files/change-lock.ts'
 import type { OfflineChange } from '../../change/files/guard.ts'
+import { readConfig } from '../../config/files/read-member.ts'
 import { type LogFile, listLogs, logsFrom, rootOf, type SnapshotFile } from '../../datadir/data-files.ts'
 import { directoryArguments } from '../../datadir/disk-full.ts'
 import { openFileCheck } from '../../datadir/open-file-check.ts'
@@ -64,13 +65,24 @@ interface FileToDelete {
   readonly changedMs: number
 }
 
+/** The default and the minimum of autopurge.snapRetainCount. */
+const MIN_RETAINED = 3
+
+/** The number of snapshots that the server's own purge would keep. */
+function configuredRetention({ layout }: DataLocation): number {
+  const config = layout?.config.value
+  const configured = config ? Number(readConfig(config).settings.get('autopurge.snapRetainCount')?.value) : 0
+  return Math.max(configured || 0, MIN_RETAINED)
+}
+
 /** Throws `input.*` when a directory cannot be read. */
 export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
   const location = await openInput(request, 'server')
-  const options = withServerLimit(request, location)
-  if (options.keep === undefined && options.keepForMs === undefined) {
-    throw new ZkopsError('usage', 'no retention specified: pass --keep N or --keep-for 7d')
-  }
+  const hasRetention = (request.keep ?? request.keepForMs) !== undefined
+  const options = withServerLimit(
+    hasRetention ? request : { ...request, keep: configuredRetention(location) },
+    location,
+  )
   const root = rootOf(location.snapshots)
   const runLocked = await changeLockFor(root, [], { freesSpace: true })
   const snapshots = snapshotsIn(listDirectory(location.snapshots), true)

@@ -7,8 +7,7 @@
 import { targetFlags } from '../../config/inventory/target.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
 import { nearestRelease } from '../../config/release.ts'
-import { findTarget } from '../../ensemble/inventory/target.ts'
-import type { CommandTarget } from '../../ensemble/member-command.ts'
+import { findTarget, type Target } from '../../ensemble/inventory/target.ts'
 import { leaderlessPeriods } from '../../serverlog/leaderless.ts'
 import type { Member, MemberEvent } from '../../serverlog/members.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -33,7 +32,7 @@ export interface DiagnoseOptions extends LogOptions {
   /** The ensemble to check, if any. */
   readonly live: LiveTarget | undefined
   /** The ensemble whose bundle has just been collected. */
-  readonly collected?: CommandTarget | undefined
+  readonly collected?: Target | undefined
   readonly inventory?: string | undefined
   readonly withWriteRates: boolean
 }
@@ -103,7 +102,9 @@ export async function diagnoseIncident(options: DiagnoseOptions): Promise<Diagno
     observed: health?.members ?? [],
     hosts: (checked === undefined && bundles?.hosts) || [],
     listed: bundleLint?.listed,
-    bundleFlags: bundles && targetFlags({ inventory: options.inventory, ensemble: bundles.health.ensemble }),
+    bundleFlags:
+      bundles &&
+      targetFlags(options.collected?.selector ?? { inventory: options.inventory, ensemble: bundles.health.ensemble }),
     collected: options.collected,
     target: options.collected ?? (live && (await findTarget(live)).target),
   }

@@ -66,7 +66,7 @@ export async function collectHint(
   logged: number,
 ): Promise<string | undefined> {
   const isOpen = cause === null || isSymptom(cause) || /^(?:health|client)\./.test(cause)
-  if (live !== undefined && live.connect === undefined) {
+  if (live !== undefined) {
     const { servers, flags } = (await findTarget(live)).target
     if (servers.some(({ exec }) => exec !== null) && (isOpen || logged < servers.length))
       return `To add the logs and the state of every member's host, run: zkops diagnose${flags} --collect`

@@ -16,7 +16,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { InventoryBackup } from '../../config/inventory/inventory.ts'
 import { type AssessOptions, assessEnsemble } from '../../ensemble/assess.ts'
 import type { ClientPortKind } from '../../ensemble/client-ports/configured.ts'
-import { type FoundTarget, findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
+import { type FoundTarget, findTarget, type LiveOptions, type Target } from '../../ensemble/inventory/target.ts'
 import { type MemberHealth, memberHealth, type VoterSummary } from '../../ensemble/member-status.ts'
 import { type ObservedTarget, observeFound } from '../../ensemble/observe-target.ts'
 import { isCutOff, isSingleServerUnresponsive } from '../../ensemble/outage.ts'
@@ -147,7 +147,7 @@ export async function checkHealth(options: CheckOptions): Promise<HealthResult> 
     found,
     rules,
     limits,
-    options: { ...options, skip, backup: repository },
+    options: { ...options, skip, backup: repository, local: options.local ?? (await localByDefault(target, options)) },
     file,
     ensembleFile,
     job: jobOf(options),
@@ -159,6 +159,13 @@ export async function checkHealth(options: CheckOptions): Promise<HealthResult> 
   // Cron starts several jobs at once, and unlike a monitor it has no deadline.
   const waitMs = (options.remindMs === undefined ? 2 : 12) * target.timeoutMs
   return withStateLock(file, waitMs, async () => check(run, await readOwnState(file, target, options.server)))
+}
+
+/** A probe of one member stays out of it, because a full disk must not make its platform restart the server. */
+async function localByDefault(target: Target, { server }: CheckOptions): Promise<true | undefined> {
+  const hasOwnAccess = target.source.kind === 'host' || target.servers.some(({ exec }) => exec !== null)
+  if (hasOwnAccess || server !== undefined || process.env.ZKOPS_NO_LOCAL) return undefined
+  return (await import('./local-member.ts')).hasLocalMember(target) || undefined
 }
 
 function jobOf({ output = 'plain', only, skip, warn, critical, local, backup, remindMs }: CheckOptions): Job {

@@ -7,6 +7,7 @@ import { type HealthStatus, statusOf } from './judge.ts'
 import { applicableRules } from './keeper.ts'
 import type { LimitsOf } from './limits.ts'
 import type { Rule } from './rule.ts'
+import { namesOf } from './rule.ts'
 import type { HealthView } from './view.ts'
 
 export interface RuleCheck {
@@ -17,6 +18,11 @@ export interface RuleCheck {
    * @optional
    */
   readonly notChecked?: string
+  /**
+   * @description The members on which the rule was not checked, if it was on the others.
+   * @optional
+   */
+  readonly notCheckedOn?: string
 }
 
 export interface Checks {
@@ -49,13 +55,15 @@ export function checksOf(
     if (gap !== undefined) gaps.set(code, gap)
     if (gap === undefined || status !== 'unknown') return { code, status }
     unchecked.set(code, gap)
-    return { code, status, notChecked: gapText(gap) }
+    return { code, status, notChecked: gapText(gap), ...(gap.members && { notCheckedOn: namesOf(gap.members) }) }
   })
   const isUnchecked = (name: string): boolean => isPersistentGap(unchecked.get(name) ?? unchecked.get(`health.${name}`))
   return {
     checks,
     gaps,
-    toCheckMore: view.members.some(({ answer }) => answer !== null) ? bestStep([...unchecked.values()]) : undefined,
+    toCheckMore: view.members.some(({ answer }) => answer !== null)
+      ? bestStep([...unchecked.values()], unchecked.get('health.disk-usage'))
+      : undefined,
     isUnanswered: (only) => only.length > 0 && (applied.length < rules.length || only.every(isUnchecked)),
   }
 }

@@ -50,16 +50,21 @@ export const whyNotFromAdmin = ({ answer }: ObservedMember): Reason =>
   answer?.via === 'admin' || answer?.version?.startsWith('3.4.') ? 'unreported' : 'admin'
 
 const STEPS: Readonly<Partial<Record<Reason, string>>> = {
-  host: 'set exec in zkops.yaml, or pass --local on each member',
+  host: 'pass --connect ssh://HOST, set exec in zkops.yaml, or run this on each member',
   stateless: 'pass --state FILE',
   whitelist: 'add mntr and conf to 4lw.commands.whitelist',
   admin: 'enable the AdminServer, on port 8080 or ports.admin of zkops.yaml',
 }
 
-/** The step that closes the most gaps. Host checks that were configured and failed take precedence. */
-export function bestStep(gaps: readonly Gap[]): string | undefined {
+/**
+ * The step that closes the most gaps. Host checks that were configured and failed take precedence, and then `disks`, the
+ * gap of the one rule that the summary names.
+ */
+export function bestStep(gaps: readonly Gap[], disks?: Gap): string | undefined {
   const failed = gaps.find(({ reason }) => reason === 'process')
   if (failed !== undefined) return `run as the server's user, or set config in zkops.yaml (${gapText(failed)})`
+  if (disks?.reason === 'off') return 'omit --no-local'
+  if (disks?.reason === 'host') return STEPS.host
   const byStep = [...groupBy(gaps, ({ reason }) => STEPS[reason])]
   return byStep.sort(([, a], [, b]) => b.length - a.length)[0]?.[0]
 }

@@ -83,7 +83,7 @@ export function platformRefusal(servers: readonly InventoryServer[]): Refusal | 
   const contained = servers.find(({ exec }) => entersContainer(exec) || /\{(pod|ordinal)\}/.test(exec ?? ''))
   if (contained !== undefined) return containerRefusal(/\b(kubectl|oc) |\{pod\}/.test(contained.exec!))
   const executor = servers.find(({ exec }) => exec === null)
-  const advice = `Set it for the ensemble in zkops.yaml, as in "${SUDO_EXEC}"`
+  const advice = `Pass --connect ssh://HOST --sudo, or set it for the ensemble in zkops.yaml, as in "${SUDO_EXEC}"`
   return executor === undefined ? null : refusal('no-executor', `${siteName({ executor })} has no exec. ${advice}`)
 }
 

@@ -2,11 +2,12 @@
 
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { isBundleId, listBundles } from '../../change/files/undo-bundle.ts'
+import { isBundleId, listBundles, UNDO_DIRECTORY } from '../../change/files/undo-bundle.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'
 import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
 import { fetchBundle } from '../../input/member/bundles.ts'
+import { ACCESS_HINT, unreadable } from '../../input/member/remote-files.ts'
 import { emptyPlan, refusal, refusedChange } from '../../support/change.ts'
 import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { examine } from '../data/doctor/doctor.ts'
@@ -137,5 +138,9 @@ export function undoJob(args: readonly string[]): MemberJob {
 }
 
 export async function listMemberUndo(request: MemberRequest): Promise<UndoListing> {
-  return listUndo({ args: [], root: (await openCopy({ ...request, onlyReads: true })).location.directory })
+  const { location, files } = await openCopy({ ...request, onlyReads: true })
+  const hidden =
+    files.manifests.size === 0 ? files.denied.find((path) => path.includes(`/${UNDO_DIRECTORY}`)) : undefined
+  if (hidden !== undefined) throw unreadable(location.remote.server, hidden, 'permission denied', ACCESS_HINT)
+  return listUndo({ args: [], root: location.directory })
 }

@@ -1,9 +1,11 @@
 /* Fetches a member's files, applies a change to the copy with the local code, and simulates the start before and after. */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { listBundles } from '../../change/files/undo-bundle.ts'
 import { type Rehearsal, wasPut } from '../../change/member/apply.ts'
 import { editsOf, type MemberCopy } from '../../change/member/edits.ts'
+import { selectorOf } from '../../config/inventory/target.ts'
 import { readMemberFiles } from '../../datadir/member-files.ts'
 import type { ReadOptions } from '../../datadir/read/read-logs.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
@@ -101,7 +103,7 @@ export async function openCopy(
   { id, live, signal, progress, onlyReads }: CopyRequest,
   reuse?: RemoteCopy,
 ): Promise<OpenedMember> {
-  const selection = { ensemble: live.ensemble, inventory: live.inventory, ids: [id] }
+  const selection = { ...selectorOf(live), ids: [id] }
   const options = {
     juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER,
     mayEvict: false,

@@ -36,7 +36,7 @@ import {
 import { pathChecks } from './paths.ts'
 import { planReconfig, type ReconfigBase, type ReconfigPlan } from './plan.ts'
 import type { Acceptable } from './refusals.ts'
-import { namesUnlisted, type Request, resolveRequest } from './requested.ts'
+import { type Request, resolveRequest, unknownAddressError, unlistedId } from './requested.ts'
 import { savePlan } from './save-plan.ts'
 import { sessionsFor } from './sessions.ts'
 import { planOf } from './steps.ts'
@@ -58,6 +58,8 @@ export interface PreparedReconfig {
   readonly change: Change
   readonly prechecks: readonly PreCheck[]
   readonly save: (file: string) => Promise<void>
+  /** What an addition still lacks, in order. */
+  readonly next?: readonly string[]
 }
 
 /** Wraps a change whose plan cannot be saved. */
@@ -72,16 +74,19 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
   const seen = await observeForChange(options.live, context)
   const { committed } = seen.access
   const { request } = options
-  if (committed === null) return noDynamicConfigRefusal(`reconfig ${request.kind}`, seen)
+  const missing = () => missingSteps(seen, options, context.signal)
+  if (committed === null) return withSteps(noDynamicConfigRefusal(`reconfig ${request.kind}`, seen), await missing())
   const access = checkAuthorization(seen)
-  if (
-    access.code === 'refused.reconfig-disabled' &&
-    (options.install || namesUnlisted(request, committed.membership, seen.target))
-  ) {
+  const unlisted = unlistedId(request, committed.membership, seen.target)
+  if (access.code === 'refused.reconfig-disabled' && (options.install || unlisted !== undefined)) {
     // Enabling reconfig comes before setting up the new server, so it is reported first.
     const plan = emptyPlan(`reconfig ${request.kind}`, { ensemble: seen.name }, 'nothing to undo')
-    return unsavableReconfig(refusedChange(plan, firstRefusalIn([access])!, seen.findings), [access])
+    return withSteps(
+      unsavableReconfig(refusedChange(plan, firstRefusalIn([access])!, seen.findings), [access]),
+      await missing(),
+    )
   }
+  if (unlisted !== undefined) throw unknownAddressError(unlisted, await missing())
   const wanted = resolveRequest(request, committed.membership, seen.target, options.accept)
   // The joiner of an unfinished change would otherwise be reported as an obstacle.
   const unfinished = await refuseIfUnfinished(seen)
@@ -102,6 +107,19 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
     save: (file) => savePlan(file, { wanted, accept, stop, plan: planOf(work) }),
   }
 }
+
+async function missingSteps(
+  seen: EnsembleObservation,
+  { request, live }: ReconfigOptions,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const lacksReconfig = seen.overview.members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
+  if (request.kind !== 'add' || request.specs.length > 0 || request.servers.length === 0 || lacksReconfig) return []
+  return (await import('./missing.ts')).missingForAddition(seen, request.servers, live, signal)
+}
+
+const withSteps = (prepared: PreparedReconfig, next: readonly string[]): PreparedReconfig =>
+  next.length === 0 ? prepared : { ...prepared, next }
 
 /** Undefined without --install. */
 export async function joiningOf(

@@ -59,13 +59,17 @@ export function resolveRequest(
   }
 }
 
-/** Returns whether the request adds an id that has no entry in the request, the membership or the inventory. */
-export function namesUnlisted(request: Request, { lines }: ParsedMembership, { servers }: InventoryServers): boolean {
-  if (request.kind !== 'add' || request.specs.length > 0) return false
+/** Returns an id that the request adds, and that has no entry in the request, the membership or the inventory. */
+export function unlistedId(
+  request: Request,
+  { lines }: ParsedMembership,
+  { servers }: InventoryServers,
+): number | undefined {
+  if (request.kind !== 'add' || request.specs.length > 0) return undefined
   const ids = splitValues(request.servers).flatMap((argument) =>
     ID_OF_ENTRY.test(argument) ? [] : [parseServerId(argument)],
   )
-  return ids.some((id) => !lines.has(id) && !servers.some((server) => server.id === id))
+  return ids.find((id) => !lines.has(id) && !servers.some((server) => server.id === id))
 }
 
 /** Allows spaces around `=`, as in a configuration file. */
@@ -138,9 +142,14 @@ function lineOf(text: string, { lines }: ParsedMembership, { servers }: Inventor
   if (member !== undefined) return `server.${id}=${canonicalServer(member)}`
   const known = servers.find((server) => server.id === id)
   if (known !== undefined) return `server.${id}=${serverLineOf(known, lines.values())}`
-  throw new ZkopsError('usage', `the address of server ${id} is unknown: no inventory lists it`, {
-    hint: `Pass the complete entry, such as 'server.${id}=HOST:2888:3888;2181', with --install for an empty host, or follow "zkops help add-a-member".`,
-  })
+  throw unknownAddressError(id, [])
+}
+
+/** `steps` lead to the addition of an empty host. */
+export function unknownAddressError(id: number, steps: readonly string[]): ZkopsError {
+  const general = `Pass the complete entry, such as 'server.${id}=HOST:2888:3888;2181', with --install for an empty host, or follow "zkops help add-a-member".`
+  const hint = [general, ...steps.map((step, i) => `  ${i + 1}. ${step}`)].join('\n')
+  return new ZkopsError('usage', `the address of server ${id} is unknown: no inventory lists it`, { hint })
 }
 
 /** Keeps the current role and client address unless the spec sets them. */

@@ -41,6 +41,7 @@ import {
   throwIfRefused,
   withNotes,
 } from '../../support/change.ts'
+import { ZkopsError } from '../../support/errors.ts'
 import { distinctBy } from '../../support/group.ts'
 import { listingOf } from '../config/joiner/listing.ts'
 import { ownFiles } from '../config/joiner/member-files.ts'
@@ -106,7 +107,10 @@ export async function planRecover(options: RecoverOptions, target?: Target): Pro
   const dataPaths = locations.filter((location) => !(options.stopsSurvivors && remoteOf(location)))
   const servers = await Promise.all(locations.map((location) => survivingServer(location, options.signal)))
   const from = options.from ?? options.directories.find(isConfigName)
-  const listed = target && { inventory: inventoryFile(target), ensemble: target.ensemble ?? undefined }
+  const listed = target && { inventory: inventoryFile(target), ensemble: target.selector.ensemble }
+  if (target?.source.kind === 'host' && options.servers.length === 0) {
+    throw new ZkopsError('usage', 'specify the new members with --server: an address leads only to the old ones')
+  }
   const wanted = wantedMembers({ ...options, from, ...listed }, servers.flat(), target && listingOf(target))
   const noPlan = emptyPlan('recover apply', { directories: options.directories }, 'No changes were made.')
   const running = await runningSurvivorRefusal(dataPaths)

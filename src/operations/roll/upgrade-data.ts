@@ -1,6 +1,7 @@
 /* Checks whether the target release of `roll upgrade` would start on the members' data directories. */
 
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
+import { hasInventory, targetFlags } from '../../config/inventory/target.ts'
 import type { Release } from '../../config/release.ts'
 import { nameList } from '../../ensemble/network/model.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
@@ -60,8 +61,9 @@ function remoteDataFinding(
   const member = members[1] ? undefined : String(members[0]!.id)
   const finding = (remedy?: string): Finding => rollFinding('roll.data-not-seen', 'info', message, { member, remedy })
   // A container has no zkops, and the doctor can read the files through exec.
-  if (target.source.kind === 'inventory' && target.servers.every(({ exec }) => exec !== null)) {
-    const flags = `--zookeeper ${to.name} --inventory ${quoted(target.source.file)} --ensemble ${target.ensemble}`
+  if (hasInventory(target) && target.servers.every(({ exec }) => exec !== null)) {
+    const inventory = target.source.kind === 'inventory' ? target.source.file : undefined
+    const flags = `--zookeeper ${to.name}${targetFlags({ ...target.selector, inventory })}`
     return finding(`Run ${members.map(({ id }) => `zkops data doctor --member ${id} ${flags}`).join('; ')}`)
   }
   const runs = [...commands].map(([command, same]) => `on ${namesOf(same)}: ${command}`)

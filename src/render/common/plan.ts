@@ -66,7 +66,7 @@ const CHECK_LABELS: ReadonlyMap<string, string> = new Map([
 ])
 
 /** Formats a plan's steps, data loss and undo command, or the reason for its refusal. */
-export function planText({ plan, refused, findings }: PlanResult, style: Style): string {
+export function planText({ plan, refused, findings }: PlanResult, style: Style, target?: string): string {
   // The plan has a note with the reason for each data directory that was not checked.
   const isRepeated = ({ code, severity }: Finding): boolean => code === 'roll.data-not-checked' && severity === 'info'
   const unlabelled = (text: string): string => (plan.kind.startsWith('reconfig ') ? withoutLabels(text, style) : text)
@@ -75,7 +75,7 @@ export function planText({ plan, refused, findings }: PlanResult, style: Style):
     .filter((one) => style.verbose || !(isSetupFinding(one) || isRepeated(one)))
     .map((one) => ({ ...one, message: unlabelled(one.message) }))
   const found = findingsText(shown, style)
-  const steps = stepsText(plan, counted, style)
+  const steps = stepsText(plan, counted, style, target)
   if (refused !== null) {
     const example = refused.counterexample === null ? '' : `  ${exampleText(refused.counterexample)}\n`
     // A command must end its line, so that it can be copied.
@@ -88,13 +88,14 @@ export function planText({ plan, refused, findings }: PlanResult, style: Style):
 }
 
 /** Returns an empty string if the plan has no steps. */
-function stepsText(plan: PlanResult['plan'], counted: readonly Finding[], style: Style): string {
+function stepsText(plan: PlanResult['plan'], counted: readonly Finding[], style: Style, target?: string): string {
   if (plan.steps.length === 0) return ''
   const loss = planLossText(plan)
   const showsLoss = style.verbose || loss !== 'nothing' || !LOSSLESS_KIND.test(plan.kind)
   const showsUndo = style.verbose || !plan.undo.startsWith('nothing to undo')
   return [
     `${style.color.bold(`Plan: ${plan.kind}`)}\n`,
+    target === undefined ? '' : `  using: ${printable(target)}\n`,
     ...stepLines(plan, style),
     ...noteLines(plan.notes ?? [], counted, style),
     showsLoss ? `  loses: ${loss}\n` : '',

@@ -27,7 +27,9 @@ export function notCheckedSummary({ checks, findings, toCheckMore }: HealthResul
     return own.some(isSetupLimit) || (status === 'unknown' && own.every(({ severity }) => severity === 'info'))
   })
   if (unchecked.length === 0) return []
-  const disks = unchecked.some(isDiskUsage) ? ', including disk-usage' : ''
+  const disk = unchecked.find(isDiskUsage)
+  const members = disk?.notCheckedOn === undefined ? '' : ` of ${disk.notCheckedOn}`
+  const disks = disk === undefined ? '' : `, including disk-usage${members}`
   const step = toCheckMore === undefined ? '' : `; to check more, ${toCheckMore}`
   return [`not checked: ${plural(unchecked.length, 'rule')}${disks}${step}`]
 }

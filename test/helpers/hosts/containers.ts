@@ -58,6 +58,15 @@ export function deployDocker(
   })
 }
 
+/** The same containers as the services of one Compose project on the operator's machine (files/docker-project). */
+export async function deployProject(options: EnsembleOptions = {}): Promise<HostEnsemble> {
+  const ensemble = await deployDocker('bash', options)
+  await shareSshConnections(ensemble)
+  await ensemble.operator.write('/usr/local/bin/docker', readFileSync(new URL('files/docker-project', import.meta.url)))
+  await ensemble.operator.must('chmod 755 /usr/local/bin/docker && rm /home/admin/zkops.yaml')
+  return ensemble
+}
+
 /** Lets the operator's ssh commands share one connection to each member, which saves most of their CPU time. */
 export async function shareSshConnections({ operator, ids }: Pick<HostEnsemble, 'operator' | 'ids'>): Promise<void> {
   await operator.write('.ssh/config', 'ControlPath /run/ssh-%h\n', 'admin')

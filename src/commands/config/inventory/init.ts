@@ -1,17 +1,27 @@
+import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { example } from '../../../cli/base-command.ts'
 import { ChangeCommand } from '../../../cli/change-command.ts'
 import { configFlag } from '../../../cli/flags/common.ts'
 import { CREDENTIAL_FILES, credentialFileOptions, LIVE } from '../../../cli/flags/live.ts'
 import { planInit } from '../../../operations/config/inventory/init.ts'
+import type { JobReadiness } from '../../../operations/config/inventory/readiness.ts'
 import { fmtText } from '../../../render/config/fmt.ts'
+import { readinessText } from '../../../render/config/readiness.ts'
 import type { ChangeResult, PlanResult } from '../../../support/change.ts'
+import { ZkopsError } from '../../../support/errors.ts'
+import { THIS_HOST } from '../../../support/host-address.ts'
+
+type InitResult = (PlanResult | ChangeResult) & {
+  /** @optional */
+  readonly jobs: readonly JobReadiness[]
+}
 
 export default class ConfigInventoryInit extends ChangeCommand {
   static override summary = 'Create or update the ensemble inventory, zkops.yaml.'
   static override description = [
-    "Add the members of an ensemble to the inventory, with their hosts, ports, roles and directories. They are read from a zoo.cfg, from a directory of members' files, or from running servers (--connect).",
-    'To let zkops edit and restart the members, also pass --exec, --restart and --member-config. The paths in --jaas, --client-config and the TLS flags are recorded too. Add password files and thresholds by editing the file.',
+    'Find the members of an ensemble from this host or from one address, try the way to each, and save what cannot be found again. The result says which jobs are ready, and what the others lack. The short form is "zkops init".',
+    "The members can also be read from a client port, a zoo.cfg or a directory of members' files. Then pass --exec to let zkops reach their hosts. The paths in --jaas, --client-config and the TLS flags are recorded too.",
     'An existing inventory keeps its other entries and its comments. Changes are shown as a diff first, and the old file is kept.',
   ].join('\n\n')
   static override examples = [
@@ -22,16 +32,19 @@ export default class ConfigInventoryInit extends ChangeCommand {
     ),
   ]
   static override related = ['ensemble status']
+  static override args = {
+    address: Args.string({
+      description:
+        'one member: ssh://[USER@]HOST, docker://NAME, podman://NAME, kubectl://[NAMESPACE/]POD or host:port (default: this host)',
+    }),
+  }
   static override flags = {
     config: configFlag({
       summary: 'Configuration file of a member, or a directory with a subdirectory per member.',
-      exactlyOne: ['config', 'connect'],
+      exclusive: ['connect', 'sudo'],
     }),
-    connect: Flags.string({
-      summary: 'Client addresses of the servers. From 3.5, one is enough.',
-      helpValue: '<host:port,…>',
-      helpGroup: 'CONNECTION',
-    }),
+    connect: { ...LIVE.connect, summary: 'The same as ADDRESS.' },
+    sudo: LIVE.sudo,
     ...CREDENTIAL_FILES,
     timeout: LIVE.timeout,
     exec: Flags.string({
@@ -58,17 +71,38 @@ export default class ConfigInventoryInit extends ChangeCommand {
     }),
   }
 
-  async run(): Promise<PlanResult | ChangeResult> {
-    const { flags } = await this.parse(ConfigInventoryInit)
-    const { config, connect, ensemble, inventory, timeout, exec, via } = flags
+  async run(): Promise<InitResult> {
+    const { args, flags } = await this.parse(ConfigInventoryInit)
+    const { config, ensemble, inventory, timeout, exec, via, sudo } = flags
+    if (args.address !== undefined && (config ?? flags.connect) !== undefined) {
+      throw new ZkopsError('usage', 'pass only one of ADDRESS, --connect and --config')
+    }
+    const connect = config === undefined ? (args.address ?? flags.connect ?? defaultAddress()) : undefined
     const credentials = credentialFileOptions(flags)
     const live =
       connect === undefined
         ? undefined
-        : { connect, timeoutMs: timeout, executor: exec === undefined ? undefined : { exec, via }, ...credentials }
+        : {
+            connect,
+            sudo,
+            timeoutMs: timeout,
+            executor: exec === undefined ? undefined : { exec, via },
+            ...credentials,
+          }
     const executor = { exec, via, restart: flags.restart, config: flags['member-config'] }
-    const { change, diffs } = await planInit({ config, live, ensemble, inventory, executor, credentials }, this.signal)
+    const { change, diffs, jobs } = await planInit(
+      { config, live, ensemble, inventory, executor, credentials },
+      this.signal,
+    )
     this.print(fmtText(diffs, this.stdoutTerminal.style))
-    return this.change(change, flags)
+    const result = await this.change(change, flags)
+    this.print(readinessText(jobs, this.stdoutTerminal.style))
+    return { ...result, jobs }
   }
+}
+
+function defaultAddress(): string {
+  const { ZKOPS_CONNECT, ZKOPS_NO_LOCAL } = process.env
+  if (ZKOPS_CONNECT || !ZKOPS_NO_LOCAL) return ZKOPS_CONNECT || THIS_HOST
+  throw new ZkopsError('usage', 'missing one of ADDRESS, --config or --connect')
 }

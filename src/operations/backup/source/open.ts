@@ -2,12 +2,12 @@
 
 import { type Address, parseConnect } from '../../../config/inventory/connect.ts'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
-import { selectedServer } from '../../../config/inventory/target.ts'
+import { selectedServer, selectorOf } from '../../../config/inventory/target.ts'
 import { makeSnapshotName } from '../../../datadir/names.ts'
 import type { LayoutOptions } from '../../../datadir/resolve/layout.ts'
 import { accessOf, routesOf } from '../../../ensemble/access.ts'
 import {
-  type FoundTarget,
+  findServers,
   findTarget,
   isNoTarget,
   type LiveOptions,
@@ -17,12 +17,14 @@ import { isLocalHost } from '../../../ensemble/member-host.ts'
 import { authOf, type LiveContext } from '../../../ensemble/session.ts'
 import { locateDirectories } from '../../../ensemble/survey/locate.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
+import { defaultFiles } from '../../../input/default.ts'
 import { type MemberLocation, openLocated } from '../../../input/member/open.ts'
 import { type AdminSettings, overHttpOrHttps } from '../../../net/admin/admin-server.ts'
 import { type AdminSnapshotOptions, adminSnapshot } from '../../../net/admin/admin-snapshot.ts'
 import type { Endpoint } from '../../../net/exchange.ts'
 import { idOf, stateOf } from '../../../net/observe/model.ts'
 import { ZkopsError } from '../../../support/errors.ts'
+import { requireLocalPaths } from '../../../support/host-address.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { chooseSource } from './choose.ts'
@@ -110,6 +112,7 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
   if ([isLocal, server !== undefined, admin !== undefined].filter(Boolean).length > 1) {
     throw new ZkopsError('usage', 'pass only one source: a data directory, --member or --admin')
   }
+  requireLocalPaths(live, [directory, config, logDir, admin])
   if (isLocal) return localSource({ directory, config, logDir }, context.signal)
   if (admin !== undefined) {
     const address = admin.replace(/^https?:\/\//, '').replace(/\/.*$/, '')
@@ -118,27 +121,40 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
     const { target } = await findTarget(isNamed ? live : { ...live, connect })
     return fromAdmin(parseConnect(connect).addresses[0]!, target, options, context)
   }
-  const found = await findTarget(live).catch((error) => {
+  const target = await findServers(live).catch((error) => {
     throw isNoTarget(error) ? noSource('no member to back up was specified') : error
   })
-  const { target } = found
-  const wanted = server === undefined ? target.servers : [selectedServer(target, server)]
+  const named = target.source.kind === 'host' && server === undefined ? target.source : undefined
+  if (named?.address.scheme === 'local') {
+    const { config: own } = await defaultFiles(selectorOf(live))
+    if (own !== undefined) return localSource({ config: own }, context.signal)
+  }
+  // A named server that is down has old data, so the best member is chosen in its place.
+  const id = server ?? (named?.isRunning ? named.ownId : undefined)
+  const wanted = id === undefined ? target.servers : [selectedServer(target, id)]
   const reachable = wanted.filter(
     (one) => one.exec !== null || (isLocalHost(one.host) && (one.dataDir ?? one.config) !== null),
   )
   if (reachable.length > 0) {
-    const states = await statesOf(found, context.signal)
+    const states = target.servers.length < 2 ? new Map() : await statesOf(live, context.signal)
     return chooseSource({ servers: reachable, states, open: (one) => sourceOf(one, context.signal) }, context.signal)
   }
   const adminServer = wanted.find(({ ports }) => typeof ports.admin === 'number')
   if (adminServer === undefined)
-    throw noSource(`cannot reach the data of ${target.ensemble}: its servers have no exec and no ports.admin`)
-  return fromAdmin({ host: adminServer.clientHost, port: adminServer.ports.admin! }, target, options, context)
+    throw noSource(
+      `cannot reach the data of ${target.ensemble ?? 'the ensemble'}: its servers have no exec and no ports.admin`,
+    )
+  return fromAdmin(
+    { host: adminServer.clientHost, port: adminServer.ports.admin! },
+    (await findTarget(live)).target,
+    options,
+    context,
+  )
 }
 
 function noSource(message: string): ZkopsError {
   return new ZkopsError('usage', message, {
-    hint: 'Pass a data directory or --admin host:port, or set exec for the ensemble in zkops.yaml.',
+    hint: 'Pass a data directory, --connect ssh://HOST or --admin host:port, or set exec for the ensemble in zkops.yaml.',
   })
 }
 
@@ -159,11 +175,10 @@ async function fromAdmin(
   })
 }
 
-async function statesOf(found: FoundTarget, signal: AbortSignal): Promise<ReadonlyMap<number | null, string>> {
-  if (found.target.servers.length < 2) return new Map()
-  const { observeFound } = await import('../../../ensemble/observe-target.ts')
+async function statesOf(live: LiveOptions, signal: AbortSignal): Promise<ReadonlyMap<number | null, string>> {
+  const { observeTarget } = await import('../../../ensemble/observe-target.ts')
   // A backup needs no client port, so it goes ahead without this evidence.
-  const members = (await observeFound(found, { signal }).catch(() => signal.throwIfAborted()))?.overview.members ?? []
+  const members = (await observeTarget(live, signal).catch(() => signal.throwIfAborted()))?.overview.members ?? []
   return new Map(members.map((member) => [idOf(member), stateOf(member)]))
 }
 

@@ -18,11 +18,12 @@ const isMembersOwn = (key: string): boolean =>
 
 /** The configuration of each member by id. Undefined unless `exec` shows that the inventory's servers are such an ensemble. */
 export async function adoptedMembers(
-  { inventory, ensemble, extras }: GenerateOptions,
+  { inventory, ensemble, found, extras }: GenerateOptions,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<bigint, Member> | undefined> {
-  if (inventory === undefined || extras.includes('compose') || extras.includes('kubernetes')) return undefined
-  const { servers } = readInventory(inventory).ensemble(ensemble ?? null)
+  if ((inventory ?? found) === undefined || extras.includes('compose') || extras.includes('kubernetes'))
+    return undefined
+  const { servers } = found ?? readInventory(inventory!).ensemble(ensemble ?? null)
   if (servers.length === 0 || servers.some(({ exec }) => exec === null)) return undefined
   const { surveyHost } = await import('../../../ensemble/survey/survey.ts')
   const { nextStartOf } = await import('../../../ensemble/preflight/next-start.ts')

@@ -41,6 +41,12 @@ export function inventoryMembers(file: string, name: string | undefined): Invent
   return { ...forJobs, members, settings: groupsOf(servers), zookeeper, findings: inventory.findings }
 }
 
+/** The members that an address has led to. */
+export function foundMembers(inventory: TargetBase): InventoryMembers {
+  const { servers } = inventory
+  return { inventory, members: servers.map(memberOf), settings: groupsOf(servers), zookeeper: null, findings: [] }
+}
+
 function memberOf(server: InventoryServer): MemberSpec {
   const { id, ports, dataDir, dataLogDir, config, clientAddress } = server
   const host = clientAddress === undefined ? clientBindHost(server) : null

@@ -14,6 +14,7 @@
 
 import { join } from 'node:path'
 import { createWriteChange, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
+import type { TargetBase } from '../../../config/inventory/target.ts'
 import { DEBIAN_HOME } from '../../../config/jvm-env.ts'
 import { displaySettingValue, type Member } from '../../../config/member.ts'
 import { NO_FACTS, type SizingFacts } from '../../../config/profiles/facts.ts'
@@ -35,7 +36,7 @@ import { type BackupTarget, withJobInstallers } from './extras/jobs.ts'
 import { withImmutableFields } from './extras/statefulset.ts'
 import { memberInstaller } from './files.ts'
 import type { FromDataOptions } from './from-data.ts'
-import { type InventoryMembers, inventoryMembers } from './from-inventory.ts'
+import { foundMembers, type InventoryMembers, inventoryMembers } from './from-inventory.ts'
 import { lintOutput, startRefusal } from './lint-output.ts'
 import { CONFIG_MAP } from './membership/check.ts'
 import { checkCapacities, checkedMemberPaths, checkedName, checkedPath, memberPathsOf, settingsOf } from './options.ts'
@@ -55,6 +56,8 @@ export interface GenerateOptions {
   /** `ID=HOST…` entries. Ignored if there is an inventory. */
   readonly servers: readonly string[]
   readonly inventory?: string | undefined
+  /** The ensemble that --connect has led to, in place of an inventory. */
+  readonly found?: TargetBase | undefined
   /** The name of the ensemble in the inventory. */
   readonly ensemble?: string | undefined
   readonly zookeeper: string | undefined
@@ -256,7 +259,8 @@ function redacted(one: GeneratedValue): GeneratedValue {
   return { ...one, value: displaySettingValue(one.key.replace(/=$/, ''), one.value) }
 }
 
-function givenMembers({ servers, inventory, ensemble }: GenerateOptions): InventoryMembers {
+function givenMembers({ servers, inventory, ensemble, found }: GenerateOptions): InventoryMembers {
+  if (found !== undefined) return foundMembers(found)
   if (inventory !== undefined) return inventoryMembers(inventory, ensemble)
   return { members: parseServerFlags(servers), settings: [], zookeeper: null, findings: [] }
 }

@@ -1,9 +1,11 @@
 /*
  * config inventory init:
  *
- * 1. The members are read from one zoo.cfg, from all members' files, or from running members (init-live.ts).
+ * 1. The members are read from one zoo.cfg, from all members' files, from running members (init-live.ts), or from
+ *    their hosts (init-address.ts).
  * 2. They are merged into the inventory, which keeps its existing content (config/inventory/merge.ts).
  * 3. The plan writes the file and keeps a backup next to it.
+ * 4. The new entry is tried, to show which jobs are ready (readiness.ts).
  */
 
 import { existsSync } from 'node:fs'
@@ -13,21 +15,36 @@ import { configsAt, readConfig } from '../../../config/files/read-member.ts'
 import { parseConnect } from '../../../config/inventory/connect.ts'
 import type { CredentialOptions } from '../../../config/inventory/credentials.ts'
 import { memberDefaults, serversOf, standaloneAddress } from '../../../config/inventory/from-config.ts'
-import { type InventoryServer, serverOf } from '../../../config/inventory/inventory.ts'
+import {
+  type InventoryServer,
+  inventoryEnsemble,
+  type RawEnsemble,
+  serverOf,
+} from '../../../config/inventory/inventory.ts'
 import { type DiscoveredEnsemble, mergedInventory, newInventory } from '../../../config/inventory/merge.ts'
+import { normalizeInventory } from '../../../config/inventory/normalize.ts'
+import { baseOfEnsemble, targetFlags } from '../../../config/inventory/target.ts'
+import { readYaml, type YamlText } from '../../../config/inventory/yaml.ts'
 import { isTlsOnly } from '../../../config/joiner/joiner.ts'
 import { type Member, memberId } from '../../../config/member.ts'
 import { hostKind, withPeerHosts } from '../../../config/topology.ts'
-import { findInventory, INVENTORY_NAME, readInventory } from '../../../ensemble/inventory/read.ts'
+import { findInventory, INVENTORY_NAME } from '../../../ensemble/inventory/find.ts'
+import { readInventory } from '../../../ensemble/inventory/read.ts'
 import { type SearchContext, searchContext } from '../../../ensemble/inventory/search-context.ts'
 import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
+import { withPaths } from '../../../ensemble/inventory/target.ts'
 import { CONTAINER_TOOL, entersContainer } from '../../../ensemble/verify-executors.ts'
 import { refuseLiteralSecret } from '../../../net/remote/written-secret.ts'
+import { schema } from '../../../schemas/inventory.ts'
 import { emptyPlan, refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
+import { isHostAddress } from '../../../support/host-address.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import { LIMITS, readTextFile } from '../../../support/limits.ts'
+import { quoted } from '../../../support/shell-words.ts'
+import { homeDirectory } from '../../../support/user.ts'
 import type { LiveInventory } from './init-live.ts'
+import type { JobReadiness } from './readiness.ts'
 
 export interface InitOptions {
   /** A zoo.cfg, or a directory with one subdirectory per member. */
@@ -44,6 +61,11 @@ export interface InitOptions {
   readonly credentials?: CredentialOptions
 }
 
+export interface PlannedInit extends PlannedFiles {
+  /** Empty if the members were read from files, or are not known. */
+  readonly jobs: readonly JobReadiness[]
+}
+
 const NEW_NAME = 'main'
 
 /** Throws `usage`, `input.*`, `refused.*`. */
@@ -51,18 +73,14 @@ export async function planInit(
   options: InitOptions,
   signal: AbortSignal,
   search: SearchContext = searchContext(),
-): Promise<PlannedFiles> {
+): Promise<PlannedInit> {
   const { config, live } = options
   const file = options.inventory ?? findInventory(search) ?? INVENTORY_NAME
   const name = nameOf(options.ensemble, file)
   const inventory = existsSync(file) ? readInventory(file) : undefined
   const listed = inventory?.names.includes(name) ? inventory.ensemble(name).servers : []
-  const memberConfig = options.executor?.config ?? null
   const fields = executorFields(options.executor)
-  const { known: found, findings } =
-    config !== undefined
-      ? withoutRelativePaths(ensembleFromConfig(config, name, listed))
-      : await (await import('./init-live.ts')).discoverLiveInventory(live!, name, memberConfig, signal)
+  const { known: found, findings } = await findEnsemble(options, name, listed, signal)
   const wildcard = found.servers.find(({ host }) => hostKind(host) === 'wildcard')
   if (wildcard !== undefined) {
     const why = `the host of server ${wildcard.id} is unknown: its entry has the wildcard ${wildcard.host}. Pass --config with a directory of several members' files, or --connect with the host name of that server`
@@ -70,6 +88,7 @@ export async function planInit(
     return {
       change: refusedChange(emptyPlan('config inventory init', { ensemble: name }), refused, findings),
       diffs: [],
+      jobs: [],
     }
   }
   const known = withCredentials(withExecutor(found, fields), options.credentials ?? {})
@@ -87,13 +106,49 @@ export async function planInit(
   return {
     change: createWriteChange('config inventory init', drafts, base, dirname(file), findings),
     diffs: drafts.map((one) => diffOf(one)[0] ?? { file, before: [], after: text.trimEnd().split('\n') }),
+    jobs: live === undefined || known.servers.length === 0 ? [] : await tryEntry(text, file, name, options, signal),
   }
+}
+
+async function findEnsemble(
+  { config, live, executor }: InitOptions,
+  name: string,
+  listed: readonly InventoryServer[],
+  signal: AbortSignal,
+): Promise<LiveInventory> {
+  if (config !== undefined) return withoutRelativePaths(ensembleFromConfig(config, name, listed))
+  if (!isHostAddress(live!.connect)) {
+    return (await import('./init-live.ts')).discoverLiveInventory(live!, name, executor?.config ?? null, signal)
+  }
+  if (executor?.exec === undefined) return (await import('./init-address.ts')).discoverInventory(live!, name)
+  throw new ZkopsError('usage', '--exec requires --config, or --connect with a client port', {
+    hint: 'An address such as ssh://HOST already says how to reach the members.',
+  })
+}
+
+async function tryEntry(
+  text: string,
+  file: string,
+  name: string,
+  { live, inventory }: InitOptions,
+  signal: AbortSignal,
+): Promise<readonly JobReadiness[]> {
+  const { ensembles } = normalizeInventory((readYaml(text) as YamlText).value, schema) as {
+    ensembles: Record<string, RawEnsemble>
+  }
+  const base = withPaths(baseOfEnsemble(file, inventoryEnsemble(name, ensembles[name]!)), file, homeDirectory())
+  const address = /^ssh:/i.test(live!.connect!) ? live!.connect! : `ssh://${base.servers[0]!.host}`
+  const remedies = {
+    access: `zkops init ${quoted(address)} --sudo${targetFlags({ inventory, ensemble: name })}`,
+    enable: `zkops reconfig enable${targetFlags({ inventory, ensemble: Object.keys(ensembles).length > 1 ? name : undefined })}`,
+  }
+  return (await import('./readiness.ts')).tryJobs(base, live!, remedies, signal)
 }
 
 function nameOf(name: string | undefined, file: string): string {
   if (name === undefined && existsSync(file)) {
     throw new ZkopsError('usage', `${file} already exists: the ensemble to update must be specified`, {
-      hint: 'Pass --ensemble with the name of a new or existing entry.',
+      hint: `Pass --ensemble with the name of a new or existing entry: ${readInventory(file).names.join(', ')}.`,
     })
   }
   const chosen = name ?? NEW_NAME

@@ -1,15 +1,15 @@
 /* Lists joiners in zkops.yaml, so that `reconfig add` finds them by id and later rolling restarts include them. */
+
 import { constants } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Draft } from '../../../change/files/write.ts'
-import { inventoryFile, updatedInventory } from '../../../change/install/inventory.ts'
+import { inventoryFile, inventoryOf, updatedInventory } from '../../../change/install/inventory.ts'
 import { canonicalServer, readEnsemble, type ServerLine } from '../../../config/ensemble.ts'
 import { loadMember } from '../../../config/files/load.ts'
 import { memberDefaults, serversOf } from '../../../config/inventory/from-config.ts'
 import { type InventoryServer, inventoryEnsemble, type RawEnsemble } from '../../../config/inventory/inventory.ts'
 import { serverLineOf } from '../../../config/inventory/server-line.ts'
 import { hostKind } from '../../../config/topology.ts'
-import { readInventory } from '../../../ensemble/inventory/read.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import { isAccessible } from '../../../support/file-status.ts'
 import { hostPort } from '../../../support/host-port.ts'
@@ -31,12 +31,12 @@ export interface Listing {
   ): { readonly drafts: readonly Draft[]; readonly ids: readonly bigint[] }
 }
 
-/** Returns undefined unless the target's servers come from a zkops.yaml. */
+/** Returns undefined unless the target's servers come from an inventory. */
 export function listingOf(target: Target): Listing | undefined {
   const { ensemble: name, servers } = target
   const file = inventoryFile(target)
-  if (file === undefined || name === null) return undefined
-  const raw = (readInventory(file).yaml.value as { ensembles: Record<string, RawEnsemble> }).ensembles[name]!
+  if (name === null || (file === undefined && target.source.kind !== 'host')) return undefined
+  const raw = (inventoryOf(target).yaml.value as { ensembles: Record<string, RawEnsemble> }).ensembles[name]!
   const matching = (listed: readonly InventoryServer[], joiners: readonly ListedJoiner[]): readonly bigint[] =>
     joiners.flatMap(({ own }) => (listed.some((server) => matchesServerLine(server, own.line)) ? [own.id] : []))
   const entries: Listing['entries'] = (joiners) => joiners.map((joiner) => entryOf(joiner, servers))
@@ -49,7 +49,9 @@ export function listingOf(target: Target): Listing | undefined {
     entries,
     missing,
     update(joiners, write) {
-      const updated = updatedInventory(target, { servers: write && isWritable(file) ? missing(joiners) : [] })
+      const updated = updatedInventory(target, {
+        servers: write && file !== undefined && isWritable(file) ? missing(joiners) : [],
+      })
       return { drafts: updated.drafts, ids: matching(updated.target.servers, joiners) }
     },
   }

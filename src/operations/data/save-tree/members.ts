@@ -31,14 +31,9 @@ export function hostOf({ id, observed, server }: RunningMember, signal: AbortSig
 export async function simulateStart(member: RunningMember, context: SaveContext): Promise<Examination | undefined> {
   const { id, server, survey, used, release, answer } = member
   const { found, signal, progress } = context
-  const { ensemble, source } = found.target
   const config = survey!.files.config?.status === 'read' ? survey!.files.config.path : undefined
   try {
-    const selection = {
-      ensemble: ensemble ?? undefined,
-      inventory: 'file' in source ? source.file : undefined,
-      ids: [id],
-    }
+    const selection = { ...found.target.selector, ids: [id] }
     const files =
       server?.exec == null
         ? { dir: used!.snapshots.path, logDir: used!.logs.path, config }

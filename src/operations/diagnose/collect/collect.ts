@@ -4,6 +4,7 @@
  * Each member is contacted twice, first to locate its logs, then to read them. Nothing is written on the members, and
  * passwords are removed before anything is written here.
  */
+
 import { accessSync, constants, lstatSync, readdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { TargetServer } from '../../../config/inventory/target.ts'
@@ -21,6 +22,7 @@ import { checkLive, type LiveCheck, type LiveTarget } from '../live.ts'
 import type { ObservedState } from '../present.ts'
 import { BUNDLE_VERSION, type Manifest } from './bundle.ts'
 import { clockOffsets } from './clocks.ts'
+import { ON_ANOTHER_HOST } from './findings.ts'
 import { lastZxids } from './last-zxids.ts'
 import { canCollect, collectMember, type SurveyedMember, secretsOf, surveyMember } from './member.ts'
 import { bundleWriter } from './writer.ts'
@@ -66,7 +68,11 @@ export async function collectBundle({
   // Run the health check before reading the logs, so that the logs cover the time of the check.
   const [health, ...all] = await Promise.all([
     checkLive(live, true, signal),
-    ...target.servers.map((server) => surveyMember(server, surveyLimits)),
+    ...target.servers.map((server) =>
+      target.source.kind === 'host' && !canCollect(server)
+        ? { server, survey: undefined, problem: ON_ANOTHER_HOST, hasAccess: false }
+        : surveyMember(server, surveyLimits),
+    ),
   ])
   const surveyed = all.map((one) => rejectDuplicateServer(one, all))
   const offsets = clockOffsets(surveyed.map(({ survey }) => survey?.clock))
@@ -111,7 +117,7 @@ function collectableName({ ensemble, servers }: Target): string {
   if (ensemble !== null && servers.some(canCollect)) return ensemble
   const requirement = servers.length === 0 ? 'lists its servers' : 'sets exec'
   throw new ZkopsError('usage', `--collect requires an ensemble in zkops.yaml that ${requirement}`, {
-    hint: `List the servers in the inventory, add a line such as "${SUDO_EXEC}", and pass --ensemble. See zkops help collect.`,
+    hint: `Pass --connect ssh://HOST, docker://NAME or kubectl://POD. Or list the servers in the inventory, add a line such as "${SUDO_EXEC}", and pass --ensemble. See zkops help collect.`,
   })
 }
 

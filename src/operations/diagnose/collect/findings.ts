@@ -42,3 +42,6 @@ export const COLLECT_FINDINGS = {
 } satisfies FindingCatalogue
 
 export const collectFinding = findingFactory(COLLECT_FINDINGS)
+
+/** The problem that a bundle stores for a peer whose host the command was not asked to reach. */
+export const ON_ANOTHER_HOST = 'it is on another host'

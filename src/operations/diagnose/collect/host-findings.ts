@@ -1,4 +1,5 @@
 /* Findings from the state of the members' hosts. */
+
 import { join, posix } from 'node:path'
 import { DEFAULT_RELEASE_LINE, releaseOf } from '../../../config/release.ts'
 import { type ListedDirectories, parseListing } from '../../../datadir/access/ls-listing.ts'
@@ -18,7 +19,7 @@ import { areServing } from '../present.ts'
 import { listText, secondsText } from '../problem.ts'
 import type { DiagnosisFinding, Present } from '../result.ts'
 import { type Bundle, contentOf, listingOf, type MemberFile } from './bundle.ts'
-import { collectFinding } from './findings.ts'
+import { collectFinding, ON_ANOTHER_HOST } from './findings.ts'
 import { unrecognizedLogs } from './own-records.ts'
 import type { CollectedMember } from './result.ts'
 
@@ -31,7 +32,10 @@ const REMEDIES: readonly (readonly [problem: RegExp, remedy: string])[] = [
   ],
   [/^no log record/, 'Check what this source contains, and set logs in the inventory (zkops help collect).'],
   [/^no configuration|does not exist$|^exec and config/, 'Check exec and config of this server in the inventory.'],
-  [/^cannot read .*denied$/, 'Use an exec that can read the files, such as "ssh {host} sudo -n sh -c {command}".'],
+  [
+    /^cannot read .*denied$/,
+    'Pass --sudo. In zkops.yaml, use an exec that can read the files, such as "ssh {host} sudo -n sh -c {command}".',
+  ],
   [/cannot write its log$/, 'Free space on that disk. Faults since it filled up were not logged.'],
   [/cannot write to it$/, "Make the server's user the owner of the file. The server opens it at its next start."],
   [/^the inventory has no exec/, 'Set exec for this server in the inventory.'],
@@ -50,8 +54,15 @@ export function collectionNotes(bundle: Bundle, recognized: ReadonlySet<string>)
     const [name, member] = [`server ${id} (${host})`, String(id)]
     // diagnose.not-running already says why a stopped container cannot be entered.
     const notes = problems.map((problem) => {
-      const severity = platform?.state === 'down' && problem.startsWith('exec') ? 'info' : 'warning'
       const message = `the evidence of ${name} is incomplete: ${problem}`
+      if (problem === ON_ANOTHER_HOST) {
+        const remedy = `Run: zkops diagnose --connect ${quoted(`ssh://${host}`)} --sudo`
+        return collectFinding('diagnose.not-collected', collected.answered ? 'info' : 'warning', message, {
+          member,
+          remedy,
+        })
+      }
+      const severity = platform?.state === 'down' && problem.startsWith('exec') ? 'info' : 'warning'
       const remedy = REMEDIES.find(([pattern]) => pattern.test(problem))?.[1] ?? platform?.remedy
       return collectFinding('diagnose.not-collected', severity, message, { member, remedy })
     })

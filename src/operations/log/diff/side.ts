@@ -72,7 +72,7 @@ export class Side {
 
   /** Throws `input.*`. */
   static async open({ where, data, opened, sameAt = -1n }: ComparedInput, options: ReadOptions): Promise<Side> {
-    const input = await openInput({ ...options, opened, logPaths: [where] }, 'logs')
+    const input = await openInput({ ...options, fallback: undefined, opened, logPaths: [where] }, 'logs')
     const open = await openLogs(input)
     const separateSnapshots = data === undefined ? [] : (await listLogs(await versionDirectoryIn(data))).snapshots
     const side = new Side(where, open, [...open.snapshots, ...separateSnapshots], sameAt)

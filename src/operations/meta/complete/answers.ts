@@ -24,7 +24,8 @@ async function sandboxServers(sandbox: string | undefined): Promise<readonly Can
 }
 
 const inventory = async () => {
-  const [{ findInventory, readInventory }, { searchContext: createSearchContext }] = await Promise.all([
+  const [{ findInventory }, { readInventory }, { searchContext: createSearchContext }] = await Promise.all([
+    import('../../../ensemble/inventory/find.ts'),
     import('../../../ensemble/inventory/read.ts'),
     import('../../../ensemble/inventory/search-context.ts'),
   ])

@@ -86,6 +86,11 @@ interface SuperuserPlan {
 const settingOf = ({ file, properties }: MemberSurvey, key: string): string | undefined =>
   (file?.get(key) ?? properties.get(key)) || undefined
 
+/** A superuser of any scheme counts. */
+export function hasSuperuser(survey: MemberSurvey): boolean {
+  return [SUPER_DIGEST_KEY, 'superUser', 'X509AuthenticationProvider.superUser'].some((key) => settingOf(survey, key))
+}
+
 /**
  * Decides whether a member needs a superuser digest. A digest in zoo.cfg overrides a JVM flag, so both must be known.
  * Throws `usage` if a superuser is needed and `login` cannot define one.
@@ -97,9 +102,9 @@ function planSuperuser(survey: MemberSurvey, login: DigestLogin | null, assumeNo
   const onlySkipsAcl = file?.get('skipACL') === 'yes' && existing === undefined && propertiesSeen && login !== null
   if (writable === true && !onlySkipsAcl) return {}
   if (login === null) {
-    if (existing !== undefined) return {}
+    if (hasSuperuser(survey)) return {}
     throw new ZkopsError('usage', `no superuser was found on ${member.name}, and no digest login was given`, {
-      hint: 'Write the password to a file, and pass --auth-user super --password-file FILE.',
+      hint: 'Write the password to a file, and pass --auth-user super --password-file FILE. With --connect ssh://HOST --sudo, zkops creates the first superuser itself.',
     })
   }
   if (settingOf(survey, 'DigestAuthenticationProvider.enabled')?.toLowerCase() === 'false') {

@@ -24,9 +24,10 @@ import { prepareRoll } from '../../roll/prepare.ts'
 import type { RollEnv, RollOptions } from '../../roll/work.ts'
 import { reconfigFinding } from '../findings.ts'
 import { type Sessions, sessionsFor } from '../sessions.ts'
-import { type EnablePlan, planEdits, type Restart } from './edits.ts'
+import { type EnablePlan, hasSuperuser, planEdits, type Restart } from './edits.ts'
 import { enableKind, KIND, restartWarnings } from './kind.ts'
-import { surveyMembers } from './survey.ts'
+import { type NewSuperuser, newSuperuser, withRecordedLogin } from './superuser.ts'
+import { type Survey, surveyMembers } from './survey.ts'
 
 export interface EnableOptions extends RollOptions {
   readonly allowDowntime: boolean
@@ -56,13 +57,15 @@ export async function prepareEnable(
   if (unsupported !== null) return unchanged(found, unsupported)
   const sessions = await sessionsFor(target, withConfirmation(prompt), context.signal)
   const unchecked: Finding[] = []
+  let created: NewSuperuser | undefined
   const plan = async (env: RollEnv | null): Promise<EnablePlan> => {
     const survey = await surveyMembers((env ?? view).members, sessions, env)
     if (env === null)
       unchecked.push(notChecked('standaloneEnabled, and reconfigEnabled on followers: no access to zoo.cfg'))
     if (survey.enabled === null)
       unchecked.push(notChecked('whether the settings are in effect: no session with the leader'))
-    return planEdits(survey, { ...options, login: loginOf(target, sessions), listed: target.servers })
+    if (env !== null && (options.exec !== undefined || canRestart(env))) created = superuserToCreate(survey, target)
+    return planEdits(survey, { ...options, login: created ?? loginOf(target, sessions), listed: target.servers })
   }
   const manualResult = ({ restarts, refused }: EnablePlan): PreparedEnable => {
     if (restarts.length === 0) return unchanged(found, refused, unchecked)
@@ -84,9 +87,23 @@ export async function prepareEnable(
       withoutRoll = manualResult(planned)
       return { kind: KIND, phases: [] }
     }
-    return enableKind(planned.restarts, env, { sessions, show: (diffs) => (files = diffs) })
+    const verifying = created === undefined ? sessions : await sessionsAs(created, target, context.signal)
+    return enableKind(planned.restarts, env, { sessions: verifying, show: (diffs) => (files = diffs) })
   })
-  return withoutRoll !== undefined && change.refused === null ? withoutRoll : { change, files, manual: [] }
+  if (withoutRoll !== undefined && change.refused === null) return withoutRoll
+  return { change: withRecordedLogin(change, target, created), files, manual: [] }
+}
+
+/** If only some members have a superuser, it can be that of an interrupted run, whose file then exists. */
+export function superuserToCreate({ members }: Survey, target: Target): NewSuperuser | undefined {
+  if (members.every((member) => member.writable === true || hasSuperuser(member))) return undefined
+  const superuser = newSuperuser(target)
+  return superuser?.exists || !members.some(hasSuperuser) ? superuser : undefined
+}
+
+function sessionsAs({ user, password }: NewSuperuser, target: Target, signal: AbortSignal): Promise<Sessions> {
+  const auth = { scheme: 'digest', user, password: { kind: 'prompt' } } as const
+  return sessionsFor({ ...target, auth }, async () => password, signal)
 }
 
 const notChecked = (what: string): Finding => reconfigFinding('reconfig.not-checked', 'info', `not checked: ${what}`)
@@ -158,7 +175,7 @@ export interface ManualStep {
 
 const NO_EXECUTOR = refusal(
   'no-executor',
-  'cannot edit and restart the members: zkops.yaml must list them with "restart", and with "exec" if they are remote or else "config" (see "zkops help add-a-member"). Add those fields, or follow the manual steps',
+  'cannot edit and restart the members. Pass --connect ssh://HOST --sudo, or list them in zkops.yaml with "exec" or with "restart" and "config" (see "zkops help add-a-member"). Otherwise follow the manual steps',
 )
 
 /** Lists the manual edits and the restart order, for when zkops cannot edit the files or restart the members. */

@@ -15,7 +15,7 @@ export interface MemberSurvey {
   readonly member: RollMember
   /** The settings in zoo.cfg, or null without access to the file. */
   readonly file: ReadonlyMap<string, string> | null
-  /** The DigestAuthenticationProvider system properties, by their zoo.cfg keys. */
+  /** The system properties that concern a superuser, by their zoo.cfg keys. */
   readonly properties: ReadonlyMap<string, string>
   /** The running JVM was inspected, so a property that is absent is not set. */
   readonly propertiesSeen: boolean
@@ -31,7 +31,7 @@ export interface Survey {
   readonly enabled: boolean | null
 }
 
-const PREFIX = 'zookeeper.DigestAuthenticationProvider.'
+const SUPERUSER_FLAG = /^-Dzookeeper\.(?:DigestAuthenticationProvider\.|(?:X509AuthenticationProvider\.)?superUser)/
 
 export const toObservedMember = ({ address, answer }: RollMember): ObservedMember => ({ address, answer, failures: [] })
 
@@ -48,7 +48,7 @@ export async function surveyMembers(
     const reported = await reportedProperties(member, sessions.access).catch(inconclusive)
     const reportedFlags = Object.entries(reported ?? {}).map(([key, value]) => `-D${key}=${value}`)
     const flags = [...reportedFlags, ...(host?.launcherFlags ?? []), ...(running ?? [])].filter((line) =>
-      line.startsWith(`-D${PREFIX}`),
+      SUPERUSER_FLAG.test(line),
     )
     const properties = keysOf(Buffer.from(flags.map((flag) => flag.slice('-Dzookeeper.'.length)).join('\n')))
     const live = await sessions

@@ -9,6 +9,7 @@ import { type LiveContext, type LiveOptions, prefixChroot } from '../../../ensem
 import { isRepositoryPath, openInput, type TreeOptions } from '../../../input/open.ts'
 import { fileError, isCode, ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { isHostAddress } from '../../../support/host-address.ts'
 import { rateLimiter } from '../../../support/rate-limit.ts'
 import { isWithin } from '../../../support/znode-path.ts'
 import { findingsOf } from '../../../znodes/live/reads.ts'
@@ -43,7 +44,12 @@ export interface SideOptions extends LiveContext, Pick<TreeOptions, 'repository'
 const ADDRESS = /^[\w.[\]:-]+:\d+([,/]|$)/
 
 export async function kindOf(location: string): Promise<SideKind> {
-  if (location === 'live' || location.startsWith('live:') || (ADDRESS.test(location) && !existsSync(location)))
+  if (
+    location === 'live' ||
+    isHostAddress(location) ||
+    location.startsWith('live:') ||
+    (ADDRESS.test(location) && !existsSync(location))
+  )
     return 'live'
   if (isRepositoryPath(location)) return 'directory'
   const hint = 'Each side is "live", an export file or a data directory. Select the subtree with --path.'
@@ -67,8 +73,15 @@ async function* rebaseRecords(
 export function liveOptionsFor(location: string, live: LiveOptions): LiveOptions {
   if (location === 'live') return live
   const name = location.replace(/^live:/, '')
-  const selected = ADDRESS.test(name) ? { connect: name } : { ensemble: name }
-  return { ...live, ensemble: undefined, connect: undefined, config: undefined, ...selected }
+  const selected = ADDRESS.test(name) || isHostAddress(name) ? { connect: name } : { ensemble: name }
+  return {
+    ...live,
+    ensemble: undefined,
+    connect: undefined,
+    config: undefined,
+    sudo: live.sudo && isHostAddress(name),
+    ...selected,
+  }
 }
 
 export async function withSide<T>(

@@ -1,7 +1,7 @@
 /* The deployment steps for Compose and Kubernetes. */
 
 import { join } from 'node:path'
-import { INVENTORY_NAME } from '../../../../ensemble/inventory/read.ts'
+import { INVENTORY_NAME } from '../../../../ensemble/inventory/find.ts'
 import { votersOf } from '../../../../quorum/quorum.ts'
 import { COMPOSE_FILE, servicesIn } from '../extras/compose.ts'
 import { firstStartPath, MANIFESTS } from '../extras/kubernetes.ts'

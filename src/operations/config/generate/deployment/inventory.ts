@@ -2,6 +2,7 @@
  * Generates zkops.yaml for containers. In an existing file, the entry gets the current servers and directories, and
  * keeps the user's commands, credentials and comments. An entry that reaches the members in another way is not changed.
  */
+
 import { join } from 'node:path'
 import { readEnsemble } from '../../../../config/ensemble.ts'
 import { serversOf } from '../../../../config/inventory/from-config.ts'
@@ -9,7 +10,8 @@ import type { InventoryServer } from '../../../../config/inventory/inventory.ts'
 import { mergedInventory, newInventory } from '../../../../config/inventory/merge.ts'
 import { readYaml, type YamlText } from '../../../../config/inventory/yaml.ts'
 import { finding } from '../../../../config/profiles/findings.ts'
-import { INVENTORY_NAME, readInventory } from '../../../../ensemble/inventory/read.ts'
+import { INVENTORY_NAME } from '../../../../ensemble/inventory/find.ts'
+import { readInventory } from '../../../../ensemble/inventory/read.ts'
 import { ZkopsError } from '../../../../support/errors.ts'
 import type { Finding } from '../../../../support/finding.ts'
 import { servicesIn } from '../extras/compose.ts'

@@ -1,6 +1,7 @@
 /* Compares the new files with the ones that they replace, and returns the steps for each requested deployment. */
 
 import { canonicalServer } from '../../../../config/ensemble.ts'
+import { addressFlags } from '../../../../config/inventory/target.ts'
 import { finding } from '../../../../config/profiles/findings.ts'
 import type { RolloutStep } from '../../../../quorum/rolling-change.ts'
 import { type Refusal, refusal } from '../../../../support/change.ts'
@@ -113,7 +114,8 @@ function profileSteps({ output: { directory }, generated }: PlanInputs, options:
   ]
 }
 
-function inventoryFlags({ inventory, ensemble }: GenerateOptions): string[] {
+function inventoryFlags({ inventory, ensemble, found }: GenerateOptions): string[] {
+  if (found?.source.kind === 'host') return addressFlags(found.source)
   if (inventory === undefined) return []
   return ['--inventory', inventory, ...(ensemble === undefined ? [] : ['--ensemble', ensemble])]
 }

@@ -3,6 +3,7 @@
 import { credentialFlags, type PortOptions } from '../../../../config/inventory/credentials.ts'
 import type { InventoryAdmin } from '../../../../config/inventory/inventory.ts'
 import type { TargetBase } from '../../../../config/inventory/target.ts'
+import { addressFlags } from '../../../../config/inventory/target.ts'
 import { ZkopsError } from '../../../../support/errors.ts'
 import { warn } from '../../../../support/warn.ts'
 import type { NewFile } from '../files.ts'
@@ -24,7 +25,9 @@ export function withCheckFlags(file: NewFile, { inventory, name, members }: Extr
   const credentials = isElsewhere ? [] : credentialArgs(inventory, `/etc/zkops/${name}`)
   const { timeoutMs, thresholds } = inventory
   const args = [...credentials, ...(timeoutMs === null ? [] : ['--timeout', `${timeoutMs}ms`]), ...limitArgs(inventory)]
-  const unsafe = args.find((arg) => !PLAIN_WORD.test(arg))
+  // The client ports may be reachable only through the address, and that also finds later members.
+  const address = source === 'connect' && inventory.source.kind === 'host' ? addressFlags(inventory.source) : []
+  const unsafe = [...address, ...args].find((arg) => !PLAIN_WORD.test(arg))
   if (unsafe !== undefined) {
     const expected = 'letters, digits and . / : _ @ + = , -'
     throw new ZkopsError('usage', `cannot use "${unsafe}" of zkops.yaml in a job: expected ${expected}`)
@@ -33,10 +36,16 @@ export function withCheckFlags(file: NewFile, { inventory, name, members }: Extr
   const seconds = Math.ceil((TIMEOUTS_PER_RUN * (timeoutMs ?? 0)) / 1000)
   const text = file.text
     .replace(/ --warn backup-age=\S+/, (flag) => (thresholds['backup-age']?.warn === undefined ? flag : ''))
-    .replace(new RegExp(CHECK, 'g'), `$&${added}`)
+    .replace(
+      new RegExp(CHECK, 'g'),
+      `${address.length === 0 ? '$&' : `zkops health check ${address.join(' ')}`}${added}`,
+    )
     .replace(/(?<=TimeoutStartSec=)\d+$|(?<=timeout = )\d+(?=s$)/m, (limit) => String(Math.max(Number(limit), seconds)))
   // A dynamic user cannot be given access to a file.
-  return { ...file, text: credentials.length === 0 ? text : text.replace(/^DynamicUser=yes$/m, 'User=zkops') }
+  return {
+    ...file,
+    text: credentials.length + address.length === 0 ? text : text.replace(/^DynamicUser=yes$/m, 'User=zkops'),
+  }
 }
 
 /** cron and systemd interpret a percent sign, and a threshold means the same without it. */

@@ -1,0 +1,37 @@
+/* Lists the server processes of this machine, by the rule of `list_servers` in templates/exec/processes.sh. */
+import { readlinkSync, statSync } from 'node:fs'
+import { processIds } from '../../io/open-files.ts'
+import { attempt } from '../../support/errors.ts'
+import { textOrEmptySync } from '../../support/text-or-empty.ts'
+import type { ServerListing } from './record.ts'
+
+export interface LocalProcess extends ServerListing {
+  readonly words: readonly string[]
+  readonly cwd: string | undefined
+}
+
+const MAIN_CLASS = /^org\.apache\.zookeeper\.server\..*Main$/
+/** /proc/PID/task has two links, and one more for each thread. */
+const LINKS_WITH_ONE_THREAD = 3
+
+const hasOneThread = (pid: number): boolean =>
+  attempt(() => statSync(`/proc/${pid}/task`).nlink) === LINKS_WITH_ONE_THREAD
+
+/** Every command without a target calls this, so it starts no shell. */
+export function localServers(): readonly LocalProcess[] {
+  // Counting threads takes half as long as reading a command line. This process has several, unless /proc is emulated.
+  const candidates = hasOneThread(process.pid) ? processIds() : processIds().filter((pid) => !hasOneThread(pid))
+  return candidates.flatMap((pid) => serverProcess(pid) ?? [])
+}
+
+function serverProcess(pid: number): LocalProcess | undefined {
+  const words = textOrEmptySync(`/proc/${pid}/cmdline`).split('\0')
+  const main = words.findIndex((word) => MAIN_CLASS.test(word))
+  const named = main === -1 ? undefined : words[main + 1]
+  if (!named) return undefined
+  // Wrappers such as sudo and tini repeat the arguments.
+  const isJava = /java[^/]*$/.test(words[0]!) || textOrEmptySync(`/proc/${pid}/comm`) === 'java\n'
+  if (!isJava) return undefined
+  const cwd = attempt(() => readlinkSync(`/proc/${pid}/cwd`))
+  return { pid, words, cwd, config: named.startsWith('/') ? named : cwd && `${cwd}/${named}` }
+}

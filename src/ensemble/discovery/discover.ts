@@ -1,0 +1,89 @@
+import { DEFAULT_PORTS } from '../../config/inventory/inventory.ts'
+import { baseOfConnect, DEFAULT_TIMEOUT_MS, type LiveOptions, type TargetBase } from '../../config/inventory/target.ts'
+import { reportChosenTarget } from '../../support/chosen-target.ts'
+import { getOrInsert } from '../../support/group.ts'
+import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
+import { commandSignal, onShutdown } from '../../support/shutdown.ts'
+import { baseOfDiscovery } from './inventory.ts'
+import { noServerError } from './members.ts'
+import type { Discovery, Search } from './model.ts'
+import { askThisHost, describeLocal, discoverFromThisHost, sshAddressOf, type ThisHost } from './this-host.ts'
+
+type Options = Pick<LiveOptions, 'sudo' | 'timeoutMs'> & { readonly isThorough?: boolean }
+
+const LOCAL: HostAddress = { scheme: 'local' }
+const PROBE_MS = 1000
+
+/** A command asks once, so that its target stays the same while it stops and starts servers. */
+const hosts = new Map<string, Promise<ThisHost>>()
+const bases = new Map<string, Promise<TargetBase>>()
+
+async function forget(): Promise<void> {
+  hosts.clear()
+  bases.clear()
+}
+
+function once<T>(answers: Map<string, T>, address: HostAddress, { sudo }: Options, ask: () => T): T {
+  onShutdown(forget)
+  return getOrInsert(answers, `${hostAddressText(address)} ${sudo === true}`, ask)
+}
+
+function searchOf({ sudo = false, timeoutMs = DEFAULT_TIMEOUT_MS, isThorough = false }: Options): Search {
+  return { sudo, timeoutMs, isThorough, signal: commandSignal() }
+}
+
+/** Throws `usage` and `server.refused`. */
+export function peekAtThisHost(options: Options, address: HostAddress = LOCAL): Promise<ThisHost> {
+  return once(hosts, address, options, () => askThisHost(address, searchOf(options)))
+}
+
+/** Like `peekAtThisHost`, for a command that then works on the server. */
+export async function thisHost(options: Options, address: HostAddress = LOCAL): Promise<ThisHost> {
+  const { server, report } = await peekAtThisHost(options, address)
+  if (server !== undefined) {
+    reportChosenTarget({
+      description: describeLocal({ server, report }),
+      isImplicit: true,
+      lacksRoot: !report.isRoot,
+      widerAddress: sshAddressOf(server),
+    })
+  }
+  return { server, report }
+}
+
+/** Throws `usage`, `input.*` and `server.refused`. */
+export async function discover(address: HostAddress, options: Options): Promise<Discovery> {
+  const search = searchOf(options)
+  if (address.scheme === 'ssh') return (await import('./ssh.ts')).discoverThroughSsh(address, search)
+  if (address.scheme === 'kubectl') return (await import('./pods.ts')).discoverPods(address, search)
+  if (address.scheme !== 'local') return (await import('./containers.ts')).discoverContainers(address, search)
+  const { server, report } = await thisHost(options, address)
+  if (server === undefined) throw noServerError(address, report)
+  return discoverFromThisHost({ server, report }, address, search)
+}
+
+/** Throws like `discover`. */
+export function baseOfAddress(address: HostAddress, options: Options): Promise<TargetBase> {
+  return once(bases, address, options, async () =>
+    baseOfDiscovery(await discover(address, options), address, options.sudo === true),
+  )
+}
+
+/** The target of a command that names none. Undefined if this host has no server. Throws like `discover`. */
+export async function baseOfThisHost(options: Options): Promise<TargetBase | undefined> {
+  const { server } = await thisHost(options)
+  if (server?.settings !== undefined) return baseOfAddress(LOCAL, options)
+  const port = DEFAULT_PORTS.client
+  const defaultPort = baseOfConnect({ addresses: [{ host: 'localhost', port }], chroot: null })
+  if (server?.process !== undefined) {
+    // Without its zoo.cfg, the default port counts only if the server's user listens there.
+    const sockets = await (await import('../../datadir/server-process.ts')).socketTable()
+    const isOwnPort = sockets?.some((socket) => socket.port === port && socket.uid === server.process!.uid)
+    return isOwnPort ? defaultPort : baseOfAddress(LOCAL, options)
+  }
+  if (server !== undefined) return baseOfAddress(LOCAL, options)
+  if (!(await (await import('../../net/listening.ts')).isListening('localhost', port, PROBE_MS, null))) return undefined
+  const description = `localhost:${port}, because this host shows no installation`
+  reportChosenTarget({ description, isImplicit: true, lacksRoot: false })
+  return defaultPort
+}

@@ -1,0 +1,50 @@
+/* The running servers of this machine, as discover.sh reports them. A shell would take a fifth of a status. */
+import { existsSync } from 'node:fs'
+import { hostname } from 'node:os'
+import { dirname, resolve } from 'node:path'
+import { readBytes } from '../../config/files/server-view.ts'
+import { lastEntries, parseProperties } from '../../config/java/properties.ts'
+import { type LocalProcess, localServers } from '../../datadir/installation/processes.ts'
+import { textOrEmptySync } from '../../support/text-or-empty.ts'
+import { type HostReport, parseReport, type ReportSection } from './report.ts'
+
+const section = (kind: string, detail = '', body = ''): ReportSection => ({ kind, detail, body })
+
+/** It resolves no names. */
+export function localReport(): HostReport {
+  return parseReport([
+    section('host', hostname()),
+    placementOf(process.pid),
+    ...(existsSync('/proc/1/cmdline') ? [] : [section('hidden')]),
+    ...localServers().flatMap(describe),
+  ])
+}
+
+const placementOf = (pid: number): ReportSection =>
+  section('placement', '', textOrEmptySync(`/proc/${pid}/status`) + textOrEmptySync(`/proc/${pid}/cgroup`))
+
+function fileSection(kind: string, path: string): ReportSection {
+  const bytes = path === '' ? 'denied' : readBytes(path)
+  if (typeof bytes !== 'string') return section(kind, `read ${path}`, Buffer.from(bytes).toString('latin1'))
+  return section(kind, `${bytes === 'missing' ? 'missing' : 'denied'} ${path}`)
+}
+
+function describe({ pid, words, cwd, config = '' }: LocalProcess): readonly ReportSection[] {
+  const file = fileSection('config', config)
+  const entries = lastEntries(parseProperties(Buffer.from(file.body, 'latin1')))
+  const locate = (key: string): string | undefined => {
+    const path = entries.get(key)?.value.trim()
+    if (!path) return undefined
+    const bases = [cwd ?? [], dirname(config), dirname(dirname(config))].flat()
+    const candidates = bases.map((base) => resolve(base, path))
+    return candidates.find(existsSync) ?? candidates.at(-1)
+  }
+  const dynamic = locate('dynamicConfigFile')
+  const dataDir = locate('dataDir')
+  const command = Buffer.from(words.join('\n')).toString('latin1')
+  const sections = [section('server', 'process'), section('process', String(pid), command), placementOf(pid), file]
+  if (dynamic !== undefined) sections.push(fileSection('dynamic', dynamic))
+  if (dataDir !== undefined) sections.push(fileSection('myid', `${dataDir}/myid`))
+  if (dataDir !== undefined && existsSync(`${dataDir}/version-2`)) sections.push(section('data'))
+  return sections
+}

@@ -1,0 +1,52 @@
+/* What the platforms have in common: each finds the server that an address names, and the ways to its peers. */
+import type { Via } from '../../config/inventory/inventory.ts'
+import type { TargetServer } from '../../config/inventory/target.ts'
+import type { Sighted } from './choose.ts'
+
+export interface Search {
+  readonly sudo: boolean
+  readonly timeoutMs: number
+  /** Also lists the services and configurations of a host whose server runs. */
+  readonly isThorough: boolean
+  readonly signal: AbortSignal
+}
+
+/** How to run a command on one host, container or pod. */
+export interface Way {
+  /** Its address, for messages. */
+  readonly name: string
+  readonly exec: string
+  /** The values of the placeholders in `exec`. */
+  readonly host: string
+  readonly pod?: string | undefined
+  /** What to check if `exec` fails. */
+  readonly hint?: string | undefined
+}
+
+export type Confirmed = Sighted & { readonly kind: 'confirmed'; readonly way: Way }
+
+export type Reach =
+  | Confirmed
+  /** Only its client port is used. */
+  | { readonly kind: 'direct' }
+  /** A pod that cannot show its configuration. Its StatefulSet vouches for it, and a change still checks its myid. */
+  | { readonly kind: 'assumed'; readonly way: Way }
+  /** The way fails, or leads to no server. */
+  | { readonly kind: 'silent'; readonly way: Way; readonly why: string }
+  /** The name leads to another server, or is not a name. */
+  | { readonly kind: 'refuted'; readonly why: string }
+
+export interface FoundMember {
+  /** Its entry in the server list. */
+  readonly entry: TargetServer
+  readonly reach: Reach
+}
+
+export interface Discovery {
+  /** The id of the server that the address names. Undefined if this user cannot tell. */
+  readonly ownId: number | undefined
+  readonly members: readonly FoundMember[]
+  readonly via: Via
+  /** The `exec` that also reaches a future member. */
+  readonly sharedExec?: string | undefined
+}

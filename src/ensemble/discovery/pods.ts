@@ -1,0 +1,93 @@
+/* Finds an ensemble from a kubectl:// address. The peers are pods of the same namespace. */
+import { serverOf } from '../../config/inventory/inventory.ts'
+import type { TargetServer } from '../../config/inventory/target.ts'
+import { objectIn, runWithin } from '../../net/platform/ask.ts'
+import { containerOf } from '../../net/platform/container.ts'
+import { execTimeoutMs } from '../../net/remote/time-limit.ts'
+import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { hostAddressText, type PodAddress } from '../../support/host-address.ts'
+import { warn } from '../../support/warn.ts'
+import { askNamed, askPeer, executorOf } from './ask.ts'
+import { firstLabel } from './choose.ts'
+import { findMembers, type NamedServer, namedServer } from './members.ts'
+import type { Discovery, FoundMember, Reach, Search, Way } from './model.ts'
+
+interface StatefulSet {
+  readonly spec?: {
+    readonly replicas?: number
+    readonly serviceName?: string
+    readonly ordinals?: { readonly start?: number }
+    readonly template?: object
+  }
+}
+
+const SET_AND_ORDINAL = /^(.+)-(\d+)$/
+
+/** The pod of a member: the first label of its name, or else the pod of the same StatefulSet that its id implies. */
+export function podFor(peer: Pick<TargetServer, 'id' | 'host'>, known: { id: number; pod: string }): string {
+  const label = firstLabel(peer.host)
+  const [, set, ordinal] = SET_AND_ORDINAL.exec(known.pod) ?? []
+  // A Service for each pod is often numbered like the ids, so only a name below a headless Service is that of a pod.
+  const isPodName = SET_AND_ORDINAL.test(label) && /^[^.]+\.[^.]+(?:$|\.(?!svc\b))/.test(peer.host)
+  return set === undefined || isPodName ? label : `${set}-${Number(ordinal) + peer.id - known.id}`
+}
+
+export async function discoverPods(address: PodAddress, search: Search): Promise<Discovery> {
+  const namespace = address.namespace === undefined ? '' : ` -n ${address.namespace}`
+  const exec = `${search.sudo ? 'sudo -n ' : ''}kubectl${namespace} exec -i {pod} -- sh -c`
+  const wayTo = (pod: string): Way => ({ name: hostAddressText({ ...address, pod }), exec, host: pod, pod })
+  const read = async (pod: string): Promise<NamedServer> =>
+    namedServer(address, wayTo(pod), await askNamed(wayTo(pod), search))
+
+  function membersFrom(witness: NamedServer): Promise<readonly FoundMember[]> {
+    return findMembers(witness, async (entry): Promise<Reach> => {
+      const way = wayTo(podFor(entry, { id: witness.id!, pod: witness.way.host }))
+      const reach = await askPeer(entry.id, way, witness.server, search)
+      return reach.kind === 'silent' ? { kind: 'assumed', way } : reach
+    })
+  }
+
+  /** A pod in a crash loop cannot be entered, and one that is held may lack its zoo.cfg. */
+  async function fromSiblings(failure: unknown): Promise<readonly FoundMember[]> {
+    nullOnFailure(failure)
+    const set = await statefulSetOf(wayTo(address.pod), search)
+    if (!set?.pods.includes(address.pod)) throw failure
+    for (const pod of set.pods.filter((sibling) => sibling !== address.pod)) {
+      const witness = await read(pod).catch(nullOnFailure)
+      if (witness !== null) return membersFrom(witness)
+    }
+    if (!set.mentionsZooKeeper) throw failure
+    warn(`no pod beside ${address.pod} shows its zoo.cfg, so the default ports and ids from 1 are assumed.`)
+    return set.pods.map((pod, i) => ({
+      entry: serverOf({ id: i + 1, host: set.service ? `${pod}.${set.service}` : pod }, {}),
+      reach: { kind: 'assumed', way: wayTo(pod) },
+    }))
+  }
+
+  const members = await read(address.pod).then(membersFrom, fromSiblings)
+  const own = members.find(({ reach }) => 'way' in reach && reach.way.pod === address.pod)
+  if (own !== undefined) return { ownId: own.entry.id, members, via: 'exec', sharedExec: exec }
+  throw new ZkopsError('usage', `pod ${address.pod} shows no server, and the other pods do not list it as a member`)
+}
+
+interface PodSet {
+  readonly pods: readonly string[]
+  readonly service: string | undefined
+  readonly mentionsZooKeeper: boolean
+}
+
+async function statefulSetOf(way: Way, { timeoutMs, signal }: Search): Promise<PodSet | undefined> {
+  const name = SET_AND_ORDINAL.exec(way.host)?.[1]
+  if (name === undefined) return undefined
+  const command = containerOf(executorOf(way))!.command('get', 'statefulset', name, '-o', 'json')
+  const set: StatefulSet | undefined = objectIn(
+    await runWithin({ timeoutMs: execTimeoutMs(timeoutMs), signal })(command),
+  )
+  if (set?.spec === undefined) return undefined
+  const { replicas = 1, serviceName, ordinals, template } = set.spec
+  return {
+    pods: Array.from({ length: replicas }, (_, i) => `${name}-${(ordinals?.start ?? 0) + i}`),
+    service: serviceName,
+    mentionsZooKeeper: /"(?:name|image)":"[^"]*zookeeper|"containerPort":[23]888/.test(JSON.stringify(template)),
+  }
+}

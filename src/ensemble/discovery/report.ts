@@ -1,0 +1,143 @@
+/*
+ * What a host or a container says about its servers. Pure. templates/exec/discover.sh prints these sections:
+ *
+ *   host NAME                  its addresses follow
+ *   placement                  the Uid and NSpid lines and the control groups of the script, or of a server's process
+ *   hidden                     the processes of other users cannot be seen
+ *   server ORIGIN REALPATH     begins a server, to which the following sections belong
+ *   process PID                its arguments follow
+ *   KIND STATUS PATH           its config, dynamic or myid file
+ *   resolved                   the output of getent ahosts for the members' names
+ *   data                       its dataDir has a version-2
+ */
+import { posix } from 'node:path'
+import { buildMember } from '../../config/files/load.ts'
+import { parseProperties } from '../../config/java/properties.ts'
+import { type Member, settingsOf } from '../../config/member.ts'
+import { type Section, utf8 } from '../../net/remote/frame.ts'
+import { flagsOfCommand, systemProperties } from '../survey/flags.ts'
+
+export type ReportSection = Pick<Section, 'kind' | 'detail' | 'body'>
+
+export interface FoundServer {
+  /** What has led to it: its process, a unit or init script, one of the usual places, or the address. */
+  readonly origin: 'process' | 'service' | 'usual' | 'given'
+  /** Empty if the process names it relative to a directory that the caller may not see. */
+  readonly config: string
+  readonly realConfig: string
+  readonly process?: { readonly pid: number; readonly uid: number | undefined } | undefined
+  /** The address of its container, if it runs in one below this host. It has a placeholder if the name is unknown. */
+  readonly container?: string | undefined
+  /** Undefined if `unread` is set. */
+  readonly settings: Member | undefined
+  readonly unread?: FileReading | undefined
+  readonly dataDir: string | undefined
+  readonly myid: number | undefined
+  readonly data: 'present' | 'none' | 'denied'
+  /** The addresses that the members' names have on this host, by canonical name. */
+  readonly resolved: readonly { readonly name: string; readonly address: string }[]
+}
+
+interface FileReading {
+  readonly path: string
+  readonly status: string
+  readonly body: string
+}
+
+export interface HostReport {
+  readonly hostname: string
+  readonly addresses: readonly string[]
+  readonly isRoot: boolean
+  readonly hidesProcesses: boolean
+  /** A configuration appears once for each way in which it was found. */
+  readonly servers: readonly FoundServer[]
+}
+
+const sectionOf = (sections: readonly ReportSection[], wanted: string): ReportSection | undefined =>
+  sections.find(({ kind }) => kind === wanted)
+
+export function parseReport(sections: readonly ReportSection[]): HostReport {
+  const starts = sections.flatMap(({ kind }, i) => (kind === 'server' ? [i] : []))
+  const head = sections.slice(0, starts[0])
+  const host = sectionOf(head, 'host')
+  const placement = sectionOf(head, 'placement')?.body ?? ''
+  return {
+    hostname: host?.detail ?? '',
+    addresses: host?.body.match(/\S+/g) ?? [],
+    isRoot: uidIn(placement) === 0,
+    hidesProcesses: sectionOf(head, 'hidden') !== undefined,
+    servers: starts.map((start, i) => serverOf(sections.slice(start, starts[i + 1]), placement)),
+  }
+}
+
+function serverOf(sections: readonly ReportSection[], ownPlacement: string): FoundServer {
+  const [, origin, realConfig] = /^(\w+) ?(.*)/.exec(sections[0]!.detail) ?? []
+  const config = fileOf(sections, 'config') ?? { path: '', status: 'denied', body: '' }
+  const dynamic = fileOf(sections, 'dynamic')
+  const myid = fileOf(sections, 'myid')
+  const process = sectionOf(sections, 'process')
+  const placement = sectionOf(sections, 'placement')?.body ?? ''
+  const id = /^\s*\+?(\d{1,15})(\s|$)/.exec(myid?.body ?? '')?.[1]
+  // A missing dynamic file is a fault of the server, which the doctor must be able to examine.
+  const deniedDynamic = dynamic?.status === 'denied' ? dynamic : undefined
+  const unread = config.status === 'read' ? deniedDynamic : config
+  const withoutData = myid?.status === 'denied' ? 'denied' : 'none'
+  return {
+    origin: origin as FoundServer['origin'],
+    config: withoutBinDetour(config.path),
+    realConfig: realConfig || config.path,
+    process: process && { pid: Number(process.detail), uid: uidIn(placement) },
+    container: process && containerOf(placement, ownPlacement),
+    settings: unread === undefined ? settingsFrom(config, dynamic, utf8(process?.body ?? '').split('\n')) : undefined,
+    unread,
+    dataDir: myid && posix.dirname(myid.path),
+    myid: id === undefined ? undefined : Number(id),
+    data: id !== undefined || sectionOf(sections, 'data') !== undefined ? 'present' : withoutData,
+    resolved: resolvedIn(sectionOf(sections, 'resolved')?.body ?? ''),
+  }
+}
+
+/** zkServer.sh passes its default configuration as BIN/../conf/zoo.cfg. */
+const withoutBinDetour = (path: string): string => path.replace(/\/bin\/\.\.(?=\/conf\/)/, '')
+
+function fileOf(sections: readonly ReportSection[], kind: string): FileReading | undefined {
+  const section = sectionOf(sections, kind)
+  const [, status = '', path = ''] = /^(\w+) (.*)/.exec(section?.detail ?? '') ?? []
+  return section && { path, status, body: section.body }
+}
+
+function settingsFrom(config: FileReading, dynamic: FileReading | undefined, words: readonly string[]): Member {
+  const parse = ({ body }: FileReading) => parseProperties(Buffer.from(body, 'latin1'))
+  const stored = dynamic && { file: dynamic.path, settings: settingsOf(dynamic.path, parse(dynamic)) }
+  const file = config.path
+  const properties = [...systemProperties(flagsOfCommand(words))]
+  const flags = new Map(properties.map(([key, value]) => [key, { key, value, file, line: 0 }]))
+  return { ...buildMember(file, parse(config), null, stored ?? null), flags }
+}
+
+/** getent prints a name only beside its first address. */
+function resolvedIn(text: string): FoundServer['resolved'] {
+  let name = ''
+  return [...text.matchAll(/^(\S+) +STREAM *(\S*)/gm)].map(([, address, canonical]) => {
+    name = canonical || name
+    return { name, address: address! }
+  })
+}
+
+function uidIn(placement: string): number | undefined {
+  const digits = /^Uid:\s+\d+\s+(\d+)/m.exec(placement)?.[1]
+  return digits === undefined ? undefined : Number(digits)
+}
+
+const CONTAINER_ID = /\b[0-9a-f]{64}\b/g
+const SHORT_ID_LENGTH = 12
+
+/** The mount namespace is no sign of a container, because a unit with PrivateTmp has its own too. */
+function containerOf(placement: string, ownPlacement: string): string | undefined {
+  const pidLevels = (text: string): number => /^NSpid:.*/m.exec(text)?.[0].match(/\d+/g)?.length ?? 1
+  const id = placement.match(CONTAINER_ID)?.findLast((candidate) => !ownPlacement.includes(candidate))
+  if (id === undefined && pidLevels(placement) <= pidLevels(ownPlacement)) return undefined
+  if (id === undefined) return 'docker://NAME'
+  if (/kubepods|cri-containerd|crio-/.test(placement)) return 'kubectl://NAMESPACE/POD'
+  return `${placement.includes('libpod') ? 'podman' : 'docker'}://${id.slice(0, SHORT_ID_LENGTH)}`
+}

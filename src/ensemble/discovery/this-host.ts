@@ -1,0 +1,85 @@
+/* Finds the server of this host. Its peers are reached through their client ports only. */
+
+import { existsSync } from 'node:fs'
+import { hostname } from 'node:os'
+import { hostKind } from '../../config/topology.ts'
+import { addressesOf } from '../../net/lookup.ts'
+import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
+import { unbracketed } from '../../support/host-port.ts'
+import { ownNames } from '../../support/own-names.ts'
+import { isPlainHost } from '../network/script.ts'
+import { candidatesIn, chooseServer, configOf, memberIdOf, type Sighted, unreadError } from './choose.ts'
+import { localReport } from './local-report.ts'
+import { findMembers } from './members.ts'
+import type { Discovery, FoundMember, Search, Way } from './model.ts'
+import type { FoundServer, HostReport } from './report.ts'
+
+export interface ThisHost {
+  readonly server: FoundServer | undefined
+  readonly report: HostReport
+}
+
+const wayHere = ({ sudo }: Search): Way => ({
+  name: 'this host',
+  exec: sudo ? 'sudo -n sh -c' : 'sh -c',
+  host: hostname(),
+  hint: 'Run zkops itself with sudo, which can then ask for a password.',
+})
+
+/** Throws `usage` if the server is ambiguous, and `server.refused` if sudo fails. */
+export async function askThisHost(address: HostAddress, search: Search): Promise<ThisHost> {
+  const config = configOf(address)
+  let report = localReport()
+  const running = candidatesIn(report, config)
+  const isIdentified = (server: FoundServer): boolean => memberIdOf({ server, report }) !== undefined
+  const isAnswered = running.length > 0 && running.every(isIdentified) && !search.sudo && !search.isThorough
+  if (!isAnswered && existsSync('/proc/self')) {
+    report = await (await import('./ask.ts')).askNamed(wayHere(search), search, config)
+  }
+  return { server: chooseServer(report, address), report }
+}
+
+export function describeLocal({ server, report }: Sighted): string {
+  const id = server.settings?.ensemble.servers.size ? memberIdOf({ server, report }) : undefined
+  const isStopped = server.process === undefined && !report.hidesProcesses
+  const details = [server.config || `process ${server.process?.pid}`, ...(isStopped ? ['not running'] : [])]
+  const hidden = [
+    server.unread?.status === 'denied' ? 'configuration' : [],
+    server.process === undefined && report.hidesProcesses ? 'process' : [],
+    server.data === 'denied' ? 'data files' : [],
+  ].flat()
+  const withSudo = hidden.length === 0 || report.isRoot ? '' : `; sudo would also show its ${hidden.join(' and ')}`
+  const container = report.servers.find((other) => other.container !== undefined)?.container
+  const other = container === undefined ? '' : `, not the one in ${container}`
+  return `${id === undefined ? 'the server' : `server ${id}`} on this host (${details.join(', ')})${other}${withSudo}`
+}
+
+/** An address of the ensemble, if its members are on several hosts. */
+export function sshAddressOf({ settings }: FoundServer): string | undefined {
+  const hosts = [...(settings?.ensemble.servers.values() ?? [])].map(({ addresses }) => addresses[0]?.host ?? '')
+  const host = hosts.find((name) => hostKind(name) === 'other' && isPlainHost(name))
+  return host === undefined || new Set(hosts).size === 1
+    ? undefined
+    : hostAddressText({ scheme: 'ssh', host: unbracketed(host) })
+}
+
+/** Throws `input.*`. */
+export async function discoverFromThisHost(sighted: Sighted, address: HostAddress, search: Search): Promise<Discovery> {
+  if (sighted.server.unread !== undefined) throw unreadError(sighted.server, address)
+  const ownId = memberIdOf(sighted)
+  const named = { ...sighted, kind: 'confirmed', id: ownId, way: wayHere(search) } as const
+  const members = await findMembers(named, async () => ({ kind: 'direct' }))
+  return { ownId, members: await Promise.all(members.map(withLocalClientHost)), via: 'direct' }
+}
+
+/** The name that the peers use may be a NAT address, or lead elsewhere on this machine. */
+async function withLocalClientHost(member: FoundMember): Promise<FoundMember> {
+  const { entry, reach } = member
+  if (reach.kind !== 'confirmed' || entry.clientHost !== entry.host) return member
+  const addresses = await addressesOf(entry.host).catch(() => [])
+  const own = ownNames()
+  const isOwn = ({ address }: { readonly address: string }): boolean => own.has(address) || address.startsWith('127.')
+  return addresses.length > 0 && addresses.every(isOwn)
+    ? member
+    : { reach, entry: { ...entry, clientHost: 'localhost' } }
+}

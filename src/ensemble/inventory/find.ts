@@ -1,0 +1,33 @@
+/* Finds zkops.yaml. A command that has none need not load the YAML parser. */
+import { existsSync, statSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { ZkopsError } from '../../support/errors.ts'
+import type { SearchContext } from './search-context.ts'
+
+export const INVENTORY_NAME = 'zkops.yaml'
+
+/** Searches the directory, its ancestors and then the user's configuration. Throws `refused.foreign-inventory`. */
+export function findInventory({ directory: startDirectory, home, environment }: SearchContext): string | undefined {
+  const candidates: string[] = []
+  for (let candidate = resolve(startDirectory); ; candidate = dirname(candidate)) {
+    candidates.push(join(candidate, INVENTORY_NAME))
+    if (candidate === dirname(candidate)) break
+  }
+  candidates.push(join(environment.XDG_CONFIG_HOME || join(home, '.config'), 'zkops', INVENTORY_NAME))
+  const file = candidates.find((candidate) => existsSync(candidate))
+  if (file !== undefined) refuseForeign(file, environment)
+  return file
+}
+
+/** An inventory names programs to run, so one that another user could have planted is not used automatically. */
+function refuseForeign(file: string, { SUDO_UID }: SearchContext['environment']): void {
+  const own = process.getuid?.()
+  const { uid, mode } = statSync(file)
+  const trusted = own === undefined || [0, own, SUDO_UID === undefined ? own : Number(SUDO_UID)].includes(uid)
+  if (trusted && (mode & 0o002) === 0) return
+  const why = trusted ? 'the file is world-writable' : 'the file belongs to another user'
+  throw new ZkopsError('refused.foreign-inventory', `refusing to use ${file} automatically: ${why}`, {
+    file,
+    hint: `If you trust the file, pass --inventory ${file}`,
+  })
+}

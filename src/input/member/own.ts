@@ -1,0 +1,35 @@
+/* Finds the member that an address names, which is the default of --member. */
+import type { Selector } from '../../config/inventory/target.ts'
+import { hostKind } from '../../config/topology.ts'
+import { unknownIdError } from '../../ensemble/discovery/members.ts'
+import { findInventory } from '../../ensemble/inventory/find.ts'
+import { searchContext } from '../../ensemble/inventory/search-context.ts'
+import { findListedTarget, findServers, type Target } from '../../ensemble/inventory/target.ts'
+import { isThisMachine } from '../../ensemble/member-host.ts'
+import { entersContainer } from '../../ensemble/verify-executors.ts'
+import { ignoreKinds } from '../../support/errors.ts'
+import type { DefaultInput } from '../default.ts'
+
+/** `isImplicit` says that the user has named no address. Throws `usage`, `input.*` and `server.refused`. */
+export async function ownMember(selector: Selector, isImplicit: boolean): Promise<DefaultInput> {
+  const { source, servers } = await findServers(selector)
+  if (source.kind !== 'host') return {}
+  const member = source.ownId
+  if (member === undefined) throw unknownIdError(source.address)
+  if (!isImplicit) return { ...selector, member }
+  if (findInventory(searchContext()) === undefined) return { sudo: selector.sudo, member }
+  // An inventory that lists this server has its credentials and commands. Any other must not get the id.
+  const listed = selector.sudo ? undefined : await findListedTarget({}).catch(ignoreKinds('usage'))
+  const isListed = listed != null && (await lists(listed, servers.find(({ id }) => id === member)!))
+  return isListed ? { member } : { ...selector, member }
+}
+
+async function lists({ servers }: Target, own: Target['servers'][number]): Promise<boolean> {
+  const server = servers.find(({ id }) => id === own.id)
+  if (server === undefined || server.via === 'exec' || entersContainer(server.exec)) return false
+  const hasPort =
+    own.ports.client === null ? server.ports.secure === own.ports.secure : server.ports.client === own.ports.client
+  // A loopback address with an exec of its own may be a tunnel to another host.
+  const mayBeTunnel = hostKind(server.host) === 'loopback' && ![null, own.exec].includes(server.exec)
+  return hasPort && !mayBeTunnel && isThisMachine(server.host)
+}

@@ -1,0 +1,62 @@
+/* Names the real files that are nearest to a log or snapshot that does not exist. */
+import { existsSync } from 'node:fs'
+import { basename, dirname, isAbsolute, join } from 'node:path'
+import { type Layout, resolveLayout } from '../datadir/resolve/layout.ts'
+import { canonical, hasData, storeAt } from '../datadir/resolve/stores.ts'
+import { attemptUnless, isCode, nullOnFailure, ZkopsError } from '../support/errors.ts'
+import { namesIn } from '../support/file-status.ts'
+import { quoted } from '../support/shell-words.ts'
+
+type Kind = 'log' | 'snapshot'
+
+const DATA_FILE = /^(log|snapshot)\.([0-9a-f]{1,16})(?:\.gz|\.snappy)?$/
+
+/** The file at or before the wanted zxid, which for a log contains it, and the next one. */
+export function nearestNames(wanted: string, names: readonly string[]): readonly string[] {
+  const zxidOf = (name: string): bigint => BigInt(`0x${DATA_FILE.exec(name)?.[2] ?? 0}`)
+  if (names.includes(wanted)) return [wanted]
+  const sorted = names
+    .filter((name) => DATA_FILE.exec(name)?.[1] === wanted.split('.')[0])
+    .sort((a, b) => Number(zxidOf(a) - zxidOf(b)))
+  const start = Math.max(
+    0,
+    sorted.findLastIndex((name) => zxidOf(name) <= zxidOf(wanted)),
+  )
+  return sorted.slice(start, start + 2)
+}
+
+/** Adds a hint to the error for a missing log or snapshot. Returns any other error as it is. */
+export async function withNearestFiles(error: unknown, file: string): Promise<unknown> {
+  const kind = /^(log|snapshot)\./.exec(basename(file))?.[1] as Kind | undefined
+  if (!isCode(error, 'input.missing') || kind === undefined) return error
+  const hint = hasData(storeAt(dirname(file))) ? hintBeside(file, kind) : await hintOnThisHost(file, kind)
+  return hint === undefined ? error : new ZkopsError(error.code, error.message, { file, hint })
+}
+
+const directoryOf = ({ logs, snapshots }: Layout, kind: Kind): string => (kind === 'log' ? logs : snapshots)
+
+const nearestIn = (directory: string, file: string): string =>
+  nearestNames(basename(file), namesIn(directory))
+    .map((name) => quoted(join(directory, name)))
+    .join(' or ')
+
+function hintBeside(file: string, kind: Kind): string | undefined {
+  const directory = directoryOf(resolveLayout({ directory: dirname(file) }), kind)
+  if (canonical(directory) === canonical(dirname(file))) {
+    const nearest = nearestIn(dirname(file), file)
+    return nearest === '' ? undefined : `Pass the nearest ${kind}, ${nearest}, or the directory.`
+  }
+  const moved = join(directory, basename(file))
+  const key = kind === 'log' ? 'dataLogDir' : 'dataDir'
+  return `This server keeps its ${kind}s in its ${key}. Pass ${quoted(existsSync(moved) ? moved : directory)}.`
+}
+
+async function hintOnThisHost(file: string, kind: Kind): Promise<string | undefined> {
+  if (isAbsolute(file) || process.env.ZKOPS_NO_LOCAL) return undefined
+  const { peekAtThisHost } = await import('../ensemble/discovery/discover.ts')
+  const config = (await peekAtThisHost({}).catch(nullOnFailure))?.server?.config
+  const layout = config && attemptUnless(ZkopsError, () => resolveLayout({ config }))
+  if (!layout) return undefined
+  const directory = directoryOf(layout, kind)
+  return `For the server of this host, pass no path, or ${nearestIn(directory, file) || quoted(directory)}.`
+}

@@ -1,0 +1,75 @@
+/* Collects inventory data from this host or from one address. It records only what a host cannot say again. */
+
+import type { InventoryServer } from '../../../config/inventory/inventory.ts'
+import { podOfHost } from '../../../config/inventory/pod.ts'
+import type { LiveOptions } from '../../../config/inventory/target.ts'
+import { DEFAULT_TIMEOUT_MS } from '../../../config/inventory/target.ts'
+import { hostKind } from '../../../config/topology.ts'
+import { discover } from '../../../ensemble/discovery/discover.ts'
+import { clientHostOf, ownExec } from '../../../ensemble/discovery/inventory.ts'
+import type { Confirmed, Discovery, FoundMember } from '../../../ensemble/discovery/model.ts'
+import { isListening } from '../../../net/listening.ts'
+import { addressesOf } from '../../../net/lookup.ts'
+import { ZkopsError } from '../../../support/errors.ts'
+import { type HostAddress, parseHostAddress } from '../../../support/host-address.ts'
+import { unbracketed } from '../../../support/host-port.ts'
+import type { LiveInventory } from './init-live.ts'
+
+/** Throws `usage`, `input.*`, `server.refused`, and `refused.wrong-member` if a name leads to another server. */
+export async function discoverInventory(live: LiveOptions, name: string): Promise<LiveInventory> {
+  const address = parseHostAddress(live.connect!)
+  const discovery = await discover(address, { ...live, isThorough: true })
+  const { members, sharedExec } = discovery
+  const refuted = members.flatMap(({ reach }) => (reach.kind === 'refuted' ? reach.why : []))
+  if (refuted.length > 0) {
+    throw new ZkopsError('refused.wrong-member', refuted.join('; '), {
+      hint: "Make the members' names lead to their hosts, for example with Host entries in ~/.ssh/config.",
+    })
+  }
+  const isRelayed = await needsRelay(discovery, address, live.timeoutMs ?? DEFAULT_TIMEOUT_MS)
+  const servers = members.map(
+    (member): InventoryServer => ({ ...member.entry, clientHost: clientHostOf(member, discovery) }),
+  )
+  const serverFields = new Map(
+    members.map((member, i) => [member.entry.id, fieldsOf(member, servers[i]!, servers, discovery)]),
+  )
+  const fields = { exec: sharedExec, via: isRelayed ? 'exec' : undefined }
+  return { known: { name, zookeeper: null, connect: null, servers, fields, serverFields }, findings: [] }
+}
+
+function fieldsOf(
+  { reach }: FoundMember,
+  server: InventoryServer,
+  all: readonly InventoryServer[],
+  discovery: Discovery,
+): Readonly<Record<string, string | undefined>> {
+  if (!('way' in reach)) return discovery.via === 'exec' ? { via: 'direct' } : {}
+  const { pod } = reach.way
+  return {
+    exec: ownExec(reach.way, server.host, discovery),
+    clientHost: server.clientHost === server.host ? undefined : server.clientHost,
+    pod: pod === podOfHost(server.host, all) ? undefined : pod,
+    ...(reach.kind === 'confirmed' && !isFoundWhenStopped(reach) ? { config: reach.server.config } : {}),
+  }
+}
+
+function isFoundWhenStopped({ server, report }: Confirmed): boolean {
+  return report.servers.some(
+    ({ origin, realConfig }) => ['service', 'usual'].includes(origin) && realConfig === server.realConfig,
+  )
+}
+
+/** A direct connection is faster, and shows what clients see. It must lead to the host that ssh has reached. */
+async function needsRelay({ members, via }: Discovery, { scheme }: HostAddress, timeoutMs: number): Promise<boolean> {
+  if (scheme !== 'ssh') return via === 'exec'
+  const isDirect = members.map(async ({ entry: { clientHost, ports }, reach }) => {
+    if (reach.kind !== 'confirmed') return true
+    const addresses = await addressesOf(unbracketed(clientHost)).catch(() => [])
+    const isThatHost = addresses.some(({ address }) => reach.report.addresses.includes(address))
+    const port = ports.client ?? ports.secure
+    if (!isThatHost || port === null || hostKind(clientHost) !== 'other') return false
+    const listens = await isListening(clientHost, port, timeoutMs, null)
+    return listens === (reach.server.process !== undefined)
+  })
+  return (await Promise.all(isDirect)).includes(false)
+}

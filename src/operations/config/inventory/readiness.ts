@@ -1,0 +1,156 @@
+/* Tries what each job needs of an ensemble, without changing anything. */
+
+import type { TargetBase, TargetServer } from '../../../config/inventory/target.ts'
+import { settingOf } from '../../../config/member.ts'
+import { type LiveOptions, type Target, targetOf } from '../../../ensemble/inventory/target.ts'
+import { type ActionMember, memberActions, restartActions } from '../../../ensemble/member-actions.ts'
+import { nameList } from '../../../ensemble/network/model.ts'
+import { observeFound } from '../../../ensemble/observe-target.ts'
+import { configDirectoryCommand } from '../../../ensemble/preflight/config-directory.ts'
+import { nextStartOf } from '../../../ensemble/preflight/next-start.ts'
+import { type Supervisor, serviceOf } from '../../../ensemble/supervisor/model.ts'
+import { locateMember, whyUnknown } from '../../../ensemble/survey/locate.ts'
+import type { Survey } from '../../../ensemble/survey/model.ts'
+import { containerOf } from '../../../net/platform/container.ts'
+import { nullOnFailure } from '../../../support/errors.ts'
+import { groupBy } from '../../../support/group.ts'
+
+export interface JobReadiness {
+  readonly job: 'status' | 'backup' | 'roll' | 'repair' | 'reconfig'
+  /** @description Empty if the job is ready. */
+  readonly lacks: readonly string[]
+}
+
+export interface TriedMember {
+  readonly server: TargetServer
+  /** Why its client port cannot be used. */
+  readonly portProblem: string | undefined
+  /** The survey of its host, or why there is none. */
+  readonly host: Survey | string
+  readonly supervisor: Supervisor
+}
+
+/** The commands that supply what is missing. */
+export interface Remedies {
+  /** Records a way to all hosts as root. */
+  readonly access: string
+  readonly enable: string
+}
+
+const messageOf = (error: Error): string => nullOnFailure(error) ?? error.message
+
+export async function tryJobs(
+  base: TargetBase,
+  live: LiveOptions,
+  remedies: Remedies,
+  signal: AbortSignal,
+): Promise<readonly JobReadiness[]> {
+  const target = await targetOf(base, { timeoutMs: live.timeoutMs }).catch((error) =>
+    `${messageOf(error)}. ${error.hint ?? ''}`.trim(),
+  )
+  const silent = typeof target === 'string' ? target : await silentMembers(target, signal).catch(messageOf)
+  const portProblem = ({ id }: TargetServer): string | undefined => {
+    if (typeof silent === 'string') return silent
+    return silent.includes(id) ? 'the client port does not answer' : undefined
+  }
+  const members = base.servers.map((server): ActionMember => {
+    const { id, clientHost: host, ports } = server
+    return {
+      id,
+      host,
+      clientPort: ports.client ?? ports.secure,
+      dataDir: null,
+      dataLogDir: null,
+      up: portProblem(server) === undefined,
+    }
+  })
+  const actions = await memberActions({
+    target: base,
+    members,
+    exec: undefined,
+    timeoutMs: live.timeoutMs ?? HOST_TIMEOUT_MS,
+  })
+  const tried = base.servers.map(async (server, i): Promise<TriedMember> => {
+    const host = await surveyOf(server, remedies, signal)
+    if (typeof host !== 'string') await actions.observe([members[i]!], signal).catch(nullOnFailure)
+    return { server, portProblem: portProblem(server), host, supervisor: actions.supervisor(members[i]!) }
+  })
+  const hasLogin = typeof target !== 'string' && (target.auth !== null || target.sasl !== undefined)
+  return judgeJobs(await Promise.all(tried), hasLogin, remedies)
+}
+
+const HOST_TIMEOUT_MS = 30_000
+
+async function silentMembers(target: Target, signal: AbortSignal): Promise<readonly (number | null)[]> {
+  const { overview } = await observeFound({ target, findings: [] }, { signal })
+  return overview.members.filter(({ answer }) => answer === null).map(({ address }) => address.id)
+}
+
+async function surveyOf(server: TargetServer, { access }: Remedies, signal: AbortSignal): Promise<Survey | string> {
+  if (server.exec === null) return `no access to the host. Run: ${access}`
+  return locateMember({ ...server, reachesStopped: true }, { signal }).then(({ survey }) => survey, messageOf)
+}
+
+type Need = (member: TriedMember) => string | undefined
+
+/** Pure. Each job names the first thing that each member lacks. */
+export function judgeJobs(
+  members: readonly TriedMember[],
+  hasLogin: boolean,
+  remedies: Remedies,
+): readonly JobReadiness[] {
+  const onHost =
+    (judge: (survey: Survey, member: TriedMember) => string | undefined): Need =>
+    (member) =>
+      typeof member.host === 'string' ? member.host : judge(member.host, member)
+  const orAsRoot = (problem: string, { host, server }: TriedMember, remedy: string): string => {
+    const lacksRoot = typeof host !== 'string' && host.callerUid !== 0 && containerOf(server) === undefined
+    return `${problem}. ${lacksRoot ? `Run: ${remedies.access}` : remedy}`
+  }
+
+  const port: Need = ({ portProblem }) => portProblem
+  const files = onHost((survey, member) => {
+    if (survey.dataDir === undefined) return orAsRoot(whyUnknown(survey), member, 'Set config in zkops.yaml.')
+    const hidden = [survey.dataDir, survey.dataLogDir].find(
+      (directory) => directory && directory.dataFiles === undefined,
+    )
+    return hidden && orAsRoot(`${hidden.path} cannot be read`, member, 'Check its permissions.')
+  })
+  const supervised =
+    (isSupplied: (supervisor: Supervisor) => unknown, fields: string): Need =>
+    (member) => {
+      const { supervisor, host } = member
+      if (isSupplied(supervisor)) return supervisor.obstacle?.why
+      if (typeof host === 'string') return host
+      return orAsRoot(supervisor.doubt ?? 'its host shows no service', member, `Set ${fields} in zkops.yaml.`)
+    }
+  const service: Need = (member) =>
+    containerOf(member.server)?.platform === 'kubernetes'
+      ? 'the pod must be held first; the repair prints how'
+      : (supervised(serviceOf, 'stop and start')(member) ?? member.supervisor.stopObstacle?.why)
+  const reconfig = onHost((survey, { server }) => {
+    const next = nextStartOf(server.id, survey)
+    if (typeof next === 'string') return next
+    const setting = (key: string): string | undefined => settingOf(next.config, key)?.value.toLowerCase()
+    const chown = configDirectoryCommand(survey)
+    const first = chown === undefined ? 'Run' : `As root on the host, run "${chown}". Then run`
+    if (setting('reconfigEnabled') !== 'true') return `reconfigEnabled is off. ${first}: ${remedies.enable}`
+    if (hasLogin || setting('skipACL') === 'yes') return undefined
+    return `no login is recorded. Set auth in zkops.yaml or, if there is no superuser yet, run: ${remedies.enable}`
+  })
+
+  const needs: Record<JobReadiness['job'], readonly Need[]> = {
+    status: [port],
+    backup: [files],
+    roll: [supervised(restartActions, 'restart'), port],
+    repair: [files, service],
+    reconfig: [reconfig, port],
+  }
+  return Object.entries(needs).map(([job, ofJob]) => {
+    const byProblem = groupBy(members, (member) => ofJob.map((need) => need(member)).find(Boolean))
+    const lacks = [...byProblem].map(
+      ([problem, same]) => `${nameList(same.map(({ server }) => String(server.id)))}: ${problem}`,
+    )
+    return { job: job as JobReadiness['job'], lacks }
+  })
+}

@@ -1,0 +1,103 @@
+/* Creates the password of a new superuser, and records the login in zkops.yaml. */
+import { randomBytes } from 'node:crypto'
+import { lstatSync } from 'node:fs'
+import { dirname, relative, resolve } from 'node:path'
+import { createWriteChange, type Draft, draftOf } from '../../../change/files/write.ts'
+import { inventoryFile, updatedInventory } from '../../../change/install/inventory.ts'
+import { readInventory } from '../../../ensemble/inventory/read.ts'
+import { passwordIn, type Target } from '../../../ensemble/inventory/target.ts'
+import { type Change, refusedPreview, withNotes } from '../../../support/change.ts'
+import { attemptUnless, ZkopsError } from '../../../support/errors.ts'
+import { statOf } from '../../../support/file-status.ts'
+import { quoted } from '../../../support/shell-words.ts'
+
+export interface NewSuperuser {
+  readonly user: string
+  readonly password: string
+  readonly file: string
+  /** The file is from an earlier run. */
+  readonly exists: boolean
+}
+
+const USER = 'super'
+const PASSWORD_BYTES = 24
+const PRIVATE_MODE = 0o600
+const RIGHTS_OF_OTHERS = 0o077
+
+/** Beside the inventory, or else in the working directory. */
+function passwordFileOf(target: Target): string {
+  return resolve(dirname(inventoryFile(target) ?? '.'), `${target.ensemble}-${USER}.password`)
+}
+
+/** The flags with which later commands log in, if no inventory records the login. */
+export const loginFlags = (target: Target): string =>
+  ` --auth-user ${USER} --password-file ${quoted(passwordFileOf(target))}`
+
+/** Undefined if the target has a login, or no name. Throws `input.*` and `refused.target-exists`. */
+export function newSuperuser(target: Target): NewSuperuser | undefined {
+  if (target.auth !== null || target.ensemble === null) return undefined
+  const file = passwordFileOf(target)
+  const stats = lstatSync(file, { throwIfNoEntry: false })
+  if (stats === undefined)
+    return { user: USER, password: randomBytes(PASSWORD_BYTES).toString('base64url'), file, exists: false }
+  const isPrivate = stats.isFile() && stats.uid === process.getuid?.() && (stats.mode & RIGHTS_OF_OTHERS) === 0
+  if (isPrivate) return { user: USER, password: passwordIn(file), file, exists: true }
+  throw new ZkopsError('refused.target-exists', `${file} already exists, and is not a private file of this user`, {
+    file,
+    hint: `Move it away, or use it by passing${loginFlags(target)}`,
+  })
+}
+
+/** The edit that gives the inventory a login, unless it has one. */
+function inventoryDrafts(target: Target, user: string, file: string): readonly Draft[] {
+  const inventory = inventoryFile(target)
+  if (inventory === undefined || readInventory(inventory).ensemble(target.ensemble).auth !== null) return []
+  const nearby = relative(dirname(inventory), file)
+  const passwordFile = /^(\.\.|~)/.test(nearby) ? resolve(file) : nearby
+  return updatedInventory(target, { fields: { auth: { user, passwordFile } } }).drafts
+}
+
+const writeOf = (drafts: readonly Draft[]): Change => createWriteChange('reconfig enable', drafts, {}, '.', [])
+
+/** The files are written before the first restart, so that no server ever has a superuser whose password is lost. */
+function withFiles(roll: Change, drafts: readonly Draft[], notes: readonly string[]): Change {
+  const write = writeOf(drafts)
+  const plan = withNotes(roll.plan, notes)
+  if (write.refused !== null) return refusedPreview(plan, write.refused, roll.findings)
+  async function apply(): ReturnType<Change['apply']> {
+    if ((await write.apply()).verified.every(({ ok }) => ok)) return roll.apply()
+    throw new ZkopsError('stopped.output', 'the login of the superuser was not stored, so no member was changed')
+  }
+  return { ...roll, plan, apply }
+}
+
+const recordNote = ({ file, keep }: Draft): string =>
+  `records the login as auth in ${file}; the old file is kept as ${keep}`
+
+/** Adds the password file and the inventory's `auth` to the roll that sets up the superuser. */
+export function withRecordedLogin(roll: Change, target: Target, created: NewSuperuser | undefined): Change {
+  if (roll.refused !== null) return roll
+  if (created === undefined) return withGivenLogin(roll, target)
+  const { user, password, file, exists } = created
+  const recorded = inventoryDrafts(target, user, file)
+  const source = exists ? `the password in ${file}` : `a new password in the private file ${file}`
+  const notes = [
+    `sets up the superuser "${user}" with ${source}; keep it out of version control`,
+    ...(recorded.length > 0
+      ? recorded.map(recordNote)
+      : [`no zkops.yaml records the login, so later changes need${loginFlags(target)}`]),
+  ]
+  return withFiles(roll, [...(exists ? [] : [draftOf(file, `${password}\n`, PRIVATE_MODE)!]), ...recorded], notes)
+}
+
+/** A login without a password file is not recorded, because every later command would ask for the password. */
+function withGivenLogin(roll: Change, target: Target): Change {
+  const { auth } = target
+  if (auth?.scheme !== 'digest' || auth.password.kind !== 'file') return roll
+  const { file } = auth.password
+  const isLasting = statOf(file)?.isFile() === true && !/^\/(dev|proc)\//.test(file)
+  const drafts = (isLasting && attemptUnless(ZkopsError, () => inventoryDrafts(target, auth.user, file))) || []
+  return drafts.length === 0 || writeOf(drafts).refused !== null
+    ? roll
+    : withFiles(roll, drafts, drafts.map(recordNote))
+}

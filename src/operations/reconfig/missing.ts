@@ -1,0 +1,119 @@
+/* Lists everything that an addition still lacks, in order and with the complete commands. */
+import { inventoryFile } from '../../change/install/inventory.ts'
+import { type LiveOptions, type Target, targetFlags } from '../../config/inventory/target.ts'
+import { hostKind } from '../../config/topology.ts'
+import { configDirectoryCommand } from '../../ensemble/preflight/config-directory.ts'
+import { locateMember } from '../../ensemble/survey/locate.ts'
+import { entersContainer } from '../../ensemble/verify-executors.ts'
+import { nullOnFailure } from '../../support/errors.ts'
+import { quoted } from '../../support/shell-words.ts'
+import { checkAuthorization } from './authorised.ts'
+import { loginFlags } from './enable/superuser.ts'
+import type { EnsembleObservation } from './observe.ts'
+
+export interface Addition {
+  readonly target: Target
+  readonly live: LiveOptions
+  /** The members, with the hosts of their entries. */
+  readonly members: readonly { readonly id: number | null; readonly host: string }[]
+  /** The arguments of `reconfig add`. */
+  readonly servers: readonly string[]
+  readonly isEnabled: boolean
+  readonly hasWriteAccess: boolean
+  readonly hasSuperuser: boolean
+  /** Commands run as root on every member's host. */
+  readonly hasRoot: boolean
+  /** What root must run on the members before reconfig can be enabled. */
+  readonly preparations: readonly string[]
+}
+
+export async function missingForAddition(
+  seen: EnsembleObservation,
+  servers: readonly string[],
+  live: LiveOptions,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { target, overview, access } = seen
+  const { code } = checkAuthorization(seen)
+  const isEnabled = access.committed !== null && code !== 'refused.reconfig-disabled'
+  const located = await Promise.all(
+    target.servers.map((server) =>
+      server.exec === null ? null : locateMember(server, { signal }).catch(nullOnFailure),
+    ),
+  )
+  const surveys = located.flatMap((member) => member?.survey ?? [])
+  const isThisHost = target.servers.some(({ exec }) => exec === null || /^(sudo -n )?sh -c$/.test(exec))
+  return additionSteps({
+    target,
+    live,
+    members: target.servers.length > 0 ? target.servers : overview.members.map(({ address }) => address),
+    servers,
+    isEnabled,
+    hasWriteAccess: isEnabled ? code !== 'refused.not-authorised' : access.writable === true,
+    hasSuperuser: surveys.some(({ flags, files }) =>
+      /^[^#\n]*\.superDigest\s*=/m.test([...flags, files.config?.content].join('\n')),
+    ),
+    hasRoot: target.servers.length > 0 && !isThisHost && surveys.every(({ callerUid }) => callerUid === 0),
+    preparations: [...new Set(surveys.flatMap((survey) => configDirectoryCommand(survey) ?? []))],
+  })
+}
+
+/** Continues the members' numbering, as from zk1, zk2 and zk3 to zk4. */
+function likelyHost(id: number, members: Addition['members']): string | undefined {
+  const guesses = members.map((member) => {
+    const [, before, digits, after] = /^([a-z][\w-]*?)(\d+)((?:\.[\w.-]+)?)$/i.exec(member.host) ?? []
+    if (digits === undefined || !member.id) return undefined
+    return `${before}${String(Number(digits) + id - member.id).padStart(digits.length, '0')}${after}`
+  })
+  return new Set(guesses).size === 1 ? guesses[0] : undefined
+}
+
+/** The step that gives zkops root on the hosts, and the flags that select the ensemble after it. */
+function accessOf({ target, live, members, hasRoot }: Addition): { readonly step?: string; readonly flags: string } {
+  const { source, selector } = target
+  if (hasRoot) return { flags: target.flags }
+  if (source.kind === 'host' && source.address.scheme === 'ssh')
+    return { flags: targetFlags({ ...live, ...selector, sudo: true }) }
+  const host = members.find((member) => hostKind(member.host) === 'other')!.host
+  // An address in the environment would take precedence over the new inventory.
+  const entry = { inventory: selector.inventory, ensemble: selector.ensemble ?? (selector.connect && 'main') }
+  const { jaas, clientConfig, tlsCa, tlsCert, tlsKey, tlsServername, authUser, authScheme, passwordFile } = live
+  const recorded = targetFlags({ ...entry, jaas, clientConfig, tlsCa, tlsCert, tlsKey, tlsServername })
+  return {
+    step: `Give zkops access to the hosts: zkops init ${quoted(`ssh://${host}`)} --sudo${recorded}`,
+    flags: targetFlags({ ...entry, authUser, authScheme, passwordFile }),
+  }
+}
+
+/** Pure. Empty for containers, whose platform creates the members, and for loopback addresses, which no other host can join. */
+export function additionSteps(addition: Addition): readonly string[] {
+  const { target, members, servers, isEnabled, hasWriteAccess, hasSuperuser, preparations } = addition
+  const isOnLoopback = members.every(({ host }) => hostKind(host) !== 'other')
+  if (isOnLoopback || target.servers.some(({ exec }) => entersContainer(exec))) return []
+  const { step, flags } = accessOf(addition)
+  const needsLogin = !hasWriteAccess && target.auth === null
+  const createsLogin = needsLogin && !hasSuperuser
+  const steps = step === undefined ? [] : [step]
+  steps.push(
+    ...preparations.map((command) => `Let the servers store the membership. On each member, run: sudo ${command}`),
+  )
+  if (!isEnabled || createsLogin) {
+    const goals = [...(isEnabled ? [] : ['enable reconfig']), ...(createsLogin ? ['create a superuser'] : [])]
+    steps.push(`Restart the members to ${goals.join(' and ')}: zkops reconfig enable${flags}`)
+  }
+  let login = ''
+  if (needsLogin && hasSuperuser) login = ' --auth-user super'
+  else if (createsLogin && step === undefined && inventoryFile(target) === undefined) login = loginFlags(target)
+  const entries = servers.map((server) => {
+    const id = Number(/^(?:server\.)?(\d+)$/.exec(server)?.[1])
+    const isComplete = Number.isNaN(id) || target.servers.some((listed) => listed.id === id)
+    return isComplete ? server : `server.${id}=${likelyHost(id, members) ?? 'HOST'}`
+  })
+  const naming = entries.some((entry, i) => entry !== servers[i])
+    ? 'Name the new host, which needs'
+    : 'Add the host, which needs'
+  return [
+    ...steps,
+    `${naming} only Java and ZooKeeper: zkops reconfig add ${entries.map(quoted).join(' ')} --install${flags}${login}`,
+  ]
+}

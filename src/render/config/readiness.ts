@@ -1,0 +1,23 @@
+import type { JobReadiness } from '../../operations/config/inventory/readiness.ts'
+import { groupBy } from '../../support/group.ts'
+import { printable, type Style } from '../common/style.ts'
+
+const NAMES: Readonly<Record<JobReadiness['job'], string>> = {
+  status: 'health checks',
+  backup: 'backups',
+  roll: 'rolling restarts',
+  repair: 'repairs',
+  reconfig: 'membership changes',
+}
+
+/** Jobs that lack the same things share a line. */
+export function readinessText(jobs: readonly JobReadiness[], { color }: Style): string {
+  const groups = [...groupBy(jobs, ({ lacks }) => lacks.map((lack) => `  ${printable(lack)}\n`).join(''))]
+  return groups
+    .sort(([a], [b]) => Number(a !== '') - Number(b !== ''))
+    .map(([lacks, same]) => {
+      const verdict = lacks === '' ? color.green('ready') : color.yellow('not ready')
+      return `${verdict}: ${same.map(({ job }) => NAMES[job]).join(', ')}\n${lacks}`
+    })
+    .join('')
+}

@@ -1,0 +1,22 @@
+/* Tells the running command which target was found for it, so that it can say so and name it in its plan. */
+
+export interface ChosenTarget {
+  /** A noun phrase, such as "server 2 on this host (/etc/zookeeper/zoo.cfg)". */
+  readonly description: string
+  /** The command line does not name it. */
+  readonly isImplicit: boolean
+  /** Its host is reached without root, so --sudo would give more rights. */
+  readonly lacksRoot: boolean
+  /** The address that also reaches the hosts of its peers, if this target does not. */
+  readonly widerAddress?: string | undefined
+}
+
+let listener: ((chosen: ChosenTarget) => void) | undefined
+
+export function onChosenTarget(next: typeof listener): void {
+  listener = next
+}
+
+export function reportChosenTarget(chosen: ChosenTarget): void {
+  listener?.(chosen)
+}

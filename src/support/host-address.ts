@@ -1,0 +1,103 @@
+/* The addresses of --connect that name a server's host, container or pod instead of its client port. */
+import { ZkopsError } from './errors.ts'
+
+/** `config` selects one of several servers on a host. */
+export type HostAddress =
+  | { readonly scheme: 'local'; readonly config?: string | undefined }
+  | SshAddress
+  | ContainerAddress
+  | PodAddress
+
+export interface SshAddress {
+  readonly scheme: 'ssh'
+  readonly user?: string | undefined
+  /** An IPv6 address has no brackets. */
+  readonly host: string
+  readonly port?: number | undefined
+  readonly config?: string | undefined
+}
+
+export interface ContainerAddress {
+  readonly scheme: 'docker' | 'podman'
+  readonly name: string
+}
+
+export interface PodAddress {
+  readonly scheme: 'kubectl'
+  readonly namespace?: string | undefined
+  readonly pod: string
+}
+
+export const THIS_HOST = 'local://'
+
+const SCHEME = /^\s*(local|ssh|docker|podman|kubectl):\/\//i
+const MAX_LENGTH = 4096
+const MAX_PORT = 65_535
+/** No part may begin with a dash, because each becomes an argument of a program. */
+const NAME = String.raw`\w[\w.-]*`
+const CONFIG = String.raw`(?:/|(?<config>/[^\x00-\x1f]+))?`
+const SSH_HOST = String.raw`(?:(?<host>${NAME})|\[(?<ipv6>[\da-fA-F:.]+)\])`
+
+const FORMS = {
+  local: ['local://[/ZOO.CFG]', CONFIG],
+  ssh: ['ssh://[USER@]HOST[:PORT]', String.raw`(?:(?<user>\w[\w.@-]*)@)?${SSH_HOST}(?::(?<port>\d+))?${CONFIG}`],
+  docker: ['docker://NAME', `(?<name>${NAME})/?`],
+  podman: ['podman://NAME', `(?<name>${NAME})/?`],
+  kubectl: ['kubectl://[NAMESPACE/]POD', `(?:(?!pods?/)(?<namespace>${NAME})/)?(?:pods?/)?(?<pod>${NAME})/?`],
+} as const
+
+export const isHostAddress = (text: string | undefined): boolean => text !== undefined && SCHEME.test(text)
+
+/** `input` must satisfy `isHostAddress`. Throws `usage`. */
+export function parseHostAddress(input: string): HostAddress {
+  const scheme = SCHEME.exec(input)![1]!.toLowerCase() as HostAddress['scheme']
+  const [form, pattern] = FORMS[scheme]
+  const rest = input.replace(SCHEME, '').trimEnd()
+  if (rest.length > MAX_LENGTH) throw new ZkopsError('usage', `invalid address: it exceeds ${MAX_LENGTH} characters`)
+  if (/^[^/@]*:.*@/s.test(rest)) {
+    throw new ZkopsError('usage', 'invalid address: a password is not accepted before the host', {
+      hint: 'Log in with an ssh key or agent.',
+    })
+  }
+  const parts = new RegExp(`^${pattern}$`).exec(rest)?.groups
+  const port = parts?.port === undefined ? undefined : Number(parts.port)
+  if (parts === undefined || port === 0 || (port ?? 0) > MAX_PORT) {
+    throw new ZkopsError('usage', `invalid address "${input}": expected ${form}`, {
+      hint: 'Name one member. zkops finds the others.',
+    })
+  }
+  const { user, host, ipv6, config, name, namespace, pod } = parts
+  if (scheme === 'local') return { scheme, config }
+  if (scheme === 'ssh') return { scheme, user, host: (host ?? ipv6)!, port, config }
+  return scheme === 'kubectl' ? { scheme, namespace, pod: pod! } : { scheme, name: name! }
+}
+
+export function hostAddressText(address: HostAddress): string {
+  switch (address.scheme) {
+    case 'local':
+      return THIS_HOST + (address.config ?? '')
+    case 'ssh': {
+      const user = address.user === undefined ? '' : `${address.user}@`
+      const host = address.host.includes(':') ? `[${address.host}]` : address.host
+      const port = address.port === undefined ? '' : `:${address.port}`
+      return `ssh://${user}${host}${port}${address.config ?? ''}`
+    }
+    case 'kubectl':
+      return `kubectl://${address.namespace === undefined ? '' : `${address.namespace}/`}${address.pod}`
+    default:
+      return `${address.scheme}://${address.name}`
+  }
+}
+
+/** A path is always one of this machine, and is read as this user. Throws `usage` if the flags suggest otherwise. */
+export function requireLocalPaths(
+  { connect, sudo }: { readonly connect?: string | undefined; readonly sudo?: boolean | undefined },
+  paths: readonly (string | undefined)[],
+): void {
+  const path = paths.find((candidate) => candidate !== undefined)
+  if (path === undefined || (connect === undefined && !sudo)) return
+  const flag = connect === undefined ? '--sudo' : '--connect'
+  throw new ZkopsError('usage', `cannot use both ${flag} and "${path}": pass one of them`, {
+    hint: "A path is read on this machine, as this user. Without it, zkops finds the server's files.",
+  })
+}

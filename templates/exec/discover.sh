@@ -1,0 +1,63 @@
+#!/bin/sh
+# Lists the servers of a host or a container with their configurations: discover.sh STOPPED NAMES CONFIG
+# STOPPED adds the servers that do not run, and needs installation.sh or container.sh. NAMES resolves the members' names.
+# CONFIG is a further configuration. Any argument may be empty. The script only reads, and follows processes.sh.
+# src/ensemble/discovery/report.ts describes the output.
+# shellcheck disable=SC2046,SC2154 # The names that are resolved are plain words.
+stopped=$1 resolves=$2 given=$3
+
+show() {
+  if [ -f "$2" ] && [ -r "$2" ]; then section "$1" read "$2"; head -c "$3" "$2"; return; fi
+  above=$2
+  while [ ! -e "$above" ] && [ -n "$above" ]; do case $above in */*) above=${above%/*} ;; *) above= ;; esac; done
+  if [ -n "$2" ] && [ "$above" != "$2" ] && [ -x "$above/" ]; then section "$1" missing "$2"; else section "$1" denied "$2"; fi
+}
+placement() { section placement; grep -h -e ^NSpid: -e ^Uid: -e "^[0-9]*:" "$1/status" "$1/cgroup"; }
+
+# Sets "path" to the setting $1. Without the server's working directory, a relative path is sought near the configuration.
+locate() {
+  path=$(setting "$1" "$config")
+  case $path in /* | "") return ;; esac
+  for base in "${process:+$(readlink "$process/cwd")}" "${config%/*}" "${config%/*/*}"; do
+    if [ -n "$base" ] && [ -e "$base/$path" ]; then break; fi
+  done
+  path=$base/$path
+}
+
+resolve_members() {
+  set -- getent ahosts $(sed -n "s/^[[:space:]]*server[.][0-9]*[[:space:]=:]*\([A-Za-z0-9_][A-Za-z0-9._-]*\):.*/\1/p" "$@")
+  [ $# -gt 2 ] || return 0
+  section resolved
+  timeout 3 "$@"
+}
+
+# describe ORIGIN CONFIG [/proc/PID]
+describe() {
+  config=$2 process=${3:-}
+  section server "$1" "${stopped:+$(readlink -f "$config")}"
+  if [ -n "$process" ]; then section process "${process#/proc/}"; words "$process/cmdline"; placement "$process"; fi
+  show config "$config" 16777216
+  if [ ! -f "$config" ] || [ ! -r "$config" ]; then return; fi
+  locate dynamicConfigFile
+  [ -z "$path" ] || show dynamic "$path" 16777216
+  [ -z "$resolves" ] || resolve_members "$config" ${path:+"$path"}
+  locate dataDir
+  [ -n "$path" ] || return 0
+  show myid "$path/myid" 64
+  [ ! -d "$path/version-2" ] || section data
+}
+# A service's configuration counts even if this user cannot see it.
+describe_all() { while IFS= read -r file; do if [ -f "$file" ] || [ "$1${file:+ named}" = "service named" ]; then describe "$1" "$file"; fi; done; }
+
+read -r name </proc/sys/kernel/hostname
+section host "$name"
+[ -z "$resolves" ] || hostname -I
+placement /proc/$$
+[ -r /proc/1/cmdline ] || section hidden
+
+if [ -n "$stopped" ]; then find_services thorough; else servers=$(list_servers); fi
+printf "%s\n" "$servers" | while read -r running file; do [ -z "$running" ] || describe process "$file" "$running"; done
+[ -n "$stopped" ] || exit 0
+{ service_configs; printf "%s\n" "${container_config:-}"; } | describe_all service
+usual_configs | describe_all usual
+printf "%s\n" "$given" | describe_all given

@@ -1,0 +1,163 @@
+/*
+ * One address in place of a zkops.yaml. ZKOPS_TEST_PACKAGE selects the zkops. The Docker engine, the kubelet and the images
+ * are stand-ins. The servers, ssh, systemd, kubectl, the API server and the StatefulSet controller are real.
+ */
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { parse } from 'yaml'
+import { run } from '../../helpers/cli/run.ts'
+import { scratchDirectory } from '../../helpers/fixtures/fixtures.ts'
+import { BITNAMI_IMAGE, BITNAMI_STATEFULSET } from '../../helpers/hosts/bitnami.ts'
+import { deployProject } from '../../helpers/hosts/containers.ts'
+import { deployLayout } from '../../helpers/hosts/deployments/deploy-layout.ts'
+import { operatorShell } from '../../helpers/hosts/empty-hosts.ts'
+import { startKubelet } from '../../helpers/hosts/kubelet.ts'
+import { PACKAGE, startNetwork } from '../../helpers/hosts/network.ts'
+import { serving } from '../../helpers/hosts/server.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
+import { until } from '../../helpers/hosts/until.ts'
+import { startWitness } from '../../helpers/hosts/witness.ts'
+import { startApiServer } from '../../helpers/programs/kube-apiserver.ts'
+
+type Type = (line: string, exitCode?: number) => Promise<string>
+
+async function dailyJobs(type: Type, target: string): Promise<void> {
+  expect(await type(`zkops ensemble status ${target}`)).toContain('3 of 3 voters synced')
+  expect(await type(`zkops znode create /app value --execute ${target}`)).toMatch(/undo with: .* --connect \w+:\/\//)
+  expect(await type(`zkops log dump ${target}`)).toMatch(/create +\/app/)
+  expect(await type(`zkops backup create --repo backups ${target}`)).toContain('Stored 1 snapshot')
+  expect(await type(`zkops roll restart --settle 1s --execute ${target}`)).toContain('done: 3 steps')
+}
+
+async function expectNothingLost(witness, voters = [1, 2, 3]): Promise<void> {
+  for (const id of voters) expect(await witness.read(id)).toEqual({ lost: [], voters })
+}
+
+describeInFull('one address', () => {
+  test('ssh: the jobs, a resumed roll, a restore and a cron job', async () => {
+    await using ensemble = await deployLayout('confluent')
+    const { type, undo } = operatorShell(ensemble.operator)
+    await type('rm zkops.yaml')
+    const witness = await startWitness(ensemble.network, ensemble.ids)
+    const target = '-c ssh://admin@zk2 --sudo'
+    expect(await type('zkops ensemble status -c ssh://zk2')).toContain('3 of 3 voters synced')
+    await dailyJobs(type, target)
+
+    const roll = ensemble.spawn(`roll restart --settle 3s --execute ${target}`)
+    await roll.printed(/restarting/i)
+    roll.kill('SIGINT')
+    await roll.result
+    const [resume] = /zkops roll resume --connect \S+ --sudo/.exec(roll.output())!
+    expect(await type(`${resume.replace('zk2', 'zk3')} --dry-run`)).toContain('Plan: ')
+    expect(await type(`${resume} --execute`)).toContain('done: ')
+
+    await ensemble.stop(2)
+    await ensemble.serving(1, 3)
+    await ensemble.host(2).must(': >/var/lib/zookeeper/version-2/currentEpoch')
+    const diagnosis = await type('ZKOPS_CONNECT=ssh://admin@zk2 zkops diagnose --sudo', 1)
+    expect(diagnosis).toContain('zkops data repair --connect ssh://admin@zk2 --sudo --member 2')
+    await type(`zkops data repair --execute ${target}`)
+    await expectNothingLost(witness)
+
+    await type(`zkops znode set /app later --execute ${target}`)
+    const restored = await type(`zkops backup restore --repo backups --install --execute --confirm zk2 ${target}`)
+    expect(await type(`zkops znode get /app ${target}`)).toContain('value')
+    await undo(restored, '--execute')
+    expect(await type(`zkops znode get /app ${target}`)).toContain('later')
+
+    await type(`zkops config generate --profile small --with cron --output generated --execute ${target}`)
+    const [job] = /zkops health check --connect ssh:\/\/admin@zk2 --sudo/.exec(
+      await type('cat generated/cron/zkops-health*'),
+    )!
+    expect(await type(`${job} || :`)).toContain('3 of 3 voters synced')
+  })
+
+  test.each([
+    ['forking', 3, ''],
+    ['debian', 3, '-c ssh://zk1 --sudo'],
+    ['manual', 1, ''],
+  ] as const)('%s with %i members: a bare addition prints all its steps %s', async (name, members, target) => {
+    await using ensemble = await deployLayout(name, { members, memberZkops: PACKAGE })
+    const id = members + 1
+    await ensemble.addHost(id)
+    const { type } = operatorShell(ensemble.host(1))
+    const answer = await type(`zkops reconfig add server.${id} ${target}`, 5)
+    for (const [, command] of answer.matchAll(/^ {2}\d\. .*: ((?:zkops|sudo) .*)/gm)) {
+      if (command.startsWith('sudo')) await ensemble.onHosts(ensemble.ids, command)
+      else await type(`${command} --execute`)
+    }
+    expect(await ensemble.mode(id), answer).toBe('follower')
+    expect(await type('zkops reconfig show')).toContain(`zk${id}`)
+    expect(await type('stat -c %a *-super.password')).toBe('600\n')
+    if (target !== '') return
+    expect(parse(await type('cat zkops.yaml')).ensembles.main).toMatchObject({
+      exec: 'ssh {host} sudo -n sh -c {command}',
+      auth: { user: 'super', passwordFile: 'main-super.password' },
+    })
+    expect(await type('zkops init ssh://zk1 --sudo --ensemble main --dry-run')).not.toContain('not ready')
+  })
+
+  test('Compose: the jobs, and a container in a crash loop', async () => {
+    await using ensemble = await deployProject({ memberZkops: PACKAGE })
+    const { type } = operatorShell(ensemble.operator)
+    const witness = await startWitness(ensemble.network, ensemble.ids)
+    await dailyJobs(type, '-c docker://shop-zk2-1')
+    const onHost = operatorShell(ensemble.host(1))
+    await onHost.type('sudo mv /etc/zookeeper /etc/hidden')
+    expect(await onHost.type('sudo zkops data purge --execute', 2)).toMatch(/only in a container.*docker:\/\//s)
+    await onHost.type('sudo mv /etc/hidden /etc/zookeeper')
+
+    await type('docker stop shop-zk2-1')
+    await ensemble.host(2).must(': >/var/lib/zookeeper/version-2/currentEpoch; : >/run/container/restarts')
+    await ensemble.serving(1, 3)
+    expect(await type('zkops ensemble status -c docker://zk2', 1)).toMatch(/2 of 3 voters synced.*has exited/s)
+    expect(await type('zkops init docker://zk2 --inventory saved.yaml --execute')).toMatch(/^ready: backups, repairs/m)
+    await type('docker start shop-zk2-1')
+    await until('it restarts', async () =>
+      /restarting \d+ [2-9]/.test(await ensemble.host(2).read('/run/container/status')),
+    )
+    await type('zkops data repair -c docker://zk2 --execute')
+    expect(await type('zkops ensemble status --inventory saved.yaml')).toContain('3 of 3 voters synced')
+    await expectNothingLost(witness)
+    await type('zkops ensemble status -c docker://zk9', 4)
+  })
+
+  test('StatefulSet: the jobs, and a pod in a crash loop', { timeout: 1_200_000 }, async () => {
+    const cwd = scratchDirectory()
+    const api = await startApiServer(cwd)
+    await api.startControllers()
+    await using network = await startNetwork()
+    await using kubelet = await startKubelet(api, network, cwd, BITNAMI_IMAGE)
+    mkdirSync(join(cwd, 'bin'))
+    symlinkSync(join(PACKAGE, 'bin/run.js'), join(cwd, 'bin/zkops'))
+    const env = { ...api.env, PATH: `${cwd}/bin:${api.env.PATH}`, XDG_CONFIG_HOME: cwd, XDG_STATE_HOME: cwd }
+    const type: Type = async (line, expected = 0) => {
+      const { exitCode, stdout, stderr } = await run('sh', ['-c', line], { cwd, env })
+      expect(exitCode, `${line}\n${stdout}${stderr}`).toBe(expected)
+      return stdout + stderr
+    }
+    writeFileSync(join(cwd, 'set.json'), JSON.stringify(BITNAMI_STATEFULSET))
+    await type('kubectl apply -f set.json && kubectl wait --for=jsonpath={.status.readyReplicas}=3 --timeout=3m sts/zk')
+    await serving([0, 1, 2].map(kubelet.hostOf))
+    const witness = await startWitness(network, [1, 2, 3])
+    const target = '-c kubectl://default/zk-1'
+    await dailyJobs(type, target)
+    await type('zkops ensemble status -c kubectl://zk-7', 4)
+    await type('zkops ensemble status -c kubectl://other/zk-1', 4)
+
+    await kubelet.hostOf(1).must(': >/bitnami/zookeeper/data/version-2/currentEpoch')
+    await type('kubectl delete pod zk-1')
+    await until('it restarts', async () => /CrashLoopBackOff/.test(await type('kubectl get pod zk-1 -o json || :')))
+    await serving([0, 2].map(kubelet.hostOf))
+    expect(await type(`zkops ensemble status ${target}`, 1)).toMatch(/2 of 3 voters synced.*CrashLoopBackOff/s)
+    await type('zkops init kubectl://zk-1 --inventory saved.yaml --execute')
+    for (const exitCode of [5, 0]) {
+      const output = await type(`zkops data repair --execute ${target}`, exitCode)
+      await type(/(?<=To (?:hold|release) it, run:\s+)kubectl .*/.exec(output)![0])
+    }
+    await serving([0, 1, 2].map(kubelet.hostOf))
+    expect(await type('zkops ensemble status --inventory saved.yaml')).toContain('3 of 3 voters synced')
+    await expectNothingLost(witness)
+  })
+})
