@@ -1,7 +1,7 @@
+import { SHORT_FORMS } from '../support/short-forms.ts'
+
 /** Matches a word of a command name, such as `log`, or several joined by colons, such as `log:dump`. */
 const NAME = /^[a-z][a-z-]*(:[a-z][a-z-]*)*$/
-
-const SHORT_FORMS: ReadonlyMap<string, string> = new Map([['init', 'config:inventory:init']])
 
 /** Finds the longest prefix of `argv` that names a command (`log dump` or `log:dump`), and the remaining arguments. */
 export function findCommand(

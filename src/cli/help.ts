@@ -14,16 +14,17 @@ import { terminalOf } from './terminal/terminal.ts'
 const COMMON_TASKS: Readonly<Record<string, string>> = {
   'Generate zoo.cfg from a hardware profile (see zkops help first-ensemble)':
     'config generate --profile medium --server 1=a 2=b 3=c --output conf',
-  'Add a member (see zkops help add-a-member)': 'reconfig add server.4 --ensemble prod --auth-user super',
-  'Perform a rolling restart': 'roll restart --ensemble prod',
+  'Save an ensemble as zkops.yaml (see zkops help targets)': 'init ssh://zk1 --sudo',
+  'Add a member (see zkops help add-a-member)': 'reconfig add server.4=zk4 --install',
+  'Perform a rolling restart': 'roll restart -c ssh://zk1 --sudo',
   'Dump a transaction log': 'log dump /var/lib/zookeeper/version-2/log.1',
-  'Check the logs, snapshots and epoch files of a server': 'data doctor /var/lib/zookeeper',
-  'Repair the data files of a server that does not start': 'data repair /var/lib/zookeeper',
+  'Check the logs, snapshots and epoch files of a server': 'data doctor',
+  'Repair the data files of a server that does not start': 'data repair',
   'Check health': 'health check --connect zk1:2181,zk2:2181,zk3:2181',
-  'Find the cause of an outage or a failed start': 'diagnose /var/log/zookeeper',
-  'Back up a member': 'backup create /var/lib/zookeeper --repo /backup/zk',
+  'Find the cause of an outage or a failed start': 'diagnose',
+  'Back up a member': 'backup create --repo /backup/zk',
   'Restore to a point in time': 'snapshot build /var/lib/zookeeper --at 2h --output restored',
-  'Find who deleted a znode': 'log history /app/config /var/lib/zookeeper',
+  'Find who deleted a znode': 'log history /app/config',
   'See what applications keep in the tree': 'inspect --connect zk1:2181',
 }
 

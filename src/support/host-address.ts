@@ -54,7 +54,7 @@ export function parseHostAddress(input: string): HostAddress {
   const [form, pattern] = FORMS[scheme]
   const rest = input.replace(SCHEME, '').trimEnd()
   if (rest.length > MAX_LENGTH) throw new ZkopsError('usage', `invalid address: it exceeds ${MAX_LENGTH} characters`)
-  if (/^[^/@]*:.*@/s.test(rest)) {
+  if (/^[^/@[]*:(?!\d+\/).*@/s.test(rest)) {
     throw new ZkopsError('usage', 'invalid address: a password is not accepted before the host', {
       hint: 'Log in with an ssh key or agent.',
     })

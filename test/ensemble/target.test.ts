@@ -21,7 +21,11 @@ function write(name: string, text: string): string {
 
 const place = (environment: Record<string, string> = {}, folder = 'work') => {
   mkdirSync(join(root, folder), { recursive: true })
-  return { directory: join(root, folder), home: join(root, 'home'), environment }
+  return {
+    directory: join(root, folder),
+    home: join(root, 'home'),
+    environment: { ZKOPS_NO_LOCAL: '1', ...environment },
+  }
 }
 const target = async (options: LiveOptions = {}, environment: Record<string, string> = {}) =>
   (await findTarget(options, place(environment))).target
@@ -268,4 +272,25 @@ test('an ensemble is read only on request', async () => {
   const inventory = readInventory(file)
   expect([inventory.names, inventory.standard]).toEqual([['prod', 'staging'], 'prod'])
   expect(inventory.ensemble('prod').servers).toHaveLength(2)
+})
+
+describe('ZKOPS_CONNECT', () => {
+  const variable = { ZKOPS_CONNECT: 'other:2182' }
+
+  test('takes precedence over the inventory, and is kept in printed commands', async () => {
+    write('work/zkops.yaml', TWO)
+    expect(await target({}, variable)).toMatchObject({ ensemble: null, flags: ' --connect other:2182' })
+  })
+
+  test('yields to flags and to ZKOPS_ENSEMBLE, even to a misspelled one', async () => {
+    const inventory = write('work/zkops.yaml', TWO)
+    for (const options of [{ ensemble: 'prod' }, { inventory }])
+      expect((await target(options, variable)).ensemble).toBe('prod')
+    expect((await target({}, { ...variable, ZKOPS_ENSEMBLE: 'prod' })).ensemble).toBe('prod')
+    expect(await error({}, { ...variable, ZKOPS_ENSEMBLE: 'prdo' })).toContain('has no ensemble prdo')
+  })
+
+  test('--sudo is rejected for a client port', async () => {
+    expect(await error({ sudo: true }, variable)).toContain('usage: --sudo applies only')
+  })
 })

@@ -5,6 +5,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import { duration, type FlagValues } from './common.ts'
 import type { MemberFlags } from './input.ts'
+import { type CREDENTIAL_FILES, credentialFileOptions } from './live.ts'
 
 export const INSTALL = {
   install: Flags.boolean({
@@ -22,10 +23,13 @@ export const missingFlag = (flag: string): ZkopsError =>
     hint: 'To put the files on the hosts instead, pass --install.',
   })
 
+type InstallFlags = FlagValues<typeof INSTALL> &
+  Omit<MemberFlags, 'member'> &
+  Partial<FlagValues<typeof CREDENTIAL_FILES>>
+
 /** Undefined without --install. */
-export function installOptions(
-  { install, wait, inventory, ensemble, connect, sudo }: FlagValues<typeof INSTALL> & Omit<MemberFlags, 'member'>,
-  context: TaskContext,
-) {
-  return install ? { live: { inventory, ensemble, connect, sudo }, waitMs: wait, ...context } : undefined
+export function installOptions(flags: InstallFlags, context: TaskContext) {
+  const { install, wait, inventory, ensemble, connect, sudo } = flags
+  const live = { inventory, ensemble, connect, sudo, ...credentialFileOptions(flags) }
+  return install ? { live, waitMs: wait, ...context } : undefined
 }

@@ -113,7 +113,7 @@ export function runningOptions(flags: Pick<LiveFlags, keyof typeof RUNNING>) {
   throw new ZkopsError('usage', `${subject} --connect or --ensemble`)
 }
 
-export function credentialFileOptions(flags: Pick<LiveFlags, keyof typeof CREDENTIAL_FILES>) {
+export function credentialFileOptions(flags: Partial<Pick<LiveFlags, keyof typeof CREDENTIAL_FILES>>) {
   return {
     jaas: flags.jaas,
     clientConfig: flags['client-config'],

@@ -4,6 +4,7 @@ import { ACCEPT_LOSS } from './accept-loss.ts'
 import { configFlag, directoryFlag, type FlagValues, juteMaxbuffer, zookeeperRelease } from './common.ts'
 import { MEMBERS, MULTI_DATA_DIR_FLAGS, membersOf } from './input.ts'
 import { INSTALL, missingFlag } from './install.ts'
+import { CREDENTIAL_FILES } from './live.ts'
 import { output } from './log.ts'
 import { ACCEPTED_EPOCH, KEEP_SESSIONS } from './snapshot.ts'
 
@@ -30,6 +31,7 @@ export const RECOVER = {
   }),
   output: directoryFlag({ summary: `${output.summary} Optional with --install.` }),
   ...INSTALL,
+  ...CREDENTIAL_FILES,
   epoch: ACCEPTED_EPOCH,
   sessions: KEEP_SESSIONS,
   'conf-dir': Flags.string({

@@ -6,6 +6,7 @@ import { IDENTITY, repositoryOptions, TIMELINE } from '../../cli/flags/backup.ts
 import { REPOSITORY } from '../../cli/flags/backup-commands.ts'
 import { configFlag, directoryFlag, TIME_ZONE } from '../../cli/flags/common.ts'
 import { INSTALL, installOptions, missingFlag } from '../../cli/flags/install.ts'
+import { CREDENTIAL_FILES } from '../../cli/flags/live.ts'
 import { RECOVER } from '../../cli/flags/recover.ts'
 import { TREE } from '../../cli/flags/tree.ts'
 import { withRestore } from '../../operations/backup/restore.ts'
@@ -39,6 +40,7 @@ export default class BackupRestore extends ChangeCommand {
     ...TIME_ZONE,
     output: RECOVER.output,
     ...INSTALL,
+    ...CREDENTIAL_FILES,
     install: { ...INSTALL.install, exclusive: ['server', 'output', 'conf-dir'] },
     sessions: RECOVER.sessions,
     zookeeper: RECOVER.zookeeper,

@@ -123,27 +123,30 @@ function objectionTo(peer: Sighted, id: number, named: FoundServer): string | un
   const isMember =
     settings.ensemble.servers.size === 0
       ? myid === id && sharesNetwork === true
-      : sharesNetwork !== false && listsAgree(settings.ensemble, named.settings!.ensemble)
+      : sharesNetwork !== false && listsAgree(peer.server, named)
   return isMember ? undefined : `is server ${id} of another ensemble`
 }
 
+const addressesOf = ({ resolved }: FoundServer): readonly string[] =>
+  resolved.map(({ address }) => address).filter((address) => hostKind(address) === 'other')
+
 /** Lists may spell their hosts differently, and each member may have a wildcard for itself. */
-function listsAgree(own: Ensemble, other: Ensemble): boolean {
+function listsAgree(own: FoundServer, other: FoundServer): boolean {
+  const hostsOf = (server: FoundServer): string => [...new Set(addressesOf(server))].sort().join()
+  const hasSameHosts = hostsOf(own) !== '' && hostsOf(own) === hostsOf(other)
   const byLabel = (list: Ensemble): Ensemble => {
     const label = (host: string): string => (/^[a-z]/i.test(host) ? firstLabel(host) : host)
     const entries = [...list.servers].map(([id, line]) => {
-      const addresses = line.addresses.map((address) => ({ ...address, host: label(address.host) }))
+      const addresses = line.addresses.map((address) => ({ ...address, host: hasSameHosts ? '' : label(address.host) }))
       return [id, { ...line, addresses }] as const
     })
     return { ...list, servers: new Map(entries) }
   }
-  return similarity(byLabel(own), byLabel(other)) >= 0
+  return similarity(byLabel(own.settings!.ensemble), byLabel(other.settings!.ensemble)) >= 0
 }
 
 /** Two ensembles can use the same names in different networks. Undefined if the hosts show no addresses. */
 function networkVerdict({ server, report }: Sighted, named: FoundServer): boolean | undefined {
-  const addressesOf = ({ resolved }: FoundServer): readonly string[] =>
-    resolved.map(({ address }) => address).filter((address) => hostKind(address) === 'other')
   const expected = addressesOf(named)
   const resolved = addressesOf(server)
   if ([...resolved, ...report.addresses].some((address) => expected.includes(address))) return true

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { run } from '../../helpers/cli/run.ts'
-import { scratchDirectory } from '../../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { BITNAMI_IMAGE, BITNAMI_STATEFULSET } from '../../helpers/hosts/bitnami.ts'
 import { deployProject } from '../../helpers/hosts/containers.ts'
 import { deployLayout } from '../../helpers/hosts/deployments/deploy-layout.ts'
@@ -45,7 +45,7 @@ describeInFull('one address', () => {
     await dailyJobs(type, target)
 
     const roll = ensemble.spawn(`roll restart --settle 3s --execute ${target}`)
-    await roll.printed(/restarting/i)
+    await roll.printed(/is back/)
     roll.kill('SIGINT')
     await roll.result
     const [resume] = /zkops roll resume --connect \S+ --sudo/.exec(roll.output())!

@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
-import { damageLog } from '../../helpers/hosts/damage.ts'
 import { deployLayout } from '../../helpers/hosts/deployments/deploy-layout.ts'
 import { LAYOUTS, type LayoutName } from '../../helpers/hosts/deployments/layouts.ts'
 import { servicesOf } from '../../helpers/hosts/deployments/services.ts'
@@ -26,9 +25,9 @@ const ARGUMENTS = {
   'log:salvage': '--output out',
   'log:session': '--list',
   'maintenance:start': '--for 1m --why test',
-  'reconfig:add': 'server.4',
+  'reconfig:add': 'server.4=zk4 --install',
   'reconfig:address': '3 --spec zk4:2888:3888',
-  'reconfig:apply': '--members 1,2',
+  'reconfig:apply': '--servers 1,2',
   'reconfig:remove': '3',
   'reconfig:replace': '3 --with server.4=zk4:2888:3888',
   'reconfig:role': '3 observer',
@@ -86,7 +85,7 @@ describeOnHosts('on a member', () => {
     await using ensemble = await deployLayout(name, { memberZkops: PACKAGE })
     const host = ensemble.host(1)
     const { type } = operatorShell(host)
-    const { dataDir, dataLogDir = dataDir } = ensemble.layout.settings
+    const { dataDir } = ensemble.layout.settings
 
     expect(await type('zkops ensemble status')).toMatch(/3 of 3 voters synced.*Using .* on this host/s)
     await type('zkops znode create /app value --execute')
@@ -102,8 +101,9 @@ describeOnHosts('on a member', () => {
     await expectFound(host, offline)
     if (FULL) await expectFound(host, ['config lint', 'diagnose'], [0, 1])
 
-    await damageLog(host, String(dataLogDir), type)
-    expect(await type('zkops data repair --sudo --execute')).toMatch(/using: server 1 on this host.* stop .* start /s)
+    expect(await type('zkops data repair --remedy data.resync --sudo --execute')).toMatch(
+      /using: server 1 on this host.* stop .* start /s,
+    )
     expect(await ensemble.mode(1)).toBe('follower')
     if (FULL) await type('zkops znode set /app again --execute')
 
@@ -127,6 +127,7 @@ describeInFull('every command of the manifest', () => {
     await ensemble.host(1).must('zkops znode create /app value --execute')
     await ensemble.operator.must('rm /home/admin/zkops.yaml')
     await expectFound(ensemble.host(1), commandsWithTarget(), [0, 1, 4, 5])
+    await ensemble.zkops('znode create /other --execute -c ssh://zk1')
     const writesCopy = /^(log (chop|patch|salvage)|snapshot (build|convert))/
     const more = ['data compare', 'log diff --member 1,2', 'backup ls --repo backups', 'reconfig enable --dry-run']
     for (const line of [...commandsWithTarget().filter((command) => !writesCopy.test(command)), ...more]) {

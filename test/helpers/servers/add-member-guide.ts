@@ -13,7 +13,15 @@ export const commandsOfGuide = (name: string): readonly string[] =>
     .split('\n')
     .flatMap((line) => (line.startsWith('    ') ? [line.trim()] : []))
 
-export const [GUIDE_INSTALL, ...GUIDE_COMMANDS] = commandsOfGuide('add-a-member')
+const [, , INSTALL, ...BY_HAND] = commandsOfGuide('add-a-member')
+/** The guide's commands without --install assume an inventory and a password. Servers on loopback have no ssh address. */
+const PREPARATIONS = [
+  "zkops config inventory init --ensemble prod --connect zk1:2181 --exec 'ssh {host}' --restart 'systemctl restart zookeeper' --member-config /etc/zookeeper/zoo.cfg",
+  '(umask 077; set -C; head -c 24 /dev/urandom | base64 > super.password)',
+]
+
+export const GUIDE_INSTALL = INSTALL
+export const GUIDE_COMMANDS = [...PREPARATIONS, ...BY_HAND]
 
 export const LOGIN = '--auth-user super --password-file super.password'
 

@@ -69,11 +69,14 @@ const everyMember = (edit: MemberEdit): RuleCase['members'] => ({ 1: edit, 2: ed
 
 test.each<[string, Partial<RuleCase>, RegExp]>([
   ['only srvr is allowed', { members: everyMember({ answer: BLOCKED }) }, /^add .* to 4lw.commands.whitelist/],
-  ['the AdminServer answers', { members: everyMember({ answer: { ...BLOCKED, via: 'admin' } }) }, /^set exec/],
-  ['all commands are allowed', {}, /^set exec/],
+  ['the AdminServer answers', { members: everyMember({ answer: { ...BLOCKED, via: 'admin' } }) }, /set exec/],
+  ['all commands are allowed', {}, /set exec/],
 ])('names the step that adds most if %s', (_when, one, step) => {
   const { view, found } = findings(one)
-  const { checks, toCheckMore } = checksOf(view, RULES, limits, found)
+  // The summary names disk-usage, so its step comes first.
+  expect(checksOf(view, RULES, limits, found).toCheckMore).toMatch(/set exec/)
+  const withoutDisks = RULES.filter(({ code }) => code !== 'health.disk-usage')
+  const { checks, toCheckMore } = checksOf(view, withoutDisks, limits, found)
   expect(toCheckMore).toMatch(step)
   expect(checks.some(({ notChecked }) => notChecked?.includes('mntr'))).toBe(toCheckMore!.includes('mntr'))
 })

@@ -7,6 +7,7 @@
  * 2. After the command, words are scanned from the left like the parser does, to separate flag values from arguments.
  */
 
+import { SHORT_FORMS } from '../../../support/short-forms.ts'
 import type { ValueKind, ValueKinds } from '../../../support/value-kinds.ts'
 
 type ExpectedValue = { readonly kind: 'options'; readonly options: readonly string[] } | { readonly kind: ValueKind }
@@ -63,7 +64,7 @@ export const ARGUMENT_NAMES: ValueKinds = {
 /** `words` are the words after `zkops`, the last one possibly partial. */
 export function completionRequest({ commands }: Manifest, words: readonly string[]): Request {
   const typed = words.at(-1) ?? ''
-  const before = words.slice(0, -1).flatMap((word, i) => (i === 0 ? word.split(':') : word))
+  const before = words.slice(0, -1).flatMap((word, i) => (i === 0 ? (SHORT_FORMS.get(word) ?? word).split(':') : word))
   const flagAt = before.findIndex((word) => word.startsWith('-'))
   const leading = flagAt === -1 ? before : before.slice(0, flagAt)
   const request = { candidates: [], wanted: NO_VALUE, before: '', typed, given: [] } satisfies Request

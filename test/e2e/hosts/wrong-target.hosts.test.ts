@@ -1,0 +1,147 @@
+/* Hosts on which the obvious target is the wrong one. Each command finds the right server or says why it cannot. */
+import { expect, test } from 'vitest'
+import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
+import { CLIENT_STORES, INVENTORY_TLS, installClientStores } from '../../helpers/hosts/client-tls.ts'
+import { operatorShell } from '../../helpers/hosts/empty-hosts.ts'
+import { deployEnsemble } from '../../helpers/hosts/ensemble.ts'
+import { PACKAGE } from '../../helpers/hosts/network.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
+import { until } from '../../helpers/hosts/until.ts'
+
+const CONFIG = '/etc/zookeeper/zoo.cfg'
+const STANDALONE = { members: 1, memberZkops: PACKAGE, properties: { 'server.1': undefined } }
+const EMBEDDING = `public class Application {
+  public static void main(String[] args) { org.apache.zookeeper.server.ZooKeeperServerMain.main(new String[] {"2181", "/tmp/inner"}); }
+}`
+
+describeInFull('the wrong target', () => {
+  test('one host: hidden facts, other names, a second server and an embedded one', async () => {
+    await using ensemble = await deployEnsemble(STANDALONE)
+    const host = ensemble.host(1)
+    const { type } = operatorShell(host)
+    const answers = (port: number) =>
+      until(`port ${port} answers`, async () =>
+        (await host.run(`echo srvr | nc 127.0.0.1 ${port}`)).stdout.includes('Mode'),
+      )
+    await type('zkops znode create /who first --execute')
+
+    await host.must('mount -o remount,hidepid=2 /proc')
+    expect(await type('zkops znode get /who')).toMatch(/first.*sudo would also show its process/s)
+    await host.must(`mount -o remount,hidepid=0 /proc; chmod 600 ${CONFIG}`)
+    expect(await type('zkops znode get /who')).toMatch(/first.*sudo would also show its configuration/s)
+    expect(await type('zkops data purge --execute', 3)).toContain('run: zkops data purge --execute --sudo')
+    await host.must(`chmod 644 ${CONFIG}`)
+
+    for (const line of [
+      'zkops znode rm /who --ensemble prdo',
+      'ZKOPS_ENSEMBLE=prdo zkops data repair',
+      'zkops data purge --ensemble prdo',
+      'zkops data purge "" --sudo',
+    ]) {
+      expect(await type(`${line} --execute`, 2)).not.toContain('Using')
+    }
+    await host.write(
+      'zkops.yaml',
+      'ensembles: {other: {servers: [{id: 1, host: zk9}], exec: touch contacted}}',
+      'admin',
+    )
+    expect(await type('zkops snapshot cat /who --sudo')).toContain('first')
+    expect(await type('sudo zkops data repair --dry-run')).toContain('Nothing to do')
+    await type('test ! -e contacted && rm zkops.yaml')
+
+    await host.write('second/zoo.cfg', 'dataDir=data\nclientPort=2182\nadmin.enableServer=false\n', 'admin')
+    const second = (verb: string) =>
+      type(`cd second; ZOO_LOG_DIR=. /opt/zookeeper/bin/zkServer.sh ${verb} $PWD/zoo.cfg >/dev/null 2>&1`)
+    await second('start')
+    await answers(2182)
+    for (const target of ['', '-c ssh://zk1']) {
+      const listing = await type(`zkops data purge --execute ${target}`, 2)
+      const [first, other] = listing.match(/--connect \S+/g)!.sort()
+      expect(await type(`zkops snapshot cat /who ${first}`)).toContain('first')
+      for (const topic of ['znode', 'snapshot'])
+        expect(await type(`zkops ${topic} ls / ${other} 2>/dev/null`)).toBe('zookeeper\n')
+    }
+    await second('stop')
+    expect(await ensemble.starts(1)).toBe(1)
+
+    await ensemble.stop(1)
+    await host.write('/tmp/Application.java', EMBEDDING)
+    host.spawn("exec java -cp '/opt/zookeeper/lib/*' /tmp/Application.java >/dev/null")
+    await answers(2181)
+    await host.run('zkops data repair --accept downtime --execute')
+    expect(await type('zkops roll restart --sudo --accept downtime --execute || :')).toMatch(/embedded|refused/)
+    expect(await ensemble.starts(1)).toBe(1)
+    await host.must('rm -r /etc/zookeeper /etc/systemd/system/zookeeper.service; systemctl daemon-reload')
+    expect(await type('zkops znode ls /')).toMatch(/^zookeeper\nUsing localhost:2181/)
+    await type('zkops data purge --sudo --execute', 2)
+  })
+
+  test('peers: names that lead elsewhere, hostile names, a lost disk and a lost host', async () => {
+    await using ensemble = await deployEnsemble({ reconfig: true })
+    const { type } = operatorShell(ensemble.operator)
+    await type('rm zkops.yaml')
+    const target = '-c ssh://zk1 --sudo'
+
+    await ensemble.operator.write('.ssh/config', 'Host zk2\n  HostName zk3\n', 'admin')
+    expect(await type(`zkops ensemble status ${target} || :`)).toContain('ssh://zk2 is server 3')
+    expect(await type(`zkops roll restart --execute ${target}`, 5)).toContain('ssh://zk2 is server 3')
+    await type(`zkops data repair --member 2 --remedy data.resync --execute ${target}`, 4)
+    await type('zkops init ssh://zk1 --execute', 5)
+    await type('test ! -e zkops.yaml && rm .ssh/config')
+
+    for (const name of ['-oProxyCommand=touch\\ marker', '$(touch\\ marker)']) {
+      await ensemble.host(1).must(`cp -p ${CONFIG} /root && echo 'server.9=${name}:2888:3888' >>${CONFIG}`)
+      expect(await type(`zkops roll restart --execute ${target}`, 3)).toContain('server.9 has an invalid host name')
+      await ensemble.host(1).must(`cp -p /root/zoo.cfg ${CONFIG}`)
+    }
+    await type('test ! -e marker')
+    for (const id of ensemble.ids) expect(await ensemble.starts(id)).toBe(1)
+
+    await ensemble.stop(2)
+    await ensemble.serving(1, 3)
+    await ensemble.host(2).must('rm -r /var/lib/zookeeper/*')
+    await type('zkops data repair -c ssh://zk2 --sudo --remedy data.resync --execute')
+    expect(await ensemble.mode(2)).toBe('follower')
+
+    await ensemble.network.destroy(ensemble.host(3))
+    await until('two members serve', async () =>
+      (await type(`zkops ensemble status ${target} || :`)).includes('2 of 3 voters synced'),
+    )
+    await type(`zkops reconfig remove 3 --auth-user super --password-file super.password --execute ${target}`)
+  })
+
+  test('a single server with only a TLS port', async () => {
+    using authority = createOpensslCa()
+    const netty = 'org.apache.zookeeper.server.NettyServerCnxnFactory'
+    const tls = {
+      clientPort: undefined,
+      secureClientPort: 2281,
+      serverCnxnFactory: netty,
+      'admin.enableServer': false,
+      ...CLIENT_STORES,
+    }
+    const properties = { ...STANDALONE.properties, ...tls }
+    await using ensemble = await deployEnsemble({
+      ...STANDALONE,
+      properties,
+      serving: 0,
+      prepare: (host) => installClientStores(host, authority),
+    })
+    const { type } = operatorShell(ensemble.host(1))
+    await until('it listens', async () => (await type('ss -ltn')).includes(':2281'))
+    const credentials = Object.entries(INVENTORY_TLS)
+      .map(([name, file]) => `--tls-${name} ${file}`)
+      .join(' ')
+    for (const [i, target] of ['', '-c ssh://zk1'].entries()) {
+      expect(await type(`zkops ensemble status ${target}`, 2)).toMatch(/only TLS: pass --client-config/)
+      await type(`zkops znode create /app${i} --execute ${credentials} ${target}`)
+      expect(await type(`zkops log dump ${target}`)).toContain(`/app${i}`)
+      await type(`zkops backup create --repo backups${i} ${target}`)
+    }
+    await type(`zkops backup restore --repo backups1 --install --confirm zk1 --execute --sudo ${credentials}`)
+    expect(await type(`zkops init --sudo --execute ${credentials}`)).toMatch(
+      /^ready: health checks, backups, rolling restarts, repairs/m,
+    )
+    await type('zkops roll restart --accept downtime --settle 1s --execute')
+  })
+})

@@ -1,0 +1,178 @@
+/* The decisions of a discovery, on constructed reports. The tests on separate hosts use real ones. */
+import { spawnSync } from 'node:child_process'
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { chooseServer, confirmPeer, memberIdOf } from '../../../src/ensemble/discovery/choose.ts'
+import { containerNamed, containersFor } from '../../../src/ensemble/discovery/containers.ts'
+import { baseOfDiscovery } from '../../../src/ensemble/discovery/inventory.ts'
+import { findMembers, namedServer } from '../../../src/ensemble/discovery/members.ts'
+import { podFor } from '../../../src/ensemble/discovery/pods.ts'
+import { parseReport } from '../../../src/ensemble/discovery/report.ts'
+import { containerOf } from '../../../src/net/platform/container.ts'
+import { throughExec } from '../../../src/net/remote/command.ts'
+
+const LOCAL = { scheme: 'local' }
+const SSH = { scheme: 'ssh', host: 'zk1' }
+const WAY = { name: 'ssh://zk1', exec: 'ssh zk1', host: 'zk1' }
+const section = (kind, detail = '', body = '') => ({ kind, detail, body })
+const listOf = (...hosts) => hosts.map((host, i) => `server.${i + 1}=${host}:2888:3888\n`).join('')
+
+function server({
+  origin = 'process',
+  config = '/a/zoo.cfg',
+  myid = 1,
+  list = listOf('zk1', 'zk2', 'zk3'),
+  ...more
+} = {}) {
+  const { placement = 'NSpid:\t7', status = 'read', network = '10.0.0', port = 2181, data = `${config}.data` } = more
+  return [
+    section('server', origin),
+    ...(origin === 'process'
+      ? [section('process', '7', more.words ?? 'java'), section('placement', '', placement)]
+      : []),
+    section('config', `${status} ${config}`, `clientPort=${port}\n${list}`),
+    section('myid', `${myid === null ? 'missing' : 'read'} ${data}/myid`, String(myid ?? '')),
+    section('resolved', '', [1, 2, 3].map((id) => `${network}.${id} STREAM zk${id}\n`).join('')),
+  ]
+}
+const host = (...servers) =>
+  parseReport([section('host', 'box'), section('placement', '', 'NSpid:\t9'), ...servers.flat()])
+const hinting = (text) => expect.objectContaining({ code: 'usage', hint: expect.stringContaining(text) })
+
+describe('the server of a host', () => {
+  const other = { config: '/b/zoo.cfg' }
+  const sandbox = { config: '/s/server.1/zoo.cfg', words: 'java\n-Dlogback.configurationFile=/s/server.1/logback.xml' }
+
+  test.each([
+    ['the running one', [server({ origin: 'service', ...other }), server()]],
+    ['the stopped one with data', [server({ origin: 'usual', myid: null, ...other }), server({ origin: 'usual' })]],
+    [
+      'that of the service, not its copy',
+      [server({ origin: 'service', data: '/d' }), server({ origin: 'usual', data: '/d', ...other })],
+    ],
+    ['not that of a container', [server({ placement: 'NSpid:\t7\t1', ...other }), server({ origin: 'service' })]],
+    ['not a sandbox', [server(sandbox), server()]],
+  ])('is %s', (_, servers) => {
+    expect(chooseServer(host(...servers), LOCAL).config).toBe('/a/zoo.cfg')
+  })
+
+  test("is not the unused sample on a broker's host", () => {
+    expect(
+      chooseServer(host(server({ origin: 'usual', myid: null, config: '/k/zookeeper.properties' })), LOCAL),
+    ).toBeUndefined()
+  })
+
+  test.each(['process', 'service'])('must be named if there are several of origin %s', (origin) => {
+    const report = host(server({ origin }), server({ origin, ...other }))
+    expect(() => chooseServer(report, SSH)).toThrow(hinting('--connect ssh://zk1/b/zoo.cfg'))
+    expect(chooseServer(report, { ...SSH, ...other }).config).toBe(other.config)
+    expect(() => namedServer({ ...SSH, config: '/c/zoo.cfg' }, WAY, report)).toThrow(/no ZooKeeper server/)
+  })
+
+  test.each([
+    ['system.slice/docker-', 'docker://abababababab'],
+    ['machine.slice/libpod-', 'podman://abababababab'],
+    ['kubepods.slice/cri-containerd-', 'kubectl://'],
+  ])('in %s gets its address', (group, address) => {
+    const report = host(server({ placement: `0::/${group}${'ab'.repeat(32)}.scope` }))
+    expect(() => chooseServer(report, LOCAL)).toThrow(hinting(address))
+  })
+
+  test('is an error if its zoo.cfg or its id is hidden', () => {
+    expect(() => namedServer(SSH, WAY, host(server({ status: 'denied' })))).toThrow(/permission denied/)
+    expect(() => namedServer(SSH, WAY, host(server({ myid: null })))).toThrow(/id of the server .* is unknown/)
+  })
+
+  test('without myid has the id of the only entry that names its host', () => {
+    const idOf = (list, addresses = []) => {
+      const report = { ...host(server({ myid: null, list })), addresses }
+      return memberIdOf({ report, server: report.servers[0] })
+    }
+    expect(idOf(listOf('zk1', 'box.example.org', 'zk3'))).toBe(2)
+    expect(idOf(listOf('zk1', 'zk2', 'zk3'), ['10.0.0.3'])).toBe(3)
+    expect(idOf(listOf('box', 'box', 'zk3'))).toBeUndefined()
+  })
+})
+
+describe('a peer', () => {
+  const [named] = host(server()).servers
+
+  test.each([
+    [{ myid: 3 }, 'is server 3'],
+    [{ myid: null }, 'has no readable myid'],
+    [{ status: 'denied' }, 'does not let this user read /a/zoo.cfg'],
+    [{ list: listOf('zk1', 'zk2', 'zk3').replaceAll('888', '889') }, 'is server 2 of another ensemble'],
+    [{ network: '10.9.9' }, 'is server 2 of another ensemble'],
+    [{ placement: 'NSpid:\t7\t1' }, 'has no ZooKeeper server'],
+  ])('with %j is not confirmed', (fields, why) => {
+    expect(confirmPeer(2, host(server({ myid: 2, ...fields })), named)).toBe(why)
+  })
+
+  test.each([
+    listOf('zk1.example.org', '0.0.0.0', 'zk3.example.org'),
+    listOf('10.0.0.1', '10.0.0.2', '10.0.0.3'),
+    listOf('zk1', 'zk2'),
+    '',
+  ])('with the list %j is confirmed', (list) => {
+    expect(confirmPeer(2, host(server(), server({ myid: 2, list })), named)).toMatchObject({ myid: 2 })
+  })
+
+  test('supplies its own ports, and the name of a member that lists itself as 0.0.0.0', async () => {
+    const own = namedServer(SSH, { ...WAY, host: 'alias' }, host(server({ list: listOf('0.0.0.0', 'zk2') })))
+    const [peer] = host(server({ myid: 2, port: 2182 })).servers
+    const members = await findMembers(own, async () => ({ kind: 'confirmed', way: WAY, server: peer }))
+    expect(members.map(({ entry }) => `${entry.clientHost}:${entry.ports.client}`)).toEqual(['zk1:2181', 'zk2:2182'])
+  })
+
+  test.each([['-oProxyCommand=x'], ['$(id)'], ['a b'], ['root@zk2'], ['{id}'], Array(64).fill('zk')])(
+    'named %s is never contacted',
+    async (...hosts) => {
+      const own = namedServer(SSH, WAY, host(server({ list: listOf('zk1', ...hosts) })))
+      await expect(findMembers(own, () => expect.unreachable())).rejects.toMatchObject({ code: 'input.malformed' })
+    },
+  )
+
+  test('that is not confirmed runs no command, and gives its reason as text', async () => {
+    const why = `docker exec x '$(echo run)' %s {id} é`
+    const members = await findMembers(namedServer(SSH, WAY, host(server())), async () => ({ kind: 'refuted', why }))
+    const [, peer] = baseOfDiscovery({ ownId: 1, members, via: 'exec', sharedExec: 'ssh {host}' }, SSH, false).servers
+    const { program, args } = throughExec('echo run', peer.exec, peer)
+    expect(spawnSync(program, args, { encoding: 'utf8' })).toMatchObject({ status: 1, stdout: '', stderr: why })
+    expect(containerOf(peer)).toBeUndefined()
+  })
+})
+
+test('containers of another Compose project are never peers', () => {
+  const all = ['shop', 'test'].flatMap((project) =>
+    ['zk1', 'zk2'].map((service) => ({
+      Name: `/${project}-${service}-1`,
+      Config: { Labels: { 'com.docker.compose.project': project, 'com.docker.compose.service': service } },
+      NetworkSettings: { Networks: { [project]: {} } },
+    })),
+  )
+  expect(containersFor('zk2', all[2], all)).toEqual(['test-zk2-1'])
+  expect(containersFor('host.docker.internal', all[0], all)).toEqual(['shop-zk2-1'])
+  expect(containerNamed('zk1', all)).toBeUndefined()
+  expect(containerNamed('zk1', all.slice(2))).toBe(all[2])
+})
+
+test.each([
+  ['zk-2.zk-headless.prod.svc.cluster.local', 'zk-2'],
+  ['other-0.zk-headless', 'other-0'],
+  ['zk-3', 'zk-2'],
+  ['zk-3.prod.svc', 'zk-2'],
+  ['127.0.0.1', 'zk-2'],
+])('server 3 at %s is sought in pod %s', (name, pod) => {
+  expect(podFor({ id: 3, host: name }, { id: 1, pod: 'zk-0' })).toBe(pod)
+})
+
+test('any sections parse, to one server for each that begins', () => {
+  const kind = fc.constantFrom('host', 'server', 'process', 'placement', 'config', 'dynamic', 'myid', 'resolved')
+  const sections = fc.array(
+    fc.record({ kind, detail: fc.oneof(fc.constant('read /a'), fc.string()), body: fc.string() }),
+  )
+  const property = fc.property(sections, (given) => {
+    expect(parseReport(given).servers).toHaveLength(given.filter((part) => part.kind === 'server').length)
+  })
+  fc.assert(property, { seed: 94, numRuns: 300 })
+})
