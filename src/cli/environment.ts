@@ -11,7 +11,7 @@ export const ENVIRONMENT: readonly Variable[] = [
     description: 'ensemble in zkops.yaml to use when --ensemble is not passed',
     flags: ['ensemble'],
   },
-  { name: 'ZKOPS_CONNECT', description: 'default for --connect; ZKOPS_ENSEMBLE takes precedence', flags: ['connect'] },
+  { name: 'ZKOPS_CONNECT', description: 'default for --connect; ZKOPS_ENSEMBLE takes precedence' },
   { name: 'ZKOPS_NO_LOCAL', description: 'if set, a command without a target does not use the server of this host' },
   {
     name: 'ZKOPS_PASSWORD',

@@ -79,7 +79,7 @@ describe.each(commands.map((command) => [command.name, command] as const))('%s',
         expect(group, `--${flag.name} is not mentioned`).toBeDefined()
         const manual = readFileSync(join(ROOT, `dist/docs/${topic}.md`), 'utf8')
         const rows = manual.split(`## ${group} flags`)[1]!.split('\n## ')[0]!.split('\n')
-        expect(rows.find((row) => new RegExp(`^\\| \`--${flag.name}[ \`]`).test(row))).toContain(text)
+        expect(rows.find((row) => new RegExp(`^\\| \`(-\\w, )?--${flag.name}[ \`]`).test(row))).toContain(text)
       }
     }
   })
@@ -127,8 +127,8 @@ test('the shared flags are described on their own page instead of on command pag
   const page = await output('help', 'flags')
   const flags = ['--connect', '--timeout', '--tls-ca', '--admin-auth-user', '--json', '--log-level']
   for (const flag of flags) {
-    expect(page).toMatch(new RegExp(`^${flag} `, 'm'))
-    expect(pages.get('health check')).not.toMatch(new RegExp(`^  ${flag} `, 'm'))
+    expect(page).toMatch(new RegExp(`^(-\\w, )?${flag} `, 'm'))
+    expect(pages.get('health check')).not.toMatch(new RegExp(`^  (-\\w, )?${flag} `, 'm'))
   }
 })
 
@@ -141,7 +141,7 @@ test.each([
   ['inspect', '--config'],
   ['reconfig enable', '--auth-user'],
 ])('%s describes its own meaning of %s', (name, flag) => {
-  expect(pages.get(name)).toMatch(new RegExp(`^  ${flag} <`, 'm'))
+  expect(pages.get(name)).toMatch(new RegExp(`^  (-\\w, )?${flag} <`, 'm'))
 })
 
 describe('examples', () => {

@@ -34,7 +34,9 @@ test('zkops --help leads with common tasks, whose commands and flags exist', asy
   const tasks = lines.flatMap((line) => /^ +\$ zkops (.*)/.exec(line)?.[1] ?? [])
   expect(tasks.join('\n')).toMatch(/^config generate .*^reconfig .*^roll .*^data repair .*^health check .*^diagnose /ms)
   for (const task of tasks) {
-    const { flags } = documented.find(({ name }) => task.startsWith(`${name} `))!
+    const { flags } = documented.find(({ name }) =>
+      task.replace(/^init/, 'config inventory init').startsWith(`${name} `),
+    )!
     const passed = task.match(/(?<= --)\S+/g) ?? []
     expect(flags.map(({ name }) => name)).toEqual(expect.arrayContaining([...passed]))
     expect(flags.filter(({ name, required }) => required && !task.includes(` --${name} `))).toEqual([])
@@ -45,14 +47,17 @@ test('connection flags form one group in the help, the reference and the manual 
   tags: ['slow'],
 }, async () => {
   const isConnection = /^(connect|timeout|auth-.*|password-file|tls-.*)$/
-  const online = documented.filter(({ flags }) => flags.some(({ name }) => name === 'connect'))
+  // A command on a member's files takes only an address, which is listed beside --member.
+  const online = documented.filter(({ flags }) =>
+    flags.some(({ name, summary }) => name === 'connect' && !summary.startsWith('Address of a member')),
+  )
   const flags = online.flatMap((command) => command.flags).filter(({ name }) => isConnection.test(name))
   expect(new Set(flags.map(({ helpGroup }) => helpGroup))).toEqual(new Set(['CONNECTION']))
   expect((await zkops(['health', 'check', '--help'])).stdout).toMatch(/\n {2}Connection: .*--connect/)
   for (const topic of new Set(online.map(({ name }) => pageFile(name).slice(0, -'.md'.length)))) {
     const page = readFileSync(join(ROOT, `dist/docs/reference/${topic}.md`), 'utf8')
     const ungrouped = page.replace(/Connection flags(\*\*)?\n\n(\|.*\n)+/g, '')
-    expect(page).toContain('| `--connect ')
+    expect(page).toContain('| `-c, --connect ')
     expect(ungrouped).not.toMatch(/^\| `--(connect|timeout|tls-)/m)
     expect(readFileSync(join(MAN, topic === 'zkops' ? 'zkops.1' : `zkops-${topic}.1`), 'utf8')).toMatch(
       /^(.SH "CONNECTION FLAGS"|\\fBConnection flags\\fR)$/m,

@@ -1,6 +1,8 @@
 import { afterEach, expect, test, vi } from 'vitest'
+import { swallowedPath } from '../../src/cli/flags/doctor.ts'
 import { addressOf } from '../../src/input/default.ts'
 import { nearestNames } from '../../src/input/missing-file.ts'
+import { undoScope } from '../../src/operations/data/repair/undo-scope.ts'
 
 afterEach(() => void vi.unstubAllEnvs())
 
@@ -25,4 +27,10 @@ test.each([
   ['snapshot.5', ['snapshot.100.gz']],
 ])('the files nearest to %s are %j', (wanted, nearest) => {
   expect(nearestNames(wanted, ['log.200', 'log.9', 'log.f0', 'log.old', 'snapshot.100.gz'])).toEqual(nearest)
+})
+
+test('a path on the command line is never replaced by the default', () => {
+  expect(() => undoScope(['copy'], { sudo: true })).toThrow('both --sudo and "copy"')
+  expect(swallowedPath({ peer: ['peer', 'copy'] })).toBe('copy')
+  expect(swallowedPath({ peer: ['peer'], 'jvm-flag': ['-Da=1'] })).toBeUndefined()
 })

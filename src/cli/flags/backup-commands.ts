@@ -6,12 +6,10 @@ import { inGroup, REPEATABLE } from './common.ts'
 import { ADDRESS } from './input.ts'
 import { LIVE } from './live.ts'
 
-export const REPOSITORY = inGroup('REPOSITORY', {
-  ...REPO,
-  ensemble: LIVE.ensemble,
-  inventory: LIVE.inventory,
+export const REPOSITORY = {
+  ...inGroup('REPOSITORY', { ...REPO, ensemble: LIVE.ensemble, inventory: LIVE.inventory }),
   ...ADDRESS,
-})
+}
 
 export const WRITE_FLAGS = inGroup('REPOSITORY', {
   recipient: Flags.string({

@@ -59,3 +59,8 @@ export function expandJvmFlags(argv: readonly string[]): string[] {
     word.startsWith('-D') && argv[i - 1] !== '--jvm-flag' ? ['--jvm-flag', word] : [word],
   )
 }
+
+/** A value of --peer or --jvm-flag that may have been meant as the argument, so that no default may take its place. */
+export function swallowedPath({ peer = [], 'jvm-flag': jvmFlags = [] }: FlagValues<typeof DOCTOR>): string | undefined {
+  return peer[1] ?? jvmFlags.find((flag) => !flag.startsWith('-'))
+}

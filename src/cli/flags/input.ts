@@ -46,7 +46,7 @@ export const ADDRESS = {
     },
   }),
   sudo: Flags.boolean({
-    summary: 'Use "sudo -n" on this host, or with the address in --connect.',
+    summary: 'Use sudo, without a prompt, on this host or with the address in --connect.',
     helpGroup: 'MEMBER',
   }),
 }

@@ -14,7 +14,7 @@ export const MEMBER_TARGET = {
   ...TARGET,
   ...ADDRESS,
   member: Flags.integer({
-    summary: 'Member to change, in place of a path (default: the one in --connect, or on this host).',
+    summary: 'Member to change, in place of a path.',
     helpValue: '<id>',
     min: 0,
   }),

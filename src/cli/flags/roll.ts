@@ -40,7 +40,7 @@ export const ROLL = {
   }),
   exec: Flags.string({
     summary:
-      'Local shell command that restarts a member, with placeholders such as {id} and {host} (default: from the host or zkops.yaml). Also spelled --restart.',
+      'Local shell command that restarts a member, with placeholders such as {id} and {host} (default: from the host or zkops.yaml).',
     helpValue: '<command>',
     aliases: ['restart'],
     ...ROLL_GROUP,

@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { DOCTOR, DOCTOR_INPUT_ARG, doctorOptions, expandJvmFlags } from '../../cli/flags/doctor.ts'
+import { DOCTOR, DOCTOR_INPUT_ARG, doctorOptions, expandJvmFlags, swallowedPath } from '../../cli/flags/doctor.ts'
 import { MEMBER } from '../../cli/flags/input.ts'
 import { withDefaultInput } from '../../input/default.ts'
 import { type DoctorResult, diagnose, isHealthyResult } from '../../operations/data/doctor/doctor.ts'
@@ -38,7 +38,7 @@ export default class DataDoctor extends ZkopsCommand {
 
   async run(): Promise<DoctorResult> {
     const { args, flags: typed } = await this.parse(DataDoctor, expandJvmFlags(this.argv))
-    const flags = await withDefaultInput(typed, [args.directory], 'files')
+    const flags = await withDefaultInput(typed, [args.directory, swallowedPath(typed)], 'files')
     if (flags.member === undefined) requireLocalPaths(flags, [args.directory, flags.config])
     const member = await memberToExamine(this.input(flags), args.directory)
     const result = await diagnose({

@@ -9,7 +9,6 @@ import { MEMBER_TARGET, memberRequest } from '../../cli/flags/member-change.ts'
 import { withDefaultInput } from '../../input/default.ts'
 import { planPurge } from '../../operations/data/purge.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
-import { ZkopsError } from '../../support/errors.ts'
 
 export default class DataPurge extends ChangeCommand {
   static override summary = 'Purge old snapshots and logs without losing restorability.'
@@ -39,11 +38,14 @@ export default class DataPurge extends ChangeCommand {
   async run(): Promise<PlanResult | ChangeResult> {
     const { args, flags: typed } = await this.parse(DataPurge)
     const flags = await withDefaultInput(typed, [args.directory], 'files')
-    const namesInput = (args.directory ?? typed.config ?? typed.member) !== undefined
-    if (namesInput && (flags.keep ?? flags['keep-for']) === undefined) {
-      throw new ZkopsError('usage', 'no retention specified: pass --keep N or --keep-for 7d')
+    const hasDefaultRetention = (args.directory ?? typed.config ?? typed.member) === undefined
+    const options = {
+      directory: args.directory,
+      keep: flags.keep,
+      keepForMs: flags['keep-for'],
+      hasDefaultRetention,
+      ...this.input(flags),
     }
-    const options = { directory: args.directory, keep: flags.keep, keepForMs: flags['keep-for'], ...this.input(flags) }
     const member = memberRequest(flags, [args.directory, flags.config, flags['log-dir']])
     const change = await (member === undefined
       ? planPurge(options)

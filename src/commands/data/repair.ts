@@ -3,7 +3,7 @@ import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
 import { textFlag } from '../../cli/flags/common.ts'
-import { DOCTOR, DOCTOR_INPUT_ARG, doctorOptions, expandJvmFlags } from '../../cli/flags/doctor.ts'
+import { DOCTOR, DOCTOR_INPUT_ARG, doctorOptions, expandJvmFlags, swallowedPath } from '../../cli/flags/doctor.ts'
 import { LOGIN, liveContext, liveOptions, RUNNING, runningOptions } from '../../cli/flags/live.ts'
 import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
 import { withDefaultInput } from '../../input/default.ts'
@@ -36,7 +36,7 @@ export default class DataRepair extends ChangeCommand {
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { args, flags: typed } = await this.parse(DataRepair, expandJvmFlags(this.argv))
-    const flags = await withDefaultInput(typed, [args.directory], 'member')
+    const flags = await withDefaultInput(typed, [args.directory, swallowedPath(typed)], 'member')
     const context = { ...liveContext(this.signal), ...this.context }
     const subject: RepairRequest['subject'] = () => {
       const member = memberRequest(flags, [args.directory, flags.config, flags['log-dir']], { ...RUNNING, ...LOGIN })

@@ -27,7 +27,7 @@ export default class DataUndo extends ChangeCommand {
   static override strict = false
   static override args = { directory: Args.string({ description: 'undo id, data directory, or both' }) }
   static override flags = {
-    config: DATA_DIR_FLAGS.config,
+    config: { ...DATA_DIR_FLAGS.config, summary: 'Server configuration file that sets dataDir.' },
     list: Flags.boolean({ summary: 'List the changes that can be undone.' }),
     ...MEMBER_CHANGE,
     confirm: { ...ACCEPT_LOSS.confirm, summary: 'Confirmation for all members: the name of the ensemble.' },

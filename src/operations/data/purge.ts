@@ -48,9 +48,11 @@ import { unfinishedRefusal } from './doctor/unfinished.ts'
 import { anchorOf, countValid, damageRefusal, gapsAfter } from './purge-window.ts'
 
 export interface PurgeOptions extends ReadOptions, LayoutOptions {
-  /** The number of valid snapshots to keep. Either this or `keepForMs` is set. */
+  /** The number of valid snapshots to keep. */
   readonly keep?: number | undefined
   readonly keepForMs?: number | undefined
+  /** Without `keep` and `keepForMs`, the server's own retention applies. */
+  readonly hasDefaultRetention?: boolean | undefined
 }
 
 export interface PurgeChange extends OfflineChange {
@@ -79,6 +81,9 @@ function configuredRetention({ layout }: DataLocation): number {
 export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
   const location = await openInput(request, 'server')
   const hasRetention = (request.keep ?? request.keepForMs) !== undefined
+  if (!hasRetention && !request.hasDefaultRetention) {
+    throw new ZkopsError('usage', 'no retention specified: pass --keep N or --keep-for 7d')
+  }
   const options = withServerLimit(
     hasRetention ? request : { ...request, keep: configuredRetention(location) },
     location,

@@ -10,18 +10,21 @@ import { type PurgeChange, type PurgeOptions, planPurge } from '../data/purge.ts
 import { onMember } from './plan.ts'
 import { type MemberRequest, openCopy } from './rehearse.ts'
 
-type Retention = Pick<PurgeOptions, 'keep' | 'keepForMs' | 'juteMaxbuffer'>
+type Retention = Pick<PurgeOptions, 'keep' | 'keepForMs' | 'hasDefaultRetention' | 'juteMaxbuffer'>
 
 /** Throws as `planPurge` and `openCopy` do. */
 export async function planMemberPurge(
   request: MemberRequest,
-  { keep, keepForMs, juteMaxbuffer }: Retention,
+  { keep, keepForMs, hasDefaultRetention, juteMaxbuffer }: Retention,
 ): Promise<PurgeChange> {
   const { signal, progress } = request
   const copy = await openCopy(request)
   const { root, host, files, location } = copy
   const change = await planPurge(
-    withServerLimit({ keep, keepForMs, juteMaxbuffer, signal, progress, opened: location }, location),
+    withServerLimit(
+      { keep, keepForMs, hasDefaultRetention, juteMaxbuffer, signal, progress, opened: location },
+      location,
+    ),
   )
   const plan = makePlan(onMember(change.plan, root))
   const targets = plan.steps.map(({ target }) => target)

@@ -153,7 +153,7 @@ describeInFull('one address', () => {
     expect(await type(`zkops ensemble status ${target}`, 1)).toMatch(/2 of 3 voters synced.*CrashLoopBackOff/s)
     await type('zkops init kubectl://zk-1 --inventory saved.yaml --execute')
     for (const exitCode of [5, 0]) {
-      const output = await type(`zkops data repair --execute ${target}`, exitCode)
+      const output = await type(`zkops data repair --no-start --execute ${target}`, exitCode)
       await type(/(?<=To (?:hold|release) it, run:\s+)kubectl .*/.exec(output)![0])
     }
     await serving([0, 1, 2].map(kubelet.hostOf))

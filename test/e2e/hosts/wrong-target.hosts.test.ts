@@ -107,7 +107,9 @@ describeInFull('the wrong target', () => {
     await until('two members serve', async () =>
       (await type(`zkops ensemble status ${target} || :`)).includes('2 of 3 voters synced'),
     )
-    await type(`zkops reconfig remove 3 --auth-user super --password-file super.password --execute ${target}`)
+    await type(
+      `zkops reconfig remove 3 --accept two-voters --auth-user super --password-file super.password --execute ${target}`,
+    )
   })
 
   test('a single server with only a TLS port', async () => {

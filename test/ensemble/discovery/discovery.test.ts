@@ -41,7 +41,10 @@ const hinting = (text) => expect.objectContaining({ code: 'usage', hint: expect.
 
 describe('the server of a host', () => {
   const other = { config: '/b/zoo.cfg' }
-  const sandbox = { config: '/s/server.1/zoo.cfg', words: 'java\n-Dlogback.configurationFile=/s/server.1/logback.xml' }
+  const sandbox = {
+    config: '/s/server.1/zoo.cfg',
+    words: 'java\n-Dlogback.configurationFile=/s/server.1/logback.xml\norg.apache.zookeeper.server.ZooKeeperServerMain',
+  }
 
   test.each([
     ['the running one', [server({ origin: 'service', ...other }), server()]],

@@ -70,7 +70,7 @@ const everyMember = (edit: MemberEdit): RuleCase['members'] => ({ 1: edit, 2: ed
 test.each<[string, Partial<RuleCase>, RegExp]>([
   ['only srvr is allowed', { members: everyMember({ answer: BLOCKED }) }, /^add .* to 4lw.commands.whitelist/],
   ['the AdminServer answers', { members: everyMember({ answer: { ...BLOCKED, via: 'admin' } }) }, /set exec/],
-  ['all commands are allowed', {}, /set exec/],
+  ['all commands are allowed', {}, /^enable the AdminServer/],
 ])('names the step that adds most if %s', (_when, one, step) => {
   const { view, found } = findings(one)
   // The summary names disk-usage, so its step comes first.
