@@ -16,7 +16,7 @@ export interface Sighted {
   readonly report: HostReport
 }
 
-/** A sandbox is never selected implicitly. It keeps a file for each of the two logging libraries beside its zoo.cfg. */
+/** A sandbox is never selected implicitly. Its server runs with the logback.xml beside server.N/zoo.cfg. */
 function isSandbox({ config, settings }: FoundServer): boolean {
   const logging = settings?.flags.get('logback.configurationFile')?.value
   return /\/server\.\d+\/zoo\.cfg$/.test(config) && logging === `${posix.dirname(config)}/logback.xml`

@@ -1,4 +1,5 @@
 /* Finds an ensemble from an ssh:// address. The peers are reached by their names, with the same user and port. */
+import { DEFAULT_PORTS } from '../../config/inventory/inventory.ts'
 import type { TargetServer } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
 import { hostAddressText, type SshAddress } from '../../support/host-address.ts'
@@ -6,8 +7,6 @@ import { unbracketed } from '../../support/host-port.ts'
 import { askNamed, askPeer } from './ask.ts'
 import { findMembers, namedServer } from './members.ts'
 import type { Discovery, Reach, Search, Way } from './model.ts'
-
-const CLIENT_PORT = 2181
 
 function sshExec({ user, port }: SshAddress, host: string, sudo: boolean): string {
   const destination = user === undefined ? host : `${user}@${host}`
@@ -35,7 +34,8 @@ export async function discoverThroughSsh(address: SshAddress, search: Search): P
 }
 
 function loginHint(address: SshAddress, sudo: boolean): string {
-  if (address.port === CLIENT_PORT) return 'The port in an ssh:// address is that of sshd. zkops finds the client port.'
+  if (address.port === DEFAULT_PORTS.client)
+    return 'The port in an ssh:// address is that of sshd. zkops finds the client port.'
   const command = sshExec(address, address.host, false)
   return `Name another member if that host is down, or check that this works without a prompt: ${command} ${sudo ? 'sudo -n ' : ''}true`
 }
