@@ -98,7 +98,8 @@ function electionAt(directory: TreeNode, contenders: readonly Contender[], type:
 
 /** `workers` is a common name, so without a master this requires a `tasks` or `assign` sibling, or an explicit path. */
 function masterWorker(directory: TreeNode, isExplicitPath: boolean): Inspectable<Election> | undefined {
-  const [master, group] = [directory.child('master'), directory.child('workers')]
+  const master = directory.child('master')
+  const group = directory.child('workers')
   if (group === undefined || (master !== undefined && master.session === null && !master.unreadable)) return undefined
   const workers = group.sortedChildren().filter(({ session, unreadable }) => session !== null || unreadable)
   const subtrees = directory.childrenNamed(['master', 'workers', 'tasks', 'assign'])
@@ -122,8 +123,9 @@ async function readMasterWorker(
   const data = await readData(master === undefined ? workers : [master, ...workers], context)
   const entry = (node: TreeNode): Participant => participant(node, data.get(node)!, context)
   const hasMaster = master !== undefined && data.has(master)
-  if (hasMaster) checkConnected(path, master, context)
-  else {
+  if (hasMaster) {
+    checkConnected(path, master, context)
+  } else {
     const message = `${path} has ${plural(workers.length, 'worker')} but no master`
     context.report.add('elections.no-master', 'warning', message, { path })
   }

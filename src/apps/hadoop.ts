@@ -43,8 +43,9 @@ async function findElectors(survey: Survey, owner: Owner, report: Report): Promi
       else if (defaultOwner === undefined) reportUnknown(elector.directory, report)
     }
     const { parent } = group[0]!.directory
-    if (parent === undefined || parent.path === '/' || group.some((one) => (one.owner ?? defaultOwner) !== owner))
+    if (parent === undefined || parent.path === '/' || group.some((one) => (one.owner ?? defaultOwner) !== owner)) {
       continue
+    }
     // Next to an election, an empty directory that once had children is an election whose nodes resigned gracefully.
     found.push(...[...parent.children()].filter((node) => isVacant(node) && (node.creates ?? 0) >= 2))
   }

@@ -153,8 +153,9 @@ function checkServers(root: TreeNode, { path, meta, master, regionServers }: Hba
     report.add('hbase.meta-unavailable', 'warning', message, { path })
   }
   for (const [address, { length }] of groupBy(regionServers, hostPort)) {
-    if (length > 1)
+    if (length > 1) {
       report.add('hbase.duplicate-server', 'warning', `${address} is registered ${length} times`, { path })
+    }
   }
   const owners = root.child('replication')?.child('rs')?.sortedChildren() ?? []
   const servers = owners.filter(({ name, childCount }) => childCount > 0 && isGone(name)).map(({ name }) => name)

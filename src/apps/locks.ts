@@ -71,7 +71,8 @@ function curatorSemaphore(inner: TreeNode): LockLayout | undefined {
   const [waitQueue, pool] = inner.name === 'locks' ? [inner, inner.sibling('leases')] : [inner.sibling('locks'), inner]
   if (pool === undefined) return undefined
   const isCurator = ({ library }: Contender): boolean => library === 'curator'
-  const [leases, contenders] = [contendersIn(pool, 'lease').filter(isCurator), contendersIn(waitQueue, 'lock')]
+  const leases = contendersIn(pool, 'lease').filter(isCurator)
+  const contenders = contendersIn(waitQueue, 'lock')
   const isStarting = pool.childCount === 0 && contenders.some(isCurator)
   if (leases.length === 0 && !isStarting) return undefined
   return { path: parentPath(inner.path), directory: pool, contenders, leases }
@@ -83,7 +84,8 @@ function kazooSemaphore(node: TreeNode): LockLayout | undefined {
   const pool = isWaitQueue ? node.sibling(node.name.slice(0, -KAZOO_LOCK_SUFFIX.length)) : node
   const waitQueue = isWaitQueue ? node : node.sibling(node.name + KAZOO_LOCK_SUFFIX)
   if (pool === undefined || waitQueue === undefined) return undefined
-  const [leases, contenders] = [contendersIn(pool, 'lease'), contendersIn(waitQueue, 'lock')]
+  const leases = contendersIn(pool, 'lease')
+  const contenders = contendersIn(waitQueue, 'lock')
   return leases.length + contenders.length === 0
     ? undefined
     : { path: pool.path, directory: waitQueue, contenders, leases }

@@ -74,7 +74,8 @@ export class TreeNode {
   get parent(): TreeNode | undefined {
     const { root, firsts } = this.subtree.shape
     if (this.number === root) return undefined
-    let [low, high] = [root, this.number - 1]
+    let low = root
+    let high = this.number - 1
     while (low < high) {
       const middle = (low + high + 1) >>> 1
       if (firsts[middle]! <= this.number) low = middle

@@ -100,7 +100,8 @@ function byPath(a: Finding, b: Finding): number {
 
 function capped(findings: readonly Finding[]): readonly Finding[] {
   if (findings.length <= MAX_LISTED + 1) return findings
-  const [next, omitted] = [findings[MAX_LISTED]!, findings.length - MAX_LISTED]
+  const next = findings[MAX_LISTED]!
+  const omitted = findings.length - MAX_LISTED
   const message = `${omitted} more znodes have the same problem, starting with ${next.path}`
   return [...findings.slice(0, MAX_LISTED), { ...next, message, evidence: { omitted } }]
 }

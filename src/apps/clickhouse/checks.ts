@@ -241,5 +241,7 @@ function checkMutations({ table, replicas, logTail }: TableFacts, add: AddFindin
     ![...entries, ...logTail].some((entry) => entry.operation === 'mutate' && entry.ageMs <= MUTATION_STALL_MS)
   if ((ageMs ?? 0) > MUTATION_STALL_MS && replicas.some(isStalled)) {
     add('clickhouse.mutation-stalled', 'warning', `${message}, with no recent progress`, { evidence })
-  } else add('clickhouse.mutation-unfinished', 'info', message, { evidence })
+  } else {
+    add('clickhouse.mutation-unfinished', 'info', message, { evidence })
+  }
 }

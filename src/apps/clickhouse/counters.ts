@@ -40,7 +40,8 @@ export function suspectCounters(
     mutations: usedNumbers.mutations.at(-1) ?? -1,
   }
   for (const name of ['log', 'mutations'] as const) {
-    const [directory, highest] = [nodes[name], used[name]]
+    const directory = nodes[name]
+    const highest = used[name]
     if (directory === undefined) continue
     const next = directory.creates
     if (next !== null && next >= directory.childCount && next <= highest) suspects.set(name, highest)
@@ -104,7 +105,9 @@ function suspectBlocks(counters: TreeNode | undefined, usedNumbers: UsedNumbers,
       const running = filterOrAll(usedNumbers.replicas, ({ replica }) => replica.active === true)
       current ??= summarizeParts(partsOf(running), isPartition).partitions
       if (!current.has(id)) return
-    } else if ((counter.creates ?? Number.POSITIVE_INFINITY) > highest) return
+    } else if ((counter.creates ?? Number.POSITIVE_INFINITY) > highest) {
+      return
+    }
     const znode = `block_numbers/${id}`
     suspects.set(znode, Math.max(highest, suspects.get(znode) ?? 0))
   }

@@ -156,7 +156,8 @@ async function readServers(tables: readonly TableLayout[], { values }: Context):
   const servers = new Map<string, Server>()
   const paths = replicas.map(({ path }) => path)
   await values.each(paths, (value, index) => {
-    const [address, { active }] = [addressIn(bytesOf(value)), replicas[index]!]
+    const address = addressIn(bytesOf(value))
+    const { active } = replicas[index]!
     if (address !== null) servers.set(`${hostPort(address)} ${active}`, { address, active })
   })
   return [...servers.values()]

@@ -21,8 +21,11 @@ export interface PartSummary {
   readonly invalid: string | null
 }
 
-const [UNDERSCORE, MINUS, ZERO] = [0x5f, 0x2d, 0x30]
-const [DATE_DIGITS, MONTH_DIGITS] = [8, 6]
+const UNDERSCORE = 0x5f
+const MINUS = 0x2d
+const ZERO = 0x30
+const DATE_DIGITS = 8
+const MONTH_DIGITS = 6
 const MAX_FIELDS = 5
 const HASH_MASK = 0xffffff
 

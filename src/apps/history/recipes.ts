@@ -56,8 +56,9 @@ export function lockTracker(): Tracker {
       const directory = parentPath(path)
       if (name?.role === 'lock') return directory
       if (name?.role !== 'lease') return undefined
-      if (name.library === 'kazoo')
+      if (name.library === 'kazoo') {
         return kazooQueues.has(directory + KAZOO_LOCK_SUFFIX) ? directory + KAZOO_LOCK_SUFFIX : undefined
+      }
       if (baseName(directory) !== 'leases') return undefined
       const queuePath = childPath(parentPath(directory), 'locks')
       curatorQueues.add(queuePath)
@@ -104,7 +105,8 @@ export function yarnLatchTracker(): Tracker {
 }
 
 export function masterWorkerTracker(): Tracker {
-  const [withWorkers, withMaster] = [markedBy('/workers'), new Set<string>()]
+  const withWorkers = markedBy('/workers')
+  const withMaster = new Set<string>()
   return {
     observe: withWorkers.observe,
     groupOf(path, isEphemeral) {

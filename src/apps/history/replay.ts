@@ -70,9 +70,11 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
   const applyOp = (body: TxnBody, { zxid, timeMs, session }: Change): void => {
     if (!('path' in body) || body.path === null) return
     const path = textOf(body.path)
-    if (body.kind === 'delete') remove(path)
-    else if (body.kind === 'setData') update(path, body.data)
-    else if ('data' in body) {
+    if (body.kind === 'delete') {
+      remove(path)
+    } else if (body.kind === 'setData') {
+      update(path, body.data)
+    } else if ('data' in body) {
       const owner = body.kind === 'create' && body.ephemeral ? session : null
       add({ path, session: owner, creator: session, czxid: zxid, ctimeMs: timeMs, data: body.data })
     }
@@ -81,8 +83,9 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
   const updateTenures = (change: Change | undefined): void => {
     for (const { tracker, key } of [...touched]) {
       const depends = tracker.dependents?.(key)
-      if (depends !== undefined)
+      if (depends !== undefined) {
         for (const other of groups.get(tracker)!.values()) if (depends(other.key)) touched.add(other)
+      }
     }
     for (const group of touched) {
       const { tracker, key, nodes, tenures: before } = group
@@ -103,7 +106,9 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
       const sessionOf = (node: unknown): bigint | null =>
         nodeKind(scan.owner(node)) === 'ephemeral' ? scan.owner(node) : null
       const selected = await scan.select((node) => {
-        const [path, isEphemeral, dataBytes] = [scan.path(node), sessionOf(node) !== null, scan.dataBytes(node)]
+        const path = scan.path(node)
+        const isEphemeral = sessionOf(node) !== null
+        const dataBytes = scan.dataBytes(node)
         for (const tracker of trackers) tracker.observe?.(path)
         return trackers.some((tracker) => tracker.groupOf(path, isEphemeral, dataBytes) !== undefined)
       })

@@ -193,8 +193,9 @@ function checkController(root: TreeNode, cluster: KafkaCluster, facts: Controlle
     report.add('kafka.migration', 'info', message, { path })
   } else if (controller !== null) {
     if (!isAlive(controller.id)) mismatch(`controller ${controller.id} is not a registered broker`)
-    if (root.child('controller')?.session === null)
+    if (root.child('controller')?.session === null) {
       mismatch('the controller znode is persistent, which blocks elections')
+    }
   }
   // A KRaft controller writes its own epoch into the partition states. Only a ZooKeeper controller compares the two.
   const isZooKeeperMode = controller ? controller.kraftEpoch === null : migration.state === 'pre-migration'

@@ -18,7 +18,8 @@ export interface Controller {
 }
 
 const CONTROLLER_JSON = jsonFormat<Controller>('the JSON of a controller', (json) => {
-  const [id, kraftEpoch] = [integerOrNull(json.brokerid), integerOrNull(json.kraftControllerEpoch) ?? -1]
+  const id = integerOrNull(json.brokerid)
+  const kraftEpoch = integerOrNull(json.kraftControllerEpoch) ?? -1
   return id === null ? null : { id, kraftEpoch: kraftEpoch < 0 ? null : kraftEpoch }
 })
 
@@ -66,7 +67,8 @@ export const TOPIC = jsonFormat<TopicInfo>('the JSON of a replica assignment', (
   // Keys that are integers are listed in ascending order.
   for (const [key, replicas] of Object.entries(json.partitions)) {
     if (!/^\d{1,9}$/.test(key) || !isIdList(replicas)) return null
-    const [adding, removing] = [listIn(json.adding_replicas, key), listIn(json.removing_replicas, key)]
+    const adding = listIn(json.adding_replicas, key)
+    const removing = listIn(json.removing_replicas, key)
     assignments.push({ partition: Number(key), replicas, adding, removing })
   }
   return { id: stringOrNull(json.topic_id), assignments }

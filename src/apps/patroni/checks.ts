@@ -145,9 +145,13 @@ function checkLeader({ cluster: { leader }, observed, lock, settings, sync }: Ev
       'the lock is persistent and never expires',
       `Check on ${leader} whether Patroni and PostgreSQL run. No failover can take place while the lock exists.`,
     )
-  } else if (own === undefined) unavailable('no member has that name')
-  else if (state !== 'running') unavailable(`the state of its PostgreSQL is "${state}"`)
-  else if (!LEADING_ROLES.has(role)) unavailable(`its role is still ${role}`)
+  } else if (own === undefined) {
+    unavailable('no member has that name')
+  } else if (state !== 'running') {
+    unavailable(`the state of its PostgreSQL is "${state}"`)
+  } else if (!LEADING_ROLES.has(role)) {
+    unavailable(`its role is still ${role}`)
+  }
   if (settings === null || settings.synchronousMode === 'off' || sync === null) return
   const replicas = observed.filter((one) => one !== own && (one.record === null || isReplicating(one.record)))
   if (replicas.some(({ member }) => member.synchronous)) return
@@ -178,17 +182,21 @@ function checkMember(one: ObservedMember, evidence: Evidence, nowMs: number | nu
     add('patroni.bootstrapping', 'info', `is copying the data to ${name}`)
   } else if (record.state !== 'running') {
     // Without a leader, the related finding about the leader is reported instead, because its remedy is safer.
-    if (one !== leader && cluster.leader !== null)
+    if (one !== leader && cluster.leader !== null) {
       add('patroni.member-down', 'warning', `has the member ${name} in state "${record.state}"`)
+    }
   } else if (leader !== undefined && record.role !== 'primary' && record.role !== 'promoted') {
-    const [own, current] = [record.timeline, leader.record?.timeline ?? null]
+    const own = record.timeline
+    const current = leader.record?.timeline ?? null
     const isDiverged = record.replicationState !== 'streaming' && own !== null && current !== null && own !== current
     if (isDiverged || (!isReplicating(record) && (one !== leader || record.role === 'standby_leader'))) {
       const timelines = isDiverged ? `: it is on timeline ${own}, and the leader on ${current}` : ''
       const remedy =
         one === leader ? `Check the source in standby_cluster, and the PostgreSQL log of ${name}.` : undefined
       add('patroni.not-replicating', 'warning', `has the member ${name}, which does not replicate${timelines}`, remedy)
-    } else checkLag(one, evidence, nowMs, add)
+    } else {
+      checkLag(one, evidence, nowMs, add)
+    }
   }
 }
 
@@ -201,7 +209,8 @@ function checkLag({ member, node }: ObservedMember, evidence: Evidence, nowMs: n
   const size = (bytes: number): string => `${Math.round(bytes / MIB)} MiB`
   const subject = `has the replica ${member.name}`
   if (lag > limit) {
-    const [ownMs, leaderMs] = [Number(node.znode!.stat.mtime), Number(evidence.statusNode!.znode!.stat.mtime)]
+    const ownMs = Number(node.znode!.stat.mtime)
+    const leaderMs = Number(evidence.statusNode!.znode!.stat.mtime)
     const isSampledEarlier = ownMs < leaderMs && Math.max(leaderMs, nowMs ?? 0) - ownMs <= 2 * loopMs
     const isUncertain = isSampledEarlier && lag <= CERTAIN_LAG_BYTES
     const text = isUncertain

@@ -125,7 +125,8 @@ async function isScope(root: TreeNode, values: ValueReader): Promise<boolean> {
 async function readCluster(root: TreeNode, context: Context): Promise<PatroniCluster> {
   const read = async <T>(node: TreeNode | undefined, format: Format<T>): Promise<T | null | undefined> =>
     node && readParsed(context, node.path, format)
-  const [lock, directory] = [root.child('leader'), root.child('members')]
+  const lock = root.child('leader')
+  const directory = root.child('members')
   const statusNode = root.child('status') ?? root.child('optime')?.child('leader')
   const nodes = directory?.sortedChildren() ?? []
   const [leader, systemId, config, status, sync, failover, timelines, records] = await Promise.all([

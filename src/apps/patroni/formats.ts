@@ -148,7 +148,8 @@ export const FAILOVER: Format<Switchover | 'none'> = {
     const [leader, member] = text.split(':').map((name) => name.trim())
     const json = text.startsWith('{') ? jsonObject(bytes) : { leader, member, scheduled_at: null }
     if (json === null) return null
-    const [from, to] = [stringOrNull(json.leader) || null, stringOrNull(json.member) || null]
+    const from = stringOrNull(json.leader) || null
+    const to = stringOrNull(json.member) || null
     return from === null && to === null ? 'none' : { from, to, scheduledAt: timeOf(json.scheduled_at) }
   },
 }

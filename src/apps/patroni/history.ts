@@ -16,7 +16,8 @@ export function patroniTrackers(): readonly Tracker[] {
 
 /** A leader closes its session both in a switchover and when it stops. The request in `failover` distinguishes them. */
 function primaryTracker(): Tracker {
-  const [initialized, joined] = [new Set<string>(), new Set<string>()]
+  const initialized = new Set<string>()
+  const joined = new Set<string>()
   return {
     observe(path) {
       if (path.endsWith('/initialize')) initialized.add(parentPath(path))

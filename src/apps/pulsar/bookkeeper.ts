@@ -49,7 +49,8 @@ function listBookies(root: TreeNode, registrations: Registrations, scan: LedgerS
     .sort(compareText)
     .map((id) => {
       const node = registrations.nodes.get(id)
-      const [path, ledgers] = [root.below(`cookies/${id}`), scan.byBookie.get(id) ?? 0]
+      const path = root.below(`cookies/${id}`)
+      const ledgers = scan.byBookie.get(id) ?? 0
       return {
         id,
         path,
@@ -65,8 +66,9 @@ function checkBookies(root: TreeNode, bookies: readonly Bookie[], scan: LedgerSc
   const cookies = root.child('cookies')
   const needed = new Set(scan.unavailable.flatMap((ledger) => ledger.bookies))
   for (const { id, path, state, ledgers } of bookies) {
-    if (state === 'read-only')
+    if (state === 'read-only') {
       report.add('bookkeeper.bookie-read-only', 'warning', `bookie ${id} is read-only`, { path })
+    }
     if (state !== 'down') continue
     const isRemoved = !cookies?.unreadable && !cookies?.has(id)
     const message = `bookie ${id} is down${isRemoved ? ', has no cookie' : ''} and stores ${plural(ledgers, 'ledger')}`
@@ -113,7 +115,9 @@ export async function readBookKeeper(storage: Storage, context: Context): Promis
   const { root } = storage
   const { path } = root
   const { report } = context
-  const [index, registrations, marks] = [storage.index(), registrationsIn(root), marksIn(root)]
+  const index = storage.index()
+  const registrations = registrationsIn(root)
+  const marks = marksIn(root)
   const [layout, scan, marked] = await Promise.all([
     readLayout(root, context),
     scanLedgers(index, (id) => registrations.stateOf(id) === 'down', new Set(marks?.keys()), context),
@@ -201,7 +205,8 @@ function checkIdGenerator(
 ): void {
   const ahead = ids.filter((id) => compareIds(id, next) >= 0 && compareIds(id, end) < 0).sort(compareIds)
   if (ahead.length === 0) return
-  const [first, highest] = [ahead[0]!, ahead.at(-1)!]
+  const first = ahead[0]!
+  const highest = ahead.at(-1)!
   const isReset =
     hasTopics || 2 * ahead.length > ids.length || BigInt(first) - BigInt(next) < IMMINENT_COLLISION_DISTANCE
   const message = `the id generator of BookKeeper at ${path} is behind ${plural(ahead.length, 'ledger')}: its next id is ${next}, but ledger ${highest} exists`

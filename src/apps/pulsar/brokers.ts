@@ -69,7 +69,8 @@ interface Registration {
 export async function readCoordination(root: TreeNode, context: Context): Promise<Coordination> {
   const { path } = root
   const balance = root.child('loadbalance')
-  const [directory, extension] = [balance?.child('brokers'), balance?.child('extension')]
+  const directory = balance?.child('brokers')
+  const extension = balance?.child('extension')
   const leaders = [extension?.child('leader'), balance?.child('leader')].filter((node) => node !== undefined)
   const [registered, elected, owned] = await Promise.all([
     readRegistered(directory?.sortedChildren() ?? [], context),
@@ -132,8 +133,9 @@ function brokerLookup(
   brokers: readonly Registration[],
 ): (addresses: Registration['addresses'], node: TreeNode) => string | undefined {
   const ids = new Map<string | bigint | null, string>()
-  for (const { node, addresses } of brokers)
+  for (const { node, addresses } of brokers) {
     for (const key of [...addresses, node.name, node.session]) ids.set(key, node.name)
+  }
   ids.delete(null)
   return (addresses, { session }) => [...addresses, session].map((key) => ids.get(key)).find((id) => id !== undefined)
 }

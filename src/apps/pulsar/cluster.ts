@@ -125,7 +125,9 @@ async function readPulsar(root: TreeNode, storages: readonly Storage[], context:
     const message = `the bookies and ledgers of Pulsar at ${path} were not checked: its BookKeeper was not identified in this tree`
     const remedy = "Inspect the ensemble and path in the brokers' bookkeeperMetadataServiceUri."
     context.report.notChecked(path, message, remedy)
-  } else await checkCursorLedgers(stored, storage, context)
+  } else {
+    await checkCursorLedgers(stored, storage, context)
+  }
   return {
     ...head,
     ...coordination,
@@ -150,8 +152,9 @@ function configurationIn(root: TreeNode): Pick<PulsarCluster, 'store' | 'configu
 function summarizePulsar({ store, configuredClusters, namespaces, brokers, leader, topics }: PulsarCluster): string {
   const count = (number: number | null | undefined, noun: string): string =>
     typeof number === 'number' ? plural(number, noun) : `${noun}s unknown`
-  if (store === 'configuration')
+  if (store === 'configuration') {
     return `${count(configuredClusters?.length, 'cluster')}, ${count(namespaces, 'namespace')}`
+  }
   return [
     count(brokers?.length, 'broker'),
     ...(leader === null ? [] : [`leader ${leader}`]),

@@ -32,7 +32,8 @@ const AUDITOR_ELECTION: Tracker = {
   occupants(group, nodes) {
     const [node] = nodes.toSorted((a, b) => compareText(a.path, b.path))
     if (node === undefined) return []
-    const [path, who] = [parentPath(parentPath(group)), node.data && AUDITOR.parse(node.data)]
+    const path = parentPath(parentPath(group))
+    const who = node.data && AUDITOR.parse(node.data)
     return [{ kind: 'pulsar', path, role: 'auditor', node, who, waiting: false }]
   },
 }

@@ -61,7 +61,9 @@ export function indexLedgers(root: TreeNode): LedgerIndex {
       if (ledger.test(name)) {
         index.ids.push(ledgerId(digits + name.slice(1)))
         index.paths.push(directory.below(name))
-      } else if (level.test(name)) walk(child, digits + name)
+      } else if (level.test(name)) {
+        walk(child, digits + name)
+      }
     }
   }
   walk(root, '')

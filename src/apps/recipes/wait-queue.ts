@@ -46,7 +46,8 @@ export function semaphoreWaitQueue<T extends WaitQueueEntry>(
 ): WaitQueue<T> {
   const holders = inOrder(leases)
   const waiters = inOrder(contenders)
-  const [head, newest] = [waiters[0], holders.at(-1)]
+  const head = waiters[0]
+  const newest = holders.at(-1)
   if (head !== undefined && newest?.session === head.session && newest.czxid > head.czxid) {
     if (newest.library === 'curator') holders.pop()
     else waiters.shift()

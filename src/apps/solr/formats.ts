@@ -41,7 +41,8 @@ export const STATE: Format<ReadonlyMap<string, StoredCollection>> = {
     const collections = entriesOf(json, (name, value) => {
       const shards = entriesOf(value.shards, parseShard)
       const perReplicaState = isTrue(value.perReplicaState)
-      const [configName, readOnly] = [stringOrNull(value.configName), isTrue(value.readOnly)]
+      const configName = stringOrNull(value.configName)
+      const readOnly = isTrue(value.readOnly)
       return shards && ([name, { configName, perReplicaState, readOnly, shards }] as const)
     })
     return collections && new Map(collections)

@@ -48,7 +48,8 @@ export async function readOverseer(
 ): Promise<OverseerState & { readonly requests: readonly Request[] }> {
   const znode = descendant(root, 'overseer_elect', 'leader')
   const candidates = candidatesOf(descendant(root, 'overseer_elect', 'election'))
-  const [updates, requests] = [queueOf(root, 'queue', context), queueOf(root, 'collection-queue-work', context)]
+  const updates = queueOf(root, 'queue', context)
+  const requests = queueOf(root, 'collection-queue-work', context)
   const [node, queued, properties] = await Promise.all([
     znode && readParsed(context, znode.path, OVERSEER),
     readRequests(root, requests.nodes, context),
@@ -109,8 +110,9 @@ export function blockedText(head: Candidate): string {
 }
 
 export function unblockRemedy({ node }: Candidate): string {
-  if (node.session === null)
+  if (node.session === null) {
     return `Check with "zkops log history" which client created ${node.path}. It never expires.`
+  }
   return `Find the client with session ${hex64(node.session)} in "zkops ensemble connections", and check why it is not a live node. The next candidate takes over when that session ends.`
 }
 
