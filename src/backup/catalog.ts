@@ -68,7 +68,8 @@ export class Catalog {
    * refresh lists only the manifests whose names have a timestamp since the previous refresh.
    */
   async refresh(isQuick = false): Promise<this> {
-    const [from, to] = [timestampedName(this.#listedMs - RECENT_MS), timestampedName(Date.now() + RECENT_MS)]
+    const from = timestampedName(this.#listedMs - RECENT_MS)
+    const to = timestampedName(Date.now() + RECENT_MS)
     const shared = isQuick ? [...from].findIndex((digit, i) => digit !== to[i]) : 0
     this.#listedMs = Date.now()
     const packer = this.#condensed ? undefined : new LogPacker()
@@ -264,14 +265,16 @@ function mergeAdjacentLogs(logs: readonly LogEntry[]): LogEntry[] {
   for (const log of logs) {
     const at = runs.findLastIndex((run) => run.timeline === log.timeline && run.last.zxid + 1n === log.first.zxid)
     const run = runs[at]
-    if (run === undefined) runs.push(log)
-    else
+    if (run === undefined) {
+      runs.push(log)
+    } else {
       runs[at] = {
         ...run,
         last: log.last,
         minMs: Math.min(run.minMs, log.minMs),
         maxMs: Math.max(run.maxMs, log.maxMs),
       }
+    }
   }
   return runs
 }

@@ -91,7 +91,8 @@ export async function* pieceBytes(
 ): AsyncIterable<Buffer> {
   const isEntireLog = !aligned && fromZxid === log.first.zxid && toZxid === log.last.zxid
   // The zxids in a stored log are consecutive, so records are selected by their position.
-  const [first, last] = [Number(fromZxid - log.first.zxid), Number(toZxid - log.first.zxid)]
+  const first = Number(fromZxid - log.first.zxid)
+  const last = Number(toZxid - log.first.zxid)
   let header = LOG_HEADER_BYTES
   let index = 0
   let rest: Buffer = Buffer.alloc(0)
@@ -101,7 +102,8 @@ export async function* pieceBytes(
     if (isEntireLog) yield body
     if (isEntireLog || index > last) continue
     const bytes = rest.length === 0 ? body : Buffer.concat([rest, body])
-    let [start, at] = [0, 0]
+    let start = 0
+    let at = 0
     while (index <= last && at + FIELD.session <= bytes.length) {
       const end = at + bytes.readUInt32BE(at + 8) + RECORD_OVERHEAD
       if (end > bytes.length) break

@@ -62,8 +62,9 @@ export async function decryptor(file: string, recipients: readonly string[]): Pr
     }
   }
   if (known.length === 0) throw invalid('the file contains no unencrypted age identity (AGE-SECRET-KEY-…)')
-  if (!recipients.includes(UNKNOWN_RECIPIENT) && !known.some((recipient) => recipients.includes(recipient)))
+  if (!recipients.includes(UNKNOWN_RECIPIENT) && !known.some((recipient) => recipients.includes(recipient))) {
     throw invalid('the identity is for another recipient')
+  }
   return async function* (input) {
     yield* await decrypter.decrypt(webStream(input))
   }

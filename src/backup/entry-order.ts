@@ -6,7 +6,8 @@ import { type LogEntry, lastZxidOf, type SnapshotEntry } from './format.ts'
 /** Returns the indexes below `count`, sorted by zxid. The sort is stable. */
 export function orderByZxid(count: number, zxidAt: (index: number) => bigint): Uint32Array {
   const zxids = new BigUint64Array(count)
-  const [order, merged] = [new Uint32Array(count), new Uint32Array(count)]
+  const order = new Uint32Array(count)
+  const merged = new Uint32Array(count)
   for (let i = 0; i < count; i++) {
     zxids[i] = zxidAt(i)
     order[i] = i
@@ -14,7 +15,8 @@ export function orderByZxid(count: number, zxidAt: (index: number) => bigint): U
   // The built-in sort with a comparator would copy the numbers to the heap twice.
   for (let width = 1; width < count; width *= 2) {
     for (let start = 0; start + width < count; start += 2 * width) {
-      const [middle, end] = [start + width, Math.min(start + 2 * width, count)]
+      const middle = start + width
+      const end = Math.min(start + 2 * width, count)
       if (zxids[order[middle - 1]!]! <= zxids[order[middle]!]!) continue
       for (let i = start, left = start, right = middle; i < end; i++) {
         const isLeft = right === end || (left < middle && zxids[order[left]!]! <= zxids[order[right]!]!)

@@ -61,8 +61,9 @@ export async function fetchPointInTime(catalog: Catalog, request: PointInTimeReq
   try {
     return await fetchFromTimeline(catalog, timeline, at, request)
   } catch (error) {
-    if (!isCode(error, 'refused.not-restorable') || at.timeMs === undefined || request.timeline !== undefined)
+    if (!isCode(error, 'refused.not-restorable') || at.timeMs === undefined || request.timeline !== undefined) {
       throw error
+    }
     for (const other of timelinesSharingHistory(catalog, timeline, at.timeMs)) {
       try {
         return await fetchFromTimeline(catalog, other, at, request)
@@ -145,7 +146,8 @@ export async function fetchRange(catalog: Catalog, request: RangeRequest): Promi
   const wanted = history
     .between(fromZxid - 1n, request.toZxid ?? history.headZxid!)
     .filter(({ log }) => log.maxMs >= sinceMs && log.minMs <= untilMs)
-  const [after, last] = [(wanted[0]?.fromZxid ?? 1n) - 1n, wanted.at(-1)?.toZxid ?? 0n]
+  const after = (wanted[0]?.fromZxid ?? 1n) - 1n
+  const last = wanted.at(-1)?.toZxid ?? 0n
   return retryWithoutDamaged(catalog, branch, { undecided: false, without: [] }, async (readable, damage) => {
     const lost = wanted.find((piece) => readable.reachFrom(piece.fromZxid - 1n) < piece.toZxid)
     if (lost !== undefined) throw new ZkopsError('refused.not-restorable', `cannot read ${hex64(lost.fromZxid)}`)
@@ -227,7 +229,8 @@ function requireNewestManifest({ damaged, manifests }: Catalog, history: History
       .sort()
       .at(-1) ?? ''
   for (const [key, { code, message, file }] of damaged) {
-    if (/\.(create|archive)\.json$/.test(key) && key > newest)
+    if (/\.(create|archive)\.json$/.test(key) && key > newest) {
       throw new ZkopsError(code, message, { file, hint: rangesHint(history) })
+    }
   }
 }

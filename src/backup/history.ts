@@ -69,7 +69,8 @@ export class History {
     const kept = new Cover()
     for (const index of logOrder(content.logs)) {
       const log = content.logs[index]!
-      const [fromZxid, last] = [log.first.zxid, log.last.zxid]
+      const fromZxid = log.first.zxid
+      const last = log.last.zxid
       let cut = last
       for (const link of this.links) if (discardsZxid(link, last)) cut = minOf(cut, link.after)
       const lastKeptZxid = maxOf(cut, fromZxid - 1n)
@@ -85,7 +86,8 @@ export class History {
     this.snapshots = snapshots.filter(({ key }) => !without.has(key))
     this.#runEnds = new Array(this.pieces.length)
     for (let i = this.pieces.length - 1; i >= 0; i--) {
-      const [{ toZxid }, next] = [this.pieces[i]!, this.pieces[i + 1]]
+      const { toZxid } = this.pieces[i]!
+      const next = this.pieces[i + 1]
       this.#runEnds[i] = next !== undefined && this.follows(toZxid, next.fromZxid) ? this.#runEnds[i + 1]! : toZxid
     }
     this.bases = this.#bases(content)
@@ -131,13 +133,15 @@ export class History {
     for (let i = this.#indexAfter(afterZxid); i < this.pieces.length && afterZxid < toZxid; i++) {
       const piece = this.pieces[i]!
       if (piece.fromZxid > toZxid) break
-      if (afterZxid < piece.fromZxid && piece.toZxid <= toZxid) pieces.push(piece)
-      else
+      if (afterZxid < piece.fromZxid && piece.toZxid <= toZxid) {
+        pieces.push(piece)
+      } else {
         pieces.push({
           log: piece.log,
           fromZxid: maxOf(piece.fromZxid, afterZxid + 1n),
           toZxid: minOf(piece.toZxid, toZxid),
         })
+      }
     }
     return pieces
   }
@@ -160,7 +164,8 @@ export class History {
 
   /** The first piece that ends after `zxid`. */
   #indexAfter(zxid: bigint): number {
-    let [low, high] = [0, this.pieces.length]
+    let low = 0
+    let high = this.pieces.length
     while (low < high) {
       const middle = (low + high) >>> 1
       if (this.pieces[middle]!.toZxid > zxid) high = middle
@@ -196,8 +201,9 @@ export class History {
       const { zxid, endZxid, exact } = snapshot
       // A fuzzy snapshot must be replayed up to its end zxid, unless its digest verifies that it is complete.
       const afterZxid = this.reachFrom(zxid) >= endZxid ? zxid : exact ? endZxid : undefined
-      if (afterZxid !== undefined)
+      if (afterZxid !== undefined) {
         bases.push({ snapshot, afterZxid, fromZxid: endZxid, toZxid: this.reachFrom(afterZxid) })
+      }
     }
     if (first !== undefined && isInitialZxid(first) && floorZxid < first && !this.#hasPast(first)) {
       const earlier = bases.filter(({ fromZxid }) => fromZxid < first).length

@@ -22,8 +22,9 @@ export class ManifestKeys {
 
   add(key: string): void {
     if (key < this.#oldestArchiveKey && key.endsWith(ARCHIVE_SUFFIX)) this.#oldestArchiveKey = key
-    if (!parse(key)) this.#others.set(key, this.#others.get(key) ?? false)
-    else if (insert(this.#slots, parsed, 0) && ++this.#count * WORDS > this.#slots.length * 0.8) {
+    if (!parse(key)) {
+      this.#others.set(key, this.#others.get(key) ?? false)
+    } else if (insert(this.#slots, parsed, 0) && ++this.#count * WORDS > this.#slots.length * 0.8) {
       const old = this.#slots
       this.#slots = new Uint32Array(old.length * 2)
       for (let at = 0; at < old.length; at += WORDS) if (old[at] !== 0) insert(this.#slots, old, at)

@@ -91,7 +91,8 @@ export class StoredMarks {
 
 /** The length of the leading part of a sorted list for which `test` holds. */
 function countWhile(length: number, test: (index: number) => boolean): number {
-  let [low, high] = [0, length]
+  let low = 0
+  let high = length
   while (low < high) {
     const middle = (low + high) >>> 1
     if (test(middle)) low = middle + 1

@@ -150,6 +150,7 @@ async function* logBytes(
     return chunks
   })
   // Each write is a trip to the thread pool.
-  for (let at = 0; at < parts.length; at += PARALLEL_SMALL)
+  for (let at = 0; at < parts.length; at += PARALLEL_SMALL) {
     yield Buffer.concat(parts.slice(at, at + PARALLEL_SMALL).flat())
+  }
 }

@@ -68,8 +68,9 @@ export async function endFindings(
   const currentMs = Math.max(status?.confirmedMs ?? 0, endMs)
   if (reachesPoint({ timeMs }, { zxid: history.headZxid!, timeMs: currentMs }).answer === 'yes') return []
   const current = `current as of ${isoTime(currentMs)}, before ${isoTime(timeMs)}`
-  if (next === undefined)
+  if (next === undefined) {
     return [backupFinding('backup.behind', 'warning', `the backups are ${current}: the result is the latest backup`)]
+  }
   const message = `timeline ${timeline} is ${current}: the result is its last backup, and timeline ${next.id} has later transactions`
   return [backupFinding('backup.behind', 'warning', message, { remedy: `Pass --timeline ${next.id} to select those.` })]
 }

@@ -43,10 +43,13 @@ export async function beforeDeletion(
   for (const path of paths) {
     for (let [start, end] = [partStart(pieces.length), pieces.length]; end > 0; ) {
       const { deletion, findings } = await search(path, pieces.slice(start, end))
-      if (deletion === undefined) [start, end] = [partStart(start), start]
+      if (deletion === undefined) {
+        ;[start, end] = [partStart(start), start]
+      }
       // A recursive delete may continue in the neighbouring logs.
-      else if (start > 0 && pieces[start - 1]!.log.maxMs >= deletion.period.fromMs) start = partStart(start)
-      else if (end < pieces.length && pieces[end]!.log.minMs <= deletion.period.toMs) {
+      else if (start > 0 && pieces[start - 1]!.log.maxMs >= deletion.period.fromMs) {
+        start = partStart(start)
+      } else if (end < pieces.length && pieces[end]!.log.minMs <= deletion.period.toMs) {
         const after = pieces.findIndex(({ log }, index) => index > end && log.minMs > deletion.period.toMs)
         end = after === -1 ? pieces.length : after
       } else {
@@ -115,8 +118,9 @@ export async function selectPoint(
   if (beforeDelete !== undefined) return beforeDeletion(repository, readable, deletionPaths(pointInTime), context)
   if (beforeZxid !== undefined) return { zxid: beforeZxid - 1n, text: `just before ${hex64(beforeZxid)}` }
   if (zxid !== undefined) return { zxid, text: `after ${hex64(zxid)}` }
-  if (timeMs === undefined)
+  if (timeMs === undefined) {
     return { zxid: history.ranges.at(-1)?.toZxid ?? history.headZxid!, text: 'the latest backup' }
+  }
   const position = await positionAt(readable, timeMs, repository, context.signal)
   const text = isoTime(timeMs)
   const alternativePosition = await ambiguousPosition(readable, position, timeMs, repository, context.signal)
@@ -155,7 +159,8 @@ export async function selectPoint(
 /** Throws `refused.discarded` or `refused.not-restorable` unless the zxid can be restored. */
 export function requireRestorable(history: History, zxid: bigint): void {
   const within = (spans: readonly Span[]) => spans.find(({ fromZxid, toZxid }) => fromZxid <= zxid && zxid <= toZxid)
-  const [discarded, undecided] = [within(history.discarded), within(history.undecided)]
+  const discarded = within(history.discarded)
+  const undecided = within(history.undecided)
   if (discarded !== undefined) {
     const message = `${hex64(zxid)} is not in the history of the ensemble, which discarded ${spanText(discarded)}`
     throw new ZkopsError('refused.discarded', message, {

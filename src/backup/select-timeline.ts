@@ -87,7 +87,9 @@ function sharedUpTo({ timelines }: Catalog, one: number, other: number): bigint 
   for (let [low, high] = [one, other]; low !== high; ) {
     if (low > high) [low, high] = [high, low]
     const { parent, forkZxid } = timelines[high - 1]!
-    if (parent === null) return 0n
+    if (parent === null) {
+      return 0n
+    }
     ;[shared, high] = [minOf(shared, forkZxid ?? 0n), parent]
   }
   return shared
@@ -116,7 +118,8 @@ export function periodOf(catalog: Catalog, timeline: TimelineDocument): { startM
   const inherited = parent === null ? undefined : new StoredMarks(catalog.content(parent))
   const isInherited = (mark: Mark): boolean =>
     ['same', 'fits'].includes(inherited!.compare(mark)) && !catalog.history(parent!).isDiscarded(mark.zxid)
-  let [startMs, endMs] = [parent === null ? -Infinity : Infinity, 0]
+  let startMs = parent === null ? -Infinity : Infinity
+  let endMs = 0
   for (const entry of [...snapshots, ...logs]) {
     endMs = Math.max(endMs, 'last' in entry ? entry.maxMs : entry.timeMs)
     const own = marksOf(entry).filter((mark) => parent !== null && mark.zxid > (forkZxid ?? 0n) && !isInherited(mark))

@@ -100,7 +100,8 @@ async function withEarlierLogs(
   if (fromZxid === undefined || fromZxid > base.afterZxid) return fetchedPoint
   const range = await fetchRange(catalog, { ...context, timeline, fromZxid, toZxid: zxid, snapshot: true })
   // Adding the snapshot of the requested tree makes it independent of the earlier logs, which may have gaps.
-  const [from, to] = [join(fetchedPoint.directory, 'version-2'), join(range.directory, 'version-2')]
+  const from = join(fetchedPoint.directory, 'version-2')
+  const to = join(range.directory, 'version-2')
   for (const name of await readdir(from)) {
     if (name.startsWith('snapshot.')) await rename(join(from, name), join(to, name))
   }

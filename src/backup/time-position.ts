@@ -36,9 +36,11 @@ export async function positionAt(
   let later: Stamp | undefined
   for (const piece of history.pieces) {
     const { first, minMs, maxMs } = piece.log
-    if (maxMs <= timeMs) logged = { zxid: piece.toZxid, timeMs: maxMs }
-    else if (minMs > nowMs) continue
-    else if ((minMs > timeMs && piece.fromZxid === first.zxid) || repository === undefined) {
+    if (maxMs <= timeMs) {
+      logged = { zxid: piece.toZxid, timeMs: maxMs }
+    } else if (minMs > nowMs) {
+      continue
+    } else if ((minMs > timeMs && piece.fromZxid === first.zxid) || repository === undefined) {
       later = { zxid: piece.fromZxid, timeMs: first.timeMs }
     } else {
       await forEachStamp(repository, piece, signal, (stamp) => {
@@ -76,8 +78,9 @@ export async function ambiguousPosition(
   let [atOrBefore, beforeStep, previous]: (bigint | undefined)[] = []
   for (const [i, piece] of rest.entries()) {
     if (piece.log.minMs < next.timeMs && (beforeStep === undefined || piece.log.minMs <= timeMs)) {
-      if (piece.log.maxMs <= timeMs) atOrBefore = piece.toZxid
-      else {
+      if (piece.log.maxMs <= timeMs) {
+        atOrBefore = piece.toZxid
+      } else {
         previous = rest[i - 1]?.toZxid
         await forEachStamp(repository, piece, signal, (stamp) => {
           if (stamp.timeMs <= timeMs) atOrBefore = stamp.zxid
@@ -145,8 +148,9 @@ export async function earliestTimeOf(
   let timeMs = marks.find((mark) => mark.zxid === zxid)?.timeMs
   if (timeMs !== undefined || !repository.readable) return timeMs ?? piece.log.maxMs
   try {
-    for await (const bytes of pieceBytes(repository, piece, signal, true))
+    for await (const bytes of pieceBytes(repository, piece, signal, true)) {
       timeMs = Number(bytes.readBigInt64BE(FIELD.timeMs))
+    }
     return timeMs!
   } catch (error) {
     if (isKind(error, 'input')) return piece.log.maxMs

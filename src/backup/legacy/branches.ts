@@ -29,7 +29,8 @@ const entriesOf = ({ snapshots, logs }: TimelineContent): (LogEntry | SnapshotEn
 export function branchesOf(entireTimeline: TimelineContent, rollbacksMs: readonly number[]): Branch[] {
   const branches: Branch[] = []
   for (let content = entireTimeline; ; ) {
-    let [firstMs, lastMs] = [Infinity, 0]
+    let firstMs = Infinity
+    let lastMs = 0
     for (const entries of [content.snapshots, content.logs]) {
       for (const entry of entries) {
         firstMs = Math.min(firstMs, timeOf(entry))
@@ -80,7 +81,8 @@ function conflictTimes({ snapshots, logs }: TimelineContent): number[] {
 function filterContent(content: TimelineContent, test: (entry: LogEntry | SnapshotEntry) => boolean): TimelineContent {
   const kept = { ...content, snapshots: content.snapshots.filter(test), logs: content.logs.filter(test) }
   const epochs = entriesOf(kept).map((entry) => epochOf(lastZxidOf(entry)))
-  const [lowest, highest] = [epochs.reduce(minOf), epochs.reduce(maxOf)]
+  const lowest = epochs.reduce(minOf)
+  const highest = epochs.reduce(maxOf)
   return { ...kept, links: content.links.filter(({ epoch }) => epoch > lowest && epoch <= highest) }
 }
 

@@ -28,8 +28,9 @@ export function legacySuccessions(catalog: Catalog): Succession[] {
   return summaries.flatMap((newer, i) =>
     summaries.slice(0, newer.isEmpty ? 0 : i).flatMap((older): Succession[] => {
       const isOlderLast = isRollback(newer, catalog.timelines) && older.lastMs > newer.lastMs
-      if (older.lastMs <= newer.createdMs && !isOlderLast)
+      if (older.lastMs <= newer.createdMs && !isOlderLast) {
         return [{ timeline: older.id, zxid: older.zxid, by: newer.id }]
+      }
       // The ensemble may have returned to the newer volumes after a rollback.
       const { logs } = catalog.content(older.id)
       const isReturn =

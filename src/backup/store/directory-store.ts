@@ -65,7 +65,8 @@ export class DirectoryStore implements ObjectStore {
 
   async *keys(prefix: string): AsyncIterable<readonly string[]> {
     const parentKey = prefix.slice(0, prefix.lastIndexOf('/') + 1)
-    const [path, start] = [join(this.location, parentKey), prefix.slice(parentKey.length)]
+    const path = join(this.location, parentKey)
+    const start = prefix.slice(parentKey.length)
     let directory: Dir | undefined
     try {
       directory = await opendir(path, { bufferSize: LIST_PAGE })
