@@ -124,7 +124,9 @@ async function prepare(change: FileChange, n: number, directory: NewDirectory, r
     const source = await lstatOf(change.source)
     if (source === undefined) throw missingFileError(change.source)
     await linkOrCopy(change.source, source, stagedName, directory)
-  } else await directory.write(stagedName, (write) => write(change.bytes))
+  } else {
+    await directory.write(stagedName, (write) => write(change.bytes))
+  }
   if (change.kind === 'write' || change.own) await copyAttributes(staged, owner)
   return { target, old, fresh: { ...(await contentOf(staged)), name: stagedName } }
 }

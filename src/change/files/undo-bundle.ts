@@ -36,7 +36,8 @@ const SERVER_FILE_NAME = /^(log|snapshot)\.-?[0-9a-f]+(\.(gz|snappy))?$|^(curren
  * the file names that servers use.
  */
 export async function mayBeChanged(root: string, file: string): Promise<boolean> {
-  const [realRoot, directory] = [await resolveRealPath(root), await resolveRealPath(dirname(file))]
+  const realRoot = await resolveRealPath(root)
+  const directory = await resolveRealPath(dirname(file))
   if (directory === realRoot || directory.startsWith(realRoot + sep) || basename(directory) === 'version-2') return true
   return SERVER_FILE_NAME.test(basename(file))
 }
@@ -175,8 +176,9 @@ async function readBundle(directory: string, id: string): Promise<Bundle | Unrea
     }
     const root = resolve(dirname(dirname(directory)))
     const bundle: Bundle = mapPaths({ ...fields, directory, id }, (path) => resolveBundlePath(root, path))
-    if (zkopsUndo === FORMAT_VERSION && typeof fields.root === 'string' && (await isValidBundle(bundle, root)))
+    if (zkopsUndo === FORMAT_VERSION && typeof fields.root === 'string' && (await isValidBundle(bundle, root))) {
       return bundle
+    }
   } catch (error) {
     if (error instanceof ZkopsError) cause = error.message
   }

@@ -27,8 +27,9 @@ export async function undoObstacle(bundle: Bundle): Promise<UndoObstacle | undef
   const { other } = await bundleState(bundle)
   if (other !== undefined) return { why: `${other} matches neither the original nor the changed version`, file: other }
   const changedSibling = await findChangedSibling(bundle)
-  if (changedSibling !== undefined)
+  if (changedSibling !== undefined) {
     return { why: `${changedSibling} was created, modified or removed after the change`, file: changedSibling }
+  }
   for (const entry of bundle.entries) {
     const { old } = entry
     if (old === null || (await entryState(entry, bundle.directory)) === 'old') continue

@@ -30,8 +30,9 @@ export async function bundleState({ entries, directory }: Bundle): Promise<{ sta
 export async function currentBundles(root: string, states: readonly BundleState[]): Promise<readonly Bundle[]> {
   const current: Bundle[] = []
   for (const bundle of await listBundles(root).catch(() => [])) {
-    if ((await findChangedSibling(bundle)) === undefined && states.includes((await bundleState(bundle)).state))
+    if ((await findChangedSibling(bundle)) === undefined && states.includes((await bundleState(bundle)).state)) {
       current.push(bundle)
+    }
   }
   return current
 }

@@ -73,8 +73,9 @@ async function busyPort(roots: readonly string[], config: string | undefined): P
       const remounted = dataDir === undefined && (file === config || !file.startsWith('/etc/'))
       if (dataDir !== realRoot && !remounted) continue
       for (const port of await clientPorts(serverConfig.file, root)) {
-        if (await isInUse(port, root))
+        if (await isInUse(port, root)) {
           return { evidence: 'port', why: `client port ${port} of ${serverConfig.file} is in use` }
+        }
       }
     }
   }

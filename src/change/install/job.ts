@@ -121,8 +121,9 @@ export function jobChange(job: Job, refused: Refusal | null, { target, signal, p
       return { stepsDone: index, verified: [], journal, undo: hasEffect ? undo : null, stopped }
     }
     const verified = await job.verify()
-    for (const open of job.staysOpen ? [] : await openJournals(target))
+    for (const open of job.staysOpen ? [] : await openJournals(target)) {
       await (await resumeJournal(open)).end('done', plan.kind)
+    }
     return { stepsDone: plan.steps.length, verified, journal, undo }
   }
   return { plan, refused, findings, apply: () => runChange(change, (run) => around(() => runPhases(run))) }

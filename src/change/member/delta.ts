@@ -20,7 +20,8 @@ export function dataLength(file: string): number {
 }
 
 export function deltaOf(file: string, old: string = '/dev/null'): Delta {
-  const [length, oldLength] = [dataLength(file), dataLength(old)]
+  const length = dataLength(file)
+  const oldLength = dataLength(old)
   const head = commonLength([file, 0], [old, 0], Math.min(length, oldLength), 1)
   const tail = commonLength([file, length], [old, oldLength], Math.min(length - head, oldLength), -1)
   return { head, sent: length - head - tail, tail, tailFrom: oldLength - tail }

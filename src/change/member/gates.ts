@@ -44,9 +44,11 @@ function mayServe({ member, survey, isPortOpen, isInCrashLoop }: StopRequest, vi
 export function stopRefusal(view: RollView, request: StopRequest): Refusal | null {
   const { member, files, accept, flags } = request
   const { id, name } = member
-  const [serves, isSpare] = [member.isOutsider || mayServe(request, view), othersServe(view, id)]
-  if (files.answer === 'no' && (!isSpare || member.isOutsider || (serves && files.isOnlyCopy)))
+  const serves = member.isOutsider || mayServe(request, view)
+  const isSpare = othersServe(view, id)
+  if (files.answer === 'no' && (!isSpare || member.isOutsider || (serves && files.isOnlyCopy))) {
     return unsavedRefusal(name, files, flags)
+  }
   if (!serves || isSpare || member.role === 'observer') return null
   if (view.leaders.length > 1) return refusal('two-leaders', `multiple leaders: servers ${view.leaders.join(' and ')}`)
   const mismatch = syncCountMismatch(view)
@@ -99,8 +101,9 @@ export function otherEnsembleRefusal(
 
 /** A member's history may be set aside only for one that the others serve. `flags` select the member. */
 export function setAsideRefusal(view: RollView, { id, name, answer }: RollMember, flags: string): Refusal | null {
-  if (!othersServe(view, id))
+  if (!othersServe(view, id)) {
     return refusal('no-leader', `the other members have no quorum, so ${name} may have the only copy of the data`)
+  }
   if (hasEmptyTree(answer) || !hasEmptyTree(view.overview.leader?.answer)) return null
   const keep = `zkops data repair${flags} --remedy ${RESYNC_OTHERS}`
   return refusal(
@@ -140,11 +143,13 @@ interface JoinRequest extends Pick<StopRequest, 'member' | 'flags'> {
 export function joinRefusal(view: RollView, { member, flags, keeper, list, conflicts }: JoinRequest): Refusal | null {
   const { id, name } = member
   const repair = `zkops data repair${flags} --remedy`
-  if (member.isOutsider && keeper === undefined)
+  if (member.isOutsider && keeper === undefined) {
     return refusal('other-command', `${name} serves outside the quorum. Run: ${repair} ${SET_ASIDE}`)
+  }
   const hasPeers = view.members.some((one) => one.id !== id && one.answer !== null)
-  if (hasPeers && list !== undefined && (list?.servers.size ?? 0) <= 1)
+  if (hasPeers && list !== undefined && (list?.servers.size ?? 0) <= 1) {
     return refusal('membership', `${name} would serve on its own. Restore the server.N entries in its zoo.cfg`)
+  }
   if (conflicts.length === 0) return null
   const choice = `To export them and keep the quorum's data, run "${repair} ${SET_ASIDE}". To keep the data of ${name}, run "${repair} ${RESYNC_OTHERS}"`
   return refusal('data-differs', `${name} has writes that the quorum never had, as in ${conflicts[0]}. ${choice}`)

@@ -81,8 +81,9 @@ export async function runOnHost(host: DataHost, script: HostScript, signal: Abor
   const program = [packagedScript('put'), 'set -e', ...lines].join('\n')
   const result = await runScript(executor, program, { args: [lease, dataDir, dataLogDir], input, timeoutMs, signal })
   // Without the script's exit code, it is unknown how far it got, so the failure must not count as a refusal.
-  if (result.failure !== undefined)
+  if (result.failure !== undefined) {
     throw new ZkopsError('stopped.command', result.failure.message, { hint: result.failure.hint })
+  }
   if (result.exitCode === 0) return result.sections
   const message = `cannot change the files of server ${executor.id}: ${lastLines(result.stderr)}`
   throw new ZkopsError(EXIT_CODES[result.exitCode as keyof typeof EXIT_CODES] ?? 'stopped.output', message)

@@ -96,7 +96,8 @@ export async function takeBaseline(
   env: RestartEnv,
 ): Promise<Baseline> {
   const { id } = member
-  const [current, next] = [nextStartFor({ id, survey }), nextStartFor({ id, survey, newConfig })]
+  const current = nextStartFor({ id, survey })
+  const next = nextStartFor({ id, survey, newConfig })
   const isKept = (kind: ClientPortKind): boolean =>
     typeof current === 'string' || typeof next === 'string' || keepsPort(kind, id, current.config, next)
   const serving = member.ready ? member : view.members.find((one) => one.id === view.leaders[0])

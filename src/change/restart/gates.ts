@@ -201,8 +201,9 @@ export function blockedBy(view: RollView, id: number, config: string | null, dow
   if (isCutOff(view.overview) && !(downtime && members.length === 1)) return CUT_OFF
   if (own === undefined) return `server ${id} is no longer a member`
   if (downtime && isOnlyMissingVoter(view, id)) return undefined
-  if (leaders.length !== 1)
+  if (leaders.length !== 1) {
     return leaders.length === 0 ? noLeaderText(view) : `multiple leaders: ${leaders.join(' and ')}`
+  }
   // A dynamic membership changes only by a reconfiguration, which must always stop the roll.
   if ((requiresSameList(view) || (rollout === undefined && membership?.version)) && !sameConfig(now, config)) {
     return `the membership has changed: the configuration version is now ${versionText(membership!.version)}`
@@ -237,13 +238,15 @@ export function rejoinBlocker(view: RollView, id: number, before: RollView): str
   if (own === undefined || own.answer === null) return `server ${id} does not answer`
   if (!own.ready) return `${own.name} is ${stateText(own)}`
   const { leaders } = view
-  if (leaders.length !== 1)
+  if (leaders.length !== 1) {
     return leaders.length === 0 ? noLeaderText(view) : `multiple leaders: ${leaders.join(' and ')}`
+  }
   const leader = view.members.find((member) => member.id === leaders[0])!
   const unplanned = view.rollout && listMismatch(own, view.rollout)
   if (unplanned !== undefined) return unplanned
-  if (requiresSameList(view) && differs(own, leader, before))
+  if (requiresSameList(view) && differs(own, leader, before)) {
     return `the configuration of ${own.name} differs from the leader's`
+  }
   const lost = lostSince(before, view, id)
   if (lost.length > 0) return `${names(lost)} stopped serving`
   const syncProblem = syncCountProblem(view)

@@ -65,12 +65,14 @@ export async function waitForRejoin(
     const isSilent = waited > PROCESS_VISIBLE_MS && now?.answer === null && !now.unreached
     const ended = isSilent ? await start.failure(reboots) : undefined
     // A member that has only just returned may not have been recognized as a new process yet.
-    if (rejoinProblem !== undefined) undecidedUntil = waited + PROCESS_VISIBLE_MS
-    else if (waited > Math.max(patienceMs, Math.min(undecidedUntil, limitMs)))
+    if (rejoinProblem !== undefined) {
+      undecidedUntil = waited + PROCESS_VISIBLE_MS
+    } else if (waited > Math.max(patienceMs, Math.min(undecidedUntil, limitMs))) {
       throw (
         cutShort ??
         new ZkopsError('stopped.not-restarted', `${name} was not restarted: ${why}`, { hint: CHECK_COMMAND })
       )
+    }
     const lost = lostSince(before, view, id)
     if (waited > limitMs && now?.ready === true && lost.length > 0) {
       throw otherMembersLostError(name, lost, (await unverified(now)) === undefined, work)
@@ -116,7 +118,8 @@ function otherMembersLostError(
   restarted: boolean,
   work: RestartWork,
 ): ZkopsError {
-  const [down, others] = [lost.filter(isDown), lost.filter((member) => !isDown(member))]
+  const down = lost.filter(isDown)
+  const others = lost.filter((member) => !isDown(member))
   const what = lost.every(({ unreached }) => unreached)
     ? `${lost.length === 1 ? 'is' : 'are'} ${UNREACHED}`
     : `${others.length === 0 ? 'went down' : 'stopped serving'} in the meantime`

@@ -123,7 +123,8 @@ export function rolloutCheck(view: RollView, rollout: Rollout, ids: readonly num
   const restarted = view.members.filter(({ id }) => ids.includes(id))
   const [wrong] = restarted.flatMap((member) => listMismatch(member, rollout) ?? [])
   if (wrong !== undefined) return { check, ok: false, detail: wrong }
-  if (restarted.every(({ answer }) => answer?.membership != null))
+  if (restarted.every(({ answer }) => answer?.membership != null)) {
     return { check, ok: true, detail: textOf(rollout.to) }
+  }
   return { check, ok: null, detail: `${textOf(rollout.to)} is in the files, but not every server reports its list` }
 }

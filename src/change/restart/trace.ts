@@ -39,8 +39,9 @@ export async function traceOf({ address, answer }: RollMember): Promise<Trace> {
 export function hasRestarted(before: Trace, now: Trace, member: RollMember, wasDown: boolean): boolean | undefined {
   if (before.process !== null && now.process !== null) return before.process !== now.process
   if (wasDown || !before.up) return true
-  if (COUNTERS.some((name) => (now.counters[name] ?? Number.POSITIVE_INFINITY) < (before.counters[name] ?? 0)))
+  if (COUNTERS.some((name) => (now.counters[name] ?? Number.POSITIVE_INFINITY) < (before.counters[name] ?? 0))) {
     return true
+  }
   const inRoleMs = member.answer?.metrics.get('uptime')
   const elapsedMs = Date.parse(now.at) - Date.parse(before.at)
   return inRoleMs !== undefined && inRoleMs > elapsedMs + CLOCK_DRIFT_MS ? false : undefined

@@ -43,11 +43,13 @@ export function parsePatterns(text: string): readonly AclPattern[] {
     const [, scheme, id = '', letters] =
       /^(auth):()([cdrwa]+)$/i.exec(entry) ?? /^([\w-]+):(.*?)(?::([cdrwa]*))?$/is.exec(entry) ?? []
     const hasInvalidPerms = letters === undefined && /^(world|sasl):.*:/.test(entry)
-    if (scheme === undefined || (id === '' && scheme !== 'auth') || hasInvalidPerms)
+    if (scheme === undefined || (id === '' && scheme !== 'auth') || hasInvalidPerms) {
       throw invalidEntry(index, ENTRY_FORM)
+    }
     if (scheme === 'world' && id !== 'anyone') throw invalidEntry(index, 'the only id of the scheme world is "anyone"')
-    if (scheme === 'digest' && !/^[^:]+(:[A-Za-z0-9+/]{22,}={0,2})?$/.test(id))
+    if (scheme === 'digest' && !/^[^:]+(:[A-Za-z0-9+/]{22,}={0,2})?$/.test(id)) {
       throw invalidEntry(index, DIGEST_FORM, DIGEST_HINT)
+    }
     return { perms: letters === undefined ? undefined : permsOf(letters), scheme, id: scheme === 'auth' ? '' : id }
   })
 }
@@ -57,8 +59,9 @@ export function parseGrants(text: string): readonly AclPattern[] {
   const entries = parsePatterns(text)
   for (const [index, { scheme, id }] of entries.entries()) {
     const fault = scheme === 'x509' ? subjectFault(id) : undefined
-    if (fault !== undefined)
+    if (fault !== undefined) {
       throw invalidEntry(index, `no client can present the x509 identity "${id}": ${fault}`, X509_HINT)
+    }
   }
   return entries
 }

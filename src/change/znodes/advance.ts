@@ -147,7 +147,9 @@ export class CounterAdvancer {
   /** Reads the counters back. This must precede the final ACLs, which may deny the caller access. */
   async verify(plan: CounterPlan): Promise<Check[]> {
     const { connection } = this.options
-    const [restored, low, expired] = [tally<string>(), tally<string>(), tally<string>()]
+    const restored = tally<string>()
+    const low = tally<string>()
+    const expired = tally<string>()
     await connection.recover()
     for await (const group of batchesOf(plan.read(), () => 0)) {
       const znodes = await readStats(connection, pathsOf(group))

@@ -70,8 +70,9 @@ export function noteSequence(parent: Frame, path: string, isRestored: boolean): 
   // Every sequence number that the server has assigned is below the counter.
   if (sequence >= (parent.saved?.value ?? Number.POSITIVE_INFINITY)) return
   parent.highestSequence = Math.max(parent.highestSequence, sequence)
-  if (isRestored && sequence < MAX_INFERRED_SEQUENCE)
+  if (isRestored && sequence < MAX_INFERRED_SEQUENCE) {
     parent.trustedSequence = Math.max(parent.trustedSequence, sequence)
+  }
 }
 
 export function createBranch(
@@ -122,8 +123,9 @@ export function createBranch(
 
   function planCounter(frame: Frame): Promise<void> | undefined {
     const { path, live, acl, saved, expires, highestSequence: highest, trustedSequence: trusted } = frame
-    if (!frame.exists || acl === undefined || (highest < 0 && (saved === undefined || saved.value === 0)))
+    if (!frame.exists || acl === undefined || (highest < 0 && (saved === undefined || saved.value === 0))) {
       return undefined
+    }
     const counter = (live.stat === undefined ? 0 : counterOf(live.stat)) + frame.created
     const advance = edits.counters.examine({ path, counter, saved, highest, trusted, expires, isNew: !isFound(live) })
     if (advance === undefined) return undefined

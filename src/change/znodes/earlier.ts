@@ -32,8 +32,9 @@ export async function earlierRuns(
   let deletes = 0
   for await (const { entries } of journal === undefined ? [] : loggedBatches(journal, signal)) {
     for (const { entry } of entries) {
-      if (entry.op === 'delete') deletes++
-      else if (entry.op === 'set') {
+      if (entry.op === 'delete') {
+        deletes++
+      } else if (entry.op === 'set') {
         const provisionalWrite = provisional.get(entry.path)
         if (provisionalWrite === undefined) continue
         provisionalWrite.hashes.push(entry.after.sha256)
@@ -42,8 +43,9 @@ export async function earlierRuns(
         const acl = decodeAcl(entry.after.acl)!
         if (entry.path !== journal!.data.path && isWithin(journal!.data.path, entry.path)) ancestors.add(entry.path)
         for (const [perm, paths] of denied) if (!access.grants(acl, perm)) paths.add(entry.path)
-        if (entry.op === 'create' && entry.after.provisional)
+        if (entry.op === 'create' && entry.after.provisional) {
           provisional.set(entry.path, { hashes: [entry.after.sha256], acl, sets: 0 })
+        }
       }
     }
   }

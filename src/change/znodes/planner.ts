@@ -149,11 +149,14 @@ export function createPlanner(
         if (access.grants(unmaskedAcl, PERM.all)) {
           edits.add('grant', edit)
           frame.acl = unmaskedAcl
-        } else frame.restrict = edit
+        } else {
+          frame.restrict = edit
+        }
       }
       const use = versionRequirementOf(path, wanted)
-      if (use !== undefined) await restoreVersion(frame, live, wanted, use)
-      else if (data !== undefined && !sameData(data, live.data) && (await allowed('write', path, frame))) {
+      if (use !== undefined) {
+        await restoreVersion(frame, live, wanted, use)
+      } else if (data !== undefined && !sameData(data, live.data) && (await allowed('write', path, frame))) {
         emitSet(path, data, expectedStateOf(live))
       }
     },

@@ -30,11 +30,13 @@ export async function sendOne(connection: Connection, edit: Edit): Promise<strin
   if (writeCountOf(edit) > 1) return sendMulti(connection, [edit])
   const { session, real } = connection
   const path = real(edit.path)
-  if (edit.op === 'setacl') await session().setAcl(path, edit.acl, edit.seen.aversion)
-  else if (edit.op === 'delete') await session().delete(path, edit.seen.version)
-  else if (edit.op === 'set')
+  if (edit.op === 'setacl') {
+    await session().setAcl(path, edit.acl, edit.seen.aversion)
+  } else if (edit.op === 'delete') {
+    await session().delete(path, edit.seen.version)
+  } else if (edit.op === 'set') {
     return hex64((await session().set(path, dataFromBase64(edit.data), edit.seen.version)).mzxid)
-  else {
+  } else {
     const { acl, ttlMs, type } = edit
     await session().create(path, dataFromBase64(edit.data), type === 'container' ? type : 'persistent', { acl, ttlMs })
     return creationZxid(session(), path)

@@ -39,8 +39,9 @@ export async function revert(planner: Planner, history: PathHistory, live: LiveZ
     }
     if (earlier.isProvisional(live)) return planner.update(live, content)
     const same = sameData(live.data, content.data) && sameAcl(withoutMasked(content.acl), live.acl)
-    if (!same || isEphemeral(live))
+    if (!same || isEphemeral(live)) {
       record(planner.observed.conflicts, { path, reason: 'created again by another client' })
+    }
     return planner.keep(live, content)
   }
   const created = writes.some(({ op }) => op === 'create')
@@ -57,9 +58,11 @@ export async function revert(planner: Planner, history: PathHistory, live: LiveZ
   const set = writesOfType(writes, 'set').at(-1)
   const data = set && decodeData(set.before.data)
   if (data !== undefined && !sameData(data, live.data)) {
-    if (hasOurValue(history, live))
+    if (hasOurValue(history, live)) {
       Object.assign(wanted, { data, version: writesOfType(writes, 'set')[0]!.before.version })
-    else reasons.push('the value was changed by another client')
+    } else {
+      reasons.push('the value was changed by another client')
+    }
   }
   const setacl = writesOfType(writes, 'setacl').at(-1)
   const acl = setacl && decodeAcl(setacl.before.acl)
@@ -75,16 +78,18 @@ export async function revert(planner: Planner, history: PathHistory, live: LiveZ
 export async function revertEntries(planner: Planner, history: PathHistory, live: LiveZnode, access: Access) {
   const conflict = (reason: string): void => record(planner.observed.conflicts, { path: live.path, reason })
   if (live.state === 'missing') return
-  if (!isFound(live) || (isMasked(live.acl) && !(await access.allows('admin', live.path, live.acl))))
+  if (!isFound(live) || (isMasked(live.acl) && !(await access.allows('admin', live.path, live.acl)))) {
     return conflict('permission denied')
+  }
   const isUntouched = hasOurAcl(history, live)
   const writes = writesOfType(history.writes, 'setacl')
   const write = writes.findLast(({ before }) => isUntouched || before.czxid === hex64(live.stat.czxid))
   if (write === undefined) return
   const before = decodeAcl(write.before.acl)!
   const acl = isUntouched ? before : revertEdit(live.acl, before, decodeAcl(write.after.acl)!)
-  if (!acl?.length || (!isUntouched && locksOut(access, live.acl, acl)))
+  if (!acl?.length || (!isUntouched && locksOut(access, live.acl, acl))) {
     return conflict('the ACL was changed by another client')
+  }
   return planner.update(live, { acl })
 }
 

@@ -70,8 +70,9 @@ export async function openUndoFile(file: string): Promise<UndoWriter> {
   const exists = await stat(file).then(Boolean, () => false)
   if (!exists) await putOwnFile(file, Buffer.from(`{"zkopsZnodeUndo":${VERSION}}\n`), 0o600)
   let bytes = 0
-  for await (const lines of readLineBatches(file))
+  for await (const lines of readLineBatches(file)) {
     for (const line of lines) if (line.at(-1) === 0x0a) bytes += line.length
+  }
   let handle: FileHandle
   const guarded = async (work: () => Promise<unknown>): Promise<void> => {
     try {
@@ -132,15 +133,19 @@ export async function* readUndoFile(file: string, minBytes: number, signal?: Abo
         if (++number === 1) {
           const version = fields?.zkopsZnodeUndo
           if (typeof version !== 'number') throw damaged('has no valid header')
-          if (version !== VERSION)
+          if (version !== VERSION) {
             throw damaged(`has format ${version}, and this version of zkops reads format ${VERSION}`)
+          }
         } else if (typeof fields?.outcome === 'string') {
           const skipped = new Set(Array.isArray(fields.skipped) ? fields.skipped : [])
           const zxid = typeof fields.zxid === 'string' ? fields.zxid : null
           yield { entries: entries.filter((_, index) => !skipped.has(index)), zxid }
           entries = []
-        } else if (isEntry(fields)) entries.push({ entry: fields, offset, length: line.length })
-        else throw damaged(`is damaged in line ${number}`)
+        } else if (isEntry(fields)) {
+          entries.push({ entry: fields, offset, length: line.length })
+        } else {
+          throw damaged(`is damaged in line ${number}`)
+        }
         offset += line.length
       }
     }

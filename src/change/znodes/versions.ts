@@ -86,8 +86,9 @@ export class VersionPlan {
       const version = seen.version + (sameData(current, data) ? 0 : 1)
       const wanted = saved ?? replicas
       let last = version
-      if (wanted === undefined) record(this.unknown, path)
-      else if (wanted < version ? use.isExact : this.writes + wanted - version > MAX_VERSION_WRITES) {
+      if (wanted === undefined) {
+        record(this.unknown, path)
+      } else if (wanted < version ? use.isExact : this.writes + wanted - version > MAX_VERSION_WRITES) {
         record(this.wrong, { path, use, version, wanted })
       } else if (wanted >= version && wanted > seen.version) {
         this.restored.push({ path, use, version, wanted })
@@ -114,7 +115,9 @@ export async function verifyVersions(
   { restored }: VersionPlan,
   skipped: ReadonlySet<string>,
 ): Promise<Check[]> {
-  const [correct, denied, wrong] = [tally<string>(), tally<string>(), tally<string>()]
+  const correct = tally<string>()
+  const denied = tally<string>()
+  const wrong = tally<string>()
   const toVerify = restored.filter(({ path }) => !skipped.has(path))
   for await (const group of batchesOf(toVerify, () => 0)) {
     for (const [index, { path, state, stat }] of (await readStats(connection, pathsOf(group))).entries()) {

@@ -124,8 +124,9 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts, i
       if (edit.op !== 'create' && edit.seen.czxid === null && skipped.has(edit.path)) continue
       if (edit.op === 'delete' && live.state === 'missing') continue
       const obstacle = conflictReason(edit, live)
-      if (obstacle !== undefined) skip(edit, obstacle)
-      else {
+      if (obstacle !== undefined) {
+        skip(edit, obstacle)
+      } else {
         edits.push(edit.op === 'delete' ? { ...edit, savedCounter: counterOf(live.stat!) } : edit)
         entries.push(undoEntryOf(edit, live))
       }
@@ -158,7 +159,9 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts, i
     const handleMissing = (one: Pending): void => {
       if (one.edit.op !== 'delete') {
         abandon(one, one.edit.op === 'create' ? 'the parent does not exist' : DELETED)
-      } else if (!one.edit.hadChildren) abandon(one)
+      } else if (!one.edit.hadChildren) {
+        abandon(one)
+      }
     }
     const recheck = async (pending: readonly Pending[]): Promise<Pending[]> => {
       if (failures === 0 && pending[0]!.edit.op === 'create') return [...pending]
@@ -190,8 +193,9 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts, i
       const errors: unknown[] = results.map((result) => (result.status === 'rejected' ? result.reason : undefined))
       if (errors.every((error) => error === undefined)) {
         const [only] = results
-        if (results.length === 1 && pendingEdits.length === all.length && only?.status === 'fulfilled')
+        if (results.length === 1 && pendingEdits.length === all.length && only?.status === 'fulfilled') {
           zxid = only.value
+        }
         break
       }
       const failed = useMulti ? pendingEdits : pendingEdits.filter((_, index) => errors[index] !== undefined)

@@ -50,8 +50,9 @@ const attributesOf = (name: string): readonly string[] => name.split(/(?<=(?<!\\
 
 function attributeFault(attribute: string): string | undefined {
   const [, type, value = ''] = /^([^=]+)=(.*)$/s.exec(attribute) ?? []
-  if (type === undefined || value.startsWith('"'))
+  if (type === undefined || value.startsWith('"')) {
     return 'expected TYPE=VALUE without quotes, and "\\" before a comma or plus sign in a value'
+  }
   const keyword = KEYWORDS.get(type) ?? [...KEYWORDS.values()].find((known) => known === type.toUpperCase())
   if (keyword === undefined) return otherTypeFault(type, value)
   if (value.startsWith('#') && STRING_TAG.test(value)) return `write the value of ${keyword} as text`
@@ -64,8 +65,9 @@ function otherTypeFault(type: string, value: string): string | undefined {
   if (OID.test(type) && HEX.test(value.toLowerCase())) return `write the value of ${type} in lower case`
   const text = Buffer.from(unescaped(value))
   const isEmail = type === EMAIL_OID || /^e(mail(address)?)?$/i.test(type)
-  if (!isEmail || text.length > 127)
+  if (!isEmail || text.length > 127) {
     return `write ${type} as OID=#hex in lower case, which openssl prints with -nameopt RFC2253,oid,dump_all`
+  }
   const encoded = Buffer.concat([Buffer.of(IA5_STRING, text.length), text])
   return `write ${type}=${value} as ${EMAIL_OID}=#${encoded.toString('hex')}`
 }
