@@ -137,8 +137,9 @@ export abstract class ZkopsCommand extends Command {
       if (name === 'SIGINT' && this.interruptPart()) return
       if (this.controller.signal.aborted) {
         // A closing terminal sends SIGHUP more than once.
-        if (name === 'SIGHUP' || (name === 'SIGTERM' && performance.now() - firstSignalMs < DUPLICATE_SIGTERM_MS))
+        if (name === 'SIGHUP' || (name === 'SIGTERM' && performance.now() - firstSignalMs < DUPLICATE_SIGTERM_MS)) {
           return
+        }
         exitProcess(ExitCode.Interrupted)
       }
       firstSignalMs = performance.now()

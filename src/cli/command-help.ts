@@ -61,8 +61,9 @@ export class CommandPage extends CommandHelp {
       lines.length ? this.section(name, lines.join('\n')) : [],
     )
     const crontab = (this.command.crontab ?? []) as readonly string[]
-    if (crontab.length > 0)
+    if (crontab.length > 0) {
       renderedSections.splice(3, 0, [this.section('CRONTAB (crontab -e)', '').trimEnd(), ...crontab].join('\n  '))
+    }
     return renderedSections.join('\n\n')
   }
 

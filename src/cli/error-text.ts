@@ -76,8 +76,9 @@ function usageHint(code: string, { message, hint }: RedactedError, context: Erro
   const order = Object.keys(usage?.args ?? {})
     .join(' ')
     .toUpperCase()
-  if (code === 'input.missing' && hint === undefined && /^(?:ZNODE FILES|PLACE PATH)$/.test(order))
+  if (code === 'input.missing' && hint === undefined && /^(?:ZNODE FILES|PLACE PATH)$/.test(order)) {
     return `That path was read as a file. The order of the arguments is: ${order}`
+  }
   if (code !== 'usage' || command === undefined || usage === undefined || !lacksInput(message, argv)) return hint
   const example = hint?.startsWith('For example')
     ? undefined

@@ -20,8 +20,9 @@ const takesClientPorts = ({ flags }: Pick<Usage, 'flags'>): boolean => flags?.co
 export function connectHint(message: string, argv: readonly string[], usage: Usage | undefined): string | undefined {
   if (usage?.args?.address !== undefined) return undefined
   const address = argv.find((word) => isHostAddress(word) && message.includes(word))
-  if (address && usage?.flags?.connect && !argv.some((word) => TARGET_FLAG.test(word)))
+  if (address && usage?.flags?.connect && !argv.some((word) => TARGET_FLAG.test(word))) {
     return `Did you mean --connect ${address}?`
+  }
   if (usage !== undefined && (!takesClientPorts(usage) || usage.flags.server?.required)) return undefined
   if (argv.some((word) => TARGET_FLAG.test(word))) return undefined
   const words = argv.flatMap((word) => /^(-[^=]+)=(.*)$/s.exec(word)?.slice(1) ?? word)
@@ -34,8 +35,9 @@ export function connectHint(message: string, argv: readonly string[], usage: Usa
     } else if (isInMessage(word) && usage?.flags[flag.replace(/^--/, '')]?.type !== 'option') {
       if (ADDRESSES.test(word)) return `Did you mean --connect ${word}?`
       const isStray = message === `Unexpected argument: ${word}` && Object.keys(usage?.args ?? {}).length === 0
-      if (isStray && NAMES.test(word))
+      if (isStray && NAMES.test(word)) {
         return `Pass a server as --connect ${word}, or an ensemble as --ensemble ${word}.`
+      }
     }
   }
   return undefined

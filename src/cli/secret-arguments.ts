@@ -69,8 +69,11 @@ export function secretArguments({ argv, environment }: Invocation): SecretArgume
     if (value === '' || /^--[a-z]|^-$/.test(value)) continue
     if (PASSWORD_FILE.test(name) || KEY_FILE.test(name)) {
       if (!isFileName(value, PASSWORD_FILE.test(name))) secrets.push({ text: value, expectsFile: name })
-    } else if (SECRET_FLAG.test(name)) secrets.push({ text: value })
-    else if (name.endsWith('auth-user') && /:./.test(value)) secrets.push({ text: value.slice(value.indexOf(':') + 1) })
+    } else if (SECRET_FLAG.test(name)) {
+      secrets.push({ text: value })
+    } else if (name.endsWith('auth-user') && /:./.test(value)) {
+      secrets.push({ text: value.slice(value.indexOf(':') + 1) })
+    }
   }
   const variables = [
     environment.AWS_ENDPOINT_URL,

@@ -26,7 +26,11 @@ export function sparseWriter(file: EntryWriter, { name, size }: SparseFile): Omi
   const invalid = (): Error => new Error(`the sparse map of ${name} is invalid`)
   const map: number[] = []
   const hasMap = (): boolean => map.length > 2 * map[0]!
-  let [digits, mapBytes, next, end, left] = ['', 0, 1, 0, 0]
+  let digits = ''
+  let mapBytes = 0
+  let next = 1
+  let end = 0
+  let left = 0
   /** Moves to the next region that has data. */
   const advance = (): void => {
     for (; left === 0 && next < map.length; next += 2) {

@@ -51,9 +51,13 @@ function addEntry(entry: ReadEntry, keywords: string, target: ExtractionTarget):
     const file = target.addFile(sparse?.name ?? path, sparse?.size ?? entry.size, entry.mtime)
     const writer = sparse === undefined ? file : sparseWriter(file, sparse)
     entry.on('end', writer.close).on('data', writer.write)
-  } else if (type === 'Directory') target.addDirectory(path)
-  else if (type === 'SymbolicLink') target.addLink(path, linkpath)
-  else if (type === 'Link') target.addLink(path, `/${linkpath}`)
+  } else if (type === 'Directory') {
+    target.addDirectory(path)
+  } else if (type === 'SymbolicLink') {
+    target.addLink(path, linkpath)
+  } else if (type === 'Link') {
+    target.addLink(path, `/${linkpath}`)
+  }
   entry.resume()
 }
 

@@ -104,8 +104,9 @@ export const RUNNING = {
 export function runningOptions(flags: Pick<LiveFlags, keyof typeof RUNNING>) {
   const { ensemble, connect, sudo, inventory, timeout } = flags
   const security = { ...credentialFileOptions(flags), admin: adminOptions(flags) }
-  if ((ensemble ?? connect ?? inventory) !== undefined)
+  if ((ensemble ?? connect ?? inventory) !== undefined) {
     return { ensemble, connect, sudo, inventory, timeoutMs: timeout, ...security }
+  }
   const given = Object.keys({ ...TLS, ...JAVA_CLIENT, ...ADMIN_SERVER }).find(
     (name) => flags[name as keyof typeof flags] !== undefined,
   )

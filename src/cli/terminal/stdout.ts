@@ -47,8 +47,9 @@ export function openSink(fd = 1, onClosed: () => void = () => {}): Sink {
         return
       }
       if (chunk.length >= DIRECT_BYTES || chunk.length > BUFFER_BYTES - used) flush()
-      if (chunk.length >= DIRECT_BYTES) send(chunk)
-      else {
+      if (chunk.length >= DIRECT_BYTES) {
+        send(chunk)
+      } else {
         buffer.set(chunk, used)
         used += chunk.length
       }

@@ -27,8 +27,9 @@ export function adviceError({ why, run }: Advice, line: AdvisedLine): ZkopsError
   )
   const hint = `Run: ${command}`
   const name = line.name.join(' ')
-  if (line.cause !== undefined)
+  if (line.cause !== undefined) {
     return new ZkopsError('usage', `${name} has no flag ${line.cause.flag}: ${why}`, { hint })
+  }
   return new ZkopsError('usage.unknown-command', `zkops has no command "${name}": ${why}`, { hint })
 }
 

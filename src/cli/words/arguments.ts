@@ -59,8 +59,9 @@ export function withKnownArguments(line: Line): Line {
   if (id === 'roll:restart' && first !== undefined) return asFlag('--member', args, [])
   // Like etcdctl, put reads a missing value from standard input.
   const hasValue = second !== undefined || tokens.some(({ flag }) => /^(-e|--(data|file|null|edit))$/.test(flag ?? ''))
-  if (implied.includes('--create') && !hasValue && !process.stdin.isTTY)
+  if (implied.includes('--create') && !hasValue && !process.stdin.isTTY) {
     return { ...line, implied: [...implied, '--file=-'] }
+  }
   return line
 }
 
