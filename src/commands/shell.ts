@@ -68,8 +68,9 @@ export default class Shell extends ShellCommand {
     const [verb, first, second] = words
     if (verb === 'help' && first === undefined) return this.output.write(SHELL_HELP)
     if (verb === 'version') return this.output.write(`zkops ${this.config.version}\n`)
-    if (verb === 'whoami')
+    if (verb === 'whoami') {
       return this.output.write((await this.session!.identities()).map((name) => `${printable(name)}\n`).join(''))
+    }
     if (verb === 'addauth') return this.logIn(first, second)
     if (verb === 'connect' && first !== undefined) {
       // As in zkCli.sh, a password is not sent to the new servers.

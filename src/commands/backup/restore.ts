@@ -96,8 +96,9 @@ export default class BackupRestore extends ChangeCommand {
       return changeOnPods('backup restore', request, dialog, (use) => withInstalledRestore(options, request, use))
     }
     if (output === undefined) throw missingFlag('--output')
-    if (epoch !== undefined && flags.server === undefined)
+    if (epoch !== undefined && flags.server === undefined) {
       throw new ZkopsError('usage', '--epoch requires --server or --install')
+    }
     checkConfirmed(flags, output)
     return withRestore({ ...options, output }, (change) => this.changeAsPlanned(change, flags))
   }

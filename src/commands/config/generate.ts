@@ -58,10 +58,12 @@ export default class ConfigGenerate extends ChangeCommand {
   async run(): Promise<ExplainedResult> {
     const { flags, metadata } = await this.parse(ConfigGenerate)
     const { install, inventory, ensemble, 'jute-maxbuffer': limit } = flags
-    if (flags.output === undefined && flags.with !== undefined)
+    if (flags.output === undefined && flags.with !== undefined) {
       throw new ZkopsError('usage', '--with requires --output')
-    if (install && flags.server !== undefined)
+    }
+    if (install && flags.server !== undefined) {
       throw new ZkopsError('usage', '--install needs the exec of an inventory: pass --inventory in place of --server')
+    }
     const login = { reconfig: flags.reconfig, user: flags['auth-user'], file: flags['password-file'] }
     const superuser = await readSuperuser(login, (question) => askSecret(question, this.signal))
     const options = {

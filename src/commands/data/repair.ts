@@ -45,8 +45,9 @@ export default class DataRepair extends ChangeCommand {
     const subject: RepairRequest['subject'] = () => {
       const member = memberRequest(flags, [args.directory, flags.config, flags['log-dir']], { ...RUNNING, ...LOGIN })
       const options = { ...doctorOptions(member === undefined ? args.directory : '', flags), ...this.context }
-      if (member !== undefined)
+      if (member !== undefined) {
         return { member: { ...member, ...this.context, hold }, input: this.input(flags), options }
+      }
       const live = runningOptions(flags) && { ...liveOptions(flags), config: undefined }
       return { path: flags.config ?? args.directory, live, options }
     }

@@ -43,8 +43,9 @@ export default class DataUndo extends ChangeCommand {
     const context = { ...this.context, hold: flags.hold === true }
     const dialog = this.podDialog((change) => this.changeFiles(change, flags))
     if (scope === 'ensemble') {
-      if (flags.list || flags.config !== undefined)
+      if (flags.list || flags.config !== undefined) {
         throw new ZkopsError('usage', '--list and --config select one server: pass --member or a path')
+      }
       const { planEnsembleUndo } = await import('../../operations/install/undo.ts')
       const { changeOnPods } = await import('../../operations/member/on-pods.ts')
       const request = { live: liveOptions(flags), waitMs: flags.wait, ...context }

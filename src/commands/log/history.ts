@@ -69,8 +69,9 @@ export default class LogHistory extends ZkopsCommand {
       limit: flags.limit ?? (json ? DEFAULT_JSON_LIMIT : undefined),
     })
     for await (const part of parts) {
-      if (part.kind === 'events') write(part)
-      else {
+      if (part.kind === 'events') {
+        write(part)
+      } else {
         document.end(part)
         if (!json) this.reportAfterOutput(part.findings)
         if (part.kind === 'done') {

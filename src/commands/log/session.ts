@@ -71,8 +71,9 @@ export default class LogSession extends ZkopsCommand {
     const document = sessionDocument(options)
     const write = json ? document.records : dumpRenderer(options, (text) => this.output.write(text)).records
     for await (const part of logSession({ ...logs, session, window, limit })) {
-      if (part.kind === 'records') write(part)
-      else {
+      if (part.kind === 'records') {
+        write(part)
+      } else {
         document.end(part)
         if (part.kind === 'life' && format === 'text') this.print(summaryText(part, style))
         if (!json) this.reportAfterOutput(part.findings)

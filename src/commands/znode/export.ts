@@ -49,8 +49,9 @@ export default class ZnodeExport extends ZkopsCommand {
     const { args, flags } = await this.parse(ZnodeExport)
     const { signal, progress } = this
     const { output = '-', member } = flags
-    if (flags.output === undefined && (this.stdoutTerminal.isTTY || this.jsonEnabled()))
+    if (flags.output === undefined && (this.stdoutTerminal.isTTY || this.jsonEnabled())) {
       throw new ZkopsError('usage', 'missing --output')
+    }
     const from = member === undefined ? flags.from : `server ${member}`
     if (output === '-' && this.jsonEnabled()) throw new ZkopsError('usage', '--json cannot be combined with --output -')
     if (from === undefined && (flags.at ?? flags['log-dir']) !== undefined) {

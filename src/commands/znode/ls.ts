@@ -70,8 +70,9 @@ export default class ZnodeLs extends ZkopsCommand {
       return listingJson({ path, children: [] }, source)
     }
     const listing = await listZnode(source, { path, acl, onFindings })
-    if (!this.jsonEnabled())
+    if (!this.jsonEnabled()) {
       for (const line of longListingLines(listing, this.stdoutTerminal.style)) this.output.write(line)
+    }
     return listingJson(listing, source)
   }
 }
