@@ -50,7 +50,8 @@ const JVM_OPTIONS = new Map<string, (jvm: JvmEnv) => string | number | null>([
 /** Ignores order, comments, different spellings of equal values, and defaults that are set explicitly. */
 export function compareMembers(a: Member, b: Member, release: Release): readonly Difference[] {
   return comparedKeys([a, b]).flatMap((key) => {
-    const [left, right] = [comparedValue(a, key, release), comparedValue(b, key, release)]
+    const left = comparedValue(a, key, release)
+    const right = comparedValue(b, key, release)
     return left.meaning === right.meaning ? [] : [{ key, a: left.side, b: right.side }]
   })
 }
@@ -125,7 +126,8 @@ export function compareRunning(member: Member, running: RunningValues, release: 
 
 /** A server reports a relative directory appended to its working directory. If that is unknown, any will do. */
 function isInEffect(key: string, configured: string, reported: string, cwd: string | undefined): boolean {
-  const [wanted, actual] = [normalizeSettingValue(key, configured), normalizeSettingValue(key, reported)]
+  const wanted = normalizeSettingValue(key, configured)
+  const actual = normalizeSettingValue(key, reported)
   if (wanted === actual || !isDirectory(key) || wanted.startsWith('/')) return wanted === actual
   return cwd === undefined ? actual.endsWith(`/${wanted}`) : posix.resolve(cwd, wanted) === posix.resolve(cwd, actual)
 }
@@ -160,7 +162,8 @@ function membershipDifferences(member: Member, { name, membership }: RunningValu
   const runningServers = membership!.servers
   const ids = [...new Set([...configuredServers.keys(), ...runningServers.keys()])].sort((a, b) => (a < b ? -1 : 1))
   return ids.flatMap((id): Difference[] => {
-    const [file, live] = [configuredServers.get(id), runningServers.get(id)]
+    const file = configuredServers.get(id)
+    const live = runningServers.get(id)
     const withClient = file?.client != null && live?.client != null
     const text = (line: ServerLine | undefined) =>
       line === undefined ? null : canonicalServer(withClient ? line : { ...line, client: null })

@@ -62,7 +62,8 @@ function fromFile(setting: Setting, member: Member, release: Release): Effective
 
 /** Undefined unless the server reads a flag for the key, and the file does not override it. */
 function fromFlag(key: string, member: Member, release: Release): EffectiveValue | undefined {
-  const [spec, flag] = [keySpec(key), settingOf(member, key)]
+  const spec = keySpec(key)
+  const flag = settingOf(member, key)
   if (!spec || !flag || flag === member.settings.get(key) || !isReadBy(spec, release)) return undefined
   const common = { key, value: displaySettingValue(key, flag.value), file: flag.file, line: flag.line }
   return { ...common, origin: 'flag', default: defaultOf(spec, release), used: true, note: null }

@@ -46,7 +46,8 @@ export function withCurrentMembership(bytes: Uint8Array, current: Uint8Array): U
 export function listsSameMembers(bytes: Uint8Array, ensemble: Ensemble): boolean {
   const own = readEnsemble(settingsOf('', parseProperties(bytes)))
   const servers = new Map(own.servers)
-  for (const [id, line] of servers)
+  for (const [id, line] of servers) {
     servers.set(id, { ...line, client: line.client ?? ensemble.servers.get(id)?.client ?? null })
+  }
   return servers.size > 0 && isDeepStrictEqual(canonicalEntries({ ...own, servers }), canonicalEntries(ensemble))
 }

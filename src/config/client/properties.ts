@@ -79,7 +79,8 @@ export function parseClientConfig(bytes: Uint8Array, source: PropertiesSource): 
   if (!keys.some((key) => /^(zookeeper|jute|java\.security)\./.test(key))) {
     throw properties.invalid('expected Java properties that start with "zookeeper.", such as zookeeper.client.secure')
   }
-  const [tls, sasl] = [tlsOf(properties), saslOf(properties)]
+  const tls = tlsOf(properties)
+  const sasl = saslOf(properties)
   const jaas = properties.path('java.security.auth.login.config')
   const unknown = keys.filter((key) => key.startsWith(SSL) && !properties.used.has(key) && !NO_EFFECT.test(key))
   // A line without a separator has no value, and its key may end in a password.

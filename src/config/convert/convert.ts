@@ -55,17 +55,23 @@ function convertKey(setting: Setting, member: Member, release: Release, draft: D
   const intended = key.startsWith('zookeeper.') ? keySpec(key.slice(10)) : aliasOf(key)
   const spec = keySpec(key)
   const renamed = release.minor > 5 && Object.hasOwn(RENAMED, key) ? RENAMED[key] : undefined
-  if (intended !== undefined) correctKeyName(setting, intended, draft)
-  else if (renamed !== undefined) rename(setting, renamed, `${key} was renamed in 3.6`, draft)
-  else if (spec?.place === 'flag') moveToFlags(setting, key, 'works only as a JVM flag', true, draft)
-  else if (Object.hasOwn(PREFERRED_FLAGS, key) && isReadBy(spec!, release)) {
+  if (intended !== undefined) {
+    correctKeyName(setting, intended, draft)
+  } else if (renamed !== undefined) {
+    rename(setting, renamed, `${key} was renamed in 3.6`, draft)
+  } else if (spec?.place === 'flag') {
+    moveToFlags(setting, key, 'works only as a JVM flag', true, draft)
+  } else if (Object.hasOwn(PREFERRED_FLAGS, key) && isReadBy(spec!, release)) {
     moveToFlags(setting, `zookeeper.${key}`, PREFERRED_FLAGS[key]!, false, draft)
   } else if (spec !== undefined && spec.place !== 'member' && isRemoved(spec, release)) {
     drop(setting, `releases after ${spec.until} do not read this key`, draft)
   } else if (key === 'electionAlg' && release.minor > 5) {
     drop(setting, '3.6 and later support only one election algorithm and reject the others', draft)
-  } else if (key === 'peerType' && release.minor > 4) dropRedundantPeerType(setting, member, draft)
-  else convertBoolean(setting, release, draft)
+  } else if (key === 'peerType' && release.minor > 4) {
+    dropRedundantPeerType(setting, member, draft)
+  } else {
+    convertBoolean(setting, release, draft)
+  }
 }
 
 /** True only for a removed key. A key that is newer than the release, as in a downgrade, does not count. */

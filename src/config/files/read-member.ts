@@ -37,8 +37,9 @@ export function configsAt(inputPath: string): readonly ConfigLocation[] {
 function* walkConfigFiles(root: string, directory: string, depth: number): Generator<string> {
   // A directory that cannot be listed is treated as empty.
   const entries = attempt(() => readdirSync(join(root, directory), { withFileTypes: true })) ?? []
-  for (const entry of entries)
+  for (const entry of entries) {
     if (CONFIG_NAMES.includes(entry.name) && !entry.isDirectory()) yield join(directory, entry.name)
+  }
   if (depth === 0) return
   for (const entry of entries) {
     // A mounted ConfigMap keeps a second copy of its files in a directory whose name starts with "..".

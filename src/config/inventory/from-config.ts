@@ -90,7 +90,8 @@ export function baseOfConfig(member: Member): TargetBase {
 /** Returns the client address of a standalone server, or an empty list if none is configured. */
 export function standaloneAddress(member: Member, secure: boolean = false): readonly Address[] {
   const key = secure ? 'secureClientPort' : 'clientPort'
-  const [port, host] = [portOf(member, key), settingOf(member, `${key}Address`)?.value ?? '0.0.0.0']
+  const port = portOf(member, key)
+  const host = settingOf(member, `${key}Address`)?.value ?? '0.0.0.0'
   return port === null ? [] : [{ host: hostKind(host) === 'wildcard' ? 'localhost' : host, port }]
 }
 

@@ -71,8 +71,9 @@ function withoutRemoved(
   if (!isSeq(list) || !list.items.every(isMap)) throw aliasError(`the servers of ${name}`)
   const entryOf = (id: number): YAMLMap | undefined =>
     (list.items as YAMLMap[]).find((item) => Number(item.get('id')) === id)
-  for (const [from, to] of renamed)
+  for (const [from, to] of renamed) {
     if (removed.includes(from) && entryOf(to) === undefined) entryOf(from)?.set('id', to)
+  }
   list.items = list.items.filter((item) => !removed.some((id) => entryOf(id) === item))
   return document.toJS().ensembles[name]
 }
@@ -114,7 +115,8 @@ function commonFields({ servers }: DiscoveredEnsemble): Pick<RawEnsemble, 'ports
     }),
   )
   if (servers.every((one) => one.ports.client === null && one.ports.secure !== null)) ports.client = null
-  const [dataDir, dataLogDir] = [shared((server) => server.dataDir), shared((server) => server.dataLogDir)]
+  const dataDir = shared((server) => server.dataDir)
+  const dataLogDir = shared((server) => server.dataLogDir)
   return {
     ...(Object.keys(ports).length === 0 ? {} : { ports }),
     ...(dataDir === null ? {} : { dataDir }),
@@ -141,8 +143,9 @@ function putServer(
   const entry = list.items.at(at) as YAMLMap
   for (const [key, value] of missing) {
     const [field, port] = key.split('.') as [string, string?]
-    if (port === undefined) entry.set(field, document.createNode(value, { flow: true }))
-    else {
+    if (port === undefined) {
+      entry.set(field, document.createNode(value, { flow: true }))
+    } else {
       const own = entry.get(field, true)
       if (own === undefined) entry.set(field, document.createNode({}, { flow: true }))
       else if (!isMap(own)) throw aliasError(`${field} of server ${id}`)

@@ -77,8 +77,9 @@ function locate(document: unknown, names: readonly string[], positions: Map<unkn
 
 function describe(keyword: string, schema: FileSchema, value: unknown, field = ''): Omit<SchemaProblem, 'path'> {
   if (keyword === 'required') return { kind: 'missing', message: `${field} is missing` }
-  if (keyword !== 'additionalProperties')
+  if (keyword !== 'additionalProperties') {
     return { kind: 'wrong', message: wrongValue(keyword, schema, formatValue(value)) }
+  }
   const suggestion = didYouMean(field, Object.keys(schema.properties ?? {}))
   return { kind: 'unknown', message: 'unknown field', suggestedField: suggestion }
 }

@@ -126,7 +126,9 @@ function offsetOf(document: Document, path: YamlPath): number {
     } else if (isSeq(node)) {
       node = node.items[Number(step)]
       offset = startOf(node) ?? offset
-    } else break
+    } else {
+      break
+    }
   }
   return offset
 }

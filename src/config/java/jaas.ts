@@ -101,8 +101,9 @@ function* tokenize(input: string, isStrict: boolean): Generator<Token, Token> {
   for (let at = 0; at < text.length; ) {
     pattern.lastIndex = at
     const [matched, blank, comment, mark, quote] = pattern.exec(text)!
-    if (isStrict && !/^(?:\s|\/[/*]|[{};="]|(?![\d.])[\w$*.\xa0-\uffff-]+$)/.test(matched))
+    if (isStrict && !/^(?:\s|\/[/*]|[{};="]|(?![\d.])[\w$*.\xa0-\uffff-]+$)/.test(matched)) {
       throw new JaasSyntaxError('expected a word, a value in double quotes or a Java comment', line)
+    }
     let end = at + matched.length
     if (comment !== undefined) {
       end = text.indexOf('*/', end) + 2

@@ -48,8 +48,10 @@ export function parseProperties(bytes: Uint8Array): PropertiesFile {
   const entries: PropertyEntry[] = []
   for (const { text, line, start, end } of logicalLines(bytes)) {
     const { keyEnd, valueStart } = splitEntry(text)
-    const [rawKey, rawValue] = [text.slice(0, keyEnd), text.slice(valueStart)]
-    const [key, value] = [unescapeText(rawKey), unescapeText(rawValue)]
+    const rawKey = text.slice(0, keyEnd)
+    const rawValue = text.slice(valueStart)
+    const key = unescapeText(rawKey)
+    const value = unescapeText(rawValue)
     if (key === undefined || value === undefined) return { bytes, entries, error: { message: MALFORMED, line } }
     entries.push({ key, value, rawKey, rawValue, line, start, end })
   }

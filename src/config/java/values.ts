@@ -49,7 +49,8 @@ export function part(parts: readonly string[], n: number): string {
 export function equalsIgnoreCase(a: string, b: string): boolean {
   if (a.length !== b.length) return false
   for (let i = 0; i < a.length; i++) {
-    const [x, y] = [a[i]!.toUpperCase(), b[i]!.toUpperCase()]
+    const x = a[i]!.toUpperCase()
+    const y = b[i]!.toUpperCase()
     if (x !== y && x.toLowerCase() !== y.toLowerCase()) return false
   }
   return true

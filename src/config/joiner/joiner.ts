@@ -205,7 +205,9 @@ function zooCfg({ line }: Joiner, inputs: JoinerInputs, lines: readonly Pick<Set
     if (hostKind(host) !== 'wildcard') edits.set('clientPortAddress', host)
   }
   // Otherwise, a participant that lists no other member would run standalone.
-  else edits.set('standaloneEnabled', 'false')
+  else {
+    edits.set('standaloneEnabled', 'false')
+  }
   const securePort = line.secureClient?.port ?? paths.securePort
   if (securePort && base.settings.has('secureClientPort')) edits.set('secureClientPort', String(securePort))
   if (paths.dataDir !== undefined) edits.set('dataDir', paths.dataDir)

@@ -62,23 +62,31 @@ export function interpretFlags(mainFile: string, fields: readonly Field[]): JvmF
   const sizes = new Map<string, number | undefined>()
   for (const [name, field] of last) {
     const { text, file, line } = field
-    if (!field.certain) unknown.push(unknownFlag(field, name))
-    else if (name.startsWith('-D')) {
+    if (!field.certain) {
+      unknown.push(unknownFlag(field, name))
+    } else if (name.startsWith('-D')) {
       properties.set(name.slice(2, -1), {
         value: text.slice(name.length),
         line,
         ...(file === mainFile ? {} : { file }),
       })
-    } else if (/^-Xm[xs]|Direct/.test(name)) sizes.set(name, javaSize(text))
-    else others.push(text)
+    } else if (/^-Xm[xs]|Direct/.test(name)) {
+      sizes.set(name, javaSize(text))
+    } else {
+      others.push(text)
+    }
   }
   const size = (name: string): number | null => sizes.get(name) ?? null
-  const [heapBytes, startHeapBytes, directBytes] = [size('-Xmx'), size('-Xms'), size('-XX:MaxDirectMemorySize=')]
+  const heapBytes = size('-Xmx')
+  const startHeapBytes = size('-Xms')
+  const directBytes = size('-XX:MaxDirectMemorySize=')
   if (heapBytes !== null && unknown.every(({ prefix }) => prefix !== '')) {
     const { file, line, text } = last.get('-Xmx')!
-    if (heapBytes < MIN_HEAP_BYTES) fatal.push({ file, line, message: `${text} is a heap of only ${heapBytes} bytes` })
-    else if (heapBytes < (startHeapBytes ?? 0))
+    if (heapBytes < MIN_HEAP_BYTES) {
+      fatal.push({ file, line, message: `${text} is a heap of only ${heapBytes} bytes` })
+    } else if (heapBytes < (startHeapBytes ?? 0)) {
       fatal.push({ file, line, message: `${last.get('-Xms')!.text} exceeds ${text}` })
+    }
   }
   return { properties, heapBytes, startHeapBytes, directBytes, others, unknown, fatal, removed: removedFlags(fields) }
 }

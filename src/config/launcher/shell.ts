@@ -62,14 +62,21 @@ export class Shell {
 
   #run(node: SyntaxNode | undefined, always: boolean): void {
     if (node === undefined || this.#returned === 'yes') return
-    if (node.type === 'Command') this.#command(node, always && this.#returned === 'no')
-    else if (node.type === 'Statement') this.#run(node.background ? undefined : node.command, always)
-    else if (node.type === 'Redirected') this.#run(node.command, always)
-    else if (node.type === 'BraceGroup') this.#run(node.body, always)
-    else if (node.type === 'CompoundList') for (const child of node.commands) this.#run(child, always)
-    else if (node.type === 'AndOr')
+    if (node.type === 'Command') {
+      this.#command(node, always && this.#returned === 'no')
+    } else if (node.type === 'Statement') {
+      this.#run(node.background ? undefined : node.command, always)
+    } else if (node.type === 'Redirected') {
+      this.#run(node.command, always)
+    } else if (node.type === 'BraceGroup') {
+      this.#run(node.body, always)
+    } else if (node.type === 'CompoundList') {
+      for (const child of node.commands) this.#run(child, always)
+    } else if (node.type === 'AndOr') {
       for (const [i, child] of node.commands.entries()) this.#run(child, always && i === 0)
-    else for (const child of branchesOf(node)) this.#run(child, false)
+    } else {
+      for (const child of branchesOf(node)) this.#run(child, false)
+    }
   }
 
   #command(command: Command, always: boolean): void {
@@ -116,10 +123,13 @@ export class Shell {
     const value = expand(word, this.#scope(at, always))
     const [first, ...rest] = value
     const name = /^(\w+)=/.exec(first?.text ?? '')?.[1]
-    if (name !== undefined)
+    if (name !== undefined) {
       this.#set(name, [{ ...first!, text: first!.text.slice(name.length + 1) }, ...rest], at, always)
-    else if (literalText(value) === undefined) this.unknown.push({ ...at, message: 'the variable name is computed' })
-    else this.assignments.push({ name: null, value, at })
+    } else if (literalText(value) === undefined) {
+      this.unknown.push({ ...at, message: 'the variable name is computed' })
+    } else {
+      this.assignments.push({ name: null, value, at })
+    }
     return name ?? word.value
   }
 
@@ -142,7 +152,8 @@ export class Shell {
 
 /** Merges the values before and after a conditional assignment. Only fragments present in both remain certain. */
 function mergeConditionalValue(before: ShellValue, after: ShellValue, at: SourceLine): ShellValue {
-  const [old, kept] = [new Set(before), new Set(after)]
+  const old = new Set(before)
+  const kept = new Set(after)
   const dropped = before.filter((fragment) => !kept.has(fragment)).map(conditional)
   const separator: ShellValue = dropped.length === 0 ? [] : [{ ...at, kind: 'conditional', text: ' ' }]
   return [...dropped, ...separator, ...after.map((fragment) => (old.has(fragment) ? fragment : conditional(fragment)))]

@@ -119,8 +119,9 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
       const plain =
         settingOf(member, 'clientPort') !== undefined ||
         [...member.ensemble.servers.values()].some(({ client }) => client !== null)
-      if (setting !== undefined && (plain || !secure))
+      if (setting !== undefined && (plain || !secure)) {
         yield { setting, message: 'superDigest is set and clients connect without TLS' }
+      }
     },
   }),
 ]

@@ -114,8 +114,9 @@ export const DURABILITY_RULES: readonly Rule[] = [
             .get(path)
             ?.mountOptions.filter((one) => /^(nobarrier|barrier=0|data=writeback)$/.test(one)) ?? []
         const level = unsafe.some((option) => option.includes('barrier')) ? undefined : 'LOW'
-        if (unsafe.length > 0)
+        if (unsafe.length > 0) {
           yield { key, level, message: `${path} is mounted with ${unsafe.join(', ')}`, evidence: { options: unsafe } }
+        }
       }
     },
   }),

@@ -149,12 +149,14 @@ export const EXPOSURE_RULES: readonly Rule[] = [
       if (
         release.minor < 6 ||
         settingOf(member, 'metricsProvider.className')?.value.endsWith('PrometheusMetricsProvider') !== true
-      )
+      ) {
         return
+      }
       const setting = settingOf(member, 'metricsProvider.httpHost')
       const host = release.minor < 8 ? '0.0.0.0' : (setting?.value ?? '0.0.0.0')
-      if (hostKind(host) === 'wildcard')
+      if (hostKind(host) === 'wildcard') {
         yield { setting, key: 'metricsProvider.httpHost', message: 'the Prometheus endpoint listens on every address' }
+      }
     },
   }),
 ]

@@ -29,7 +29,8 @@ function unreadProperties(member: Member): readonly Omit<Issue, 'member'>[] {
     const isRedundant = settingOf(member, spec?.name ?? key)?.value === flag.value
     if (!intended || intended === name || isRedundant) return []
     const cause = intended.toLowerCase() === name.toLowerCase() ? ': property names are case-sensitive' : ''
-    const [message, remedy] = [`no server reads -D${name}${cause}`, `Rename the flag to -D${intended}.`]
+    const message = `no server reads -D${name}${cause}`
+    const remedy = `Rename the flag to -D${intended}.`
     return { file: flag.file, message, evidence: { line: flag.line }, remedy }
   })
 }

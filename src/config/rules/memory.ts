@@ -74,8 +74,9 @@ export const MEMORY_RULES: readonly Rule[] = [
         jvm.startHeapBytes === jvm.heapBytes ||
         jvm.fatal.length > 0 ||
         !isFlagKnown(jvm, '-Xms')
-      )
+      ) {
         return
+      }
       yield {
         key: '-Xms',
         remedy: flagRemedy(member, `-Xms${Math.floor(jvm.heapBytes / 2 ** 20)}m`),

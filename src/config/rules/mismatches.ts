@@ -89,7 +89,8 @@ function heapMismatches(members: readonly Member[]): readonly Issue[] {
   const textOf = (one: Member): string => (one.jvm!.heapBytes === null ? 'not set' : exactSizeText(bytesOf(one)))
   const known = members.filter(({ jvm }) => jvm?.heapBytes != null || isFlagKnown(jvm, '-Xmx'))
   return outliers(known, textOf).map(([member, usual]) => {
-    const [value, others] = [textOf(member), textOf(usual)]
+    const value = textOf(member)
+    const others = textOf(usual)
     const level = Math.abs(Math.log2(bytesOf(member) / bytesOf(usual))) < 1 ? 'LOW' : undefined
     const message = `-Xmx is ${value} here and ${others} on most members`
     return { member, file: member.jvm!.file, key: '-Xmx', level, message, evidence: { value, others } }

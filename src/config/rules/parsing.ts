@@ -237,10 +237,8 @@ export const PARSING_RULES: readonly Rule[] = [
       for (const setting of member.settings.values()) {
         const flag = member.flags.get(`zookeeper.${setting.key}`)
         if (flag === undefined || flag.value === setting.value) continue
-        const [inFile, inFlag] = [
-          displaySettingValue(setting.key, setting.value),
-          displaySettingValue(setting.key, flag.value),
-        ]
+        const inFile = displaySettingValue(setting.key, setting.value)
+        const inFlag = displaySettingValue(setting.key, flag.value)
         const message = `${setting.key}=${inFile} in the file overrides ${inFlag} in ${flag.file}`
         yield { setting, message, evidence: { file: inFile, flag: inFlag } }
       }

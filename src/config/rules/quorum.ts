@@ -126,8 +126,9 @@ export const QUORUM_RULES: readonly Rule[] = [
         .filter((id) => !isQuorum(member.ensemble, without([id])))
         .map((id) => `server.${id}`)
       const blocking = [...blockingGroups, ...blockingServers]
-      if (blocking.length > 0)
+      if (blocking.length > 0) {
         yield { message: `there is no quorum without ${blocking.join(', or without ')}`, evidence: { blocking } }
+      }
     },
   }),
   filesRule({
@@ -145,16 +146,18 @@ export const QUORUM_RULES: readonly Rule[] = [
       for (const member of users) {
         const setting = member.settings.get('oraclePath')!
         const voters = votersOf(member.ensemble).length
-        if (voters !== 2)
+        if (voters !== 2) {
           yield { member, setting, message: `oraclePath requires two voters, not ${voters}`, evidence: { voters } }
+        }
         const other = users.find((one) => one !== member && one.settings.get('oraclePath')!.value === setting.value)
-        if (other !== undefined)
+        if (other !== undefined) {
           yield {
             member,
             setting,
             message: `${other.file} names the same oracle ${setting.value}: if the file is shared, both may lead at once`,
             evidence: { other: other.file },
           }
+        }
       }
     },
   }),
@@ -170,8 +173,9 @@ export const QUORUM_RULES: readonly Rule[] = [
     *check(member, { release }) {
       const setting = settingOf(member, 'multiAddress.enabled') ?? member.flags.get('zookeeper.multiAddress.enabled')
       const on = setting?.value.toLowerCase() === 'true'
-      if (on && release.minor < 6)
+      if (on && release.minor < 6) {
         yield { setting, message: 'multiAddress.enabled=true before all members run 3.6', evidence: { old: [] } }
+      }
     },
   }),
 ]

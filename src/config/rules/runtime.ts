@@ -35,8 +35,9 @@ export const RUNTIME_RULES: readonly Rule[] = [
       for (const key of ['globalOutstandingLimit', 'maxResponseCacheSize', 'maxGetChildrenResponseCacheSize']) {
         if (!isRaised(key) && !isRaised('jute.maxbuffer')) continue
         const count = numberOf(member, key, release)
-        if (count === null || count * buffer <= heap / 4 || (key !== 'globalOutstandingLimit' && release.minor < 6))
+        if (count === null || count * buffer <= heap / 4 || (key !== 'globalOutstandingLimit' && release.minor < 6)) {
           continue
+        }
         yield {
           setting: settingOf(member, key),
           key,
@@ -73,8 +74,9 @@ export const RUNTIME_RULES: readonly Rule[] = [
       if (juteLimit(release, setting?.value, settingOf(member, 'jute.maxbuffer.extrasize')?.value).overflows) {
         const message = `jute.maxbuffer=${bytes} plus its extra size overflows in ZooKeeper ${release.name}: the server cannot load its data`
         yield { setting, message, level: 'ERROR', evidence: { bytes }, remedy: 'Set jute.maxbuffer below 1 GiB.' }
-      } else if (bytes !== null && bytes > 4 * 2 ** 20)
+      } else if (bytes !== null && bytes > 4 * 2 ** 20) {
         yield { setting, message: `jute.maxbuffer is ${bytes} bytes`, evidence: { bytes } }
+      }
     },
   }),
   memberRule({
@@ -125,8 +127,9 @@ export const RUNTIME_RULES: readonly Rule[] = [
     source: "Administrator's Guide; zkServer.sh",
     *check(member) {
       for (const flag of member.jvm?.others ?? []) {
-        if (/^-XX:-(HeapDumpOn|ExitOn|CrashOn)OutOfMemoryError$/.test(flag))
+        if (/^-XX:-(HeapDumpOn|ExitOn|CrashOn)OutOfMemoryError$/.test(flag)) {
           yield { key: flag, message: `${member.jvm!.file} sets ${flag}` }
+        }
       }
     },
   }),
@@ -161,8 +164,9 @@ export const RUNTIME_RULES: readonly Rule[] = [
     *check(member) {
       const setting = settingOf(member, 'leaderServes')
       const voters = votersOf(member.ensemble).length
-      if (setting?.value === 'no' && voters > 0 && voters <= 3)
+      if (setting?.value === 'no' && voters > 0 && voters <= 3) {
         yield { setting, message: `leaderServes=no with ${voters} voters`, evidence: { voters } }
+      }
     },
   }),
   memberRule({

@@ -31,7 +31,8 @@ const linesOf = (ensemble: Ensemble): readonly string[] => canonicalEntries(ense
 const MAX_DIFFERENCES = 20
 
 function differencesOf(majorityList: Ensemble, own: Ensemble): readonly string[] {
-  const [majorityEntries, ownEntries] = [new Set(linesOf(majorityList)), new Set(linesOf(own))]
+  const majorityEntries = new Set(linesOf(majorityList))
+  const ownEntries = new Set(linesOf(own))
   const all = [
     ...[...majorityEntries].filter((line) => !ownEntries.has(line)).map((line) => `missing here: ${line}`),
     ...[...ownEntries].filter((line) => !majorityEntries.has(line)).map((line) => `only here: ${line}`),
@@ -106,7 +107,7 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
     *check(member, { release }) {
       const last = isOn(member, 'extendedTypesEnabled', release) ? 254n : 255n
       for (const { id, setting } of member.ensemble.servers.values()) {
-        if (id < 1n || id > last)
+        if (id < 1n || id > last) {
           yield {
             setting,
             // The session ids of server 0 do not collide with those of any other server.
@@ -114,6 +115,7 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
             message: `the id ${id} is outside 1 to ${last}`,
             evidence: { id: String(id), last: Number(last) },
           }
+        }
       }
     },
   }),
@@ -165,12 +167,13 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
       for (const { id, addresses, setting } of servers) {
         for (const { host } of addresses) {
           const kind = hostKind(host)
-          if (kind !== 'other')
+          if (kind !== 'other') {
             yield {
               setting,
               message: `server.${id} has the ${kind} address ${host === '' ? 'of an empty host' : host}`,
               evidence: { id: String(id), host },
             }
+          }
         }
       }
     },
@@ -193,8 +196,9 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
           if (hostKind(host) === 'wildcard') continue
           const kind = ipv4(host) === undefined && ipv6(host) === undefined ? 'name' : 'address'
           const first = forms.get(id)
-          if (first === undefined) forms.set(id, { kind, host, member })
-          else if (first.kind !== kind) {
+          if (first === undefined) {
+            forms.set(id, { kind, host, member })
+          } else if (first.kind !== kind) {
             const message = `server.${id} is ${host} here and ${first.host} in ${first.member.file}`
             yield { member, setting, message, evidence: { id: String(id), hosts: [first.host, host] } }
           }

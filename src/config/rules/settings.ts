@@ -115,7 +115,8 @@ export const SETTING_RULES: readonly Rule[] = [
     source: 'QuorumPeerConfig; the classes that read the properties',
     *check(member) {
       for (const key of configuredKeys(member)) {
-        const [spec, setting] = [keySpec(key), settingOf(member, key)]
+        const spec = keySpec(key)
+        const setting = settingOf(member, key)
         const problem = spec && setting && spec.place !== 'member' ? problemWith(spec, setting.value) : undefined
         if (problem !== undefined) yield { setting, ...problem }
       }

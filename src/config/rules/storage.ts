@@ -42,7 +42,8 @@ export const STORAGE_RULES: readonly Rule[] = [
         }
         return
       }
-      const [a, b] = [facts.directories.get(data.value), facts.directories.get(log.value)]
+      const a = facts.directories.get(data.value)
+      const b = facts.directories.get(log.value)
       if (a === undefined || b === undefined || isDedicated(a, b) !== false) return
       yield {
         setting: log,
@@ -89,12 +90,13 @@ export const STORAGE_RULES: readonly Rule[] = [
     source: 'QuorumPeerConfig',
     *check(member, { release }) {
       const count = numberOf(member, 'autopurge.snapRetainCount', release)
-      if (count !== null && count < 3)
+      if (count !== null && count < 3) {
         yield {
           setting: member.settings.get('autopurge.snapRetainCount'),
           message: `autopurge.snapRetainCount=${count} is raised to 3`,
           evidence: { count },
         }
+      }
     },
   }),
   memberRule({
@@ -113,18 +115,20 @@ export const STORAGE_RULES: readonly Rule[] = [
       if (data === undefined || log === undefined || log.value === data.value) return
       const { logs = 0 } = facts.directories.get(data.value) ?? {}
       const snapshots = facts.directories.get(log.value)?.snapshots ?? 0
-      if (logs > 0)
+      if (logs > 0) {
         yield {
           setting: log,
           message: `${logs} logs are in ${data.value}, but dataLogDir is ${log.value}`,
           evidence: { logs },
         }
-      if (snapshots > 0)
+      }
+      if (snapshots > 0) {
         yield {
           setting: log,
           message: `${snapshots} snapshots are in ${log.value}, which is the log directory`,
           evidence: { snapshots },
         }
+      }
     },
   }),
 ]

@@ -17,13 +17,14 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     source: "Administrator's Guide: tickTime",
     *check(member, { release }) {
       const tick = numberOf(member, 'tickTime', release)
-      if (tick !== null && (tick < 500 || tick > 6000))
+      if (tick !== null && (tick < 500 || tick > 6000)) {
         yield {
           setting: member.settings.get('tickTime'),
           key: 'tickTime',
           message: `tickTime is ${tick} ms`,
           evidence: { tickTimeMs: tick },
         }
+      }
     },
   }),
   memberRule({
@@ -39,7 +40,8 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     source: "Learner.syncWithLeader; Administrator's Guide: initLimit, connectToLearnerMasterLimit",
     *check(member, { release, facts }) {
       const bytes = facts.directories.get(member.settings.get('dataDir')?.value ?? '')?.snapshotBytes
-      const [tick, init] = [numberOf(member, 'tickTime', release), numberOf(member, 'initLimit', release)]
+      const tick = numberOf(member, 'tickTime', release)
+      const init = numberOf(member, 'initLimit', release)
       if (bytes == null || tick === null || init === null || !isEnsembleMember(member)) return
       const syncMs = Math.round((bytes / 110e6 + bytes / 80e6 + bytes / 336 / 300e3) * 1000)
       if (tick * init >= 3 * syncMs) return
@@ -60,13 +62,15 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     remedy: 'Use at least initLimit=10, syncLimit=5.',
     source: "Administrator's Guide: initLimit, syncLimit",
     *check(member, { release }) {
-      const [init, sync] = [numberOf(member, 'initLimit', release), numberOf(member, 'syncLimit', release)]
-      if (init !== null && sync !== null && init < sync)
+      const init = numberOf(member, 'initLimit', release)
+      const sync = numberOf(member, 'syncLimit', release)
+      if (init !== null && sync !== null && init < sync) {
         yield {
           setting: member.settings.get('initLimit'),
           message: `initLimit=${init} is below syncLimit=${sync}`,
           evidence: { initLimit: init, syncLimit: sync },
         }
+      }
     },
   }),
   memberRule({
@@ -79,7 +83,8 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     remedy: 'Raise syncLimit to 5 or more.',
     source: "LearnerHandler; Administrator's Guide: tickTime, syncLimit",
     *check(member, { release }) {
-      const [tick, sync] = [numberOf(member, 'tickTime', release), numberOf(member, 'syncLimit', release)]
+      const tick = numberOf(member, 'tickTime', release)
+      const sync = numberOf(member, 'syncLimit', release)
       if (tick === null || sync === null || !isEnsembleMember(member) || tick * sync >= 4000) return
       yield {
         setting: member.settings.get('syncLimit'),
@@ -98,7 +103,8 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     remedy: 'Lower syncLimit.',
     source: "Administrator's Guide: tickTime, syncLimit",
     *check(member, { release }) {
-      const [tick, sync] = [numberOf(member, 'tickTime', release), numberOf(member, 'syncLimit', release)]
+      const tick = numberOf(member, 'tickTime', release)
+      const sync = numberOf(member, 'syncLimit', release)
       if (tick === null || sync === null || tick * sync <= 30_000) return
       yield {
         setting: member.settings.get('syncLimit'),
@@ -118,9 +124,10 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     remedy: 'Set minSessionTimeout to two ticks or more.',
     source: 'SessionTrackerImpl',
     *check(member, { release }) {
-      const [tick, min] = [numberOf(member, 'tickTime', release), numberOf(member, 'minSessionTimeout', release)]
+      const tick = numberOf(member, 'tickTime', release)
+      const min = numberOf(member, 'minSessionTimeout', release)
       const max = numberOf(member, 'maxSessionTimeout', release)
-      if (tick !== null && max !== null && max >= 0 && max < Math.min(2 * tick, 1000))
+      if (tick !== null && max !== null && max >= 0 && max < Math.min(2 * tick, 1000)) {
         yield {
           setting: member.settings.get('maxSessionTimeout'),
           level: 'HIGH',
@@ -128,12 +135,13 @@ export const TIMEOUT_RULES: readonly Rule[] = [
           evidence: { maxMs: max, tickMs: tick },
           remedy: `Specify minSessionTimeout and maxSessionTimeout in milliseconds: ${max} seconds are ${max * 1000}.`,
         }
-      else if (tick !== null && min !== null && min >= 0 && min < 2 * tick)
+      } else if (tick !== null && min !== null && min >= 0 && min < 2 * tick) {
         yield {
           setting: member.settings.get('minSessionTimeout'),
           message: `minSessionTimeout=${min} is below two ticks (${2 * tick})`,
           evidence: { minMs: min, tickMs: tick },
         }
+      }
     },
   }),
   ensembleRule({
@@ -163,8 +171,9 @@ export const TIMEOUT_RULES: readonly Rule[] = [
         init === null ||
         init <= 60 ||
         (numberOf(member, 'connectToLearnerMasterLimit', release) ?? 0) > 0
-      )
+      ) {
         return
+      }
       yield {
         setting: member.settings.get('initLimit'),
         message: `connecting to an unreachable leader takes up to ${init} ticks`,
@@ -183,8 +192,9 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     source: 'Leader.getEpochToPropose',
     *check(member, { release, facts }) {
       const domains = new Set(domainsOf(member, facts).values())
-      if (release.minor < 6 || domains.size < 2 || settingOf(member, 'leader.maxTimeToWaitForEpoch') !== undefined)
+      if (release.minor < 6 || domains.size < 2 || settingOf(member, 'leader.maxTimeToWaitForEpoch') !== undefined) {
         return
+      }
       yield {
         key: 'leader.maxTimeToWaitForEpoch',
         message: `voters are in ${domains.size} domains, and a new leader waits up to initLimit for them`,

@@ -11,10 +11,11 @@ import { memberRule, type Rule } from './rule.ts'
 /** True for an IP literal outside the private ranges. */
 function isPublic(host: string): boolean {
   const v4 = ipv4(host)
-  if (v4 !== undefined)
+  if (v4 !== undefined) {
     return !/^(0|10|127|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])|169\.254|172\.(1[6-9]|2\d|3[01])|192\.168|192\.0\.2|198\.51\.100|203\.0\.113)\./.test(
       v4,
     )
+  }
   const v6 = ipv6(unbracketed(host))
   return v6 !== undefined && /^[23]/.test(v6) && v6.split(':')[0]!.length === 4 && !v6.startsWith('2001:db8:')
 }
@@ -34,12 +35,13 @@ export const TLS_RULES: readonly Rule[] = [
       if (guarded) return
       const hosts = [...member.ensemble.servers.values()].flatMap(({ addresses }) => addresses.map(({ host }) => host))
       const open = [...new Set(hosts)].filter((host) => (facts.addresses.get(host) ?? [host]).some(isPublic))
-      if (open.length > 0)
+      if (open.length > 0) {
         yield {
           key: 'sslQuorum',
           message: `the quorum ports of ${open.join(', ')} are on public addresses without authentication`,
           evidence: { hosts: open },
         }
+      }
     },
   }),
   memberRule({
@@ -64,21 +66,23 @@ export const TLS_RULES: readonly Rule[] = [
           ...(isNetty(member) ? [] : ['serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory']),
           ...(has('ssl.keyStore.location') ? [] : ['ssl.keyStore.location']),
         ]
-        if (missing.length > 0)
+        if (missing.length > 0) {
           yield {
             setting: port ?? entry,
             message: `${port === undefined ? 'a TLS client address' : 'secureClientPort'} needs ${missing.join(' and ')}`,
             evidence: { missing },
           }
+        }
       }
       if (!isSince(release, '3.5.5') || !isOn(member, 'sslQuorum', release)) return
       const missing = ['ssl.quorum.keyStore.location', 'ssl.quorum.trustStore.location'].filter((key) => !has(key))
-      if (missing.length > 0)
+      if (missing.length > 0) {
         yield {
           setting: settingOf(member, 'sslQuorum'),
           message: `sslQuorum needs ${missing.join(' and ')}`,
           evidence: { missing },
         }
+      }
     },
   }),
   memberRule({
@@ -93,16 +97,19 @@ export const TLS_RULES: readonly Rule[] = [
     source: 'zkops help roll',
     *check(member, { release }) {
       if (!isSince(release, '3.5.5')) return
-      const [ssl, unified] = [isOn(member, 'sslQuorum', release), isOn(member, 'portUnification', release)]
+      const ssl = isOn(member, 'sslQuorum', release)
+      const unified = isOn(member, 'portUnification', release)
       const store = settingOf(member, 'ssl.quorum.keyStore.location')
-      if (store !== undefined && !ssl && !unified)
+      if (store !== undefined && !ssl && !unified) {
         yield { setting: store, message: 'quorum stores are configured, but sslQuorum is off' }
-      if (unified)
+      }
+      if (unified) {
         yield {
           setting: settingOf(member, 'portUnification'),
           message: 'portUnification=true: plaintext is still accepted between servers',
           evidence: { sslQuorum: ssl },
         }
+      }
     },
   }),
   memberRule({
@@ -117,8 +124,9 @@ export const TLS_RULES: readonly Rule[] = [
     *check(member, { release }) {
       for (const key of ['ssl.hostnameVerification', 'ssl.quorum.hostnameVerification']) {
         const setting = settingOf(member, key)
-        if (setting?.value.toLowerCase() === 'false')
+        if (setting?.value.toLowerCase() === 'false') {
           yield { setting, message: `${key}=false: any certificate from a trusted CA is accepted for any host` }
+        }
       }
       const quorumSetting = settingOf(member, 'ssl.quorum.hostnameVerification')
       const { skipsHosts } = fipsEffects(settingOf(member, 'fips-mode')?.value, release)
@@ -139,8 +147,9 @@ export const TLS_RULES: readonly Rule[] = [
     *check(member, { release }) {
       if (release.minor < 8) return
       for (const setting of member.settings.values()) {
-        if (/^ssl\.(quorum\.)?(key|trust)Store\.password$/.test(setting.key))
+        if (/^ssl\.(quorum\.)?(key|trust)Store\.password$/.test(setting.key)) {
           yield { setting, message: `${setting.key} is set in the file`, remedy: `Use ${setting.key}Path.` }
+        }
       }
     },
   }),
@@ -158,12 +167,13 @@ export const TLS_RULES: readonly Rule[] = [
       const missing = ['leader.closeSocketAsync', 'learner.closeSocketAsync'].filter(
         (key) => !isOn(member, key, release),
       )
-      if (missing.length > 0)
+      if (missing.length > 0) {
         yield {
           key: missing[0],
           message: `sslQuorum is enabled without ${missing.join(' and ')}`,
           evidence: { missing },
         }
+      }
     },
   }),
 ]

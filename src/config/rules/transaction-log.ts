@@ -28,14 +28,16 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
       const threshold = numberOf(member, 'fsync.warningthresholdms', release)
       const setting = settingOf(member, 'fsync.warningthresholdms')
       if (threshold === null || setting === undefined) return
-      const [tick, sync] = [numberOf(member, 'tickTime', release), numberOf(member, 'syncLimit', release)]
+      const tick = numberOf(member, 'tickTime', release)
+      const sync = numberOf(member, 'syncLimit', release)
       const half = tick === null || sync === null ? Number.POSITIVE_INFINITY : (tick * sync) / 2
-      if (threshold > 1000 || threshold >= half)
+      if (threshold > 1000 || threshold >= half) {
         yield {
           setting,
           message: `only fsyncs of ${threshold} ms or more are logged`,
           evidence: { thresholdMs: threshold },
         }
+      }
     },
   }),
   memberRule({
@@ -70,17 +72,19 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     source: 'FilePadding',
     *check(member, { release }) {
       const setting = settingOf(member, 'preAllocSize')
-      const [step, count] = [numberOf(member, 'preAllocSize', release), numberOf(member, 'snapCount', release)]
+      const step = numberOf(member, 'preAllocSize', release)
+      const count = numberOf(member, 'snapCount', release)
       if (setting === undefined || step === null || step <= 0) return
       const expectedKb = count ?? 100_000
-      if (step < 1024)
+      if (step < 1024) {
         yield { setting, message: `preAllocSize=${step} KB: logs are extended too often`, evidence: { kb: step } }
-      else if (step > Math.max(65_536, expectedKb))
+      } else if (step > Math.max(65_536, expectedKb)) {
         yield {
           setting,
           message: `preAllocSize=${step} KB is more than a log of ${count} transactions of 1 KB`,
           evidence: { kb: step, expectedKb },
         }
+      }
     },
   }),
   memberRule({
@@ -98,18 +102,19 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
       const count = numberOf(member, 'snapCount', release)
       if (setting === undefined || count === null) return
       const slow = facts.directories.get(member.settings.get('dataLogDir')?.value ?? '')?.rotational === true
-      if (count < 10_000)
+      if (count < 10_000) {
         yield {
           setting,
           message: `snapCount=${count}: a snapshot every ${Math.floor(count / 2)} to ${count} writes`,
           evidence: { count },
         }
-      else if (count > 1_000_000 && slow)
+      } else if (count > 1_000_000 && slow) {
         yield {
           setting,
           message: `snapCount=${count} on a spinning disk: startup replays up to ${count} writes`,
           evidence: { count },
         }
+      }
     },
   }),
   memberRule({

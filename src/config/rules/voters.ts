@@ -74,11 +74,12 @@ export const VOTER_RULES: readonly Rule[] = [
     source: 'deployment guide',
     *check(member) {
       const voters = votersOf(member.ensemble)
-      if (voters.length === 1)
+      if (voters.length === 1) {
         yield {
           setting: voters[0]!.setting,
           message: `server.${voters[0]!.id} is the only voter: the ensemble is unavailable when it is down`,
         }
+      }
     },
   }),
   memberRule({
@@ -92,11 +93,12 @@ export const VOTER_RULES: readonly Rule[] = [
     source: 'observers guide',
     *check(member) {
       const voters = votersOf(member.ensemble)
-      if (voters.length > 7)
+      if (voters.length > 7) {
         yield {
           message: `${voters.length} voters slow down every write; observers can also serve reads`,
           evidence: { voters: voters.length },
         }
+      }
     },
   }),
   memberRule({
@@ -133,11 +135,12 @@ export const VOTER_RULES: readonly Rule[] = [
     source: 'observers guide',
     *check(member, { facts }) {
       const domains = new Set(domainsOf(member, facts).values())
-      if (domains.size === 2)
+      if (domains.size === 2) {
         yield {
           message: `all voters are in ${[...domains].join(' and ')}: losing one of these domains can break the quorum`,
           evidence: { domains: [...domains] },
         }
+      }
     },
   }),
 ]

@@ -140,7 +140,8 @@ export function issuerChain([first, ...rest]: readonly X509Certificate[]): reado
 
 /** `expired on TIME` or `is not valid before TIME`; undefined if the certificate is valid at `now`. */
 export function dateProblem(certificate: X509Certificate, now: number): string | undefined {
-  const [from, to] = [startOf(certificate), expiryOf(certificate)]
+  const from = startOf(certificate)
+  const to = expiryOf(certificate)
   if (now < from) return `is not valid before ${new Date(from).toISOString()}`
   return now > to ? `expired on ${new Date(to).toISOString()}` : undefined
 }

@@ -49,8 +49,9 @@ function judgeWithoutAnchor(chain: Certificates, now: number): readonly Problem[
 function orderedPath(chain: Certificates, trusted: Certificates): Certificates | undefined {
   for (const [i, issuer] of chain.slice(1).entries()) {
     if (!namesIssuer(chain[i]!, issuer)) return undefined
-    if (trusted.some((anchor) => namesIssuer(chain[i]!, anchor) && anchor.publicKey.equals(issuer.publicKey)))
+    if (trusted.some((anchor) => namesIssuer(chain[i]!, anchor) && anchor.publicKey.equals(issuer.publicKey))) {
       return chain.slice(0, i + 1)
+    }
   }
   return trusted.some((anchor) => namesIssuer(chain.at(-1)!, anchor)) ? chain : undefined
 }
@@ -153,10 +154,12 @@ function* contentProblems(certificate: X509Certificate, has: string): Generator<
   if (bits < MIN_RSA_BITS) yield fails('chain', `${has} a key of only ${bits} bits`, REISSUE)
   const critical = [...extensions.keys()].filter((oid) => extensions.get(oid))
   const unsupported = critical.find((oid) => !SUPPORTED.includes(oid))
-  if (unsupported !== undefined)
+  if (unsupported !== undefined) {
     yield fails('chain', `${has} the critical extension ${unsupported}, which Java rejects`, `${REISSUE} without it`)
-  if (extensions.has(EXTENSIONS.policyConstraints) || critical.includes(EXTENSIONS.certificatePolicies))
+  }
+  if (extensions.has(EXTENSIONS.policyConstraints) || critical.includes(EXTENSIONS.certificatePolicies)) {
     yield undecided('chain', `${has} policy constraints, which zkops does not evaluate`)
+  }
 }
 
 function* authorityProblems(authority: X509Certificate, below: Certificates): Generator<Problem> {
@@ -165,11 +168,13 @@ function* authorityProblems(authority: X509Certificate, below: Certificates): Ge
   const { pathLength = Number.POSITIVE_INFINITY, nameConstraints } = detailsOf(authority) ?? {}
   // A CA's certificate for its own new key does not count.
   const issued = below.filter((certificate, i) => i === 0 || !namesIssuer(certificate, certificate))
-  if (issued.length - 1 > pathLength)
+  if (issued.length - 1 > pathLength) {
     yield fails('chain', `has more intermediate CAs than ${name} allows (pathlen:${pathLength})`, REISSUE)
+  }
   const answers = nameConstraints ? issued.map((certificate) => meetsConstraints(certificate, nameConstraints)) : []
-  if (answers.includes('no'))
+  if (answers.includes('no')) {
     yield fails('chain', `violates the name constraints of ${name}`, `${REISSUE} by a CA that may issue all its names`)
-  else if (answers.includes('unknown'))
+  } else if (answers.includes('unknown')) {
     yield undecided('chain', `is subject to name constraints of ${name} that zkops does not evaluate`)
+  }
 }

@@ -22,7 +22,8 @@ export type LoginVerdict = Verdict & { readonly isRequired: boolean }
 const SASL_PROVIDER = 'org.apache.zookeeper.server.auth.SASLAuthenticationProvider'
 const DIGEST_MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule'
 const KERBEROS_MODULE = 'com.sun.security.auth.module.Krb5LoginModule'
-const [LEARNER, SERVER] = ['quorum.auth.learner.saslLoginContext', 'quorum.auth.server.saslLoginContext']
+const LEARNER = 'quorum.auth.learner.saslLoginContext'
+const SERVER = 'quorum.auth.server.saslLoginContext'
 
 /** A leading "=" tells Java to use only this file. */
 export function jaasPath({ flags }: Member): string | undefined {
@@ -32,10 +33,11 @@ export function jaasPath({ flags }: Member): string | undefined {
 /** Returns one verdict for each kind of login that the member enables. */
 export function judgeLogins(own: LoginEvidence, peers: readonly LoginEvidence[] = []): readonly LoginVerdict[] {
   const { config, release, jaas } = own
-  if (jaas !== undefined && 'error' in jaas)
+  if (jaas !== undefined && 'error' in jaas) {
     return [
       { ...fails('login', `Java rejects line ${jaas.line} of ${jaasPath(config)}: ${jaas.error}`), isRequired: true },
     ]
+  }
   const isSet = (key: string): boolean => isOn(config, key, release)
   const isRequired =
     isSet('sessionRequireClientSASLAuth') ||
@@ -69,8 +71,9 @@ function judgeSection(own: LoginEvidence, key: string): Verdict {
     'Use Kerberos, or set fips-mode=false, on a running ensemble with "zkops roll config --set fips-mode=false"'
   if (jaas === undefined) {
     // The flag may have been added where the survey does not look, such as in a container's environment.
-    if (jaasPath(config) === undefined && config.hasUnknownFlags === false)
+    if (jaasPath(config) === undefined && config.hasUnknownFlags === false) {
       return undecided('login', `${who} cannot log in without a JAAS file`, 'Set -Djava.security.auth.login.config')
+    }
     const suggestsKerberos = [...config.settings.keys(), ...config.flags.keys()].some((one) =>
       /kerberos|krb5/.test(one),
     )
@@ -81,8 +84,9 @@ function judgeSection(own: LoginEvidence, key: string): Verdict {
   const section = `the section ${effectiveOf(config, key, release)} of ${jaasPath(config)}`
   const modules = modulesOf(own, key)
   if (modules.length === 0) return fails('login', `${who} cannot log in: ${section} is missing`)
-  if (modules.some(({ className }) => className !== DIGEST_MODULE))
+  if (modules.some(({ className }) => className !== DIGEST_MODULE)) {
     return undecided('login', `only a login can test the module in ${section}`)
+  }
   if (refusesDigest) return { ...fails('login', refusal, remedy), cause: 'fips-digest' }
   const options = modules.flatMap((one) => [...one.options.keys()])
   const hasSuperuser = who === 'clients' && settingOf(config, 'SASLAuthenticationProvider.superPassword') !== undefined
@@ -96,12 +100,15 @@ function judgeSection(own: LoginEvidence, key: string): Verdict {
 }
 
 function judgePassword(own: LoginEvidence, peer: LoginEvidence): Verdict {
-  const [[learner], servers] = [modulesOf(own, LEARNER), modulesOf(peer, SERVER)]
-  const [user, password] = [learner?.options.get('username'), learner?.options.get('password')]
+  const [learner] = modulesOf(own, LEARNER)
+  const servers = modulesOf(peer, SERVER)
+  const user = learner?.options.get('username')
+  const password = learner?.options.get('password')
   const expected = servers.flatMap(({ options }) => options.get(`user_${user}`) ?? []).at(-1)
   // Java expands system properties in values.
-  if (user === undefined || servers[0]?.className !== DIGEST_MODULE || /\$\{/.test(`${user}${password}${expected}`))
+  if (user === undefined || servers[0]?.className !== DIGEST_MODULE || /\$\{/.test(`${user}${password}${expected}`)) {
     return undecided('login', 'the passwords of the members were not compared')
+  }
   return password === expected
     ? WORKS
     : fails('login', `members cannot log in: the JAAS file of a peer has no matching password for ${user}`)

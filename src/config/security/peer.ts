@@ -119,8 +119,9 @@ function judgeName(leaf: X509Certificate, side: Side, { policy, peer }: Verifier
   const dialed = isFips ? [host] : [host, address]
   const candidates = [...(side === 'server' ? dialed : [address ?? addressOf(host)]), ...reverse]
   if (candidates.some((name) => name !== undefined && matchesHost(leaf, name, isFips))) return WORKS
-  if (address === undefined && candidates.includes(undefined))
+  if (address === undefined && candidates.includes(undefined)) {
     return undecided('host', `could not be compared with ${host}, which was not resolved`)
+  }
   const wanted = candidates[0]!
   const remedy = `Add ${wanted} to the certificate as a subject alternative name`
   // A host with several addresses may connect from another one than that of its entry.

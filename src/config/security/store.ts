@@ -128,13 +128,14 @@ function judgeFile(member: Member, store: ConfiguredStore, evidence: StoreEviden
     (type === 'BCFKS' && outcome.state !== 'missing') ||
     hasProvider ||
     setting(`${store.prefix}context.supplier.class`)
-  )
+  ) {
     return {
       ...store,
       outcome,
       certificates: null,
       verdict: undecided('format', `${store.location.value}: a third-party provider loads the store`),
     }
+  }
   const content = judgeContents(store, evidence)
   const passwordKey = `${store.name}.${setting(`${store.name}.passwordPath`) ? 'passwordPath' : 'password'}`
   const found = allOf([
@@ -189,8 +190,9 @@ function judgePemKey({ name, role, location }: StoreUse, { pemKey }: StoreEviden
   if (pemKey === undefined || role !== 'keyStore') return WORKS
   const { label, header, hasPassword } = pemKey
   const convert = `Replace the key in the store with the output of "openssl pkcs8 -topk8 ${hasPassword ? '-v1 PBE-SHA1-3DES' : '-nocrypt'} -in ${quoted(location.value)}"`
-  if (label === '' && hasPassword)
+  if (label === '' && hasPassword) {
     return fails('password', 'a password is set, but the key is not encrypted', `Remove the password of ${name}`)
+  }
   if (label === '') return WORKS
   if (label !== 'ENCRYPTED') return fails('format', `the ${label} key is not in PKCS8 format`, convert)
   if (!hasPassword) return fails('password', 'the key is encrypted, but no password is set')
@@ -205,20 +207,22 @@ function judgeEntries({ role }: StoreUse, { outcome, kind, key, gap, timedOut }:
   if (outcome.state === 'unknown') return (kind === null ? fails : undecided)('format', outcome.why)
   if (outcome.state !== 'opened') return (gap ? undecided : fails)(FAULTS[outcome.state], outcome.why)
   const examined = gap ? undecided('format', gap) : WORKS
-  if (role === 'trustStore')
+  if (role === 'trustStore') {
     return outcome.trusted.length > 0
       ? examined
       : fails('format', 'the store contains no certificate that Java treats as trusted')
+  }
   if (outcome.keyCount === 0) return fails('no-key', 'the store contains no private key')
   if (outcome.keyCount > 1) return undecided('format', 'the store has several keys')
   if (outcome.own.length === 0) return fails('no-key', 'the store contains no certificate for its key')
   if (key === 'locked') return fails('password', 'incorrect password for the private key')
-  if (key === 'differs')
+  if (key === 'differs') {
     return fails(
       'no-key',
       'the private key does not belong to the first certificate',
       'Store the key with its own certificate, followed by the issuers',
     )
+  }
   const { asymmetricKeyType: type, asymmetricKeyDetails: details } = outcome.own[0]!.publicKey
   if (kind === 'PEM' && type?.startsWith('ed')) return fails('format', `the server cannot read ${type} keys from PEM`)
   const isCommon =

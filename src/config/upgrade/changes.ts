@@ -41,12 +41,15 @@ function* knownProblems(from: Release, to: Release): Generator<Finding> {
     const message = `${to.name} can lose data in a snapshot that is written during transactions (ZOOKEEPER-4925): use 3.9.4 or later`
     yield upgradeFinding('roll.upgrade-release', 'error', message)
   }
-  if (!hasBehavior(to, 'syncsDiffSafely'))
+  if (!hasBehavior(to, 'syncsDiffSafely')) {
     yield bug('{to} can lose transactions when a member syncs by DIFF (ZOOKEEPER-4785: fixed in 3.8.5, 3.9.2)')
-  if (!isSince(to, '3.5.10 3.6.3'))
+  }
+  if (!isSince(to, '3.5.10 3.6.3')) {
     yield bug('in {to}, members can diverge after an interrupted sync (ZOOKEEPER-3642: fixed in 3.5.10, 3.6.3)')
-  if (!isSince(to, '3.5.7'))
+  }
+  if (!isSince(to, '3.5.7')) {
     yield bug('{to} can lose data if the transaction log disk is full (ZOOKEEPER-3701: fixed in 3.5.7, 3.6.0)')
+  }
   if (changes('requiresSnapshot') && hasBehavior(to, 'requiresSnapshot')) {
     const message = `since 3.5, a member with logs but no snapshot does not start ("No snapshot found, but there are log entries"): a ${from.line} member with few transactions has no snapshot`
     yield upgradeFinding('roll.upgrade-no-snapshot', 'warning', message)
@@ -57,8 +60,9 @@ function* knownProblems(from: Release, to: Release): Generator<Finding> {
       : `{to} applies only part of a multi that contains a create2, which ${from.name} accepts (ZOOKEEPER-4026). After the downgrade, compare the data with a backup`
     yield upgradeFinding('roll.upgrade-multi', 'warning', message)
   }
-  if (crosses(6))
+  if (crosses(6)) {
     yield upgradeFinding('roll.upgrade-digests', 'info', 'mixed releases can report false digest mismatches')
+  }
   if (changes('refusesGaps')) {
     const effect = hasBehavior(to, 'refusesGaps') ? 'does not start on' : 'ignores'
     yield upgradeFinding('roll.upgrade-gaps', 'info', `unlike ${from.name}, {to} ${effect} a gap in the logs`)

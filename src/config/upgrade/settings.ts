@@ -52,7 +52,8 @@ export function* settingChanges(from: Release, to: Release, lookUp: LookUp): Gen
 
 function* fipsChanges(from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
   const key = 'fips-mode'
-  const [before, after] = [fipsEffects(lookUp(key), from), fipsEffects(lookUp(key), to)]
+  const before = fipsEffects(lookUp(key), from)
+  const after = fipsEffects(lookUp(key), to)
   if (after.refusesDigest && !before.refusesDigest && lookUp(JAAS_FILE) !== undefined) {
     const message = 'if the JAAS file uses DigestLoginModule, {to} refuses its DIGEST-MD5 logins unless fips-mode=false'
     yield upgradeFinding('roll.upgrade-sasl', 'warning', message, keep(key, 'false'))
@@ -66,7 +67,8 @@ function* fipsChanges(from: Release, to: Release, lookUp: LookUp): Generator<Fin
 
 function* keyChange(spec: KeySpec, from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
   const { name: key, implied, place } = spec
-  const [value, isRead] = [lookUp(key), isReadBy(spec, to)]
+  const value = lookUp(key)
+  const isRead = isReadBy(spec, to)
   if (value !== undefined) {
     if (isRead === isReadBy(spec, from) || value === (implied ?? spec.default)) return
     const message = `{to} ${isRead ? 'applies' : 'ignores'} ${key}, unlike ${from.name}`

@@ -23,8 +23,9 @@ export function checkOwnClientAddress(
   staticAddress: SocketAddress,
   dynamic: SocketAddress,
 ): void {
-  if (isAnyLocal(staticAddress) ? staticAddress.port === dynamic.port : sameSocketAddress(staticAddress, dynamic))
+  if (isAnyLocal(staticAddress) ? staticAddress.port === dynamic.port : sameSocketAddress(staticAddress, dynamic)) {
     return
+  }
   throw configError(
     `${kind} address for this server (id = ${id}) in static config file is ${socketAddressText(staticAddress)} is different from ${kind} address found in dynamic file: ${socketAddressText(dynamic)}`,
   )

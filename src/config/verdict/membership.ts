@@ -163,8 +163,9 @@ export class OldMembership {
     }
     const dataDir = values.get('dataDir') as string
     const state = myid(dataDir)
-    if (state === 'missing' || state === 'hidden')
+    if (state === 'missing' || state === 'hidden') {
       throw illegalArgument(`${javaPath(`${dataDir}/myid`)} file is missing`)
+    }
     readMyId(state, dataDir)
   }
 }

@@ -175,8 +175,9 @@ function checkSasl(values: StaticSettings['values']): void {
     illegalArgument(`quorum.auth.${disabledKey} is disabled, so cannot enable quorum.auth.${enabledKey}`)
   if (!isEnabled('enableSasl') && isEnabled('serverRequireSasl')) throw refuse('enableSasl', 'serverRequireSasl')
   if (!isEnabled('enableSasl') && isEnabled('learnerRequireSasl')) throw refuse('enableSasl', 'learnerRequireSasl')
-  if (!isEnabled('learnerRequireSasl') && isEnabled('serverRequireSasl'))
+  if (!isEnabled('learnerRequireSasl') && isEnabled('serverRequireSasl')) {
     throw refuse('learnerRequireSasl', 'serverRequireSasl')
+  }
 }
 
 function listener(
