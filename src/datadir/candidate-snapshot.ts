@@ -37,8 +37,9 @@ export function snapshotSkipReason({ file, namedForm }: SnapshotFile): SkipReaso
       if (namedForm === 'gzip' || namedForm === 'snappy') {
         return hasBytes(MAGICS[namedForm], 0) ? undefined : skipped(`the file is not in ${namedForm} format`)
       }
-      if (stat.size >= MIN_SNAPSHOT_BYTES && hasBytes(END_MARKER_HEX, stat.size - END_MARKER_HEX.length / 2))
+      if (stat.size >= MIN_SNAPSHOT_BYTES && hasBytes(END_MARKER_HEX, stat.size - END_MARKER_HEX.length / 2)) {
         return undefined
+      }
       return skipped(`the file does not end in 00 00 00 01 2f (${stat.size} bytes)`, stat.size >= MIN_SNAPSHOT_BYTES)
     })
   } catch (error) {

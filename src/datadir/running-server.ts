@@ -120,8 +120,9 @@ async function byPort(root: string): Promise<RunningServer | undefined> {
     const ports = await clientPorts(file, root)
     const listening = await listeningSockets()
     const port = ports.find((one) => listening.has(one))
-    if (port !== undefined && !(await isAnotherServer(listening.get(port)!, root)))
+    if (port !== undefined && !(await isAnotherServer(listening.get(port)!, root))) {
       return { evidence: 'port', pid: null, why: `client port ${port} of ${file} is in use` }
+    }
   }
   return undefined
 }

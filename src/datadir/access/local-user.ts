@@ -53,8 +53,9 @@ function accountOf(user: string): Account | undefined {
   const isNumber = /^\d{1,10}$/.test(user)
   const [name, , uid, gid] =
     entriesOf('/etc/passwd').find((entry) => user !== '' && entry[isNumber ? 2 : 0] === user) ?? []
-  if (name === undefined)
+  if (name === undefined) {
     return isNumber ? { uid: Number(user), groups: [] } : accountFromId(toolOutput('id', ['--', user]) ?? '')
+  }
   const others = entriesOf('/etc/group').filter(([, , , members = '']) => members.split(',').includes(name))
   return { uid: Number(uid), groups: [gid, ...others.map(([, , id]) => id)].map(Number) }
 }

@@ -35,8 +35,9 @@ export function parseListing(listing: string, { directories = [], disks }: Descr
   const stores = [...inodes.keys()].flatMap((path) => /^(.*)\/version-2$/.exec(path)?.[1] ?? [])
   const roots = [...new Set([...directories.map(({ path }) => path), ...disks.map((one) => one.directory), ...stores])]
   for (const { path, owner } of directories) {
-    if (owner !== null && owner !== 'UNKNOWN')
+    if (owner !== null && owner !== 'UNKNOWN') {
       inodes.set(path, { uid: idOf(owner), gid: idOf(owner), mode: 0o755, hasAcl: false, bytes: 0 })
+    }
   }
   const view: FileSystemView = {
     inodeOf: (path) => inodes.get(path),

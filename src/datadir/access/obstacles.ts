@@ -105,8 +105,9 @@ export function judgeWrites(evidence: StartEvidence): AccessVerdict {
     needs.push({ code: 'data.not-writable', path, effect, action: 'overwrite', permission: file.writable })
   }
   const named = ({ dataFiles }: DataDirectory, name: string) => dataFiles?.find((file) => file.name === name)
-  for (const name of role === 'quorum' ? EPOCH_FILES : [])
+  for (const name of role === 'quorum' ? EPOCH_FILES : []) {
     overwrite(snapshots, named(snapshots, `${name}.tmp`), 'refuses')
+  }
   overwrite(snapshots, rewrittenSnapshot(evidence), lastZxid === undefined ? 'risk' : snapshotEffect(role))
   if (lastZxid !== undefined) overwrite(logs, named(logs, makeLogName(lastZxid + 1n)), 'fails')
   const { obstacles, unknowns } = verdictOf(needs, directories)
@@ -150,7 +151,8 @@ export function judgeReads({ role, snapshots, logs, snapshotZxid }: StartEvidenc
 }
 
 export function judgeStart(evidence: StartEvidence): AccessVerdict {
-  const [writes, reads] = [judgeWrites(evidence), judgeReads(evidence)]
+  const writes = judgeWrites(evidence)
+  const reads = judgeReads(evidence)
   return { obstacles: [...writes.obstacles, ...reads.obstacles], unknowns: [...writes.unknowns, ...reads.unknowns] }
 }
 
@@ -218,7 +220,8 @@ function rewrittenSnapshot(evidence: StartEvidence): DataFile | undefined {
   const { snapshots, logs, lastZxid } = evidence
   const all = writesSnapshot(evidence) ? filesOf(snapshots, 'snapshot') : []
   if (lastZxid !== undefined) return all.find(({ zxid }) => zxid === lastZxid)?.file
-  const [newest, log] = [all[0]?.file, filesOf(logs, 'log')[0]?.file]
+  const newest = all[0]?.file
+  const log = filesOf(logs, 'log')[0]?.file
   return newest !== undefined && newest.modifiedMs >= (log?.modifiedMs ?? 0) ? newest : undefined
 }
 

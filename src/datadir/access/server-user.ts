@@ -105,7 +105,8 @@ export function credentialsOf(status: string): Credentials | undefined {
   const numbers = (name: string): readonly number[] =>
     (new RegExp(`^${name}:(.*)`, 'm').exec(status)?.[1]?.match(/\d+/g) ?? []).map(Number)
   // The fourth id is the one that file systems check.
-  const [uid, gid] = [numbers('Uid')[3], numbers('Gid')[3]]
+  const uid = numbers('Uid')[3]
+  const gid = numbers('Gid')[3]
   if (uid === undefined || gid === undefined) return undefined
   const capabilities = Number.parseInt(/^CapEff:\s*\w*(\w)$/m.exec(status)?.[1] ?? '0', 16)
   const readsAll = capabilities & CAP_DAC_READ_SEARCH ? READ | SEARCH : 0

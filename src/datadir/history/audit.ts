@@ -66,8 +66,9 @@ export async function readAudit(
       if (record.operation === EPHEMERAL_END) continue
       const { user, ip, timeMs, znode } = record
       const known = getOrInsert(sessions, record.session, () => [])
-      if (known.length < MAX_PER_SESSION && known.every((actor) => differs(actor, record)))
+      if (known.length < MAX_PER_SESSION && known.every((actor) => differs(actor, record))) {
         known.push({ user, ip, timeMs })
+      }
       if (record.success && znode !== null && watched(znode)) {
         const lines = getOrInsert(operations, keyOf(record.session, record.operation, znode), () => [])
         addToRun(lines, { user, ip, timeMs })
@@ -93,7 +94,8 @@ export async function readAudit(
 
 /** Keeps only the first and the last of consecutive lines with the same user and address. */
 function addToRun(lines: Actor[], actor: Actor): void {
-  const [secondLast, last] = [lines.at(-2), lines.at(-1)]
+  const secondLast = lines.at(-2)
+  const last = lines.at(-1)
   if (secondLast !== undefined && !differs(secondLast, actor) && !differs(last!, actor)) lines[lines.length - 1] = actor
   else lines.push(actor)
 }

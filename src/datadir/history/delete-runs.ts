@@ -46,10 +46,13 @@ export class DeleteRuns {
   }
 
   add(event: ZnodeEvent): void {
-    if (event.change === 'created') this.addCreate(event)
-    else if (event.change !== 'deleted') return
-    else if (event.path === this.root) this.finish(event)
-    else {
+    if (event.change === 'created') {
+      this.addCreate(event)
+    } else if (event.change !== 'deleted') {
+      return
+    } else if (event.path === this.root) {
+      this.finish(event)
+    } else {
       if (isByClient(event)) this.addDelete(event)
       this.created.delete(event.path)
     }

@@ -31,8 +31,9 @@ export function trackEphemerals(session: bigint, maxListed: number) {
     const ephemeral = liveEphemerals.get(path) ?? { path, created: null }
     liveEphemerals.delete(path)
     removed++
-    if (removedEphemerals.length < maxListed)
+    if (removedEphemerals.length < maxListed) {
       removedEphemerals.push({ ...ephemeral, removed: { zxid, timeMs, cause, session: txnSession } })
+    }
   }
 
   const operation = ({ body }: AppliedOp, txn: Txn) => {

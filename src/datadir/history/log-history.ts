@@ -122,12 +122,15 @@ function* rowsToRead(
     const matchesPath = row === matchingRows[next]
     if (matchesPath) next++
     const type = view.getInt32(at + FIELD.type)
-    if (type === OP.createSession) sessions.opened(view.getBigInt64(at + FIELD.session))
-    else if (type === OP.closeSession) {
+    if (type === OP.createSession) {
+      sessions.opened(view.getBigInt64(at + FIELD.session))
+    } else if (type === OP.closeSession) {
       const session = view.getBigInt64(at + FIELD.session)
       sessions.closed(session, !lacksPathList(view, at, table[2 * row + 1]!), znodes.mayHoldUnknown())
       if (matchesPath || znodes.owns(session)) yield row
-    } else if (matchesPath) yield row
+    } else if (matchesPath) {
+      yield row
+    }
   }
 }
 
@@ -157,11 +160,12 @@ function endFindings(
   { events, unlisted, znodes }: { readonly events: number; readonly unlisted: number; readonly znodes: WatchedZnodes },
 ): Finding[] {
   const findings: Finding[] = []
-  if (events === 0)
+  if (events === 0) {
     findings.push({
       ...emptyResultFinding(`no matching change to ${path}${recursive ? ' or below' : ''}`, range),
       path,
     })
+  }
   if (unlisted > 0) {
     const message = `${unlisted} sessions that started before these logs ended without a list of their ephemeral znodes: deletions of znodes that they created earlier are not shown`
     findings.push(makeFinding('story.unlisted-ephemerals', 'info', message, { path, evidence: { sessions: unlisted } }))

@@ -84,11 +84,14 @@ export async function examineSnapshot(snapshot: ReadableSnapshot, options: Exami
   const checks = new NodeChecks()
   let done: SnapshotDone | undefined
   for await (const part of readSnapshot(snapshot, options, CHUNK_BYTES)) {
-    if (part.kind === 'sessions') checks.setSessions(part.sessions)
-    else if (part.kind === 'nodes') {
+    if (part.kind === 'sessions') {
+      checks.setSessions(part.sessions)
+    } else if (part.kind === 'nodes') {
       checks.batch(part)
       options.onNodes?.(part)
-    } else if (part.kind === 'end') done = part
+    } else if (part.kind === 'end') {
+      done = part
+    }
   }
   const { end, compression, broken } = done!
   const { file, nameZxid } = snapshot

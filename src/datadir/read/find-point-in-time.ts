@@ -79,7 +79,8 @@ function checkAge(timeMs: number, zxid: bigint, spans: readonly LogSpan[]): void
 }
 
 function zoneRefusal(timeMs: number, localMs: number, span: LogSpan): Refusal {
-  const [utc, local] = [isoTime(timeMs), isoTime(localMs)]
+  const utc = isoTime(timeMs)
+  const local = isoTime(localMs)
   const why = `the time has no zone, and ${coverageText(span)}. That includes its local reading (${local}) but not its UTC reading (${utc}). Pass --time-zone local or --time-zone UTC`
   return refusal('time-zone', why, { utc, local })
 }
@@ -109,10 +110,12 @@ export async function findPointInTime(given: PointInTime, source: PointInTimeSou
 async function restorePoint(pointInTime: PointInTime, logs: ReadLogsOptions): Promise<FoundPointInTime> {
   const { zxid, timeMs, beforeZxid, beforeDelete } = pointInTime
   if (beforeDelete !== undefined) return beforeDeletion(deletionPaths(pointInTime), logs)
-  if (beforeZxid !== undefined)
+  if (beforeZxid !== undefined) {
     return { until: before(beforeZxid), text: `just before ${hex64(beforeZxid)}`, findings: [] }
-  if (zxid !== undefined)
+  }
+  if (zxid !== undefined) {
     return { until: { zxid: BigInt.asIntN(64, zxid) }, text: `after ${hex64(zxid)}`, findings: [] }
+  }
   if (timeMs !== undefined) return { until: { timeMs }, text: `at ${new Date(timeMs).toISOString()}`, findings: [] }
   return { until: {}, text: 'the end of the logs', findings: [] }
 }

@@ -129,7 +129,8 @@ function gapWatcher(
 
 function extendSpan(span: LogSpan | null, batch: RecordBatch): LogSpan {
   const last = batch.count - 1
-  const [firstZxid, lastZxid] = [zxidAt(batch, 0), zxidAt(batch, last)]
+  const firstZxid = zxidAt(batch, 0)
+  const lastZxid = zxidAt(batch, last)
   return {
     firstZxid: minOf(span?.firstZxid ?? firstZxid, firstZxid),
     lastZxid: maxOf(span?.lastZxid ?? lastZxid, lastZxid),
@@ -150,7 +151,8 @@ export function coverageText(span: LogSpan | null): string {
 }
 
 function hasField({ view, table, count }: RecordBatch, field: number, value: bigint): boolean {
-  const [high, low] = [Number(value >> 32n), Number(value & 0xffff_ffffn)]
+  const high = Number(value >> 32n)
+  const low = Number(value & 0xffff_ffffn)
   for (let row = 0; row < count; row++) {
     const at = table[2 * row]! + field
     if (view.getUint32(at + 4) === low && view.getUint32(at) === high) return true

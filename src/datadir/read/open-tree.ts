@@ -67,8 +67,9 @@ export async function openTree(options: OpenTreeOptions): Promise<OpenTree> {
     return openFile(inputPath, options)
   }
   const { until, text, findings, refusal } = await findPointInTime(at, { ...options, logPaths: logs })
-  if (until === undefined)
+  if (until === undefined) {
     throw new ZkopsError('input.not-deleted', `the logs in ${logs[0]} contain no point in time ${text}`)
+  }
   const restored = await restoreVerified({ ...options, snapshots: [inputPath], until })
   const { tree, snapshot, proof, sources } = restored
   const used = restored.used.map(({ file }) => file)

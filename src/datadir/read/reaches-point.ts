@@ -26,8 +26,9 @@ export function reachesPoint({ zxid, timeMs }: RestorePoint, end: FilesEnd): Poi
     const why = `${ending}, but a snapshot that cannot be used shows transactions up to ${hex64(end.laterZxid)}`
     return { answer: 'no', why }
   }
-  if (timeMs === undefined)
+  if (timeMs === undefined) {
     return end.lacksLogs ? { answer: 'unknown', why: `${ending}, and later logs may be elsewhere` } : { answer: 'yes' }
+  }
   if (end.timeMs !== null && timeMs <= end.timeMs) return { answer: 'yes' }
   // The files of an idle ensemble look like those of a member that has stopped.
   const time = end.timeMs === null ? '' : ` (${isoTime(end.timeMs)})`

@@ -124,10 +124,13 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     // A running server has logged a transaction in the meantime, and replaying it requires the complete tree.
     if (loaded.childCounts !== undefined && replayed.proof.txns > 0) return restore({ ...options, focus: undefined })
     const reflectedZxid = highestReflectedZxid(snapshot)
-    if (startsBeyond) reject(candidate.file, 'the snapshot was written after the requested point')
-    else if (replayed.stopped && reflectedZxid > replayed.proof.toZxid && !options.allowAhead) {
+    if (startsBeyond) {
+      reject(candidate.file, 'the snapshot was written after the requested point')
+    } else if (replayed.stopped && reflectedZxid > replayed.proof.toZxid && !options.allowAhead) {
       reject(candidate.file, `the snapshot contains changes up to ${hex64(reflectedZxid)}, after the requested point`)
-    } else return { tree, snapshot, rejected, ...replayed }
+    } else {
+      return { tree, snapshot, rejected, ...replayed }
+    }
   }
   const trusted = rejected.length === 0 && options.trustEmpty
   if (logs.length > 0 && (trusted || isInitialZxid(logs[0]!.nameZxid ?? -1n))) {

@@ -36,8 +36,9 @@ export function treeReach(restored: Restored, until: RestorePoint, zxid: bigint,
   const { kind, logs, logDir, layout, point } = input
   const loses = { uncounted: `transactions after ${hex64(zxid)} that are not in these files` }
   // A repository was judged when its files were fetched.
-  if (point?.behind !== undefined)
+  if (point?.behind !== undefined) {
     return { answer: 'unknown', why: point.behind, timeMs: point.timeMs, findings: [], loses }
+  }
   const hasNoLogs = logs?.length === 0 && (kind === 'directory' || logDir !== undefined)
   const isRestored = layout !== undefined && logDir === undefined && isFreshRestore(layout)
   const unknownLogs = isRestored

@@ -19,8 +19,9 @@ export interface UsableSnapshot {
  * it is damaged. Throws like `openTree`.
  */
 export async function usableSnapshot(input: DataInput): Promise<UsableSnapshot> {
-  if (input.kind === 'file' && !input.replayed)
+  if (input.kind === 'file' && !input.replayed) {
     return { snapshot: (await findSnapshots(input.location))[0]!, logs: [], reach: REACHED, findings: [] }
+  }
   // Without logs, the caller streams the file, so the tree need not fit into memory.
   const focus = input.logs.length === 0 ? { path: '/', children: false } : undefined
   const { tree, sources, zxid, snapshot, logs, digests, findings, replay, reach } = await openAnySize({

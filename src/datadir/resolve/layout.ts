@@ -166,8 +166,9 @@ function locateLogDir(
   if (config !== undefined && separate !== undefined) {
     if (isSamePath(config.dataDir, data.root)) return makeFact(separate, config.file)
     const moved = storeAt(relocate(separate, config.dataDir, data.root))
-    if (!isExplicit && isUnusedRestore(data, moved))
+    if (!isExplicit && isUnusedRestore(data, moved)) {
       return inferred(data.root, 'dataDir was restored and has no logs yet')
+    }
     // For a copy next to the original, relocation yields the original's log directory, which must not be used.
     if ((moved.isVersioned || moved.error) && moved.snapshots.length === 0 && !isSamePath(moved.root, separate)) {
       return inferred(moved.root, `dataLogDir=${separate} in ${config.file}, relocated like dataDir`)

@@ -126,7 +126,8 @@ function onlyOne(stores: readonly Store[]): Store | undefined {
 }
 
 function pairByContent(stores: readonly Store[]): Pair | undefined {
-  const [data, log] = [stores.find(isSeparateDataDir), stores.find(isSeparateLogDir)]
+  const data = stores.find(isSeparateDataDir)
+  const log = stores.find(isSeparateLogDir)
   if (stores.length !== 2 || data === undefined || log === undefined || isUnusedRestore(data, log)) return undefined
   // Different numbers, as in data1 and log2, suggest different members.
   const [a, b] = [data, log].map(({ root }) => resolve(root).replace(/\D/g, ''))

@@ -80,7 +80,9 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
         longest = Math.max(longest, part.view.getInt32(at), part.view.getInt32(dataAt))
         if (longest > settings.limit) oversizedAt ??= at + part.base
       }
-    } else if (part.kind === 'end') done = part
+    } else if (part.kind === 'end') {
+      done = part
+    }
   }
   const { end, compression, inputEnd } = done!
   // The file is compressed, but its last bytes pass the check for an uncompressed snapshot.

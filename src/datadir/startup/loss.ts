@@ -180,8 +180,9 @@ async function unappliedLosses(start: Start, known: readonly Loss[], options: Ju
   const audit = new WriteAudit(start, isUnordered ? 'unordered' : 'ordered')
   for (const { log } of replayed.logs) {
     for await (const batch of batchesOf(log, options)) {
-      for (let row = 0; row < batch.count; row++)
+      for (let row = 0; row < batch.count; row++) {
         audit.add(txnAt(batch, row), log.file, batch.base + batch.table[2 * row]!)
+      }
     }
   }
   const from = picked?.snapshot?.nameZxid ?? 0n

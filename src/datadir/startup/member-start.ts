@@ -61,10 +61,12 @@ const isEpochRefusal = ({ epochs }: Start): boolean => epochs?.outcome === 'refu
 /** Returns why the last zxid at startup, and therefore its epoch, cannot be trusted. Undefined if it is verified. */
 export function untrustedEpochReason(start: Start): Pick<Finding, 'code' | 'message' | 'file'> | undefined {
   const { refusal, empty, picked, replayed } = start
-  if (refusal !== null && !isEpochRefusal(start))
+  if (refusal !== null && !isEpochRefusal(start)) {
     return { ...refusal, message: `${refusal.message}: repair the data first` }
-  if (empty || replayed === null)
+  }
+  if (empty || replayed === null) {
     return { code: 'data.empty-start', message: 'there is no data from which to derive an epoch' }
+  }
   const damaged = replayed.logs.find(({ tail }) => tail === 'damaged')
   if (damaged !== undefined) {
     const { file } = damaged.log

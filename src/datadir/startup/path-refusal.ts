@@ -70,7 +70,8 @@ export function rootQuotaRefusal(tree: Tree, batch: RecordBatch, from: bigint, {
   if (zxid === undefined || zxid < from) return null
   for (let row = 0; row < batch.count; row++) {
     if (zxidAt(batch, row) !== zxid) continue
-    const [message, offset] = ['java.lang.IllegalArgumentException: Invalid path', batch.base + batch.table[2 * row]!]
+    const message = 'java.lang.IllegalArgumentException: Invalid path'
+    const offset = batch.base + batch.table[2 * row]!
     return { code: 'data.root-quota', message, file, offset, zxid, after: zxid - 1n }
   }
   return null

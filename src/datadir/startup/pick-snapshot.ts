@@ -129,8 +129,9 @@ async function tryLoad(
 /** Whether an intact snapshot loads in the same way with every release and setting. */
 function isOrdinary(tree: Tree, { digest, lastZxid }: LoadedSnapshot, settings: LoaderSettings): boolean {
   if (settings.longNames) {
-    if (settings.digests ? lastZxid !== null && digest === null : settings.lastZxidBlock && digest !== null)
+    if (settings.digests ? lastZxid !== null && digest === null : settings.lastZxidBlock && digest !== null) {
       return false
+    }
     if (!settings.digests && digest === null && lastZxid !== null && !settings.lastZxidBlock) return true
   }
   if (tree.lookup('/zookeeper/quota/zookeeper_limits') !== undefined) return false

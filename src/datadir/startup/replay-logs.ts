@@ -190,8 +190,9 @@ export async function replayLogs(
           at = apply(batch, at, checked.end, 1 + i)
           const { stop, expected } = kernel.state()
           if (!settings.digests || stop !== REPLAY.mismatch || firstMismatch !== null) continue
-          if (!matches(expected)) firstMismatch = mismatchAt(batch, at - 1)
-          else {
+          if (!matches(expected)) {
+            firstMismatch = mismatchAt(batch, at - 1)
+          } else {
             kernel.setMatching()
             if (expected === awaited?.value) snapshotMatches = true
           }

@@ -48,8 +48,9 @@ export async function unreadLogLosses(
       : ends?.firstZxid === log.nameZxid
         ? 'a server opens only one of the logs named at or below its starting zxid, and picks a different one'
         : 'a server does not open this log: its name is not the zxid of its first record'
-    if (misplaced.includes(log)) why = 'the log is in the snapshot directory, where the server does not read logs'
-    else if (start.empty && options.settings.ignoresLogs) {
+    if (misplaced.includes(log)) {
+      why = 'the log is in the snapshot directory, where the server does not read logs'
+    } else if (start.empty && options.settings.ignoresLogs) {
       why = 'with snapshot.trust.empty and no snapshot, 3.5.6 starts empty and does not read the logs (ZOOKEEPER-3644)'
     }
     losses.push({ file: log.file, ...found, silent: true, why })

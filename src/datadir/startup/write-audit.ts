@@ -91,8 +91,9 @@ export class WriteAudit {
     if (this.infersZnodes && !this.absent.has(parent) && this.tree.lookup(parent) === undefined) {
       this.missing({ ...origin, path: parent })
     }
-    if (body.kind === 'delete') this.deleted(path, origin.zxid)
-    else if (body.kind === 'setData' || body.kind === 'setACL') {
+    if (body.kind === 'delete') {
+      this.deleted(path, origin.zxid)
+    } else if (body.kind === 'setData' || body.kind === 'setACL') {
       if (!this.absent.has(path)) {
         if (!this.infersZnodes) return
         this.maybeEphemeral.add(path)
@@ -100,7 +101,9 @@ export class WriteAudit {
       this.missing(write)
     } else if (body.kind === 'create' && body.ephemeral) {
       if (this.sessions.has(session)) this.missing(write)
-    } else if (body.kind !== 'createTTL' || this.keepsTtls) this.missing(write)
+    } else if (body.kind !== 'createTTL' || this.keepsTtls) {
+      this.missing(write)
+    }
   }
 
   private missing(write: LostWrite): void {
@@ -115,8 +118,9 @@ export class WriteAudit {
 
   private forget(path: string, upTo: bigint): void {
     const later = this.absent.get(path)?.filter(({ zxid }) => zxid > upTo) ?? []
-    if (later.length > 0) this.absent.set(path, later)
-    else {
+    if (later.length > 0) {
+      this.absent.set(path, later)
+    } else {
       this.absent.delete(path)
       this.maybeEphemeral.delete(path)
     }

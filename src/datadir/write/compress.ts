@@ -7,8 +7,9 @@ export async function* compressPieces(
   compression: Compression,
 ): AsyncGenerator<Uint8Array> {
   // The compressors are imported on demand.
-  if (compression === 'none') yield* pieces
-  else if (compression === 'gzip') {
+  if (compression === 'none') {
+    yield* pieces
+  } else if (compression === 'gzip') {
     const { createGzip } = await import('node:zlib')
     const gzip = createGzip({ chunkSize: CHUNK_BYTES })
     feed(gzip, pieces).catch((error) => gzip.destroy(error))

@@ -46,10 +46,11 @@ export function startsWithConfig(zookeeper: string | undefined): boolean | undef
 /** Throws `usage`. */
 export function minorOf(zookeeper: string): number {
   const release = releaseOf(zookeeper)
-  if (release === undefined)
+  if (release === undefined) {
     throw new ZkopsError(
       'usage',
       `invalid ZooKeeper version "${zookeeper}": expected a release line from ${KNOWN_RELEASES}`,
     )
+  }
   return release.minor
 }

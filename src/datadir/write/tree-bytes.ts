@@ -87,7 +87,10 @@ function layOut(
 ): Layout {
   const view = new DataView(batch.memory.buffer, 0, batch.sizeBytes)
   const ends: number[] = []
-  let [next, nextBytes, at, pieceAt] = [from, 0, 0, 0]
+  let next = from
+  let nextBytes = 0
+  let at = 0
+  let pieceAt = 0
   for (; next < rows.length && !batch.isFull(); next++) {
     const row = rows[next]!
     const pathBytes = kernel.copyPath(row, view, at + 4)

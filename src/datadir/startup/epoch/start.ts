@@ -49,8 +49,9 @@ export function simulateEpochCheck(
     if (tmp.state === 'value') {
       current = tmp.value
       notes.push(`currentEpoch.tmp found. Setting current epoch to ${current}.`)
-    } else if (rules === 'marker' && files.updating) current = zxidEpoch
-    else {
+    } else if (rules === 'marker' && files.updating) {
+      current = zxidEpoch
+    } else {
       const message = `The current epoch, ${javaHex(current)}, is older than the last zxid, ${BigInt.asIntN(64, lastZxid)}`
       return { outcome: 'refuses', why: 'current-behind', message, file: `${directory}/currentEpoch` }
     }
