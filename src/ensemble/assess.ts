@@ -103,8 +103,9 @@ export async function storedLogin(target: Target): ReturnType<NonNullable<Observ
 function quorumRules({ membership, members }: Overview, { servers }: Target): Membership | null {
   if (membership !== null && membership.from !== 'voting-view') return membership
   const groups = groupBy(servers, ({ group }) => (group === null ? undefined : String(group)))
-  if (groups.size === 0 && (membership !== null || !members.some(({ address }) => address.loopbackOnly)))
+  if (groups.size === 0 && (membership !== null || !members.some(({ address }) => address.loopbackOnly))) {
     return membership
+  }
   const entries = servers.map(
     ({ id, host, ports, role }) => `server.${id}=${hostPort({ host, port: ports.quorum })}:${ports.election}:${role}`,
   )

@@ -67,8 +67,9 @@ export function flagSourceOf(facts: string): string {
 export function regeneratedFrom(facts: string, recreated: boolean): string | undefined {
   const [file = '', source, image] = ['file', 'source', 'image'].map((name) => factOf(facts, name))
   const place = IMAGES[image ?? '']
-  if (image === 'pravega' || image === 'strimzi' || image === 'confluent')
+  if (image === 'pravega' || image === 'strimzi' || image === 'confluent') {
     return `is regenerated at every start. Edit ${place}`
+  }
   if (source !== undefined) {
     return `is regenerated from ${source} at every start. Edit the ConfigMap or the host file that is mounted there`
   }

@@ -67,7 +67,8 @@ export function cutOffError(): ZkopsError {
 /** Returns advice for an ensemble in which no quorum is visible. */
 export function noQuorumHint(observed: Observed): string {
   if (isCutOff(observed)) return cutOffHint(observed)
-  const [unreached, voting] = [unreachedVoters(observed), votingMembers(observed.members, observed.membership)]
+  const unreached = unreachedVoters(observed)
+  const voting = votingMembers(observed.members, observed.membership)
   if (voting.length > 1 && voting.every(({ answer }) => answer !== null)) return ALL_RUNNING_HINT
   const keepData = `Do not wipe a data directory to make a server start. ${RECOVER_HINT}`
   const remedy = platformRemedy(unreached.length > 0 ? unreached : voting)

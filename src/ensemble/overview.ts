@@ -106,7 +106,8 @@ export function votesOf(members: readonly ObservedMember[], membership: Ensemble
   const weight = (member: ObservedMember) => Number(membership?.weights.get(sid(member)) ?? 1)
   // The leader does not report which voters are synced, so those with the lowest weights are assumed.
   const hidden = voting.filter((member) => stateOf(member) === 'unknown').sort((a, b) => weight(a) - weight(b))
-  const [seen, unseen] = [servingVoters.length, hidden.length + unlisted]
+  const seen = servingVoters.length
+  const unseen = hidden.length + unlisted
   const syncedCount = syncedVoters(members, membership)
   // The members' own responses are more recent than the leader's count of them.
   const serving = unseen === 0 || syncedCount === null ? seen : Math.min(Math.max(seen, syncedCount), seen + unseen)

@@ -34,8 +34,9 @@ export function markUnreachable(
   const mayServe = (member: ObservedMember): boolean => {
     const votes = voting.includes(member)
     // The platform is doubted only if no other unresponsive member can account for the quorum or the leader's count.
-    if (isStopped(member) && (votes ? voting : observers).some((other) => isSilent(other) && !isStopped(other)))
+    if (isStopped(member) && (votes ? voting : observers).some((other) => isSilent(other) && !isStopped(other))) {
       return false
+    }
     if (votes && quorumConfirmed) return true
     if (isStalled(member) || (!votes && !observers.includes(member))) return false
     const synced = votes ? syncedVoters(members, membership) : syncedObservers(members)

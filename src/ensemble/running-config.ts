@@ -67,8 +67,9 @@ export async function runningConfig(options: LiveOptions, signal: AbortSignal): 
   const { name, overview, findings } = await observeFound(found, { observers: true, access, signal })
   const up = overview.members.filter(({ answer }) => answer !== null)
   const down = overview.members.filter(({ answer }) => answer === null)
-  if (up.length === 0)
+  if (up.length === 0) {
     throw noAnswerError(name, { ...overview, members: await markTlsProblems(down, access) }, found.target.flags)
+  }
   const lines = new Set(up.map(({ answer }) => releaseOf(answer?.version ?? '')?.line ?? null))
   return {
     name,

@@ -86,8 +86,9 @@ function unusable(
   const unset = store.password() === null
   const error = (why: string, hint: string): ZkopsError =>
     new ZkopsError('input.tls', `cannot use the ${role} store ${file}: ${why}`, { file, hint })
-  if (state === 'password')
+  if (state === 'password') {
     return error(unset ? 'it needs a password' : 'the password is incorrect', `Set ${key}.password in ${source}.`)
+  }
   if (state === 'key-password') return error(why, `Set zookeeper.ssl.key.password in ${source}.`)
   return error(why, hint === undefined ? `Check ${key}.location in ${source}.` : `${hint} ${quoted(file)}`)
 }

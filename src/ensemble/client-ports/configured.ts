@@ -59,8 +59,9 @@ export function configuredPorts(sources: PortSources): readonly ClientPort[] {
       return presumed === null || member.answer?.settings.has(PORT_KEYS[kind]) ? [] : at(presumed, 'possible')
     }
     const binding = listener.host === undefined || listener.host === host ? 'wildcard' : hostKind(listener.host)
-    if (isMapped || (binding === 'loopback' && hostKind(host) !== 'loopback' && !isRelayed))
+    if (isMapped || (binding === 'loopback' && hostKind(host) !== 'loopback' && !isRelayed)) {
       return at(listener.port, 'none')
+    }
     if (isBehindContainer) return at(listener.port, kind === queried ? 'expected' : 'possible')
     const isBindingKnown = !listener.isUncertain && (kind === queried || sources.fileSetting !== undefined)
     return at(listener.port, isBindingKnown && binding === 'wildcard' ? 'required' : 'expected')

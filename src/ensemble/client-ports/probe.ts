@@ -40,8 +40,9 @@ export async function probeCommand({ host, port, tls }: Endpoint, options: Excha
   } catch (error) {
     if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
     if (error.code === 'server.tls') return { outcome: 'mismatch', detail: error.message }
-    if (error.code !== 'server.timeout')
+    if (error.code !== 'server.timeout') {
       return connectFailure(error.message, error instanceof RelayError ? error : error.cause)
+    }
     const awaited = error instanceof StalledError ? 'reply' : 'connection'
     return { outcome: 'silent', detail: `no ${awaited} within ${options.timeoutMs} ms` }
   }
@@ -60,8 +61,9 @@ export async function probeTls(endpoint: Endpoint, options: TlsProbeOptions): Pr
   const isAnonymous = endpoint.tls?.cert === undefined
   const closeIfAsked = isAnonymous && !isVerified && !isCertificateOptional
   const served = await servedChain(endpoint, { ...options, command: 'srvr', closeIfAsked })
-  if (served.state !== 'tls')
+  if (served.state !== 'tls') {
     return served.state === 'plain' ? { outcome: 'closed' } : connectFailure(served.why, served.cause)
+  }
   const { chain, replied } = served
   if (isVerified) return { outcome: 'answered', chain }
   if (isAnonymous && !replied) return { outcome: 'presented', chain }

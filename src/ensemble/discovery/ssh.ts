@@ -34,8 +34,9 @@ export async function discoverThroughSsh(address: SshAddress, search: Search): P
 }
 
 function loginHint(address: SshAddress, sudo: boolean): string {
-  if (address.port === DEFAULT_PORTS.client)
+  if (address.port === DEFAULT_PORTS.client) {
     return 'The port in an ssh:// address is that of sshd. zkops finds the client port.'
+  }
   const command = sshExec(address, address.host, false)
   return `Name another member if that host is down, or check that this works without a prompt: ${command} ${sudo ? 'sudo -n ' : ''}true`
 }

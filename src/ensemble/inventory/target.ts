@@ -136,8 +136,9 @@ const discovery = () => import('../discovery/discover.ts')
 async function selectedBase(options: LiveOptions, search: SearchContext): Promise<FoundBase> {
   const choice = selectTargetSource(options, search.environment)
   if (choice.kind === 'connect') return { base: baseOfConnect(choice.connect), findings: [] }
-  if (choice.kind === 'host')
+  if (choice.kind === 'host') {
     return { base: await (await discovery()).baseOfAddress(choice.address, options), findings: [] }
+  }
   if (choice.kind === 'ensemble') return ensembleBase(choice.name, options, search)
   const [{ readMember }, { baseOfConfig }] = await Promise.all([
     import('../../config/files/read-member.ts'),
@@ -162,8 +163,9 @@ async function ensembleBase(name: string | null, options: LiveOptions, search: S
   const inventory = file === undefined ? undefined : (await import('./read.ts')).readInventory(file)
   if (name !== null && given === undefined && !inventory?.names.includes(name)) {
     const sandbox = await (await import('./sandbox-ensemble.ts')).sandboxEnsemble(name)
-    if (sandbox !== undefined)
+    if (sandbox !== undefined) {
       return { base: baseOfEnsemble(sandbox.file, sandbox.ensemble), findings: [], isSandbox: true }
+    }
   }
   if (file === undefined || inventory === undefined) {
     throw new ZkopsError('usage', `cannot find ensemble ${name}: no ${INVENTORY_NAME} was found`, {
@@ -234,8 +236,9 @@ export function passwordIn(file: string): string {
 
 /** Any text is a valid password, so likely mistakes are reported but not corrected. */
 function checkedPassword(password: string, source: string): string {
-  if (password === '') warn(`the password in ${source} is empty.`)
-  else if (password !== password.trim()) {
+  if (password === '') {
+    warn(`the password in ${source} is empty.`)
+  } else if (password !== password.trim()) {
     const where = password === password.trimEnd() ? 'starts' : 'ends'
     warn(`the password in ${source} ${where} with whitespace. Remove it unless it is part of the password.`)
   }

@@ -174,10 +174,11 @@ function verify(owner: Endpoint, side: Side, verifier: Endpoint, now: number): r
   const view = { policy: disk?.policy ?? BASIC_POLICY, trusted, peer: disk?.peers.get(owner.member.id) }
   const problem = worstOf(judgePeer(chain, side, view, now))
   if (problem.answer === 'yes') return gaps
-  if (problem.fault === 'untrusted' && verifier.restarted)
+  if (problem.fault === 'untrusted' && verifier.restarted) {
     return [
       blame(verifier, owner, `would load a trust store without the issuer ${oneLine(chain.at(-1)!.issuer)}`, problem),
     ]
+  }
   const source = owner.restarted
     ? `would load a certificate from ${keyStore!.location.value}`
     : 'presents a certificate'

@@ -75,13 +75,18 @@ async function probe(members: readonly PathMember[], options: PathOptions): Prom
   for (const links of groupBy(tried, ({ from, to, port }) => `${from} ${to} ${port}`).values()) {
     const link = links[0]!
     const index = members.findIndex(({ id }) => String(id) === link.to)
-    const [from, to] = [Number(link.from), members[index]!]
+    const from = Number(link.from)
+    const to = members[index]!
     const working = links.find((one) => isUsable(one, to))
-    if (working !== undefined) passed.push(working)
-    else if (link.outcome === 'failed') unchecked.set(from, `the probe failed: ${link.detail}`)
-    else if (to.assumed && !tried.some((one) => one.to === link.to && one.outcome === 'open')) {
+    if (working !== undefined) {
+      passed.push(working)
+    } else if (link.outcome === 'failed') {
+      unchecked.set(from, `the probe failed: ${link.detail}`)
+    } else if (to.assumed && !tried.some((one) => one.to === link.to && one.outcome === 'open')) {
       unchecked.set(from, `server ${to.id} does not report its addresses, and those in zkops.yaml do not respond`)
-    } else faults.push(faultOf(link, results[index]!))
+    } else {
+      faults.push(faultOf(link, results[index]!))
+    }
   }
   const names = await nameFaults(probes)
   const misdirected = await misdirectedLinks(probes, names, options.signal)

@@ -90,7 +90,8 @@ async function diskOf(
     readStores(config, release, host, 'ssl.quorum.'),
     resolvePeers([config, ...members.flatMap((one) => one.config ?? [])], host, signal, planned),
   ])
-  const [sslQuorum, portUnification] = [isEnabled(config, 'sslQuorum'), isEnabled(config, 'portUnification')]
+  const sslQuorum = isEnabled(config, 'sslQuorum')
+  const portUnification = isEnabled(config, 'portUnification')
   return { sslQuorum, portUnification, policy: tlsPolicy(config, release), stores, peers }
 }
 

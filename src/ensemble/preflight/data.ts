@@ -69,7 +69,8 @@ function versionDirectoriesOf(evidence: DataEvidence): Record<'snapshots' | 'log
 export function judgeDataDirectory(evidence: DataEvidence, stop: StopVerdict): Outcome {
   const { id, answer, survey } = evidence
   const compared = KEYS.map((key) => {
-    const [used, next] = [pathInUse(evidence, key), nextDirectories(evidence)[key === 'dataDir' ? 'snapshots' : 'logs']]
+    const used = pathInUse(evidence, key)
+    const next = nextDirectories(evidence)[key === 'dataDir' ? 'snapshots' : 'logs']
     if (used === undefined || next === undefined) return undefined
     if (posix.resolve(used) === posix.resolve(next.path)) return 'same'
     const [before, after] = [survey.directories.find(({ path }) => path === used), next].map(dataNames)
@@ -134,8 +135,9 @@ export function judgeDataFiles(evidence: DataEvidence): Outcome {
       : rejected(cause)
 
   const [mixed] = settings.checksMixed ? mixedDirectories(versionDirs) : []
-  if (mixed !== undefined)
+  if (mixed !== undefined) {
     return rejectedByRelease(`${mixed.path} has ${mixed.kind}, which belong in the other directory`)
+  }
   const logs = logsIn(versionDirs.logs, settings.longNames)
   const snapshots = snapshotsIn(versionDirs.snapshots, settings.longNames)
   if (snapshots.length === 0 && needsSnapshot(logs, settings)) {

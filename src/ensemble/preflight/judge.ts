@@ -82,8 +82,9 @@ export function judgeMember(
     ...(votes && { 'data-directory': withData((one) => judgeDataDirectory(one, stop)) }),
     'data-files': withData(judgeDataFiles),
   }
-  if (stop.answer === 'no')
+  if (stop.answer === 'no') {
     Object.assign(outcomes, mustNotStop(evidence, stop, outcomes['data-files']!, target?.flags ?? ''))
+  }
   if (storesMembership || (typeof next !== 'string' && migratesToDynamicFile(next, release))) {
     outcomes['config-directory'] = withConfig((one) => judgeConfigDirectory(id, one))
   }

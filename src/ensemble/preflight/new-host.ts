@@ -65,11 +65,12 @@ function occupant({ id, confDir, dataDir, sharesHost }: HostNeeds, host: NewHost
   if (isOwn && data === undefined) return undefined
   const otherServer = sharesHost ? undefined : host.otherServers[0]
   const running = host.isRunning && !host.runsSample ? (otherServer ?? confDir) : otherServer
-  if (running !== undefined)
+  if (running !== undefined) {
     return [
       'running-server',
       `already runs a ZooKeeper server (${running}). Check the host name, or choose another host`,
     ]
+  }
   const others = 'Check the host name, or set other directories (config, dataDir, dataLogDir) for it in zkops.yaml'
   if (data !== undefined) return ['not-empty', `has the data of another server in ${data}. ${others}`]
   if (stoppedServer !== undefined && !sharesHost) {
@@ -121,8 +122,9 @@ function missingResource({ confDir, dataDir, logDir, ports, snapshotBytes }: Hos
   // A name may resolve to any address of the host.
   const isTaken = (wanted: HostPort): boolean => host.listeners.some((other) => portsConflict(other, wanted) !== false)
   const taken = host.isRunning ? undefined : ports.find(isTaken)
-  if (taken !== undefined)
+  if (taken !== undefined) {
     return ['host', `has another process on port ${taken.port}. Free the port, or choose another`]
+  }
   if (host.unmounted !== undefined) {
     return [
       'disk',

@@ -117,8 +117,9 @@ export function judgeConfig(next: NextStart, id: number, release: Release, myid:
   const { config, dynamic } = next
   if (dynamic === undefined) return unknown(`cannot read ${config.dynamic!.file}`)
   const { serverError } = predictVerdict(config.file, viewOf(next, id, myid), release)
-  if (serverError === null)
+  if (serverError === null) {
     return passIfExamined([{ subject: config.file }, checkItem('myid', myid !== undefined, 'cannot read myid')])
+  }
   if (DEPENDS_ON_JVM.test(serverError)) return unknown('the result depends on the class path or JVM flags')
   if (serverError.includes(PLACEHOLDER_ADDRESS)) return unknown('the result depends on name resolution')
   const problem = `server ${id} would not start, because ZooKeeper ${release.name} rejects ${config.file}: ${serverError}`
@@ -202,8 +203,9 @@ export function judgeAccess(id: number, survey: Survey, next: NextStart | string
   const absent = securityFiles(next, release).find(
     (path) => survey.absent.includes(path) && !quorumStores.includes(path),
   )
-  if (absent)
+  if (absent) {
     return no('config.rejected', `${absent} does not exist on server ${id}`, 'Install the file, or correct its path')
+  }
   return passIfExamined(
     paths.map((path) => checkItem(path, survey.paths.get(path)?.readable.answer === 'yes', SETUP_GAPS.noUser)),
   )

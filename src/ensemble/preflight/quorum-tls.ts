@@ -48,8 +48,9 @@ export function judgeQuorumTls(evidence: readonly QuorumTls[], restarts: readonl
     )
     // Starting a member that is not serving cannot cause a loss of quorum.
     const [risk] = steps.flatMap((step) => step.faults)
-    if (risk !== undefined)
+    if (risk !== undefined) {
       answers.push(answerFor(risk.member, { ...no('quorum-tls', risk.message, ''), tolerated: true }))
+    }
     return { answers, repairNeedsOutage: false }
   }
   const persistent = faults.find(({ repairedByRestart }) => !repairedByRestart)

@@ -65,7 +65,8 @@ export function compareLogin(before: NonNullable<Baseline['login']>, failure: Zk
  * only if no transaction can explain it. `peers` are the present samples of the other members.
  */
 export function compareData(before: DataSample, after: DataSample, peers: readonly DataSample[]): Comparison {
-  const [from, to] = [BigInt(before.zxid), BigInt(after.zxid)]
+  const from = BigInt(before.zxid)
+  const to = BigInt(after.zxid)
   // The first zxid of an epoch is not a transaction, so a member may report an earlier one for the same tree.
   if (to < from && counterOf(from) > 0n) return different(`its zxid went back from ${hex64(from)} to ${hex64(to)}`)
   for (const [path, old] of Object.entries(before.parents ?? {})) {

@@ -78,8 +78,9 @@ function pemEvidence(output: string, hasPassword: boolean): StoreEvidence {
   const file = { outcome, kind: 'PEM', hasPaddedBlock: isKeyPadded || text !== output } as const
   if (found === null || outcome.state !== 'opened') return file
   const evidence = { ...file, pemKey: { label: found[1]!, header: found[2]!, hasPassword } }
-  if (/bad decrypt|wrong password|pbe crypt error|decrypt_d2i.*decode error/.test(text))
+  if (/bad decrypt|wrong password|pbe crypt error|decrypt_d2i.*decode error/.test(text)) {
     return { ...evidence, key: 'locked' }
+  }
   if (!text.includes('-----END PUBLIC KEY')) return evidence
   const expected = String(outcome.own[0]?.publicKey.export({ type: 'spki', format: 'pem' }))
   return { ...evidence, key: text.replaceAll('\r', '').includes(expected) ? 'matches' : 'differs' }
@@ -88,8 +89,9 @@ function pemEvidence(output: string, hasPassword: boolean): StoreEvidence {
 /** keytool and openssl refuse to store a key with the certificate of another. */
 function keytoolEvidence(text: string): StoreEvidence {
   if (text.includes('password was incorrect')) return { outcome: { state: 'password', why: 'incorrect password' } }
-  if (/keystore format|EOFException|but is empty/.test(text))
+  if (/keystore format|EOFException|but is empty/.test(text)) {
     return { outcome: { state: 'damaged', why: 'the store is corrupt' } }
+  }
   const kind = /^Keystore type: (\w+)/m.exec(text)?.[1]?.toUpperCase()
   if (kind !== 'JKS' && kind !== 'PKCS12') return unknown('keytool cannot read the file')
   const entries = text.split(/^Alias name: /m).slice(1)

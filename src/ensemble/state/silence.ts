@@ -83,8 +83,9 @@ export async function silenceHealth(options: SilenceOptions): Promise<SilenceRes
     if (active === undefined) return { ensemble, file, silence: null, scope: null }
     return { ensemble, file: active.file, silence: active.silence, scope: scopeOf(active.addresses) }
   }
-  if (why === undefined || why.trim() === '')
+  if (why === undefined || why.trim() === '') {
     throw new ZkopsError('usage', '--for requires --why with the reason for the maintenance window')
+  }
   if (forMs > MAX_WINDOW_MS) throw new ZkopsError('usage', 'a maintenance window cannot be longer than seven days')
   const now = Date.now()
   const silence = {
@@ -129,9 +130,11 @@ async function writeWindow(
 /** An ended window stays stored, because it explains the restarts that the next check finds. A damaged `own` is removed. */
 async function endWindows(windows: readonly StoredWindow[], target: Target, own?: string): Promise<void> {
   for (const { file, silence, expired, addresses } of windows) {
-    if (silence !== null) await writeWindow(file, { ...silence, until: new Date().toISOString() }, addresses, target)
-    else if (file === own && expired === undefined)
+    if (silence !== null) {
+      await writeWindow(file, { ...silence, until: new Date().toISOString() }, addresses, target)
+    } else if (file === own && expired === undefined) {
       await rm(file, { force: true }).catch((error) => Promise.reject(notWritable('remove', file, error)))
+    }
   }
 }
 

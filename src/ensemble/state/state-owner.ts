@@ -47,7 +47,8 @@ export function stateFileFor(target: Target, given: string | undefined, server?:
   if (given !== undefined || target.ensemble === null) return given
   const selected = ownerOf(target)
   const name = server === undefined ? target.ensemble : `${target.ensemble}.server-${server}`
-  const [first, own] = [stateFileOf(name), stateFileOf(`${name}@${sha256(selected.inventory!).slice(0, 8)}`)]
+  const first = stateFileOf(name)
+  const own = stateFileOf(`${name}@${sha256(selected.inventory!).slice(0, 8)}`)
   const others = storedFiles().filter((file) => basename(file).startsWith(`${name}@`))
   const isOwn = (file: string): boolean => {
     const stored = ownedIn(file)

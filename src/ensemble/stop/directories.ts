@@ -55,7 +55,8 @@ export function directoriesInUse(server: SurveyedServer, release: Release): Used
     return survey.directories.find(({ path }) => used !== undefined && posix.resolve(path) === posix.resolve(used))
   })
   const observed = usedSnapshots ?? (configured.snapshots === configured.logs ? usedLogs : undefined)
-  const [snapshots, logs] = [observed ?? configured.snapshots, usedLogs ?? configured.logs]
+  const snapshots = observed ?? configured.snapshots
+  const logs = usedLogs ?? configured.logs
   const isAssumed = (usedSnapshots === undefined || usedLogs === undefined) && predatesConfig(survey)
   return snapshots && logs && { snapshots, logs, isAssumed }
 }

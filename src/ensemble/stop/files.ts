@@ -64,8 +64,9 @@ export function judgeFiles(evidence: FileEvidence): FilesVerdict {
   const { answer, survey, release, loaded } = evidence
   if (!seesOwnFiles(evidence)) return { answer: 'unknown', why: 'its data directory was not found' }
   const used = directoriesInUse(evidence, release)
-  if (used?.snapshots.dataFiles === undefined || used.logs.dataFiles === undefined)
+  if (used?.snapshots.dataFiles === undefined || used.logs.dataFiles === undefined) {
     return { answer: 'unknown', why: 'cannot list the data directory' }
+  }
   const zxid = servedZxid(answer)
   // A process that is only starting has nothing in memory that it did not read from its files.
   if (zxid === undefined && !survey.process?.openLogs.length) return { answer: 'unknown', why: 'its zxid is unknown' }

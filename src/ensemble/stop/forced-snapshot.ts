@@ -68,21 +68,24 @@ export function snapshotRefusal(
 
 function stateRefusal(member: SnapshotMember, writes: number): Refusal | undefined {
   const { id, answer, survey, used } = member
-  if (!isServing(member))
+  if (!isServing(member)) {
     return refusal(
       'no-quorum',
       `server ${id} is not known to serve, so it cannot be made to write a snapshot. Restore the quorum, or access to its client port`,
     )
-  if (predatesConfig(survey) && !used!.isAssumed && ![survey!.dataDir, survey!.dataLogDir].includes(used!.snapshots))
+  }
+  if (predatesConfig(survey) && !used!.isAssumed && ![survey!.dataDir, survey!.dataLogDir].includes(used!.snapshots)) {
     return refusal(
       'config',
       `server ${id} writes to ${used!.snapshots.path}, which its zoo.cfg no longer names. Restore the setting`,
     )
-  if (isInQuorum(member) && counterOf(answer!.zxid ?? 0n) + BigInt(writes) >= MAX_COUNTER)
+  }
+  if (isInQuorum(member) && counterOf(answer!.zxid ?? 0n) + BigInt(writes) >= MAX_COUNTER) {
     return refusal(
       'unsafe',
       'the zxid counter would overflow and cause an election. Save the tree with "zkops znode export"',
     )
+  }
   return undefined
 }
 
@@ -91,14 +94,16 @@ function diskRefusal({ id, answer, used }: SnapshotMember, writes: number): Refu
   const metric = (name: string): number => answer?.metrics.get(name) ?? 0
   const snapshotBytes = metric('approximate_data_size') + ZNODE_BYTES * metric('znode_count')
   const isShared = used.snapshots.disk?.totalBytes === used.logs.disk?.totalBytes
-  const [forSnapshots, forLogs] = [SNAPSHOTS * snapshotBytes, FAILED_WRITE_BYTES * writes]
+  const forSnapshots = SNAPSHOTS * snapshotBytes
+  const forLogs = FAILED_WRITE_BYTES * writes
   for (const directory of [used.snapshots, used.logs]) {
     const { store, disk } = directory
-    if (store.writable.answer === 'no' && !store.isMissing)
+    if (store.writable.answer === 'no' && !store.isMissing) {
       return refusal(
         'disk',
         `server ${id} cannot write to ${store.path}, and would exit: ${store.writable.why}. Make it writable`,
       )
+    }
     const needed = isShared ? forSnapshots + forLogs : directory === used.logs ? forLogs : forSnapshots
     // Each round creates a snapshot and a log.
     const lacksInodes = (disk?.freeInodes ?? Infinity) < 2 * (SNAPSHOTS + 1)

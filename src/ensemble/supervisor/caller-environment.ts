@@ -48,11 +48,12 @@ function withoutLauncher(server: Environment, confDir: string | undefined): Reco
     replace('SERVER_JVMFLAGS', serverFlags.replace(DEFAULT_HEAP, ''))
     replace('CLIENT_JVMFLAGS', clientFlags.replace(DEFAULT_HEAP, ''))
   }
-  if (server.KAFKA_LOG4J_OPTS)
+  if (server.KAFKA_LOG4J_OPTS) {
     replace('KAFKA_LOG4J_OPTS', server.KAFKA_LOG4J_OPTS.replace(/^-Dkafka\.logs\.dir=\S*/, ''))
+  }
   // Both launchers find their libraries relative to their own directory.
   const isOwn = (entry: string): boolean => entry === confDir || entry.includes('/bin/../')
-  if (classPath)
+  if (classPath) {
     replace(
       'CLASSPATH',
       classPath
@@ -60,6 +61,7 @@ function withoutLauncher(server: Environment, confDir: string | undefined): Reco
         .filter((entry) => !isOwn(entry))
         .join(':'),
     )
+  }
   return caller
 }
 

@@ -18,8 +18,9 @@ const isAtRest = ({ activeState }: Unit): boolean => activeState === 'inactive' 
 export function whyUnseen({ state, process, files }: Survey, responds: boolean): string | undefined {
   if (state === 'unknown') return 'the user of exec cannot see its process'
   if (process !== undefined) return undefined
-  if (responds)
+  if (responds) {
     return 'it responds, but its host has no such process: it may be embedded in another program, or in a container'
+  }
   return files.config === undefined ? 'its host shows no such server' : undefined
 }
 

@@ -65,8 +65,9 @@ async function podActions(container: Container, subject: Subject, signal: AbortS
   const dataDir = survey?.dataDir?.path ?? subject.executor.dataDir
   const dataLogDir = survey?.dataLogDir?.path ?? subject.executor.dataLogDir
   const pod = await podHold({ ...subject.executor, dataDir, dataLogDir }, signal).catch(nullOnFailure)
-  if (pod == null)
+  if (pod == null) {
     return { doubt: `${container.name} is not known to be a pod of a StatefulSet with its data on a claim` }
+  }
   if (pod.isHeld) return { doubt: `pod ${container.name} is held without its server` }
   return { restart: derivedAction('restart', container.command('delete', 'pod', container.name), subject) }
 }

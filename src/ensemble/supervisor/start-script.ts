@@ -64,8 +64,9 @@ export function scriptActions(
 
   async function stop(startsAgain: boolean, signal: AbortSignal): Promise<void> {
     const { process, state, installation } = await surveyNow(signal)
-    if (state === 'unknown')
+    if (state === 'unknown') {
       throw new ZkopsError('stopped.command', `cannot see the process of server ${route.executor.id}`)
+    }
     if (process === undefined) return
     const note = `${launch.config}\n${JSON.stringify(launch)}`
     const size = Buffer.byteLength(note)

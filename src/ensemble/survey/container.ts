@@ -88,7 +88,8 @@ export async function preludeOf(
   const problem = [changes, ...copies].find((output) => output.problem !== undefined)?.problem
   if (problem !== undefined) return new ZkopsError('stopped.command', problem)
   const writes = paths.flatMap((path, i) => {
-    const [content, file] = [fileInTar(copies[i]!.text), quoted(path)]
+    const content = fileInTar(copies[i]!.text)
+    const file = quoted(path)
     // In the image, the path may be a link into a volume.
     const prepare = `mkdir -p ${quoted(posix.dirname(path))} && { [ ! -h ${file} ] || rm ${file}; }`
     return content === undefined ? [] : [`${prepare} && printf '${printfFormat(content)}' >${file} || exit`]

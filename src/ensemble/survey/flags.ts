@@ -7,8 +7,9 @@ const MAX_VALUE_LENGTH = 4096
 /** The variables that the launcher's files assign, overridden by those of the environment. */
 export function variablesOf(launcherText: string, environment: readonly string[]): ReadonlyMap<string, string> {
   const variables = new Map<string, string>()
-  for (const [, name, value] of launcherText.matchAll(ASSIGNMENT))
+  for (const [, name, value] of launcherText.matchAll(ASSIGNMENT)) {
     variables.set(name!, expand(value!, variables).slice(0, MAX_VALUE_LENGTH))
+  }
   for (const line of environment) variables.set(line.split('=', 1)[0]!, line.slice(line.indexOf('=') + 1))
   return variables
 }

@@ -95,8 +95,9 @@ export async function locateDirectories(
     'Set the right dataDir, dataLogDir or config in zkops.yaml. If its zoo.cfg was edited, revert that, or activate it with "zkops roll restart".'
   const message = `the inventory contradicts the host of server ${id}: ${conflict}`
   if (isChange) throw new ZkopsError('refused.directories', message, { hint })
-  if (mixesInstallations(server, survey))
+  if (mixesInstallations(server, survey)) {
     throw new ZkopsError('usage', `the data directories of server ${id} are unknown: ${conflict}`, { hint })
+  }
   warn(`${message}. The paths of the inventory are read. ${hint}`)
   return { ...located, dataDir }
 }

@@ -228,7 +228,8 @@ function processOf(detail: (kind: string) => string, text: (kind: string) => str
     const digits = new RegExp(`^${name}\\s+(\\d+)`, 'm').exec(text('status'))?.[1]
     return digits === undefined ? undefined : Number(digits)
   }
-  const [bootSeconds, swappedKib] = [field('btime'), field('VmSwap:')]
+  const bootSeconds = field('btime')
+  const swappedKib = field('VmSwap:')
   const ticks = detail('stat').split(' ')[START_FIELD]
   return {
     pid: Number(detail('process')),
