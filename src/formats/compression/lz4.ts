@@ -9,7 +9,8 @@ const MIN_MATCH = 4
 /** Returns null unless the block is well-formed and decompresses to exactly `size` bytes. */
 export function decodeLz4Block(input: Uint8Array, size: number): Uint8Array | null {
   const output = new Uint8Array(size)
-  let [at, written] = [0, 0]
+  let at = 0
+  let written = 0
   const length = (nibble: number): number => {
     let sum = nibble
     for (let more = nibble === 15; more && at < input.length; more = input[at++] === 255) sum += input[at]!

@@ -82,8 +82,9 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
         if (!isStreamStart) yield { kind: 'lost', from: lostFrom, to: offset }
         lostFrom = undefined
       }
-      if (intact === null) drop(HEADER_BYTES)
-      else {
+      if (intact === null) {
+        drop(HEADER_BYTES)
+      } else {
         const length = lengthAt(0)!
         drop(4 + length)
         started = true

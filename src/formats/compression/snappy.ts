@@ -36,7 +36,9 @@ export function snappyDecoder(): SnappyDecoder {
       const larger = new Uint8Array(2 * (kept + piece.length))
       larger.set(pending)
       buffer = larger
-    } else buffer.copyWithin(0, pending.byteOffset, pending.byteOffset + kept)
+    } else {
+      buffer.copyWithin(0, pending.byteOffset, pending.byteOffset + kept)
+    }
     buffer.set(piece, kept)
     pending = buffer.subarray(0, kept + piece.length)
   }
@@ -129,7 +131,8 @@ export function decodeSnappyBlock(input: Uint8Array, offset = 0, limit = MAX_BLO
     // The ranges may overlap: a copy with a short distance repeats its own output.
     for (let end = Math.min(out + length, limit); out < end; out++) output[out] = output[out - distance]!
   }
-  if (out !== output.length)
+  if (out !== output.length) {
     throw new FormatError('short', 'the snappy block is shorter than its declared size', offset + at)
+  }
   return output
 }

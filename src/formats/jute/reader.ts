@@ -59,8 +59,9 @@ export function juteReader(input: Uint8Array, from = 0, to = input.length): Jute
       const count = this.int()
       if (count === -1) return null
       // Each element takes at least 4 bytes, so the remaining input bounds the count.
-      if (count * 4 > to - at)
+      if (count * 4 > to - at) {
         throw new FormatError('short', `expected ${count} elements, only ${to - at} bytes left`, at)
+      }
       return Math.max(0, count)
     },
   }

@@ -86,8 +86,9 @@ function firstIrregularStep(view: DataView, table: Uint32Array, row: number, cou
   const counter = (rowIndex: number) => view.getUint32(table[2 * rowIndex]! + 28)
   const epoch = (rowIndex: number) => view.getUint32(table[2 * rowIndex]! + 24)
   let current = row
-  while (current < count && counter(current) === counter(current - 1) + 1 && epoch(current) === epoch(current - 1))
+  while (current < count && counter(current) === counter(current - 1) + 1 && epoch(current) === epoch(current - 1)) {
     current++
+  }
   return Math.min(current, count)
 }
 

@@ -24,7 +24,8 @@ export function decrypt(algorithm: Der | undefined, bytes: Uint8Array, password:
   const [salt, count] = partsOf(parameters)
   const derive = (use: number, length: number) =>
     pkcs12Key('sha1', password, contentOf(salt, OCTETS), iterations(count), use, length)
-  const [key, iv] = [derive(1, legacyCipher.keyBytes), derive(2, 8)]
+  const key = derive(1, legacyCipher.keyBytes)
+  const iv = derive(2, 8)
   return legacyCipher.rc2 ? rc2Decrypt(bytes, key, iv) : decryptWith('des-ede3-cbc', key, iv, bytes)
 }
 

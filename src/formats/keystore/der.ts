@@ -29,9 +29,11 @@ export function readAll(bytes: Uint8Array): readonly Der[] {
 }
 
 function readAt(bytes: Uint8Array, start: number, depth = 0): { readonly element: Der; readonly end: number } {
-  const [tag, first] = [bytes[start], bytes[start + 1]]
-  if (tag === undefined || first === undefined || (tag & 0x1f) === 0x1f)
+  const tag = bytes[start]
+  const first = bytes[start + 1]
+  if (tag === undefined || first === undefined || (tag & 0x1f) === 0x1f) {
     throw new RangeError('missing or unsupported DER element')
+  }
   let at = start + 2
   if (first === INDEFINITE) {
     if ((tag & CONSTRUCTED) === 0 || depth === MAX_DEPTH) throw new RangeError('invalid indefinite length')

@@ -52,8 +52,9 @@ export function readPkcs12(bytes: Uint8Array, password: string): Pkcs12 {
     return { state: 'opened', keys: bags.flatMap(keyOf), privateKeys, certificates: bags.flatMap(certificateOf) }
   } catch (error) {
     if (error instanceof WrongPassword) return WRONG_PASSWORD
-    if (error instanceof UnknownCipher)
+    if (error instanceof UnknownCipher) {
       return { state: 'unknown', why: `the store is encrypted with unsupported ${error.message}` }
+    }
     if (error instanceof RangeError) return { state: 'damaged', why: `the store is malformed (${error.message})` }
     throw error
   }

@@ -43,7 +43,9 @@ function decryptBlock(bytes: Uint8Array, at: number, words: Uint16Array, out: Bu
   const mix = () => {
     for (let i = 3; i >= 0; i--) {
       const shift = SHIFTS[i]!
-      const [one, two, three] = [r[(i + 3) & 3]!, r[(i + 2) & 3]!, r[(i + 1) & 3]!]
+      const one = r[(i + 3) & 3]!
+      const two = r[(i + 2) & 3]!
+      const three = r[(i + 1) & 3]!
       const rotated = ((r[i]! >> shift) | (r[i]! << (16 - shift))) & 0xffff
       r[i] = (rotated - words[next--]! - (one & two) - (~one & three)) & 0xffff
     }

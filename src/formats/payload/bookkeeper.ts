@@ -107,8 +107,9 @@ const V1_IN_RECOVERY = '-102'
 function version1(body: Uint8Array): LedgerMetadata | null {
   const [quorumSize = '', ensembleSize = '', length = '', ...lines] = Buffer.from(body).toString().trimEnd().split('\n')
   const rows = lines.map((line) => line.split('\t'))
-  if (![quorumSize, ensembleSize, length, ...rows.map((row) => row[0]!)].every((text) => INTEGER.test(text)))
+  if (![quorumSize, ensembleSize, length, ...rows.map((row) => row[0]!)].every((text) => INTEGER.test(text))) {
     return null
+  }
   const lastEntryId = rows.at(-1)?.[1] === 'CLOSED' ? rows.pop()![0] : undefined
   return {
     quorumSize: Number(quorumSize),

@@ -42,9 +42,13 @@ function depthOf(text: string): number {
     if (inString) {
       if (char === '\\') i++
       else if (char === '"') inString = false
-    } else if (char === '"') inString = true
-    else if (char === '{' || char === '[') deepest = Math.max(deepest, ++depth)
-    else if (char === '}' || char === ']') depth--
+    } else if (char === '"') {
+      inString = true
+    } else if (char === '{' || char === '[') {
+      deepest = Math.max(deepest, ++depth)
+    } else if (char === '}' || char === ']') {
+      depth--
+    }
   }
   return deepest
 }

@@ -23,8 +23,11 @@ export function parseTextMessage(bytes: Uint8Array): TextMessage | null {
       const value = opening === undefined ? (bare ?? unescapeString(quoted!)) : new Map()
       if (message.get(name)?.push(value) === undefined) message.set(name, [value])
       if (typeof value !== 'string') open.push(value)
-    } else if (closing === undefined) return open.length === 1 ? message : null
-    else if (open.pop() === undefined || open.length === 0) return null
+    } else if (closing === undefined) {
+      return open.length === 1 ? message : null
+    } else if (open.pop() === undefined || open.length === 0) {
+      return null
+    }
   }
   return null
 }

@@ -152,7 +152,8 @@ export function secretIn(path: Uint8Array | null, data: Uint8Array | null | unde
     const ledger = decodeLedger(data)
     return describeSecret(LEDGER_SECRET, ledger === null ? 'unparsable' : Boolean(ledger.password?.length))
   }
-  const [name, text] = [Buffer.from(path).toString(), Buffer.from(data).toString()]
+  const name = Buffer.from(path).toString()
+  const text = Buffer.from(data).toString()
   if (/^\s*(\{\s*\}\s*)?$/.test(text)) return undefined
   if (LEDGER_PATH.test(name)) return describeSecret(LEDGER_SECRET, 'unparsable')
   if (isDdlEntry(path, 0, path.length)) return describeSecret(DDL_SECRET, ddlVerdict(text, name))

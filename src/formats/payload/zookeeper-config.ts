@@ -39,7 +39,9 @@ export function readZookeeperConfig(path: string, bytes: Uint8Array): Decoded | 
       weights.set(id, Number(value))
     } else if (key === undefined && /^[0-9a-f]{1,16}$/i.test(value)) {
       version = hex64(BigInt(`0x${value}`))
-    } else return null
+    } else {
+      return null
+    }
   }
   if (members.length === 0) return null
   return { kind: 'zookeeper-config', members: members.map((one) => withGroup(one, groups, weights)), version }

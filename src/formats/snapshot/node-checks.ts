@@ -65,8 +65,9 @@ export class NodeChecks {
       if (this.noAcl.count === 0) row = nextFlagged(table, row, count, this.noSession.count === 0 ? UNUSUAL : ANY_FLAG)
       if (row < count) this.check(batch, row)
     }
-    for (let row = 0; (row = this.siblings.addRows(table, row, count)) < count; row++)
+    for (let row = 0; (row = this.siblings.addRows(table, row, count)) < count; row++) {
       recordOccurrence(this.duplicates, batch, row)
+    }
     this.lastPath = pathText(batch, count - 1)
   }
 

@@ -62,8 +62,9 @@ export class NodeIndex {
   /** The first entry with this hash that satisfies `predicate`, or -1. */
   find(hash1: number, hash2: number, predicate: (offset: number) => boolean): number {
     const { next } = this
-    if (this.distinct && next < this.count && this.has(next, hash1, hash2) && predicate(this.offset(next)))
+    if (this.distinct && next < this.count && this.has(next, hash1, hash2) && predicate(this.offset(next))) {
       return this.next++
+    }
     for (let slot = this.slotOf(hash1, hash2); this.slots[slot] !== 0; slot = (slot + 1) & this.mask) {
       const entry = this.entryIn(slot, hash1, hash2)
       if (entry === -1 || !predicate(this.offset(entry))) continue

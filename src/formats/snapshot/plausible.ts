@@ -36,8 +36,9 @@ export function plausiblePath(bytes: Uint8Array, from: number, to: number): bool
     if (byte === SLASH) {
       if (at === nameAt || isDots(bytes, nameAt, at)) return false
       nameAt = at + 1
-    } else if (byte < 0x20 || byte === 0x7f) return false
-    else if (byte >= 0x80) {
+    } else if (byte < 0x20 || byte === 0x7f) {
+      return false
+    } else if (byte >= 0x80) {
       const more =
         byte >= 0xc2 && byte < 0xe0 ? 1 : byte >= 0xe0 && byte < 0xf0 ? 2 : byte >= 0xf0 && byte < 0xf5 ? 3 : 0
       if (more === 0 || at + more >= to) return false
@@ -64,7 +65,9 @@ export function plausibleStat(view: DataView, at: number, { lastAcl, maxEpoch }:
   const low = view.getUint32(at + 4)
   if (high === 0xffffffff) {
     if (low !== 0xffffffff) return false
-  } else if (high !== 0 || low === 0 || low > Math.max(MAX_ACLS, lastAcl + MAX_NEW_ACLS)) return false
+  } else if (high !== 0 || low === 0 || low > Math.max(MAX_ACLS, lastAcl + MAX_NEW_ACLS)) {
+    return false
+  }
   if (view.getUint32(at + STAT.ctime) >= LAST_TIME || view.getUint32(at + STAT.mtime) >= LAST_TIME) return false
   if (view.getUint32(at + STAT.mzxid) > maxEpoch || view.getUint32(at + STAT.pzxid) > maxEpoch) return false
   return notBelow(view, at + STAT.mzxid, at + STAT.czxid) && notBelow(view, at + STAT.pzxid, at + STAT.czxid)

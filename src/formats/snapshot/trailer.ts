@@ -73,14 +73,18 @@ export function readTrailer(bytes: Uint8Array, adler: number): Trailer {
     lastZxid = view.getBigInt64(at)
     checksums.push(onlyLast!)
     at += LAST_ZXID_BYTES + SNAPSHOT_CHECKSUM_BYTES
-  } else if (left > 0) cut = true
+  } else if (left > 0) {
+    cut = true
+  }
   if (digest !== null) {
     const last = checksumAt(at + LAST_ZXID_BYTES)
     if (last !== undefined) {
       lastZxid = view.getBigInt64(at)
       checksums.push(last)
       at += LAST_ZXID_BYTES + SNAPSHOT_CHECKSUM_BYTES
-    } else if (bytes.length > at) cut = true
+    } else if (bytes.length > at) {
+      cut = true
+    }
   }
   return { checksums, digest, lastZxid, bytes: cut ? bytes.length : at, cut }
 }

@@ -100,8 +100,9 @@ export function snapshotWriter(
       isWritingNodes = true
     },
     rawNodes(bytes) {
-      if (bytes.length < UNBUFFERED_BYTES) output.bytes(bytes)
-      else {
+      if (bytes.length < UNBUFFERED_BYTES) {
+        output.bytes(bytes)
+      } else {
         flush()
         put(bytes)
       }

@@ -84,8 +84,9 @@ function readCreate(type: number, input: JuteReader): TxnBody {
   const data = input.buffer()
   const acl = readAcls(input)
   if (type === OP.createContainer) return { kind: 'createContainer', path, data, acl, parentCversion: input.int() }
-  if (type === OP.createTTL)
+  if (type === OP.createTTL) {
     return { kind: 'createTTL', path, data, acl, parentCversion: input.int(), ttlMs: input.long() }
+  }
   const ephemeral = input.boolean()
   const parentCversion = type === OP.create && input.remaining < 4 ? null : input.int()
   return { kind: 'create', path, data, acl, ephemeral, parentCversion }

@@ -72,7 +72,8 @@ export async function examineRest(window: Window, { limit, after }: RestOptions)
     if (end > seen) endOfNonZero = window.base + end
     const mark = markOffset - window.base
     if (length > 0 && mark >= seen && mark < window.fill) endMark = kernel.bytes()[mark]!
-    const [from, to] = [Math.max(seen, mark - length), Math.min(window.fill, mark)]
+    const from = Math.max(seen, mark - length)
+    const to = Math.min(window.fill, mark)
     if (length > limit && from < to) sum = kernel.adler32(from, to - from, sum)
     seen = window.fill
   }
@@ -129,10 +130,12 @@ function embeddedRecordTest(
 ): (offset: number, timeMs: bigint) => boolean {
   if (fill - head < FIELD.body) return () => false
   const view = new DataView(kernel.bytes().buffer)
-  const [length, zxid] = [view.getInt32(head + 8), view.getBigInt64(head + FIELD.zxid)]
+  const length = view.getInt32(head + 8)
+  const zxid = view.getBigInt64(head + FIELD.zxid)
   const isNext = after < 0n || zxid === after + 1n || (zxid > after && counterOf(zxid) === 1n)
   if (!isNext || length > limit) return () => false
-  const [start, recordTimeMs] = [base + head, view.getBigInt64(head + FIELD.timeMs)]
+  const start = base + head
+  const recordTimeMs = view.getBigInt64(head + FIELD.timeMs)
   return (offset, timeMs) => offset >= start + FIELD.body && offset < start + 12 + length && timeMs < recordTimeMs
 }
 

@@ -68,7 +68,8 @@ function compareDecoded(a: Txn, b: Txn): TxnComparison {
 
 /** Returns undefined if the bodies are equivalent. */
 function compareBodies(a: Txn, b: Txn, forms: TxnForm[]): TxnComparison | undefined {
-  const [left, right] = [a.body, b.body]
+  const left = a.body
+  const right = b.body
   if (left.kind === 'closeSession' && right.kind === 'closeSession' && left.hasBody !== right.hasBody) {
     forms.push('close-session')
     return undefined
@@ -86,7 +87,8 @@ function compareBodies(a: Txn, b: Txn, forms: TxnForm[]): TxnComparison | undefi
 
 /** Whether both multis failed and have the same operations, ignoring types that were overwritten with -1. */
 function isSameFailedMulti(a: MultiTxn, b: MultiTxn): boolean {
-  const [left, right] = [a.ops ?? [], b.ops ?? []]
+  const left = a.ops ?? []
+  const right = b.ops ?? []
   return (
     left.length === right.length &&
     isFailedMulti(a) &&

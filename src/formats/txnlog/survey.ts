@@ -68,8 +68,9 @@ export async function* surveyLog(
   const stored = await nextHeader(window)
   const early = await earlyRecord(window, limit)
   const header = early === undefined && stored?.magic === LOG_MAGIC ? stored : null
-  if (header !== null) window.head += LOG_HEADER_BYTES
-  else {
+  if (header !== null) {
+    window.head += LOG_HEADER_BYTES
+  } else {
     // A damaged header usually still occupies its 16 bytes.
     const bytes = early ?? Math.min(LOG_HEADER_BYTES, window.fill - window.head)
     if (bytes > 0) yield damage(window, window.head, window.head + bytes)

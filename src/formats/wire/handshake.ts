@@ -37,6 +37,8 @@ export function readConnectReply(reply: Uint8Array): Handshake {
   const input = juteReader(reply)
   const protocol = input.int()
   if (protocol !== 0) throw new FormatError('value', `unknown protocol version ${protocol}`, 0)
-  const [timeoutMs, sessionId, password] = [input.int(), input.long(), input.buffer() ?? NEW_SESSION.password]
+  const timeoutMs = input.int()
+  const sessionId = input.long()
+  const password = input.buffer() ?? NEW_SESSION.password
   return { timeoutMs, sessionId, password, readOnly: input.remaining > 0 && input.boolean() }
 }

@@ -63,8 +63,9 @@ export function readNames(input: JuteReader): string[] {
   let end = 0
   for (let i = 0; i < count; i++) {
     const length = end + 4 <= rest.length ? view.getInt32(end) : -1
-    if (length < 0 || (end += 4 + length) > rest.length)
+    if (length < 0 || (end += 4 + length) > rest.length) {
       throw new FormatError('length', 'invalid child name', from + end)
+    }
   }
   const list = input.bytes(end)
   const text = isAscii(list) ? rest.toString('latin1', 0, end) : undefined

@@ -94,8 +94,9 @@ export function writeCreate(
 ): void {
   output.buffer(data)
   writeAcl(output, acl ?? OPEN_ACL)
-  if (ttlMs === undefined) output.int(CREATE_FLAGS[mode])
-  else {
+  if (ttlMs === undefined) {
+    output.int(CREATE_FLAGS[mode])
+  } else {
     output.int(mode === 'sequential' ? 6 : 5)
     output.long(BigInt(ttlMs))
   }

@@ -91,8 +91,9 @@ export function plainSnapshotKernel(): SnapshotKernel {
         if (isSystem) flags |= NODE_FLAG.system
         if (view.getBigInt64(aclAt + 52) !== 0n) flags |= NODE_FLAG.owned
         if (pathLength > limit || dataLength > limit) flags |= NODE_FLAG.overLimit
-        if (computeDigest && !isSystem)
+        if (computeDigest && !isSystem) {
           addToDigest(bytes.subarray(path, dataAt), bytes.subarray(dataAt + 4, aclAt), aclAt + 8)
+        }
         const [hash1, hash2, depth] = pathHash(bytes, path, dataAt)
         const row = rows * ROW_WORDS
         table[row + ROW.at] = at

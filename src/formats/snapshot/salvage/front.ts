@@ -165,8 +165,9 @@ class FrontReader {
     const found: number[] = []
     const last = from + Math.min(SEARCH_BYTES - 1, count - MIN_ROOT_BYTES)
     for (let at = from; at <= last; at++) {
-      if (view.getUint8(at + 3) !== 0) at += 3
-      else if (view.getUint32(at) === 0 && (view.getUint32(at + 4) !== 0 || view.getUint32(at + 12) !== 0)) {
+      if (view.getUint8(at + 3) !== 0) {
+        at += 3
+      } else if (view.getUint32(at) === 0 && (view.getUint32(at + 4) !== 0 || view.getUint32(at + 12) !== 0)) {
         const end = nodeEnd(view, at, 0, MAX_ROOT)
         if (end === undefined) continue
         const stat = end - AFTER_DATA_BYTES
@@ -199,8 +200,9 @@ class FrontReader {
     let first: number | undefined
     for (let at = SESSIONS_AT; at < end; ) {
       const entry = await this.entryAt(at, end)
-      if (entry === undefined || !entry.list.every(({ perms }) => perms > 0 && perms <= 31)) at++
-      else {
+      if (entry === undefined || !entry.list.every(({ perms }) => perms > 0 && perms <= 31)) {
+        at++
+      } else {
         first ??= at
         at = entry.end
         if (!lists.has(entry.ref)) lists.set(entry.ref, entry.list)

@@ -165,7 +165,9 @@ export class NodeSurvey {
         beforeRow = attachedRow
         attachedRow = row
         this.orphan = null
-      } else this.orphan = bytes.slice(at + 4, dataAt)
+      } else {
+        this.orphan = bytes.slice(at + 4, dataAt)
+      }
       if (isRoot) this.hasRoot = true
       this.begun = true
       this.take(kind, at + base, end + base)
@@ -182,7 +184,9 @@ export class NodeSurvey {
     if (run !== undefined && run.kind === kind && run.to === from && this.previous !== 'none') {
       run.to = to
       run.nodes++
-    } else this.runs.push({ kind, from, to, nodes: 1 })
+    } else {
+      this.runs.push({ kind, from, to, nodes: 1 })
+    }
     this.previous = kind
   }
 
@@ -190,8 +194,9 @@ export class NodeSurvey {
   private noteParents(path: Uint8Array, attached: Uint8Array): void {
     const { orphan } = this
     for (let length = parentLength(path); length > 0; length = parentLength(path.subarray(0, length))) {
-      if (isAncestorOrSelf(path, length, attached) || (orphan !== null && isAncestorOrSelf(path, length, orphan)))
+      if (isAncestorOrSelf(path, length, attached) || (orphan !== null && isAncestorOrSelf(path, length, orphan))) {
         return
+      }
       if (this.lostParents.size < MAX_NAMES) this.lostParents.add(textOf(path.subarray(0, length)))
     }
   }

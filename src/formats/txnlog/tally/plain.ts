@@ -123,8 +123,9 @@ function counter([maxKeys, arenaBytes] = UNBOUNDED): Counter {
         missed,
         each(visit) {
           let minCount = 0
-          for (const [i, [, { count, bytes }]] of list.entries())
+          for (const [i, [, { count, bytes }]] of list.entries()) {
             if (count >= minCount) minCount = visit(count, bytes, i)
+          }
         },
         keyAt: (i) => Buffer.from(list[i]![0], 'latin1'),
         missedAt: (i) => list[i]![1].missed,
