@@ -53,8 +53,9 @@ export async function resolveAllServerDirectories(
     throw new ZkopsError('usage', '--config selects one data directory: pass either --config or several directories')
   }
   const resolvedServers: DataLocation[] = []
-  for (let i = 0; i < count; i++)
+  for (let i = 0; i < count; i++) {
     resolvedServers.push(await resolveServerDirectories({ directory: directories[i], config, logDir: logDirs?.[i] }))
+  }
   return resolvedServers
 }
 

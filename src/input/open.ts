@@ -136,9 +136,11 @@ async function logInput(request: LogOptions): Promise<LogInput> {
   }
   const servers: LayoutOptions[] = paths.map((directory) => ({ directory }))
   if (config !== undefined) {
-    if (paths.length === 1 && (await (await directories()).isCopyOf(paths[0]!, config)))
+    if (paths.length === 1 && (await (await directories()).isCopyOf(paths[0]!, config))) {
       servers[0] = { ...servers[0], config }
-    else servers.push({ config })
+    } else {
+      servers.push({ config })
+    }
   }
   if (logDir !== undefined && servers.length > 1) {
     throw new ZkopsError('usage', '--log-dir can be used with only one data directory')

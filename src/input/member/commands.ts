@@ -19,7 +19,8 @@ const COMMAND = new RegExp(`zkops (${NAMES})((?:${ARGUMENT.source})+)`, 'g')
 export function withMemberCommands(text: string, members: readonly CopiedMember[], target: string): string {
   return text.replace(COMMAND, (command, name: string, line: string) => {
     const ids: number[] = []
-    let [args, flags] = ['', '']
+    let args = ''
+    let flags = ''
     for (const [argument, flag, word] of line.matchAll(ARGUMENT)) {
       const path = shellWords(word!).words[0]!
       const { id, layout } = members.find((one) => path.startsWith(`${one.layout.root}/`)) ?? {}
@@ -31,13 +32,16 @@ export function withMemberCommands(text: string, members: readonly CopiedMember[
       } else if (name === 'snapshot verify' && path.startsWith(`${layout.snapshots}/`)) {
         // --member cannot select a single file.
         return `zkops data ls${target} --member ${id} --verify`
-      } else if (![undefined, '--config', '--from'].includes(flag) || !inputsOf(layout, name).includes(path))
+      } else if (![undefined, '--config', '--from'].includes(flag) || !inputsOf(layout, name).includes(path)) {
         return command
-      else if (!ids.includes(id!)) {
+      } else if (!ids.includes(id!)) {
         ids.push(id!)
-        if (name === 'data undo' && args !== '')
+        if (name === 'data undo' && args !== '') {
           args = ` ${quoted(`${layout.dataDir.value}/zkops-undo/${args.trim()}`)}`
-      } else if (flag === undefined) return command
+        }
+      } else if (flag === undefined) {
+        return command
+      }
     }
     return ids.length === 0 ? command : `zkops ${name}${args}${target} --member ${ids.join(',')}${flags}`
   })

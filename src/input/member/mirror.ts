@@ -106,7 +106,8 @@ export class Mirror {
   adopt(file: ListedFile, earlier: Mirror, original: ListedFile): void {
     if (file === this.#growing || this.#fetched.has(file) || earlier.#fetched.get(original) !== 'all') return
     attempt(() => {
-      const [source, partial] = [earlier.pathOf(file.path), this.#partialOf(file)]
+      const source = earlier.pathOf(file.path)
+      const partial = this.#partialOf(file)
       const { size, mtimeMs } = fs.statSync(source)
       if (size !== file.bytes || Math.abs(mtimeMs - file.modifiedMs) >= 1) return
       fs.linkSync(source, partial)
@@ -235,7 +236,9 @@ export class Mirror {
           if (!exists) {
             this.#purged.add(file)
             fs.truncateSync(copy, Math.min(file.head.length, LOG_HEADER_BYTES))
-          } else if (file === this.#growing && extent === 'all') await this.#dropUnfinishedRecord(file, copy)
+          } else if (file === this.#growing && extent === 'all') {
+            await this.#dropUnfinishedRecord(file, copy)
+          }
           this.#publish(file, copy, extent)
         })
       const settled = published.catch(() => fs.rmSync(copy, { force: true })).then(() => this.#pending.delete(file))

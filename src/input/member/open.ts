@@ -198,7 +198,8 @@ const nameOf = ({ path }: ListedFile): string => basename(path)
 
 function layoutOf(root: string, { survey, config, dataDir, dataLogDir, logs: listed }: ListedMember): Layout {
   const pathOf = (path: string): string => join(root, resolve('/', path))
-  const [data, logs] = [pathOf(dataDir), pathOf(dataLogDir ?? dataDir)]
+  const data = pathOf(dataDir)
+  const logs = pathOf(dataLogDir ?? dataDir)
   const file = survey.files.config?.status === 'read' ? pathOf(config!) : null
   const hasLogs = listed.length > 0
   const fileId = survey.dataDir?.owner?.fileId

@@ -94,7 +94,8 @@ export async function transfer(
   { signal, progress }: { readonly signal: AbortSignal; readonly progress: Pick<Progress, 'update'> },
 ): Promise<void> {
   const boundary = randomBytes(16).toString('hex')
-  let [index, position] = [0, 0]
+  let index = 0
+  let position = 0
   let descriptor: number | undefined
   const altered = (): ZkopsError =>
     unreadable(server, (files[index] ?? files[0]!).path, 'exec alters the output of a command')
@@ -114,8 +115,9 @@ export async function transfer(
     const [, offset, end, size] = /^ *(?:(\d+)|(sent|missing)) +(\d+)$/.exec(fields) ?? []
     if (size === undefined || index === files.length) throw altered()
     close()
-    if (end !== undefined) files[index++]!.onEnd?.(end === 'sent')
-    else {
+    if (end !== undefined) {
+      files[index++]!.onEnd?.(end === 'sent')
+    } else {
       descriptor = openSync(files[index]!.copy, constants.O_WRONLY | constants.O_CREAT)
       ftruncateSync(descriptor, Number(size))
       position = Number(offset)
