@@ -78,7 +78,8 @@ export async function converse(
   start: (socket: Duplex, transport: Transport) => void,
   use: TransportUse = 'request',
 ): Promise<void> {
-  const [where, maxBytes] = [hostPort(endpoint), options.maxBytes ?? MAX_RESPONSE_BYTES]
+  const where = hostPort(endpoint)
+  const maxBytes = options.maxBytes ?? MAX_RESPONSE_BYTES
   if (options.signal?.aborted) throw interrupted()
   const { socket, transport } = await openSocket(endpoint, use, options)
   return new Promise((resolve, reject) => {
@@ -106,8 +107,9 @@ export async function converse(
     })
     socket.on('data', (chunk: Buffer) => {
       size += chunk.length
-      if (size > maxBytes)
+      if (size > maxBytes) {
         fail(new ZkopsError('server.answer', `the response to ${what} from ${where} exceeds ${maxBytes} bytes`))
+      }
     })
     socket.on('error', (error) => {
       if (error instanceof RelayError) return fail(error)

@@ -119,7 +119,7 @@ export async function servedChain(endpoint: Endpoint, options: ChainOptions): Pr
       options.signal?.removeEventListener('abort', abort)
       wire.destroy()
       if (options.signal?.aborted) return reject(interrupted())
-      if (certificates.length > 0)
+      if (certificates.length > 0) {
         return resolve({
           state: 'tls',
           chain: certificates,
@@ -127,6 +127,7 @@ export async function servedChain(endpoint: Endpoint, options: ChainOptions): Pr
           refusedUs: problem !== null,
           ...(replied && { replied }),
         })
+      }
       const routeFault = timedOut ? await (wire as Transport).routeFault?.() : null
       resolve(failedHandshake(routeFault ?? problem, timedOut, options.timeoutMs))
     })

@@ -49,7 +49,8 @@ async function refuseForeign(seed: ObservedMember, membership: Membership, optio
     [...(one?.servers.values() ?? [])].flatMap(({ addresses: [first] }) =>
       first && hostKind(first.host) === 'other' ? first.host : [],
     )
-  const [own, known] = [hostsOf(list), hostsOf(membership)]
+  const own = hostsOf(list)
+  const known = hostsOf(membership)
   if (own.length === 0 || known.length === 0 || own.some((host) => known.includes(host))) return
   const resolve = (hosts: readonly string[]) => Promise.all(hosts.map((host) => addressesOf(host, options.timeoutMs)))
   const [ownAddresses, knownAddresses] = await Promise.all([resolve(own), resolve(known)])

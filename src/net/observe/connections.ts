@@ -102,8 +102,9 @@ export function* parseBody(body: Readonly<Record<string, unknown>>): Generator<C
 function* parseList(list: unknown, secure: boolean): Generator<Connection | null> {
   if (!Array.isArray(list)) return yield null
   for (const one of list) {
-    if (typeof one !== 'object' || one === null) yield null
-    else {
+    if (typeof one !== 'object' || one === null) {
+      yield null
+    } else {
       const remote = parseSocketAddress(one.remote_socket_address)
       yield connectionOf(remote, secure, id64From(one.session_id) || null, (_, name) => one[name])
     }

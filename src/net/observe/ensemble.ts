@@ -54,8 +54,9 @@ export async function observeEnsemble(
   if (!options.keeper) refuseKeeper(queried)
   const writeHazard = await options.writeHazard?.(queried)
   const timing = () => ({ at, tookMs: performance.now() - started })
-  if (writeHazard !== undefined)
+  if (writeHazard !== undefined) {
     return { ...timing(), members: queried, membership: newestMembership(queried), writeHazard }
+  }
   const identified = areSeeds ? await identifySeeds(queried, options) : await identify(queried, discover, options)
   const { membership, unassignedIds } = identified
   const aliases = areSeeds && membership !== null ? await findAliases(identified.known, membership, options) : []
@@ -93,8 +94,13 @@ export function withOwnLists(members: readonly ObservedMember[], options: Observ
   return Promise.all(
     members.map(async (member) => {
       const { answer, failures } = member
-      if (answer?.membership !== null || !hasConfigZnode(member) || failures.some(({ source }) => source === 'client'))
+      if (
+        answer?.membership !== null ||
+        !hasConfigZnode(member) ||
+        failures.some(({ source }) => source === 'client')
+      ) {
         return member
+      }
       const read = await readConfig(member, options)
       return 'code' in read ? member : { ...member, answer: { ...answer, membership: read.membership } }
     }),

@@ -59,14 +59,18 @@ export function dumpOfText(text: string): Dump | null {
   let left = MAX_LINES
   for (const line of linesOf(text)) {
     if (left-- === 0) return null
-    if (line === 'SessionTracker dump:') part = 'sessions'
-    else if (line === 'ephemeral nodes dump:') part = 'ephemerals'
-    else if (line === 'Connections dump:') break
-    else if (part === 'sessions') {
+    if (line === 'SessionTracker dump:') {
+      part = 'sessions'
+    } else if (line === 'ephemeral nodes dump:') {
+      part = 'ephemerals'
+    } else if (line === 'Connections dump:') {
+      break
+    } else if (part === 'sessions') {
       const bucket = /^\d+ expire at (.{1,100}):$/.exec(line)
       const one = /^\t?(0x[0-9a-f]{1,16})(?:\t(\d{1,10})ms)?$/.exec(line)
-      if (bucket !== null) expiresAt = dateFrom(bucket[1]!)
-      else if (one !== null) {
+      if (bucket !== null) {
+        expiresAt = dateFrom(bucket[1]!)
+      } else if (one !== null) {
         const timeoutMs = one[2] === undefined ? null : Number(one[2])
         sessions.set(BigInt(one[1]!), { expiresAt: timeoutMs === null ? expiresAt : null, timeoutMs })
       }

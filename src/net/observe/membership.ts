@@ -119,7 +119,8 @@ export function listDifferences(own: Membership, other: Membership): readonly st
         .split('\n')
         .flatMap((line) => (partial || line.startsWith('server.') ? [] : [[line, line] as const])),
     ])
-  const [ownEntries, otherEntries] = [entriesOf(own), entriesOf(other)]
+  const ownEntries = entriesOf(own)
+  const otherEntries = entriesOf(other)
   return [
     ...[...otherEntries].filter(([key]) => !ownEntries.has(key)).map(([, entry]) => `missing: ${entry}`),
     ...[...ownEntries].filter(([key]) => !otherEntries.has(key)).map(([, entry]) => `extra: ${entry}`),

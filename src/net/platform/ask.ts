@@ -67,7 +67,8 @@ async function queryPod(container: Container, run: Run): Promise<Reply> {
   if (name.includes('/')) return `${name} is not a pod`
   const get = (...args: readonly string[]): Promise<Output> => run(command(...args, '-o', 'json'))
   const [pod, config] = await Promise.all([get('get', 'pod', name), get('config', 'view', '--minify')])
-  const [object, subject] = [objectIn(pod), podText(container, objectIn(config))]
+  const object = objectIn(pod)
+  const subject = podText(container, objectIn(config))
   if (object !== undefined) return judgePod(object, container, subject)
   if (!pod.problem?.includes('(NotFound)')) return pod.problem ?? UNREADABLE
   const owner = /^(.+)-\d+$/.exec(name)?.[1]

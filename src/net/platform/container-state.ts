@@ -47,9 +47,11 @@ const subjectOf = ({ platform, name }: Container): string =>
 export function judgeContainer({ State, RestartCount = 0 }: InspectedContainer, container: Container): PlatformState {
   const { Status: status = 'unknown', OOMKilled, ExitCode, Error: error } = State ?? {}
   const { name, command } = container
-  const [subject, logs] = [subjectOf(container), logsCommand(container, '--tail=100').text]
-  if (status === 'paused')
+  const subject = subjectOf(container)
+  const logs = logsCommand(container, '--tail=100').text
+  if (status === 'paused') {
     return { state: 'down', reason: `${subject} is paused`, remedy: `Resume it: ${command('unpause', name).text}` }
+  }
   if (!Object.hasOwn(STOPPED, status)) {
     const state = status === 'running' ? status : 'unknown'
     return { state, reason: `${subject} is ${status}`, remedy: `Read the server log: ${logs}` }

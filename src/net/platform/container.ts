@@ -57,7 +57,9 @@ function parse(
   const at = words.findIndex((word, i) => i < verb && isTool(word) && areOptions(words.slice(i + 1, verb)))
   const tool = TOOL.exec(words[at] ?? '')?.[1]
   if (tool === undefined) return undefined
-  const [wrapper, before, after] = [words.slice(0, at + 1), words.slice(at + 1, verb), words.slice(verb + 1)]
+  const wrapper = words.slice(0, at + 1)
+  const before = words.slice(at + 1, verb)
+  const after = words.slice(verb + 1)
   const isSplitAgain = scriptArgs !== undefined || after.includes(quoted(SLOT))
   const protect = (args: readonly string[]): readonly string[] => (isSplitAgain ? args.map(quoted) : args)
   const hasInput = words[verb] === 'rsh' || after.some((word) => /^(?:-[tq]*i|--stdin|--interactive)/.test(word))
@@ -77,7 +79,8 @@ function parse(
       return { program: all[0]!, args: all.slice(1), text: shown }
     }
   if (tool === 'kubectl' || tool === 'oc') {
-    const [global, own] = [kubectlArguments(before, false), kubectlArguments(after, true)]
+    const global = kubectlArguments(before, false)
+    const own = kubectlArguments(after, true)
     const command = commandOf([...wrapper, ...global.kept], own.kept)
     const name = own.operand?.replace(/^(?:po|pods?)\//, '')
     const options = { ...global.options, ...own.options }

@@ -105,10 +105,12 @@ export function judgePod(pod: Pod, container: Container, subject: string, nowMs:
     return result('unknown', `has no container ${name ?? ''}`, `Correct -c in exec. For the names, run: ${describe}`)
   }
   // The containers of a node that has lost the API server keep running.
-  if (phase === 'Unknown' || status.reason === 'NodeLost')
+  if (phase === 'Unknown' || status.reason === 'NodeLost') {
     return result('unknown', `is on node ${spec?.nodeName}, which does not report`)
-  if (phase === 'Failed' && status.reason)
+  }
+  if (phase === 'Failed' && status.reason) {
     return result('down', `has failed${detailsText(status.reason, status.message)}`)
+  }
   const own = containerStatuses.find((one) => one.name === name)
   const { running, waiting, terminated } = own?.state ?? {}
   const exit = terminated ?? own?.lastState?.terminated
@@ -122,16 +124,19 @@ export function judgePod(pod: Pod, container: Container, subject: string, nowMs:
         : `To find the cause and repair the data, see "${REPAIR_A_POD}". For the log, run: ${logs}`
   if (running !== undefined) {
     // The time stamp is the end of the grace period, at which a node that reports has killed the container.
-    if (Date.parse(metadata?.deletionTimestamp ?? '') < nowMs)
+    if (Date.parse(metadata?.deletionTimestamp ?? '') < nowMs) {
       return result('unknown', `was deleted, but node ${spec.nodeName} has not reported its end`)
-    if (exit !== undefined && !own!.ready)
+    }
+    if (exit !== undefined && !own!.ready) {
       return result('running', `has restarted and is not ready${exitText}`, afterExit)
+    }
     return result('running', `runs on node ${spec?.nodeName}`, `Read the server log: ${logsCommand(container).text}`)
   }
   if (terminated !== undefined) return result('down', `has exited${exitText}`, afterExit)
   if (waiting?.reason === 'CrashLoopBackOff') return result('down', `is in CrashLoopBackOff${exitText}`, afterExit)
-  if (waiting === undefined && phase !== 'Pending' && phase !== 'Failed' && phase !== 'Succeeded')
+  if (waiting === undefined && phase !== 'Pending' && phase !== 'Failed' && phase !== 'Succeeded') {
     return result('unknown', `reports no state for container ${name}`)
+  }
   // The init containers after the one that is stuck wait with PodInitializing. A sidecar that works is ready.
   const init = initContainerStatuses.findLast(
     ({ ready, state }) => !ready && state?.terminated?.exitCode !== 0 && state?.waiting?.reason !== 'PodInitializing',
@@ -150,7 +155,8 @@ function terminationText({ reason, exitCode }: Termination, restarts = 0): strin
 
 /** The StatefulSet of a pod that does not exist shows that `exec` looks in a namespace where the pod belongs. */
 export function judgeMissingPod(set: StatefulSet | undefined, { command }: Container, subject: string): PlatformState {
-  const [name, replicas] = [set?.metadata?.name, set?.spec?.replicas]
+  const name = set?.metadata?.name
+  const replicas = set?.spec?.replicas
   if (name === undefined || replicas === undefined) {
     const remedy = `Check the namespace (-n), context (--context) and pod name in exec. To list the pods there, run: ${command('get', 'pods').text}`
     return { state: 'missing', reason: `${subject} does not exist`, remedy }

@@ -144,8 +144,9 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
       this.#banner = undefined
       this.#greetedAt = performance.now()
       this.#pipes[0]!.write(`${this.#mark}\n`)
-    } else if (this.#socket === undefined) this.stop('it mixes other text into standard output')
-    else {
+    } else if (this.#socket === undefined) {
+      this.stop('it mixes other text into standard output')
+    } else {
       this.#socket.received(bytes)
       this.#settle()
     }
@@ -163,17 +164,21 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
 
   #onEvent(event: string, size: number): void {
     const socket = this.#socket
-    if (event === 'end') this.#supervision?.spare()
-    else if (event === 'ready') {
+    if (event === 'end') {
+      this.#supervision?.spare()
+    } else if (event === 'ready') {
       this.#isReady = true
       this.delayMs = Math.min(this.delayMs, performance.now() - this.#greetedAt)
-    } else if (socket === undefined) return
-    else if (event === 'closed') socket.closedAfter(size)
-    else if (event === 'cut') {
+    } else if (socket === undefined) {
+      return
+    } else if (event === 'closed') {
+      socket.closedAfter(size)
+    } else if (event === 'cut') {
       socket.wasCut = true
       if (!socket.destroyed) this.#fail('it was cut off')
-    } else if (event === 'refused') socket.refused(NOT_A_REFUSAL.test(this.#errors) ? lastLines(this.#errors) : null)
-    else {
+    } else if (event === 'refused') {
+      socket.refused(NOT_A_REFUSAL.test(this.#errors) ? lastLines(this.#errors) : null)
+    } else {
       this.#errors = ''
       this.#isLastConnection = event === 'open once'
       this.delayMs = Math.min(this.delayMs, socket.opened())

@@ -104,9 +104,11 @@ export class RelayedSocket extends Duplex implements Transport {
   }
 
   override _write(bytes: Buffer, encoding: BufferEncoding, done: () => void): void {
-    if (this.connecting) this.once('connect', () => this._write(bytes, encoding, done))
-    else if (this.isFinished || bytes.length === 0) done()
-    else {
+    if (this.connecting) {
+      this.once('connect', () => this._write(bytes, encoding, done))
+    } else if (this.isFinished || bytes.length === 0) {
+      done()
+    } else {
       this.#sentAt ??= performance.now()
       // A failed write means that the relay has exited, and the relay reports that.
       this.#input.write(this.#isRequest ? `${printfFormat(bytes)}\n` : bytes, () => done())

@@ -98,8 +98,9 @@ export class FrameReader {
     this.#size += piece.length
     if (this.#state === 'closed') this.#open()
     if (this.#state === 'closed') return
-    if (this.#onOutput === undefined) this.#arrivals.push({ end: this.#size, timeMs: Date.now() })
-    else {
+    if (this.#onOutput === undefined) {
+      this.#arrivals.push({ end: this.#size, timeMs: Date.now() })
+    } else {
       while (this.#size - this.#pieces[0]!.length >= TAIL_BYTES) {
         this.#size -= this.#pieces[0]!.length
         this.#onOutput(this.#pieces.shift()!)

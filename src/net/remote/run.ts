@@ -154,7 +154,9 @@ async function awaitCommand(
   const { pid } = child
   if (pid === undefined) throw notStarted(text, await startError(child))
   const script = options.isComplete && supervise(child)
-  const [out, errors, all] = [tail(KEEP_BYTES), tail(KEEP_BYTES), tail(KEEP_BYTES)]
+  const out = tail(KEEP_BYTES)
+  const errors = tail(KEEP_BYTES)
+  const all = tail(KEEP_BYTES)
   child.stdout!.on('data', out.add)
   child.stderr!.on('data', errors.add)
   for (const stream of [child.stdout!, child.stderr!]) stream.on('data', all.add)

@@ -71,8 +71,9 @@ export async function runScript(executor: Executor, script: string, options: Scr
   const { args = [], input } = options
   const program = args.length === 0 ? script : `set -- ${args.map(quoted).join(' ')}\n${script}`
   const encoded = new URLSearchParams({ command: quoted(wrapInFrame(program, '')) }).toString()
-  if (executor.exec === null || input !== undefined || encoded.length <= MAX_ENCODED_BYTES)
+  if (executor.exec === null || input !== undefined || encoded.length <= MAX_ENCODED_BYTES) {
     return send(executor, program, 'argument', options)
+  }
   const key = throughExec('', executor.exec, executor).text
   const result = await send(executor, program, fallbacks.get(key) ?? 'stdin', options)
   const resend = result.sections.find(({ kind }) => kind === 'resend')
@@ -154,10 +155,11 @@ async function send(
     // The output of the script itself is never shown, because it may contain secrets.
     const printed = lastLines(outcome.stderr) || (reader.isOpen ? '' : lastLines(reader.text()))
     const why = printed || `exit code ${outcome.exitCode}`
-    if (options.temporary !== undefined)
+    if (options.temporary !== undefined) {
       return result(
         new ZkopsError('stopped.command', `the temporary container of server ${executor.id} failed: ${why}`),
       )
+    }
     const { askPlatform } = await import('../platform/ask.ts')
     const platform = await askPlatform(executor, why, { timeoutMs: execTimeoutMs(0), signal })
     const message = `${name} failed: ${platform?.reason ?? why}`

@@ -42,8 +42,9 @@ export async function connectTo(address: Address, options: ConnectOptions): Prom
     return new Connection(opened, address, tls !== null, replyLimit)
   } catch (error) {
     if (error instanceof ZkopsError) throw error
-    if (tls === null)
+    if (tls === null) {
       throw new ZkopsError('usage', `invalid address "${hostPort(address)}": ${(error as Error).message}`)
+    }
     throw new ZkopsError('input.tls', `cannot use the TLS files: ${(error as Error).message}`, {
       cause: error,
       hint: 'Pass PEM files with --tls-ca, --tls-cert and --tls-key, or Java key stores with --client-config.',
@@ -88,12 +89,17 @@ export class Connection {
     socket.on('close', () => this.end(this.lost('the server closed it')))
     socket.on('error', (error) => {
       const code = systemErrorCode(error)
-      if (error instanceof RelayError) this.end(connected ? this.lost(error.message) : error)
-      else if (!connected)
+      if (error instanceof RelayError) {
+        this.end(connected ? this.lost(error.message) : error)
+      } else if (!connected) {
         this.end(new ZkopsError('server.refused', cannotConnect(this.where, code ?? error.message), { cause: error }))
+      }
       // With TLS 1.3 a server rejects our certificate only after our side of the handshake.
-      else if (secure && !this.#greeted) this.end(tlsError(this.where, error))
-      else this.end(this.lost(code ?? error.message))
+      else if (secure && !this.#greeted) {
+        this.end(tlsError(this.where, error))
+      } else {
+        this.end(this.lost(code ?? error.message))
+      }
     })
   }
 

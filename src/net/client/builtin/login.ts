@@ -82,8 +82,9 @@ export async function saslLogin(connection: Connection, mechanism: SaslMechanism
 
 function rejection(error: Error): string {
   // This is how 3.4 rejects a wrong password.
-  if (isCode(error, 'server.connection-loss'))
+  if (isCode(error, 'server.connection-loss')) {
     return 'the server closed the connection, as it does for wrong credentials'
+  }
   const rejected = isCode(error, 'server.auth-failed', 'server.session-closed-require-sasl')
   return rejected ? 'the server rejected the credentials' : (error as Error).message
 }

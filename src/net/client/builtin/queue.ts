@@ -118,10 +118,13 @@ export class RequestQueue {
     if (error === THROTTLED) return this.#throttled(call)
     this.#window.served()
     if (!call.expired) call.onReply?.(error)
-    if (error === 0) call.resolve(value)
-    else if (error === BAD_ARGUMENTS && call.batch)
+    if (error === 0) {
+      call.resolve(value)
+    } else if (error === BAD_ARGUMENTS && call.batch) {
       call.reject(new BatchRefused(serverError(error, call.what, call.path)))
-    else call.reject(serverError(error, call.what, call.path))
+    } else {
+      call.reject(serverError(error, call.what, call.path))
+    }
     // A request that is disabled by configuration gets the same error, but with a zxid, and the connection stays open.
     if (error === UNIMPLEMENTED && zxid < 0n) {
       this.#unsupported.add(request.type)

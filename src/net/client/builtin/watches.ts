@@ -44,7 +44,8 @@ export class Watches {
 }
 
 function* batches(paths: readonly string[]): Generator<readonly string[]> {
-  let [from, bytes] = [0, 0]
+  let from = 0
+  let bytes = 0
   for (const [i, path] of paths.entries()) {
     bytes += 4 + Buffer.byteLength(path)
     if (bytes < REQUEST_BYTES && i < paths.length - 1) continue

@@ -84,8 +84,9 @@ async function detectRefusal(
     () => probeConnectFailure(addresses, timeoutMs),
     () => undefined,
   )
-  if (why === undefined)
+  if (why === undefined) {
     return (await missingTls(addresses, { timeoutMs, routes: null }, signal).catch(() => null)) ?? new Promise(() => {})
+  }
   return refused(connect, why)
 }
 

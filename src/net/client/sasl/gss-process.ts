@@ -95,7 +95,8 @@ export function gssProcess(options: GssOptions): (request: GssRequest) => Promis
   return (request) =>
     new Promise((resolve, reject) => {
       child ??= start()
-      const [id, current] = [++lastId, child]
+      const id = ++lastId
+      const current = child
       const timer = setTimeout(() => stop(current, new GssError(GSS_TIMEOUT)), options.timeoutMs)
       pending.set(id, (result) => {
         clearTimeout(timer)
