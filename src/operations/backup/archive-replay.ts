@@ -49,7 +49,8 @@ export class ArchiveReplay {
         })
     }
     if (this.#running !== undefined) await Promise.race([this.#running, sleep(waitMs, undefined, { ref: false })])
-    const [finished, failure] = [this.#finished, this.#failure]
+    const finished = this.#finished
+    const failure = this.#failure
     this.#finished = this.#failure = undefined
     if (failure !== undefined) throw failure.error
     if (finished?.mark !== undefined) this.mark = { timeline: finished.timeline, ...finished.mark }

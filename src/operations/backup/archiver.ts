@@ -116,8 +116,9 @@ export class Archiver {
       await recordReplay(this.#catalog, 'archive', this.#replay.mark!, true)
       this.#hasNewData = true
     }
-    if (this.#hasNewData && snapshots.isIdle)
+    if (this.#hasNewData && snapshots.isIdle) {
       findings.push(...sourceFindings(this.#catalog, id, this.#source.label, listing))
+    }
     findings.push(...multipleTimelineFindings(this.#catalog))
     for (const finding of findings) this.report(finding)
     const isComplete = logs.complete && !hasError(listing.findings)

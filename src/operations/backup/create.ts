@@ -209,8 +209,9 @@ async function lostObjects(catalog: Catalog): Promise<(LogEntry | SnapshotEntry)
 /** Replaces a deleted timeline document with one that has no parent, so that the repository passes verification. */
 async function replaceTimelineDocument(catalog: Catalog, timeline: TimelineDocument): Promise<void> {
   const key = timelineKey(timeline.id)
-  if (catalog.damaged.has(key) && (await catalog.repository.store.putIfAbsent(key, encodeDocument(timeline))))
+  if (catalog.damaged.has(key) && (await catalog.repository.store.putIfAbsent(key, encodeDocument(timeline)))) {
     catalog.damaged.delete(key)
+  }
 }
 
 /** Retires the lost objects whose content has been stored again, and reports the others. */

@@ -126,7 +126,8 @@ async function compareServed(expected: TreeSource, served: TreeSource): Promise<
     const [found, data] = await Promise.all([served.stat(path, { acl: true }), served.data(path)])
     if (isAbsent(found) || isAbsent(data)) return `${path} is ${isAbsent(found) ? found : data}`
     if (hashOf(data) !== hashes[index]) return `the data of ${path} differs`
-    const [servedFields, expectedFields] = [fieldsOf(found, served), fieldsOf(znode, expected)]
+    const servedFields = fieldsOf(found, served)
+    const expectedFields = fieldsOf(znode, expected)
     const field = Object.keys(expectedFields).find((name) => expectedFields[name] !== servedFields[name])
     return field === undefined ? undefined : `the ${field} of ${path} differs`
   }

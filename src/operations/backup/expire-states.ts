@@ -55,9 +55,11 @@ export async function newStates(
     const state = { ...catalog.state(id), acceptedEpoch: catalog.highestEpoch(id) }
     const confirmedMs = statuses.find(({ timeline }) => timeline === id)?.confirmedMs ?? 0
     const activeMs = Math.max(createdMs, history.timeOf(history.headZxid ?? 0n) ?? 0, confirmedMs)
-    if (cutoffMs === Number.NEGATIVE_INFINITY || (live.length > 1 && live.includes(id))) states.push(state)
-    else if (!live.includes(id) && hasSuccessor && activeMs < cutoffMs) states.push({ ...state, closed: true })
-    else {
+    if (cutoffMs === Number.NEGATIVE_INFINITY || (live.length > 1 && live.includes(id))) {
+      states.push(state)
+    } else if (!live.includes(id) && hasSuccessor && activeMs < cutoffMs) {
+      states.push({ ...state, closed: true })
+    } else {
       const limits = { cutoffMs, limitZxid: replayedUpTo(catalog, id) }
       const { snapshot, damage } = await oldestNeededSnapshot(catalog.repository, history, limits, signal)
       findings.push(

@@ -34,8 +34,9 @@ export async function confirmCurrent(
   const history = catalog.history(timeline)
   const marks = [...replaysOf(catalog, timeline), ...(replay?.timeline === timeline ? [replay] : [])]
   const { replayedZxid, failedZxid } = replayState(history, marks)
-  if (failedZxid === undefined && (replayedZxid === undefined || history.ranges.at(-1)?.toZxid !== history.headZxid))
+  if (failedZxid === undefined && (replayedZxid === undefined || history.ranges.at(-1)?.toZxid !== history.headZxid)) {
     return
+  }
   const zxid = replayedZxid ?? 0n
   const servedMs = failedZxid === undefined ? status.servedMs : undefined
   const live = liveTimelines(catalog)

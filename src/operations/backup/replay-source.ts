@@ -74,8 +74,9 @@ export class SourceReplay {
 
   async verify(listing: Listing, history: History, isolate = false): Promise<VerificationResult> {
     // A discarded log may follow a snapshot sync that is not part of the stored history.
-    if (history.isDiscarded(listing.logs.at(-1)?.zxid ?? 0n))
+    if (history.isDiscarded(listing.logs.at(-1)?.zxid ?? 0n)) {
       return skipped("a later leader discarded the member's last log")
+    }
     const base = history.bases.findLast(
       ({ snapshot }) => snapshot === null || listing.snapshots.some(({ zxid }) => zxid === snapshot.zxid),
     )

@@ -39,8 +39,9 @@ export async function withInstalledRestore<T>(
   const { target, findings } = await findTargetToChange(install.live)
   const members = await openAllMembers(serverWork(target, install), options.acceptLoss)
   const { sites, membership, refused } = members
-  if (refused !== null)
+  if (refused !== null) {
     return use(refusedChange(emptyPlan('backup restore', { ensemble: target.ensemble }), refused, findings))
+  }
   const running = sites.flatMap(({ answer }) => releaseOf(answer?.version ?? '')?.name ?? [])[0]
   const zookeeper = options.zookeeper ?? running ?? target.zookeeper ?? undefined
   const temporary = await temporaryDirectory('zkops-restore-')

@@ -78,8 +78,9 @@ export async function withRestoredTree<T>(
     const tree = await restoredTree(catalog, options).catch((error) =>
       isKind(error, 'refused') ? error : Promise.reject(error),
     )
-    if (tree instanceof ZkopsError)
+    if (tree instanceof ZkopsError) {
       return refuse(tree.code, [tree.message, tree.hint?.replace(/\.$/, '')].filter(Boolean).join('. '))
+    }
     return plan(catalog, tree).then(use).finally(tree.fetched.remove)
   })
 }

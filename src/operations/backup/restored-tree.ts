@@ -63,7 +63,8 @@ async function attempt(catalog: Catalog, options: RestoredTreeOptions): Promise<
 
 /** The file that shows a later backup where the restored data came from. */
 export function markerFile(catalog: Catalog, timeline: number, zxid: bigint, acceptedEpoch: number | null) {
-  const [repository, lastTimeline] = [catalog.repository.id, catalog.timelines.length]
+  const repository = catalog.repository.id
+  const lastTimeline = catalog.timelines.length
   const marker: RestoreMarker = { id: randomId(), repository, timeline, zxid, lastTimeline, acceptedEpoch }
   return { name: MARKER_NAME, bytes: encodeDocument(marker) }
 }

@@ -40,8 +40,11 @@ function replayRangesOf(catalog: Catalog, without: ReadonlySet<string>): ReplayR
 function isSettled(catalog: Catalog, { timeline, base, toZxid }: ReplayRange): boolean {
   const marks = replaysOf(catalog, timeline)
   const start = base.snapshot?.zxid ?? 0n
-  if (!marks.some((mark) => mark.failed && (mark.fromZxid === start || (start < mark.toZxid && mark.toZxid <= toZxid))))
+  if (
+    !marks.some((mark) => mark.failed && (mark.fromZxid === start || (start < mark.toZxid && mark.toZxid <= toZxid)))
+  ) {
     return false
+  }
   const isPassed = replayState(catalog.history(timeline), marks).failedZxid === undefined
   return isPassed || !liveTimelines(catalog).includes(timeline)
 }
@@ -127,8 +130,9 @@ async function replayFrom(
   } catch (error) {
     if (!isCode(error, 'input.damaged-object', 'input.no-snapshots')) throw error
     const live = (await new Catalog(catalog.repository).refresh()).objects()
-    if (error.code === 'input.damaged-object' && !live.some(({ key }) => catalog.repository.name(key) === error.file))
+    if (error.code === 'input.damaged-object' && !live.some(({ key }) => catalog.repository.name(key) === error.file)) {
       return undefined
+    }
     throw new ZkopsError(
       'input.damaged-object',
       `cannot replay the backup from ${hex64(base.afterZxid)}: ${error.message}`,

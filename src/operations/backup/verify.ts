@@ -120,8 +120,9 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
       ),
     )
   }
-  if (histories.length === 0)
+  if (histories.length === 0) {
     findings.push(backupFinding('backup.not-restorable', 'error', 'the repository contains no completed backup'))
+  }
   const detail =
     damage.size === 0
       ? `${plural(objects.length, 'object')} and all manifests match their SHA-256`
@@ -129,8 +130,9 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
   const verified = [{ check: 'objects', ok: damage.size === 0, detail }, chain.check]
   if (options.drill !== undefined) {
     const { at, timeline } = options.drill
-    for (const id of (at ?? timeline) === undefined && current.length > 1 ? current : [timeline])
+    for (const id of (at ?? timeline) === undefined && current.length > 1 ? current : [timeline]) {
       verified.push(await runDrill(catalog, { ...options, drill: { ...options.drill, timeline: id } }))
+    }
   }
   return {
     repository: repository.store.location,
@@ -150,8 +152,9 @@ async function runDrill(catalog: Catalog, { drill: settings, signal, progress }:
     if (
       !isCode(error, 'input.damaged-object', 'server.start-failed') &&
       !(isKind(error, 'refused') && settings!.at === undefined)
-    )
+    ) {
       throw error
+    }
     return { check: 'drill', ok: false, detail: [error.message, error.hint].filter(Boolean).join('. ') }
   })
 }

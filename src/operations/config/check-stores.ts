@@ -69,10 +69,11 @@ function* storeFindings(store: MemberStore, now: number): Generator<Finding> {
     const message = `the certificate of ${subject} ${problem ?? `expires in ${Math.floor(daysLeft)} days`}`
     const evidence = { subject, validFrom, validTo }
     // Java ignores the dates in a trust store.
-    if (problem !== undefined)
+    if (problem !== undefined) {
       yield report(store, 'config.certificate-expired', role === 'keyStore' ? 'ERROR' : 'LOW', message, evidence)
-    else if (daysLeft < EXPIRY_WARNING_DAYS)
+    } else if (daysLeft < EXPIRY_WARNING_DAYS) {
       yield report(store, 'config.certificate-expires', 'HIGH', message, evidence)
+    }
   }
 }
 

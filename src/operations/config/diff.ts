@@ -40,7 +40,8 @@ export interface DiffResult {
 /** Throws `input.*` for an unreadable file, and `usage` for an unknown release. */
 export function diffConfigs({ a, b, zookeeper }: DiffOptions): DiffResult {
   const release = releaseFor(assumeRelease(zookeeper).zookeeper)
-  const [left, right] = [configsAt(a), configsAt(b)]
+  const left = configsAt(a)
+  const right = configsAt(b)
   const counterpart = (location: ConfigLocation, others: readonly ConfigLocation[]) =>
     others.find(({ name }) => name === location.name)
   const pairs = left.flatMap((location): DiffedPair[] => {

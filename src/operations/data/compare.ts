@@ -229,9 +229,11 @@ async function comparePairs(
       for (const finding of logs.findings.filter(
         ({ code }) => code.startsWith('diff.') && !code.startsWith('diff.form-'),
       )) {
-        if (!CONFLICTS.has(finding.code)) findings.push(finding)
-        else if (!findings.some(({ code, zxid }) => code === finding.code && zxid === finding.zxid))
+        if (!CONFLICTS.has(finding.code)) {
+          findings.push(finding)
+        } else if (!findings.some(({ code, zxid }) => code === finding.code && zxid === finding.zxid)) {
           findings.push({ ...finding, remedy: CONFLICT_REMEDY })
+        }
       }
     }
   }

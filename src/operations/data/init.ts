@@ -121,8 +121,9 @@ function missingDirectories(dirPath: string): readonly string[] {
 async function inUseRefusal(data: string, logs: string, role: InitOptions['role']): Promise<Refusal | undefined> {
   for (const root of new Set([data, logs])) {
     const inside = (await entriesOf(root)) ?? []
-    if (inside.includes('myid'))
+    if (inside.includes('myid')) {
       return refusal('exists', `${join(root, 'myid')} exists: the directory is already initialized`)
+    }
     const files = (await entriesOf(join(root, 'version-2'))) ?? []
     if (files.length > 0) return refusal('exists', `${join(root, 'version-2')} is not empty: it contains ${files[0]}`)
     if (role === 'joiner' && inside.includes('initialize')) {
@@ -168,7 +169,9 @@ async function apply(
         // This may fail: only root or a member of the parent's group can assign that group.
         await lchown(target, owner.uid, owner.gid).catch(() => {})
         await syncDirectory(dirname(resolve(target)))
-      } else await putFile(target, Buffer.from(content), { ...owner, mode: 0o644 })
+      } else {
+        await putFile(target, Buffer.from(content), { ...owner, mode: 0o644 })
+      }
     } catch (error) {
       const code = systemErrorCode(error instanceof ZkopsError ? error.cause : error)
       if (code === undefined) throw error

@@ -224,10 +224,11 @@ function applyWrites(
     if (!('path' in write) || write.path === null) continue
     const path = textOf(write.path) || '/'
     const value = 'data' in write ? valueFingerprint(path, write.data) : undefined
-    if (write.kind === 'setData')
+    if (write.kind === 'setData') {
       change(path, { mzxid: zxid, mtime: timeMs, version: write.version, value }, writeDefaults)
-    else if (write.kind === 'setACL') change(path, { aversion: write.version, acl: undefined })
-    else {
+    } else if (write.kind === 'setACL') {
+      change(path, { aversion: write.version, acl: undefined })
+    } else {
       const ephemeral = write.kind === 'create' && write.ephemeral
       const created = { ...writeDefaults, created: { zxid, timeMs }, pzxid: zxid, ephemeral, value }
       into.set(path, write.kind === 'delete' ? null : created)

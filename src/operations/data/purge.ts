@@ -245,8 +245,9 @@ async function apply(
   }
   for (const { file, inode, changedMs } of toDelete) {
     const currentStat = await stat(file).catch(() => undefined)
-    if (currentStat !== undefined && (currentStat.ino !== inode || currentStat.mtimeMs !== changedMs))
+    if (currentStat !== undefined && (currentStat.ino !== inode || currentStat.mtimeMs !== changedMs)) {
       abort(file, 'was modified during the purge')
+    }
     // A leader reads old logs when it syncs a learner.
     if (isOpen(await realpath(file).catch(() => file))) abort(file, 'is open in another process')
     try {

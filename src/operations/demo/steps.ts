@@ -56,8 +56,9 @@ export function guideOf(options: DemoOptions, signal: AbortSignal): Guide {
     const exitCode = await work()
     steps.push({ title, command, exitCode, elapsedMs: Math.round(performance.now() - startedAt) })
     options.signal.throwIfAborted()
-    if (!expected.includes(exitCode))
+    if (!expected.includes(exitCode)) {
       throw new ZkopsError('stopped.demo', `the demo stopped: ${command} exited with code ${exitCode}`)
+    }
   }
   const exiting: Guide['exiting'] = (expected, title, ...args) =>
     runStep(expected, title, ['zkops', ...args].map(quoted).join(' '), () =>

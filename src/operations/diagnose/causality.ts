@@ -50,8 +50,9 @@ function levelOf({ code }: Problem): number {
 
 export function depthOf(problem: Problem): number {
   const { clientFault, kind } = problem.shown
-  if (clientFault !== undefined)
+  if (clientFault !== undefined) {
     return LEVELS.length + [undefined, 'transient', 'result', 'ordinary'].indexOf(clientFault.category)
+  }
   // The side that rejects a certificate logs the reason.
   if (isRejection(problem)) return (affectsQuorum(problem) ? levelOf(problem) : LEVELS.length) + 0.5
   return problem.stopsStart || kind === 'bind-failed' ? Math.min(1, levelOf(problem)) : levelOf(problem)
@@ -81,12 +82,14 @@ export function canCause(cause: Problem, effect: Problem): boolean {
   // The leader also times out on a follower whose connection is blocked.
   if (effect.variant === 'quorum-port' && cause.code === 'diagnose.sync-timeout') return false
   if (cause.code === 'diagnose.unknown-error' && !isAtOnset(cause, effect)) return false
-  if (cause.code === 'diagnose.duplicate-id')
+  if (cause.code === 'diagnose.duplicate-id') {
     return /bind-failed|port-in-use|fatal-error|lists-differ|isolated|peer-un|election-loop|no-leader/.test(effect.code)
-  if (effect.stopsStart)
+  }
+  if (effect.stopsStart) {
     return (
       isSameMember && cause.code !== 'diagnose.open-files' && /^(log\.|data\.(epoch-unr|no-|heap))/.test(effect.code)
     )
+  }
   switch (effect.code) {
     case 'diagnose.fatal-error':
       return isSameMember || (effect.shown.kind === 'exited' && cause.shown.run.stream === effect.shown.run.stream)
@@ -125,12 +128,13 @@ export function canCause(cause: Problem, effect: Problem): boolean {
 function canAffectClient(cause: Problem, effect: Problem, isSameMember: boolean): boolean {
   const { clientFault } = effect.shown
   if (clientFault === undefined) return false
-  if (cause.shown.member.isClient)
+  if (cause.shown.member.isClient) {
     return (
       isSameMember &&
       !cause.code.startsWith('server.') &&
       (clientFault.category === 'result' || effect.code === 'client.closed')
     )
+  }
   const name = `${cause.stopsStart ? 'start ' : ''}${cause.code}`
   return CAUSES_OF_CLIENTS.some(([effects, causes]) => effects.test(effect.code) && causes.test(name))
 }
@@ -142,7 +146,8 @@ function isAtOnset(cause: Problem, effect: Problem): boolean {
 
 /** A fault that has ended explains neither an ongoing problem nor one that began afterwards, and vice versa. */
 function overlaps(cause: Problem, effect: Problem): boolean {
-  const [causeStart, effectStart] = [cause.events[0]!, effect.events[0]!]
+  const causeStart = cause.events[0]!
+  const effectStart = effect.events[0]!
   // Sessions expire, and clients time out, some time after the fault.
   const isDelayedEffect = effect.code === 'diagnose.session-expiry' || effectStart.member.isClient
   if (cause.recovery !== undefined && !isDelayedEffect) {
@@ -166,7 +171,8 @@ export function isOngoing({ recovery, severity, peer }: Problem): boolean {
 
 export function coincides(cause: Problem, effect: Problem): boolean {
   if (!overlaps(cause, effect)) return false
-  const [start, end] = [effect.events[0]!.time, lastTime(effect.events)]
+  const start = effect.events[0]!.time
+  const end = lastTime(effect.events)
   const persists = cause.severity === 'error' || (cause.stopsStart === true && effect.peer !== undefined)
   if (persists && !(cause.events[0]!.time > end + COINCIDENCE_MS) && cause.recovery === undefined) return true
   return [start, effect.shown.time].some((at) =>

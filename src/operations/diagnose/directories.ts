@@ -56,8 +56,9 @@ export async function examineDirectories(
   ]
   const dataDirs = stores.filter((store) => !isLogsOnly(store)).length
   for (const { directory, config, foundIn, member: named } of candidates) {
-    if (covered.has(canonical(directory)) || (named !== undefined && examined.some(({ member }) => member === named)))
+    if (covered.has(canonical(directory)) || (named !== undefined && examined.some(({ member }) => member === named))) {
       continue
+    }
     try {
       const found = resolveLayout({ directory, config })
       const id = resolveMyid(found).value
@@ -68,7 +69,8 @@ export async function examineDirectories(
       const layout = logDir === undefined ? found : resolveLayout({ directory, config, logDir })
       if (covered.has(canonical(layout.dataDir.value))) continue
       for (const path of [directory, layout.dataDir.value, layout.dataLogDir.value]) covered.add(canonical(path))
-      const [server, role] = [nearestRelease(member?.version ?? '')?.name, member?.role]
+      const server = nearestRelease(member?.version ?? '')?.name
+      const role = member?.role
       const given = { dir: directory, config, logDir, server, role, jvmFlags: [] }
       const result = await diagnose({ ...context, ...given, peers: [] })
       const { outcome, server: release } = result.prediction

@@ -169,8 +169,9 @@ function otherSide(events: readonly MemberEvent[], suspect: Member | undefined, 
     return names.length === 0 ? '' : `: ${listText([...new Set(names)].slice(-3))} ${what}`
   }
   if (advice?.variant === 'follower-silent') return sentence(events, 'did not answer')
-  if (kind === 'sync-timeout')
+  if (kind === 'sync-timeout') {
     return suspect ? `: ${suspect.name} was leading` : sentence(events.slice(-1), 'was leading')
+  }
   if (kind !== 'session-expired') return ''
   const end = lastTime(events) + QUIET_MS
   const returns = history.events.filter(
@@ -201,8 +202,9 @@ function leaderAt(members: readonly Member[], { time, member }: MemberEvent): Me
 function recoveryAfter(event: MemberEvent): Recovery | undefined {
   const { endsWith } = FAULTS[event.kind]!
   // A member that kept its role had nothing to recover from.
-  if (recurs(event) && (statesAfter(event)[0]?.time ?? 0) - event.until > QUIET_MS && wasServing(event))
+  if (recurs(event) && (statesAfter(event)[0]?.time ?? 0) - event.until > QUIET_MS && wasServing(event)) {
     return undefined
+  }
   if (endsWith === 'restart') return restartAfter(event)
   if (endsWith === 'service' || endsWith === 'rejoin') return restartAfter(event) ?? survival(event, endsWith)
   if (endsWith === 'resync') {

@@ -67,12 +67,16 @@ export function findInputs(paths: readonly string[]): Inputs {
     if (name === BUNDLE_MANIFEST) return add(inputs.bundles, dirname(file))
     if (!isArgument && NOT_A_LOG.test(name) && !CONFIG_NAME.test(name)) return
     const kind = kindOf(file, isArgument)
-    if (kind === 'data') add(inputs.dataDirectories, storeAt(dirname(file)).root)
-    else if (kind === 'config') add(inputs.configs, file)
-    else if (kind === 'log') {
+    if (kind === 'data') {
+      add(inputs.dataDirectories, storeAt(dirname(file)).root)
+    } else if (kind === 'config') {
+      add(inputs.configs, file)
+    } else if (kind === 'log') {
       add(inputs.logs, file)
       if (isArgument || LOG_NAME.test(name)) inputs.named.add(file)
-    } else if (kind !== 'other') inputs.findings.push(kind)
+    } else if (kind !== 'other') {
+      inputs.findings.push(kind)
+    }
   }
   const walk = (directory: string, depth: number): void => {
     const listed = entriesOf(directory, depth === 0, inputs)
@@ -80,15 +84,18 @@ export function findInputs(paths: readonly string[]): Inputs {
     for (const entry of listed.toSorted((a, b) => searchOrder(a) - searchOrder(b))) {
       if (++entries > MAX_ENTRIES) return
       const path = join(directory, entry.name)
-      if (entry.name === VERSION_DIR) add(inputs.dataDirectories, directory)
-      else if (entry.isFile() || (entry.isSymbolicLink() && statOf(path)?.isFile())) addFile(path, false)
-      else if (
+      if (entry.name === VERSION_DIR) {
+        add(inputs.dataDirectories, directory)
+      } else if (entry.isFile() || (entry.isSymbolicLink() && statOf(path)?.isFile())) {
+        addFile(path, false)
+      } else if (
         entry.isDirectory() &&
         depth < MAX_DEPTH &&
         !SKIPPED_DIRECTORY.test(entry.name) &&
         !VIRTUAL_DIRECTORY.test(canonical(path))
-      )
+      ) {
         walk(path, depth + 1)
+      }
     }
   }
   for (const path of paths) {
@@ -96,8 +103,9 @@ export function findInputs(paths: readonly string[]): Inputs {
     if (stats?.isDirectory()) {
       if (basename(canonical(path)) === VERSION_DIR) add(inputs.dataDirectories, storeAt(path).root)
       else walk(path, 0)
-    } else if (stats?.isFile()) addFile(path, true)
-    else {
+    } else if (stats?.isFile()) {
+      addFile(path, true)
+    } else {
       add(inputs.logs, path)
       inputs.named.add(path)
     }
@@ -143,14 +151,16 @@ function kindOf(file: string, isArgument: boolean): 'log' | 'config' | 'data' | 
   if (
     /^ZK(?:LG|SN)\0/.test(text) ||
     (DATA_FILE.test(name) && !LOG_LINE.test(text) && (name.startsWith('snapshot') || !text.startsWith('\x1f\x8b')))
-  )
+  ) {
     return 'data'
+  }
   if (CONFIG_NAME.test(name) && !name.includes('sample')) return 'config'
   if (isArgument && CONFIG_KEY.test(text) && !LOG_LINE.test(text)) return 'config'
   if (archiveFormat(file) !== undefined) return incomplete('info', 'the archive was not opened', file, PASS_ARCHIVE)
   const compressionHint = head.length < 4 ? undefined : decompressHint(head.readInt32BE())
-  if (compressionHint !== undefined)
+  if (compressionHint !== undefined) {
     return mayBeLog ? incomplete('warning', 'the file was not read', file, compressionHint) : 'other'
+  }
   if (text.startsWith('LPKSHHRH')) return incomplete('info', 'the binary journal was not read', file, PASS_JOURNAL)
   return mayBeLog || text.startsWith('\x1f\x8b') || !text.includes('\0') ? 'log' : 'other'
 }

@@ -70,8 +70,9 @@ export async function collectHint(
   const isOpen = cause === undefined || isSymptom(cause) || /^(?:health|client)\./.test(cause.code)
   if (live !== undefined) {
     const { servers, flags } = (await findTarget(live)).target
-    if (servers.some(({ exec }) => exec !== null) && (isOpen || logged < servers.length))
+    if (servers.some(({ exec }) => exec !== null) && (isOpen || logged < servers.length)) {
       return `To add the logs and the state of every member's host, run: zkops diagnose${flags} --collect`
+    }
   }
   if (!isOpen) return undefined
   const byHand = logged === 0 && cause !== undefined ? 'To find the cause, pass the server logs as arguments. ' : ''

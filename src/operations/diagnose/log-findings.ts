@@ -75,8 +75,9 @@ function clientProblems({ clients, members }: History): readonly Problem[] {
 function isEcho({ clientFault, text, time }: MemberEvent, all: readonly MemberEvent[]): boolean {
   const isNear = (other: MemberEvent): boolean =>
     !(time < other.time - RECONNECT_MS || time > other.until + RECONNECT_MS)
-  if (clientFault?.code === 'server.node-exists')
+  if (clientFault?.code === 'server.node-exists') {
     return all.some((other) => other.code === 'client.broker-registered' && isNear(other))
+  }
   // Kafka and Curator report an authentication failure even if the client just has no JAAS section.
   const isBare = clientFault?.code === 'client.sasl' && /\bAuth(?:entication)? failed(?:\.|, init| \(|$)/.test(text)
   return isBare && all.some((other) => other.clientFault?.variant === 'no-login' && isNear(other))
@@ -199,7 +200,8 @@ function idsOf({ events }: Problem): readonly (number | null)[] {
 
 function findingOf(problem: Problem, cause: Problem | undefined, isRecurring: boolean): Draft {
   const { code, severity, message, events, shown, recovery } = problem
-  const [time, until] = [isoOrNull(events[0]!.time), isoOrNull(lastTime(events))]
+  const time = isoOrNull(events[0]!.time)
+  const until = isoOrNull(lastTime(events))
   const alternatives = alternativesOf(problem)
   const periodMs = isRecurring && severity !== 'info' && recovery === undefined ? rhythmOf(events)?.periodMs : undefined
   const rhythm = periodMs ? `; it returns about every ${secondsText(periodMs)}, last at ${until!.slice(11, 16)}` : ''

@@ -64,14 +64,16 @@ export async function readServerLogs(
           return count
         } catch (error) {
           if (!isKind(error, 'input')) throw error
-          if (findings.at(-1)?.file !== file)
+          if (findings.at(-1)?.file !== file) {
             findings.push(incomplete('info', `the log was read only in part: ${error.message}`, file))
+          }
           return 0
         }
       }
       const origin = origins.get(file)
       const year = origin?.year ?? (statOf(file)?.mtime ?? new Date()).getUTCFullYear()
-      const [zone, clockOffsetMs] = [timeZone?.zone ?? hostZoneOf(origin), origin?.clockOffsetMs ?? 0]
+      const zone = timeZone?.zone ?? hostZoneOf(origin)
+      const clockOffsetMs = origin?.clockOffsetMs ?? 0
       try {
         scanned.push(await scanLog(file, await asUtf8(read), { store, zone, year, clockOffsetMs }))
       } finally {
@@ -87,7 +89,8 @@ export async function readServerLogs(
     const message = `the oldest ${store.dropped} starts and role changes are missing from the timeline, to bound memory`
     findings.push(incomplete('info', message, undefined, 'Pass only the older logs to see them.'))
   }
-  const [streams, events] = [scanned.flatMap((log) => log.streams), correctIds(store.all())]
+  const streams = scanned.flatMap((log) => log.streams)
+  const events = correctIds(store.all())
   // A peer's reconnection is logged at INFO level.
   for (const log of scanned) if (!log.levels.has('INFO')) for (const { departures } of log.streams) departures.clear()
   identify(streams, [...events, ...streams.flatMap(({ departures }) => departures.events())], origins)
@@ -108,8 +111,9 @@ export async function readServerLogs(
     // Console output without an id may belong to the server of any other log.
     const own = scanned.filter(({ file }) => (id === null ? serverFiles.has(file) : files.includes(file)))
     const has = (level: string): boolean => own.some(({ levels }) => levels.has(level))
-    if (has('INFO') || (has('WARN') && own.every(({ file, lines }) => lines < FRAGMENT_LINES && !origins.has(file))))
+    if (has('INFO') || (has('WARN') && own.every(({ file, lines }) => lines < FRAGMENT_LINES && !origins.has(file)))) {
       return undefined
+    }
     if (has('WARN')) return 'no INFO lines'
     if (has('ERROR')) return 'only errors'
     return events.length === 0 ? 'no server records' : undefined
@@ -159,9 +163,11 @@ function describe(
   origin: LogOrigin | undefined,
 ): DiagnosedLog {
   if (offsets.length === 0) return { file, lines, timeZone: null, timeZoneStatus: null }
-  if (!offsets.some(Number.isNaN))
+  if (!offsets.some(Number.isNaN)) {
     return { file, lines, timeZone: offsets.map(offsetName).join(', '), timeZoneStatus: 'inferred' }
-  if (zoneName === undefined && hostZoneOf(origin) !== undefined)
+  }
+  if (zoneName === undefined && hostZoneOf(origin) !== undefined) {
     return { file, lines, timeZone: origin!.timeZone, timeZoneStatus: 'collected' }
+  }
   return { file, lines, timeZone: zoneName ?? 'UTC', timeZoneStatus: zoneName === undefined ? 'assumed' : 'given' }
 }

@@ -75,10 +75,12 @@ export function orderDiagnosisFindings(
 
   const logEntry = ({ finding, memberIds, impact, incident, root }: LogFinding): Entry => {
     if (impact === 'info') return { finding, memberIds, tier: 'advice' }
-    if (incident === 'recovered' || incident === 'stopped')
+    if (incident === 'recovered' || incident === 'stopped') {
       return { finding: { ...finding, past: true }, memberIds, tier: 'logged warning' }
-    if (incident !== 'ongoing')
+    }
+    if (incident !== 'ongoing') {
       return { finding, memberIds, tier: reasons.has(root) ? 'reason for the health check' : 'logged warning' }
+    }
     const { member } = root.shown
     if (member.isClient) return { finding, memberIds, tier: 'other fault' }
     const isAboutPeer = !root.stopsStart && isSymptom({ code: root.code, variant: root.shown.advice?.variant })
@@ -147,8 +149,9 @@ function canAffect({ tier, finding: cause }: Entry, { code }: Draft): boolean {
 /** Links a member's absence, and the other members' log messages about it, to a current cause. */
 function linkToCause({ finding, tier, memberIds }: Entry, earlier: readonly Entry[]): Draft {
   const wrongId = earlier.find((candidate) => candidate.tier === 'duplicate id')?.finding.code
-  if (wrongId !== undefined && tier === 'cause' && /bind-failed|other-id/.test(finding.code))
+  if (wrongId !== undefined && tier === 'cause' && /bind-failed|other-id/.test(finding.code)) {
     return { ...finding, consequenceOf: wrongId }
+  }
   if (finding.consequenceOf !== undefined || (tier !== 'absence' && tier !== 'symptom')) return finding
   const cause = earlier.find((candidate) => {
     if (candidate.tier === tier || candidate.finding.consequenceOf !== undefined) return false

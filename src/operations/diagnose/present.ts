@@ -77,8 +77,9 @@ export function presentOf({ at, hasQuorum, members }: Observation, hosts: readon
       host?.hostname === null &&
       host.process !== 'absent' &&
       host.problems.some((problem) => NO_ANSWER.test(problem))
-    )
+    ) {
       return 'dark'
+    }
     if (host?.process === 'running') return failure === 'unresolved' || failure === 'relay' ? 'unknown' : 'unreachable'
     return host?.process === 'suspended' ? 'suspended' : host?.process === 'absent' ? 'down' : state
   }
@@ -108,8 +109,9 @@ export function withLoggedConditions(liveState: LiveState, logs: readonly LogFin
     logs.flatMap(({ finding, isActive, memberIds }) => (isActive && finding.code === code ? memberIds : []))
   const members = liveState.members.map((member): LiveMemberState => {
     const { condition, isStopped, refusesConnections, reportsServing } = member
-    if (condition === 'cut-off' && mayBe(member, idsWith('diagnose.syncing'), liveState))
+    if (condition === 'cut-off' && mayBe(member, idsWith('diagnose.syncing'), liveState)) {
       return { ...member, condition: 'syncing' }
+    }
     const isRefusing =
       /^(?:down|unreachable)$/.test(condition) && mayBe(member, idsWith('diagnose.connection-limit'), liveState)
     return isRefusing && !isStopped && !refusesConnections
@@ -214,8 +216,9 @@ export function withLiveRecovery(problem: Problem, present: LiveState | undefine
   const isLater = present.endsLogs && !OUTAGE.test(code) && afterCheckMs > 0 && afterCheckMs < QUIET_MS
   if (isLater) return problem
   const when = atTime(Date.parse(present.at))
-  if (code === 'data.disk-full' && isRuledOut(problem, present, concerned))
+  if (code === 'data.disk-full' && isRuledOut(problem, present, concerned)) {
     return { ...problem, severity: 'warning', recovery: { text: `the disk had space${when}`, time: Number.NaN } }
+  }
   if (hasCeased(problem, present, concerned)) return { ...problem, hasCeased: true }
   if (!areServing(present, concerned) || !endsWithService(problem, present, concerned)) return problem
   if (present.endsLogs && isSecondInstance(shown)) return asSecondInstance(problem)

@@ -35,8 +35,9 @@ export function markProbes({ members }: History, isComplete: (member: Member) =>
         ? !keepsRetrying(series, RETRIES_IN_SCAN)
         : series.every(isGreeting) && !isExcerpt && !keepsRetrying(series, RETRIES)
       if (!isProbe) continue
-      for (const event of series)
+      for (const event of series) {
         Object.assign(event, { kind: 'foreign-protocol', code: 'diagnose.foreign-protocol', advice: undefined })
+      }
     }
   }
 }
@@ -59,7 +60,8 @@ function keepsRetrying(series: readonly MemberEvent[], { count, ms }: typeof RET
 
 /** A scanner tries several protocols, whereas a monitor always uses the same one. */
 function isDuringScan(series: readonly MemberEvent[], foreign: readonly MemberEvent[]): boolean {
-  const [from, to] = [series[0]!.time - SERIES_GAP_MS, lastTime(series) + SERIES_GAP_MS]
+  const from = series[0]!.time - SERIES_GAP_MS
+  const to = lastTime(series) + SERIES_GAP_MS
   const addresses = series.flatMap(({ text }) => /message from \/?(\S+):\d+ /.exec(text)?.[1] ?? [])
   const near = foreign.filter(
     ({ time, until, subject }) =>
@@ -83,8 +85,9 @@ export function isOccasionalProbe(events: readonly MemberEvent[]): boolean {
 /** Completes a sentence that starts with the members. */
 export function probeText(events: readonly MemberEvent[]): string {
   const callers = listText([...new Set(events.flatMap(({ subject }) => subject ?? []))].slice(-3))
-  if (events[0]!.code === 'diagnose.client-on-election-port')
+  if (events[0]!.code === 'diagnose.client-on-election-port') {
     return `had a ZooKeeper client${callers && ` at ${callers}`} connect to the election port instead of the client port`
+  }
   const [greeting, ...others] = new Set(events.map(({ decoded }) => decoded))
   const detail = others.length > 0 ? ', as in a port scan' : greeting ? `: the request starts with ${greeting}` : ''
   return `closed connections${callers && ` from ${callers}`} that did not identify themselves as a client or member${detail}`

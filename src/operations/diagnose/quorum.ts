@@ -128,8 +128,9 @@ export function missingPeers(
 /** Returns a caveat for the message if the unresolved errors do not prove that the peer is still missing. */
 function caveatFor(events: readonly MemberEvent[], shown: MemberEvent, isRecent: boolean): string | undefined {
   if (isRecent) return ' when the logs end; that is normal if it was just stopped'
-  if (shown.kind === 'peer-unreachable' && lastOfEachMember(events).every(isFromServingObserver))
+  if (shown.kind === 'peer-unreachable' && lastOfEachMember(events).every(isFromServingObserver)) {
     return '; the log of an observer does not show whether it returned'
+  }
   return undefined
 }
 
@@ -201,7 +202,8 @@ export function snapshotTransfers(history: History, present: Present | undefined
     const isWaiting = known.includes('cut-off') || known.includes('no-leader')
     const ageMs = end - shown.time
     if (known.length > 0 ? !isWaiting : !(ageMs >= RESTART_MS && ageMs < MAX_PAUSE_MS)) return []
-    const [since, peer] = [atTime(shown.time).replace('at', 'since'), id ?? undefined]
+    const since = atTime(shown.time).replace('at', 'since')
+    const peer = id ?? undefined
     const message = `${name} has been receiving a snapshot from the leader${since}`
     return [{ code: shown.code!, severity: 'warning', message, events: [shown], shown, peer }]
   })
@@ -210,8 +212,9 @@ export function snapshotTransfers(history: History, present: Present | undefined
 export function missingLeader({ members, end }: History, periods: readonly LeaderlessPeriod[]): readonly Problem[] {
   const isLeaderless = periods.some(({ to }) => Number.isNaN(to))
   const events = members.flatMap((member) => {
-    if (member.states.length === 0)
+    if (member.states.length === 0) {
       return member.events.filter(({ kind }) => /quorum-lost|election-stalled|not-serving/.test(kind)).slice(-1)
+    }
     const wait = waitsOf(member).at(-1)
     if (wait === undefined || wait.end !== undefined || member.states.at(-1)!.kind !== 'looking') return []
     const waited = member.lastTime - wait.rounds[0]!.time

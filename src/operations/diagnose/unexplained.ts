@@ -45,7 +45,8 @@ export function exits({ members }: History): readonly Problem[] {
       .map((events): Problem => {
         const exit = events.at(-1)!
         const code = exit.value
-        const [recovery, lastError] = [restartAfter(exit), lastErrorOf(exit)]
+        const recovery = restartAfter(exit)
+        const lastError = lastErrorOf(exit)
         const reason = EXIT_REASONS[code] === undefined ? '' : `: ${EXIT_REASONS[code]}`
         return {
           code: exit.code!,
@@ -74,7 +75,8 @@ export function unexplained({ events }: History, quoted: ReadonlySet<MemberEvent
   const errors = groupsOf('unknown-error')
   const applicationErrors = errors.filter(([first]) => isFromApplication(first!))
   const serverErrors = errors.filter((group) => !applicationErrors.includes(group))
-  const [floods, rare] = [warnings.filter(isFlood), warnings.filter((group) => !isFlood(group))]
+  const floods = warnings.filter(isFlood)
+  const rare = warnings.filter((group) => !isFlood(group))
   return [
     ...summarize(serverErrors, 'diagnose.unknown-error', 'warning', 'an error that no rule explains'),
     ...summarize(applicationErrors, 'diagnose.unknown-error', 'info', 'an error that does not come from ZooKeeper'),

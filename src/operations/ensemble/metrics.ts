@@ -54,7 +54,7 @@ export async function ensembleMetrics(options: MetricsOptions, signal: AbortSign
     const { answer } = results[i]!
     const text = answer && responseText(word, answer)
     const common = { ...placeOf(member), ...reportedState(member), via: answer?.via ?? null }
-    if (command !== undefined)
+    if (command !== undefined) {
       return {
         ...common,
         response:
@@ -63,6 +63,7 @@ export async function ensembleMetrics(options: MetricsOptions, signal: AbortSign
             .filter(matches)
             .join('') ?? null,
       }
+    }
     return { ...common, metrics: Object.fromEntries(metricsOf(member, text).filter(([metric]) => matches(metric))) }
   })
   const findings = selected.flatMap((member, i) => {

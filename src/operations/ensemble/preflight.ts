@@ -79,12 +79,14 @@ function tlsMember(member: PreflightMember): TlsMember {
 async function checkDataConsistency(request: PreflightRequest): Promise<Answer | []> {
   const { members } = request
   const baseFields = { question: 'data', server: null } as const
-  if (mustAvoidWrites(members))
+  if (mustAvoidWrites(members)) {
     return { ...baseFields, ...unknown('3.4 has no transaction in this epoch to compare at') }
+  }
   const observed = members.map((member) => member.observed)
   const { answer, detail, resolvesDivergence } = await checkMemberData({ ...request, members: observed })
-  if (answer === 'no')
+  if (answer === 'no') {
     return { ...baseFields, ...no('data-differs', detail, 'Follow its advice first'), tolerated: resolvesDivergence }
+  }
   // One server has no other data to differ from.
   if (answer !== 'yes' && members.length === 1) return []
   return { ...baseFields, ...passIfExamined([checkItem(`all running members, ${detail}`, answer === 'yes', detail)]) }

@@ -47,8 +47,9 @@ export async function* pollEnsemble(options: PollOptions, signal: AbortSignal): 
     if (started - knownAt > MEMBERSHIP_TTL_MS) known = undefined
     const sample = await assessEnsemble(found, { ...request, known, testLogin: samples === 1 })
     const membershipSource = sample.overview.membership?.from ?? 'config-znode'
-    if (membershipSource !== 'config-znode') known = undefined
-    else if (known === undefined) {
+    if (membershipSource !== 'config-znode') {
+      known = undefined
+    } else if (known === undefined) {
       known = sample.overview
       knownAt = started
     }

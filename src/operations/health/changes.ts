@@ -82,8 +82,9 @@ function whenPresent({ isSilenced, ...fault }: Faults['found'][number], known: A
   const isEvent = isRecurring(seen) && !isSteady(seen, now) ? seen.isEvent : fault.isEvent
   const errorAt = fault.isError ? now : last.errorAt
   const alert = { ...seen, ...fault, isEvent, times: last.times + Number(isNew), errorAt }
-  if (isNew && !isRecurring(seen))
+  if (isNew && !isRecurring(seen)) {
     return { alert, news: isRecurring(alert) ? 'recurring' : fault.isEvent ? 'event' : 'new' }
+  }
   if (fault.isError && !last.isError && now - last.errorAt >= STEADY_MS) return { alert, news: 'worse' }
   if (!isSteady(alert, now)) return { alert, listed: isRecurring(alert) ? 'recurring' : 'lasting' }
   const steady = { ...alert, times: 1, since: alert.turnedAt }

@@ -311,8 +311,9 @@ async function observeConfirmed(found: FoundTarget, options: AssessOptions): Pro
   const first = await assessEnsemble(found, options)
   if (server !== undefined) {
     const single = restrictToServer(first, server)
-    if (!single.overview.members.some(({ answer }) => answer?.state === 'looking' && answer.via === '4lw'))
+    if (!single.overview.members.some(({ answer }) => answer?.state === 'looking' && answer.via === '4lw')) {
       return single
+    }
     // With leaderServes=no, the leader replies like a server in an election. Only the other members show the difference.
     const all = await observeFound(found, { ...options, server: undefined })
     const { leader } = all.overview

@@ -42,7 +42,8 @@ export function checksOf(
   findings: readonly Finding[],
 ): Checks {
   const applied = applicableRules(rules, view)
-  const [gaps, unchecked] = [new Map<string, Gap>(), new Map<string, Gap>()]
+  const gaps = new Map<string, Gap>()
+  const unchecked = new Map<string, Gap>()
   const checks = rules.map((rule): RuleCheck => {
     const { code } = rule
     // The finding health.keeper lists these.

@@ -75,7 +75,8 @@ const meanOf = ({ timeMs, count }: Period): number => timeMs / count
 function periodOf(before: Metrics, after: Metrics, { names }: Timer): Period | undefined {
   const growth = (prefix: string): number[] =>
     names.map((name) => (after.get(prefix + name) ?? Number.NaN) - (before.get(prefix + name) ?? Number.NaN))
-  const [times, counts] = [growth('sum_'), growth('cnt_')]
+  const times = growth('sum_')
+  const counts = growth('cnt_')
   if (![...times, ...counts].every((value) => value >= 0)) return undefined
   return { timeMs: times.reduce((a, b) => a + b), count: counts.reduce((a, b) => a + b) }
 }

@@ -50,8 +50,9 @@ export function readLimits(
   for (const part of ['warn', 'critical'] as const) {
     for (const text of flags[part]) {
       const equals = text.indexOf('=')
-      if (equals < 1)
+      if (equals < 1) {
         throw new ZkopsError('usage', `invalid threshold "${text}": expected NAME=VALUE, such as avg-latency=80ms`)
+      }
       set(text.slice(0, equals), part, text.slice(equals + 1))
     }
   }

@@ -81,8 +81,9 @@ const IDLE_FACTOR = 5
 export function memberToProbe(view: HealthView, limits: Limits): ObservedMember | undefined {
   const serving = view.members.filter(acceptsWrites)
   const kinds = serving.map((member) => latencyOf(member, view, WRITES, limits).kind)
-  if (!(view.hasQuorum || view.expected.singleMember) || kinds.includes('fast') || kinds.includes('slow'))
+  if (!(view.hasQuorum || view.expected.singleMember) || kinds.includes('fast') || kinds.includes('slow')) {
     return undefined
+  }
   return serving.find((member, i) => {
     const slowest = metric(member, 'max_latency')
     if (kinds[i] !== 'idle') return kinds[i] === 'suspect' || slowest !== null

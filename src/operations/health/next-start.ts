@@ -25,7 +25,8 @@ export async function nextStartsOf(
     const { answer } = member
     const isStandalone = answer?.state === 'standalone'
     // A standalone server has the id 0, which srvr does not report.
-    const [id, key] = [idOf(member) ?? (isStandalone || members.length === 1 ? 0 : null), memberKey(member)]
+    const id = idOf(member) ?? (isStandalone || members.length === 1 ? 0 : null)
+    const key = memberKey(member)
     if (id === null || isKeeper(member)) return []
     const survey = surveys.get(key)
     const reported = nearestRelease(answer?.version ?? '')

@@ -56,8 +56,9 @@ const unwritten = (severity: Finding['severity'], why: string): Finding =>
   })
 
 export function ignoredState(problem: string, unsupported: boolean): Finding {
-  if (!unsupported)
+  if (!unsupported) {
     return { code: 'health.state-ignored', severity: 'info', message: `treated as a first run: ${problem}` }
+  }
   const message = `${problem}: the file was left unchanged, and changes between runs are not detected`
   const remedy = 'Use the version of zkops that wrote the file, pass another --state, or delete the file.'
   return makeFinding('health.state-ignored', 'warning', message, { remedy })

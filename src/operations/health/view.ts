@@ -151,8 +151,9 @@ function ticks({ members }: Overview, setting: string, defaultTicks: number): nu
 
 /** An address in --connect that does not respond, although every member is known at another address. */
 export function isStrayAddress(member: ObservedMember, { members, membership }: Overview): boolean {
-  if (member.answer !== null || idOf(member) !== null || membership === null || membership.from === 'voting-view')
+  if (member.answer !== null || idOf(member) !== null || membership === null || membership.from === 'voting-view') {
     return false
+  }
   return [...membership.servers.keys()].every((id) => members.some((one) => idOf(one) === Number(id)))
 }
 

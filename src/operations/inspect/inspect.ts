@@ -114,8 +114,9 @@ async function inspectSource<Entry>(
   const survey = await surveyTree(source, root, inspector.skip)
   const nowMs = source.timeMs
   let entries: readonly Entry[] = []
-  if (survey === 'missing') reportNoRoot(source, root, report)
-  else {
+  if (survey === 'missing') {
+    reportNoRoot(source, root, report)
+  } else {
     for (const path of survey.unreadable) report.unreadable(path)
     entries = await inspector.read(survey, report, async (applications) => {
       const paths = applications
@@ -127,8 +128,9 @@ async function inspectSource<Entry>(
   }
   // The report lists each unreadable znode, so the source's count of them is redundant.
   const sourceFindings = source.findings.filter(({ code }) => code !== 'znode.not-readable')
-  if (survey !== 'missing' && root !== '/' && entries.length === 0)
+  if (survey !== 'missing' && root !== '/' && entries.length === 0) {
     await reportOwners(source, root, inspector.kind, report)
+  }
   return {
     zxid: survey === 'missing' ? (source.zxid ?? 0n) : survey.zxid,
     time: dateOf(nowMs),

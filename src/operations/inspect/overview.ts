@@ -29,8 +29,9 @@ function reportUnknown(root: TreeNode, applications: readonly Application[], rep
   for (const subtree of applications.flatMap(({ subtrees }) => subtrees)) {
     if (!isWithin(subtree.path, root.path)) continue
     claimed.add(subtree.number)
-    for (let node = subtree.parent; node && !ancestors.has(node.number); node = node.parent)
+    for (let node = subtree.parent; node && !ancestors.has(node.number); node = node.parent) {
       ancestors.set(node.number, node)
+    }
   }
   const minNodes = Math.min(LARGE_NODES, Math.max(MIN_NODES, MIN_SHARE * root.size().nodes))
   const isLarge = ({ nodes, dataBytes }: Size): boolean => nodes >= minNodes || dataBytes >= LARGE_BYTES
@@ -47,8 +48,9 @@ function reportUnknown(root: TreeNode, applications: readonly Application[], rep
       }
       if (child.childCount > 0 && directory.path === '/' && SERVER_SUBTREES.includes(child.path)) continue
       const size = child.childCount === 0 ? { nodes: 1, dataBytes: child.dataBytes } : child.size()
-      if (isLarge(size)) found.push({ path: child.path, ...size })
-      else {
+      if (isLarge(size)) {
+        found.push({ path: child.path, ...size })
+      } else {
         rest.nodes += size.nodes
         rest.dataBytes += size.dataBytes
       }
@@ -141,7 +143,8 @@ function reportUnchecked(others: readonly Application[], report: Report): void {
 }
 
 function measure({ kind, path, type, running, subtrees }: Application): ApplicationSummary {
-  let [nodes, dataBytes] = [0, 0]
+  let nodes = 0
+  let dataBytes = 0
   for (const subtree of subtrees) {
     const size = subtree.size()
     nodes += size.nodes

@@ -125,8 +125,9 @@ export function tlsRefusal({ tls }: Target, servers: readonly NewServer[]): Refu
       const advice = 'Set ports.secure, and pass the stores in --set'
       return refusal('config', `zkops.yaml uses TLS, but the files do not open that port on ${needs.name}. ${advice}`)
     }
-    if (executor.ports.client === null && (tls === null || secure === null))
+    if (executor.ports.client === null && (tls === null || secure === null)) {
       return refusal('config', `${needs.name} would accept only TLS. Set tls and ports.secure in zkops.yaml`)
+    }
   }
   return null
 }
@@ -193,11 +194,13 @@ function inventoryUpdate(
   add('dataDir', ({ dataDir }) => dataDir)
   add('dataLogDir', ({ logDir }) => logDir)
   if (servers.every(({ restart, start }) => (restart ?? start) === null)) {
-    for (const verb of ['restart', 'stop', 'start', 'disable'] as const)
+    for (const verb of ['restart', 'stop', 'start', 'disable'] as const) {
       add(verb, ({ unit }) => `systemctl ${verb} ${unit}`)
+    }
   }
-  if (auth === null && superuser?.file !== undefined)
+  if (auth === null && superuser?.file !== undefined) {
     fields.auth = { user: superuser.user, passwordFile: resolve(superuser.file) }
+  }
   const closed = servers.filter(({ id }) => installers.some((other) => other.id === id && other.line.client === null))
   return { fields, servers: closed.map((server) => ({ ...server, ports: { ...server.ports, client: null } })) }
 }

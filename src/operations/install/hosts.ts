@@ -184,8 +184,9 @@ export function hostsRefusal(
   const refusals = servers.flatMap((server) => {
     const { name } = server.needs
     const twin = servers.find((other) => placeOf(other) === placeOf(server))!
-    if (twin !== server)
+    if (twin !== server) {
       return refusal('wrong-member', `exec reaches the same host and dataDir for ${twin.needs.name} and ${name}`)
+    }
     const blocked = `the client port of ${name} is ${UNREACHED}. Open it, or set "via: exec" in zkops.yaml`
     return (
       serviceRefusal(server) ??

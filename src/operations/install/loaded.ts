@@ -40,15 +40,17 @@ export function judgeLoaded(installed: Installed, evidence: LoadEvidence): Compa
   const snapshot = expected.findLast(({ kind }) => kind === 'snapshot')
   const later = files.found.filter(({ kind, zxid }) => kind === 'snapshot' && zxid > (snapshot?.zxid ?? 0n))
   const missing = missingFile(expected, evidence)
-  if (later.length >= RETAINED_SNAPSHOTS && missing !== undefined)
+  if (later.length >= RETAINED_SNAPSHOTS && missing !== undefined) {
     return unknown(`the installed ${missing.name} is gone, possibly through a purge`)
+  }
   if (missing !== undefined) return { answer: 'no', why: `the installed ${missing.name} is not in its directory` }
 
   const first = files.found.find(({ kind, age }) => kind === 'log' && age !== 'old')
   const wrongStart = isStandalone ? standaloneFault(installed, evidence, expected, first) : undefined
   if (wrongStart !== undefined) return { answer: 'no', why: wrongStart }
-  if (first === undefined && evidence.hasLogged)
+  if (first === undefined && evidence.hasLogged) {
     return { answer: 'no', why: 'it writes its transactions to another directory' }
+  }
   const showsZxid = installed.zxid !== undefined && (first !== undefined || evidence.servedZxid !== null)
   const showsBothDirectories = first !== undefined && installed.acceptedEpoch !== null
   const isProven = isStandalone ? showsZxid : showsBothDirectories
@@ -77,8 +79,9 @@ function directoryFault(
     (file) => (file.age === 'old' || hasEarlierEpoch(file)) && !expected.some((own) => isSameFile(own, file)),
   )
   if (foreign !== undefined) return `it has ${foreign.name}, which is not part of the installed data`
-  if (floor !== null && (files.currentEpoch ?? 0) <= floor)
+  if (floor !== null && (files.currentEpoch ?? 0) <= floor) {
     return 'it has not recorded a new epoch beside the installed files, so it has loaded others'
+  }
   return undefined
 }
 
@@ -104,8 +107,9 @@ function standaloneFault(
     return differs ? `it is at zxid ${hex64(servedZxid)}, but its files end at ${hex64(zxid)}` : undefined
   }
   const isOriginal = first.age === 'linked'
-  if (!isOriginal && (first.firstMs ?? Infinity) < files.placedMs!)
+  if (!isOriginal && (first.firstMs ?? Infinity) < files.placedMs!) {
     return `it has replayed ${first.name}, whose transactions are older than the installation`
+  }
   const loaded = first.zxid - 1n
   if (zxid !== undefined && loaded !== zxid) return `it started at zxid ${hex64(loaded)} instead of ${hex64(zxid)}`
   const newest = expected.at(-1)

@@ -116,8 +116,9 @@ export function onlyCopyRefusal(
   }))
   for (const one of evidence) {
     const verdict = judgeStop(one, evidence, membership)
-    if (verdict.answer === 'no' && verdict.isOnlyCopy)
+    if (verdict.answer === 'no' && verdict.isOnlyCopy) {
       return unsavedRefusal(`server ${one.id}`, verdict, `${flags} --member ${one.id}`)
+    }
   }
   return null
 }
@@ -149,11 +150,12 @@ export async function openAllMembers(work: ServerWork, acceptLoss: boolean): Pro
     ) ??
     sites.map((site) => siteRefusal(site, sites, reported)).find(Boolean) ??
     (env === undefined ? null : await lockRefusal(env))
-  if (refused === null)
+  if (refused === null) {
     await onEach(
       sites,
       async ({ executor, survey, service }) => service && requireReachableAfterStop(executor, survey, signal),
     )
+  }
   const notes = absent.map(
     (id) =>
       `observer ${id} cannot be reached, and keeps its old data. When its host is back, run: zkops data repair${target.flags} --member ${id} --remedy data.resync`,
@@ -208,8 +210,9 @@ export function siteRefusal(
   }
   if (files.problem !== undefined) return refusal('executor', `${files.problem} on ${siteName(site)}`)
   const isOtherUser = ![0, survey.user?.uid, nearestEntry(files, `${dataDir}/version-2`)?.uid].includes(files.uid)
-  if (files.denied.length > 0 || isOtherUser)
+  if (files.denied.length > 0 || isOtherUser) {
     return accessRefusal({ host: site, files, survey }, files.denied[0] ?? dataDir)
+  }
   return (
     leaseRefusal(files, dataDir) ??
     otherEnsembleRefusal({ membership }, executor.id, storedList(executor.id, survey)) ??

@@ -151,8 +151,9 @@ export async function replaceData(members: Members, replacement: Replacement, wo
       }),
     async verify() {
       const checks = waits ? await verifyInstalled(started, { ...data, originals }, work) : []
-      if (waits && finish.length > 0 && checks.every(({ ok }) => ok !== false))
+      if (waits && finish.length > 0 && checks.every(({ ok }) => ok !== false)) {
         await onEach(sites, (site) => runSwap(site, bundle, finish, signal))
+      }
       return [...orderChecks, ...checks, ...unverified]
     },
   }

@@ -34,8 +34,9 @@ export function sampleOf({ tree, zxid }: SnapshotContent): TreeSample {
     return true
   }
   add('/')
-  for (let i = 0; i < rows.length; i += Math.ceil(rows.length / SAMPLE_SIZE))
+  for (let i = 0; i < rows.length; i += Math.ceil(rows.length / SAMPLE_SIZE)) {
     add(Buffer.from(tree.kernel.pathOf(rows[i]!)).toString())
+  }
   return { zxid: hex64(zxid), stats }
 }
 
@@ -55,15 +56,17 @@ export function compareServed(sample: TreeSample, acceptedEpoch: number | null, 
   for (const [path, installed] of Object.entries(sample.stats ?? {})) {
     const stat = served.get(path)
     const parent = served.get(posix.dirname(path))
-    if (stat === null && parent != null && !isLater(parent.pzxid))
+    if (stat === null && parent != null && !isLater(parent.pzxid)) {
       return { answer: 'no', why: `it lacks ${path}, which no client has deleted since the start` }
+    }
     if (stat == null) continue
     // A starting server deletes the ephemeral znodes of unknown sessions at the zxid that it has loaded.
     const isExplained = (field: (typeof FIELDS)[number], i: number): boolean =>
       hex64(stat[field]) === installed[i] || isLater(stat[field]) || (field === 'pzxid' && stat.pzxid === zxid)
     const i = FIELDS.findIndex((field, index) => !isExplained(field, index))
-    if (i !== -1)
+    if (i !== -1) {
       return { answer: 'no', why: `${path} has the ${FIELDS[i]} ${hex64(stat[FIELDS[i]!])} instead of ${installed[i]}` }
+    }
   }
   return [...served.values()].some((stat) => stat !== undefined) ? { answer: 'yes' } : unknown('none is readable')
 }

@@ -53,8 +53,9 @@ export interface DumpEnd extends Omit<LogDone, 'tail' | 'lastZxid'> {
 export async function* dumpLogs(options: DumpLogOptions): AsyncGenerator<DumpBatch | DumpEnd> {
   const { logs, snapshots, logNamedDirectories: directories, read } = await openLogs(options)
   const [logDirectory] = directories
-  if (logDirectory !== undefined)
+  if (logDirectory !== undefined) {
     throw new ZkopsError('input.unreadable', `${logDirectory} is a directory`, { file: logDirectory })
+  }
   if ((options.limit ?? 1) <= 0) return
   const parts = read({ passUnknown: true, passFlawed: options.passFlawed ?? false })
   const { track, noMatch } = coverageTracker(options.filter, snapshots)
@@ -98,8 +99,9 @@ export async function* selectRecords(
 
 /** Returns a function that moves up to `maxRows` matching rows to the front of a batch's table and counts them. */
 export function recordSelector(filter: TxnFilter): (batch: LogBatch, maxRows: number) => number {
-  if (Object.values(filter).every((condition) => condition === undefined))
+  if (Object.values(filter).every((condition) => condition === undefined)) {
     return ({ count }, maxRows) => Math.min(count, maxRows)
+  }
   const passes = recordFilter(filter)
   return (batch, maxRows) => {
     const { table } = batch
@@ -120,9 +122,11 @@ export async function* withDecoder(
   { decode, signal }: Pick<DumpLogOptions, 'decode' | 'signal'>,
 ): AsyncGenerator<DumpBatch> {
   // The decoders are imported lazily because they need zlib or child processes.
-  if (!decode) yield batch
-  else if (decode === true) yield { ...batch, decode: (await import('../../formats/payload/decode.ts')).decodePayload }
-  else {
+  if (!decode) {
+    yield batch
+  } else if (decode === true) {
+    yield { ...batch, decode: (await import('../../formats/payload/decode.ts')).decodePayload }
+  } else {
     const { programDecoder } = await import('../../datadir/read/decode-payloads.ts')
     for (let row = 0; row < batch.count; row++) {
       const one = { ...batch, table: batch.table.subarray(2 * row), count: 1 }

@@ -60,7 +60,9 @@ export async function listSessions(
     if (next.value.kind === 'end') {
       findings.push(...next.value.findings)
       readable &&= next.value.readable
-    } else count(table, next.value, isInWindow)
+    } else {
+      count(table, next.value, isInWindow)
+    }
   }
   if (table.count === 0) findings.push(emptyResultFinding('no sessions', next.value))
   const shown = Math.min(table.count, maxSessions)
@@ -77,8 +79,12 @@ function count(
   const { view } = batch
   for (let i = 0; i < batch.count; i++) {
     const at = batch.table[2 * i]!
-    if (isInWindow !== undefined && !isInWindow(view.getBigInt64(at + FIELD.zxid), view.getBigInt64(at + FIELD.timeMs)))
+    if (
+      isInWindow !== undefined &&
+      !isInWindow(view.getBigInt64(at + FIELD.zxid), view.getBigInt64(at + FIELD.timeMs))
+    ) {
       continue
+    }
     const high = view.getUint32(at + FIELD.session)
     const low = view.getUint32(at + FIELD.session + 4)
     // Session 0 marks transactions that the servers issue themselves.

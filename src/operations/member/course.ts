@@ -124,8 +124,9 @@ export function stoppedChecks(situation: Situation): readonly Check[] {
     ? [{ check: 'contents', ok: true, detail: 'the SHA-256 checksums match the originals' }]
     : (after?.checks ?? [])
   const stopped = `${member.name} was left stopped`
-  if (!startsAfter)
+  if (!startsAfter) {
     return [...checks, { check: SERVES, ok: null, detail: `${stopped}, because its files have a fault` }]
+  }
   if (pod !== undefined) return [...checks, { check: SERVES, ok: null, detail: releaseText(situation) }]
   const next = service === undefined ? '' : `; to start and verify it, run: zkops data repair${flags}`
   return [...checks, { check: SERVES, ok: starts ? false : null, detail: stopped + next }]
@@ -134,12 +135,14 @@ export function stoppedChecks(situation: Situation): readonly Check[] {
 /** The user has confirmed `planned`. The plan for the files of the stopped server must have no other remedy or loss. */
 export function replanRefusal(planned: RehearsedJob, now: RehearsedJob): Refusal | null {
   const what = 'the files changed after the plan was made'
-  if (now.typed != null && now.typed !== planned.typed)
+  if (now.typed != null && now.typed !== planned.typed) {
     return refusal('loss', `${what}, and ${now.typed} would now be lost`)
+  }
   if (now.refused !== null) return now.refused
   const isSame =
     now.plan.base.remedy === planned.plan.base.remedy && now.plan.loses.uncounted === planned.plan.loses.uncounted
-  if (changesFiles(now) && (!isSame || (planned.startsAfter && !now.startsAfter)))
+  if (changesFiles(now) && (!isSame || (planned.startsAfter && !now.startsAfter))) {
     return refusal('changed', `${what}, and need another remedy`)
+  }
   return null
 }

@@ -53,8 +53,9 @@ function setAsideJob(given: Given, request: MemberRequest): MemberJob {
     async beforePut(member) {
       const { tree, work } = await readCopy(member, request)
       if (applicationPaths(tree).length === 0) return 'the tree is empty, so no file was written'
-      if (!tree.restored?.isIntact)
+      if (!tree.restored?.isIntact) {
         throw new ZkopsError('refused.no-help', `cannot export the tree of server ${id}: its files are damaged`)
+      }
       const { snapshots: location, logs } = member.location
       const input = { ...work, kind: 'directory', location, logs: [logs], replayed: true } as const
       await exportOffline(input, `server ${id}`, { path: '/', output, write() {}, showSecrets: true, progress })

@@ -69,8 +69,9 @@ export function repairJob(given: Given): MemberJob {
     }
     if (options.remedy === PATCH && options.peers.length === 0) return repair(await withPeers(options, id))
     const change = await repair(options)
-    if (!hasPeers || change.refused?.code !== 'refused.loss' || (options.remedy ?? options.plan) !== undefined)
+    if (!hasPeers || change.refused?.code !== 'refused.loss' || (options.remedy ?? options.plan) !== undefined) {
       return change
+    }
     const patch = await repair(await withPeers(options, id))
     return patch.refused === null ? patch : change
   })

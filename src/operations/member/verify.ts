@@ -69,8 +69,9 @@ export async function sameDataCheck(id: number | null, view: RollView, { found, 
   const members = view.overview.members.filter((one) => serving.includes(idOf(one)!))
   const request = { target: found.target, leaving: [], joiningOrPromoted: [], signal }
   let comparison = await compareMembers(members, { ...request, depth: 'small-trees' })
-  if (comparison.verdict.verdict === 'unknown')
+  if (comparison.verdict.verdict === 'unknown') {
     comparison = await compareMembers(members, { ...request, depth: { path: '/' } })
+  }
   const { answer, detail, differing } = checkResultFor(comparison, request)
   const { trees } = comparison
   const check = id === null ? 'all members have the same tree' : "the member has the ensemble's data"

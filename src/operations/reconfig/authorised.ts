@@ -35,8 +35,9 @@ export function checkAuthorization(seen: EnsembleObservation): PreCheck {
 function loginAdvice({ target, sessions }: EnsembleObservation): string {
   if (target.auth !== null) return 'Check the password'
   if (target.sasl !== undefined) return 'Log in as the SASL user that the servers name in -Dzookeeper.superUser'
-  if (sessions.access.tls?.cert === undefined)
+  if (sessions.access.tls?.cert === undefined) {
     return 'Pass --auth-user and --password-file, or --jaas for a SASL superuser'
+  }
   return 'Use the certificate that the servers name in -Dzookeeper.X509AuthenticationProvider.superUser, or pass --auth-user and --password-file'
 }
 
@@ -67,8 +68,12 @@ function writeAccess({ access, target: { auth, sasl }, sessions }: EnsembleObser
   )
   if (matching !== undefined) return { granted: true, why: `${matching.scheme} may write /zookeeper/config` }
   const isAclConclusive = acl !== null && writers.every(({ scheme }) => ['digest', 'world', 'x509'].includes(scheme))
-  if (isAclConclusive && (identities !== null || (auth === null && sasl === undefined && sessions.access.tls === null)))
+  if (
+    isAclConclusive &&
+    (identities !== null || (auth === null && sasl === undefined && sessions.access.tls === null))
+  ) {
     return denied
+  }
   return { granted: null, why: 'write access to /zookeeper/config could not be tested' }
 }
 

@@ -96,8 +96,9 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
   const final = planned.plan.requests.at(-1)?.to
   if (joining !== undefined && unfinished !== null && final !== undefined) {
     const { planResume, repeatsInstallation } = await import('./resume.ts')
-    if (await repeatsInstallation(seen, final, stop))
+    if (await repeatsInstallation(seen, final, stop)) {
       return planResume(seen, { ...options, ...options.install, journal: undefined }, context)
+    }
   }
   const refused = (joining && unfinished) ?? planned.refused ?? unfinished
   const work = withJoining(await workOf(seen, committed, planned, options, context.signal), joining)

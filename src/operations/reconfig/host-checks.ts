@@ -66,7 +66,8 @@ export async function preflightChecks(
   accept: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly PreCheck[]> {
-  const [before, after] = [committed.membership, path.at(-1)]
+  const before = committed.membership
+  const after = path.at(-1)
   if (after === undefined || last === undefined) return []
   const expected = membershipOf(
     [...committed.text.split('\n'), `version=${committed.version.toString(16)}`],
@@ -189,14 +190,16 @@ export async function storedCheck(
       const survey = await surveyOf(member, executorFor(member, membership.lines.get(id), target), signal)
       const next = nextStartFor({ id, survey })
       // If no server process was found, the file may be a copy that the server does not use.
-      if (typeof next === 'string' || survey?.process === undefined)
+      if (typeof next === 'string' || survey?.process === undefined) {
         return { id, stored: null, failure: survey?.failure }
+      }
       return { id, stored: isStored(next, committed) }
     }),
   )
   const names = (result: boolean | null): string[] =>
     all.flatMap(({ id, stored }) => (stored === result ? [`${id}`] : []))
-  const [check, stored] = ['POST6 files on disk', version === 0n ? 'the server list' : `version ${hex64(version)}`]
+  const check = 'POST6 files on disk'
+  const stored = version === 0n ? 'the server list' : `version ${hex64(version)}`
   if (names(false).length > 0) {
     const remedy =
       version === 0n

@@ -142,8 +142,9 @@ async function autocreateOff(check: string, { member }: JoinerObservation, acces
   const { answer, address } = member
   if (answer?.version?.startsWith('3.5.') === true) return notChecked(check, about, SETUP_GAPS.oldRelease)
   // A guessed port may belong to another server, unless this server has already answered on it.
-  if (address.admin === null || (answer?.via !== 'admin' && address.admin.port === GUESSED_ADMIN_PORT))
+  if (address.admin === null || (answer?.via !== 'admin' && address.admin.port === GUESSED_ADMIN_PORT)) {
     return notChecked(check, about, SETUP_GAPS.noAdmin)
+  }
   const reply = await queryAdmin(address.admin, 'system_properties', access).catch(() => null)
   if (reply === null || reply.error !== null) return notChecked(check, about, 'not reported by the AdminServer')
   const value = reply.body['zookeeper.db.autocreate']

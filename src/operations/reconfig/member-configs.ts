@@ -38,7 +38,8 @@ export function newestOf(configs: readonly MemberConfig[]): Membership | null {
 
 /** The entries that only one configuration has; null if they match. A static list may have only its own client address. */
 export function differencesOf(own: Membership, committed: Membership): readonly string[] | null {
-  const [ownEntries, committedEntries] = [own.text.split('\n'), committed.text.split('\n')]
+  const ownEntries = own.text.split('\n')
+  const committedEntries = committed.text.split('\n')
   const entries =
     own.version === 0n && committed.version === 0n
       ? listDifferences(own, committed)

@@ -72,8 +72,9 @@ function likelyHost(id: number, members: Addition['members']): string | undefine
 function accessOf({ target, live, members, hasRoot }: Addition): { readonly step?: string; readonly flags: string } {
   const { source, selector } = target
   if (hasRoot) return { flags: target.flags }
-  if (source.kind === 'host' && source.address.scheme === 'ssh')
+  if (source.kind === 'host' && source.address.scheme === 'ssh') {
     return { flags: targetFlags({ ...live, ...selector, sudo: true }) }
+  }
   const host = members.find((member) => hostKind(member.host) === 'other')!.host
   // An address in the environment would take precedence over the new inventory.
   const entry = { inventory: selector.inventory, ensemble: selector.ensemble ?? (selector.connect && 'main') }

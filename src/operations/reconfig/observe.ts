@@ -234,7 +234,8 @@ async function historyOf(
     const requests = requestNumbers(journal)
     return [...initial, ...later.filter((_, i) => done.has(requests[i]!)).flat()]
   })
-  const [retired, returning] = [new Set<number>(), new Set<number>()]
+  const retired = new Set<number>()
+  const returning = new Set<number>()
   for (const { id, line } of joiners) {
     const former = pastEntries.flatMap((entry) =>
       entry.startsWith(`server.${id}=`) ? [...linesOf([entry]).values()] : [],

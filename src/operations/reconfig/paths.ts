@@ -37,7 +37,8 @@ export async function pathChecks(
   accept: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly PreCheck[]> {
-  const [before, after] = [committed.membership, path.at(-1)]
+  const before = committed.membership
+  const after = path.at(-1)
   if (after === undefined) return []
   const { target, overview } = seen
   const observed = [...joiners.map(({ member }) => member), ...overview.members]
@@ -141,7 +142,8 @@ async function joinerCheck(
 }
 
 function memberCheck({ passed: links, faults, unchecked }: PathReport, joiners: ReadonlySet<number>): PreCheck {
-  const [check, about] = ['network', 'quorum and election ports between the members']
+  const check = 'network'
+  const about = 'quorum and election ports between the members'
   const own = faults.filter(({ from, to }) => !joiners.has(from) && !joiners.has(to))
   if (own.length > 0) return refused(check, about, faultsText(own), 'refused.blocked-path')
   const uncheckedMembers = [...unchecked].filter(([id]) => !joiners.has(id))

@@ -158,8 +158,9 @@ export function refusedPath(path: Path, currentState: CurrentState, accept: Acce
     if (refused !== undefined) return refused
     const voters = votersOf(step).length
     const last = i === path.length - 1
-    if (voters !== 2 || before === 2 || (last && before < 2) || accept.has('two-voters') || isHierarchical(step))
+    if (voters !== 2 || before === 2 || (last && before < 2) || accept.has('two-voters') || isHierarchical(step)) {
       continue
+    }
     const where = last ? 'there would be two voters' : 'an intermediate step would have two voters'
     return refuse(
       'two-voters',
@@ -205,7 +206,8 @@ function refusedLeader(path: Path, currentState: CurrentState): Refusal | undefi
   const leader = leaderOf(currentState)
   const last = path.at(-1)
   if (leader === undefined || last === undefined) return undefined
-  const [old, line] = [currentState.membership.lines.get(leader), last.lines.get(leader)]
+  const old = currentState.membership.lines.get(leader)
+  const line = last.lines.get(leader)
   const what =
     line === undefined
       ? 'removed'

@@ -71,8 +71,9 @@ export async function request(step: ReconfigStep, version: bigint, context: Requ
     }
     const now = await pollUntil(until, signal, readBack, (committed) => committed !== null)
     if (now !== null && sameMembership(now.membership, step.to)) return now
-    if (now !== null && now.version !== version)
+    if (now !== null && now.version !== version) {
       throw mayBeApplied ? concurrentChangeError(now, flags) : versionChangedError(now, version)
+    }
     if (clock.now() > until) throw now === null ? await unreadableConfigError(context) : undecidedError(version, flags)
     await clock.sleep(RETRY_MS, signal)
   }

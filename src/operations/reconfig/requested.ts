@@ -84,7 +84,8 @@ function entriesToAdd(
   membership: ParsedMembership,
   target: InventoryServers,
 ): readonly string[] {
-  const [servers, specs] = [splitValues(request.servers), splitValues(request.specs)]
+  const servers = splitValues(request.servers)
+  const specs = splitValues(request.specs)
   const named = specs.filter((spec) => ID_OF_ENTRY.test(spec))
   const bare = specs.filter((spec) => !ID_OF_ENTRY.test(spec))
   if (bare.length > 0 && (specs.length > 1 || servers.length !== 1)) {

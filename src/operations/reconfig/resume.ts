@@ -66,8 +66,9 @@ export async function planResume(
   const { version } = committed
   const name = { ensemble, members: sessions.addresses }
   const journal = await unfinishedChange<ReconfigJournal>('reconfig', name, options.journal)
-  if (journal === undefined)
+  if (journal === undefined) {
     return unsavableReconfig(idleChange(emptyPlan(KIND, { ensemble, version }, 'nothing to undo'), findings))
+  }
   const { undo } = journal.plan
   const origin = { ensemble, journal: journal.id, version }
   const refusedResume = (refused: Refusal) =>

@@ -61,8 +61,9 @@ export async function sessionsFor(target: Target, prompt: SecretPrompt, signal: 
           return await open(connect, timeoutMs, work)
         } catch (error) {
           // A member that refused the connection did not receive the request either.
-          if (!isCode(error, 'server.no-auth') && !(denied !== undefined && isCode(error, 'server.refused')))
+          if (!isCode(error, 'server.no-auth') && !(denied !== undefined && isCode(error, 'server.refused'))) {
             throw error
+          }
           denied ??= error
         }
       }

@@ -189,8 +189,9 @@ function noDynamicConfigFinding(overview: Overview): Finding {
     reconfigFinding('reconfig.not-kept', 'error', message, { evidence: { states }, remedy })
   if (isCutOff(overview)) return finding(CUT_OFF, noQuorumHint(overview))
   if (members.every(({ answer }) => answer === null)) return finding('no member answers', noQuorumHint(overview))
-  if (members.some(({ answer }) => answer !== null && answer.state !== 'looking'))
+  if (members.some(({ answer }) => answer !== null && answer.state !== 'looking')) {
     return finding('no member has a dynamic configuration')
+  }
   return finding('cannot read the configuration: no member is serving', noQuorumHint(overview))
 }
 

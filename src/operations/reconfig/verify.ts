@@ -115,12 +115,14 @@ function post1({ configs }: Settled, committed: CommittedConfig, { down }: Verif
   const wrong = configs.filter(
     ({ membership }) => membership?.version != null && membership.version < committed.version,
   )
-  if (wrong.length > 0)
+  if (wrong.length > 0) {
     return { check, ok: false, detail: `version ${version} is missing on ${names(wrong.map(({ id }) => id))}` }
+  }
   const unseen = [...missing, ...configs.filter(({ membership }) => membership?.version == null).map(({ id }) => id)]
   const bad = unseen.filter((id) => !down.has(id) && !configs.some((one) => one.id === id && one.member.answer))
-  if (bad.length > 0)
+  if (bad.length > 0) {
     return { check, ok: false, detail: `${names(bad)} ${bad.length === 1 ? 'does' : 'do'} not answer` }
+  }
   const count = configs.length - unseen.length
   const detail = `version ${version} on ${count} of ${committed.membership.servers.size} members`
   return unseen.length === 0
@@ -197,7 +199,8 @@ function post5({ overview }: Settled): Check {
   const check = 'POST5 one epoch'
   const zxids = overview.members.flatMap(({ answer }) => answer?.zxid ?? [])
   if (zxids.length === 0) return { check, ok: null, detail: 'no member reports its zxid' }
-  const [low, high] = [zxids.reduce(minOf), zxids.reduce(maxOf)]
+  const low = zxids.reduce(minOf)
+  const high = zxids.reduce(maxOf)
   // A follower reports the old epoch until the first transaction of the new one, which the POST2 write provided.
   const ok = epochOf(low) === epochOf(high)
   return { check, ok: ok ? true : null, detail: `zxids from ${hex64(low)} to ${hex64(high)}` }
@@ -218,8 +221,9 @@ function removedChecks(checks: readonly Check[], { removed, stopping }: VerifyCo
   const unverified = checks.filter(({ ok }, i) => (i < 4 ? ok !== true : ok === false))
   return removed.map((member) => {
     const check = safeToStop(idOf(member)!)
-    if (unverified.length > 0)
+    if (unverified.length > 0) {
       return { check, ok: null, detail: `not verified: ${unverified.map((one) => one.check).join(', ')}` }
+    }
     if (isReplaced(member)) {
       return { check, ok: null, detail: 'another server runs at its address: there is nothing to stop' }
     }

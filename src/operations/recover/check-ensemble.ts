@@ -86,7 +86,8 @@ function checkNoDivergence({ verdict, zxid, aclsCompared }: Divergence): Check {
   const check = 'no divergence'
   const caveat = aclsCompared ? '' : '; ACLs were not compared'
   if (verdict === 'same') return { check, ok: true, detail: `the same data up to ${hex64(zxid!)}${caveat}` }
-  if (verdict === 'unknown')
+  if (verdict === 'unknown') {
     return { check, ok: null, detail: 'to compare the znodes, run zkops ensemble divergence --trees' }
+  }
   return { check, ok: false, detail: `the data of the members differs at ${hex64(zxid!)}` }
 }

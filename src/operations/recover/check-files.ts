@@ -150,8 +150,9 @@ function checkSameTree(memberDirectories: readonly MemberDirectory[]): Check {
   const irregular = memberDirectories.find(
     (_, i) => snapshots[i]!.length !== 1 || !snapshots[i]![0]!.startsWith('snapshot.'),
   )
-  if (irregular !== undefined)
+  if (irregular !== undefined) {
     return { check, ok: false, detail: `${irregular.directory}/version-2 must have only one snapshot` }
+  }
   const paths = memberDirectories.map(({ directory: memberDirectory }, i) =>
     join(memberDirectory, 'version-2', snapshots[i]![0]!),
   )
@@ -169,8 +170,9 @@ async function predictStartup(
   const release = releaseFor(zookeeper)
   const memberPaths = { confDir, dataDir: undefined, logDir: undefined, adminPort: undefined }
   const own = membership?.servers.get(BigInt(id))
-  if (own === undefined)
+  if (own === undefined) {
     return { check: { check, ok: false, detail: `${memberDirectory} does not list it` }, findings: [] }
+  }
   const rejected = parserRefusal(own.id, files, {
     paths: memberPaths,
     release,

@@ -117,8 +117,9 @@ export async function planRecover(options: RecoverOptions, target?: Target): Pro
   if (running !== null) return { change: refusedChange(noPlan, running), next: [] }
   const survivors = await readSurvivors(locations, options)
   const { truth } = survivors
-  if (truth === null || survivors.refused !== null)
+  if (truth === null || survivors.refused !== null) {
     return { change: refusedChange(noPlan, survivors.refused!, survivors.findings), next: [] }
+  }
 
   const zookeeper = options.zookeeper ?? wanted.zookeeper ?? undefined
   const { snapshots, logs } = truth.location

@@ -113,16 +113,18 @@ async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<
         uncompared.set(member.id, baseline)
         await compareServing(step.view)
         const problem = await phase.after?.(restarted)
-        if (problem !== undefined)
+        if (problem !== undefined) {
           throw new ZkopsError('stopped.not-as-planned', `${member.name} is up, but ${problem}`)
+        }
         return { commandsMs: step.rolled.commandsMs, readyMs: step.rolled.readyMs }
       },
       async after() {
         left.splice(left.indexOf(plannedStep), 1)
         rolled.push(step.rolled)
         progress.step(`${member.name} is back after ${secondsText(step.rolled.commandsMs + step.rolled.readyMs)}`)
-        if (!work.outage && (view.rollout !== undefined || hasQuorumWithout(view, member.id)))
+        if (!work.outage && (view.rollout !== undefined || hasQuorumWithout(view, member.id))) {
           refuseNewLeader(member, view, step.view)
+        }
         if (left.length === 0) return
         await clock.sleep(work.settleMs, signal)
         rolled.splice(-1, 1, { ...step.rolled, settleMs: work.settleMs })
@@ -180,8 +182,9 @@ async function waitUntilReachable(
     if (clock.now() - started < POLL_MS) return { ...candidate, pid, baseline }
     const probed = candidate
     candidate = await waitForGates(work, due)
-    if (candidate.member.id === probed.member.id && candidate.view.leaders[0] === probed.view.leaders[0])
+    if (candidate.member.id === probed.member.id && candidate.view.leaders[0] === probed.view.leaders[0]) {
       return { ...candidate, pid, baseline }
+    }
   }
 }
 

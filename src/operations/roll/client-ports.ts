@@ -24,7 +24,8 @@ export async function judgeClientPorts(ids: readonly number[], surveys: Surveys,
   const all = members.flatMap((member) => {
     const evidence = { id: member.id, survey: surveys.get(member.id) }
     const newConfig = kind.phases.at(-1)?.newConfig?.(member)
-    const [current, next] = [nextStartFor(evidence), nextStartFor({ ...evidence, newConfig })]
+    const current = nextStartFor(evidence)
+    const next = nextStartFor({ ...evidence, newConfig })
     return typeof current === 'string' || typeof next === 'string' ? [] : [{ ...member, current, next }]
   })
   const changes = all.filter(({ id }) => ids.includes(id))

@@ -34,7 +34,8 @@ export interface ConfigDiff {
 
 export function diffOf({ id, file, before, after, pending }: MemberDraft, release: Release): ConfigDiff {
   const current = pending === undefined || Buffer.compare(pending, after) === 0 ? before : pending
-  const [old, now] = [parseProperties(current), parseProperties(after)]
+  const old = parseProperties(current)
+  const now = parseProperties(after)
   // The dynamic file is ignored: it is not replaced, and its path may refer to a different file on this machine.
   const [from, to] = [current, after].map((bytes) => ({ ...loadMember(file, bytes).member, dynamic: null }))
   const settings = compareMembers(from!, to!, release).map(({ key, a, b }): SettingChange => {

@@ -238,8 +238,9 @@ async function draftOf(
   const after = (await repeatsDynamicFile(member, given, onDisk, env)) ? withCurrentMembership(given, onDisk) : given
   const pendingDraft = pendingDrafts.find(({ id, after: installed }) => id === member.id && onDisk.equals(installed))
   if (pendingDraft !== undefined) return { ...pendingDraft, after, pending: onDisk }
-  if (onDisk.equals(after) && settingMismatches(member, file, after).length === 0 && force?.(member) !== true)
+  if (onDisk.equals(after) && settingMismatches(member, file, after).length === 0 && force?.(member) !== true) {
     return undefined
+  }
   return { id: member.id, file, before: onDisk, after }
 }
 

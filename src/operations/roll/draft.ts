@@ -62,7 +62,8 @@ async function install(member: RollMember, bytes: Uint8Array, env: RollEnv): Pro
 }
 
 export function changedKeys({ before, after }: MemberDraft): readonly string[] {
-  const [old, now] = [keysOf(before), keysOf(after)]
+  const old = keysOf(before)
+  const now = keysOf(after)
   return [...new Set([...old.keys(), ...now.keys()])].filter((key) => old.get(key) !== now.get(key))
 }
 

@@ -51,7 +51,8 @@ export async function readSavedDrafts(directory: string, env: RollEnv): Promise<
     env.members
       .filter(({ id }) => ids.includes(id))
       .map(async (member) => {
-        const [before, after] = [read('old', member.id), read('new', member.id)]
+        const before = read('old', member.id)
+        const after = read('new', member.id)
         return { id: member.id, file: (await configOf(member, env)).file, before, after }
       }),
   )
@@ -78,8 +79,9 @@ export async function findPendingDrafts(env: RollEnv): Promise<readonly MemberDr
     for (const entry of entries) {
       if (entry.event !== 'begin' && entry.event !== 'done') continue
       const { id } = steps[entry.step - 1]!
-      if (entry.event === 'done') incompleteSteps.delete(id)
-      else if (kindData != null && 'folder' in kindData) {
+      if (entry.event === 'done') {
+        incompleteSteps.delete(id)
+      } else if (kindData != null && 'folder' in kindData) {
         incompleteSteps.set(id, { directory: kindData.folder, trace: entry.evidence!.trace as Trace })
       }
     }

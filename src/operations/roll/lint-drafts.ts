@@ -49,7 +49,8 @@ export async function lintDrafts(drafts: readonly MemberDraft[], env: RollEnv): 
       const verdicts = new Map(loaded.map(({ member }) => [member, judged.get(member)!.get(release.name)!]))
       return { verdicts: [...verdicts.values()], findings: ruleFindings(verdicts, release) }
     }
-    const [before, after] = [await lint('before'), await lint('after')]
+    const before = await lint('before')
+    const after = await lint('after')
     old.push(...before.findings)
     now.push(...after.findings)
     for (const [i, { draft, member }] of group.entries()) {
@@ -169,8 +170,9 @@ async function loadDraft(
 /** A third-party metrics provider that the member already uses is on its class path. */
 function withDefaultMetricsProvider(bytes: Uint8Array, before: Uint8Array): Uint8Array {
   const name = keysOf(bytes).get(METRICS_CLASS)
-  if (name === undefined || name.startsWith('org.apache.zookeeper.') || name !== keysOf(before).get(METRICS_CLASS))
+  if (name === undefined || name.startsWith('org.apache.zookeeper.') || name !== keysOf(before).get(METRICS_CLASS)) {
     return bytes
+  }
   const builtIn = 'org.apache.zookeeper.metrics.impl.DefaultMetricsProvider'
   return rewriteProperties(parseProperties(bytes), new Map([[METRICS_CLASS, builtIn]]))
 }

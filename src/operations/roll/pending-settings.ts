@@ -39,7 +39,8 @@ export async function pendingSettings(
       const next = nextStartFor({ id: member.id, survey })
       if (typeof next === 'string' || !member.ready) return []
       const release = releaseFor(member, env)
-      const [list, running] = [next.config.dynamic === null ? next.list : null, member.answer!.membership]
+      const list = next.config.dynamic === null ? next.list : null
+      const running = member.answer!.membership
       // A server with a dynamic file rewrites zoo.cfg itself.
       const edited = next.config.dynamic === null && predatesConfig(survey)
       const settings = [
@@ -51,7 +52,8 @@ export async function pendingSettings(
     }),
   )
   return [...groupBy(all.flat(), ({ settings }) => JSON.stringify(settings)).values()].map((same) => {
-    const [ids, { settings }] = [same.map(({ id }) => id), same[0]!]
+    const ids = same.map(({ id }) => id)
+    const { settings } = same[0]!
     const names = nameList(ids.map(String))
     const changes = settings.map(
       ({ key, running, deployed }) => `${key} ${running ?? 'unset'} → ${deployed ?? 'unset'}`,

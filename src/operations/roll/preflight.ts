@@ -84,7 +84,8 @@ export function pendingRollout(view: RollView, surveys: Surveys, env: RollEnv): 
     answers: member.answer !== null,
   }))
   // The list in use is more complete than a voting view, so it is preferred unless the leader's own list differs.
-  const [own, inUse] = [leader.answer?.membership, listInUse(view, surveys, env)]
+  const own = leader.answer?.membership
+  const inUse = listInUse(view, surveys, env)
   return judgeRollout(members, own != null && listDifferences(own, inUse).length > 0 ? own : inUse, leader.id)
 }
 

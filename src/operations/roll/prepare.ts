@@ -221,8 +221,9 @@ function shownRestart(member: RollMember, actions: MemberActions): readonly Pick
 /** Throws `usage` for a step without a command. */
 export function requireCommands(steps: readonly RollStep[], { kind, actions, members }: Unplanned): void {
   for (const { phase, id } of steps) {
-    if (kind.phases[phase]!.actions === undefined)
+    if (kind.phases[phase]!.actions === undefined) {
       actions.restart(actionMember(members.find((member) => member.id === id)!))
+    }
   }
 }
 

@@ -13,7 +13,8 @@ const phaseOf = (file: Uint8Array): number => PHASES.findLastIndex((key) => enab
 export function saslSwitchRefusal(drafts: readonly MemberDraft[], env: RollEnv): Refusal | null {
   const draft = drafts.find((one) => Math.abs(phaseOf(one.after) - phaseOf(one.before)) > 1 && memberOf(one, env).ready)
   if (draft === undefined) return null
-  const [from, to] = [phaseOf(draft.before), phaseOf(draft.after)]
+  const from = phaseOf(draft.before)
+  const to = phaseOf(draft.after)
   const keys = from < to ? PHASES.slice(from + 1, to + 1) : PHASES.slice(to + 1, from + 1).reverse()
   const rolls = keys.map((key) => `zkops roll config --set ${key}=${from < to}${env.flags}`)
   const why = `quorum SASL would skip a phase, so restarted members could not connect to the others. Run these in turn: ${rolls.join('; ')}`

@@ -57,8 +57,9 @@ export async function prepareResume(options: ResumeRollOptions, context: TaskCon
   const name = ensembleName(found.target)
   const { ensemble } = name
   const journal = await unfinishedChange<RollJournal>('roll', name, options.journal)
-  if (journal === undefined)
+  if (journal === undefined) {
     return idleChange(emptyPlan('roll resume', { ensemble }, 'nothing to undo'), found.findings)
+  }
   const { steps, settleMs, waitMs, to, kind: kindData, exec: originalExec, ...chosen } = journal.data
   const exec = options.exec ?? originalExec ?? undefined
   const implied = kindData != null && 'downtime' in kindData && kindData.downtime ? [DOWNTIME] : []
@@ -142,8 +143,9 @@ async function waitForElection(
     // One voter may have been left stopped. A voter that responds is still rejoining.
     const isElectionOver =
       leaders.length === 1 && notReady.length <= 1 && notReady.every(({ answer }) => answer === null)
-    if (isElectionOver || overview.members.every(({ answer }) => answer === null) || clock.now() > until)
+    if (isElectionOver || overview.members.every(({ answer }) => answer === null) || clock.now() > until) {
       return observer
+    }
     await clock.sleep(POLL_MS, signal)
   }
 }
@@ -166,8 +168,9 @@ async function doneSteps(journal: RollJournal, roll: Unplanned): Promise<Readonl
       member,
       later.some(({ evidence }) => evidence?.restarted === true),
     )
-    if (isRestarted !== true || (await roll.kind.phases[steps[entry.step - 1]!.phase]!.after?.(member)) !== undefined)
+    if (isRestarted !== true || (await roll.kind.phases[steps[entry.step - 1]!.phase]!.after?.(member)) !== undefined) {
       continue
+    }
     const comparisons = await compareWith(baselinesOf(journal).get(entry.step) ?? {}, member, roll.observer.first, roll)
     if (regressionOf(member, comparisons, roll.accept) === undefined) done.add(entry.step)
   }

@@ -73,8 +73,9 @@ export async function restartMember(
       const isRestarted =
         hasRestarted(trace, await traceOf(now), now, wasDown || port.seenAway) ?? (await start.isNew())
       // Without a pid or counters, this journal note is the only evidence of the restart when the roll is resumed.
-      if (isRestarted === true && trace.process === null)
+      if (isRestarted === true && trace.process === null) {
         await journal.step('note', n, `${member.name} was restarted`, { restarted: true })
+      }
       if (isRestarted === true) return undefined
       return isRestarted === false ? 'the same process is still running' : 'there is no evidence of a restart'
     })

@@ -50,7 +50,8 @@ export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv):
     // A password may be a JVM flag, which only the survey shows.
     const next = nextStartFor({ id, survey, newConfig: after })
     const known = typeof next === 'string' ? (isLocal ? config : null) : next.config
-    const [executor, release] = [executorOf(member, env), releaseFor(member, env)]
+    const executor = executorOf(member, env)
+    const release = releaseFor(member, env)
     members.push({ id, votes: member.role === 'participant', config: known, release, election: null, executor })
   }
   const { evidence, faults, warnings } = await judgeStoresOnDisk(members, env.signal)

@@ -133,7 +133,8 @@ function releaseCheck(members: readonly RollMember[], to: Version): Check {
 
 /** Updates an inventory that names another release, if all members will run this one. */
 function recordRelease({ line }: Release, to: Version, { found: { target }, observer, members }: RollEnv) {
-  const [file, listed] = [inventoryFile(target), versionOf(target.zookeeper ?? '')]
+  const file = inventoryFile(target)
+  const listed = versionOf(target.zookeeper ?? '')
   const isComplete = observer.first.members.every((one) => runs(one, to) || members.some(({ id }) => id === one.id))
   if (file === undefined || listed === undefined || compareVersions(listed, to) === 0 || !isComplete) return undefined
   const zookeeper = listed.patch === null || isNewerLine(to.name) ? line : to.name
@@ -149,7 +150,8 @@ function recordRelease({ line }: Release, to: Version, { found: { target }, obse
 /** A server records the real path of its dynamic file, so a switched link to the release does not change it. */
 function oldFiles(runtimes: readonly MemberRuntime[]): readonly Finding[] {
   return runtimes.flatMap(({ member: { name, version }, properties }) => {
-    const [file, release] = [properties.get('zookeeper.dynamicConfigFile'), releaseOf(version ?? '')]
+    const file = properties.get('zookeeper.dynamicConfigFile')
+    const release = releaseOf(version ?? '')
     const message = `${name} keeps its membership in ${file}, inside its present release`
     return release && file?.includes(`-${release.name}`) ? rollFinding('roll.old-release-file', 'warning', message) : []
   })

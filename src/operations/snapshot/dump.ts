@@ -60,14 +60,18 @@ export async function* dumpSnapshot(options: DumpSnapshotOptions): AsyncGenerato
   const decode = options.decode ? (await import('../../formats/payload/decode.ts')).decodePayload : undefined
   let left = options.limit ?? Number.POSITIVE_INFINITY
   for await (const part of checkingOwner(readSnapshot(snapshot, options), options)) {
-    if (part.kind === 'header' && wanted.has('header')) yield part
-    else if (part.kind === 'sessions' && wanted.has('session')) yield part
-    else if (part.kind === 'nodes' && wanted.has('node')) {
+    if (part.kind === 'header' && wanted.has('header')) {
+      yield part
+    } else if (part.kind === 'sessions' && wanted.has('session')) {
+      yield part
+    } else if (part.kind === 'nodes' && wanted.has('node')) {
       const count = passes === undefined ? Math.min(part.count, left) : keep(part, passes, left)
       left -= count
       if (count > 0) yield { ...part, count, ...(decode === undefined ? {} : { decode }) }
       if (left <= 0) return
-    } else if (part.kind === 'end') yield* endParts(part, snapshot.file, wanted)
+    } else if (part.kind === 'end') {
+      yield* endParts(part, snapshot.file, wanted)
+    }
   }
 }
 

@@ -76,8 +76,9 @@ export async function planDirectCreate(connection: Connection, options: DirectOp
 }
 
 export function directRefusal(parent: LiveZnode, existing: LiveZnode, excessBytes: number): Refusal | undefined {
-  if (parent.state === 'missing')
+  if (parent.state === 'missing') {
     return refusal('conflict', `the parent ${parent.path} does not exist. Create it first`)
+  }
   if (existing.state !== 'missing') return refusal('conflict', `${existing.path} already exists`)
   if (excessBytes <= 0) return undefined
   return refusal(

@@ -34,9 +34,11 @@ export async function planCreate(connection: Connection, options: CreateOptions)
   const refused = systemRefusal(connection, path)
   if (refused !== undefined) return prepare(planning, { refused })
   const live = await readZnode(connection, path)
-  if (live.state === 'missing') await planner.create(path, content)
-  else if (isFound(live) && earlier.isProvisional(live)) await planner.update(live, content)
-  else {
+  if (live.state === 'missing') {
+    await planner.create(path, content)
+  } else if (isFound(live) && earlier.isProvisional(live)) {
+    await planner.update(live, content)
+  } else {
     const isSame = isFound(live) && sameData(live.data, data) && isStoredAs(acl, live.acl)
     if (planning.resumed === undefined || !(isSame || earlier.hasRestrictiveAcl(path))) {
       record(planner.observed.conflicts, { path, reason: 'already exists' })

@@ -89,8 +89,9 @@ async function exportFrom(
       totals.dataBytes += data?.length ?? 0
       if (one.type === 'ephemeral') totals.ephemerals++
       if (isMasked(acl)) record(masked, one.path)
-      if (showSecrets || secretIn(Buffer.from(prefixChroot(chroot, one.path)), data) === undefined) yield one
-      else {
+      if (showSecrets || secretIn(Buffer.from(prefixChroot(chroot, one.path)), data) === undefined) {
+        yield one
+      } else {
         record(redacted, one.path)
         yield { ...one, data: undefined, redactedBytes: data!.length }
       }

@@ -58,8 +58,9 @@ export function planImport(connection: Connection, options: ImportOptions): Prom
   const path = options.to ?? header.path
   const chrootDiffers = options.to === undefined && header.chroot !== connection.chroot
   async function* records(): AsyncGenerator<ZnodeRecord> {
-    for await (const znode of file.records)
+    for await (const znode of file.records) {
       yield znode.counter === undefined ? { ...znode, counter: UNKNOWN_COUNTER } : znode
+    }
   }
   const extras: SubtreeSource['extras'] = () => ({
     base: { export: header, onConflict },

@@ -78,8 +78,9 @@ export async function planRestore(connection: Connection, options: RestoreOption
     if (!isFound(live) || live.unreadable) {
       if (earlier.hasRestrictiveAcl(live.path)) restrictedPath = live.path
       else record(observed.unreadable, live.path)
-    } else if (isEphemeral(live)) record(observed.conflicts, { path: live.path, reason: 'is now an ephemeral znode' })
-    else {
+    } else if (isEphemeral(live)) {
+      record(observed.conflicts, { path: live.path, reason: 'is now an ephemeral znode' })
+    } else {
       if (!sameData(content.data, live.data)) changedValue ??= { live, data: content.data }
       return planner.update(live, content)
     }
@@ -88,7 +89,8 @@ export async function planRestore(connection: Connection, options: RestoreOption
 
   // An interrupted run may have left the ancestors that it created without their counters and final ACLs.
   for (const ancestor of earlier.ancestors) {
-    const [live, content] = [await readZnode(connection, ancestor), await parents(ancestor)]
+    const live = await readZnode(connection, ancestor)
+    const content = await parents(ancestor)
     if (live.state === 'missing') break
     await (isFound(live) && earlier.isProvisional(live) ? planner.update(live, content) : planner.keep(live, content))
   }

@@ -39,8 +39,9 @@ export async function planSet(connection: Connection, options: SetOptions): Prom
   const system = systemRefusal(connection, path)
   let data = options.data
   if (data === undefined && live.data !== undefined && system === undefined && !outdated) {
-    if (!showSecrets)
+    if (!showSecrets) {
       refuseSecret({ path, bytes: live.data, decoded: undefined, secret: secretIn(Buffer.from(real), live.data) })
+    }
     data = await editValue(path, live.data)
   }
   const planning = await openPlanContext(connection, { kind: 'znode set', path, key: dataHash(data ?? null) }, options)

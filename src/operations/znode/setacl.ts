@@ -112,7 +112,9 @@ async function planAcls(
       record(denied, { path, reason: denialText('admin', path, live.acl) })
     } else if (acl.length === 0 || (isLockout && !planning.accept.includes('lockout'))) {
       record(conflicts, { path, reason: acl.length === 0 ? EMPTY : 'the caller would be locked out' })
-    } else await planner.update(live, { acl })
+    } else {
+      await planner.update(live, { acl })
+    }
     mayLockOut ||= isLockout
   }
   return mayLockOut

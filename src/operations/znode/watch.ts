@@ -176,8 +176,10 @@ async function follow(
     const { stat, data, names: now } = await readAgain(path)
     onResponse()
     const { stat: before = null, names = [] } = reported.last.get(path) ?? {}
-    const [old, current] = [new Set(names), new Set(now)]
-    const [added, removed] = [now.filter((name) => !old.has(name)), names.filter((name) => !current.has(name))]
+    const old = new Set(names)
+    const current = new Set(now)
+    const added = now.filter((name) => !old.has(name))
+    const removed = names.filter((name) => !current.has(name))
     const event = trigger === 'check' ? difference(before, stat, added.length + removed.length > 0) : trigger
     if (stat === null && path !== root) reported.last.delete(path)
     else reported.last.set(path, { stat, names: now })

@@ -58,7 +58,8 @@ export async function identify(
       continue
     }
     // Members that start a timeline together share it. The check after each manifest separates them if they differ.
-    const [last, wanted] = [catalog.timelines.at(-1), found.timeline]
+    const last = catalog.timelines.at(-1)
+    const wanted = found.timeline
     const isUnused =
       last !== undefined && !catalog.state(last.id).closed && catalog.history(last.id).headZxid === undefined
     if (isUnused && (['parent', 'restore', 'reason'] as const).every((field) => last[field] === wanted[field])) {

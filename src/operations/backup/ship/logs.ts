@@ -92,7 +92,8 @@ export class LogShipper {
       // A server completes a log before it creates the next, and the listing is older than the read.
       const index = logs.findIndex(({ zxid }) => zxid > this.#position)
       if (index < 0) break
-      const [log, next] = [logs[index]!, logs[index + 1]]
+      const log = logs[index]!
+      const next = logs[index + 1]
       findings.push(...(await this.#leave(log.zxid, listing)))
       this.#position = log.zxid
       const isNeeded = next === undefined || next.zxid >= this.#target.fromZxid

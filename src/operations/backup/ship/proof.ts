@@ -56,7 +56,9 @@ export const progressOf = ({ zxid, epoch }: Position): bigint => maxOf(zxid, Big
 
 export function prove(subject: Subject, content: TimelineContent): Proof {
   const { chain, snapshots, isStandalone, position } = subject
-  const [stored, history, head] = [new StoredMarks(content), historyOf(content), chain.toZxid]
+  const stored = new StoredMarks(content)
+  const history = historyOf(content)
+  const head = chain.toZxid
   const stats = snapshots.flatMap(({ marks }) => marks)
   const zxidsOf = (marks: Chain['marks'], ...verdicts: string[]): bigint[] =>
     marks.filter((mark) => verdicts.includes(stored.compare(mark))).map(({ zxid }) => zxid)

@@ -99,7 +99,9 @@ export class Segment {
   /** Appends the rows from `from` to `to`, inclusive. */
   async append(batch: RecordBatch, from: number, to: number): Promise<void> {
     const { bytes, view, table } = batch
-    let [minMs, maxMs, largest] = [this.#minMs, this.#maxMs, this.#largest]
+    let minMs = this.#minMs
+    let maxMs = this.#maxMs
+    let largest = this.#largest
     for (let row = from; row <= to; row++) {
       const at = table[2 * row]! + FIELD.timeMs
       const timeMs = view.getInt32(at) * 2 ** 32 + view.getUint32(at + 4)

@@ -161,7 +161,9 @@ export class Shipper {
 
   /** Writes a manifest if anything is new. `isAtEnd` is true once all listed logs were read. Throws `SourceChanged`. */
   async commit(listing?: Listing, isAtEnd = listing !== undefined): Promise<void> {
-    const [catalog, { permit }, timeline] = [this.#catalog, this, this.timeline.id]
+    const catalog = this.#catalog
+    const { permit } = this
+    const timeline = this.timeline.id
     const { logs, links } = this.#pending
     const waiting = this.#pending.snapshots.filter(({ zxid }) => !isAtEnd && !permit.isAttached(zxid))
     const added = this.#pending.snapshots

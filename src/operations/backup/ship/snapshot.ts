@@ -61,8 +61,9 @@ export async function examine(
   if (file === undefined) return 'purged'
   const named = snapshotFile(file)
   // This check reads five bytes, and avoids a full read of a snapshot that is still being written.
-  if (named.namedForm === 'none' && snapshotSkipReason(named)?.how === 'skips')
+  if (named.namedForm === 'none' && snapshotSkipReason(named)?.how === 'skips') {
     return { problem: 'the file is incomplete' }
+  }
   const input = await openSource(file, context.signal).catch(ignoreCodes('input.missing'))
   if (input === undefined) return 'purged'
   const read = async (into: Uint8Array): Promise<number> => {
@@ -141,7 +142,8 @@ class StatSummary {
       this.timeMs = Math.max(this.timeMs, long(stat + STAT.ctime), long(stat + STAT.mtime))
       // Servers update quota statistics without a transaction.
       if (table[words + ROW.flags]! & NODE_FLAG.system) continue
-      const [created, modified] = [long(stat + STAT.czxid), long(stat + STAT.mzxid)]
+      const created = long(stat + STAT.czxid)
+      const modified = long(stat + STAT.mzxid)
       if (created > 0 && created < this.#oldestLimit) {
         this.#addOldest({ zxid: view.getBigInt64(stat + STAT.czxid), timeMs: long(stat + STAT.ctime) })
       }
@@ -157,7 +159,8 @@ class StatSummary {
   }
 
   #note(view: DataView, at: number): void {
-    const [epoch, counter] = [view.getInt32(at), view.getUint32(at + 4)]
+    const epoch = view.getInt32(at)
+    const counter = view.getUint32(at + 4)
     if (epoch >= 0 && counter > (this.counters.get(epoch) ?? -1)) this.counters.set(epoch, counter)
   }
 

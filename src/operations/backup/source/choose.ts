@@ -52,14 +52,16 @@ export async function chooseSource({ servers, states, open }: Candidates, signal
         compared.push({ ...vote, id: server.id, source })
         if (serves(server.id)) break
       } catch (error) {
-        if (!hasChoice || !isCode(error, 'stopped.command', 'input.missing', 'input.unreadable', 'input.no-logs'))
+        if (!hasChoice || !isCode(error, 'stopped.command', 'input.missing', 'input.unreadable', 'input.no-logs')) {
           throw error
+        }
         warn(`${error.message}. Server ${server.id} is passed over.`)
       }
     }
     const { id, source } = compared.reduce((best, next) => (electionOrder(next, best) > 0 ? next : best))
-    if (!serves(id) && (states.get(id) ?? 'unknown') !== 'unknown' && compared.length < states.size)
+    if (!serves(id) && (states.get(id) ?? 'unknown') !== 'unknown' && compared.length < states.size) {
       warn(`server ${id} is not serving, so its files may lack the newest writes.`)
+    }
     chosen = source
     return source
   } finally {

@@ -140,10 +140,11 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
     return chooseSource({ servers: reachable, states, open: (one) => sourceOf(one, context.signal) }, context.signal)
   }
   const adminServer = wanted.find(({ ports }) => typeof ports.admin === 'number')
-  if (adminServer === undefined)
+  if (adminServer === undefined) {
     throw noSource(
       `cannot reach the data of ${target.ensemble ?? 'the ensemble'}: its servers have no exec and no ports.admin`,
     )
+  }
   return fromAdmin(
     { host: adminServer.clientHost, port: adminServer.ports.admin! },
     (await findTarget(live)).target,

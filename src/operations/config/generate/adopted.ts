@@ -21,8 +21,9 @@ export async function adoptedMembers(
   { inventory, ensemble, found, extras }: GenerateOptions,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<bigint, Member> | undefined> {
-  if ((inventory ?? found) === undefined || extras.includes('compose') || extras.includes('kubernetes'))
+  if ((inventory ?? found) === undefined || extras.includes('compose') || extras.includes('kubernetes')) {
     return undefined
+  }
   const { servers } = found ?? readInventory(inventory!).ensemble(ensemble ?? null)
   if (servers.length === 0 || servers.some(({ exec }) => exec === null)) return undefined
   const { surveyHost } = await import('../../../ensemble/survey/survey.ts')

@@ -199,14 +199,17 @@ const MIN_OPEN_FILES = 8192
 
 function* detectFindings(detected: Omit<DetectResult, 'findings'>): Generator<Finding> {
   const { swapBytes, swappiness, hugePages, openFiles, fsync } = detected
-  if (swapBytes > 0 && (swappiness ?? 60) > 1)
+  if (swapBytes > 0 && (swappiness ?? 60) > 1) {
     yield finding('detect.swap', 'warning', `swap is enabled, and vm.swappiness is ${swappiness}`, {
       evidence: { swapBytes, swappiness },
     })
-  if (hugePages === 'always')
+  }
+  if (hugePages === 'always') {
     yield finding('detect.huge-pages', 'info', 'transparent huge pages are always on', { evidence: { hugePages } })
-  if (openFiles !== null && openFiles < MIN_OPEN_FILES)
+  }
+  if (openFiles !== null && openFiles < MIN_OPEN_FILES) {
     yield finding('detect.open-files', 'info', `the open file limit is ${openFiles}`, { evidence: { openFiles } })
+  }
   if (fsync !== null && fsync.p99Ms > SLOW_MS) {
     const severity = fsync.p99Ms > VERY_SLOW_MS ? 'error' : 'warning'
     const { directory, p50Ms, p99Ms } = fsync

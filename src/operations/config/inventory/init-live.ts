@@ -82,7 +82,8 @@ function serversFrom(membership: Ensemble, members: readonly RunningMember[]): r
       const [port = null, ...others] = new Set(members.flatMap(({ address }) => address[key] ?? []))
       return others.length === 0 && members.every(({ host }) => host !== server.host) ? port : null
     }
-    const [client, secure] = [server.ports.client ?? common('clientPort'), server.ports.secure ?? common('securePort')]
+    const client = server.ports.client ?? common('clientPort')
+    const secure = server.ports.secure ?? common('securePort')
     return { ...server, ports: { ...server.ports, client, secure } }
   })
 }
@@ -96,8 +97,9 @@ async function withReachableAddress(
   const { clientHost, ports } = server
   const member = members.find(({ id }) => id === server.id)
   // A relay connects to the member's loopback address anyway, and is selected by the member's host.
-  if ((member ?? members[0])?.isRelayed && hostKind(clientHost) === 'loopback')
+  if ((member ?? members[0])?.isRelayed && hostKind(clientHost) === 'loopback') {
     return { ...server, clientHost: server.host }
+  }
   const listens = (port: number): Promise<boolean | null> =>
     isListening(clientHost, port, target.timeoutMs, routesOf(target))
   // Without conf, a member that was queried over TLS does not report its plaintext port.
@@ -106,8 +108,9 @@ async function withReachableAddress(
     ports.client === null && (ports.secure ?? client) !== client && !member?.settings.has('clientPort')
   if (isUnreported && (await listens(client))) return { ...server, ports: { ...ports, client } }
   const endpoint = member?.address
-  if (endpoint?.clientPort == null || (endpoint.host === clientHost && endpoint.clientPort === ports.client))
+  if (endpoint?.clientPort == null || (endpoint.host === clientHost && endpoint.clientPort === ports.client)) {
     return server
+  }
   if (ports.client !== null && (await listens(ports.client))) return server
   return { ...server, clientHost: endpoint.host, ports: { ...ports, client: endpoint.clientPort } }
 }
@@ -136,7 +139,8 @@ function withReportedSettings(
 function legacyServers(members: readonly RunningMember[]): readonly InventoryServer[] {
   return members.flatMap((member): InventoryServer[] => {
     const { id, host, settings } = member
-    const [quorum, election] = [portFrom(settings.get('quorumPort')), portFrom(settings.get('electionPort'))]
+    const quorum = portFrom(settings.get('quorumPort'))
+    const election = portFrom(settings.get('electionPort'))
     if (id === null || quorum === null) return []
     const ports = { quorum, election: election ?? DEFAULT_PORTS.election, client: null }
     const role = settings.get('peerType') === '1' ? 'observer' : 'participant'

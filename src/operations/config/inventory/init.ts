@@ -161,8 +161,9 @@ function executorFields(executor: InitOptions['executor']): Readonly<Record<stri
   const fields: Record<string, string> = {}
   for (const [key, value] of Object.entries(executor ?? {})) {
     if (value === undefined) continue
-    if (value.trim() === '' || /[\r\n]/.test(value))
+    if (value.trim() === '' || /[\r\n]/.test(value)) {
       throw new ZkopsError('usage', `invalid ${key}: expected one non-empty line`)
+    }
     refuseLiteralSecret(value)
     fields[key] = value
   }

@@ -69,8 +69,9 @@ export async function runningMembers(live: LiveOptions, signal: AbortSignal): Pr
     async source() {
       const ids = members.flatMap(({ id }) => (id !== null && servers.has(BigInt(id)) ? [id] : []))
       const read = await inventorySource(target, ids, signal)
-      if (typeof read !== 'string')
+      if (typeof read !== 'string') {
         return { ...read, members: read.members.map((member) => ({ ...member, ensemble: membership })) }
+      }
       const reported = members.find(({ settings: own }) => own.has('initLimit'))?.settings
       if (reported === undefined) {
         throw new ZkopsError(

@@ -11,7 +11,8 @@ const EXPLAINED = ['compare.tail', 'compare.exclusive', 'compare.wrong-winner', 
 export function withPrefixesExplained(result: CompareDataResult): CompareDataResult {
   const { verdict, data, truth, wouldWin, directories, findings } = result
   const rows = directories.toSorted((a, b) => ascending(a.lastZxid, b.lastZxid))
-  const [shortest, longest] = [rows[0]!, rows.at(-1)!]
+  const shortest = rows[0]!
+  const longest = rows.at(-1)!
   const winner = rows.find(({ directory }) => directory === wouldWin)
   const isChain = ['identical', 'prefix'].includes(verdict) && shortest.lastZxid < longest.lastZxid
   const isSafe = rows.every(

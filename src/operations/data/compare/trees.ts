@@ -47,8 +47,9 @@ interface ComparedPair {
 
 export async function compareTrees(members: readonly ComparedMember[], options: ReadOptions): Promise<MemberTrees> {
   const sides: Side[] = []
-  for (const { location } of members)
+  for (const { location } of members) {
     sides.push({ ...withSharedZnodes(await readMemberTree(location, options), sides), location })
+  }
   const histories = members.map((): (HistoryComparison | undefined)[] => [])
   const evidence: TreeEvidence[] = []
   for (let i = 0; i < sides.length; i++) {
@@ -57,8 +58,9 @@ export async function compareTrees(members: readonly ComparedMember[], options: 
       const pair = await comparePair(sides[behind]!, sides[ahead]!, options)
       histories[behind]![ahead] = pair.forward
       histories[ahead]![behind] = pair.reverse
-      if (pair.verdict !== 'unknown')
+      if (pair.verdict !== 'unknown') {
         evidence.push(evidenceOf(pair, [`${behind}`, `${ahead}`], sides[behind]!.znodes.zxid))
+      }
     }
   }
   const named = members.map(({ role, reach }, i) => ({
@@ -123,7 +125,8 @@ function withSharedZnodes(tree: MemberTree, known: readonly MemberTree[]): Membe
 }
 
 async function relate(behind: Side, ahead: Side, options: ReadOptions): Promise<Relation> {
-  const [own, last] = [behind.restored, ahead.restored]
+  const own = behind.restored
+  const last = ahead.restored
   // After a damaged record, only the stats of later writes are known, so the trees cannot be compared.
   if (own === null || last === null || own.zxid < behind.znodes.zxid) return 'unknown'
   if (own.fingerprint === last.fingerprint && last.zxid === ahead.znodes.zxid) return 'equal'

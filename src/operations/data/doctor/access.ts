@@ -118,8 +118,9 @@ function judge({ serverPaths, settings, start }: Trial, { user, assumeWritable, 
     snapshotBytes: isLoaded ? snapshotBytes(dataBytes, znodes) : undefined,
   }
   if (remote !== undefined) {
-    if (user !== undefined)
+    if (user !== undefined) {
       throw new ZkopsError('usage', '--user cannot be used with --member: run the doctor on the member')
+    }
     const { dataDir, dataLogDir } = remote.survey
     if (dataDir === undefined || dataLogDir === undefined) return NOT_JUDGED
     const verdict = judgeStart({ ...facts, ...directoriesByUse(release, role, dataDir, dataLogDir) })

@@ -27,7 +27,9 @@ export async function configRefusal(
     const [verdicts] = (await allVerdicts([asServerUser(config, user)], [release], signal)).values()
     const { accepted, serverError } = verdicts!.get(release.name)!
     if (!accepted) return { ...at, message: serverError ?? 'Invalid config, exiting abnormally' }
-  } else if (member.ensemble.servers.size === 0) return null
+  } else if (member.ensemble.servers.size === 0) {
+    return null
+  }
   const own = member.myid.state === 'id' ? member.myid.id : null
   if (role !== 'quorum' || own === null || member.ensemble.servers.has(own)) return null
   return { ...at, message: `java.lang.RuntimeException: My id ${own} not in the peer list` }

@@ -76,8 +76,9 @@ function refusalFindings(start: Start, logLevelFindings: readonly Finding[]): re
     ...(offset === undefined ? {} : { offset }),
     ...(zxid === undefined ? {} : { zxid }),
   }
-  if (code.startsWith('data.'))
+  if (code.startsWith('data.')) {
     return [dataFinding(code as keyof typeof DATA_FINDINGS, 'error', `the server does not start: ${message}`, at)]
+  }
   return [{ code, severity: 'error', message: `the server does not start: ${message}`, ...at }]
 }
 

@@ -18,8 +18,9 @@ export async function copyToExamine(request: MemberOptions, directory: string | 
   const undo = join(member.directory, UNDO_DIRECTORY)
   if (existsSync(undo)) {
     const { files } = await (await import('../../../input/member/bundles.ts')).completeCopy(member, request.signal)
-    if (files.manifests.size === 0 && files.denied.some((path) => undo.endsWith(path)))
+    if (files.manifests.size === 0 && files.denied.some((path) => undo.endsWith(path))) {
       warn(`cannot read ${undo}, so an interrupted repair is not detected. Run exec as the server's user or as root.`)
+    }
   }
   return copyOptions(member)
 }

@@ -77,8 +77,9 @@ export async function logSwapProposals(one: RemedyContext): Promise<readonly Pro
   const moves: Move[] = []
   for (const { file, nameZxid, stray } of start.logs) {
     const first = (await logEnds(file, options.settings.limit).catch(() => undefined))?.firstZxid ?? nameZxid
-    if (stray === false && first > 0n && first !== nameZxid)
+    if (stray === false && first > 0n && first !== nameZxid) {
       moves.push({ from: file, to: join(serverPaths.logs, makeLogName(first)) })
+    }
   }
   const targets = new Set(moves.map(({ to }) => to))
   if (!moves.every(({ from }) => targets.has(from))) return []

@@ -94,8 +94,12 @@ function isSwapped({ snapshots, logs }: Start['listings']): boolean {
 export function directorySwapProposals({ start, serverPaths, given }: RemedyContext): readonly Proposal[] {
   if (!isSwapped(start.listings)) return []
   // A 3.4.11 member swaps the files but keeps myid in dataDir, so its configuration is right (ZOOKEEPER-2960).
-  if (existsSync(join(dirname(serverPaths.snapshots), 'myid')) && !existsSync(join(dirname(serverPaths.logs), 'myid')))
+  if (
+    existsSync(join(dirname(serverPaths.snapshots), 'myid')) &&
+    !existsSync(join(dirname(serverPaths.logs), 'myid'))
+  ) {
     return []
+  }
   const file = serverPaths.config?.member.file
   const why = 'dataDir and dataLogDir are swapped'
   if (file === undefined) {

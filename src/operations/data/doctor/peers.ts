@@ -104,8 +104,9 @@ async function spansIn(
 /** Records arrive in zxid order, except where two logs overlap. */
 function add(spans: Span[], zxid: bigint): void {
   const last = spans.at(-1)
-  if (last !== undefined && last.lastZxid + 1n === zxid) last.lastZxid = zxid
-  else if (last === undefined || zxid < last.firstZxid || zxid > last.lastZxid) {
+  if (last !== undefined && last.lastZxid + 1n === zxid) {
+    last.lastZxid = zxid
+  } else if (last === undefined || zxid < last.firstZxid || zxid > last.lastZxid) {
     spans.push({ firstZxid: zxid, lastZxid: zxid })
   }
 }

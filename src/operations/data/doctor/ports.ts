@@ -58,8 +58,9 @@ export function judgePorts({ wanted, listeners, isMember, config }: PortEvidence
     const problem = `the ${kind} port ${port} is in use${holder?.owner ? ` by ${holder.owner}` : ''}`
     const remedy = `Free the port ("ss -ltnp" shows its process), or change ${SETTINGS[kind]}.`
     const details = { file: config, evidence: { kind, port }, remedy }
-    if (isMember && kind === 'AdminServer')
+    if (isMember && kind === 'AdminServer') {
       return makeFinding('diagnose.admin-port-in-use', 'warning', `${problem}, so the member runs without it`, details)
+    }
     const effect = kind === 'quorum' ? ', so the member cannot lead' : ''
     return makeFinding(PORT_IN_USE, 'error', problem + effect, details)
   })

@@ -59,10 +59,12 @@ export async function proposalsFor(one: RemedyContext): Promise<readonly Proposa
   // The data in unreadable files is not lost, so it cannot be judged until the prerequisites have been met.
   if (skippedSnapshots.some(({ isDenied }) => isDenied)) return []
   if (listings.some(({ state, names }) => state === 'there' && names === null)) return []
-  if (one.options.settings.limitOverflows)
+  if (one.options.settings.limitOverflows) {
     return [jvmFlagProposal(one, overflowFlag(one.serverPaths.properties), 'or less')]
-  if (skippedSnapshots.some(({ requiredLength }) => requiredLength !== undefined))
+  }
+  if (skippedSnapshots.some(({ requiredLength }) => requiredLength !== undefined)) {
     return [raiseLimitProposal(one, one.start.oversized!.longest, 'snapshot')]
+  }
   const swapped = refusal === null || refusal.code === 'log.gap' ? await logSwapProposals(one) : []
   if (swapped.length > 0) return [...swapped, ...resyncProposals(one)]
   if (refusal === null) return forStart(one)

@@ -29,8 +29,9 @@ async function isFullyRecoverable(
   for (const range of rejected) {
     // Zeros between consecutive records lose no data, and every server writes the same header.
     if (range.from < end && !range.zero && range.to > LOG_HEADER_BYTES) return false
-    if (range.from >= end && !(await isTornRecord(survey.log.file, range, payloadLimit(juteMaxbuffer), signal)))
+    if (range.from >= end && !(await isTornRecord(survey.log.file, range, payloadLimit(juteMaxbuffer), signal))) {
       return false
+    }
   }
   return true
 }

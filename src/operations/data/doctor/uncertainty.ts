@@ -215,7 +215,8 @@ function outsideArchive(
 function extraction({ file, format, directory }: ExtractedArchive, given: DoctorArguments): Proposal {
   let target = `./${basename(file)}.extracted`
   while (existsSync(target)) target += '.1'
-  const [from, to] = [quoted(file), quoted(target)]
+  const from = quoted(file)
+  const to = quoted(target)
   const extract = format === 'zip' ? `unzip -q ${from} -d ${to}` : `mkdir ${to} && tar -xf ${from} -C ${to}`
   const moved = (path: string | undefined): string | undefined => path?.replace(directory, () => target)
   const rerunCommand = doctorCommand({

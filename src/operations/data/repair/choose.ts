@@ -16,10 +16,11 @@ export function choose({ proposals, serverPaths }: Examination, options: RepairO
     known === '' ? 'zkops data doctor proposes no remedies.' : `Choose one of the proposed remedies: ${known}.`
   if (plan !== undefined) {
     const found = proposals[plan - 1]
-    if (found === undefined)
+    if (found === undefined) {
       throw new ZkopsError('usage', `invalid --plan ${plan}: no such remedy`, {
         hint,
       })
+    }
     return found
   }
   if (remedy === 'data.set-aside' || remedy === 'data.resync-others') {

@@ -182,8 +182,9 @@ export async function compareWithServer(
     tally.add(path, znodes.get(path), znode && stateOf(path, znode))
     if (znode === null) continue
     if (znode !== undefined && znode.stat.numChildren > (sharedChildren.get(path) ?? 0)) largerParents.push(path)
-    if (path !== '/' && hasZnode(znodes, path))
+    if (path !== '/' && hasZnode(znodes, path)) {
       sharedChildren.set(parentPath(path), (sharedChildren.get(parentPath(path)) ?? 0) + 1)
+    }
   }
   const { possible } = await deletionsOf(tree, await absentChildren(tree, largerParents, server), options)
   // Only an earlier gap explains a digest mismatch. Otherwise the member may have znodes that the servers never had.

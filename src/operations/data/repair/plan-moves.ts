@@ -78,8 +78,9 @@ async function includeOlderBadSnapshots(
   const name = after.reason === 'data.acl-missing' ? after.snapshot : after.file
   const next = join(examination.serverPaths.snapshots, name ?? '')
   const isAnotherBadSnapshot = [examination.start.refusal?.code, after.reason].every((code) => BAD_SNAPSHOT.has(code))
-  if (operation.kind !== 'quarantine' || !isAnotherBadSnapshot || name === null || operation.files.includes(next))
+  if (operation.kind !== 'quarantine' || !isAnotherBadSnapshot || name === null || operation.files.includes(next)) {
     return { operation, after }
+  }
   return includeOlderBadSnapshots({ ...operation, files: [...operation.files, next] }, examination, work)
 }
 
@@ -100,8 +101,9 @@ async function requiredZxid(operation: MoveOperation, examination: Examination):
   const { start } = examination
   // A member that fails the epoch check has loaded its data by then.
   const currentZxid = maxOf(0n, start.lastZxid ?? (start.epochs && start.replayed?.lastZxid) ?? 0n)
-  if (operation.kind === 'rename')
+  if (operation.kind === 'rename') {
     return operation.moves.some(({ from }) => from === start.picked?.snapshot?.file) ? 0n : currentZxid
+  }
   const moved = snapshotFilesIn(start.listings.snapshots).filter(({ file }) => operation.files.includes(file))
   const isLoadedSnapshotMoved = moved.some(
     ({ file }) => file === start.picked?.snapshot?.file && start.refusal === null,

@@ -162,7 +162,8 @@ function isData(name: string, stagingPath: string): boolean {
 
 /** Zxids in file names have no leading zeros, so a longer name has a higher zxid. */
 function byKindAndZxid(a: string, b: string): number {
-  const [[kindA = '', zxidA = ''], [kindB = '', zxidB = '']] = [a.split('.'), b.split('.')]
+  const [kindA = '', zxidA = ''] = a.split('.')
+  const [kindB = '', zxidB = ''] = b.split('.')
   return kindA.localeCompare(kindB) || zxidA.length - zxidB.length || a.localeCompare(b)
 }
 
@@ -175,7 +176,8 @@ function mergeLosses(missing: Loss, losses: Examination['result']['loss'], unrea
     ...(missing.firstZxid === null ? [] : [missing.firstZxid, missing.lastZxid ?? missing.firstZxid]),
   ]
   if (all.length === 0) return missing
-  const [first, last] = [all.reduce(minOf), all.reduce(maxOf)]
+  const first = all.reduce(minOf)
+  const last = all.reduce(maxOf)
   const reportedTxns = losses.reduce((sum, { records }) => sum + (records ?? 0), 0)
   return { ...missing, firstZxid: first, lastZxid: last, txns: missing.txns > 0 ? missing.txns : reportedTxns }
 }

@@ -168,11 +168,14 @@ async function resolveUndoTarget({ args, config, root }: UndoTarget): Promise<{ 
     )
   }
   for (const arg of args) {
-    if (isBundleId(arg)) id = arg
-    else if (basename(dirname(resolve(arg))) === UNDO_DIRECTORY && isBundleId(basename(resolve(arg)))) {
+    if (isBundleId(arg)) {
+      id = arg
+    } else if (basename(dirname(resolve(arg))) === UNDO_DIRECTORY && isBundleId(basename(resolve(arg)))) {
       id = basename(resolve(arg))
       directory = dirname(dirname(resolve(arg)))
-    } else directory = arg
+    } else {
+      directory = arg
+    }
   }
   // A repair can change the files from which a layout is inferred, so a directory with bundles is used directly.
   const own = rootOf(directory ?? '.')

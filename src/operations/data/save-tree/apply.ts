@@ -112,8 +112,9 @@ export async function forceSnapshots(
       ? 'version-2 was deleted again'
       : snapshotRefusal(members, pending, batch)?.why
     if (obstacle !== undefined) throw new ZkopsError('stopped.changed', obstacle)
-    if (sent >= limit)
+    if (sent >= limit) {
       throw new ZkopsError('stopped.verify', `server ${pending[0]!.id} has no complete snapshot after ${sent} writes`)
+    }
     progress.start('sending writes that fail', limit, 'items')
     progress.update(sent)
     const entry = [...pending, ...members].find((one) => isServing(one) && !one.answer!.refusesClients) ?? pending[0]!
@@ -125,11 +126,12 @@ export async function forceSnapshots(
 /** After a restart, the files would match a tree that has lost the data. */
 function sameServer(before: RunningMember, members: readonly RunningMember[]): RunningMember {
   const now = members.find(({ id }) => id === before.id)
-  if (now?.used === undefined)
+  if (now?.used === undefined) {
     throw new ZkopsError(
       'stopped.unreachable',
       `cannot examine the files of server ${before.id}: ${now?.failure ?? 'they were not found'}`,
     )
+  }
   const [old, current] = [before, now].map(({ survey }) => `${survey!.process?.pid} ${survey!.identity}`)
   if (old === current && (now.answer?.zxid ?? Infinity) >= (before.answer?.zxid ?? 0n)) return now
   throw new ZkopsError(
@@ -151,19 +153,22 @@ async function verify(member: RunningMember, context: SaveContext): Promise<read
     if (isCode(error, 'input.unreadable')) return error
     throw error
   })
-  if (examination instanceof ZkopsError)
+  if (examination instanceof ZkopsError) {
     return [{ check, ok: false, detail: `a snapshot was written, but cannot be verified: ${examination.message}` }]
+  }
   if (examination === undefined) return undefined
   const loaded = loadedBy(examination)
   const { picked, lastZxid, tree } = examination.context.start
-  if (!picked?.snapshot || picked.unloaded.length > 0 || judgeStop({ ...member, loaded }).answer === 'no')
+  if (!picked?.snapshot || picked.unloaded.length > 0 || judgeStop({ ...member, loaded }).answer === 'no') {
     return undefined
+  }
   const { outcome, message } = examination.result.prediction
   const differs = examination.result.findings.some(({ code }) => code === 'data.digest-mismatch')
   const start = { check: `server ${id} would start`, ok: outcome === 'serves', detail: message }
   if (lastZxid === null) return [start]
   // The server counts the root twice. Under writes, its count may be from another zxid.
-  const [nodes, served] = [tree.counts().nodes + 1, answer?.metrics.get('znode_count')]
+  const nodes = tree.counts().nodes + 1
+  const served = answer?.metrics.get('znode_count')
   const isEqual = !differs && (lastZxid !== answer?.zxid || nodes === (served ?? nodes))
   const detail = `a start loads ${basename(picked.snapshot.file)} and reaches ${hex64(lastZxid)} with ${nodes} znodes`
   const ok = isEqual && answer?.zxid != null

@@ -116,10 +116,12 @@ export async function planSaveTree({ path, member: wanted, live, prompt, ...work
   const atRisk = members.filter((one) => verdicts.get(one)!.answer === 'no')
   const unsaved = membersToSave(atRisk, selected)
   const doubts = selected.flatMap((one) => doubtAbout(one, verdicts.get(one)!) ?? [])
-  if (doubts.length > 0 && !selected.some((one) => unsaved.includes(one)))
+  if (doubts.length > 0 && !selected.some((one) => unsaved.includes(one))) {
     return refusedChange(NO_STEPS, refusal('unknown-fact', doubts.join('; ')))
-  if (unsaved.length === 0)
+  }
+  if (unsaved.length === 0) {
     return idleChange(withNotes(NO_STEPS, ['checked: the files have all the data that is served']))
+  }
   const findings = [...verdicts].flatMap(([{ id }, stop]): readonly Finding[] => {
     if (stop.answer !== 'no') return []
     const details = { member: String(id), evidence: { safeToStop: false }, remedy: 'Apply this plan first.' }

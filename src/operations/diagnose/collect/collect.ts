@@ -55,8 +55,9 @@ export async function collectBundle({
 }: CollectOptions): Promise<CollectedBundle> {
   const startedMs = Date.now()
   const since = Math.max(0, sinceMs ?? startedMs - DAY_MS)
-  if (since > startedMs)
+  if (since > startedMs) {
     throw new ZkopsError('usage', `invalid --since: ${new Date(since).toISOString()} is in the future`)
+  }
   if (save !== undefined) checkTarget(save)
   const { target } = await findTarget(live)
   const ensemble = collectableName(target)
@@ -140,8 +141,9 @@ function observedState(server: TargetServer, health: LiveCheck): ObservedState {
 }
 
 function checkTarget(file: string): void {
-  if (!/\.(?:tar\.gz|tgz)$/i.test(file))
+  if (!/\.(?:tar\.gz|tgz)$/i.test(file)) {
     throw new ZkopsError('usage', `invalid --save "${file}": expected a file name that ends in .tar.gz or .tgz`)
+  }
   try {
     accessSync(`${dirname(file)}/`, constants.W_OK)
     if (lstatSync(file, { throwIfNoEntry: false }) === undefined) return

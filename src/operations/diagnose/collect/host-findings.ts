@@ -52,7 +52,8 @@ export function collectionNotes(bundle: Bundle, recognized: ReadonlySet<string>)
   return members.flatMap((collected): DiagnosisFinding[] => {
     const { id, host, logs, clockOffsetMs, platform } = collected
     const problems = [...collected.problems, ...unrecognizedLogs(bundle, collected, recognized)]
-    const [name, member] = [`server ${id} (${host})`, String(id)]
+    const name = `server ${id} (${host})`
+    const member = String(id)
     // diagnose.not-running already says why a stopped container cannot be entered.
     const notes = problems.map((problem) => {
       const message = `the evidence of ${name} is incomplete: ${problem}`
@@ -151,7 +152,8 @@ function accessFaults(bundle: Bundle, member: CollectedMember, isServing: boolea
 function epochFaults(bundle: Bundle, member: CollectedMember): readonly Finding[] {
   if (member.process !== 'absent' || member.answered) return []
   const read = (kind: MemberFile) => epochIn(contentOf(bundle, member, kind))
-  const [current, accepted] = [read('currentEpoch'), read('acceptedEpoch')]
+  const current = read('currentEpoch')
+  const accepted = read('acceptedEpoch')
   const files = { current, accepted, currentTmp: epochIn(undefined), updating: false, leftovers: [] }
   // Without the last zxid, only the rules that hold for every zxid and release apply.
   const start = simulateEpochCheck(files, 0n, 'plain', posix.dirname(sourceOf(member, 'currentEpoch') ?? ''))

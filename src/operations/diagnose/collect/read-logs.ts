@@ -80,8 +80,9 @@ export async function readLogs(
     ...(container ? containerLogs(container, isUp ? sinceSeconds : undefined) : []).map(
       async ({ source, name, command }): Promise<RawLogs> => {
         const { text, problem } = await capture(command, request, request.logBytes)
-        if (problem === undefined)
+        if (problem === undefined) {
           return { logs: [rawLog(source, name, text, request.logBytes, undefined)], problems: [], isFound: true }
+        }
         const isExpected = (survey === undefined || source.endsWith('--previous')) && NO_CONTAINER.test(problem)
         return isExpected ? NO_LOGS : { ...NO_LOGS, problems: [problem] }
       },
@@ -168,8 +169,9 @@ function unwritableLogs(
   return sections.flatMap(({ kind, detail }) => {
     const [, uid, mode, modified, free, path] = (kind === 'access' && ACCESS.exec(detail)) || []
     if (path === undefined || !isOwn(path)) return []
-    if (Number(free) < FULL_KIB)
+    if (Number(free) < FULL_KIB) {
       return [`the disk of ${posix.dirname(path)} is full, so the server cannot write its log`]
+    }
     const isShared = (Number.parseInt(mode!, 8) & 0o022) !== 0
     // A supervisor that runs as root may write the file on behalf of the server.
     const isWritten =

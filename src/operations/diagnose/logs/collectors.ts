@@ -99,8 +99,9 @@ export function containerSource(container: Container, signal: AbortSignal): LogS
       if (Number.isNaN(timeMs)) return isFirstRead
       const nanoseconds = BigInt(timeMs) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))
       if (nanoseconds < start.nanoseconds || (nanoseconds === start.nanoseconds && repeated-- > 0)) return false
-      if (nanoseconds >= mark.nanoseconds)
+      if (nanoseconds >= mark.nanoseconds) {
         mark = { text, nanoseconds, count: nanoseconds === mark.nanoseconds ? mark.count + 1 : 1 }
+      }
       return true
     }
     for await (const lines of linesOf(output)) {

@@ -15,8 +15,9 @@ export type Level = (typeof LEVELS)[number]
 /** Accepts the spellings of the logging libraries. Throws `usage`. */
 export function parseLevel(input: string): Level {
   const level = /^[a-z]+$/i.test(input) ? levelOf(input.toUpperCase()) : undefined
-  if (level === undefined)
+  if (level === undefined) {
     throw new ZkopsError('usage', `invalid level "${input}": expected debug, info, warn or error`)
+  }
   return level
 }
 

@@ -125,8 +125,9 @@ async function lastOf(batches: Batches, count: number): Promise<readonly ServerL
   const kept: ServerLine[] = []
   for await (const lines of batches) {
     // A line is a slice that would keep the text of its whole batch in memory.
-    for (const line of lines.slice(Math.max(0, lines.length - count)))
+    for (const line of lines.slice(Math.max(0, lines.length - count))) {
       kept.push({ ...line, text: Buffer.from(line.text).toString() })
+    }
     if (kept.length > 2 * count) kept.splice(0, kept.length - count)
   }
   return kept.slice(Math.max(0, kept.length - count))

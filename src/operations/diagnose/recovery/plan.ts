@@ -242,22 +242,25 @@ function historyChoice(
     one.epoch! > (leader?.epoch ?? NaN)
   const lacksMajority = leader === undefined && holders.length > 0 && 2 * holders.length <= members.length
   const isDoubtful = members.some(isAhead) || lacksMajority || holders.some(({ isOverruled }) => isOverruled)
-  if (isDoubtful && holders.length === 1)
+  if (isDoubtful && holders.length === 1) {
     return [memberStep('keep', holders[0]!, `only ${holders[0]!.name} has data, and the others were emptied`, evidence)]
+  }
   const conflict = faults.find((one) => isError(one) && OTHER_HISTORY.test(one.code))
   const isExplained =
     members.some(({ outsider }) => outsider) || (conflict?.source === 'log' && evidence.hosts.length > 0)
   if (!isDoubtful && (conflict === undefined || isExplained)) return undefined
   const divergent = members.find(({ id }) => [conflict?.evidence?.divergent].flat().includes(String(id)))
-  if (divergent !== undefined && !isDoubtful && !leader?.emptyTree)
+  if (divergent !== undefined && !isDoubtful && !leader?.emptyTree) {
     return [
       memberStep('resync', divergent, `the data of ${divergent.name} differs from that of the majority`, evidence),
     ]
+  }
   const why = 'the members have different histories, and the evidence does not decide which to keep'
-  if (evidence.bundleFlags === undefined)
+  if (evidence.bundleFlags === undefined) {
     return [
       { why, manual: 'Keep all files, and run "zkops data compare" on copies of the data directories of all members.' },
     ]
+  }
   const manual = `Run "zkops data repair --member ID" with "--remedy data.set-aside" to give up that member's history, or with "--remedy data.resync-others" to keep only that one. Both export what they discard.`
   return [ensembleStep('data compare', why, evidence), { why: 'the writes of one side will be lost', manual }]
 }

@@ -56,8 +56,9 @@ export function memberStep(action: keyof typeof ACTIONS, member: MemberFacts, wh
   if (action === 'save' && local !== undefined) return { why, command: local }
   const command = memberCommand('data repair', collected, id)
   if (command !== undefined) return { why, command: command + flags, isNextFor: faults }
-  if (bundleFlags !== undefined && target === undefined)
+  if (bundleFlags !== undefined && target === undefined) {
     return ensembleStep(`data repair --member ${id}${flags}`, why, evidence)
+  }
   const files = quoted(logged?.config?.startsWith('/') ? logged.config : 'zoo.cfg')
   const text = onHost
     .replaceAll('FILES', () => files)
@@ -78,8 +79,9 @@ export const startOrderStep: Step = {
 }
 
 export function ensembleStep(command: string, why: string, { target, bundleFlags }: Evidence): Step {
-  if (target !== undefined)
+  if (target !== undefined) {
     return { why, command: `zkops ${command}${command === 'data compare' ? bundleFlags : target.flags}` }
+  }
   if (bundleFlags === undefined) return { why, manual: `Run "zkops ${command}" with --connect or --ensemble.` }
   return { why, manual: `Where the bundle was collected, run: zkops ${command}${bundleFlags}` }
 }

@@ -133,7 +133,9 @@ function memberOf({ member, via, summary }: FromMember<SummaryReport>): WatchesM
 function fanOutOf({ answer }: ObservedMember): WatchesMember['fanOut'] {
   const entries = CHANGES.map((change): [Change, FanOut | null] => {
     const readMetric = (kind: string) => answer?.metrics.get(`${kind}_node_${change}_watch_count`)
-    const [changes, average, max] = [readMetric('cnt'), readMetric('avg'), readMetric('max')]
+    const changes = readMetric('cnt')
+    const average = readMetric('avg')
+    const max = readMetric('max')
     if (changes === undefined || average === undefined || max === undefined) return [change, null]
     // Before the first change, the server reports an invalid maximum.
     return [change, changes === 0 ? { changes: 0, average: 0, most: 0 } : { changes, average, most: max }]

@@ -24,7 +24,8 @@ export const NO_RATES: Rates = { requestsPerS: null, writesPerS: null, timed: nu
 export function ratesBetween(before: TimedResponse, after: TimedResponse): Rates {
   const seconds = (after.atMs - before.atMs) / 1000
   if (seconds <= 0) return NO_RATES
-  const [previous, now] = [before.answer, after.answer]
+  const previous = before.answer
+  const now = after.answer
   const packets = counterIncrease(previous.metrics, now.metrics, 'packets_received')
   const txns = appliedBetween(previous.zxid, now.zxid)
   return {

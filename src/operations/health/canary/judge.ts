@@ -120,8 +120,9 @@ export function cleanupFindings(path: string, removed: number, end: ParentCleanu
     const message = `removed ${removed === 1 ? '1 znode' : `${removed} znodes`} left by a killed run`
     all.push(canaryFinding('canary.left-over', 'info', message, { path }))
   }
-  if (end === 'left')
+  if (end === 'left') {
     all.push(canaryFinding('canary.parent-left', 'info', 'another run still uses the parent', { path }))
+  }
   if (end === 'unknown') all.push(canaryFinding('canary.parent-left', 'info', 'cannot delete the parent', { path }))
   return all
 }

@@ -37,7 +37,8 @@ export interface StepFailure {
 
 /** Server errors are returned as a failure, not thrown. */
 export async function runRound({ writer, reader, parent, path, timeoutMs }: Round): Promise<Times | StepFailure> {
-  const [initialData, changed] = [canaryPayload('made'), canaryPayload('changed')]
+  const initialData = canaryPayload('made')
+  const changed = canaryPayload('changed')
   const watch = createWatcher()
   const times: Partial<Record<Step, number>> = {}
   let step: Step = 'create'

@@ -103,7 +103,8 @@ export async function runTrial(
   { count, isOver, ...round }: TrialPlan,
 ): Promise<TrialResult> {
   const rounds: Times[] = []
-  const [writer, readerSession] = [trial.held!.session, reader.held!.session]
+  const writer = trial.held!.session
+  const readerSession = reader.held!.session
   while (rounds.length < count && !isOver()) {
     const result = await runRound({ ...round, writer, reader: readerSession })
     if ('error' in result) return { ...trial, reader: reader.member, rounds, failure: result }

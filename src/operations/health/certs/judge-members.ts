@@ -59,11 +59,13 @@ function distrustOf(problem: Problem, found: FoundChain, verifier: Verifier | Me
   const owner = member === null ? oneLine(chain[0]!.subject) : `server ${member}`
   const evidence = { chain: chain.map(({ subject }) => oneLine(subject)), issuer: oneLine(chain.at(-1)!.issuer) }
   const certificate = `the certificate of ${owner} (${where})`
-  if (problem.fault === 'chain')
+  if (problem.fault === 'chain') {
     return chainFinding(problem, `${certificate} ${problem.why}`, { member, file, evidence })
+  }
   const reason = `it ${problem.why}`
-  if (!('member' in verifier))
+  if (!('member' in verifier)) {
     return chainFinding(problem, `--tls-ca does not trust ${certificate}: ${reason}`, { member, file, evidence })
+  }
   const name = verifier.isTrustAssumed ? 'a peer with this trust store' : `server ${verifier.member ?? '?'}`
   const place = { member: verifier.member, file: verifier.file, evidence }
   return chainFinding(problem, `${name} does not trust ${certificate}: ${reason}`, place)
@@ -122,7 +124,8 @@ export function* staleCertificates(
     const prefix = kind === 'client' ? 'ssl.' : 'ssl.quorum.'
     const store = members.find(({ id }) => id === member)?.stores.find(({ name }) => name === `${prefix}keyStore`)
     if (served.state !== 'tls' || store === undefined) continue
-    const [presented, stored] = [served.chain[0], store.certificates?.[0]]
+    const presented = served.chain[0]
+    const stored = store.certificates?.[0]
     if (presented === undefined || stored === undefined || presented.fingerprint256 === stored.fingerprint256) continue
     const message = `the ${kind} port ${host}:${port} presents a different certificate than the one in its key store`
     const evidence = { served: summaryOf(presented), file: summaryOf(stored) }
@@ -140,7 +143,8 @@ export function* badStores({ members, unread }: CertificateCheckInput): Generato
   for (const { id: member, stores, isLocal } of members) {
     for (const { location, verdict } of stores) {
       if (verdict.answer === 'yes') continue
-      const [{ key, value: file }, { answer, fault, why, remedy }] = [location, verdict]
+      const { key, value: file } = location
+      const { answer, fault, why, remedy } = verdict
       const code = answer === 'no' ? 'certs.store' : 'certs.store-unknown'
       const severity = answer === 'no' ? 'error' : remedy || (isLocal && fault !== 'format') ? 'warning' : 'info'
       const message = fault === 'access' ? why : why.replace(file, key)
@@ -162,7 +166,8 @@ export function* sameDayExpiries(now: number, foundChains: readonly FoundChain[]
     expiries.set(member, expiryOf(chain[0]))
   }
   const all = [...expiries.values()]
-  const [first, last] = [Math.min(...all), Math.max(...all)]
+  const first = Math.min(...all)
+  const last = Math.max(...all)
   if (expiries.size < 2 || last - first >= DAY_MS || first - now > HORIZON_MS || last < now) return
   const message = `the certificates of servers ${[...expiries.keys()].join(', ')} expire on the same day, ${new Date(first).toISOString().slice(0, 10)}`
   yield finding({ code: 'certs.same-day', severity: 'info', message, member: null })

@@ -72,7 +72,8 @@ function* expiredAuthorities({ members, now }: CertificateCheckInput): Generator
 }
 
 function validity(certificate: X509Certificate, now: number, warnMs: number, criticalMs: number) {
-  const [from, to] = [startOf(certificate), expiryOf(certificate)]
+  const from = startOf(certificate)
+  const to = expiryOf(certificate)
   const subject = oneLine(certificate.subject)
   const evidence = { subject, validFrom: new Date(from).toISOString(), validTo: new Date(to).toISOString() }
   const left = to - now

@@ -32,7 +32,8 @@ export function trendOf(points: readonly Point[]): Trend | null {
   if (points.length < 2 || spanMs < MIN_SPAN_MS) return null
   const at = points.map(({ atMs }) => (atMs - first) / DAY_MS)
   const values = points.map(({ value }) => value)
-  const [atMean, mean] = [meanOf(at), meanOf(values)]
+  const atMean = meanOf(at)
+  const mean = meanOf(values)
   const spread = sum(at.map((one) => (one - atMean) ** 2))
   const perDay = sum(at.map((one, i) => (one - atMean) * (values[i]! - mean))) / spread
   const residualSquares = sum(at.map((one, i) => (values[i]! - mean - perDay * (one - atMean)) ** 2))

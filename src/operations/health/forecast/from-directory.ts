@@ -49,8 +49,9 @@ export async function fromDirectory(options: DirectoryOptions, now: number): Pro
   const unseen: SkippedForecast[] = []
   if (last === undefined) unseen.push({ what: 'zxid', why: 'the logs contain no records' })
   if (trees === null) unseen.push({ what: 'sequence', why: 'no intact snapshot was found' })
-  if (member?.jvm?.heapBytes == null)
+  if (member?.jvm?.heapBytes == null) {
     unseen.push({ what: 'heap', why: 'unknown heap size: pass --config, with java.env next to it' })
+  }
   if (member === null) unseen.push({ what: 'certificate', why: 'no key store is known: pass --config' })
   return {
     given: [
@@ -106,7 +107,8 @@ async function currentTree(paths: DataLocation, options: ReadSnapshotOptions): P
 
 function growthOf(trees: Trees, select: (figures: SnapshotFigures) => number | undefined) {
   const { now, nowMs, old, oldMs } = trees
-  const [before, value] = [old === null ? undefined : select(old), select(now)]
+  const before = old === null ? undefined : select(old)
+  const value = select(now)
   if (before === undefined || value === undefined || nowMs === null || oldMs === null) return null
   const points: readonly Point[] = [
     { atMs: oldMs, value: before },
@@ -141,7 +143,8 @@ function heapInputs(trees: Trees, member: Member | null): readonly ForecastInput
   if (heap === null) return []
   const needed = (figures: SnapshotFigures) => treeHeapBytes({ ...figures, watches: 0 })
   const assumes = `no watches, and a heap of ${heap} bytes`
-  const [value, limit] = [needed(trees.now), heap * HEAP_SHARE]
+  const value = needed(trees.now)
+  const limit = heap * HEAP_SHARE
   return [{ what: 'heap', value, limit, unit: 'B', trend: growthOf(trees, needed), assumes }]
 }
 

@@ -13,8 +13,9 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
   const largest = leader ?? members.find(({ answer }) => answer !== null) ?? null
   const size = largest === null ? null : sizeOf(Object.fromEntries(largest.answer!.metrics))
   if (largest === null || size === null) {
-    for (const what of ['init-limit', 'heap'] as const)
+    for (const what of ['init-limit', 'heap'] as const) {
       unseen.push({ what, why: `no member reports its data size: ${ENABLE_QUERIES}` })
+    }
     return { given, unseen }
   }
   const trend = (select: (size: TreeSize) => number) => trendOfSizes(points, memberKey(largest), select)
@@ -25,7 +26,9 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
     // No follower has to sync a snapshot, so initLimit does not apply.
   } else if (limit > 0) {
     given.push(syncForecastInput(needed(size), limit, trend(needed)))
-  } else unseen.push({ what: 'init-limit', why: 'no member reports its initLimit: add conf to 4lw.commands.whitelist' })
+  } else {
+    unseen.push({ what: 'init-limit', why: 'no member reports its initLimit: add conf to 4lw.commands.whitelist' })
+  }
   const heaps = members.filter((member) => heapOf(member) > 0)
   const heap = { what: 'heap', value: treeHeapBytes(size), unit: 'B', trend: trend(treeHeapBytes) } as const
   for (const member of heaps) given.push({ ...heap, member: memberKey(member), limit: heapOf(member) * HEAP_SHARE })

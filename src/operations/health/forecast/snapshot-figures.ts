@@ -29,7 +29,8 @@ export async function snapshotFigures(
 ): Promise<SnapshotFigures | null> {
   const counters = new Map<string, number>()
   const see = wanted === undefined ? keepHighest(counters) : keepSelected(counters, wanted)
-  let [ephemerals, dataBytes] = [0, 0]
+  let ephemerals = 0
+  let dataBytes = 0
   for await (const part of readSnapshot(snapshot, options)) {
     if (part.kind === 'nodes') {
       for (let row = 0; row < part.count; row++) {

@@ -163,7 +163,8 @@ interface HostProbe {
 }
 
 async function probeFromHere({ direct, timeoutMs, signal }: Context): Promise<HostProbe> {
-  const [links, names] = [linksFrom(HERE, direct), namesIn(direct)]
+  const links = linksFrom(HERE, direct)
+  const names = namesIn(direct)
   const [probedLinks, resolved] = await Promise.all([
     Promise.all(
       links.map(async (link) => ({
@@ -189,8 +190,9 @@ async function probeFromMember(
 ): Promise<HostProbe> {
   const from = String(server.id)
   const probe = await probeFrom(server, { links: linksFrom(from, members), names, timeoutMs, signal })
-  if (probe.failed !== undefined)
+  if (probe.failed !== undefined) {
     return { view: { from, looked: false, reason: probe.failed }, links: [], namesSeen: null }
+  }
   return { view: { from, looked: true, reason: null }, links: probe.links, namesSeen: { from, names: probe.names } }
 }
 

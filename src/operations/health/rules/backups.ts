@@ -30,7 +30,8 @@ export const backupAge: Rule = rule({
       return
     }
     const { ms, ensembleZxid, rolledBackZxid: behind } = backupAgeOf(latest, view)
-    const [hours, confirmedHours] = [ms / HOUR_MS, (at.getTime() - latest.confirmedMs) / HOUR_MS]
+    const hours = ms / HOUR_MS
+    const confirmedHours = (at.getTime() - latest.confirmedMs) / HOUR_MS
     const evidence = { repo, zxid: latest.zxid, value: rounded(hours), warn: limits.warn, critical: limits.critical }
     if (latest.failedZxid !== undefined) {
       const message = `the backups in ${repo} cannot be restored after ${hex64(latest.zxid)}: the digests differ at ${hex64(latest.failedZxid)}`
@@ -112,7 +113,8 @@ export const BACKUP_RULES: readonly Rule[] = [
       'last_snapshot of the AdminServer (3.5.10, 3.6 and later); compared only within an epoch, because each leader starts a new one',
     limits: { warn: 200_000, critical: 1_000_000, unit: '' },
     value: (member) => {
-      const [epoch, counter] = [metric(member, 'snapshot_epoch'), metric(member, 'snapshot_counter')]
+      const epoch = metric(member, 'snapshot_epoch')
+      const counter = metric(member, 'snapshot_counter')
       const zxid = member.answer?.zxid ?? null
       if (epoch === null || counter === null || zxid === null || Number(epochOf(zxid)) !== epoch) return null
       return Math.max(0, Number(counterOf(zxid)) - counter)

@@ -51,8 +51,9 @@ function networkIssues(overview: Overview): readonly Issue[] {
 }
 
 function configuredCause({ address, failures }: ObservedMember): string | undefined {
-  if (address.loopbackOnly && address.clientPort !== null)
+  if (address.loopbackOnly && address.clientPort !== null) {
     return 'its client address is the loopback interface of its host'
+  }
   if (address.unroutable) return 'the configured addresses are not routed from this host'
   const wrongGuess = address.guessed && failures.at(-1)?.code === 'server.other'
   return wrongGuess || (address.clientPort ?? address.securePort) === null ? 'its client port is unknown' : undefined

@@ -17,7 +17,8 @@ function confirmedDivergence({ data, members }: HealthView): Omit<Issue, 'severi
     return { message: first.message, evidence: { divergent, zxid: first.zxid, ...first.evidence } }
   }
   const values = (byCounts.evidence!.counts as readonly { readonly znodes: number }[]).map(({ znodes }) => znodes)
-  const [min, max] = [Math.min(...values), Math.max(...values)]
+  const min = Math.min(...values)
+  const max = Math.max(...values)
   const evidence = { divergent, least: min, most: max, percent: ((max - min) * 100) / max, ...byCounts.evidence }
   return { message: byCounts.message, evidence }
 }
@@ -35,8 +36,9 @@ export const REPLICATION_RULES: readonly Rule[] = [
     *check(view, limits) {
       if (view.data?.verdict === 'same') return
       const confirmedDifference = confirmedDivergence(view)
-      if (confirmedDifference !== undefined)
+      if (confirmedDifference !== undefined) {
         return yield { severity: 'error', ...confirmedDifference, expectedInMaintenance: false }
+      }
       const spread = spreadOf(view, 'znode_count')
       const reached = spread === null ? null : severityOf(spread.percent, limits)
       if (spread === null || reached === null) return

@@ -48,12 +48,13 @@ export const SERVER_ERROR_RULES: readonly Rule[] = [
         }
       }
       const mismatchFinding = findings.find((one) => own(one) && one.code === 'divergence.mismatches')
-      if (mismatchFinding !== undefined)
+      if (mismatchFinding !== undefined) {
         yield {
           severity: mixed ? 'info' : 'warning',
           message: mismatchFinding.message,
           evidence: { ...mismatchFinding.evidence },
         }
+      }
     },
   }),
   memberRule({

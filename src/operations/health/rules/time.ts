@@ -46,7 +46,8 @@ export const TIME_RULES: readonly Rule[] = [
     limits: { warn: 100, critical: 1000, unit: 'ms' },
     *check({ members }, limits) {
       const clocks = members.flatMap((member) => {
-        const [low, high] = [metric(member, 'clock_low'), metric(member, 'clock_high')]
+        const low = metric(member, 'clock_low')
+        const high = metric(member, 'clock_high')
         return low === null || high === null ? [] : [{ member, low, high }]
       })
       if (clocks.length < 2) return

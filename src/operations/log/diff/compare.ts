@@ -155,7 +155,8 @@ function firstDifference(a: Side, b: Side, { firstDifferent, only }: DiffSummary
 
 /** Based on the logs alone. A real election compares the epoch files first. */
 function winner(a: Side, b: Side): string | null {
-  const [left, right] = [a.highestZxid, b.highestZxid]
+  const left = a.highestZxid
+  const right = b.highestZxid
   if (left === right) return null
   if (left === null || right === null) return left === null ? b.where : a.where
   return left > right ? a.where : b.where

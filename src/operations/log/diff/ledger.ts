@@ -36,9 +36,11 @@ export async function pairLogs(a: Side, b: Side, sink: PairSink): Promise<void> 
     const hasA = a.hasNext || (await a.fill())
     const hasB = b.hasNext || (await b.fill())
     if (!hasA && !hasB) return
-    if (!hasB) reportOneSided('a', a, null)
-    else if (!hasA) reportOneSided('b', b, null)
-    else {
+    if (!hasB) {
+      reportOneSided('a', a, null)
+    } else if (!hasA) {
+      reportOneSided('b', b, null)
+    } else {
       const rows = sameRows(a, b, stride)
       if (rows > 0) {
         sink.same(rows, spanOf(a, rows))
@@ -48,10 +50,13 @@ export async function pairLogs(a: Side, b: Side, sink: PairSink): Promise<void> 
         continue
       }
       stride = 1
-      const [left, right] = [a.nextZxid!, b.nextZxid!]
-      if (left < right) reportOneSided('a', a, right)
-      else if (left > right) reportOneSided('b', b, left)
-      else {
+      const left = a.nextZxid!
+      const right = b.nextZxid!
+      if (left < right) {
+        reportOneSided('a', a, right)
+      } else if (left > right) {
+        reportOneSided('b', b, left)
+      } else {
         sink.other(compareTxns(a.payload(), b.payload()))
         a.pass(1)
         b.pass(1)
@@ -181,9 +186,9 @@ export function diffAccumulator(a: Side, b: Side): PairSink & { end(): DiffSumma
       const zxid = a.nextZxid!
       common = extendRange(common, zxid, zxid, 1)
       bytes += a.payload().length + 13
-      if (comparison.same)
+      if (comparison.same) {
         for (const form of comparison.forms) forms[form] = extendRange(forms[form] ?? null, zxid, zxid, 1)
-      else {
+      } else {
         different = extendRange(different, zxid, zxid, 1)
         firstDifferent ??= differentTxn(a, b, comparison)
       }
@@ -198,9 +203,12 @@ export function diffAccumulator(a: Side, b: Side): PairSink & { end(): DiffSumma
       const fromZxid = zxidAt(side.batch!, side.row + repeatedRows)
       const toZxid = zxidAt(side.batch!, side.row + rows - 1)
       if (open === undefined) {
-        const [path, at] = [firstPath(side.payload(repeatedRows)), side.at(repeatedRows)]
+        const path = firstPath(side.payload(repeatedRows))
+        const at = side.at(repeatedRows)
         open = { side, other, fromZxid, toZxid, records, after: other.lastZxid, path, at }
-      } else open = { ...open, toZxid, records: open.records + records }
+      } else {
+        open = { ...open, toZxid, records: open.records + records }
+      }
     },
     end() {
       close()

@@ -77,8 +77,9 @@ export async function planChop(options: ChopOptions): Promise<Change> {
     // A gap does not block the plan: it is reported and preserved in the copy.
     const mixed = misplaced.find(({ code }) => !GAP_CODES.has(code))
     if (mixed !== undefined) refused ??= mixedHistoryRefusal(part, mixed)
-    if (part.end.kind === 'records' && kept !== undefined)
+    if (part.end.kind === 'records' && kept !== undefined) {
       headers.push({ file: part.log.file, header: part.end.header })
+    }
     if (found) dropped.hidden(part)
     else if (nearest.above === null) refused ??= damageBefore(part)
     if (kept !== undefined) {
@@ -88,8 +89,9 @@ export async function planChop(options: ChopOptions): Promise<Change> {
         { kind: 'range', file: part.log.file, from: LOG_HEADER_BYTES, to: kept.bytes },
       ] as const
       const { records, firstZxid, lastZxid } = kept
-      if (drafts.some((one) => one.name === name))
+      if (drafts.some((one) => one.name === name)) {
         refused ??= refusal('same-name', `two logs would be named ${name}: they start with the same zxid`, { name })
+      }
       drafts.push({ name, pieces, records, firstZxid, lastZxid })
     }
     kept = undefined

@@ -44,7 +44,8 @@ export function isLost(
 ): boolean {
   if (syncSnapshot(snapshots, after, before) === undefined) return true
   const logIndex = (file: string) => salvaged.findIndex(({ survey }) => survey.log.file === file)
-  const [first, last] = [logIndex(left.file), logIndex(right.file)]
+  const first = logIndex(left.file)
+  const last = logIndex(right.file)
   return salvaged.slice(first, last + 1).some(({ rejected }, i) => {
     const from = i === 0 ? left.record.offset : 0
     const to = first + i === last ? right.record.offset : Number.POSITIVE_INFINITY

@@ -40,8 +40,9 @@ export async function orderLogs(all: readonly SalvagedLog[], options: ReadOption
       if (refused !== undefined) return { salvaged: all, skippedAny, findings, refused }
     }
     const within = others.some((other) => lastZxidOf(other) >= lastZxidOf(one))
-    if (!within && log.stray === false)
+    if (!within && log.stray === false) {
       return { salvaged: all, skippedAny, findings, refused: overlapRefusal(others[0]!, one) }
+    }
     skippedAny ||= log.stray === false
     findings.push(skippedLogFinding(others[0]!, one))
   }
@@ -74,7 +75,8 @@ async function divergenceRefusal(a: string, b: string, options: ReadOptions): Pr
 }
 
 function overlapRefusal(before: SalvagedLog, one: SalvagedLog): Refusal {
-  const [a, b] = [before.survey.log.file, one.survey.log.file]
+  const a = before.survey.log.file
+  const b = one.survey.log.file
   const why = `${b} starts at ${hex64(firstZxidOf(one))} and partly overlaps ${a}, which ends at ${hex64(lastZxidOf(before))}: salvage them separately`
   return refusal('overlap', why, { files: [a, b] })
 }

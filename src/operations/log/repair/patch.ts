@@ -170,8 +170,9 @@ async function findPeerMatches(
     if (part.kind !== 'records') continue
     const first = zxidAt(part, 0)
     const last = zxidAt(part, part.count - 1)
-    for (const [i, { after, before }] of gaps.entries())
+    for (const [i, { after, before }] of gaps.entries()) {
       if (last >= after && first <= before) matchers[i]!.scanBatch(part)
+    }
   }
   return new Map(gaps.map((gap, i) => [gap, matchers[i]!.offer()]))
 }
@@ -196,7 +197,9 @@ function gapMatcher(peer: string, gap: LocatedGap, left: Buffer, right: Buffer) 
         'none',
         `multi ${hex64(zxid)} is the same request encoded differently, as can happen when a multi fails, so the match cannot be verified`,
       )
-    } else stop('diverged', `record ${hex64(zxid)} differs: the histories diverged`)
+    } else {
+      stop('diverged', `record ${hex64(zxid)} differs: the histories diverged`)
+    }
   }
   return {
     scanBatch(batch: LogBatch) {

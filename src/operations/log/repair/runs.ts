@@ -66,7 +66,9 @@ export async function surveyFile(
       if (next.value.kind === 'damage') {
         damages.push(next.value)
         runs.cut()
-      } else runs.add(next.value)
+      } else {
+        runs.add(next.value)
+      }
     }
   } finally {
     await source.close()

@@ -48,8 +48,9 @@ export async function salvageWithRaisedLimit<T extends ReadOptions>(
     const longest = all
       .flatMap(({ survey }) => survey.damages)
       .reduce((max, { oversized = 0 }) => Math.max(max, oversized), 0)
-    if (longest === 0)
+    if (longest === 0) {
       return { all, options, findings: options === baseOptions ? [] : [oversized(options.juteMaxbuffer)] }
+    }
     options = { ...options, juteMaxbuffer: longest }
   }
 }

@@ -80,8 +80,9 @@ export function rateMeter(): RateMeter {
 
   const put = (into: Map<number, Counts>, key: number, counts: Counts) => {
     const found = into.get(key)
-    if (found === undefined) into.set(key, counts)
-    else {
+    if (found === undefined) {
+      into.set(key, counts)
+    } else {
       found.txns += counts.txns
       found.bytes += counts.bytes
     }

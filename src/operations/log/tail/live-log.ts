@@ -67,8 +67,9 @@ export class LiveLog {
     for (;;) {
       await setImmediate()
       if (signal.aborted) throw interrupted()
-      if (!kernel.reserve(FIRST_FREE + bytes))
+      if (!kernel.reserve(FIRST_FREE + bytes)) {
         throw new ZkopsError('input.too-large', 'a log record is too large to fit in memory')
+      }
       const count = this.file.read(kernel.bytes().subarray(FIRST_FREE, FIRST_FREE + bytes), this.offset)
       let rows = kernel.frame(FIRST_FREE, FIRST_FREE + count, limit, TABLE_ROWS)
       this.stop = kernel.stopKind()

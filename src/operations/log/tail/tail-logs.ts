@@ -161,9 +161,11 @@ class Follower {
   /** Reports invalid data after the last record if it does not become a complete record in time. */
   private async *stuckEnd(): AsyncGenerator<TailNote> {
     const { current, stuck } = this
-    if (!current?.isStuck) this.stuck = undefined
-    else if (stuck?.offset !== current.offset) this.stuck = { offset: current.offset, since: performance.now() }
-    else if (performance.now() - stuck.since > STUCK_MS) {
+    if (!current?.isStuck) {
+      this.stuck = undefined
+    } else if (stuck?.offset !== current.offset) {
+      this.stuck = { offset: current.offset, since: performance.now() }
+    } else if (performance.now() - stuck.since > STUCK_MS) {
       // Infinity ensures that it is reported only once.
       this.stuck = { offset: current.offset, since: Number.POSITIVE_INFINITY }
       yield* endNotes(current, true)

@@ -22,7 +22,8 @@ const IS_OF_KIND: Readonly<Record<FileKind, (name: string) => boolean>> = {
 /** `typed` may begin with `~/`. Hidden entries are offered only after their dot has been typed. */
 export async function fileCandidates(kind: FileKind, typed: string): Promise<readonly Candidate[]> {
   const nameStart = typed.lastIndexOf('/') + 1
-  const [parentPath, namePrefix] = [typed.slice(0, nameStart), typed.slice(nameStart)]
+  const parentPath = typed.slice(0, nameStart)
+  const namePrefix = typed.slice(nameStart)
   const directoryPath = parentPath.startsWith('~/') ? join(homeDirectory(), parentPath.slice(2)) : parentPath || '.'
   const entries = await readdir(directoryPath, { withFileTypes: true }).catch((): Dirent[] => [])
   const matches = entries.filter(

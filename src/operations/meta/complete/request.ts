@@ -73,14 +73,16 @@ export function completionRequest({ commands }: Manifest, words: readonly string
   // `help` takes a command or the name of a manual page.
   const isHelp = leading[0] === 'help'
   const next = flagAt === -1 && !typed.startsWith('-') ? nextWords(commands, leading.slice(isHelp ? 1 : 0)) : []
-  if (isHelp && !typed.startsWith('-'))
+  if (isHelp && !typed.startsWith('-')) {
     return { ...request, candidates: next, wanted: leading.length === 1 ? { kind: 'topic' } : NO_VALUE }
+  }
   const command = commands[found.id]
   // After a short form such as "get", an argument is more likely than a longer short form such as "get members".
   const takesArguments = command !== undefined && !found.id.startsWith(`${leading[0]}`)
   if (next.length > 0 && !takesArguments) return { ...request, candidates: next }
-  if (command !== undefined)
+  if (command !== undefined) {
     return { ...request, ...completeArguments(command, [...found.leading, ...found.rest], typed) }
+  }
   return { ...request, candidates: typed.startsWith('-') ? [{ value: '--help' }, { value: '--version' }] : [] }
 }
 
@@ -112,14 +114,16 @@ function completeArguments(command: CommandEntry, words: readonly string[], type
   let filled = false
   let onlyArguments = false
   for (const word of words) {
-    if (!onlyArguments && word === '--') [onlyArguments, open] = [true, undefined]
-    else if (!onlyArguments && /^-./.test(word)) {
+    if (!onlyArguments && word === '--') {
+      ;[onlyArguments, open] = [true, undefined]
+    } else if (!onlyArguments && /^-./.test(word)) {
       const flag = flagOf(flags, word)
       if (flag !== undefined) used.add(flag.name)
       open = flag?.type === 'option' && !word.includes('=') ? flag : undefined
       filled = false
-    } else if (open !== undefined && (!filled || isGreedy(open))) filled = true
-    else {
+    } else if (open !== undefined && (!filled || isGreedy(open))) {
+      filled = true
+    } else {
       open = undefined
       given.push(word)
     }

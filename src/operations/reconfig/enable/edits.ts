@@ -125,8 +125,9 @@ function planSuperuser(survey: MemberSurvey, login: DigestLogin | null, assumeNo
 
 function digestOf({ user, password }: DigestLogin, survey: MemberSurvey): string {
   if (password === '') throw new ZkopsError('usage', 'the superuser password is empty')
-  if (!/^[^:\s]+$/.test(user))
+  if (!/^[^:\s]+$/.test(user)) {
     throw new ZkopsError('usage', `invalid user "${user}": expected a name without colons or spaces`)
+  }
   const release = releaseOf(survey.member.version ?? '')
   const key = 'DigestAuthenticationProvider.digestAlg'
   const algorithm = release === undefined || isReadBy(keySpec(key)!, release) ? settingOf(survey, key) : undefined

@@ -114,8 +114,9 @@ async function planMyid({ member, file }: MemberSurvey, env: RollEnv): Promise<M
   const refuse = (why: string): MyidPlan => ({ refused: refusal('myid', why, { server: member.id }) })
   const listed = env.found.target.servers.find(({ id }) => id === member.id)
   const dataDir = [file?.get('dataDir'), listed?.dataDir].find((path) => path?.startsWith('/'))
-  if (dataDir == null)
+  if (dataDir == null) {
     return refuse(`cannot create myid: dataDir of ${member.name} is relative. Set its absolute dataDir in zkops.yaml`)
+  }
   const path = `${dataDir}/myid`
   const script = `if [ -e ${quoted(path)} ]; then head -n 1 ${quoted(path)}; elif [ -w ${quoted(dataDir)} ]; then echo missing; else echo denied; fi`
   const found = String(await runOnMember(member, script, env)).trim()
@@ -129,7 +130,8 @@ async function planMyid({ member, file }: MemberSurvey, env: RollEnv): Promise<M
 
 /** Creates the file atomically, and leaves an existing one unchanged. */
 async function createMyid(member: RollMember, path: string, env: RollEnv): Promise<void> {
-  const [file, temporary] = [quoted(path), quoted(`${path}.zkops`)]
+  const file = quoted(path)
+  const temporary = quoted(`${path}.zkops`)
   const write = `echo ${member.id} >${temporary} && chmod 644 ${temporary} && sync && mv -- ${temporary} ${file}`
   await runOnMember(member, `[ -e ${file} ] || (${write})`, env)
 }

@@ -60,10 +60,12 @@ export async function prepareEnable(
   let created: NewSuperuser | undefined
   const plan = async (env: RollEnv | null): Promise<EnablePlan> => {
     const survey = await surveyMembers((env ?? view).members, sessions, env)
-    if (env === null)
+    if (env === null) {
       unchecked.push(notChecked('standaloneEnabled, and reconfigEnabled on followers: no access to zoo.cfg'))
-    if (survey.enabled === null)
+    }
+    if (survey.enabled === null) {
       unchecked.push(notChecked('whether the settings are in effect: no session with the leader'))
+    }
     if (env !== null && (options.exec !== undefined || canRestart(env))) created = superuserToCreate(survey, target)
     return planEdits(survey, { ...options, login: created ?? loginOf(target, sessions), listed: target.servers })
   }

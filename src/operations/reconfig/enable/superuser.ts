@@ -38,8 +38,9 @@ export function newSuperuser(target: Target): NewSuperuser | undefined {
   if (target.auth !== null || target.ensemble === null) return undefined
   const file = passwordFileOf(target)
   const stats = lstatSync(file, { throwIfNoEntry: false })
-  if (stats === undefined)
+  if (stats === undefined) {
     return { user: USER, password: randomBytes(PASSWORD_BYTES).toString('base64url'), file, exists: false }
+  }
   const isPrivate = stats.isFile() && stats.uid === process.getuid?.() && (stats.mode & RIGHTS_OF_OTHERS) === 0
   if (isPrivate) return { user: USER, password: passwordIn(file), file, exists: true }
   throw new ZkopsError('refused.target-exists', `${file} already exists, and is not a private file of this user`, {

@@ -44,8 +44,9 @@ export async function callerOf(survey: Survey, route: Route, signal: AbortSignal
   const launch = isRunning
     ? await launchOfRunning(survey, route, signal)
     : await notedLaunch(survey.files.config!.path, route, signal)
-  if (launch === undefined)
+  if (launch === undefined) {
     return 'the server does not run, so the environment of its launcher is unknown. Start it first'
+  }
   if (typeof launch === 'string') return launch
   const { uid, gid, groups, cwd, confDir, environment } = launch
   const variables = { ...environment, ...(confDir !== undefined && { ZOOCFGDIR: confDir }) }

@@ -90,12 +90,14 @@ function keepsOthers(before: readonly string[], after: readonly string[], wanted
 function obstacle({ name: launcher, unit, files, environment, command }: FlagLauncher, name: string): string {
   const flag = redactJvmFlag(name)
   const foreign = files.findLast(({ text, isOwn }) => !isOwn && mentions(text ?? '', name))
-  if (foreign !== undefined)
+  if (foreign !== undefined) {
     return `${flag} is set in ${foreign.path}, which is not this server's own file. Edit that file`
+  }
   const variables = Object.keys(environment).filter((variable) => mentions(environment[variable]!, name))
   const caller = unit ?? `the command that calls ${launcher}`
-  if (variables.length > 0)
+  if (variables.length > 0) {
     return `${flag} comes from ${variables.join(' and ')} in the environment. Change that in ${caller}`
+  }
   if (effectiveFlags(command.flags).has(name)) return `${launcher} sets ${flag} itself. Edit that script`
   return `${launcher} reads no file that can take ${flag}. Set it in ${caller}`
 }

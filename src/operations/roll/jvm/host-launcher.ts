@@ -39,8 +39,9 @@ export async function hostLauncher(survey: Survey, route: Route, signal: AbortSi
   const caller = await callerOf(survey, route, signal)
   if (typeof caller === 'string') return caller
   const program = await programOf(caller, survey, route, signal)
-  if (program === undefined)
+  if (program === undefined) {
     return 'neither zkServer.sh nor zookeeper-server-start was found. Set the flags where Java is called'
+  }
 
   const asUser = call('as_account', ...caller.account)
   const run = async (prefix: string, words: readonly string[], entries: readonly string[]) => {
@@ -79,8 +80,9 @@ export async function hostLauncher(survey: Survey, route: Route, signal: AbortSi
   }
 
   const { command, sourced, settings } = await ask(NO_EDITS)
-  if (command === undefined)
+  if (command === undefined) {
     return `${program.path} does not show its Java command when uid ${caller.account[0]} runs it`
+  }
   const shellFiles = await Promise.all(
     sourced.map(async (path): Promise<FlagFile> => {
       // Any other file is a script of the release, or may be read by other programs too.

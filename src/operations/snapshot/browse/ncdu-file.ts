@@ -84,8 +84,9 @@ function ncduItems(write: WriteItem): NcduItems {
     let digits = 1
     for (let rest = value; rest >= 10; rest = Math.floor(rest / 10)) digits++
     at += digits
-    for (let i = at - 1, rest = value; i >= at - digits; i--, rest = Math.floor(rest / 10))
+    for (let i = at - 1, rest = value; i >= at - digits; i--, rest = Math.floor(rest / 10)) {
       output[i] = 0x30 + (rest % 10)
+    }
   }
   const flush = (neededBytes: number): void => {
     if (at >= CHUNK_BYTES) {

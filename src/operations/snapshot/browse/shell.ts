@@ -70,8 +70,9 @@ export function shellIn(source: OfflineTree): Shell {
     ...position,
     async evaluate([command = '', ...rest]) {
       const handler = Object.hasOwn(handlers, command) ? handlers[command] : undefined
-      if (handler === undefined)
+      if (handler === undefined) {
         throw new ZkopsError('usage', `unknown command "${command}"`, { hint: 'Type "help" to list the commands.' })
+      }
       const first = rest.find((word) => !word.startsWith('-'))
       return handler({
         first,

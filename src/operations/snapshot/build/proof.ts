@@ -127,7 +127,9 @@ export function restoreRisks(restored: Restored, { until, zxid }: RestoreTarget)
     const isGap = GAP_CODES.has(finding.code) && typeof previous === 'bigint' && finding.zxid !== undefined
     if (isGap) {
       if (finding.zxid! > (start ?? 0n)) addGap(previous, finding.zxid!)
-    } else addRisk('refused.damaged', `the logs are damaged before that point: ${finding.message}`, locationOf(finding))
+    } else {
+      addRisk('refused.damaged', `the logs are damaged before that point: ${finding.message}`, locationOf(finding))
+    }
   }
   // There must also be no gap between the last replayed transaction and the restore point.
   const last = proof.fromZxid === null ? start : zxid

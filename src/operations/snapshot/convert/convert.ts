@@ -63,9 +63,11 @@ async function* convertedBytes(
   let header: SnapshotHeader | undefined
   let sessions = sessionTable(new Uint8Array())
   for await (const part of readSnapshot(snapshot, options)) {
-    if (part.kind === 'header') header = part.header
-    else if (part.kind === 'sessions') sessions = selection.dropSessions ? sessions : part.sessions
-    else if (part.kind === 'acls') {
+    if (part.kind === 'header') {
+      header = part.header
+    } else if (part.kind === 'sessions') {
+      sessions = selection.dropSessions ? sessions : part.sessions
+    } else if (part.kind === 'acls') {
       const acls = [...part.acls.refs()].map((ref) => [ref, part.acls.list(ref)!] as const)
       const start = { sessions: iterateSessions(sessions), sessionCount: sessions.count, acls }
       writer.begin({ ...start, ...(header === undefined ? {} : { header }) })

@@ -93,8 +93,9 @@ export class NodeComparison {
       const isFast = differs !== DECLINED
       if (!isFast) differs = this.compare(batch, row)
       const entry = isFast ? fast!.entry : this.entry
-      if (differs === ADDED) this.counts.added++
-      else {
+      if (differs === ADDED) {
+        this.counts.added++
+      } else {
         if (!left.index.markSeen(entry)) {
           throw duplicateNodeError(this.options.rightFile, pathAt(batch, row), nodeIndex(batch, row) + batch.base)
         }
@@ -104,8 +105,9 @@ export class NodeComparison {
       if (onChange === undefined || (isFast && fast!.report(Math.max(0, differs)))) continue
       const after = { node: nodeAt(batch, row), acls }
       const { path } = after.node
-      if (differs === ADDED) onChange({ change: 'added', path, fields: [], before: null, after })
-      else {
+      if (differs === ADDED) {
+        onChange({ change: 'added', path, fields: [], before: null, after })
+      } else {
         const before = { node: left.node(left.index.offset(entry)), acls: left.acls }
         onChange({ change: 'changed', path, fields: CHANGE_FIELDS.filter((_, i) => differs & (1 << i)), before, after })
       }

@@ -62,8 +62,9 @@ export async function diffSnapshots(options: DiffSnapshotsOptions): Promise<Diff
     const comparison = new NodeComparison({ left, leftFile: a.side.file, rightFile, stat, onChange, onPair })
     let nodes = 0
     for await (const part of readSnapshot(right.snapshot, options)) {
-      if (part.kind === 'nodes') comparison.batch(part)
-      else if (part.kind === 'end') {
+      if (part.kind === 'nodes') {
+        comparison.batch(part)
+      } else if (part.kind === 'end') {
         requireIntact(part, rightFile)
         nodes = part.end.nodes
       }

@@ -54,11 +54,14 @@ export async function openLeftSide(snapshot: ReadableSnapshot, options: ReadSnap
     const index = new NodeIndex()
     let acls = aclTable([])
     for await (const part of readSnapshot(snapshot, options)) {
-      if (part.kind === 'acls') acls = part.acls
-      else if (part.kind === 'nodes') {
+      if (part.kind === 'acls') {
+        acls = part.acls
+      } else if (part.kind === 'nodes') {
         index.add(part)
         copy?.add(part)
-      } else if (part.kind === 'end') requireIntact(part, file)
+      } else if (part.kind === 'end') {
+        requireIntact(part, file)
+      }
     }
     index.finish()
     const shift = copy?.begins() ?? 0

@@ -71,8 +71,9 @@ export async function lintSnapshot(request: LintSnapshotOptions): Promise<LintSn
     }
   }
   lint.finish()
-  for (const session of sessions.large())
+  for (const session of sessions.large()) {
     found.add('tree.session-near-limit', () => ({ ...sessionFinding(session, limit), file }))
+  }
   if (quotas.byPath.size > 0) {
     for await (const part of readSnapshot(snapshot, { ...options, progress: noProgress })) {
       if (part.kind === 'nodes') quotas.use(part)

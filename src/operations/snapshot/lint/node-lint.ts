@@ -184,7 +184,9 @@ export class NodeLint {
       return
     }
     const path = textOf(pathAt(batch, row)) || '/'
-    if (path === '/') this.rootIsOpen(perms)
+    if (path === '/') {
+      this.rootIsOpen(perms)
+    }
     // All clients create quota znodes with the open ACL.
     else if (!BUILT_IN.has(path) && !path.startsWith('/zookeeper/quota/')) {
       this.openTop = { path, perms, depth, nodes: 1 }

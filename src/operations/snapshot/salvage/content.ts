@@ -69,9 +69,11 @@ async function* partNodes(
   const reader = await openRuns(snapshot, signal)
   try {
     for (const part of parts) {
-      if (part.kind === 'range') yield* reader.nodes(part)
-      else if (part.kind === 'bytes') yield part.bytes
-      else if (older !== null) {
+      if (part.kind === 'range') {
+        yield* reader.nodes(part)
+      } else if (part.kind === 'bytes') {
+        yield part.bytes
+      } else if (older !== null) {
         const { tree, sources } = older
         const rows = part.rows === 'all' ? tree.walkRows() : part.rows
         yield* nodePieces(tree, rows, sources, signal, older.aclOf)

@@ -138,8 +138,9 @@ function repairFindings({ checksums, survey, snapshot: { file } }: Intact): Find
     findings.push(repairedFinding(file, trailer.offset, message, 'trailer'))
   }
   const end = trailer.offset + trailer.bytes
-  if (bytes > end)
+  if (bytes > end) {
     findings.push(repairedFinding(file, end, `${bytes - end} extra bytes after the end are dropped`, 'junk'))
+  }
   return findings
 }
 

@@ -99,8 +99,9 @@ function verifyChecksums({ after, trailer }: Pick<SnapshotSurvey, 'after' | 'tra
   let wrong = 0
   for (let i = 0; i < repaired.checksums.length; i++) {
     const checksum = repaired.checksums[i]!
-    if (isValidChecksum(checksum)) lastVerified = i
-    else {
+    if (isValidChecksum(checksum)) {
+      lastVerified = i
+    } else {
       wrong++
       // The lower half matches, so only the upper half or the "/" after it is damaged.
       if (BigInt.asUintN(32, checksum.stored) === BigInt(checksum.computed)) lastVerified = i

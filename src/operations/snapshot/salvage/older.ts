@@ -106,9 +106,11 @@ export async function compareWith(
     const sameStat = known !== undefined && Buffer.compare(known, stat) === 0
     const sameValue =
       sameStat && (excluded || nodeCrc(path, bytes.subarray(dataAt + 4, aclAt), stat) === kernel.digestOf(row) >>> 0)
-    if (sameValue) same++
-    else if (sameStat) changed.set(offset, { to: offset + end - at, row, path: textOf(path) || '/' })
-    else if (!excluded) {
+    if (sameValue) {
+      same++
+    } else if (sameStat) {
+      changed.set(offset, { to: offset + end - at, row, path: textOf(path) || '/' })
+    } else if (!excluded) {
       other++
       firstOther ??= textOf(path) || '/'
     }

@@ -60,8 +60,9 @@ export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Prom
   }
   const snapshot = snapshotFile(file)
   const { isIntact, result } = await examineSnapshot(snapshot, { ...options, digest: true })
-  if (isIntact)
+  if (isIntact) {
     return idleChange(emptyPlan('snapshot salvage', { snapshot: file }, 'Nothing was changed.'), result.findings)
+  }
   const intact = await findIntactParts(snapshot, options)
   const zxid = snapshotZxid({ ...snapshot, ...intact.checksums })
   const choice = await choose(intact, zxid, options)
@@ -131,8 +132,9 @@ async function refusalOf(
 ): Promise<Refusal | null> {
   const blocked = await targetRefusal(output)
   if (blocked !== undefined) return blocked
-  if (filled === null && survey.runs.length === 0)
+  if (filled === null && survey.runs.length === 0) {
     return refusal('nothing-valid', 'the snapshot contains no intact znodes')
+  }
   if (acceptLoss) return null
   if (filled === null && !survey.hasRoot) {
     const why =

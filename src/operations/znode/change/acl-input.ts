@@ -23,8 +23,9 @@ const usage = (message: string): ZkopsError => new ZkopsError('usage', message)
 
 function identityOf(flag: string, text: string | undefined): AclPattern | undefined {
   const [identity, ...more] = text === undefined ? [] : parsePatterns(text)
-  if (more.length > 0 || identity?.perms !== undefined)
+  if (more.length > 0 || identity?.perms !== undefined) {
     throw usage(`invalid ${flag}: expected one scheme:id, without perms`)
+  }
   return identity
 }
 
@@ -48,14 +49,16 @@ export function aclRequest(text: string | undefined, flags: AclFlags): AclReques
   if (named.some((one) => one?.perms === 0)) throw usage('invalid ACL entry: the perms are empty')
   // Only the server knows what auth stands for.
   if (named.some((one) => one?.scheme === 'auth')) throw usage('cannot edit auth: name the identity, such as sasl:USER')
-  if (attempt(() => superDigest('user', 'password', algorithm)) === undefined)
+  if (attempt(() => superDigest('user', 'password', algorithm)) === undefined) {
     throw usage(`invalid --digest-algorithm "${algorithm}": expected a name such as SHA1 or SHA3-256`)
+  }
 
   // The password is that of the identity that gains access. Without one, it selects the hash to remove.
   const hashed = text !== undefined ? parsePatterns(text) : add.some(isHashless) ? add : remove
   const users = [...new Set(hashed.filter(isHashless).map(({ id }) => id))]
-  if (file !== undefined && users.length !== 1)
+  if (file !== undefined && users.length !== 1) {
     throw usage('--digest-password-file needs one digest:USER, without hash')
+  }
   const password = file === undefined ? undefined : passwordIn(file)
   if (password === '' && hashed !== remove) throw usage('invalid --digest-password-file: the first line is empty')
   const digest = password === undefined ? undefined : superDigest(users[0]!, password, algorithm)

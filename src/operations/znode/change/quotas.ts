@@ -76,8 +76,9 @@ type Growth = Usage & { advances: boolean }
 function growthOf({ real }: Connection, edits: EditList, quotas: readonly Quota[]): Map<string, Growth> {
   const growth = new Map(quotas.map(({ path }): [string, Growth] => [path, { count: 0, bytes: 0, advances: false }]))
   const enclosingGrowth = (path: string): Growth | undefined => {
-    for (let at = real(path); at !== ''; at = at.slice(0, at.lastIndexOf('/')))
+    for (let at = real(path); at !== ''; at = at.slice(0, at.lastIndexOf('/'))) {
       if (growth.has(at)) return growth.get(at)
+    }
     return undefined
   }
   for (const phase of ['create', 'set', 'delete'] as const) {

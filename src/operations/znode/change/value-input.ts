@@ -32,8 +32,9 @@ export async function readValue(source: ValueSource, signal: AbortSignal): Promi
     '--edit': source.edit,
   }
   const names = Object.entries(specified).flatMap(([name, isGiven]) => (isGiven ? name : []))
-  if (names.length > 1)
+  if (names.length > 1) {
     throw new ZkopsError('usage', `${names.join(' and ')} cannot be combined: pass one source of data`)
+  }
   if (source.null) return null
   if (file !== undefined || argument === '-') return readBoundedInput(file ?? '-', LIMITS.znodeValue, signal)
   // Node replaces the bytes of an argument that are not UTF-8.

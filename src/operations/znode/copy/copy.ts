@@ -36,8 +36,9 @@ export async function withCopy<T>(options: CopyOptions, work: (prepared: Prepare
     const files = fileSource(source.path, options.packetBytes)
     return writing(() => files)
   }
-  if (source.ensemble !== target.ensemble)
+  if (source.ensemble !== target.ensemble) {
     return reading((from) => writing((to) => znodeSource(from, source.path, rate, to)))
+  }
   if (isWithin(target.path, source.path)) {
     throw new ZkopsError('usage', `cannot copy ${source.path} into itself (${target.path})`)
   }

@@ -78,8 +78,9 @@ export function fileSource(root: string, packetBytes: number): SubtreeSource {
   function* records(): Generator<ZnodeRecord> {
     for (const znode of znodes) {
       if (storedSize(znode) > packetBytes) record(oversized, znode.file!)
-      if (oversized.count === 0)
+      if (oversized.count === 0) {
         yield { path: znode.path, type: 'persistent', data: storedValue(znode), acl: undefined }
+      }
     }
   }
   const extras: SubtreeSource['extras'] = () => {

@@ -174,8 +174,9 @@ function changedFields(a: ZnodeRecord, b: ZnodeRecord, hasTypes: boolean): DiffF
     data === undefined ? redactedBytes : (data?.length ?? -1),
   )
   const known = a.data !== undefined && b.data !== undefined
-  if (known ? !sameData(a.data, b.data) : sizeA !== undefined && sizeB !== undefined && sizeA !== sizeB)
+  if (known ? !sameData(a.data, b.data) : sizeA !== undefined && sizeB !== undefined && sizeA !== sizeB) {
     fields.push('data')
+  }
   if (a.acl === undefined || b.acl === undefined) return fields
   if (!sameAcl(a.acl, b.acl)) fields.push('acl')
   const typeOf = ({ type, ttlMs }: ZnodeRecord) => (hasTypes ? `${type} ${ttlMs}` : String(type === 'ephemeral'))

@@ -49,8 +49,9 @@ export async function kindOf(location: string): Promise<SideKind> {
     isHostAddress(location) ||
     location.startsWith('live:') ||
     (ADDRESS.test(location) && !existsSync(location))
-  )
+  ) {
     return 'live'
+  }
   if (isRepositoryPath(location)) return 'directory'
   const hint = 'Each side is "live", an export file or a data directory. Select the subtree with --path.'
   await stat(location === '-' ? '/' : location).catch((cause) => {

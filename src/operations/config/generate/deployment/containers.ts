@@ -27,10 +27,12 @@ import {
 /** The steps for Compose. A plain "up" recreates all changed services at once, so each later step names one service. */
 export function composeDeployment(inputs: DeploymentInputs): Deployment {
   const { output, generated, release, target } = inputs
-  const [old, current] = [servicesIn(output.before), servicesIn(output.after)]
+  const old = servicesIn(output.before)
+  const current = servicesIn(output.after)
   const lists = serverLists(output, generated)
   const isDeployed = [...old.values()].some(({ project }) => project === [...current.values()][0]?.project)
-  const [from, to] = [isDeployed ? lists.from : undefined, lists.to]
+  const from = isDeployed ? lists.from : undefined
+  const to = lists.to
   const compose = shell('docker', 'compose', '-f', join(output.directory, COMPOSE_FILE))
   const names = (ids: readonly number[]): string[] => ids.flatMap((id) => (current.get(id) ?? old.get(id))?.name ?? [])
   const containers = (ids: readonly number[]): string[] => ids.flatMap((id) => old.get(id)?.container ?? [])
@@ -115,10 +117,12 @@ export function composeDeployment(inputs: DeploymentInputs): Deployment {
 /** The steps for a StatefulSet, whose rolling update replaces one pod at a time. */
 export function kubernetesDeployment(inputs: DeploymentInputs, ensemble: string): Deployment {
   const { output, generated, release, target } = inputs
-  const [old, statefulSet] = [statefulSetIn(output.before, ensemble), statefulSetIn(output.after, ensemble)]
+  const old = statefulSetIn(output.before, ensemble)
+  const statefulSet = statefulSetIn(output.after, ensemble)
   const { name } = statefulSet
   const lists = podLists(output, generated)
-  const [from, to] = [old.name === name ? lists.from : undefined, lists.to]
+  const from = old.name === name ? lists.from : undefined
+  const to = lists.to
   const kubectl = kubectlFor(statefulSet)
   const path = (file: string): string => shell(join(output.directory, file))
   const status = `${kubectl} rollout status statefulset ${name}`

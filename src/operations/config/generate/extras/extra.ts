@@ -57,8 +57,9 @@ export function secureAddress(one: GeneratedMember): Address | null {
 export function connectString({ generated, inventory }: ExtraInputs): string {
   if (inventory?.servers.every(({ ports }) => ports.secure !== null)) {
     const tls = inventory.tls ?? (inventory.clientConfig && readClientConfig(inventory.clientConfig).tls)
-    if (tls)
+    if (tls) {
       return inventory.servers.map(({ clientHost: host, ports }) => hostPort({ host, port: ports.secure! })).join(',')
+    }
   }
   const usesTls = generated.some(({ member }) => member.line.client === null)
   const addresses = generated.map((one) => {

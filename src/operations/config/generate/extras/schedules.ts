@@ -39,12 +39,14 @@ export function ensembleTimer(template: string, name: string, values: Values): r
 }
 
 export function memberCronJob(template: string, one: GeneratedMember, values: Values): NewFile {
-  const [id, job] = [String(one.member.id), jobName(template, one)]
+  const id = String(one.member.id)
+  const job = jobName(template, one)
   return file(`${id}/${job}`, rendered(`cron/${template}`, { ...values, id, job, ...configOf(one) }))
 }
 
 function memberTimer(template: string, one: GeneratedMember, values: Values): readonly NewFile[] {
-  const [id, job] = [String(one.member.id), jobName(template, one)]
+  const id = String(one.member.id)
+  const job = jobName(template, one)
   return [
     file(`${id}/${job}.service`, rendered(`timer/${template}.service`, { ...values, id, ...configOf(one) })),
     file(`${id}/${job}.timer`, rendered(`timer/${template}.timer`, { id })),

@@ -48,13 +48,16 @@ export function withImmutableFields(files: readonly NewFile[], before: ReadFile)
   const file = files.find(({ name }) => name === STATEFUL_SET)
   const oldText = before(STATEFUL_SET)
   if (file === undefined || oldText === undefined) return { files, findings: [] }
-  const [old, updated] = [parseDocument(oldText), parseDocument(file.text)]
-  const [oldSizes, sizes] = [claimSizes(old), claimSizes(updated)]
+  const old = parseDocument(oldText)
+  const updated = parseDocument(file.text)
+  const oldSizes = claimSizes(old)
+  const sizes = claimSizes(updated)
   // The pods can mount only the claims of their template.
   const identity = (manifest: Document): string =>
     [manifest.getIn(['metadata', 'name']), ...claimSizes(manifest).keys()].join()
-  if (old.errors.length + updated.errors.length > 0 || identity(old) !== identity(updated))
+  if (old.errors.length + updated.errors.length > 0 || identity(old) !== identity(updated)) {
     return { files, findings: [] }
+  }
   const fields = IMMUTABLE.filter((field) => !isDeepStrictEqual(old.toJS().spec?.[field], updated.toJS().spec?.[field]))
   if (fields.length === 0) return { files, findings: [] }
 

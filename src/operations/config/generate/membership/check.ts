@@ -54,7 +54,8 @@ export function serverLists(
   generated: readonly GeneratedMember[],
 ): { readonly from: ServerList | undefined; readonly to: ServerList } {
   const ids = generated.map(({ member }) => Number(member.id))
-  const [existing, to] = [memberLists(before, ids), memberLists(after, ids)[0]!]
+  const existing = memberLists(before, ids)
+  const to = memberLists(after, ids)[0]!
   return { from: existing.find((list) => listText(list) !== listText(to)) ?? existing[0], to }
 }
 
@@ -113,7 +114,8 @@ export function renumbering(from: ServerList, to: ServerList): Renumbering | und
   const idsOn = ({ lines }: ServerList, line: ServerLine): number[] =>
     [...lines].flatMap(([id, other]) => (sharesHost(other, line) ? id : []))
   const entries = [...to.lines].map(([newId, line]) => {
-    const [before, after] = [idsOn(from, line), idsOn(to, line)]
+    const before = idsOn(from, line)
+    const after = idsOn(to, line)
     // Members that share a host differ in their ports.
     const isSame = (id: number): boolean =>
       (before.length === 1 && after.length === 1) ||
@@ -232,7 +234,8 @@ function splitBrainText({ quorums: [old, other] }: Counterexample): string {
 
 /** Pods take the ids in ascending order, and each keeps its volume. */
 function movedPod(from: Membership, to: Membership, statefulSet: string): string | undefined {
-  const [before, after] = [[...from.servers.keys()], [...to.servers.keys()]]
+  const before = [...from.servers.keys()]
+  const after = [...to.servers.keys()]
   const pod = before.findIndex((id, i) => i < after.length && id !== after[i])
   if (pod < 0) return undefined
   return `pod ${statefulSet}-${pod} would become member ${after[pod]}, but has the volume of member ${before[pod]}`
