@@ -48,7 +48,8 @@ export function createdText({ store, recipients }: Repository): string {
 
 export function createText(result: CreateResult, style: Style): string {
   const { snapshots, txns, bytes } = result.added
-  const [source, repository] = [printable(result.source), printable(result.repository)]
+  const source = printable(result.source)
+  const repository = printable(result.repository)
   const summary =
     bytes === 0
       ? `${repository} already has the data of ${source}`

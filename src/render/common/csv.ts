@@ -31,7 +31,8 @@ function cellText(value: unknown, options: CsvOptions): string {
   if (value === undefined || value === null) return ''
   if (typeof value === 'string') return !options.rawCsv && NEEDS_ESCAPE.test(value) ? `'${value}` : value
   if (typeof value !== 'object') return String(value)
-  if ('encoding' in value && 'value' in value)
+  if ('encoding' in value && 'value' in value) {
     return value.encoding === 'utf8' ? cellText(value.value, options) : `base64:${value.value}`
+  }
   return escapeJsonControls(JSON.stringify(value))
 }

@@ -56,5 +56,7 @@ function writeValue(value: unknown, newline: string, write: (text: string) => vo
       before = ','
     }
     write(`${newline}}`)
-  } else write(jsonText(value).slice(0, -1).replaceAll('\n', newline))
+  } else {
+    write(jsonText(value).slice(0, -1).replaceAll('\n', newline))
+  }
 }

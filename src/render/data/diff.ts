@@ -18,7 +18,8 @@ export function dataDiff(before: Uint8Array | null, after: Uint8Array | null, wi
   if (before !== null && after !== null && textOrNull(before) === null && textOrNull(after) === null) {
     return bounded(binaryDiff(before, after, width), width)
   }
-  const [left, right] = [prettyLines(before), prettyLines(after)]
+  const left = prettyLines(before)
+  const right = prettyLines(after)
   // If two JSON values differ only in whitespace, compare their original text.
   const pretty = left !== null && right !== null && left.join('\n') !== right.join('\n')
   const lines = pretty ? lineDiff(left, right) : lineDiff(linesOf(before, width), linesOf(after, width))

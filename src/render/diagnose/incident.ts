@@ -21,9 +21,11 @@ export function fullRange({ events, servers }: DiagnoseResult): TimeRange | unde
 
 /** Undefined if there is no cause with a time, or if the incident fills most of the logs. */
 export function incidentRange(result: DiagnoseResult): TimeRange | undefined {
-  const [full, cause] = [fullRange(result), result.findings[0]]
+  const full = fullRange(result)
+  const cause = result.findings[0]
   if (full === undefined || result.cause === null || cause?.time === undefined) return undefined
-  let [from, to] = [Date.parse(cause.time), Date.parse(cause.until!)]
+  let from = Date.parse(cause.time)
+  let to = Date.parse(cause.until!)
   // One finding can cover incidents that are weeks apart. Use the incident that contains the quoted log line.
   const quoted = result.events.find(({ file, line }) => file === cause.file && line === cause.line)
   const at = Date.parse(quoted?.time ?? cause.until!)
@@ -32,7 +34,8 @@ export function incidentRange(result: DiagnoseResult): TimeRange | undefined {
     ({ code, time }) => code === cause.code && time! >= cause.time! && time! <= cause.until!,
   )
   for (const [i, event] of own.slice(1).entries()) {
-    const [before, after] = [Date.parse(own[i]!.until ?? own[i]!.time!), Date.parse(event.time!)]
+    const before = Date.parse(own[i]!.until ?? own[i]!.time!)
+    const after = Date.parse(event.time!)
     if (after - before <= gap) continue
     if (after <= at) from = after
     else to = Math.min(to, before)

@@ -33,7 +33,8 @@ type Scale = (time: string) => number
 
 export function laneChart(result: DiagnoseResult, { from, to }: TimeRange): Markup {
   const { servers, clients, writeRates, findings } = result
-  const [start, end] = [new Date(from).toISOString(), new Date(to).toISOString()]
+  const start = new Date(from).toISOString()
+  const end = new Date(to).toISOString()
   // The state of a member at the start of the range comes from an earlier event.
   const events = result.events.filter(
     (event) =>

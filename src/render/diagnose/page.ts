@@ -28,7 +28,8 @@ export function diagnosePage(original: DiagnoseResult, pageInfo: ReportOrigin): 
   const result: DiagnoseResult = JSON.parse(withArchivePaths(jsonText(original), 'json'))
   const { findings, servers, events, leaderless } = result
   const notes = zoneNotes(result).map((note) => html`<p class="note">${note}</p>`)
-  const [full, incident] = [fullRange(result), incidentRange(result)]
+  const full = fullRange(result)
+  const incident = incidentRange(result)
   const rows = timelineRows(result)
   const start = incident && new Date(incident.from).toISOString()
   const found = start === undefined ? 0 : rows.findIndex(({ time }) => time !== null && time >= start)

@@ -68,10 +68,8 @@ export function diagnoseText(result: DiagnoseResult, style: Style, all: boolean)
       recovery,
     ])
   }
-  const [body, footer] = [
-    [...summaryBlocks, clientLines(result, style)],
-    [...directoryLines(result), ...ending, ...hiddenLine(result, shown, style)],
-  ]
+  const body = [...summaryBlocks, clientLines(result, style)]
+  const footer = [...directoryLines(result), ...ending, ...hiddenLine(result, shown, style)]
   const rows = SCREEN_LINES - TIMELINE_FRAME - (joined([...body, footer, recovery]).split('\n').length - 1)
   const hasTimeline = first?.time !== undefined && rows >= MIN_TIMELINE_ROWS
   return joined([...body, hasTimeline ? timelineLines(result, style, rows) : [], footer, recovery])
@@ -150,8 +148,9 @@ export function withoutRepeats(findings: readonly DiagnosisFinding[]): readonly 
   const keyOf = (finding: DiagnosisFinding): DiagnosisFinding | string => {
     const { source, member, severity, code, message, remedy, consequenceOf } = finding
     if (source === 'lint') return `${severity} ${code} ${message}`
-    if (source === 'input' && severity === 'info')
+    if (source === 'input' && severity === 'info') {
       return `${code} ${remedy} ${message.replace(/server \d+ \(.*?\)/, '')}`
+    }
     return source === 'health' && member !== undefined
       ? `${severity} ${code} ${message} ${remedy} ${consequenceOf}`
       : finding
@@ -159,10 +158,12 @@ export function withoutRepeats(findings: readonly DiagnosisFinding[]): readonly 
   return [...groupBy(findings, keyOf).values()].map((group) => {
     const { member: _, ...shared } = group[0]!
     if (group.length === 1) return group[0]!
-    if (shared.source === 'lint')
+    if (shared.source === 'lint') {
       return { ...group[0]!, message: `${shared.message}; also in ${countOf(group.length - 1, 'other file')}` }
-    if (shared.source === 'input')
+    }
+    if (shared.source === 'input') {
       return { ...group[0]!, message: `${shared.message}; ${countOf(group.length - 1, 'more such note')}` }
+    }
     return { ...shared, message: `servers ${listText(group.map(({ member }) => member!))}: ${shared.message}` }
   })
 }
@@ -211,7 +212,8 @@ export function nextText({ next, nextHost }: DiagnosisFinding): string | undefin
 export function whenText({ time, until, count = 1 }: DiagnosisFinding): string | undefined {
   const times = count > 1 ? `${countText(count)} times` : undefined
   if (time === undefined || until === undefined) return times
-  const [from, to] = [clockText(time), clockText(until)]
+  const from = clockText(time)
+  const to = clockText(until)
   const range = from === to ? from : `${from} to ${to.startsWith(from.slice(0, 11)) ? to.slice(11) : to}`
   return `${range} UTC${times === undefined ? '' : `, ${times}`}`
 }

@@ -40,7 +40,8 @@ export function timelineRows({ events, leaderless }: DiagnoseResult): readonly T
   const open = new Map<string, { repeat: Repeat; round: number }>()
   for (const event of events) {
     const key = `${event.serverName} ${event.kind} ${event.code} ${event.peer}`
-    const [last, until] = [open.get(key), event.until ?? event.time]
+    const last = open.get(key)
+    const until = event.until ?? event.time
     const gap = Date.parse(event.time ?? '') - Date.parse(last?.repeat.until ?? '')
     const isState = isStateEvent(event)
     const round = last === undefined || gap > (isState ? ROUND_GAP_MS : REPEAT_GAP_MS) ? 1 : last.round + 1

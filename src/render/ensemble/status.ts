@@ -31,8 +31,9 @@ function stateSentence(summary: EnsembleSummary): string {
   if (members.every(({ via }) => via === null)) {
     if (members.some(({ unreachable }) => unreachable === 'tls')) return TLS_MISMATCH
     if (members.some(({ unreachable }) => unreachable === 'cut-off')) return CUT_OFF
-    if (quorum !== null)
+    if (quorum !== null) {
       return members.length === 1 && members[0]!.role === null ? SINGLE_SERVER_UNRESPONSIVE : 'no member responds'
+    }
     return members[0]?.unreachable === undefined
       ? 'the server does not respond'
       : 'the server is not reachable from here'

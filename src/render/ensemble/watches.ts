@@ -50,7 +50,8 @@ const NOTES = [
 function sentence(members: readonly WatchesMember[]): string {
   const sum = (field: 'all' | 'data' | 'children') => members.reduce((total, member) => total + (member[field] ?? 0), 0)
   if (members.every(({ all, data }) => all === null && data === null)) return 'no member reports its watches'
-  if (members.every(({ all }) => all === null))
+  if (members.every(({ all }) => all === null)) {
     return `${countOf(sum('data'), 'watch', 'watches')} on data or existence`
+  }
   return `${countOf(sum('all'), 'watch', 'watches')}, ${countText(sum('children'))} of them on children`
 }

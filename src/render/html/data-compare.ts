@@ -66,7 +66,8 @@ function partsOf(
   result: CompareDataResult,
 ): Part[] {
   if (firstLoggedZxid === null) return []
-  const [first, end] = [firstLoggedZxid, lastZxid + 1n]
+  const first = firstLoggedZxid
+  const end = lastZxid + 1n
   const agreed = maxOf(first, minOf(end, (agreedTo ?? 0n) + 1n))
   const gaps = result.only
     .filter(({ lacking, fromZxid, toZxid }) => lacking === directory && fromZxid > first && toZxid < lastZxid)

@@ -97,7 +97,8 @@ function layout(overall: Area, { width, height }: Pick<Box, 'width' | 'height'>)
 const sum = (areas: readonly Area[]): number => areas.reduce((total, { size }) => total + size, 0)
 
 function areaMarkup({ path, color }: Area, box: Box, shape: Pick<Box, 'width' | 'height'>, size: string): Markup {
-  const [x, y] = [percent(box.x / shape.width), percent(box.y / shape.height)]
+  const x = percent(box.x / shape.width)
+  const y = percent(box.y / shape.height)
   const maxLength = Math.floor((box.width - 2 * MARGIN) / CHAR_WIDTH)
   const lines = [fitName(path, maxLength), size.length <= maxLength ? size : ''].slice(
     0,

@@ -156,7 +156,8 @@ function dataLines(event: ZnodeEvent, { decode, dataWidth, showSecrets }: EventO
     // Text and JSON need no decoding, because their lines can be compared directly.
     return value && value.kind !== 'text' && value.kind !== 'json' ? decodedLines(value) : null
   }
-  const [left, right] = [decodedLinesOf(before), decodedLinesOf(after)]
+  const left = decodedLinesOf(before)
+  const right = decodedLinesOf(after)
   if (!redacted && before !== undefined && after !== undefined && (left === null) === (right === null)) {
     const lines = left === null || right === null ? [] : decodedDiff(left, right, dataWidth)
     // If the decoded values are equal, compare the raw bytes instead.

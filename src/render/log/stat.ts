@@ -17,8 +17,10 @@ const MAX_COLUMNS = 78
 /** `top` limits the rows of each list. */
 export function statText(result: StatLogResult, style: Style, top = Number.POSITIVE_INFINITY): string {
   const { byType, files, depth, distinct } = result
-  const [byPrefix, paths] = [result.byPrefix.slice(0, top), result.paths.slice(0, top)]
-  const [sessions, largest] = [result.sessions.slice(0, top), result.largest.slice(0, top)]
+  const byPrefix = result.byPrefix.slice(0, top)
+  const paths = result.paths.slice(0, top)
+  const sessions = result.sessions.slice(0, top)
+  const largest = result.largest.slice(0, top)
   const title = (name: string, shown: number, all: number | null, suffix = '') => {
     const totalText = all === null ? '' : ` of ${countText(all)}`
     const qualifier = [suffix, all === shown ? '' : `top ${shown}${totalText}`].filter((text) => text !== '').join(', ')

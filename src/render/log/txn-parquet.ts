@@ -103,12 +103,17 @@ export function txnParquet(options: ValueOptions, output: ParquetOutput): Parque
       if (body.parentCversion !== null) columns.parentCversion.set(row, body.parentCversion)
       columns.ephemeral.set(row, body.kind === 'create' && body.ephemeral)
     }
-    if (body.kind === 'createTTL') columns.ttlMs.set(row, body.ttlMs)
-    else if (body.kind === 'createSession') columns.timeoutMs.set(row, body.timeoutMs)
-    else if (body.kind === 'closeSession') {
+    if (body.kind === 'createTTL') {
+      columns.ttlMs.set(row, body.ttlMs)
+    } else if (body.kind === 'createSession') {
+      columns.timeoutMs.set(row, body.timeoutMs)
+    } else if (body.kind === 'closeSession') {
       columns.paths.set(row, body.paths?.map((path) => (path === null ? null : textOf(path))) ?? null)
-    } else if (body.kind === 'error') setError(row, body.code)
-    else if (body.kind === 'unknown') value.setBody(row, body.bytes)
+    } else if (body.kind === 'error') {
+      setError(row, body.code)
+    } else if (body.kind === 'unknown') {
+      value.setBody(row, body.bytes)
+    }
   }
 
   const addDecoded = (batch: DumpBatch, at: number, end: number): void => {

@@ -50,7 +50,9 @@ export class BytesColumn implements Column {
     if (this.isText || length <= SHORT_BYTES) {
       const isAscii = copyWords(source.view, from, length, this.view, this.used + LENGTH_BYTES)
       if (this.isText && !isAscii) return this.set(row, source.bytes.subarray(from, from + length))
-    } else this.bytes.set(source.bytes.subarray(from, from + length), this.used + LENGTH_BYTES)
+    } else {
+      this.bytes.set(source.bytes.subarray(from, from + length), this.used + LENGTH_BYTES)
+    }
     this.commit(row, length)
   }
 

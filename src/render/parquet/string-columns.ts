@@ -125,8 +125,9 @@ export class ListColumn implements Column {
     const needed = GROUP_ROWS + this.extraLevels
     if (needed > this.repetitionLevels.length) {
       this.repetitionLevels = copyInto(this.repetitionLevels, new Uint8Array(2 * needed))
-      for (const leaf of this.leaves)
+      for (const leaf of this.leaves) {
         leaf.definitionLevels = copyInto(leaf.definitionLevels, new Uint8Array(2 * needed))
+      }
     }
     for (let i = 1; i < items; i++) this.repetitionLevels[first + i] = 1
   }

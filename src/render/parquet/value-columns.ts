@@ -52,8 +52,9 @@ function hash(view: DataView, from: number, to: number): number {
 function isSame(cachedAcl: DataView, view: DataView, from: number, to: number): boolean {
   const length = to - from
   if (cachedAcl.byteLength !== length) return false
-  for (let i = 0; i + 4 < length; i += 4)
+  for (let i = 0; i + 4 < length; i += 4) {
     if (cachedAcl.getInt32(i, true) !== view.getInt32(from + i, true)) return false
+  }
   return cachedAcl.getInt32(length - 4, true) === view.getInt32(to - 4, true)
 }
 

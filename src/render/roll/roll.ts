@@ -27,8 +27,9 @@ export function rollTimingText(result: object, style: Style): string {
 
 export function rollStatusText({ ensemble, changes, findings }: Changes, style: Style): string {
   const findingsOutput = findingsText(findings, style)
-  if (changes.length === 0 && !findings.some(({ code }) => code === 'journal.unreadable'))
+  if (changes.length === 0 && !findings.some(({ code }) => code === 'journal.unreadable')) {
     return `${findingsOutput}There is no unfinished roll of ${printable(ensemble)}.\n`
+  }
   const blocks = changes.map(({ id, kind, startedAt, by, running, outcome, steps, failure, resume }) => {
     const stateText = outcome ?? (running === true ? 'running' : 'unfinished')
     const head = `${style.color.bold(printable(id))}  ${kind}, started ${startedAt} by ${printable(by)}: ${stateText}\n`

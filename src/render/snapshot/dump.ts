@@ -142,17 +142,22 @@ function textRenderer(options: SnapshotRenderOptions, write: WriteBytes): Snapsh
   )
   let file = ''
   return (part) => {
-    if (part.kind === 'file') file = part.file
-    else if (part.kind === 'header') write(color.bold(`# ${printable(file)}  database ${hex64(part.header.dbId)}\n`))
-    else if (part.kind === 'sessions') {
+    if (part.kind === 'file') {
+      file = part.file
+    } else if (part.kind === 'header') {
+      write(color.bold(`# ${printable(file)}  database ${hex64(part.header.dbId)}\n`))
+    } else if (part.kind === 'sessions') {
       for (let i = 0; i < part.sessions.count; i++) {
         write(`session ${hex64(part.sessions.id(i))}  timeout ${part.sessions.timeoutMs(i)} ms\n`)
       }
-    } else if (part.kind === 'nodes') nodes(part)
-    else if (part.kind === 'digest') {
+    } else if (part.kind === 'nodes') {
+      nodes(part)
+    } else if (part.kind === 'digest') {
       const { value, version, zxid } = part.digest
       write(`digest ${hex64(value)}  version ${version}  of ${hex64(zxid)}\n`)
-    } else if (part.kind === 'lastZxid') write(`last zxid ${hex64(part.lastZxid)}\n`)
+    } else if (part.kind === 'lastZxid') {
+      write(`last zxid ${hex64(part.lastZxid)}\n`)
+    }
   }
 }
 
@@ -165,12 +170,14 @@ function jsonRenderer(options: SnapshotRenderOptions, write: WriteBytes): Snapsh
 
 /** Emits every entry except znodes. */
 function eachJson(part: SnapshotDumpPart, emit: (json: SnapshotLine) => void): void {
-  if (part.kind === 'header') emit({ kind: 'header', version: part.header.version, dbId: hex64(part.header.dbId) })
-  else if (part.kind === 'digest') {
+  if (part.kind === 'header') {
+    emit({ kind: 'header', version: part.header.version, dbId: hex64(part.header.dbId) })
+  } else if (part.kind === 'digest') {
     const { zxid, version, value } = part.digest
     emit({ kind: 'digest', zxid: hex64(zxid), version, value: hex64(value) })
-  } else if (part.kind === 'lastZxid') emit({ kind: 'lastZxid', zxid: hex64(part.lastZxid) })
-  else if (part.kind === 'sessions') {
+  } else if (part.kind === 'lastZxid') {
+    emit({ kind: 'lastZxid', zxid: hex64(part.lastZxid) })
+  } else if (part.kind === 'sessions') {
     for (const { id, timeoutMs } of iterateSessions(part.sessions)) emit({ kind: 'session', id: hex64(id), timeoutMs })
   }
 }
@@ -216,7 +223,8 @@ function nextSecretNode({ bytes, table, count }: NodeDumpBatch, row: number): nu
   while (
     row < count &&
     !isSecretPath(bytes, table[row * ROW_WORDS + ROW.at]! + 4, table[row * ROW_WORDS + ROW.dataAt]!)
-  )
+  ) {
     row++
+  }
   return row
 }

@@ -27,7 +27,8 @@ const PLAIN_GROUP: GroupFormat = { headline: (count) => `${count} znodes`, detai
 export function snapshotLintText({ file, logs, nodes, findings, omitted }: LintSnapshotResult, style: Style): string {
   const count = (severity: Severity) => findings.filter((finding) => finding.severity === severity).length
   const replayed = logs.length === 0 ? '' : ` and ${countOf(logs.length, 'log')}`
-  const [errors, warnings] = [count('error'), count('warning')]
+  const errors = count('error')
+  const warnings = count('warning')
   const paint = errors > 0 ? style.color.red : warnings > 0 ? style.color.yellow : style.color.green
   const verdict = paint(`${countOf(errors, 'error')}, ${countOf(warnings, 'warning')}`)
   const notes = style.verbose ? [] : findings.filter(isNote)

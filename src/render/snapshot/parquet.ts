@@ -94,7 +94,9 @@ export function snapshotParquet(options: ValueOptions, output: ParquetOutput): P
         columns.zxid.set(row, part.digest.zxid)
         columns.version.set(row, part.digest.version)
         columns.value.set(row, part.digest.value)
-      } else if (part.kind === 'lastZxid') columns.zxid.set(addRow('lastZxid'), part.lastZxid)
+      } else if (part.kind === 'lastZxid') {
+        columns.zxid.set(addRow('lastZxid'), part.lastZxid)
+      }
     },
     finish: table.finish,
   }

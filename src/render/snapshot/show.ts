@@ -77,8 +77,9 @@ const SNAPSHOT_DIGEST: Readonly<Record<TreeProof['snapshotDigest'], string>> = {
 }
 
 export function verificationText(proof: TreeProof | null, { color }: Style): string {
-  if (proof === null)
+  if (proof === null) {
     return 'none: these files have no digest (none is written by 3.4, by 3.5, or after a start without replay)'
+  }
   const { fromZxid, toZxid, txns, checked, undigested, firstMismatch, snapshotDigest } = proof
   if (firstMismatch !== null) {
     const location = firstMismatch.path === null ? '' : ` on ${printable(firstMismatch.path || '/')}`
