@@ -81,8 +81,9 @@ async function reserve(options: UpOptions): Promise<SandboxSpec> {
     const others = await listSandboxes()
     const name = options.name ?? freeName(others.map((other) => other.name))
     // The state file of a sandbox is NAME.json, so a name must not end in .json.
-    if (!/^[\w][\w.-]{0,62}$/.test(name) || name.endsWith('.json'))
+    if (!/^[\w][\w.-]{0,62}$/.test(name) || name.endsWith('.json')) {
       throw new ZkopsError('usage', `invalid sandbox name "${name}": use letters, digits, "-" and "_"`)
+    }
     if (others.some((other) => other.name === name)) {
       throw new ZkopsError('refused.name-taken', `sandbox ${name} already exists`, {
         hint: `Choose another name, or remove the sandbox: zkops sandbox down ${name}`,
@@ -238,9 +239,11 @@ export async function down(spec: SandboxSpec, { keepData }: { readonly keepData:
   const pidFiles = spec.servers.map((server) => serverFiles(spec, server).pidFile)
   await Promise.all(pidFiles.map(forbidStart))
   await (keepData ? stop(spec, ids) : kill(spec, ids))
-  if (keepData)
+  if (keepData) {
     await Promise.all(pidFiles.flatMap((file) => [file, `${file}.stop`]).map((file) => rm(file, { force: true })))
-  else await removeFiles(spec)
+  } else {
+    await removeFiles(spec)
+  }
   await removeState(spec.name)
 }
 

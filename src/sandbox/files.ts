@@ -70,8 +70,9 @@ export async function writeServerFiles(
   const text = configText({ ...spec, properties: [...properties, ...spec.properties] }, server, digest)
   await writeFile(files.config, text, { mode: 0o600 })
   if (isDynamic(spec, server)) await writeFile(`${files.config}.dynamic`, memberLines(spec))
-  for (const name of ['logback.xml', 'log4j.properties'])
+  for (const name of ['logback.xml', 'log4j.properties']) {
     await copyFile(join(templates, name), join(files.directory, name))
+  }
 }
 
 /**
