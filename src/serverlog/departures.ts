@@ -59,8 +59,9 @@ export class Departures {
     } else if (learner !== undefined && this.followers.size < MAX_MEMBERS) {
       this.outsiders.delete(Number(subject))
       const host = LOOPBACK.test(learner) ? undefined : addressText(learner).replace(/\d+$/, '')
-      for (const timeout of this.timeouts)
+      for (const timeout of this.timeouts) {
         if (host && timeout.subject?.startsWith(host)) timeout.peer ??= Number(subject)
+      }
       // Observers are not tracked, because they also disconnect from the leader to switch to an observer master.
       if (observer === undefined) this.followers.set(Number(subject), detachedCopy(learner))
     }

@@ -77,8 +77,9 @@ export class Faults {
     const details = detailsOf(match, code)
     const { failure } = this
     const isRepeat = failure?.run === run && run.state === 'start-failed' && !(this.hasExited && header.isStamped)
-    if (!isRepeat) this.failure = Object.assign(this.enter(run, 'start-failed', match), details)
-    else if (isMoreSpecific(details, failure)) {
+    if (!isRepeat) {
+      this.failure = Object.assign(this.enter(run, 'start-failed', match), details)
+    } else if (isMoreSpecific(details, failure)) {
       const { line, text } = newEvent(run, 'start-failed', match)
       Object.assign(failure, details, { rule, line, text })
     }
@@ -109,8 +110,9 @@ export class Faults {
       // A running member that fails to reload its data exits in the same way as one that fails at startup.
       return rule.kind === 'start-failed' && (rule.code === 'data.heap' || LOAD_FAILED.test(header.text))
     }
-    if (rule.kind === 'start-failed' && (!header.isStamped || rule.code === 'data.heap' || ABORT.test(header.text)))
+    if (rule.kind === 'start-failed' && (!header.isStamped || rule.code === 'data.heap' || ABORT.test(header.text))) {
       return true
+    }
     // The main thread of a standalone server keeps running after startup, and can throw an OutOfMemoryError later.
     if (rule.kind === 'out-of-memory') return state !== undefined || LOAD_FAILED.test(header.text)
     if (MAIN_THREAD_DIED.test(header.text)) return true

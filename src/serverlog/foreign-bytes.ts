@@ -19,10 +19,12 @@ export function foreignBytes(decimal: string, size: 4 | 8): ForeignBytes {
     .padStart(2 * size, '0')
   const bytes = Buffer.from(hex, 'hex')
   const text = bytes.toString('latin1')
-  if (/^1[4-7]03/.test(hex))
+  if (/^1[4-7]03/.test(hex)) {
     return { protocol: 'tls', description: `the start of a TLS ${bytes[0] === 0x16 ? 'handshake' : 'record'}` }
-  if (size === 8 && CONNECT_REQUEST_BYTES.includes(bytes.readInt32BE()) && bytes.readInt32BE(4) === 0)
+  }
+  if (size === 8 && CONNECT_REQUEST_BYTES.includes(bytes.readInt32BE()) && bytes.readInt32BE(4) === 0) {
     return { protocol: 'client', description: "the start of a ZooKeeper client's connect request" }
+  }
   if (!/^[ -~\r\n\t]+$/.test(text)) return { protocol: 'unknown', description: `the bytes 0x${hex}` }
   const description = `the bytes ${JSON.stringify(text)}`
   return HTTP.test(text)

@@ -163,13 +163,13 @@ function parseJson(raw: string): LogLine | undefined {
     names.map((name) => fields[name]).find((value) => typeof value === 'string')
   const text = field('log', 'MESSAGE', 'message')
   if (text === undefined) return undefined
-  const [host, pid, micros] = [field('_HOSTNAME'), field('_PID'), field('__REALTIME_TIMESTAMP')]
+  const host = field('_HOSTNAME')
+  const pid = field('_PID')
+  const micros = field('__REALTIME_TIMESTAMP')
   const tag = host === undefined ? '' : `${host} ${field('SYSLOG_IDENTIFIER') ?? ''}${pid ? `[${pid}]` : ''}`
   const time = micros === undefined ? Date.parse(field('time', '@timestamp', 'timestamp') ?? '') : Number(micros) / 1000
-  const [level, logger] = [
-    field('level', 'log.level', 'severity'),
-    field('logger_name', 'loggerName', 'logger', 'log.logger'),
-  ]
+  const level = field('level', 'log.level', 'severity')
+  const logger = field('logger_name', 'loggerName', 'logger', 'log.logger')
   // A structured logger keeps the level and the class outside the message.
   const message = level && logger ? `${level.toUpperCase()} ${text} (${logger})` : text.trimEnd()
   const trace = field('stack_trace', 'stacktrace', 'error.stack_trace', 'exception', 'throwable')

@@ -60,9 +60,11 @@ export function leaderlessPeriods({ events, members }: History, since: number): 
     const { kind, member, time } = event
     if (!(time >= since) || event.run.isStandalone) continue
     const before = states.get(member)?.kind
-    if (kind === 'looking' && !absent.has(member)) absent.set(member, { event, hasDropped: before !== 'start' })
-    else if (kind === 'start' || kind === 'start-failed' || kind === 'exited') absent.delete(member)
-    else if (kind === 'serving') {
+    if (kind === 'looking' && !absent.has(member)) {
+      absent.set(member, { event, hasDropped: before !== 'start' })
+    } else if (kind === 'start' || kind === 'start-failed' || kind === 'exited') {
+      absent.delete(member)
+    } else if (kind === 'serving') {
       const isNewLeader = before === 'leading'
       if (isNewLeader || (leader === undefined && serving().length === 0)) {
         const endedPeriod = period(time)
@@ -71,7 +73,9 @@ export function leaderlessPeriods({ events, members }: History, since: number): 
       }
       if (isNewLeader) leader = member
       absent.delete(member)
-    } else if (!/^(looking|leading|following|observing)$/.test(kind)) continue
+    } else if (!/^(looking|leading|following|observing)$/.test(kind)) {
+      continue
+    }
     if (member === leader && kind !== 'serving') leader = undefined
     states.set(member, event)
   }

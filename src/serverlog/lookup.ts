@@ -97,8 +97,9 @@ export async function codeOfServerMessage(message: string): Promise<MessageCode 
   const lines = text.split('\n')
   const cause = deepestCause(lines)
   const routine = routineOf(lines[0]!, cause === -1 ? undefined : lines.slice(cause, cause + 3).join('\n'))
-  if (routine !== undefined && !/Last transaction was partial/.test(text))
+  if (routine !== undefined && !/Last transaction was partial/.test(text)) {
     return { ...ROUTINE, details: { cause: routine.reason } }
+  }
   const [, code, ...alternatives] = WITHOUT_CONTEXT.find(([pattern]) => pattern.test(text)) ?? []
   if (code === 'diagnose.session-expiry') return ONE_EXPIRY
   if (code !== undefined) return { code, alternatives, details: detailsOf(adviceFor(code, text), undefined) }

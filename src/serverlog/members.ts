@@ -219,7 +219,8 @@ function adoptByClient(event: LogEvent): boolean {
 
 /** Events without a time come first, in the order of their lines. */
 function compareEvents(a: LogEvent, b: LogEvent): number {
-  const [first, second] = [a.run.stream.file, b.run.stream.file]
+  const first = a.run.stream.file
+  const second = b.run.stream.file
   return (a.time || 0) - (b.time || 0) || (first === second ? a.line - b.line : first < second ? -1 : 1)
 }
 

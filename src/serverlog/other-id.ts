@@ -23,10 +23,12 @@ export function correctIds(events: readonly LogEvent[]): readonly LogEvent[] {
     for (const event of calls) ownCalls.add(event)
     // The same log may also have runs with the right id, or runs of the member that has this one.
     const { facts } = run.stream
-    const [wrong, right] = [facts.get(run.id), facts.get(id)]
+    const wrong = facts.get(run.id)
+    const right = facts.get(id)
     if (wrong !== undefined && !(right && right.lastTime > run.lastTime)) facts.set(id, wrong)
-    if (events.every(({ run: other }) => other === run || other.stream !== run.stream || other.id !== run.id))
+    if (events.every(({ run: other }) => other === run || other.stream !== run.stream || other.id !== run.id)) {
       facts.delete(run.id)
+    }
     run.id = id
   }
   return events.filter((event) => !ownCalls.has(event))

@@ -43,12 +43,14 @@ export class Prefixes {
     const recordStart = line.search(KNOWN_LAYOUT_RECORD)
     if (recordStart === 0) return undefined
     const knownPrefix = this.longestKnown(line)
-    if (recordStart > 0)
+    if (recordStart > 0) {
       return knownPrefix?.prefix.length === recordStart ? knownPrefix : this.registerPrefix(line, recordStart, true)
+    }
     if (knownPrefix !== undefined) return knownPrefix
     const other = line.search(OTHER_RECORD)
-    if (other > 0)
+    if (other > 0) {
       return this.registerPrefix(line, other, /org\.apache\.zookeeper\.server/.test(line) && line[0] !== '[')
+    }
     const frame = other === -1 && this.isSampling ? line.search(FRAME) : -1
     const before = line.slice(0, Math.max(0, frame)).trimEnd()
     if (before === '' || NOT_A_PREFIX.test(before)) return undefined
@@ -56,7 +58,8 @@ export class Prefixes {
   }
 
   private longestKnown(line: string): PrefixedLine | undefined {
-    let [prefix, namesOrigin] = ['', false]
+    let prefix = ''
+    let namesOrigin = false
     for (const shape of this.shapes) {
       const found = shape.pattern.exec(line)?.[0]
       if (found !== undefined && found.length > prefix.length) [prefix, namesOrigin] = [found, shape.namesOrigin]
@@ -68,8 +71,9 @@ export class Prefixes {
     if (length > MAX_PREFIX_LENGTH) return undefined
     const prefix = line.slice(0, length)
     const pattern = patternOf(prefix)
-    if (this.shapes.length < MAX_SHAPES && !this.shapes.some((shape) => shape.pattern.source === pattern.source))
+    if (this.shapes.length < MAX_SHAPES && !this.shapes.some((shape) => shape.pattern.source === pattern.source)) {
       this.shapes.push({ pattern, namesOrigin })
+    }
     this.startsWithTime ||= /^\[?\d{4}-/.test(prefix)
     return splitPrefix(line, length, namesOrigin)
   }

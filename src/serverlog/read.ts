@@ -36,8 +36,9 @@ export async function scanLog(file: string, read: Read, options: ScanOptions): P
     while (count > 0 && filled < WINDOW_BYTES) filled += count = await read(buffer.subarray(filled))
     normalizeBareCarriageReturns(buffer.subarray(0, filled))
     const window = new TextWindow(buffer.toString('latin1', 0, filled), base, options.year, prefixes)
-    if (base < LEVEL_SAMPLE_BYTES && !levels.has('INFO'))
+    if (base < LEVEL_SAMPLE_BYTES && !levels.has('INFO')) {
       for (const [level, pattern] of LEVELS) if (pattern.test(window.text)) levels.add(level)
+    }
     const to = count === 0 ? filled : filled - CONTEXT_BYTES
     scanner.scan(window, buffer.subarray(0, filled), words, from, to)
     if (count === 0) {

@@ -71,7 +71,9 @@ export class Runs {
       // If several members share the file, the oldest run continues first. Otherwise the earlier runs were killed.
       const isShared = this.anonymous !== undefined || time - this.starting[0]!.startedAt < MAX_BACKWARD_JUMP_MS
       this.current = isShared ? this.starting.shift()! : this.starting.splice(0).at(-1)!
-    } else if (id === undefined) return this.anonymous ?? this.current
+    } else if (id === undefined) {
+      return this.anonymous ?? this.current
+    }
     if (id === undefined || id === this.current.id || id === this.current.rejectedId) return this.current
     if (isKnown && !(this.current.id === undefined && !this.starting.includes(this.current))) {
       this.anonymous ??= this.newRun(undefined)
@@ -116,8 +118,9 @@ function idIn(text: string): number | undefined {
   for (let at = text.indexOf('[myid'); at !== -1; at = text.indexOf('[myid', at + 6)) {
     let id = 0
     let end = at + 6
-    for (let code = text.charCodeAt(end); code >= 0x30 && code <= 0x39; code = text.charCodeAt(++end))
+    for (let code = text.charCodeAt(end); code >= 0x30 && code <= 0x39; code = text.charCodeAt(++end)) {
       id = 10 * id + code - 0x30
+    }
     if (end > at + 6 && end <= at + 6 + MAX_ID_DIGITS && text.charCodeAt(end) === 0x5d) return id
   }
   return undefined

@@ -36,7 +36,8 @@ export class LiteralSearch {
       const rarest: Candidate[] = []
       for (let offset = 0; offset + 4 <= bytes.length; offset++) {
         for (let i = 0; i < 4; i++) scratchBytes[i] = bytes[offset + i]!
-        const [word, best] = [scratch[0]!, rarest[offset % 4]]
+        const word = scratch[0]!
+        const best = rarest[offset % 4]
         if (best === undefined || frequency[hash(word)]! < frequency[hash(best.word)]!) {
           rarest[offset % 4] = { word, literal, bytes, offset }
         }
@@ -57,8 +58,9 @@ export class LiteralSearch {
     for (let i = this.next(words, from >> 2, end); i < end; i = this.next(words, i + 1, end)) {
       const word = words[i]!
       for (const candidate of this.buckets[this.slots[hash(word)]!]!) {
-        if (candidate.word === word && isAt(bytes, 4 * i - candidate.offset, candidate.bytes))
+        if (candidate.word === word && isAt(bytes, 4 * i - candidate.offset, candidate.bytes)) {
           found(candidate.literal, 4 * i)
+        }
       }
     }
   }
@@ -72,8 +74,9 @@ export class LiteralSearch {
         marks[hash(words[i + 1]!)]! |
         marks[hash(words[i + 2]!)]! |
         marks[hash(words[i + 3]!)]!
-      )
+      ) {
         break
+      }
     }
     while (i < end && marks[hash(words[i]!)] === 0) i++
     return i

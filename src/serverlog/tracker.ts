@@ -67,16 +67,18 @@ export class Tracker {
     const isDisconnect =
       (rule.kind === 'sasl-failure' || rule.kind === 'fatal-error') && verdict!.routine?.needsException
     if (rule.kind === 'unmatched' || rule.kind === 'client' || isDisconnect) return this.unexplained(match, verdict!)
-    if (rule.launch === 'possible' && hasStartupContinued(match))
+    if (rule.launch === 'possible' && hasStartupContinued(match)) {
       return this.unexplained(match, { ...verdict!, level: 'warning' })
+    }
     stream.isServer ||= rule.launch !== undefined && SERVER_NAME.test(stream.tag)
     stream.hasMatch ||= !isFromOtherProgram(match)
     this.apply(this.runOf(match), match, verdict)
     if (isMarked && rule.kind === 'noise') countRoutine(stream.routineCounts, rule, match)
     if (!isMarked || !PARTIAL_KINDS.has(rule.kind)) return
     const recordVerdict = verdictOf(match)
-    if (recordVerdict.isNotable && (recordVerdict.level === 'error' || recordVerdict.routine !== undefined))
+    if (recordVerdict.isNotable && (recordVerdict.level === 'error' || recordVerdict.routine !== undefined)) {
       this.unexplained(match, recordVerdict)
+    }
   }
 
   /** `time` is the time of the last line, which may not have matched any rule. */
@@ -174,14 +176,16 @@ export class Tracker {
     if (groups.phase !== undefined) run.logsPhases = true
     if (groups.hostName !== undefined) run.hostName = detachedCopy(groups.hostName)
     if (groups.leader !== undefined) run.leader = detachedCopy(addressText(groups.leader))
-    if (groups.caller !== undefined && groups.caller !== this.faults.caller)
+    if (groups.caller !== undefined && groups.caller !== this.faults.caller) {
       this.faults.caller = detachedCopy(groups.caller)
+    }
     if (groups.electionAddress !== undefined) facts.electionAddress = detachedCopy(addressText(groups.electionAddress))
-    if (groups.clientPort !== undefined)
+    if (groups.clientPort !== undefined) {
       facts.clientPorts = [...new Set([Number(groups.clientPort), ...(facts.clientPorts ?? [])])].slice(
         0,
         MAX_CLIENT_PORTS,
       )
+    }
     if (groups.workingDirectory !== undefined) run.workingDirectory = detachedCopy(groups.workingDirectory)
     if (run.workingDirectory !== undefined) resolvePaths(facts, run.workingDirectory)
   }

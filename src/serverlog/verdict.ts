@@ -37,7 +37,9 @@ export function verdictOf(match: Match): Verdict {
 }
 
 function classify(lines: readonly string[], { rule }: Match): Verdict {
-  const [header, text, cause] = [lines[0]!, lines.join('\n'), deepestCause(lines)]
+  const header = lines[0]!
+  const text = lines.join('\n')
+  const cause = deepestCause(lines)
   const isServer = isServerText(text)
   const routine = routineOf(header, cause === -1 ? undefined : lines.slice(cause, cause + 3).join('\n'))
   const isClient = !isServer && (rule.kind === 'client' || isClientText(text)) && routine?.writer !== 'server'
