@@ -40,9 +40,11 @@ export function hexHint(text: string): string | undefined {
  */
 export function checkAmbiguousId({ value, hexReading }: ParsedId, kind: IdKind, exists: (id: bigint) => boolean): void {
   if (hexReading === undefined) return
-  const [hasDecimal, hasHex] = [exists(value), exists(hexReading)]
+  const hasDecimal = exists(value)
+  const hasHex = exists(hexReading)
   if (hasDecimal && !hasHex) return
-  const [decimal, hex] = [hex64(value), hex64(hexReading)]
+  const decimal = hex64(value)
+  const hex = hex64(hexReading)
   if (hasHex && !hasDecimal) {
     const message = `ambiguous ${kind} "${value}": the decimal value (${decimal}) is not in the data, but ${hex} is`
     throw new ZkopsError('usage.ambiguous-id', message, {

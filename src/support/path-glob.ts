@@ -13,12 +13,14 @@ export function pathGlob(pattern: string): (path: string) => boolean {
     let globstar = { token: -1, at: 0 }
     for (;;) {
       const wanted = tokens[token]
-      if (wanted === STAR) star = { token: ++token, at }
-      else if (wanted === GLOBSTAR) {
+      if (wanted === STAR) {
+        star = { token: ++token, at }
+      } else if (wanted === GLOBSTAR) {
         globstar = { token: ++token, at }
         star = { token: -1, at: 0 }
-      } else if (at === path.length) return wanted === undefined
-      else if (wanted === ANY ? path[at] !== '/' : wanted === path.charCodeAt(at)) {
+      } else if (at === path.length) {
+        return wanted === undefined
+      } else if (wanted === ANY ? path[at] !== '/' : wanted === path.charCodeAt(at)) {
         at += wanted === ANY && path.codePointAt(at)! > 0xffff ? 2 : 1
         token++
       } else if (star.token !== -1 && path[star.at] !== '/') {
@@ -28,7 +30,9 @@ export function pathGlob(pattern: string): (path: string) => boolean {
         at = ++globstar.at
         token = globstar.token
         star = { token: -1, at: 0 }
-      } else return false
+      } else {
+        return false
+      }
     }
   }
 }
@@ -46,8 +50,11 @@ function tokensOf(pattern: string): readonly number[] {
       const from = i
       while (pattern[i + 1] === '*') i++
       tokens.push(i > from ? GLOBSTAR : STAR)
-    } else if (char === '?') tokens.push(ANY)
-    else tokens.push(pattern.charCodeAt(char === '\\' && i + 1 < pattern.length ? ++i : i))
+    } else if (char === '?') {
+      tokens.push(ANY)
+    } else {
+      tokens.push(pattern.charCodeAt(char === '\\' && i + 1 < pattern.length ? ++i : i))
+    }
   }
   return tokens
 }

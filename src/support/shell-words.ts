@@ -12,9 +12,13 @@ export function shellWords(line: string): ShellWords {
     if (/^\s/.test(part)) {
       if (word !== undefined) words.push(word)
       word = undefined
-    } else if (part.length > 1 && part.startsWith('\\')) word = (word ?? '') + part[1]
-    else if (/^['"]/.test(part)) word = (word ?? '') + part.replace(/^(['"])(.*?)\1?$/s, '$2')
-    else word = (word ?? '') + part
+    } else if (part.length > 1 && part.startsWith('\\')) {
+      word = (word ?? '') + part[1]
+    } else if (/^['"]/.test(part)) {
+      word = (word ?? '') + part.replace(/^(['"])(.*?)\1?$/s, '$2')
+    } else {
+      word = (word ?? '') + part
+    }
   }
   if (word !== undefined) words.push(word)
   return { words, open: word !== undefined }

@@ -24,7 +24,8 @@ export function versionOf(text: string): Version | undefined {
       .replace(/^(v?\d+\.\d+)\.[x*]$/i, '$1'),
   )
   if (match === null) return undefined
-  const [major, minor] = [Number(match[1]), Number(match[2])]
+  const major = Number(match[1])
+  const minor = Number(match[2])
   const patch = match[3] === undefined ? null : Number(match[3])
   const suffix = match[4] ?? ''
   // "3.8-3.9" is a range, not a release line with a suffix.
