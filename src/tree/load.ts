@@ -92,8 +92,9 @@ export async function loadSnapshot(
   }
 
   const start = currentOffset()
-  if ((await int()) !== SNAPSHOT_MAGIC)
+  if ((await int()) !== SNAPSHOT_MAGIC) {
     throw new FormatError('value', 'the file is not a snapshot: its magic number is not ZKSN', start)
+  }
   await int()
   const dbId = await long()
   for (let sessions = await int(); sessions > 0; sessions--) kernel.addSession(await long(), await int())
@@ -109,10 +110,12 @@ export async function loadSnapshot(
     advance(at - window.head)
     if (stop === LOAD.end) break
     if (stop === LOAD.needMore && (await window.more())) continue
-    if (stop === LOAD.needMore)
+    if (stop === LOAD.needMore) {
       throw new FormatError('short', 'the snapshot ends inside its znodes', window.base + window.fill)
-    if (stop === LOAD.badLength)
+    }
+    if (stop === LOAD.badLength) {
       throw new FormatError('length', badLengthMessage(view().getInt32(window.head)), currentOffset())
+    }
     throw invalid(stop === LOAD.noParent ? 'a znode has no parent' : 'a znode has an invalid path')
   }
   if (acceptedTrailer !== undefined) {

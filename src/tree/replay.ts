@@ -79,8 +79,9 @@ export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null
   const isComparedAtStart = usable && digest.zxid === zxid
   const explained: ExplainedMismatch[] = []
   const matchesNow = () => digest !== null && digest.value === kernel.digest()
-  if (isComparedAtStart && !matchesNow() && adoptCharset(kernel, digest.value))
+  if (isComparedAtStart && !matchesNow() && adoptCharset(kernel, digest.value)) {
     explained.push({ cause: 'charset', zxid })
+  }
   const mismatchesAtStart = isComparedAtStart && !matchesNow()
   kernel.openReplay({ from: zxid + 1n, awaited })
   let first: Mismatch | null = null

@@ -43,7 +43,8 @@ export function treeIndexOf({ kernel }: Tree): TreeIndex {
     }
     let number = 0
     for (const step of chain.reverse()) {
-      let [low, high] = [firsts[number]!, firsts[number + 1]! - 1]
+      let low = firsts[number]!
+      let high = firsts[number + 1]! - 1
       while (low < high) {
         const middle = (low + high) >>> 1
         if (rows[middle]! < step) low = middle + 1

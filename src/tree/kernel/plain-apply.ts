@@ -185,13 +185,17 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
       header = txn.header
       locate = locateValue
       const { body } = txn
-      if (body.kind === 'multi') multi(body)
-      else if (body.kind === 'createSession') sessions.set(header.session, body.timeoutMs)
-      else if (body.kind === 'closeSession') {
+      if (body.kind === 'multi') {
+        multi(body)
+      } else if (body.kind === 'createSession') {
+        sessions.set(header.session, body.timeoutMs)
+      } else if (body.kind === 'closeSession') {
         sessions.delete(header.session)
         if (has(RULE.closeList)) for (const path of body.paths ?? []) count(remove(pathOf(path)))
         killSession(header.session)
-      } else count(applyOperation(header.type, body))
+      } else {
+        count(applyOperation(header.type, body))
+      }
     },
   }
 }

@@ -45,8 +45,9 @@ export function createPlainTree(): TreeKernel {
     log,
     open(ruleFlags, extendedTypes, bufferBytes) {
       rules = ruleFlags
-      if (!log.reserve(FIRST_FREE + bufferBytes))
+      if (!log.reserve(FIRST_FREE + bufferBytes)) {
         throw new ZkopsError('input.too-large', 'not enough memory to load the tree')
+      }
       clear = () => {
         acls = plainAcls()
         sessions = new Map()

@@ -175,7 +175,8 @@ function wrap(kernel: Exports): TreeKernel {
     rows,
     walkRows: (root) => walkRows(new Uint32Array(buffer), kernel.heapEnd() >>> 0, rows(), root),
     largestValue() {
-      const [all, words] = [rows(), new Int32Array(buffer)]
+      const all = rows()
+      const words = new Int32Array(buffer)
       let largest = 0
       for (let i = 0; i < all.length; i++) largest = Math.max(largest, words[(all[i]! + ROW.length) >>> 2]!)
       return largest

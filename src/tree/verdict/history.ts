@@ -149,13 +149,17 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
         else if (other !== undefined && other.pzxid > ownZxid) changedParents.set(path, other.pzxid)
         return
       }
-      for (const zxid of [own.created?.zxid ?? 0n, own.mzxid, own.pzxid])
+      for (const zxid of [own.created?.zxid ?? 0n, own.mzxid, own.pzxid]) {
         if (isInTailEpoch(zxid)) ownReached = maxOf(ownReached, zxid)
+      }
       if (other === undefined) {
         changedParents.set(path, null)
         if (!own.ephemeral) unread.push({ path, zxid: own.mzxid })
-      } else if (other === null || isRecreated(own, other)) absent.set(path, own)
-      else compare(path, own, other)
+      } else if (other === null || isRecreated(own, other)) {
+        absent.set(path, own)
+      } else {
+        compare(path, own, other)
+      }
     },
     result(deletions = new Map(), diverged = false) {
       const missing = [...newer]
