@@ -54,8 +54,9 @@ export async function openOfflineTree(options: OpenTreeOptions): Promise<Offline
     select: async (test) =>
       at(path, (root) => {
         const found: number[] = []
-        for (const { from, to } of levelsOf({ ...all, root }))
+        for (const { from, to } of levelsOf({ ...all, root })) {
           for (let i = from; i < to; i++) if (test(i)) found.push(i)
+        }
         return found
       }),
     hasOwner: (id) => rows.some((row) => kernel.ownerOf(row) === id),

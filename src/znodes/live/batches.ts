@@ -121,7 +121,8 @@ const absent = (code: ErrorCode, path: string): Absent =>
 
 function split(paths: readonly string[], size: number): readonly (readonly string[])[] {
   const parts: (readonly string[])[] = []
-  let [from, chars] = [0, 0]
+  let from = 0
+  let chars = 0
   for (let i = 0; i < paths.length; i++) {
     chars += paths[i]!.length
     if (i + 1 - from < size && chars < REQUEST_CHARS && i + 1 < paths.length) continue

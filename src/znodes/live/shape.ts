@@ -92,8 +92,9 @@ async function listChildren(
   await Promise.all(
     groups.map(async (group) => {
       const results = await reader.children(group.map((i) => real(batch[i]!.path)))
-      for (const [at, names] of results.entries())
+      for (const [at, names] of results.entries()) {
         if (typeof names !== 'string') lists.set(group[at]!, names.toSorted())
+      }
     }),
   )
   return lists

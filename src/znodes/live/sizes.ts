@@ -45,7 +45,8 @@ async function collect(
 ): Promise<{ pages: readonly Page[]; count: number }> {
   const pages: Page[] = []
   let names: string[] = []
-  let [count, end] = [0, 0]
+  let count = 0
+  let end = 0
   const finishPage = (): void => {
     if (pages.length > 0) pages[pages.length - 1]!.names = names.join('')
     names = []

@@ -159,8 +159,9 @@ async function readZnodes({ reader, real }: WalkParts, reads: readonly PendingRe
     const visited = { path, name, parent, stat: stat === 'unreadable' ? null : stat, index: -1 }
     outcome.visited.push(visited)
     // No name contains NUL, so this sorts after the parent, even the root, and before all its children.
-    if (visited.stat?.numChildren)
+    if (visited.stat?.numChildren) {
       outcome.tasks.push({ path: `${prefixOf(visited)}\0`, parent: visited, names: null, from: 0 })
+    }
   }
   return outcome
 }

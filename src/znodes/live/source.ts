@@ -167,8 +167,9 @@ export function liveTree(
     recordFindings({ path, stat: listed.stat })
     const names = sortedByBytes(listed.names)
     const parts: string[] = []
-    for (let from = 0; from < names.length; from += JOINED_NAMES)
+    for (let from = 0; from < names.length; from += JOINED_NAMES) {
       parts.push(names.slice(from, from + JOINED_NAMES).join('/'))
+    }
     return pathsIn(path, parts)
   }
   const reader = batchReader(session)

@@ -33,7 +33,8 @@ export function looksEqual(round: Round): boolean {
 
 function isEqual(a: LiveZnode, b: LiveZnode): boolean {
   if (!isFound(a) || !isFound(b)) return a.state === b.state && a.fault === undefined && b.fault === undefined
-  const [x, y] = [a.stat, b.stat]
+  const x = a.stat
+  const y = b.stat
   return (
     x.czxid === y.czxid &&
     x.mzxid === y.mzxid &&

@@ -71,8 +71,9 @@ export class Differences {
     record(this.znodes, { path, parts, copies: this.#members.map((member, i) => copyOf(member, round[i], secret)) })
     for (const [i, own] of copies.entries()) {
       if (own == null || isUnreadableCopy(own)) continue
-      if (!copies.some((other) => other !== undefined && !isUnreadableCopy(other) && hasExclusiveWrite(own, other)))
+      if (!copies.some((other) => other !== undefined && !isUnreadableCopy(other) && hasExclusiveWrite(own, other))) {
         continue
+      }
       const entry = getOrInsert(this.exclusive, this.#members[i]!, () => ({ znodes: tally<string>(), root: path }))
       record(entry.znodes, path)
       while (!isWithin(path, entry.root)) entry.root = parentPath(entry.root)

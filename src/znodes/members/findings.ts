@@ -201,7 +201,8 @@ function inconclusiveFindings(
 ): readonly Finding[] {
   const { members, evidence, trees } = comparison
   const index = evidence.findIndex((one) => one.name === name)
-  const [member, own] = [members[index]!, evidence[index]!]
+  const member = members[index]!
+  const own = evidence[index]!
   const isRead = trees?.evidence.members.includes(name) === true && !trees.failures.has(member)
   // The finding about the unreadable znodes already explains it.
   if (isRead && reason === 'not-compared' && trees.unreadable.count + trees.unservable.size > 0) return []

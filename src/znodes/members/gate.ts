@@ -49,8 +49,9 @@ export function checkResultFor(
     return { answer: 'yes', detail, ...noOutliers }
   }
   const [first] = dataFindings(comparison, target)
-  if (verdict === 'unknown')
+  if (verdict === 'unknown') {
     return { answer: 'unknown', detail: first?.message ?? 'there is only one member', ...noOutliers }
+  }
   const differing = members.flatMap((member) => (outliers.includes(memberKey(member)) ? (idOf(member) ?? []) : []))
   const resolvesDivergence =
     leaving.length > 0 &&

@@ -70,7 +70,8 @@ export async function currentMismatches(
   const later = await resample(members, options)
   const leader = members.find((member, i) => stateOf(member) === 'leading' && stateOf(later[i]!) === 'leading')
   return members.map((member, i) => {
-    const [before, after] = [mismatchesOf(member), mismatchesOf(later[i]!)]
+    const before = mismatchesOf(member)
+    const after = mismatchesOf(later[i]!)
     if (before === null || after === null) return { mismatches: before ?? undefined }
     if (after > before) return { mismatches: after, mismatchesLeader: leader && memberKey(leader) }
     const hasAdvanced = (later[i]!.answer?.zxid ?? 0n) > (member.answer?.zxid ?? 0n)

@@ -67,8 +67,9 @@ export async function openExport(path: string, options: ReadExportOptions): Prom
   let isDerived = false
   async function* records(): AsyncGenerator<ZnodeRecord> {
     for await (const batch of batches) {
-      if (batch === 'lacks-znodes') lacksZnodes = true
-      else {
+      if (batch === 'lacks-znodes') {
+        lacksZnodes = true
+      } else {
         isDerived ||= (batch as readonly ZnodeRecord[])[0]!.counter instanceof DerivedCounter
         for (const record of batch as readonly ZnodeRecord[]) yield record
       }
@@ -120,8 +121,9 @@ async function* readExport(
       if (trailer !== undefined) throw invalid(`continues after its trailer, in line ${number}`)
       if (inOrder === undefined) {
         const header = headerOf(fields)
-        if (typeof header === 'string')
+        if (typeof header === 'string') {
           throw invalid(header, 'Pass a file that "zkops znode export" has written, in UTF-8.')
+        }
         inOrder = orderCheck(header.path)
         yield header
       } else if (fields?.end === true) {
@@ -145,8 +147,9 @@ async function* readExport(
   if (edited && count < Number(trailer.znodes)) yield 'lacks-znodes'
   if (edited) return
   const hint = 'Copy or export the file again. If it was edited on purpose, pass --accept edited.'
-  if (trailer.znodes !== count)
+  if (trailer.znodes !== count) {
     throw invalid(`was modified: it has ${count} znodes, which is not the count in its trailer`, hint)
+  }
   if (trailer.sha256 !== hash.digest('hex')) throw invalid('was modified: its checksum does not match', hint)
 }
 

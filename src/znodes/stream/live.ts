@@ -37,12 +37,14 @@ export async function wasUnchangedAt(
     if (live === undefined) {
       if (old!.type !== 'ephemeral') return false
       unexplained--
-    } else if (!isFound(live) || live.unreadable) return false
-    else if (old === undefined) {
+    } else if (!isFound(live) || live.unreadable) {
+      return false
+    } else if (old === undefined) {
       if (!isEphemeral(live) && live.stat.ctime <= timeMs) return false
       unexplained += live.stat.cversion - 1
     } else {
-      const [before, now] = [old.stat!, live.stat]
+      const before = old.stat!
+      const now = live.stat
       const hadValue = now.mzxid === before.mzxid || (now.version === before.version + 1 && now.mtime > timeMs)
       if (!hadValue || now.czxid !== before.czxid || now.aversion !== before.aversion) return false
       unexplained += now.cversion - before.cversion
