@@ -1,9 +1,10 @@
 /* Reads data objects and checks them against their manifests. */
+
 import { createHash } from 'node:crypto'
 import { pipeline, type Writable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { LOG_HEADER_BYTES } from '../formats/txnlog/header.ts'
-import { FIELD } from '../formats/txnlog/ops.ts'
+import { FIELD, RECORD_OVERHEAD } from '../formats/txnlog/ops.ts'
 import { createBufferReleaser } from '../io/decompress.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { damagedObject, type StoredObject } from './format.ts'
@@ -13,8 +14,6 @@ import type { Repository } from './repository.ts'
 const release = createBufferReleaser()
 
 const CHUNK_BYTES = 1 << 20
-/** The checksum and length before the payload, and the end mark after it. */
-export const RECORD_OVERHEAD = 13
 
 /** Yields the stored bytes. Throws `input.damaged-object` at the end if their size or hash is wrong. */
 async function* storedBytes(

@@ -1,9 +1,9 @@
 /* Finds the last transaction at or before a time. */
-import { FIELD } from '../formats/txnlog/ops.ts'
+import { FIELD, RECORD_OVERHEAD } from '../formats/txnlog/ops.ts'
 import { counterOf, epochOf } from '../formats/zxid.ts'
 import { ascending, maxOf } from '../support/bigint.ts'
 import { isKind } from '../support/errors.ts'
-import { pieceBytes, RECORD_OVERHEAD } from './download.ts'
+import { pieceBytes } from './download.ts'
 import type { Mark, SnapshotEntry } from './format.ts'
 import { contains, type History, historyOf, type Piece } from './history.ts'
 import { beforeLink, type TimelineContent } from './links.ts'

@@ -2,10 +2,11 @@
  * Finds the first and last record of a log without reading the rest. The last record is searched backwards from the
  * last non-zero byte: according to its length field it must end exactly there, and its checksum must match.
  */
+
 import type { FileHandle } from 'node:fs/promises'
 import { adler32 } from '../formats/checksum/adler32.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, readLogHeader } from '../formats/txnlog/header.ts'
-import { FIELD } from '../formats/txnlog/ops.ts'
+import { FIELD, RECORD_OVERHEAD } from '../formats/txnlog/ops.ts'
 import { openQuietly } from '../io/quiet-open.ts'
 import { fileError, throwFileError } from '../support/errors.ts'
 
@@ -68,7 +69,7 @@ async function lastRecord(handle: FileHandle, end: number, limit: number): Promi
     const bytes = await readRange(handle, from, end - from)
     if (bytes.at(-1) !== END_MARK) return undefined
     for (let at = bytes.length - MIN_RECORD_BYTES; at >= 0; at--) {
-      const length = bytes.length - at - 13
+      const length = bytes.length - at - RECORD_OVERHEAD
       if (bytes.readInt32BE(at + 8) !== length) continue
       if (Number(bytes.readBigInt64BE(at)) !== adler32(bytes, 1, at + 12, at + 12 + length)) continue
       return bytes.readBigInt64BE(at + FIELD.zxid)

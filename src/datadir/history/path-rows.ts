@@ -4,6 +4,7 @@
  */
 
 import { juteWriter } from '../../formats/jute/writer.ts'
+import { RECORD_OVERHEAD } from '../../formats/txnlog/ops.ts'
 import type { RecordBatch } from '../../formats/txnlog/scan.ts'
 
 /** Returns rows in ascending order. False positives are possible, because the bytes may occur in another field. */
@@ -29,7 +30,7 @@ export function pathRows(path: string, recursive: boolean): PathRows {
 }
 
 function endOfRow(table: Uint32Array, row: number): number {
-  return table[2 * row]! + table[2 * row + 1]! + 13
+  return table[2 * row]! + table[2 * row + 1]! + RECORD_OVERHEAD
 }
 
 /** Finds the row in [from, to) that contains the byte at `index`. Rows are contiguous. */

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createKernel } from '../../formats/kernel/create.ts'
 import { CHUNK_BYTES, type Kernel } from '../../formats/kernel/kernel.ts'
+import { RECORD_OVERHEAD } from '../../formats/txnlog/ops.ts'
 import {
   type LogEnd,
   payloadLimit,
@@ -47,7 +48,7 @@ export interface LogBatch extends RecordBatch {
 export function copyRecord(batch: LogBatch, row: number): LogBatch {
   const at = batch.table[2 * row]!
   const length = batch.table[2 * row + 1]!
-  const bytes = batch.bytes.slice(at, at + length + 13)
+  const bytes = batch.bytes.slice(at, at + length + RECORD_OVERHEAD)
   // The copy is outside the kernel's memory, so the kernel cannot format it.
   const lines = undefined
   const table = Uint32Array.of(0, length)

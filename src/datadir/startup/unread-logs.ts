@@ -3,6 +3,7 @@
 import { readSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { LOG_MAGIC } from '../../formats/txnlog/header.ts'
+import { RECORD_OVERHEAD } from '../../formats/txnlog/ops.ts'
 import { type LogEnd, type RecordBatch, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
 import { openSource } from '../../io/byte-source.ts'
 import { withQuietFile } from '../../io/quiet-open.ts'
@@ -96,7 +97,7 @@ async function recordsAbove(
       const offset = batch.base + batch.table[2 * i]!
       first ??= { zxid, offset }
       last = zxid
-      end = offset + 13 + batch.table[2 * i + 1]!
+      end = offset + RECORD_OVERHEAD + batch.table[2 * i + 1]!
       records++
     }
   }

@@ -1,5 +1,7 @@
 /* The JavaScript equivalent of assembly/, for runtimes without WebAssembly SIMD and as the reference in tests. */
+
 import { adler32 } from '../checksum/adler32.ts'
+import { RECORD_OVERHEAD } from '../txnlog/ops.ts'
 import { bodyStop } from './body.ts'
 import { FIRST_FREE, type Kernel, TABLE_ROWS } from './kernel.ts'
 import { PlainMemory } from './plain-memory.ts'
@@ -44,7 +46,7 @@ export function plainKernel(): Kernel {
         table[2 * rows] = at
         table[2 * rows + 1] = length
         rows++
-        at += length + 13
+        at += length + RECORD_OVERHEAD
       }
       stopAt = at
       return rows

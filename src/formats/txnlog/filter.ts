@@ -2,8 +2,9 @@
  * Filters records. Header fields are compared in place, and a record is decoded only if the filter needs its paths or
  * operations.
  */
+
 import { decodeTxn } from './decode.ts'
-import { FIELD, isRecordType, OP } from './ops.ts'
+import { FIELD, isRecordType, OP, RECORD_OVERHEAD } from './ops.ts'
 import type { RecordBatch } from './scan.ts'
 import type { Text, TxnBody } from './types.ts'
 
@@ -31,7 +32,7 @@ export function recordFilter(filter: TxnFilter): (batch: RecordBatch, i: number)
   return ({ bytes, view, table }, i) => {
     const at = table[2 * i]!
     const length = table[2 * i + 1]!
-    if (minBytes !== undefined && length + 13 < minBytes) return false
+    if (minBytes !== undefined && length + RECORD_OVERHEAD < minBytes) return false
     const type = view.getInt32(at + FIELD.type)
     if (types !== undefined && !types.has(isRecordType(type) ? type : null)) return false
     if (session !== undefined && view.getBigInt64(at + FIELD.session) !== session) return false

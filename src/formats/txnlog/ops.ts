@@ -5,6 +5,9 @@ import type { TxnBody } from './types.ts'
 /** The offsets of payload fields from the start of the record. */
 export const FIELD = { session: 12, cxid: 20, zxid: 24, timeMs: 32, type: 40, body: 44 } as const
 
+/** The bytes around the payload of a record: the checksum (8) and the length (4) before it, and the end mark after it. */
+export const RECORD_OVERHEAD = 13
+
 /** Op codes of transactions (ZooDefs.OpCode). */
 export const OP = {
   create: 1,

@@ -2,7 +2,9 @@
  * Finds a record without relying on the preceding framing. A match has four zero bytes (the upper half of the
  * checksum), a plausible length, the end marker 'B', a correct checksum and a valid body.
  */
+
 import { TABLE_ROWS, type Window } from '../kernel/kernel.ts'
+import { RECORD_OVERHEAD } from './ops.ts'
 
 /**
  * Advances the window's head to the next valid record, and frames it and its successors into the kernel's table.
@@ -21,7 +23,7 @@ export async function findRecords(window: Window, limit: number, readMore: () =>
     }
     window.head = at
     const length = new DataView(kernel.bytes().buffer).getUint32(at + 8)
-    if (at + 13 + length > window.fill && !window.ended) {
+    if (at + RECORD_OVERHEAD + length > window.fill && !window.ended) {
       await readMore()
       continue
     }

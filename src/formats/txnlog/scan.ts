@@ -16,7 +16,7 @@ import { CHUNK_BYTES, type Kernel, type ReadBytes, TABLE_ROWS, Window } from '..
 import type { LineWriter } from '../kernel/lines.ts'
 import { STOP, type StopKind } from '../kernel/stop.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, type LogHeader, readLogHeader } from './header.ts'
-import { FIELD, OP } from './ops.ts'
+import { FIELD, OP, RECORD_OVERHEAD } from './ops.ts'
 import { examineRest, type Rest } from './rest.ts'
 
 /** Records in the kernel's memory, valid until the next batch is requested. */
@@ -99,7 +99,7 @@ export function payloadLimit(juteMaxbuffer: number): number {
 /** The maximum buffer size of a scan. The buffer doubles until the longest record fits. */
 export function maxBufferBytes(limit: number): number {
   let bytes = CHUNK_BYTES
-  while (bytes < limit + 13) bytes *= 2
+  while (bytes < limit + RECORD_OVERHEAD) bytes *= 2
   return bytes
 }
 
@@ -145,7 +145,7 @@ export async function* scanLog(
       kernel.table().set([window.head, length])
       const batch = { ...batchOf(window, header, 1), ...(flaw === undefined ? {} : { flaw }) }
       if (!flaw?.endMark) {
-        window.head += length + 13
+        window.head += length + RECORD_OVERHEAD
         lastZxid = zxidAt(batch, 0)
       }
       yield batch

@@ -8,9 +8,11 @@
  *
  * Every record keeps its stored checksum; none is recomputed. Memory use is constant.
  */
+
 import { CHUNK_BYTES, type Kernel, type ReadBytes, TABLE_ROWS, Window } from '../kernel/kernel.ts'
 import { STOP } from '../kernel/stop.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, type LogHeader } from './header.ts'
+import { RECORD_OVERHEAD } from './ops.ts'
 import { type FramingFault, verifyRecord } from './proof.ts'
 import { findRecords } from './resync.ts'
 import { batchOf, nextHeader, type RecordBatch, zxidAt } from './scan.ts'
@@ -128,7 +130,9 @@ async function isRecord(window: Window, ahead: number, limit: number): Promise<b
   const at = window.head + ahead
   const view = new DataView(kernel.bytes().buffer)
   const length = view.getUint32(at + 8)
-  if (view.getUint32(at) !== 0 || length < 32 || length > limit || !(await ensureBuffered(length + 13))) return false
+  if (view.getUint32(at) !== 0 || length < 32 || length > limit || !(await ensureBuffered(length + RECORD_OVERHEAD))) {
+    return false
+  }
   return kernel.frame(window.head + ahead, window.fill, limit, 1) === 1
 }
 

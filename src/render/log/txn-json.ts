@@ -6,7 +6,7 @@ import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
 import { publicFields } from '../../formats/payload/secrets.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
-import { errorName, OP, opName } from '../../formats/txnlog/ops.ts'
+import { errorName, OP, opName, RECORD_OVERHEAD } from '../../formats/txnlog/ops.ts'
 import { permsText } from '../../formats/txnlog/perms.ts'
 import type { AclList, SubTxn, Text, TxnBody } from '../../formats/txnlog/types.ts'
 import type { DumpBatch } from '../../operations/log/dump.ts'
@@ -30,7 +30,7 @@ export function txnJson(batch: DumpBatch, row: number, options: TxnJsonOptions):
   return {
     file: batch.log.file,
     offset: batch.table[2 * row]! + batch.base,
-    bytes: batch.table[2 * row + 1]! + 13,
+    bytes: batch.table[2 * row + 1]! + RECORD_OVERHEAD,
     zxid: hex64(header.zxid),
     time: timeText(header.timeMs),
     session: hex64(header.session),

@@ -3,7 +3,7 @@
 import { getOrInsert } from '../../../support/group.ts'
 import { decodeTxn } from '../decode.ts'
 import { writtenPaths } from '../filter.ts'
-import { FIELD, isRecordType, OP } from '../ops.ts'
+import { FIELD, isRecordType, OP, RECORD_OVERHEAD } from '../ops.ts'
 import type { TxnBody } from '../types.ts'
 import type { KeyCounts, Tally, TallyOptions } from './tally.ts'
 
@@ -23,7 +23,7 @@ export function plainTally({ bounds, depth }: TallyOptions): Tally {
     add({ bytes, view, table, count }) {
       for (let row = 0; row < count; row++) {
         const at = table[2 * row]!
-        const size = table[2 * row + 1]! + 13
+        const size = table[2 * row + 1]! + RECORD_OVERHEAD
         const type = view.getInt32(at + FIELD.type)
         const { body } = decodeTxn(bytes, at + 12, at + size - 1)
         const found = typeOf(isRecordType(type) ? type : null)

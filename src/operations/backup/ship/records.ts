@@ -1,6 +1,5 @@
 /* Reads the log records of a source as runs of consecutive zxids, and collects them into stored logs. */
 
-import { RECORD_OVERHEAD } from '../../../backup/download.ts'
 import { type LogEntry, type Mark, treeTag } from '../../../backup/format.ts'
 import type { Span } from '../../../backup/history.ts'
 import { Upload, type UploadTarget } from '../../../backup/upload.ts'
@@ -8,7 +7,7 @@ import { createKernel } from '../../../formats/kernel/create.ts'
 import type { Kernel } from '../../../formats/kernel/kernel.ts'
 import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { writeLogHeader } from '../../../formats/txnlog/header.ts'
-import { FIELD } from '../../../formats/txnlog/ops.ts'
+import { FIELD, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { ANY_JUTE_MAXBUFFER, type RecordBatch, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { isCode } from '../../../support/errors.ts'
 import { sha256 } from '../../../support/sha256.ts'

@@ -2,6 +2,7 @@
 
 import { decodeTxn } from '../../../formats/txnlog/decode.ts'
 import { mainPath, textOf } from '../../../formats/txnlog/filter.ts'
+import { RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { compareTxns, type TxnComparison, type TxnForm } from '../../../formats/txnlog/same-txn.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import { counterOf } from '../../../formats/zxid.ts'
@@ -69,7 +70,7 @@ export async function pairLogs(a: Side, b: Side, sink: PairSink): Promise<void> 
 function spanOf({ batch, row }: Side, rows: number): number {
   const { table } = batch!
   const last = row + rows - 1
-  return table[2 * last]! + table[2 * last + 1]! + 13 - table[2 * row]!
+  return table[2 * last]! + table[2 * last + 1]! + RECORD_OVERHEAD - table[2 * row]!
 }
 
 /** Returns a number of leading records, up to `maxRows`, that are identical on both sides. */
@@ -185,7 +186,7 @@ export function diffAccumulator(a: Side, b: Side): PairSink & { end(): DiffSumma
       close()
       const zxid = a.nextZxid!
       common = extendRange(common, zxid, zxid, 1)
-      bytes += a.payload().length + 13
+      bytes += a.payload().length + RECORD_OVERHEAD
       if (comparison.same) {
         for (const form of comparison.forms) forms[form] = extendRange(forms[form] ?? null, zxid, zxid, 1)
       } else {

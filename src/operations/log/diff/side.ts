@@ -7,7 +7,7 @@ import {
   type ReadOptions,
 } from '../../../datadir/read/read-logs.ts'
 import { GAP_CODES, type Gap, orderCheck } from '../../../datadir/read/zxid-order.ts'
-import { FIELD } from '../../../formats/txnlog/ops.ts'
+import { FIELD, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import type { Tail } from '../../../formats/txnlog/tail.ts'
 import type { MemberLocation } from '../../../input/member/open.ts'
@@ -156,7 +156,7 @@ export class Side {
   at(ahead = 0): RecordAt {
     const { log, table, base } = this.batch!
     const row = this.row + ahead
-    return { file: log.file, offset: table[2 * row]! + base, bytes: table[2 * row + 1]! + 13 }
+    return { file: log.file, offset: table[2 * row]! + base, bytes: table[2 * row + 1]! + RECORD_OVERHEAD }
   }
 
   /** Finds a snapshot received between `after` and the next logged zxid, `before`, which is null if the logs end. */

@@ -17,6 +17,7 @@ import { type LogBatch, type LogDone, openLogs, type ReadLogsOptions } from '../
 import { GAP_CODES, orderCheck } from '../../../datadir/read/zxid-order.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { LOG_HEADER_BYTES, type LogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
+import { RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
 import { hex64 } from '../../../support/bigint.ts'
@@ -51,7 +52,7 @@ export async function planChop(options: ChopOptions): Promise<Change> {
 
   const keep = (batch: LogBatch, i: number) => {
     const zxid = zxidAt(batch, i)
-    const end = batch.table[2 * i]! + batch.base + batch.table[2 * i + 1]! + 13
+    const end = batch.table[2 * i]! + batch.base + batch.table[2 * i + 1]! + RECORD_OVERHEAD
     kept ??= { bytes: 0, records: 0, firstZxid: zxidAt(batch, 0), lastZxid: zxid }
     kept = { ...kept, bytes: end, records: kept.records + i + 1, lastZxid: zxid }
     dbId = batch.header.dbId
@@ -131,7 +132,7 @@ function droppedTxns() {
     txns: () => txns,
     add(batch: LogBatch, from: number) {
       for (let i = from; i < batch.count; i++) {
-        bytes += batch.table[2 * i + 1]! + 13
+        bytes += batch.table[2 * i + 1]! + RECORD_OVERHEAD
         addWrittenPaths(znodes, batch, i)
       }
       if (from >= batch.count) return

@@ -1,8 +1,10 @@
 /* Finds the records that are lost by truncating at a zxid, including oversized records and those after damage. */
+
 import type { LogFile } from '../../../datadir/data-files.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { textOf, writtenPaths } from '../../../formats/txnlog/filter.ts'
+import { RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { type RecordBatch, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { maxOf, minOf } from '../../../support/bigint.ts'
@@ -34,7 +36,7 @@ export async function omittedRecords(
       if (znodes.size >= MAX_LOSS_ZNODES && run.firstZxid > counted) continue
       for await (const batch of readRun(survey.log.file, run, options)) {
         for (let i = 0; i < batch.count; i++) {
-          if (zxidAt(batch, i) <= counted) bytes -= batch.table[2 * i + 1]! + 13
+          if (zxidAt(batch, i) <= counted) bytes -= batch.table[2 * i + 1]! + RECORD_OVERHEAD
           else addWrittenPaths(znodes, batch, i)
         }
         if (znodes.size >= MAX_LOSS_ZNODES) break

@@ -1,6 +1,7 @@
 /* Records that are copied from another member's logs. */
 
 import { type LogBatch, openLogs, type ReadOptions } from '../../../datadir/read/read-logs.ts'
+import { RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import { openInput } from '../../../input/open.ts'
 import { openRanges, type RangeReader } from '../../../io/range-reader.ts'
@@ -22,7 +23,7 @@ export interface RangePiece {
 /** Appends row `i` of a batch, extending the last piece if it is adjacent. */
 export function addRecord(pieces: RangePiece[], { table, base, log }: LogBatch, i: number): void {
   const from = table[2 * i]! + base
-  const to = from + table[2 * i + 1]! + 13
+  const to = from + table[2 * i + 1]! + RECORD_OVERHEAD
   const last = pieces.at(-1)
   if (last?.file === log.file && last.to === from) last.to = to
   else pieces.push({ kind: 'range', file: log.file, from, to })
@@ -97,7 +98,7 @@ export async function matchPeerRecords(
           addRecord(pieces, part, i)
           if (records++ === 0) firstZxid = zxid
           previous = zxid
-          to += part.table[2 * i + 1]! + 13
+          to += part.table[2 * i + 1]! + RECORD_OVERHEAD
         }
       }
     }

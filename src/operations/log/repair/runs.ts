@@ -9,7 +9,7 @@ import type { ReadLogsOptions, ReadOptions } from '../../../datadir/read/read-lo
 import { createKernel } from '../../../formats/kernel/create.ts'
 import type { Kernel } from '../../../formats/kernel/kernel.ts'
 import { type LogHeader, readLogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
-import { FIELD } from '../../../formats/txnlog/ops.ts'
+import { FIELD, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { payloadLimit, type RecordBatch, scanLog, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { type Damage, type RepairedRecord, type SurveyEnd, surveyLog } from '../../../formats/txnlog/survey.ts'
 import { openSource } from '../../../io/byte-source.ts'
@@ -123,7 +123,7 @@ function runBuilder(file: string) {
           start({ offset: at + base, payloadBytes: table[2 * i + 1]! }, zxidAt(part, i))
         }
         open!.records++
-        open!.to = at + base + table[2 * i + 1]! + 13
+        open!.to = at + base + table[2 * i + 1]! + RECORD_OVERHEAD
         high = nextHigh
         low = nextLow
       }

@@ -6,7 +6,7 @@
  * resolution. Outliers are excluded from the series and counted separately.
  */
 
-import { FIELD } from '../../../formats/txnlog/ops.ts'
+import { FIELD, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import type { RecordBatch } from '../../../formats/txnlog/scan.ts'
 import type { Count, IsoTime, NonNegative } from '../../../support/json-types.ts'
 
@@ -119,7 +119,7 @@ export function rateMeter(): RateMeter {
           begin = current * 1000
         }
         txns++
-        bytes += table[2 * row + 1]! + 13
+        bytes += table[2 * row + 1]! + RECORD_OVERHEAD
       }
     },
     result() {

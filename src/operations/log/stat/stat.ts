@@ -10,7 +10,7 @@
 import type { LogBatch, ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { mainPath, type TxnFilter, textOf } from '../../../formats/txnlog/filter.ts'
-import { errorName, isRecordType, opName } from '../../../formats/txnlog/ops.ts'
+import { errorName, isRecordType, opName, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { payloadLimit, timeAt, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { createTally } from '../../../formats/txnlog/tally/create.ts'
 import { plainTally } from '../../../formats/txnlog/tally/plain.ts'
@@ -112,7 +112,7 @@ function largestRecords(limit: number): { add(batch: LogBatch): void; result(): 
     add(batch) {
       const { table, count } = batch
       for (let row = 0; row < count; row++) {
-        if (table[2 * row + 1]! + 13 <= minBytes) continue
+        if (table[2 * row + 1]! + RECORD_OVERHEAD <= minBytes) continue
         records.push(largeRecord(batch, row))
         if (records.length >= 2 * wanted + 64) cut()
       }
@@ -130,7 +130,7 @@ function largeRecord(batch: LogBatch, row: number): LargeRecord {
   return {
     file: batch.log.file,
     offset: batch.table[2 * row]! + batch.base,
-    bytes: batch.table[2 * row + 1]! + 13,
+    bytes: batch.table[2 * row + 1]! + RECORD_OVERHEAD,
     zxid: zxidAt(batch, row),
     type: isRecordType(header.type) ? opName(header.type)! : 'unknown',
     path: path === null ? null : textOf(path),

@@ -5,12 +5,14 @@
  * the newest log this is not damage, and the next read retries. A record is yielded only when its length, end marker,
  * checksum and body are all valid.
  */
+
 import { setImmediate } from 'node:timers/promises'
 import type { LogFile } from '../../../datadir/data-files.ts'
 import type { LogBatch, LogDone } from '../../../datadir/read/read-logs.ts'
 import { FIRST_FREE, type Kernel, TABLE_ROWS, Window } from '../../../formats/kernel/kernel.ts'
 import { STOP, type StopKind } from '../../../formats/kernel/stop.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, type LogHeader, readLogHeader } from '../../../formats/txnlog/header.ts'
+import { RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { examineRest } from '../../../formats/txnlog/rest.ts'
 import { batchOf, type LogEnd, nextHeader, payloadLimit, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { endFindings, tailOf } from '../../../formats/txnlog/tail.ts'
@@ -78,7 +80,7 @@ export class LiveLog {
         // The record is intact, and a newer server could read it.
         const length = new DataView(kernel.bytes().buffer).getUint32(end + 8)
         kernel.table().set([end, length])
-        end += length + 13
+        end += length + RECORD_OVERHEAD
         rows = 1
       }
       if (rows > 0) yield this.consume(rows, end)
