@@ -15,7 +15,8 @@ export const CLIENT_LOG_FINDINGS = {
     summary: 'The server closed the connection of a client.',
     cause:
       'The member stopped or has no leader, or it refused the client: too many connections, a higher zxid, a large request, or TLS on one side. A proxy without a backend does the same. The message is harmless if the client then reconnects.',
-    evidence: '"Unable to read additional data from server", or a connection reset.',
+    evidence:
+      '"Unable to read additional data from server", or a connection reset. The finding is only a note if the client reconnects within 30 seconds.',
     remedy:
       'Run zkops diagnose with the server logs, which have the reason. Check that the ensemble has a leader and that the port is a client port.',
     source: 'ClientCnxnSocketNIO.doIO',
@@ -42,7 +43,8 @@ export const CLIENT_LOG_FINDINGS = {
     summary: 'Nothing listens at the address that a client dialed.',
     cause:
       'The server is stopped or still starting, or the host or port is wrong. In a container, localhost is the container itself. The message is harmless if the client then connects to another member.',
-    evidence: '"Connection refused" in a record of ClientCnxn.',
+    evidence:
+      '"Connection refused" in a record of ClientCnxn. The finding is only a note if the client reconnects within 30 seconds.',
     remedy:
       'Compare the connection string with clientPort and clientPortAddress; in a container, localhost is the container itself. If it is right, run zkops diagnose on the log of that server.',
     source: 'ClientCnxn.SendThread.run',

@@ -15,7 +15,7 @@ export const SERVER_LOG_FINDINGS = {
     cause:
       'The address is that of another member, a public, NAT or service address, or an outdated DNS record; or the port is in use or not permitted.',
     evidence:
-      'A BindException, "Leader failed to initialize any of the following sockets", or the end of the election listener.',
+      'A BindException, "Leader failed to initialize any of the following sockets", or the end of the election listener. If the server also dials its own host.name as a peer, it has the id of another member, which is reported as data.other-id.',
     remedy:
       'Check whether the port is in use ("ss -ltnp") and whether the address is on this host ("ip address"). Behind NAT or a service, set quorumListenOnAllIPs=true.',
     source: 'QuorumCnxManager.Listener, Leader.createServerSocket, ServerCnxnFactory.configure',
@@ -23,7 +23,8 @@ export const SERVER_LOG_FINDINGS = {
   'diagnose.client-ahead': {
     summary: 'A client has seen a higher zxid than the server has.',
     cause: 'The data was wiped or restored from a backup, the member is lagging, or the client used another ensemble.',
-    evidence: '"Refusing session request for client … as it has seen zxid".',
+    evidence:
+      '"Refusing session request for client … as it has seen zxid". Unless it is periodic, the fault counts as over after five minutes without the message. With --collect, 30 seconds are enough.',
     remedy: 'Check whether the server lost data. If the reset or restore was intended, restart the clients.',
     source: 'ZooKeeperServer.processConnectRequest',
   },
@@ -45,7 +46,8 @@ export const SERVER_LOG_FINDINGS = {
   'diagnose.connection-limit': {
     summary: 'The server refuses connections above its limit.',
     cause: 'A client leaks connections, or many clients share one address behind NAT or a proxy.',
-    evidence: '"Too many connections", with the address and the limit.',
+    evidence:
+      '"Too many connections", with the address and the limit. While the server logs this message, it explains closed connections, but never "Connection refused". Unless it is periodic, the fault counts as over after five minutes without the message. With --collect, 30 seconds are enough.',
     remedy: 'Fix the client at that address, or raise maxClientCnxns (per address) or maxCnxns (total).',
     source: 'NIOServerCnxnFactory, NettyServerCnxnFactory',
   },
@@ -80,7 +82,8 @@ export const SERVER_LOG_FINDINGS = {
   'diagnose.foreign-protocol': {
     summary: 'A program sends another protocol to a port of the server.',
     cause: 'An HTTP probe, a metrics scraper or a port scanner. The server closes the connection and is not affected.',
-    evidence: 'A length or a server id that is really the first bytes of a request, or a few failed handshakes.',
+    evidence:
+      'A length or a server id that is really the first bytes of a request, or a few failed handshakes. A connection that never got a session or a valid server id counts as a probe, and all probes share one note. A rejected greeting, such as a TLS handshake on a plaintext port, becomes a warning after three attempts over two seconds. While other protocols show a port scan, it takes ten attempts over five minutes.',
     remedy:
       'Ignore the message, or point the probe or scraper to the AdminServer or the metrics port. Do not raise jute.maxbuffer.',
     source: 'NIOServerCnxn.readLength, QuorumCnxManager.handleConnection',
@@ -95,7 +98,8 @@ export const SERVER_LOG_FINDINGS = {
   'diagnose.isolated': {
     summary: 'A member is cut off from the other members.',
     cause: 'Its network or a firewall blocks the election port, or it has outdated addresses for its peers.',
-    evidence: 'A long election in which the member hears no peer, while other members are running.',
+    evidence:
+      'A long election in which the member hears no peer, while other members are running. A member that cannot resolve the names of its peers is not reported as isolated.',
     remedy:
       'Check the network, firewall and DNS of that member with zkops health network and an inventory that has exec. If all its paths are open, run zkops roll restart.',
     source: 'FastLeaderElection.lookForLeader, QuorumCnxManager.connectOne',
@@ -103,7 +107,8 @@ export const SERVER_LOG_FINDINGS = {
   'diagnose.jvm-pause': {
     summary: 'The JVM or its host was paused.',
     cause: 'Garbage collection, swapping, CPU throttling of a container, or a suspended virtual machine.',
-    evidence: '"Detected pause in JVM or host machine", which servers log with jvm.pause.monitor=true.',
+    evidence:
+      '"Detected pause in JVM or host machine", which servers log with jvm.pause.monitor=true. A stall of two seconds or more explains slow or missing answers until its own length plus 30 seconds has passed, but never "Connection refused". Unless it is periodic, the fault counts as over after five minutes without the message.',
     remedy:
       'Compare the pause with the GC log. If no collection explains it, check swap, CPU limits and the hypervisor.',
     source: 'JvmPauseMonitor',
@@ -145,7 +150,8 @@ export const SERVER_LOG_FINDINGS = {
   'diagnose.no-leader': {
     summary: 'The logs end while a member has no leader.',
     cause: 'A majority of the voters is stopped or unreachable.',
-    evidence: 'LOOKING, "Not sufficient followers synced" or a long "Notification time out", without a later role.',
+    evidence:
+      'LOOKING, "Not sufficient followers synced" or a long "Notification time out", without a later role. The timeline shows a period without a leader if it ends with a new leader, or if no log shows a member that kept its role. In a log with gaps, an established session shows that the member was serving.',
     remedy:
       'Find out which members are running and can reach each other, with zkops health network. Run zkops diagnose on the logs of all members.',
     source: 'QuorumPeer.run, Leader.lead',
@@ -153,7 +159,7 @@ export const SERVER_LOG_FINDINGS = {
   'diagnose.open-files': {
     summary: 'The server has no file descriptors left.',
     cause: 'The limit of the process is too low for the number of client connections.',
-    evidence: '"Too many open files".',
+    evidence: '"Too many open files". The shortage counts as over once the server has served for five more minutes.',
     remedy: 'Raise the limit (LimitNOFILE or ulimit -n), and look for clients that leak connections.',
     source: 'accept(2), open(2): EMFILE',
   },
@@ -161,7 +167,8 @@ export const SERVER_LOG_FINDINGS = {
     summary: 'The server ran out of memory.',
     cause:
       'The tree, watches or queued requests outgrew the heap, or the JVM ran out of direct buffers, metaspace or native memory.',
-    evidence: 'OutOfMemoryError.',
+    evidence:
+      'OutOfMemoryError. The fault counts as over after a restart, or once the server has rejoined and served for five minutes.',
     remedy:
       'For "Java heap space" or "GC overhead limit", raise -Xmx. Run zkops snapshot du on its data directory to find the largest subtrees.',
     source: 'java.lang.OutOfMemoryError',
@@ -179,7 +186,7 @@ export const SERVER_LOG_FINDINGS = {
     cause:
       'The peer is stopped, listens on another address, or is behind a firewall. The message is normal while a peer restarts.',
     evidence:
-      '"Cannot open channel to N", or "GOODBYE" in the log of the leader, if the peer does not return or the quorum is lost.',
+      '"Cannot open channel to N", or "GOODBYE" in the log of the leader, if the peer does not return or the quorum is lost. The log of the leader counts once a follower has been missing for ten seconds, unless the membership changed afterwards. A serving observer does not log the return of a peer, so a peer that only observers report is only a note.',
     remedy:
       'Check that the peer is running, and run zkops diagnose on its log. If it is, check its server.N entry and the firewall.',
     source: 'QuorumCnxManager.connectOne',
@@ -206,7 +213,8 @@ export const SERVER_LOG_FINDINGS = {
     summary: 'Healthy servers log this message too.',
     cause:
       'A probe or client closed its connection, a request failed for its client, or a member stopped, restarted or joined.',
-    evidence: 'The message alone shows no fault.',
+    evidence:
+      'The message alone shows no fault. Routine messages come from probes that disconnect or send HTTP, requests that fail only for their client, single session expiries, and the restart of a peer. One with an unusual exception or reason is still reported.',
     remedy: 'If something is wrong, run zkops diagnose on the whole logs of all members to find the cause.',
     source: 'NIOServerCnxn, QuorumCnxManager, LearnerHandler',
   },
@@ -231,7 +239,7 @@ export const SERVER_LOG_FINDINGS = {
     cause:
       'The clients lost the network or were killed or paused, or the server was paused for longer than their timeout.',
     evidence:
-      'At least 10 "Expiring session" messages within 10 seconds, or a client that returns three times with an expired session.',
+      'At least 10 "Expiring session" messages within 10 seconds, or a client that returns three times with an expired session. Sessions that expire within a minute of a start or an election are attributed to that outage. Expired sessions remain a warning after the incident is over.',
     remedy: 'Check the client hosts and the network at that time. zkops log session shows what a session owned.',
     source: 'ZooKeeperServer.expire',
   },
@@ -239,7 +247,8 @@ export const SERVER_LOG_FINDINGS = {
     summary: 'Writing the transaction log to disk was slow.',
     cause:
       'The disk is shared, throttled or failing. Writes wait for it, and a member that exceeds syncLimit is dropped.',
-    evidence: '"fsync-ing the write ahead log", which servers log above fsync.warningthresholdms.',
+    evidence:
+      '"fsync-ing the write ahead log", which servers log above fsync.warningthresholdms. A stall of two seconds or more explains slow or missing answers until its own length plus 30 seconds has passed, but never "Connection refused". Unless it is periodic, the fault counts as over after five minutes without the message.',
     remedy: 'Check the disk of dataLogDir with "iostat -x 1", and give the transaction log a device of its own.',
     source: 'FileTxnLog.commit',
   },
@@ -255,7 +264,8 @@ export const SERVER_LOG_FINDINGS = {
   'diagnose.sync-timeout': {
     summary: 'The leader and a follower did not hear from each other in time.',
     cause: 'One of them was paused or stalled on its disk, or the network between them failed.',
-    evidence: '"Read timed out" on the quorum connection, or "Closing connection to peer due to transaction timeout".',
+    evidence:
+      '"Read timed out" on the quorum connection, or "Closing connection to peer due to transaction timeout". Unless it is periodic, the fault counts as over after five minutes without the message.',
     remedy:
       'Check the GC log, disk and network of the other member at that time. jvm.pause.monitor=true logs pauses. Raise syncLimit (initLimit while joining) only if stalls are expected.',
     source: 'LearnerHandler.ping, Learner.readPacket; syncLimit and initLimit',
@@ -287,7 +297,8 @@ export const SERVER_LOG_FINDINGS = {
   'diagnose.unknown-error': {
     summary: 'A log has an error or exception that no rule explains.',
     cause: 'The deepest cause of the record gives the reason. It is not among the messages of healthy servers.',
-    evidence: 'ERROR records and exceptions, grouped by their deepest cause.',
+    evidence:
+      'ERROR records and exceptions, grouped by their deepest cause. Up to ten groups are listed, the most frequent and the latest, and one more finding counts the rest. A fault that logs no recovery counts as over after five minutes without its message, and is then only a note unless it caused another fault. Three bursts make it periodic, provided that intervals above an hour are similar. A periodic fault is one incident, which lasts until two expected bursts have not occurred.',
     remedy: 'Read the record at that line, and compare its time with that of the trouble.',
     source: 'zkops diagnose',
   },

@@ -93,7 +93,7 @@ export const COMPARE_FINDINGS = {
     cause:
       'The directories were copied at different times, or a member logged the transactions before a quorum had them.',
     evidence:
-      'The zxid range. Each directory counts as one member, so the result is inconclusive if the ensemble has more members.',
+      'The zxid range. Each directory counts as one member, so the result is inconclusive if the ensemble has more members. The transactions count as uncommitted if the logs of too many voters show that they never had them. An empty or purged directory shows nothing, and a standalone server commits all its transactions. A member that was restored from an old copy looks like one that lagged, so no other directory is recommended if these transactions change znodes.',
     remedy:
       'No action is needed. A leader without these transactions discards them (TRUNC), and a leader that has them commits them. Never copy them to other members manually.',
     source: 'Zab: a transaction is committed when a quorum has logged it',
@@ -101,7 +101,8 @@ export const COMPARE_FINDINGS = {
   'compare.prefix': {
     summary: 'Each history is a prefix of the next.',
     cause: 'A member lags, or the directories of running members were copied or read at different times.',
-    evidence: 'The lowest and the highest last zxid.',
+    evidence:
+      'The lowest and the highest last zxid. This note is given only if the voter with the longest history would win an election. It names the directory that has every write.',
     remedy: 'No action is needed. A member that is behind catches up with the leader.',
     source: 'LearnerHandler.syncFollower (DIFF)',
   },
@@ -116,7 +117,8 @@ export const COMPARE_FINDINGS = {
   'compare.wrong-winner': {
     summary: 'The member that would win the election does not have the correct data.',
     cause: 'A currentEpoch that is ahead of the data, a gap in the logs, or a divergent history.',
-    evidence: "The member's currentEpoch and last zxid.",
+    evidence:
+      "The member's currentEpoch and last zxid. A directory is recommended only if it is intact, matches its own digests, and has every write that another one has. If the trees differ, a majority must also agree with it. A directory is not intact if its logs have damage or a gap, or if its start would fail or leave a znode without its ACL. That start is simulated for the newest release that could have written the files, ignoring write permissions.",
     remedy:
       'Start the member with the correct data first, as part of a quorum. If the tree of the other member differs, resync it with zkops data repair --remedy data.resync.',
     source: 'FastLeaderElection.totalOrderPredicate: currentEpoch, last zxid, id',
@@ -131,7 +133,8 @@ export const COMPARE_FINDINGS = {
   'compare.trees-differ': {
     summary: 'Directories have different trees for the same part of the history.',
     cause: 'A gap in the logs, a foreign log, an edited snapshot, or a replica that has diverged.',
-    evidence: 'The restored trees, including their ACLs.',
+    evidence:
+      'The restored trees, including their ACLs. Sessions are compared only as the owners of ephemeral znodes. Before 3.6, pzxid can differ between healthy members and is ignored. Logs that start at different zxids are not a difference. If the trees are equal, a gap in old logs that ends at a snapshot counts as a snapshot sync.',
     remedy:
       'Do not wipe a member unless data compare names a directory to continue with. Run zkops snapshot diff on two directories to list the znodes that differ.',
     source: 'DigestCalculator: the sum over all znodes',
@@ -147,7 +150,8 @@ export const COMPARE_FINDINGS = {
     summary: 'A member has writes that another member lacks.',
     cause:
       'Other members formed a quorum without them, for example after a wipe or beside a former standalone server. They may also be uncommitted, belong to another ensemble, or have been deleted in logs that are now purged. A znode that this member lacks also counts, unless its files show that it did not delete it.',
-    evidence: 'The number of znodes, the first 1000 paths, and the commands that save them.',
+    evidence:
+      'The number of znodes, the first 1000 paths, and the commands that save them. A deletion counts as a write. If a member lacks an old znode and the logs of that time are purged, its files may not show whether it deleted the znode or never received it, so no member is recommended. To keep the znode, compare the other members without that one.',
     remedy:
       'Run the printed commands before you start or wipe any member. Restore the znodes that you need with zkops znode import.',
     source: 'LearnerHandler.syncFollower: a member that joins a leader discards what the leader lacks',

@@ -20,7 +20,8 @@ export const DIVERGENCE_FINDINGS = {
   'divergence.znodes': {
     summary: 'Members serve different znodes.',
     cause: 'A member lost or altered a transaction, or was started with the data of another ensemble.',
-    evidence: 'The number of znodes that differ. Each was read three times, with a sync in between.',
+    evidence:
+      'The number of znodes that differ. Each was read three times, with a sync in between. A znode that one member denies and another lets everyone read is a difference. Each server writes /zookeeper/config and quota usage itself, so they are skipped. Before 3.6, pzxid is ignored, because a restart can change it.',
     remedy:
       'If a member has no write that the others lack, resync it with zkops data repair --remedy data.resync. Otherwise save the znodes that only some members have, and decide which history to keep.',
     source: 'getACL, getChildren and getData in one session per member',
@@ -28,7 +29,8 @@ export const DIVERGENCE_FINDINGS = {
   'divergence.exclusive': {
     summary: 'A member has znodes that another member lacks or has in another version.',
     cause: 'The members have different histories. A tree does not show whether a creation or a deletion was missed.',
-    evidence: 'The number of znodes, and the first 1000 paths.',
+    evidence:
+      'The number of znodes, and the first 1000 paths. A deletion counts as a write. If a member lacks a persistent znode whose siblings have changed since, only the logs show whether it missed the creation or the majority missed the deletion. A different value or ACL under the same stat counts as a write of both sides, because either copy may be the altered one.',
     remedy: 'Save the znodes from that member with "zkops znode export" before any member loses its data.',
     source: 'czxid, mzxid, pzxid and aversion of each copy',
   },

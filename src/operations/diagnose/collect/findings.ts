@@ -12,7 +12,8 @@ export const COLLECT_FINDINGS = {
   'diagnose.clock-offset': {
     summary: "A member's clock differs from the others, and its log times were corrected.",
     cause: 'The host does not synchronize its clock. ZooKeeper does not depend on it, but logs and znode times do.',
-    evidence: 'The output of date on the member, compared with the clock that most hosts agree on.',
+    evidence:
+      'The output of date on the member, compared with the clock that most hosts agree on. The clock of this machine counts as one of them. An offset is corrected if it exceeds 250 ms plus the time that exec takes to connect.',
     remedy: 'Synchronize the clock with NTP.',
     source: 'zkops help collect',
   },

@@ -12,7 +12,7 @@ export const backupAge: Rule = rule({
   cause:
     'The archiver or the backup job has stopped, fails, or reads a member that is stopped, frozen or out of the ensemble.',
   evidence:
-    'The last zxid in the repository and that of the ensemble. If they differ, the age is that of the newest stored transaction.',
+    'The last zxid in the repository and that of the ensemble. If they differ, the age is that of the newest stored transaction. The newest AdminServer snapshot counts as well. If the zxids are equal, or that of the ensemble is unknown, the age is the time since the last successful backup or archiver pass. The finding is at least a warning if only the ensemble has transactions, or if the backups are ahead of it by a transaction that is more than a minute old, which suggests a rollback.',
   remedy: 'Check the log of the archiver or backup job, and that it writes to this repository.',
   source: 'the metadata of the repository in --repo or zkops.yaml, including how far the backups were replayed',
   limits: { warn: 26, critical: 50, unit: 'h' },

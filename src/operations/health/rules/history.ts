@@ -98,7 +98,8 @@ export const HISTORY_RULES: readonly Rule[] = [
     summary: 'Most znodes have disappeared since the previous run.',
     cause:
       'Members without data, or with an older copy, elected a leader, and the others synced to it. Or clients deleted them: without a restart or an election, this is a note unless the tree is empty or you set a threshold.',
-    evidence: 'The previous and the current number of znodes, without the ephemeral ones if those are reported.',
+    evidence:
+      'The previous and the current number of znodes, without the ephemeral ones if those are reported. The finding is only a note, unless you set a threshold, the tree is empty, or there was a restart or an election.',
     remedy:
       'If the loss was not intended, stop the clients and copy the data directories of all members before old snapshots are purged. Then restore the znodes from a backup or an earlier snapshot.',
     source: "znode_count of the leader, and of all members in the state file; srvr's Node count",
@@ -142,7 +143,8 @@ export const HISTORY_RULES: readonly Rule[] = [
     code: 'health.zxid-lag',
     summary: 'A member is far behind the leader.',
     cause: "The member's disk or network cannot keep up with the write rate.",
-    evidence: 'The lag in transactions, now and in the previous run.',
+    evidence:
+      'The lag in transactions, now and in the previous run. Lag counts only while it grows. The critical threshold is the lower one, because it applies only after three consecutive runs or five minutes.',
     remedy:
       "Check the member's fsync times and network. If the lag exceeds commitLogCount, it will need a full snapshot after a restart.",
     source: 'zxids of the same epoch; members are queried at slightly different times',

@@ -76,7 +76,8 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     code: 'health.elections',
     summary: 'A member entered leader election since the previous run.',
     cause: 'The member lost its leader or its followers: a restart, a pause, a network problem or slow disks.',
-    evidence: 'The number of elections.',
+    evidence:
+      'The number of elections. With --changes, occurrences in consecutive runs are one fault, which ends with the first run that sees none.',
     remedy: 'If nothing was restarted, search the server log for "LOOKING" and read the preceding lines.',
     source: 'looking_count (3.6 and later), or the epoch of the zxid',
     counts: ['looking_count'],
@@ -98,7 +99,8 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     code: 'health.restarted',
     summary: 'A server restarted since the previous run.',
     cause: 'The server was restarted manually, or crashed and was restarted by its supervisor.',
-    evidence: 'The counter that was reset.',
+    evidence:
+      'The counter that was reset. With --changes, the restart that ends a reported outage is only a note. Repeated crashes are detected only through exec, or with the metrics of 3.6 or later.',
     remedy: 'If the restart was not planned, read the log up to the restart and check for an out-of-memory kill.',
     source:
       'process counters and the uptime (3.6 and later), or the process start time with exec or --local; otherwise packets_received, if the leader is unchanged',

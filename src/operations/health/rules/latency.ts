@@ -40,7 +40,8 @@ export const LATENCY_RULES: readonly Rule[] = [
     code: 'health.slow-answer',
     summary: 'A member responds slowly to the health check.',
     cause: 'A busy or pausing JVM, a slow network, or an interface that was tried first and did not respond.',
-    evidence: 'The response time.',
+    evidence:
+      'The response time. The severity is one level lower until the condition has lasted three runs or five minutes. Without a state file, the finding is only a note, unless you set a threshold.',
     remedy: "Compare with the member's request latency and JVM pauses, and check which interface responded.",
     source: 'the time from the first query to the last byte of the response',
     limits: { warn: 1000, critical: null, unit: 'ms' },
@@ -63,7 +64,7 @@ export const LATENCY_RULES: readonly Rule[] = [
     summary: 'The average request latency is high.',
     cause: 'A slow transaction log device, packet loss between members, an overloaded leader, or JVM pauses.',
     evidence:
-      'The average since the previous run or during the check. Servers before 3.6, and those that allow only srvr, report only the average since their last role change, from which a lower bound for the recent requests is derived.',
+      'The average since the previous run or during the check. Servers before 3.6, and those that allow only srvr, report only the average since their last role change, from which a lower bound for the recent requests is derived. The previous run is used if it was at most 15 minutes ago. Otherwise, or if a high average rests on fewer than 100 requests, zkops measures up to two periods of one second, and both must be slow.',
     remedy: 'Check the fsync times, the links between the members, JVM pauses and the load from clients.',
     source: 'readlatency and updatelatency (3.6 and later), else avg_latency',
     limits: { warn: 50, critical: 200, unit: 'ms' },
@@ -92,7 +93,7 @@ export const LATENCY_RULES: readonly Rule[] = [
     cause:
       'A slow transaction log device on the leader or on a majority of followers, packet loss between them, or JVM pauses.',
     evidence:
-      'The average since the previous run or during the check, or else the time to open a session. A high 99th percentile is only a note, because it includes earlier requests.',
+      'The average since the previous run or during the check, or else the time to open a session. A high 99th percentile is only a note, because it includes earlier requests. If too few writes were seen, or the server does not report total write times (3.4, 3.5, or only srvr), zkops takes the fastest of up to three sessions. It opens them only if the server has seen a request above the threshold, or above five times the threshold if its totals show no recent write. "zkops explain health.avg-latency" describes the sampling.',
     remedy:
       'Check the fsync times of all voters, and the links between them. The slowest member of the majority determines the write latency.',
     source: 'the change in the sum and count of updatelatency (3.6 and later), or a session, which a quorum must log',
@@ -117,7 +118,7 @@ export const LATENCY_RULES: readonly Rule[] = [
     summary: 'Reads are slow.',
     cause: 'Reads are served from memory, so the cause is CPU load, JVM pauses or very large child lists.',
     evidence:
-      'The average since the previous run or during the check. A high 99th percentile is only a note, because it includes earlier requests.',
+      'The average since the previous run or during the check. A high 99th percentile is only a note, because it includes earlier requests. "zkops explain health.avg-latency" describes the sampling.',
     remedy: 'Check JVM pauses and CPU load, and search for znodes with very many children.',
     source: 'the change in the sum and count of readlatency (3.6 and later)',
     limits: { warn: 20, critical: 200, unit: 'ms' },
@@ -133,7 +134,8 @@ export const LATENCY_RULES: readonly Rule[] = [
     code: 'health.outstanding',
     summary: 'Requests are queuing up.',
     cause: 'The server cannot keep up with the requests: slow disks, a slow leader, or a client that floods it.',
-    evidence: 'The number of outstanding requests.',
+    evidence:
+      'The number of outstanding requests. The severity is one level lower until the condition has lasted three runs or five minutes.',
     remedy: ({ live }) =>
       `Clients are throttled at globalOutstandingLimit. Check for a slow disk or link, and find the busiest client: ${live('ensemble connections')}`,
     source: 'outstanding_requests',
@@ -146,7 +148,8 @@ export const LATENCY_RULES: readonly Rule[] = [
     code: 'health.fsync-mean',
     summary: 'The transaction log device is slow.',
     cause: 'A shared or spinning disk, snapshots on the same device, or a noisy neighbor.',
-    evidence: 'The mean fsync time since the previous run or during the check.',
+    evidence:
+      'The mean fsync time since the previous run or during the check. "zkops explain health.avg-latency" describes the sampling.',
     remedy: 'Put the transaction logs on a dedicated device (dataLogDir).',
     source: 'the change in the sum and count of fsynctime (3.6 and later)',
     limits: { ...FSYNC_LIMITS, unit: 'ms' },
@@ -160,7 +163,8 @@ export const LATENCY_RULES: readonly Rule[] = [
     code: 'health.fsync-slow',
     summary: 'Some fsyncs took longer than a second.',
     cause: 'The transaction log device stalls.',
-    evidence: 'The number of slow fsyncs in five minutes.',
+    evidence:
+      'The number of slow fsyncs in five minutes. The finding ends with the first run that sees no new slow fsync.',
     remedy: 'Search the server log for "fsync-ing the write ahead log", and use a dedicated dataLogDir device.',
     source:
       'fsync_threshold_exceed_count: fsyncs above fsync.warningthresholdms (3.4.13 and later; from 3.5 on only through the AdminServer)',
@@ -179,7 +183,8 @@ export const LATENCY_RULES: readonly Rule[] = [
     code: 'health.jvm-pause',
     summary: 'The JVM paused.',
     cause: 'Garbage collection with too small or too large a heap, swapping, or a frozen host.',
-    evidence: 'The total pause time within five minutes, or the longest pause if that is greater, in milliseconds.',
+    evidence:
+      'The total pause time within five minutes, or the longest pause if that is greater, in milliseconds. The finding ends with the first run that sees no new pause.',
     remedy: 'Check the garbage collection log, and make sure that the heap fits in memory without swapping.',
     source: 'jvm_pause_time_ms (3.6.2 and later, with jvm.pause.monitor=true)',
     limits: { warn: 1000, critical: 5000, unit: 'ms' },

@@ -21,7 +21,8 @@ const membersUnknown: Rule = rule({
   summary: 'No server reports the full membership.',
   cause:
     "ZooKeeper 3.4 does not report it. Later releases do in conf and /zookeeper/config, but neither could be read. The AdminServer's voting view omits observers.",
-  evidence: 'The number of members specified and the number of learners that the leader has.',
+  evidence:
+    'The number of members specified and the number of learners that the leader has. The members come from conf, or else from /zookeeper/config, because the AdminServer omits observers, groups and weights. A list that you pass counts as complete unless a response contradicts it. If an entry has no client port, zkops tries the port that a member reports or the one in --connect, and then 2181. For an entry of 0.0.0.0, it continues the numbering of the other hosts (zk-0 and zk-1 give zk-2), and accepts that server only if it reports the expected id and peers.',
   remedy: MEMBERSHIP_REMEDY,
   source: 'conf (3.5 and later), voting_view (3.6 and later), /zookeeper/config (3.5 and later)',
   expectedInMaintenance: false,
@@ -128,7 +129,8 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
     code: 'health.config-differs',
     summary: 'Members disagree about the ensemble membership.',
     cause: 'A reconfiguration has not reached all members, or their configuration files differ.',
-    evidence: 'The entries that differ, and the configuration version of each member.',
+    evidence:
+      'The entries that differ, and the configuration version of each member. Without reconfig, zkops opens a session on each member that reports no server list, to read its /zookeeper/config.',
     remedy: ({ askDiagnose }) =>
       `After a reconfiguration, wait a minute. Otherwise a member may have writes that the others lack. ${askDiagnose}`,
     source: 'conf, voting_view or /zookeeper/config of each member',

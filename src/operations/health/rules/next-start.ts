@@ -99,7 +99,8 @@ export const NEXT_START_RULES: readonly Rule[] = [
     code: 'health.restart-pending',
     summary: "A member's configuration file changed after the server started.",
     cause: 'A user or a tool changed the file without restarting the server.',
-    evidence: 'The start time of the server and the modification time of the file.',
+    evidence:
+      'The start time of the server and the modification time of the file. The finding is a warning if settings changed more than a minute after the start, and only a note if no run saw the earlier file.',
     remedy: applyFile,
     source:
       'the modification time of zoo.cfg, and a hash of its settings in the state file, with exec or --local; files that servers rewrite themselves are excluded',

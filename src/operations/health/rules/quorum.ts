@@ -23,7 +23,8 @@ export const noAnswer: Rule = rule({
   code: 'health.no-answer',
   summary: 'No member responds.',
   cause: 'All servers are down or unreachable because of DNS, a firewall, TLS settings or wrong ports.',
-  evidence: 'The error from each interface of each member.',
+  evidence:
+    'The error from each interface of each member. If enough voters for a quorum time out, have no route or do not resolve, this host may be cut off, and the verdict is unknown.',
   remedy: ({ askDiagnose }) => askDiagnose,
   source: 'no response from the AdminServer, srvr, mntr or a client session',
   expectedInMaintenance: false,
@@ -64,7 +65,8 @@ export const noQuorum: Rule = rule({
   code: 'health.no-quorum',
   summary: 'The quorum is lost or in doubt. Without one, the ensemble accepts no writes.',
   cause: 'Too many voters are down, partitioned, or unable to agree on a leader.',
-  evidence: 'The number of voters, the number serving, and the quorum size.',
+  evidence:
+    'The number of voters, the number serving, and the quorum size. Without a leader, the list of voters is read through exec, or else taken from the inventory.',
   remedy: ({ askDiagnose }) => `Do not wipe a data directory to make a server start. ${askDiagnose}`,
   source: 'QuorumMaj.containsQuorum, QuorumHierarchical.containsQuorum',
   expectedInMaintenance: false,
@@ -162,7 +164,8 @@ export const QUORUM_RULES: readonly Rule[] = [
     code: 'health.no-spare',
     summary: 'One more failure would stop the ensemble.',
     cause: 'Voters are down or not serving, and the rest form only a minimal quorum.',
-    evidence: 'The number of voters, the number serving, and the quorum size.',
+    evidence:
+      'The number of voters, the number serving, and the quorum size. The failure tolerance is that of the worst case, with groups and weights, under the server list of every member.',
     remedy: 'Restore the missing voters before any other restart or change.',
     source: 'the synced voters and the leader, compared with the quorum size',
     *check({ isEnsemble, hasQuorum, quorum, unseenVoters, members }) {

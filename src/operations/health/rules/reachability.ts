@@ -63,7 +63,8 @@ export const tlsMismatch: Rule = rule({
   code: 'health.tls-mismatch',
   summary: 'A member is up, but the TLS settings of the check do not match its client port.',
   cause: 'Missing or superfluous TLS flags, the wrong CA or host name, or a missing or rejected client certificate.',
-  evidence: 'The response of the port to a TLS handshake and to a plaintext query.',
+  evidence:
+    'The response of the port to a TLS handshake and to a plaintext query. The port requires TLS or a client certificate, does not use TLS, or fails verification. The verdict is a warning, or unknown if no member responds.',
   remedy: 'Correct --tls-ca, --tls-cert, --tls-key and --tls-servername, or tls in zkops.yaml.',
   source: 'secureClientPort and ssl.clientAuth of the server',
   expectedInMaintenance: false,
@@ -94,7 +95,8 @@ export const clientPort: Rule = rule({
   summary: 'A member is serving, but clients cannot use one of its client ports.',
   cause:
     'A firewall blocks the port, the server listens on another address, or it cannot load its TLS key store or trust store.',
-  evidence: 'The port, and the share of the members with that kind of port (plaintext or TLS) on which it fails.',
+  evidence:
+    'The port, and the share of the members with that kind of port (plaintext or TLS) on which it fails. A blocked port is a warning, and critical if it is blocked on all members. A TLS port that presents no certificate is critical, and one that fails with your TLS settings is a warning. A port that may be unpublished or at its connection limit is not checked.',
   remedy: REMEDIES.unreachable,
   source: 'srvr or a TLS handshake on each client port in zkops.yaml, zoo.cfg, the membership and conf',
   limits: { warn: 1, critical: 100, unit: '%' },
@@ -140,7 +142,8 @@ export const noSession: Rule = memberRule({
   summary: 'A member reports that it is serving but does not accept client sessions.',
   cause:
     'A transaction log device hangs, the leader is hung or partitioned and the member has not noticed yet, or the ensemble is overloaded.',
-  evidence: 'The time waited and the state that the member reports.',
+  evidence:
+    'The time waited and the state that the member reports. A member with outstanding requests is sampled again after 100 ms. If its zxid has not advanced, zkops opens a session. The finding is critical if the member neither grants the session nor advances within --timeout.',
   remedy: 'Check the leader first, then the disks and JVM pauses of all voters. Writes are blocked meanwhile.',
   source:
     'a client session, opened only if requests are outstanding and the zxid does not advance, or if conf, voting_view and mntr do not report the membership',
@@ -169,7 +172,8 @@ export const REACHABILITY_RULES: readonly Rule[] = [
     code: 'health.member-down',
     summary: 'A member does not respond.',
     cause: 'The server is down or hung, its host, pod or container is down, or the network path is blocked.',
-    evidence: 'The error from each interface, or the state that kubectl, docker or podman reports.',
+    evidence:
+      'The error from each interface, or the state that kubectl, docker or podman reports. A pod or container is down if it is pending, in a crash loop, OOM-killed, evicted, stopped or paused. A missing one is down only if its StatefulSet exists or another member answers through exec, because the namespace may be wrong. If exec fails, the state is unknown for a running container, a lost node, a workload such as deploy/zk1, or an error such as Forbidden. A member that the leader counts as synced is never down.',
     remedy: ({ askDiagnose }) => askDiagnose,
     source: 'no timely response from the AdminServer, srvr, mntr or a client session',
     perMember: true,
@@ -197,7 +201,8 @@ export const REACHABILITY_RULES: readonly Rule[] = [
     summary: 'A member is not reachable from this host, but may be running.',
     cause:
       'A firewall, a name that does not resolve, a failing exec, a mapped port, an unknown client port, or a client port bound to the loopback interface.',
-    evidence: "The connection error, and whether the leader's count of synced members includes the member.",
+    evidence:
+      "The connection error, and whether the leader's count of synced members includes the member. The finding is only a note if the leader counts the member as synced and it has no address that this host could use, as with loopback addresses or mapped ports. It is a warning if that count is missing or too low, or if an advertised address fails. Silent members also count as unreachable if the others lack a quorum or a leader, yet one of them grants a session or still serves a tick later.",
     remedy:
       'Check the member on its own host, or set a reachable clientHost and ports.client in zkops.yaml. To accept a partial view, pass --skip member-unreachable to the health check.',
     source: 'synced_followers and synced_observers of the leader; a session, which requires a quorum',
@@ -211,7 +216,8 @@ export const REACHABILITY_RULES: readonly Rule[] = [
     summary: 'A member responds but is not serving requests.',
     cause:
       'The member is in leader election, is still loading or syncing, or has lost a critical thread. A leader with leaderServes=no gives the same response, and is recognized only by its AdminServer or if the other members can be queried.',
-    evidence: 'The duration and, if reported, the ZAB state.',
+    evidence:
+      'The duration and, if reported, the ZAB state. A leader with leaderServes=no gives the same response. Without the AdminServer, zkops takes the member as the leader if a follower grants a session and every other voter follows or is stopped. With --member, the other members are queried for this purpose.',
     remedy: ({ askDiagnose }) =>
       `Wait if it is receiving a snapshot, because a restart begins the transfer again. ${askDiagnose}`,
     source: 'ZooKeeperServer.isRunning; four-letter commands return "not currently serving requests"',

@@ -31,7 +31,8 @@ export const REJECTION_RULES: readonly Rule[] = [
     summary: 'A member rejected connections.',
     cause:
       'maxClientCnxns (per address) or maxCnxns (total) was reached, or connections were throttled. Connections dropped by clients are informational, because every port probe counts as one.',
-    evidence: 'The number of connections since the previous run.',
+    evidence:
+      'The number of connections since the previous run. With --changes, occurrences in consecutive runs are one fault, which ends with the first run that sees none. The last rejections of a client that was already reported at its limit are only a note.',
     remedy: 'Find the client that opens too many connections; raise the limit only if it needs them.',
     source: 'connection_rejected, and connection_drop_count for connections dropped by clients (3.6 and later)',
     storedMetrics: ['connection_rejected', 'connection_drop_count'],
@@ -59,7 +60,7 @@ export const REJECTION_RULES: readonly Rule[] = [
     summary: 'Authentication or TLS handshakes failed.',
     cause: 'A client with a wrong password or certificate, an expired certificate, or an intrusion attempt.',
     evidence:
-      'The counters that increased since the previous run. Up to ten failed handshakes a minute count as probes.',
+      'The counters that increased since the previous run. Up to ten failed handshakes a minute count as probes. With --changes, occurrences in consecutive runs are one fault, which ends with the first run that sees none.',
     remedy: 'Find the client address in the server log, and check for expired certificates.',
     source: 'auth_failed_count, ensemble_auth_fail, unsuccessful_handshake, tls_handshake_exceeded (3.6 and later)',
     storedMetrics: [...COUNTERS, ...PLAINTEXT_CONNECTIONS],

@@ -121,7 +121,8 @@ export const RESOURCE_RULES: readonly Rule[] = [
     summary: 'At the current rate, the data tree will soon outgrow the heap or initLimit.',
     cause:
       'Znodes, data or watches are growing. All are held in memory, and the data tree is sent to any follower that needs a full sync.',
-    evidence: 'The size, the limit, the growth per day and the days left.',
+    evidence:
+      'The size, the limit, the growth per day and the days left. The estimate is that of "zkops health forecast", and needs a state file that covers at least a day.',
     remedy: ({ forecast }) =>
       `Delete unused znodes, or raise the heap size and initLimit. To see the time left, run: ${forecast}`,
     source: 'a linear fit over at least one day of samples in the state file',
@@ -194,7 +195,8 @@ export const RESOURCE_RULES: readonly Rule[] = [
     code: 'health.client-connections',
     summary: 'A client address is near its connection limit (maxClientCnxns).',
     cause: 'The client leaks connections, or many clients share one address (NAT, or a host with many processes).',
-    evidence: 'The address, its connections, and maxClientCnxns.',
+    evidence:
+      'The address, its connections, and maxClientCnxns. To limit the load, zkops lists the connections of a member only if their total is between half of maxClientCnxns and 1000.',
     remedy:
       'Check the client for a connection leak, and raise maxClientCnxns only if the connections are needed. At the limit, new connections are refused.',
     source: 'the connection list (AdminServer, cons), queried only when the total is high enough to matter',

@@ -38,7 +38,8 @@ export const TIME_RULES: readonly Rule[] = [
     code: 'health.clock-offset',
     summary: 'The clocks of members differ.',
     cause: 'NTP is not running on a member, or cannot reach its time servers.',
-    evidence: 'The minimum offset and the members concerned.',
+    evidence:
+      'The minimum offset and the members concerned. With access to the hosts, offsets are measured in milliseconds. Otherwise they come from the replies of the AdminServer, which cannot show less than two seconds.',
     remedy:
       'Run chrony or another NTP client on all members. Clock skew does not affect sessions, but does affect TTL znodes, container znodes and logs.',
     source:

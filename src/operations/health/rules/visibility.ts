@@ -13,7 +13,8 @@ export const execFailed: Rule = memberRule({
   code: EXEC_FAILED,
   summary: "A member's host could not be checked, so a full disk would go unnoticed.",
   cause: 'The exec command fails, for example because cron has no ssh agent, or the host is overloaded.',
-  evidence: 'The error of the command, and whether it timed out.',
+  evidence:
+    'The error of the command, and whether it timed out. A host has twice the timeout to answer, and at least 10 seconds. A slower host is only a note until that has lasted three runs or five minutes. Without a state file, it is a warning at once.',
   remedy:
     'Correct exec in zkops.yaml, or give this user its credentials: cron has no ssh agent. To accept that hosts are not checked, pass --no-local.',
   source: 'exec in zkops.yaml. A timeout is a note until it has lasted three runs or five minutes.',
@@ -50,7 +51,8 @@ export const VISIBILITY_RULES: readonly Rule[] = [
     summary: 'Some data could not be collected.',
     cause:
       'The AdminServer is off, unreachable or slow and the four-letter command is not whitelisted, or the release is too old to report the data.',
-    evidence: 'The members concerned.',
+    evidence:
+      'The members concerned. The best interface is tried first, and the next one when it fails or after a third of --timeout. Unless the inventory names the port of the AdminServer, zkops tries 8080, and trusts the reply only if it has the server id or client port of the member.',
     remedy: 'Apply the setting named in the finding.',
     source: '4lw.commands.whitelist; only srvr is allowed by default since 3.5.3',
     *check({ members }) {
