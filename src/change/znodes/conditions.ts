@@ -11,6 +11,7 @@ import { counterOf } from './sequence.ts'
 import { dataHash, type UndoEntry } from './undo-file.ts'
 
 export const CREATED = 'created by another client'
+export const NO_PARENT = 'the parent does not exist'
 export const DELETED = 'deleted by another client'
 export const RECREATED = 'deleted and created again by another client'
 

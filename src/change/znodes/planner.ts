@@ -4,6 +4,7 @@ import { parentPath } from '../../support/znode-path.ts'
 import { type Access, denialText } from './access.ts'
 import { isMasked, OPEN, PERM, sameAcl, withoutMasked } from './acl.ts'
 import { type BranchOptions, createBranch, type DesiredState, type Frame, noteSequence } from './branch.ts'
+import { NO_PARENT } from './conditions.ts'
 import { type Connection, withChroot } from './connection.ts'
 import { type EditList, expectedStateOf, expectedStateOfNew } from './edits.ts'
 import { type Content, type FoundZnode, isFound, type LiveZnode, record, sameData } from './model.ts'
@@ -113,7 +114,7 @@ export function createPlanner(
       const parent = await parentOf(path, true)
       const frame = push({ path, state: 'missing' }, content)
       if (parent?.exists === false) {
-        const reason = isFound(parent.live) ? 'the parent is ephemeral' : 'the parent does not exist'
+        const reason = isFound(parent.live) ? 'the parent is ephemeral' : NO_PARENT
         return record(observed.conflicts, { path, reason })
       }
       if (parent !== undefined) {

@@ -8,7 +8,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isTransient } from '../../net/client/errors.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { CounterAdvancerOptions } from './advance.ts'
-import { CREATED, conflictReason, DELETED, isApplied, readStates, undoEntryOf } from './conditions.ts'
+import { CREATED, conflictReason, DELETED, isApplied, NO_PARENT, readStates, undoEntryOf } from './conditions.ts'
 import { dataBytes, type Edit, requestBytes, writeCountOf } from './edits.ts'
 import { type Conflict, record } from './model.ts'
 import { REPLY_BYTES } from './read.ts'
@@ -158,7 +158,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts, i
     /** Servers delete empty containers automatically. The undo still has to recreate the container for its children. */
     const handleMissing = (one: Pending): void => {
       if (one.edit.op !== 'delete') {
-        abandon(one, one.edit.op === 'create' ? 'the parent does not exist' : DELETED)
+        abandon(one, one.edit.op === 'create' ? NO_PARENT : DELETED)
       } else if (!one.edit.hadChildren) {
         abandon(one)
       }

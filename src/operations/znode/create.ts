@@ -1,5 +1,5 @@
 import { aclSummary, isStoredAs, OPEN, PERM, subjectOrderNotes } from '../../change/znodes/acl.ts'
-import { CREATED } from '../../change/znodes/conditions.ts'
+import { CREATED, NO_PARENT } from '../../change/znodes/conditions.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { type Content, isFound, record, sameData } from '../../change/znodes/model.ts'
 import { emptyParent } from '../../change/znodes/planner.ts'
@@ -49,7 +49,7 @@ export async function planCreate(connection: Connection, options: CreateOptions)
   }
   const isOrdinary = type === 'persistent' && options.acl === undefined
   const noParent = `the parent of ${path} does not exist. Pass --parents to create it`
-  const orphan = planner.observed.conflicts.first[0]?.reason === 'the parent does not exist'
+  const orphan = planner.observed.conflicts.first[0]?.reason === NO_PARENT
   return prepare(planning, {
     refused: orphan ? refusal('conflict', noParent) : undefined,
     isHarmless: (conflict) => conflict.path !== path && conflict.reason === CREATED,

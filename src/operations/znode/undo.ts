@@ -1,5 +1,5 @@
 import { resumeJournal } from '../../change/ensemble/journal.ts'
-import { DELETED, RECREATED } from '../../change/znodes/conditions.ts'
+import { DELETED, NO_PARENT, RECREATED } from '../../change/znodes/conditions.ts'
 import { type Connection, withChroot } from '../../change/znodes/connection.ts'
 import { znodeFinding } from '../../change/znodes/findings.ts'
 import { recordAll } from '../../change/znodes/model.ts'
@@ -60,7 +60,7 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
   recordAll(conflicts, denied, (conflict) => conflict)
   notEmpty.count = denied.count = 0
   const warning = `${ensemble} has none of the znodes that identified the ensemble when change ${id} was made`
-  if (conflicts.first.some(({ reason }) => reason === 'the parent does not exist') && !options.parents) {
+  if (conflicts.first.some(({ reason }) => reason === NO_PARENT) && !options.parents) {
     options.notify('A parent has been deleted since the change. Pass --parents to create it with empty data.')
   }
   return prepare(planning, {
