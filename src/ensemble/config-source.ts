@@ -63,27 +63,51 @@ export function flagSourceOf(facts: string): string {
   return FLAG_SOURCES[factOf(facts, 'image') ?? ''] ?? generic
 }
 
-/** Explains why an edit would be lost and where to make it instead. `recreated`: a restart creates a new container. */
+interface Regeneration {
+  /** Continues a sentence whose subject is the file. */
+  readonly reason: string
+  readonly remedy: string
+}
+
+/** The reason and the remedy of `regenerationOf` as one text. */
 export function regeneratedFrom(facts: string, recreated: boolean): string | undefined {
+  const regeneration = regenerationOf(facts, recreated)
+  return regeneration && `${regeneration.reason}. ${regeneration.remedy}`
+}
+
+/** Explains why an edit would be lost and where to make it instead. `recreated`: a restart creates a new container. */
+export function regenerationOf(facts: string, recreated: boolean): Regeneration | undefined {
   const [file = '', source, image] = ['file', 'source', 'image'].map((name) => factOf(facts, name))
   const place = IMAGES[image ?? '']
   if (image === 'pravega' || image === 'strimzi' || image === 'confluent') {
-    return `is regenerated at every start. Edit ${place}`
+    return { reason: 'is regenerated at every start', remedy: `Edit ${place}` }
   }
   if (source !== undefined) {
-    return `is regenerated from ${source} at every start. Edit the ConfigMap or the host file that is mounted there`
+    return {
+      reason: `is regenerated from ${source} at every start`,
+      remedy: 'Edit the ConfigMap or the host file that is mounted there',
+    }
   }
   const mounts = factsOf(facts, 'mount').map((line) => line.split(' '))
   const [point, options = '', root = ''] = mounts.sort(([a], [b]) => a!.length - b!.length).at(-1) ?? []
   if (/kubernetes\.io~(configmap|secret|projected)/.test(root) || /\/\.\.\d{4}_[\d_.]+\//.test(file)) {
-    return `is mounted from a ConfigMap or Secret. Edit that object, or the Helm values that create it`
+    return {
+      reason: 'is mounted from a ConfigMap or Secret',
+      remedy: 'Edit that object, or the Helm values that create it',
+    }
   }
   if (point === file || options.split(',').includes('ro')) {
-    return `is ${point === file ? 'a bind mount' : 'on a read-only mount'}. Edit the file where it is mounted from`
+    return {
+      reason: `is ${point === file ? 'a bind mount' : 'on a read-only mount'}`,
+      remedy: 'Edit the file where it is mounted from',
+    }
   }
   const ephemeral = point === '/' || /kubernetes\.io~empty-dir|\/volumes\/[0-9a-f]{64}(\/|$)/.test(root)
   // These two images declare no volume for their configuration.
   const isLost = image === 'bitnami' || image === 'pulsar' || (ephemeral && factOf(facts, 'host') !== hostname())
   if (!recreated || !isLost) return undefined
-  return `is not on a persistent volume and is regenerated with the container. Edit ${place ?? 'the ConfigMap, Helm values or environment variables of the container'}`
+  return {
+    reason: 'is not on a persistent volume and is regenerated with the container',
+    remedy: `Edit ${place ?? 'the ConfigMap, Helm values or environment variables of the container'}`,
+  }
 }

@@ -4,7 +4,7 @@ import { posix } from 'node:path'
 import { buildMember, type LoadedMember, readMyId } from '../../config/files/load.ts'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import { lintFinding } from '../../config/rules/rule.ts'
-import { factsScript, regeneratedFrom } from '../../ensemble/config-source.ts'
+import { factsScript, regenerationOf } from '../../ensemble/config-source.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberHost } from '../../ensemble/member-host.ts'
 import { nextStartOf, viewOf } from '../../ensemble/preflight/next-start.ts'
@@ -49,9 +49,10 @@ async function memberConfig(server: InventoryServer, signal: AbortSignal): Promi
   }
   const loaded = loadSurveyed(server, survey, config)
   const { stdout } = await memberHost(server.exec, server, signal).run(factsScript(config))
-  const source = regeneratedFrom(stdout.toString(), containerOf(server) !== undefined)
+  const source = regenerationOf(stdout.toString(), containerOf(server) !== undefined)
   if (source === undefined) return loaded
-  const [message, remedy] = `the file ${source}.`.split(/\. (?=Edit )/) as [string, string]
+  const message = `the file ${source.reason}`
+  const remedy = `${source.remedy}.`
   const { file } = loaded.member
   const note: Finding = lintFinding('config.generated', 'INFO', message, { file, remedy })
   return { ...loaded, member: { ...loaded.member, isGenerated: true }, findings: [...loaded.findings, note] }

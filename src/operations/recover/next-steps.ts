@@ -7,8 +7,10 @@ import { entryOf } from '../config/joiner/listing.ts'
 import type { GeneratedMember } from './members.ts'
 import type { OldMembers } from './old-members.ts'
 
-export const CLIENT_STEP =
-  'Notify application owners of the time after which writes may be lost. Restart the clients, which do not detect the recovery, and set the ACL of /zookeeper/config again if it had one.'
+const RESTART_CLIENTS =
+  'Restart the clients, which do not detect the recovery, and set the ACL of /zookeeper/config again if it had one.'
+const LOSSLESS_CLIENT_STEP = `Notify application owners. ${RESTART_CLIENTS}`
+export const CLIENT_STEP = `Notify application owners of the time after which writes may be lost. ${RESTART_CLIENTS}`
 
 export function fenceStep(lost: OldMembers['lost']): string {
   const names = lost?.map((id) => `server ${id}`).join(', ') || 'every lost member'
@@ -44,6 +46,6 @@ export function nextSteps(
     ...deploySteps(generated, output),
     `Verify the members${tls}: zkops recover verify ${quoted(output)} --connect ${quoted(clients.join(','))}`,
     'List only the new members in zkops.yaml. With --member and --install, zkops does the steps from 2 to this one.',
-    majority ? CLIENT_STEP.replace(/ of the time[^.]*/, '') : CLIENT_STEP,
+    majority ? LOSSLESS_CLIENT_STEP : CLIENT_STEP,
   ]
 }
