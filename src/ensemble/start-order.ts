@@ -5,11 +5,13 @@
  * own is later. If storage has lost writes, or a member has returned from an older image, a quorum can therefore discard
  * acknowledged writes that a stopped member still has.
  */
+
 import { type Ensemble, isQuorum as isQuorumOf, votersOf } from '../config/ensemble.ts'
 import { electionOrder } from '../datadir/startup/epoch/vote.ts'
 import { epochOf } from '../formats/zxid.ts'
 import { ascending, hex64, maxOf } from '../support/bigint.ts'
 import { type Check, type Refusal, refusal } from '../support/change.ts'
+import { PASSED_NOTE, UNCHECKED_NOTE } from '../support/plan-phrases.ts'
 
 /** The value of --accept that lets a quorum form without the latest data. */
 export const OLDER_DATA = 'older-data'
@@ -202,8 +204,8 @@ export function electionNotes({ members }: Election): readonly string[] {
   const read = members.filter(isRead).map(({ id, data }) => `server ${id} at ${hex64(data.lastZxid)}`)
   const unread = members.filter((member) => !isRead(member))
   return [
-    ...(read.length < 2 ? [] : [`checked: the order of the starts (${read.join(', ')})`]),
-    ...unread.map(({ id, data }) => `not checked: whether server ${id} has later data: ${data}`),
+    ...(read.length < 2 ? [] : [`${PASSED_NOTE}the order of the starts (${read.join(', ')})`]),
+    ...unread.map(({ id, data }) => `${UNCHECKED_NOTE}whether server ${id} has later data: ${data}`),
   ]
 }
 

@@ -10,6 +10,7 @@ import { confirmedRename, confirmWritten } from '../../io/confirm.ts'
 import { replaceFile } from '../../io/replace-file.ts'
 import { type Change, LOSES_NOTHING, makePlan, refusedPreview, reversibleStep } from '../../support/change.ts'
 import { isCode, systemErrorCode, writeFailure, ZkopsError } from '../../support/errors.ts'
+import { newFileDetail } from '../../support/plan-phrases.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { quoted } from '../../support/shell-words.ts'
 
@@ -136,7 +137,7 @@ export function createWriteChange(
     base,
     steps: drafts.map(({ file, bytes, keep }) =>
       keep === null
-        ? reversibleStep('write', file, `${bytes.length} bytes`)
+        ? reversibleStep('write', file, newFileDetail(bytes.length))
         : reversibleStep('replace', file, `the old file is kept as ${keep}`),
     ),
     loses: LOSES_NOTHING,

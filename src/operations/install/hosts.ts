@@ -33,6 +33,7 @@ import { entersContainer } from '../../ensemble/verify-executors.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { SUDO_EXEC } from '../../net/remote/command.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
+import { PASSED_NOTE, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { call } from '../../support/shell-words.ts'
@@ -251,7 +252,7 @@ function checkNotes({ needs }: NewServer, { java, releases, configs, servicesPro
     ...(ownFiles.length > 0 ? [`the contents of ${ownFiles.join(', ')} on ${name}`] : []),
     ...(servicesProblem === undefined ? [] : [`the other services of ${name}: ${servicesProblem}`]),
   ]
-  return [`checked on ${name}: ${checked.join('; ')}`, ...unchecked.map((what) => `not checked: ${what}`)]
+  return [`checked on ${name}: ${checked.join('; ')}`, ...unchecked.map((what) => `${UNCHECKED_NOTE}${what}`)]
 }
 
 /** Probes the paths between the servers of a new ensemble. Their ports may be closed, but must not be filtered. */
@@ -280,8 +281,8 @@ export async function checkPaths(
   })
   const note =
     unchecked.size === 0
-      ? 'checked: the paths between the members'
-      : `not checked: the paths from ${uncheckedText(unchecked)}`
+      ? `${PASSED_NOTE}the paths between the members`
+      : `${UNCHECKED_NOTE}the paths from ${uncheckedText(unchecked)}`
   return { refused: faults.length === 0 ? null : refusal('blocked-path', faultsText(faults)), notes: [note] }
 }
 

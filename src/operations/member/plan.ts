@@ -3,6 +3,7 @@
 import { type MemberStep, shownSteps } from '../../change/member/steps.ts'
 import type { RollMember } from '../../change/restart/view.ts'
 import { type Loss, makePlan, type Plan, reversibleStep, withNotes } from '../../support/change.ts'
+import { NOTHING_TO_UNDO } from '../../support/plan-phrases.ts'
 import type { Course } from './course.ts'
 import type { RehearsedJob } from './rehearse.ts'
 import type { StartOutlook } from './start.ts'
@@ -53,7 +54,7 @@ export function withRisks(loss: Loss, risks: readonly (string | undefined)[]): L
 }
 
 function undoText({ steps, undo }: Plan, { swap }: RehearsedJob['edits']): string {
-  if (steps.length === 0) return 'nothing to undo: no file is replaced'
+  if (steps.length === 0) return `${NOTHING_TO_UNDO}: no file is replaced`
   if (swap?.kind === 'undo') return undo
   return 'The original files are kept in zkops-undo on the member. zkops data undo restores them until the server writes again.'
 }

@@ -2,6 +2,7 @@
  * Gathers the evidence on what the start of a member can lose. With a leader, that is what only the member has. Without
  * one, ensemble/start-order.ts decides whether the election can discard the data of another member.
  */
+
 import { joinRefusal } from '../../change/member/gates.ts'
 import { hasQuorumWithout, type RollView } from '../../change/restart/view.ts'
 import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
@@ -21,6 +22,7 @@ import {
 import { minOf } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
+import { UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { type OwnWrites, writesNotOn } from '../data/repair/live-history.ts'
 import { type MemberReading, storedDataOf } from '../data/stored-data.ts'
@@ -100,7 +102,7 @@ export async function joinOutlook(view: RollView, rehearsed: RehearsedJob, env: 
     }
   } catch (error) {
     nullOnFailure(error)
-    notes.push(`not checked: whether the leader has the writes of ${member.name}: ${(error as Error).message}`)
+    notes.push(`${UNCHECKED_NOTE}whether the leader has the writes of ${member.name}: ${(error as Error).message}`)
   }
   const next = nextStartOf(member.id, rehearsed.copy.survey)
   const list = typeof next === 'string' ? undefined : next.list

@@ -17,6 +17,7 @@ import { idOf, isReplaced, type ObservedMember } from '../../net/observe/model.t
 import { type Change, emptyPlan, type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import { NOTHING_TO_UNDO, precheckMessage } from '../../support/plan-phrases.ts'
 import type { InstallOptions } from '../install/hosts.ts'
 import { applyReconfig, type ReconfigWork } from './apply.ts'
 import { checkAuthorization } from './authorised.ts'
@@ -80,7 +81,7 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
   const unlisted = unlistedId(request, committed.membership, seen.target)
   if (access.code === 'refused.reconfig-disabled' && (options.install || unlisted !== undefined)) {
     // Enabling reconfig comes before setting up the new server, so it is reported first.
-    const plan = emptyPlan(`reconfig ${request.kind}`, { ensemble: seen.name }, 'nothing to undo')
+    const plan = emptyPlan(`reconfig ${request.kind}`, { ensemble: seen.name }, NOTHING_TO_UNDO)
     return withSteps(
       unsavableReconfig(refusedChange(plan, firstRefusalIn([access])!, seen.findings), [access]),
       await missing(),
@@ -241,9 +242,7 @@ const PERMANENT_REFUSALS = [
 
 function firstRefusalIn(checks: readonly PreCheck[], codes?: readonly string[]): Refusal | null {
   const found = checks.find(({ result, code }) => result === 'refused' && (codes?.includes(code!) ?? true))
-  return found === undefined
-    ? null
-    : { code: found.code!, why: `${found.check}: ${found.detail}`, counterexample: null }
+  return found === undefined ? null : { code: found.code!, why: precheckMessage(found), counterexample: null }
 }
 
 /** Refuses a new change while an earlier one is unfinished. */
@@ -255,7 +254,7 @@ export async function refuseIfUnfinished({ target, sessions }: EnsembleObservati
 /** The refusal for servers that have no dynamic configuration. */
 export function noDynamicConfigRefusal(kind: string, seen: EnsembleObservation): PreparedReconfig {
   const { name, overview, findings, target } = seen
-  const plan = emptyPlan(kind, { ensemble: name }, 'nothing to undo')
+  const plan = emptyPlan(kind, { ensemble: name }, NOTHING_TO_UNDO)
   const versions = overview.members.flatMap(({ answer }) => answer?.version ?? [])
   const old = versions.find((version) => version.startsWith('3.4.'))
   const why =

@@ -1,5 +1,7 @@
 /* The result of a single pre-check, and its constructors. All checks before a membership change report in this form. */
+
 import type { Finding } from '../../support/finding.ts'
+import { precheckMessage } from '../../support/plan-phrases.ts'
 import { type RECONFIG_FINDINGS, reconfigFinding } from './findings.ts'
 
 type WarningCode = keyof typeof RECONFIG_FINDINGS
@@ -32,5 +34,5 @@ export const warned = checkWith<[code: WarningCode]>('warned')
 /** Converts a check that warned into a finding. */
 export function warningOf({ check, detail, code, result }: PreCheck): readonly Finding[] {
   if (result !== 'warned' || code === null) return []
-  return [reconfigFinding(code as WarningCode, 'warning', `${check}: ${detail}`)]
+  return [reconfigFinding(code as WarningCode, 'warning', precheckMessage({ check, detail }))]
 }

@@ -24,6 +24,7 @@ import {
   type Refusal,
   reversibleStep,
 } from '../../support/change.ts'
+import { NOTHING_TO_UNDO } from '../../support/plan-phrases.ts'
 import { ACCEPTABLE_RISKS } from '../../support/reconfig-risks.ts'
 import { type CurrentState, entriesOf, isHierarchical, lineOf, type MemberObservation } from './current-state.ts'
 import type { InstallRecord } from './install.ts'
@@ -186,5 +187,5 @@ function planOf(wanted: DesiredChange, currentState: CurrentState, path: Path, u
 }
 
 function refusedPlan(wanted: DesiredChange, currentState: CurrentState, refused: Refusal): ReconfigPlan {
-  return { plan: planOf(wanted, currentState, [], 'nothing to undo'), requests: [], refused }
+  return { plan: planOf(wanted, currentState, [], NOTHING_TO_UNDO), requests: [], refused }
 }

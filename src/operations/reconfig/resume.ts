@@ -13,6 +13,7 @@ import type { LiveContext } from '../../ensemble/session.ts'
 import { type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { emptyPlan, idleChange, type Refusal, refusal, refusedChange } from '../../support/change.ts'
+import { NOTHING_TO_UNDO } from '../../support/plan-phrases.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
 import {
   changeOf,
@@ -67,7 +68,7 @@ export async function planResume(
   const name = { ensemble, members: sessions.addresses }
   const journal = await unfinishedChange<ReconfigJournal>('reconfig', name, options.journal)
   if (journal === undefined) {
-    return unsavableReconfig(idleChange(emptyPlan(KIND, { ensemble, version }, 'nothing to undo'), findings))
+    return unsavableReconfig(idleChange(emptyPlan(KIND, { ensemble, version }, NOTHING_TO_UNDO), findings))
   }
   const { undo } = journal.plan
   const origin = { ensemble, journal: journal.id, version }

@@ -20,6 +20,7 @@ import { hex64, maxOf, minOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { clock, pollUntil } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
+import { VERIFIED_EARLIER } from '../../support/plan-phrases.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { canaryParent, createCanary } from '../health/canary/parent.ts'
 import { storedCheck } from './host-checks.ts'
@@ -227,8 +228,8 @@ function removedChecks(checks: readonly Check[], { removed, stopping }: VerifyCo
     if (isReplaced(member)) {
       return { check, ok: null, detail: 'another server runs at its address: there is nothing to stop' }
     }
-    if (stopping) return { check, ok: true, detail: 'verified by POST1 to POST3' }
+    if (stopping) return { check, ok: true, detail: VERIFIED_EARLIER }
     const detailText = member.answer === null ? 'it was already down' : 'it runs as a non-voter until it is stopped'
-    return { check, ok: true, detail: `verified by POST1 to POST3; ${detailText} (POST7: stop and disable it)` }
+    return { check, ok: true, detail: `${VERIFIED_EARLIER}; ${detailText} (POST7: stop and disable it)` }
   })
 }

@@ -19,6 +19,7 @@ import type { Judgement } from '../../ensemble/verify-executors.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import { refusal } from '../../support/change.ts'
 import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { PASSED_NOTE, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { rollFinding } from './findings.ts'
 import { readConfig } from './member-config.ts'
@@ -95,8 +96,8 @@ const relevantFaults = ({ faults }: PathReport, ids: readonly number[]): PathRep
 function notesOf({ passed, unchecked }: PathReport): readonly string[] {
   const ports = 'quorum and election ports'
   return [
-    ...(passed.length === 0 ? [] : [`checked: ${plural(passed.length, 'path')} to the ${ports}; ${IDLE_CAVEAT}`]),
-    ...(unchecked.size === 0 ? [] : [`not checked: the paths to the ${ports} from ${uncheckedText(unchecked)}`]),
+    ...(passed.length === 0 ? [] : [`${PASSED_NOTE}${plural(passed.length, 'path')} to the ${ports}; ${IDLE_CAVEAT}`]),
+    ...(unchecked.size === 0 ? [] : [`${UNCHECKED_NOTE}the paths to the ${ports} from ${uncheckedText(unchecked)}`]),
   ]
 }
 

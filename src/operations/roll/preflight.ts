@@ -24,6 +24,7 @@ import { listDifferences, type Membership } from '../../net/observe/membership.t
 import { throwIfRefused } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
+import { PASSED_NOTE, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
 import { type Preflight, type PreflightMember, preflight } from '../ensemble/preflight.ts'
 import { rollFinding } from './findings.ts'
 import { executorOf } from './runtime.ts'
@@ -185,8 +186,8 @@ export function preflightNotes(answers: readonly Answer[]): readonly string[] {
   )
   const open = groupBy(questions, ([, all]) => unknownText(all) || undefined)
   return [
-    ...(passed.length === 0 ? [] : [`checked: ${checked.join('; ')}`]),
-    ...[...open].map(([where, same]) => `not checked: whether ${clauses(same)}: ${where}`),
+    ...(passed.length === 0 ? [] : [`${PASSED_NOTE}${checked.join('; ')}`]),
+    ...[...open].map(([where, same]) => `${UNCHECKED_NOTE}whether ${clauses(same)}: ${where}`),
   ]
 }
 

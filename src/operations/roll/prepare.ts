@@ -37,6 +37,7 @@ import {
 } from '../../support/change.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import { NOTHING_TO_UNDO } from '../../support/plan-phrases.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
 import { applyRoll } from './apply.ts'
@@ -150,7 +151,7 @@ async function changeOf(
       kind.undo ??
       (changes
         ? 'deploy the previous zoo.cfg files, and roll again'
-        : 'nothing to undo: a restart changes no settings'),
+        : `${NOTHING_TO_UNDO}: a restart changes no settings`),
   })
   const unfinished = await unfinishedJournals(ensembleName(found.target))
   const findings = [

@@ -29,6 +29,7 @@ import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { type Change, emptyPlan, idleChange, type Refusal, refusedChange } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { NOTHING_TO_UNDO } from '../../support/plan-phrases.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { applyRoll } from './apply.ts'
@@ -58,7 +59,7 @@ export async function prepareResume(options: ResumeRollOptions, context: TaskCon
   const { ensemble } = name
   const journal = await unfinishedChange<RollJournal>('roll', name, options.journal)
   if (journal === undefined) {
-    return idleChange(emptyPlan('roll resume', { ensemble }, 'nothing to undo'), found.findings)
+    return idleChange(emptyPlan('roll resume', { ensemble }, NOTHING_TO_UNDO), found.findings)
   }
   const { steps, settleMs, waitMs, to, kind: kindData, exec: originalExec, ...chosen } = journal.data
   const exec = options.exec ?? originalExec ?? undefined

@@ -23,6 +23,7 @@ import type { Check, Stopped } from '../../support/change.ts'
 import { undoCommand } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
+import { QUORUM_CHECK } from '../../support/plan-phrases.ts'
 import { requirePreflight, surveyMembers } from './preflight.ts'
 import { restartKind } from './restart.ts'
 import type { Reversal, Rollback, RolledMember, RollWork } from './work.ts'
@@ -203,7 +204,7 @@ function failedToStart({ member, view: before }: Attempt, view: RollView, { resu
 
 export async function checksAfterStop({ observer }: RollWork): Promise<readonly Check[]> {
   const { overview, members } = await observer.poll()
-  const check = 'the ensemble has a quorum'
+  const check = QUORUM_CHECK
   if (isCutOff(overview)) return [{ check, ok: null, detail: CUT_OFF }]
   const notReady = members.filter(({ ready }) => !ready)
   const states = notReady.map(({ name, state, unreached, tlsFailure }) =>

@@ -5,6 +5,14 @@ import { hex64 } from '../../support/bigint.ts'
 import type { ChangeResult, Check, Loss, Plan, PlanResult, PlanStep } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy, runsOf } from '../../support/group.ts'
+import {
+  isNewFileDetail,
+  NOTHING_TO_UNDO,
+  PASSED_NOTE,
+  QUORUM_CHECK,
+  UNCHECKED_NOTE,
+  VERIFIED_EARLIER,
+} from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { SETUP_GAPS, type SetupGap } from '../../support/setup-gaps.ts'
 import { findingsText, hiddenText, statesLimit } from './findings.ts'
@@ -27,7 +35,7 @@ function stepLines({ kind, steps }: Plan, style: Style): readonly string[] {
 }
 
 /** Matches a step that only creates a file: its action is `write`, and its detail is just the size. */
-const isNewFile = ({ action, detail }: PlanStep): boolean => action === 'write' && /^\d+ bytes$/.test(detail)
+const isNewFile = ({ action, detail }: PlanStep): boolean => action === 'write' && isNewFileDetail(detail)
 
 function commonDirectory(files: readonly string[]): string {
   let directory = dirname(files[0]!)
@@ -46,8 +54,6 @@ function purgeLines(steps: readonly PlanStep[]): readonly string[] {
 }
 
 const SHOWN_ZNODES = 20
-const PASSED_NOTE = 'checked: '
-const UNCHECKED_NOTE = 'not checked: '
 /** These changes never discard transactions. */
 const LOSSLESS_KIND = /^(roll|reconfig|config|znode) /
 
@@ -92,7 +98,7 @@ function stepsText(plan: PlanResult['plan'], counted: readonly Finding[], style:
   const loss = planLossText(plan)
   const mayLose = hasCountedLoss(plan.loses) || plan.loses.uncounted !== undefined
   const showsLoss = style.verbose || mayLose || !LOSSLESS_KIND.test(plan.kind)
-  const showsUndo = style.verbose || !plan.undo.startsWith('nothing to undo')
+  const showsUndo = style.verbose || !plan.undo.startsWith(NOTHING_TO_UNDO)
   return [
     `${style.color.bold(`Plan: ${plan.kind}`)}\n`,
     target === undefined ? '' : `  using: ${printable(target)}\n`,
@@ -155,10 +161,7 @@ export function verifiedText(
 
 /** The instruction to stop a removed server (POST7), the state in which a roll has stopped and warnings are never a count. */
 const isPlainPass = ({ check, ok, detail }: Check): boolean =>
-  ok === true &&
-  !statesLimit(detail) &&
-  !detail.includes('POST7') &&
-  !['the ensemble has a quorum', 'warning'].includes(check)
+  ok === true && !statesLimit(detail) && !detail.includes('POST7') && ![QUORUM_CHECK, 'warning'].includes(check)
 
 function checkLine({ check, ok, detail }: Check, style: Style): string {
   if (check === 'warning') return `${style.color.yellow(check)}: ${printable(detail)}\n`
@@ -261,4 +264,4 @@ export function countsText(counts: readonly string[], gaps: readonly string[], s
 
 /** Removes labels such as PRE1 and POST4, which identify a check in JSON and with --verbose. */
 const withoutLabels = (text: string, { verbose }: Style): string =>
-  verbose ? text : text.replace(/^verified by POST1 to POST3; |(?<=^|[ (])(PRE|POST)\d+:? /g, '')
+  verbose ? text : text.replace(`${VERIFIED_EARLIER}; `, '').replace(/(?<=^|[ (])(PRE|POST)\d+:? /g, '')

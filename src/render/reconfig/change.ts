@@ -2,6 +2,7 @@ import type { ChangeAborted, ChangeStatus, Changes } from '../../change/ensemble
 import type { PreCheck } from '../../operations/reconfig/check-result.ts'
 import type { PlanResult } from '../../support/change.ts'
 import { groupBy } from '../../support/group.ts'
+import { precheckMessage } from '../../support/plan-phrases.ts'
 import { findingsText } from '../common/findings.ts'
 import { checksText, countsText, isReminder, isSetupGap } from '../common/plan.ts'
 import { printable, type Style } from '../common/style.ts'
@@ -27,7 +28,7 @@ export function prechecksText(
   }
   const withResult = (result: PreCheck['result']): PreChecks => checks.filter((check) => check.result === result)
   const isFinding = ({ check, detail }: PreCheck): boolean =>
-    findings.some(({ message }) => message === `${check}: ${detail}`)
+    findings.some(({ message }) => message === precheckMessage({ check, detail }))
   const unchecked = withResult('not checked').filter(({ check }) => !isReminder(check))
   const shown = verbose
     ? checks
@@ -38,7 +39,7 @@ export function prechecksText(
       ]
   const rows = shown.map(({ check, about, result, detail }) => {
     const padding = ' '.repeat('not checked'.length - result.length)
-    const text = refused?.why === `${check}: ${detail}` ? 'see below' : printable(detail)
+    const text = refused?.why === precheckMessage({ check, detail }) ? 'see below' : printable(detail)
     const name = verbose ? `${check.padEnd(8)}  ` : /^(joiner|member) \d+$/.test(check) ? `${check}  ` : ''
     return `  ${labels[result]}${padding}  ${name}${about}: ${text}\n`
   })

@@ -34,6 +34,7 @@ import {
 } from '../../../support/change.ts'
 import { isCode, isKind, ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { PASSED_NOTE, UNCHECKED_NOTE } from '../../../support/plan-phrases.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { warn } from '../../../support/warn.ts'
 import { loadedBy } from '../doctor/running.ts'
@@ -120,7 +121,7 @@ export async function planSaveTree({ path, member: wanted, live, prompt, ...work
     return refusedChange(NO_STEPS, refusal('unknown-fact', doubts.join('; ')))
   }
   if (unsaved.length === 0) {
-    return idleChange(withNotes(NO_STEPS, ['checked: the files have all the data that is served']))
+    return idleChange(withNotes(NO_STEPS, [`${PASSED_NOTE}the files have all the data that is served`]))
   }
   const findings = [...verdicts].flatMap(([{ id }, stop]): readonly Finding[] => {
     if (stop.answer !== 'no') return []
@@ -205,8 +206,8 @@ function planOf(
   const hidden = members.filter(({ used, answer }) => used === undefined && answer !== null)
   const unsized = unsaved.some(({ answer }) => !answer?.metrics.has('approximate_data_size'))
   return withNotes(plan, [
-    ...hidden.map(({ id }) => `not checked: whether server ${id} can write a snapshot too`),
-    ...(unsized ? ['not checked: the space for the values of the znodes, whose size only mntr reports'] : []),
+    ...hidden.map(({ id }) => `${UNCHECKED_NOTE}whether server ${id} can write a snapshot too`),
+    ...(unsized ? [`${UNCHECKED_NOTE}the space for the values of the znodes, whose size only mntr reports`] : []),
     ...(unsaved.some(({ release }) => release.minor < 6)
       ? ['before 3.6, each failed write adds a line to the server log']
       : []),

@@ -8,6 +8,7 @@ import { hostKind } from '../../../config/topology.ts'
 import { type Check, type Refusal, refusal } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { NOTHING_TO_UNDO } from '../../../support/plan-phrases.ts'
 import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { configKind, resumedConfig } from '../../roll/config.ts'
@@ -45,7 +46,9 @@ export async function enableKind(restarts: readonly Restart[], env: RollEnv, opt
     ...extend(base, data, env, options.sessions),
     refused: myid.refused ?? base.refused ?? null,
     findings: [...warnings, ...(base.findings ?? [])],
-    undo: downtime ? restore : (undoOf(restarts, env.members.length, env.flags) ?? 'nothing to undo: no file changes'),
+    undo: downtime
+      ? restore
+      : (undoOf(restarts, env.members.length, env.flags) ?? `${NOTHING_TO_UNDO}: no file changes`),
   }
 }
 

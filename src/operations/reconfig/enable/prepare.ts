@@ -18,6 +18,7 @@ import { type Change, emptyPlan, idleChange, type Refusal, refusal, refusedChang
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Int } from '../../../support/json-types.ts'
+import { NOTHING_TO_UNDO } from '../../../support/plan-phrases.ts'
 import type { TaskContext } from '../../../support/progress.ts'
 import type { ConfigDiff } from '../../roll/config-diff.ts'
 import { prepareRoll } from '../../roll/prepare.ts'
@@ -115,7 +116,7 @@ function unchanged(
   refused: Refusal | null,
   extraFindings: readonly Finding[] = [],
 ): PreparedEnable {
-  const plan = emptyPlan(KIND, { ensemble: targetName(found.target) }, 'nothing to undo')
+  const plan = emptyPlan(KIND, { ensemble: targetName(found.target) }, NOTHING_TO_UNDO)
   const findings = [...found.findings, ...extraFindings]
   const change = refused === null ? idleChange(plan, findings) : refusedChange(plan, refused, findings)
   return { change, files: [], manual: [] }

@@ -1,0 +1,29 @@
+/*
+ * Plans and checks are released as JSON and stored in journals, where they have only text. The phrases by which the
+ * text output groups them are defined here, for both the operation that writes one and the renderer that finds it.
+ */
+
+/** Starts a plan note that lists checks which passed. */
+export const PASSED_NOTE = 'checked: '
+
+/** Starts a plan note that lists checks which could not run. */
+export const UNCHECKED_NOTE = 'not checked: '
+
+/** Starts the `undo` of a plan that needs none. */
+export const NOTHING_TO_UNDO = 'nothing to undo'
+
+/** The name of the check that reports the state in which a roll has stopped. */
+export const QUORUM_CHECK = 'the ensemble has a quorum'
+
+/** Starts the detail of a check that follows from the earlier checks of a membership change. */
+export const VERIFIED_EARLIER = 'verified by POST1 to POST3'
+
+/** The detail of a step that only creates a file. */
+export const newFileDetail = (bytes: number): string => `${bytes} bytes`
+
+export const isNewFileDetail = (detail: string): boolean => detail === newFileDetail(Number(/\d+/.exec(detail)?.[0]))
+
+/** The message of the warning or refusal that a pre-check causes. */
+export function precheckMessage({ check, detail }: { readonly check: string; readonly detail: string }): string {
+  return `${check}: ${detail}`
+}
