@@ -22,6 +22,7 @@ export async function backupSettings(options: RepositoryOptions): Promise<Invent
   const repo = options.repo ?? stored?.repo
   if (repo === undefined) {
     throw new ZkopsError('usage', 'no backup repository specified', {
+      missing: 'argument',
       hint: 'Pass --repo DIR or --repo s3://bucket/prefix, or set backup.repo for the ensemble in zkops.yaml.',
     })
   }

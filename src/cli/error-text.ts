@@ -3,7 +3,7 @@ import { suggestionFor } from '../support/did-you-mean.ts'
 import { fileError, ZkopsError } from '../support/errors.ts'
 import type { Count } from '../support/json-types.ts'
 import { ExitCode, exitCodeOf } from './exit-codes.ts'
-import { connectHint, exampleOf, lacksInput, memberHint, type Usage } from './first-guess.ts'
+import { connectHint, exampleOf, memberHint, type Usage } from './first-guess.ts'
 import { type Invocation, redactParserError, redactSecretArguments, secretArguments } from './secret-arguments.ts'
 
 /**
@@ -37,6 +37,9 @@ interface OclifError extends Error {
 /** In these topics, every command that only reads has --member. */
 const CHANGES_FILES = /^(log|snapshot|data|epoch):/
 
+/** The arguments that --member can replace. */
+const FILE_ARGUMENTS = ['A', 'B', 'CONFIGS']
+
 interface ErrorContext extends Partial<Invocation> {
   readonly bin: string
   readonly usage?: Usage
@@ -51,7 +54,7 @@ export function describeError(thrown: unknown, context: ErrorContext): Described
   const { code, offset } = error
   const parts = redactError(error, { argv: [], environment: process.env, ...context })
   const { message, file, stack: trace } = parts
-  const hint = code === 'usage' || code === 'input.missing' ? usageHint(code, parts, context) : parts.hint
+  const hint = code === 'usage' || code === 'input.missing' ? usageHint(error, parts, context) : parts.hint
   return {
     exitCode,
     json: { error: { code, message, hint, file, offset } },
@@ -67,7 +70,8 @@ export function describeError(thrown: unknown, context: ErrorContext): Described
 type RedactedError = Pick<ZkopsError, 'message' | 'hint' | 'file'> & { readonly stack: string | undefined }
 
 /** Derives the hint from the redacted message, so that the hint cannot reveal a hidden argument. */
-function usageHint(code: string, { message, hint }: RedactedError, context: ErrorContext): string | undefined {
+function usageHint(error: ZkopsError, { message, hint }: RedactedError, context: ErrorContext): string | undefined {
+  const { code, missing, hasExample } = error
   const { bin, command, argv = [], usage } = context
   if (context.hasTarget) return hint
   const connect = connectHint(message, argv, usage)
@@ -79,11 +83,10 @@ function usageHint(code: string, { message, hint }: RedactedError, context: Erro
   if (code === 'input.missing' && hint === undefined && /^(?:ZNODE FILES|PLACE PATH)$/.test(order)) {
     return `That path was read as a file. The order of the arguments is: ${order}`
   }
-  if (code !== 'usage' || command === undefined || usage === undefined || !lacksInput(message, argv)) return hint
-  const example = hint?.startsWith('For example')
-    ? undefined
-    : exampleOf(`${bin} ${command.replaceAll(':', ' ')}`, usage)
-  const lines = [hint, memberHint(message, usage), example && `Example: ${example}`].filter(
+  const lacksInput = argv.length === 0 || missing !== undefined
+  if (code !== 'usage' || command === undefined || usage === undefined || !lacksInput) return hint
+  const example = hasExample ? undefined : exampleOf(`${bin} ${command.replaceAll(':', ' ')}`, usage)
+  const lines = [hint, memberHint(missing, usage), example && `Example: ${example}`].filter(
     (line) => line !== undefined,
   )
   return lines.length === 0 ? undefined : lines.join('\n  ')
@@ -126,9 +129,8 @@ function asZkopsError(thrown: unknown, { bin, command }: ErrorContext): ZkopsErr
         hint: 'To repair a member, use "zkops data repair --member ID". To work on a copy, make one with "zkops backup create --member ID" and "zkops backup restore".',
       })
     }
-    return new ZkopsError('usage', missingText(stripOclifWrapper(error.message)), {
-      hint: flagSuggestion(error) ?? help,
-    })
+    const { message, missing } = parserProblem(stripOclifWrapper(error.message))
+    return new ZkopsError('usage', message, { hint: flagSuggestion(error) ?? help, missing })
   }
   return new ZkopsError('bug', `internal error in zkops: ${error?.message ?? String(thrown)}`, {
     hint: 'Please report this bug with the command line, the output above and, if possible, the input file.',
@@ -145,15 +147,21 @@ function stripOclifWrapper(message: string): string {
 }
 
 /** Condenses oclif's lines about missing arguments and flags into one sentence. Other messages are unchanged. */
-function missingText(message: string): string {
+function parserProblem(message: string): Pick<ZkopsError, 'message' | 'missing'> {
   const args = /^Missing \d+ required args?:\n(.*?)(?:\n\n|$)/s.exec(message)?.[1]
-  if (args !== undefined) return `missing argument ${args.toUpperCase().match(/^\S+/gm)!.join(' and ')}`
+  if (args !== undefined) {
+    const names = args.toUpperCase().match(/^\S+/gm)!
+    const missing = FILE_ARGUMENTS.includes(names[0]) ? 'files' : 'argument'
+    return { message: `missing argument ${names.join(' and ')}`, missing }
+  }
+
   const flags = message.split('\n').map((line) => {
     const [, name, names] =
       /^ *(?:Missing required flag (\S+)|(?:Exactly|At least) one of .* provided: (.*))$/.exec(line) ?? []
     return name === undefined ? names && `one of ${names.replaceAll(', ', ' or ')}` : `--${name}`
   })
-  return flags.includes(undefined) ? message : `missing ${flags.sort().join(', ')}`
+  if (flags.includes(undefined)) return { message, missing: message.startsWith('Missing ') ? 'argument' : undefined }
+  return { message: `missing ${flags.sort().join(', ')}`, missing: 'argument' }
 }
 
 function flagSuggestion(error: OclifError): string | undefined {

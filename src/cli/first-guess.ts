@@ -1,6 +1,7 @@
 /* Hints for common usage errors: servers that are specified without --connect, and missing required input. */
 
 import type { Command } from '@oclif/core/command'
+import type { ErrorDetails } from '../support/errors.ts'
 import { isHostAddress } from '../support/host-address.ts'
 
 /** The arguments, flags and examples that a command's class declares. */
@@ -12,7 +13,6 @@ const NAMES = new RegExp(`^${HOST}(?:,${HOST})*$`, 'i')
 /** The flags that zkCli.sh, Kafka's tools and others use to specify servers. */
 const SERVER_FLAG = /^--?(?:servers?|hosts?|zk|zookeeper|bootstrap-server)$/
 const TARGET_FLAG = /^-(?:c|-connect|-ensemble|-inventory)\b/
-const MISSING_INPUT = /^(?:missing |expected at least|pass a |specify either |no [a-z ]+ specified)/i
 
 const takesClientPorts = ({ flags }: Pick<Usage, 'flags'>): boolean => flags?.connect?.helpGroup === 'CONNECTION'
 
@@ -43,15 +43,10 @@ export function connectHint(message: string, argv: readonly string[], usage: Usa
   return undefined
 }
 
-/** Whether a usage error is about missing input. This is always the case if no arguments were passed. */
-export function lacksInput(message: string, argv: readonly string[]): boolean {
-  return argv.length === 0 || MISSING_INPUT.test(message)
-}
-
 /** Mentions --member if the error is about missing files. */
-export function memberHint(message: string, { flags }: Usage): string | undefined {
+export function memberHint(missing: ErrorDetails['missing'], { flags }: Usage): string | undefined {
   const readsMember = flags?.member !== undefined && flags.member.helpGroup !== 'ROLL'
-  const lacksFiles = readsMember && /logs|input|source|director|argument (A|B|CONFIGS)\b/.test(message)
+  const lacksFiles = readsMember && missing === 'files'
   return lacksFiles ? "To read a member's files, pass --connect ssh://HOST, or --ensemble NAME --member ID." : undefined
 }
 

@@ -21,7 +21,9 @@ export async function withEnsemble(request: TreeOptions, live: LiveOptions, repo
     // Only the files of the server that gets the znodes are a safe default.
     const source = ensemble === undefined ? (await findServers(live).catch(ignoreKinds('usage')))?.source : undefined
     if (source?.kind === 'host') return { ...rooted, ...(await defaultFiles(selectorOf(live))) }
-    throw new ZkopsError('usage', 'missing source: pass --from, --member or --repo, or set backup.repo in zkops.yaml')
+    throw new ZkopsError('usage', 'missing source: pass --from, --member or --repo, or set backup.repo in zkops.yaml', {
+      missing: 'files',
+    })
   }
   // The keys and endpoint of a default ensemble are not meant for another repository.
   if (hasInput && (repo === undefined || (!isNamed && resolve(repo) !== resolve(backup.repo)))) return rooted

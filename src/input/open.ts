@@ -131,6 +131,7 @@ async function logInput(request: LogOptions): Promise<LogInput> {
   if (paths.length === 0 && config === undefined) {
     if (logDir !== undefined) return { ...input, logPaths: [logDir] }
     throw new ZkopsError('usage', 'no transaction logs specified', {
+      missing: 'files',
       hint: 'Pass log files, a directory, - for standard input, or a zoo.cfg with --config.',
     })
   }
@@ -198,7 +199,9 @@ async function treeInput(request: TreeOptions): Promise<DataInput> {
     return { ...input, ...fetched, kind: 'repository', logs, at: undefined, replayed: true }
   }
   if ((path ?? config) === undefined) {
-    throw new ZkopsError('usage', 'missing input: pass a snapshot, a data directory, or a zoo.cfg with --config')
+    throw new ZkopsError('usage', 'missing input: pass a snapshot, a data directory, or a zoo.cfg with --config', {
+      missing: 'files',
+    })
   }
   const file = path !== undefined && !isConfigName(path) && (await isFile(path)) ? path : undefined
   const found: Pick<DataInput, 'location' | 'logDir'> =

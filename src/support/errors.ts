@@ -48,6 +48,10 @@ export interface ErrorDetails {
   /** Byte position in `file` (after decompression). */
   readonly offset?: number | undefined
   readonly cause?: unknown
+  /** What the command line lacks. The CLI then adds an example, and for `files` the way to read those of a member. */
+  readonly missing?: 'files' | 'argument' | undefined
+  /** The hint is an example, so the CLI adds no other. */
+  readonly hasExample?: boolean | undefined
 }
 
 export class ZkopsError extends Error {
@@ -55,6 +59,8 @@ export class ZkopsError extends Error {
   readonly hint: string | undefined
   readonly file: string | undefined
   readonly offset: number | undefined
+  readonly missing: ErrorDetails['missing']
+  readonly hasExample: boolean | undefined
 
   /** `message`: one sentence that names the file, offset, server or key. */
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
@@ -63,6 +69,8 @@ export class ZkopsError extends Error {
     this.hint = details.hint
     this.file = details.file
     this.offset = details.offset
+    this.missing = details.missing
+    this.hasExample = details.hasExample
   }
 
   override get name(): string {

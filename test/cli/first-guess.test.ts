@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { describeError } from '../../src/cli/error-text.ts'
 import { connectHint, exampleOf, memberHint, type Usage } from '../../src/cli/first-guess.ts'
+import { type ErrorDetails, ZkopsError } from '../../src/support/errors.ts'
 import { ROOT, zkops } from '../helpers/cli/run.ts'
 
 const USAGES: Record<string, Usage> = JSON.parse(readFileSync(join(ROOT, 'oclif.manifest.json'), 'utf8')).commands
@@ -58,6 +60,15 @@ test('accepts "version", and suggests --connect for a stray address', { tags: ['
 })
 
 test('--member is suggested for missing files only where it reads them', () => {
-  expect(memberHint('missing data directory', USAGES['data:doctor']!)).toContain('--member ID')
-  expect(memberHint('specify either a zoo.cfg or a directory', USAGES['roll:config']!)).toBeUndefined()
+  expect(memberHint('files', USAGES['data:doctor']!)).toContain('--member ID')
+  expect(memberHint('files', USAGES['roll:config']!)).toBeUndefined()
+})
+
+test('the hints for missing input do not depend on the wording of the error', () => {
+  const context = { bin: 'zkops', command: 'data:doctor', argv: ['--json'], usage: USAGES['data:doctor']! }
+  const hintOf = (message: string, details: ErrorDetails) =>
+    describeError(new ZkopsError('usage', message, details), context).json.error.hint
+  expect(hintOf('reworded', { missing: 'files' })).toMatch(/--member ID.*Example: zkops data doctor/s)
+  expect(hintOf('reworded', { missing: 'argument', hint: 'Try 3.', hasExample: true })).toBe('Try 3.')
+  expect(hintOf('missing data directory', {})).toBeUndefined()
 })

@@ -38,6 +38,7 @@ export function doctorOptions(directoryArg: string | undefined, flags: FlagValue
   const dir = directoryArg ?? config
   if (dir === undefined) {
     throw new ZkopsError('usage', 'missing data directory: pass it as an argument, or its zoo.cfg with --config', {
+      missing: 'files',
       hint: 'Put the argument before --peer and --jvm-flag, which take several values.',
     })
   }

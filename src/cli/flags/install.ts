@@ -20,6 +20,7 @@ export const INSTALL = {
 /** For a flag that only --install makes optional. */
 export const missingFlag = (flag: string): ZkopsError =>
   new ZkopsError('usage', `missing required flag ${flag}`, {
+    missing: 'argument',
     hint: 'To put the files on the hosts instead, pass --install.',
   })
 

@@ -43,7 +43,7 @@ export function lintedMembers(
 ) {
   const members = paths.length > 0 && flags.member === undefined ? undefined : membersOf(flags)
   if (members === undefined) {
-    if (paths.length === 0) throw new ZkopsError('usage', 'missing argument CONFIGS')
+    if (paths.length === 0) throw new ZkopsError('usage', 'missing argument CONFIGS', { missing: 'files' })
     return undefined
   }
   if (paths.length > 0) throw new ZkopsError('usage', `cannot read both --member and "${paths[0]}": pass one of them`)

@@ -109,6 +109,7 @@ function withPlaceholdersFilled({ id, implied, tokens }: Line, name: readonly st
     if (token === undefined) {
       const meaning = [commandName(id), ...implied].join(' ').replace(/\{(\d)\}/g, 'ARG$1')
       throw new ZkopsError('usage', `missing argument ${position} of "${name.join(' ')}"`, {
+        missing: 'argument',
         hint: `It stands for: zkops ${meaning}`,
       })
     }

@@ -23,6 +23,7 @@ export default class ConfigProfiles extends ZkopsCommand {
     const { args } = await this.parse(ConfigProfiles)
     if (args.action !== undefined && args.profile === undefined) {
       throw new ZkopsError('usage', 'missing profile name after "show"', {
+        missing: 'argument',
         hint: 'List the profiles with zkops config profiles.',
       })
     }

@@ -38,7 +38,9 @@ export default class DataInit extends ChangeCommand {
     const { args, flags: typed } = await this.parse(DataInit)
     const flags = await withDefaultInput(typed, [args.target], 'member')
     const { config, myid = flags.member, role } = flags
-    if (myid === undefined) throw new ZkopsError('usage', 'missing required flag --myid, or --member')
+    if (myid === undefined) {
+      throw new ZkopsError('usage', 'missing required flag --myid, or --member', { missing: 'argument' })
+    }
     const member = memberRequest(flags, [
       args.target,
       config,

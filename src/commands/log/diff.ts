@@ -36,7 +36,9 @@ export default class LogDiff extends ZkopsCommand {
     const { args, flags: typed } = await this.parse(LogDiff)
     const flags = typed.connect === undefined ? typed : await withDefaultInput(typed, [], 'member')
     const [a, b] = await openSides([args.a, args.b], membersOf(flags), { ...this.input(flags), mayEvict: true })
-    if (a === undefined || b === undefined) throw new ZkopsError('usage', `missing argument ${a ? 'B' : 'A and B'}`)
+    if (a === undefined || b === undefined) {
+      throw new ZkopsError('usage', `missing argument ${a ? 'B' : 'A and B'}`, { missing: 'files' })
+    }
     const inputOf = (side: Side, data: string | undefined) =>
       typeof side === 'string' ? { where: side, data } : { where: side.logs, opened: side }
     const inputs = [inputOf(a, flags['data-a']), inputOf(b, flags['data-b'])] as const

@@ -48,7 +48,9 @@ export default class LogSession extends ZkopsCommand {
   async run(): Promise<SessionJson | SessionListJson | undefined> {
     const { argv, args, flags } = await this.parse(LogSession)
     if (!flags.list && args.session === undefined) {
-      throw new ZkopsError('usage', 'missing session id: pass one, or --list to list all sessions')
+      throw new ZkopsError('usage', 'missing session id: pass one, or --list to list all sessions', {
+        missing: 'argument',
+      })
     }
     const id = flags.list ? undefined : parseId(args.session!, 'session id')
     const logs = await openInput({ ...this.input(flags), logPaths: argv.slice(flags.list ? 0 : 1) as string[] }, 'logs')

@@ -50,7 +50,7 @@ export default class ZnodeExport extends ZkopsCommand {
     const { signal, progress } = this
     const { output = '-', member } = flags
     if (flags.output === undefined && (this.stdoutTerminal.isTTY || this.jsonEnabled())) {
-      throw new ZkopsError('usage', 'missing --output')
+      throw new ZkopsError('usage', 'missing --output', { missing: 'argument' })
     }
     const from = member === undefined ? flags.from : `server ${member}`
     if (output === '-' && this.jsonEnabled()) throw new ZkopsError('usage', '--json cannot be combined with --output -')

@@ -38,6 +38,7 @@ export default class ZnodeSet extends ZnodeChangeCommand {
     const data = await readValue({ ...flags, argument: args.data }, this.signal)
     if (data === undefined && !flags.edit) {
       throw new ZkopsError('usage', `missing value for ${args.znode}`, {
+        missing: 'argument',
         hint: 'Pass it as an argument, "-" for standard input, --file, --null or --edit.',
       })
     }

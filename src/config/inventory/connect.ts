@@ -30,6 +30,7 @@ export function parseConnect(input: string): Connect {
   if (/,[^/,]+:\d+(\/|,|$)/.test(chroot)) {
     throw new ZkopsError('usage', `invalid connect string "${input}": the chroot must come once, after the last host`, {
       hint: 'For example --connect zk1:2181,zk2:2181/kafka.',
+      hasExample: true,
     })
   }
   if (chroot !== '') checkPath(chroot)
@@ -50,5 +51,6 @@ export function parseAddress(text: string): Address {
 function invalidAddress(text: string): ZkopsError {
   return new ZkopsError('usage', `invalid address "${text}": expected host:port`, {
     hint: 'For example --connect zk1:2181,zk2:2181; IPv6 addresses in brackets. Or name one member: ssh://HOST, docker://NAME, podman://NAME or kubectl://POD.',
+    hasExample: true,
   })
 }

@@ -110,6 +110,7 @@ function classify({ directory, config }: LayoutOptions): Classified {
     throw new ZkopsError(
       'usage',
       'no data directory specified: pass it as the argument, or pass the zoo.cfg with --config',
+      { missing: 'files' },
     )
   }
   const isDirectory = statOrThrow(directory).isDirectory()

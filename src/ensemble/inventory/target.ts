@@ -152,6 +152,7 @@ async function hostBase(options: LiveOptions, { environment }: SearchContext): P
   if (base !== undefined) return { base, findings: [] }
   const looked = environment.ZKOPS_NO_LOCAL ? '' : 'No server runs or is installed on this host. '
   throw new NoTargetError('usage', 'no servers specified', {
+    missing: 'argument',
     hint: `${looked}Pass --connect with host:port, ssh://HOST, docker://NAME or kubectl://POD, or save that address: zkops init ADDRESS`,
   })
 }

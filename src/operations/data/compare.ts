@@ -124,7 +124,9 @@ export interface MemberPair {
 /** Throws `input.*` when a directory or a log cannot be opened, `usage` for fewer than two directories. */
 export async function compareData(options: CompareDataOptions): Promise<CompareDataResult> {
   const read = await readMembers(options, 'whole')
-  if (read.length < 2) throw new ZkopsError('usage', 'expected at least two directories to compare')
+  if (read.length < 2) {
+    throw new ZkopsError('usage', 'expected at least two directories to compare', { missing: 'files' })
+  }
   if ((await Promise.all(read.map(holdsLogs))).every((holds) => !holds)) {
     throw new ZkopsError('input.no-logs', 'none of the directories contains transaction logs (log.<zxid>) to compare', {
       file: read[0]!.location.directory,

@@ -61,6 +61,7 @@ export async function planInit(options: InitOptions): Promise<Change> {
     throw new ZkopsError(
       'usage',
       'no data directory specified: pass it as the argument, or pass the zoo.cfg with --config',
+      { missing: 'files' },
     )
   }
   const logs = options.logDir ?? named?.dataLogDir ?? data

@@ -82,7 +82,7 @@ export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
   const location = await openInput(request, 'server')
   const hasRetention = (request.keep ?? request.keepForMs) !== undefined
   if (!hasRetention && !request.hasDefaultRetention) {
-    throw new ZkopsError('usage', 'no retention specified: pass --keep N or --keep-for 7d')
+    throw new ZkopsError('usage', 'no retention specified: pass --keep N or --keep-for 7d', { missing: 'argument' })
   }
   const options = withServerLimit(
     hasRetention ? request : { ...request, keep: configuredRetention(location) },

@@ -111,11 +111,15 @@ export async function simulateQuorum(options: SimulateOptions): Promise<Simulate
 }
 
 async function loadPlan({ plan, servers, method }: SimulateOptions): Promise<ParsedPlan> {
-  if (plan !== undefined && servers.length > 0) throw new ZkopsError('usage', 'pass a plan or --servers, not both')
+  if (plan !== undefined && servers.length > 0) {
+    throw new ZkopsError('usage', 'pass a plan or --servers, not both', { missing: 'argument' })
+  }
   if (plan !== undefined) return readPlan(plan, method)
   if (servers.length < 2) {
     throw new ZkopsError('usage', 'pass a plan, or --servers at least twice: the current and the new membership', {
+      missing: 'argument',
       hint: 'For example: --servers 1,2,3 --servers 1,2,3,4',
+      hasExample: true,
     })
   }
   return planOfLists(servers, method)

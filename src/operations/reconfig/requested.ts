@@ -104,6 +104,7 @@ function entriesToAdd(
   const all = [...lines, ...own.values()]
   if (all.length > 0) return all
   throw new ZkopsError('usage', 'no server to add was specified', {
+    missing: 'argument',
     hint: "Pass its id or entry, for example: zkops reconfig add 'server.4=zk4:2888:3888;2181'.",
   })
 }

@@ -42,6 +42,7 @@ export function configRequest({ path, set, jvm }: ConfigOptions): ConfigRequest 
   const hasNoChange = path === undefined && set.length === 0 && given === undefined
   if (hasNoChange || (path !== undefined && set.length > 0)) {
     throw new ZkopsError('usage', 'specify either a zoo.cfg, a directory of zoo.cfg files, or --set key=value', {
+      missing: 'argument',
       hint: 'For the JVM, pass --heap SIZE or --jvm-flag FLAG.',
     })
   }

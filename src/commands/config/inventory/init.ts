@@ -104,5 +104,5 @@ export default class ConfigInventoryInit extends ChangeCommand {
 function defaultAddress(): string {
   const { ZKOPS_CONNECT, ZKOPS_NO_LOCAL } = process.env
   if (ZKOPS_CONNECT || !ZKOPS_NO_LOCAL) return ZKOPS_CONNECT || THIS_HOST
-  throw new ZkopsError('usage', 'missing one of ADDRESS, --config or --connect')
+  throw new ZkopsError('usage', 'missing one of ADDRESS, --config or --connect', { missing: 'argument' })
 }

@@ -122,7 +122,7 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
     return fromAdmin(parseConnect(connect).addresses[0]!, target, options, context)
   }
   const target = await findServers(live).catch((error) => {
-    throw isNoTarget(error) ? noSource('no member to back up was specified') : error
+    throw isNoTarget(error) ? noSource('no member to back up was specified', 'argument') : error
   })
   const named = target.source.kind === 'host' && server === undefined ? target.source : undefined
   if (named?.address.scheme === 'local') {
@@ -153,8 +153,9 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
   )
 }
 
-function noSource(message: string): ZkopsError {
+function noSource(message: string, missing?: 'argument'): ZkopsError {
   return new ZkopsError('usage', message, {
+    missing,
     hint: 'Pass a data directory, --connect ssh://HOST or --admin host:port, or set exec for the ensemble in zkops.yaml.',
   })
 }

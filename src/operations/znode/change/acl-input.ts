@@ -41,7 +41,11 @@ export function aclRequest(text: string | undefined, flags: AclFlags): AclReques
   ]
   const isEdit = add.length + remove.length > 0
   if (isEdit && text !== undefined) throw usage('a whole ACL cannot be combined with --add, --remove or --replace')
-  if (!isEdit && text === undefined) throw usage('missing ACL: pass its entries, --file, --add, --remove or --replace')
+  if (!isEdit && text === undefined) {
+    throw new ZkopsError('usage', 'missing ACL: pass its entries, --file, --add, --remove or --replace', {
+      missing: 'argument',
+    })
+  }
   if (add.some((one) => one.perms === undefined && one.like === undefined)) {
     throw usage('invalid --add: expected scheme:id:perms with perms from c, d, r, w and a, or scheme:id with --like')
   }
