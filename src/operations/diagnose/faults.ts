@@ -66,7 +66,10 @@ const FAULTS: Readonly<Partial<Record<EventKind, Fault>>> = {
     endsWith: 'rejoin',
   },
   'digest-mismatch': {
-    describe: () => 'found that the data tree does not match the digests in the transactions',
+    describe: (event) =>
+      isStaleSnapshotDigest(event)
+        ? 'loaded a snapshot whose digest differs from the tree, but reported no transaction whose digest does'
+        : 'found that the data tree does not match the digests in the transactions',
     endsWith: 'resync',
     severity: 'error',
   },
@@ -106,7 +109,8 @@ const DATA_ERRORS: Readonly<Record<string, string>> = {
 export function runtimeFaults(history: History): readonly Problem[] {
   const { members } = history
   const isFault = ({ kind, value }: MemberEvent): boolean => kind in FAULTS && !(value < (FAULTS[kind]!.threshold ?? 0))
-  const keyOf = ({ kind, code, advice }: MemberEvent): string => `${kind} ${code} ${advice?.phrase}`
+  const keyOf = (event: MemberEvent): string =>
+    `${event.kind} ${event.code} ${event.advice?.phrase} ${isStaleSnapshotDigest(event)}`
   const followerOf = ({ peer }: MemberEvent): Member | undefined => members.find(({ id }) => id === peer)
   // A leader keeps its role when it drops a follower, so that incident ends when the follower serves again.
   const endOf = (event: MemberEvent): Recovery | undefined =>
@@ -125,7 +129,8 @@ export function runtimeFaults(history: History): readonly Problem[] {
     const suspect = /leader-silent|joining/.test(advice?.variant ?? '') ? leaderAt(members, worst) : followerOf(worst)
     const message = `${namesOf(events)} ${adviceText(worst) ?? describe(worst, events)}${otherSide(events, suspect, history)}`
     const isFatal = kind === 'data-error' && code !== 'data.snapshot-failed' && code !== 'data.unreadable'
-    const isHarmless = HARMLESS.has(code!) || advice?.variant === 'feature-probe' || isBriefLag(events)
+    const isHarmless =
+      HARMLESS.has(code!) || advice?.variant === 'feature-probe' || isBriefLag(events) || isStaleSnapshotDigest(worst)
     const afterRecovery = code === 'diagnose.peer-unresolved' ? 'info' : 'warning'
     const grade = isHarmless ? 'info' : recovery !== undefined ? afterRecovery : isFatal ? 'error' : severity
     return [{ code: code!, severity: grade, message, events, shown: worst, recovery, suspect, recurs: recurs(worst) }]
@@ -228,6 +233,19 @@ function survival(event: MemberEvent, endsWith: 'service' | 'rejoin'): Recovery 
   if (endsWith === 'service' && wasServing(event) && lasts(until, later[0])) return recoveredAt('last logged', until)
   const rejoined = later.find((state, i) => i > 0 && state.kind === 'serving' && lasts(state.time, later[i + 1]))
   return rejoined && recoveredAt('serving again', rejoined.time)
+}
+
+/**
+ * A snapshot that was written during a transaction has a stale digest, which the next start logs once. If the tree itself
+ * is wrong, the next transaction fails its digest too, and the process logs that with another message.
+ */
+function isStaleSnapshotDigest(event: MemberEvent): boolean {
+  const { kind, member, run } = event
+  if (kind !== 'digest-mismatch' || wasServing(event)) return false
+  const ofProcess = member.events.filter((other) => other.run === run)
+  const mismatches = ofProcess.filter((other) => other.kind === kind)
+  const isStartLogged = ofProcess.some((other) => other.kind === 'start')
+  return isStartLogged && occurrences(mismatches) === 1 && !event.text.includes('First digest mismatch on txn')
 }
 
 function wasServing({ member, order }: MemberEvent): boolean {

@@ -113,6 +113,22 @@ test.each([
   expect(findings.find(({ code }) => code === 'data.digest-mismatch')!.recovered === true).toBe(recovered)
 })
 
+const START = record(0, 1, 'INFO', 'Reading configuration from: /conf/zoo.cfg')
+const MISMATCH = record(1, 1, 'WARN', 'Message:Digests are not matching. Value is Zxid. Value:134')
+const ON_TRANSACTION = record(1, 1, 'ERROR', 'First digest mismatch on txn: 72059546631471104,6,7,1798707528182,1')
+
+test.each([
+  ['of the snapshot alone', START + MISMATCH, 'info'],
+  ['of a transaction', START + MISMATCH + ON_TRANSACTION, 'error'],
+  ['of a transaction, at the level ERROR', START + ON_TRANSACTION, 'error'],
+  ['in a log that lacks the start', record(0, 1, 'INFO', 'LOOKING') + MISMATCH, 'error'],
+])('the severity of a digest mismatch %s', async (_, log, severity) => {
+  const { findings } = await diagnoseFiles({
+    'zk.log': log + record(3, 1, 'INFO', 'Learner received UPTODATE message'),
+  })
+  expect(findings.filter(({ code }) => code === 'data.digest-mismatch')).toMatchObject([{ severity }])
+})
+
 test.each([
   [[10, 20, 30], true],
   [[10, 20], false],
