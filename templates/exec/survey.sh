@@ -40,6 +40,13 @@ opens() {
 opens_lines() { IFS=$newline; set -f; set -- $1; set +f; unset IFS; opens "$@"; }
 opens "$@"
 
+# Lists the descriptors of the process $1. Root in a container lacks CAP_SYS_PTRACE and cannot see where they lead, so it
+# asks for the transaction logs as the user of the process.
+open_files() {
+  if [ -e "$1/root" ] || [ ! -r "$1/fd" ]; then ls -l "$1/fd"; return; fi
+  env -i PATH="$PATH" setpriv $(stat -c "--reuid %u --regid %g" "$1") --clear-groups ls -l "$1/fd" </dev/null | grep "/log[.][0-9a-f]"
+}
+
 # Without nanoseconds, the clock is exact only at the moment when its second changes.
 clock() {
   now=$(date +%s%N)
@@ -171,7 +178,7 @@ else
   section environment; words "$process/environ" | grep -E "$variables"; try head -c 0 "$process/environ"
   opens_lines "$(words "$process/cmdline" |
     sed -n "s|^-Djava.security.auth.login.config==*\(file:\)*/*/|/|p; s/Store[.]passwordPath/Store.location/; s|^-Dzookeeper.ssl.[A-Za-z.]*.location=||p")"
-  written=$(ls -l "$process/fd" | sed -n "s|^l.w.* \([0-9][0-9]*\) -> /|\1 /|p")
+  written=$(open_files "$process" | sed -n "s|^l.w.* \([0-9][0-9]*\) -> /|\1 /|p")
   case $written in */version-2/log.*) used_logs=${written%%/version-2/log.*}; used_logs=${used_logs##*"$newline"}; used_logs=${used_logs#* } ;; esac
   section logs "$used_logs"
   section open; printf "%s\n" "$written"
