@@ -107,6 +107,18 @@ export function withoutForeignData<M extends Pick<ElectionMember, 'data'>>(membe
   })
 }
 
+/**
+ * A member that serves outside the quorum numbers its own writes, so its zxid cannot be compared either. No election
+ * discards those writes, because the member joins only after they have been exported.
+ */
+export function withoutOutsiderData<M extends Pick<ElectionMember, 'id' | 'data'>>(
+  members: readonly M[],
+  outsiderIds: readonly number[],
+): readonly M[] {
+  const data = 'it serves outside the quorum, and has a history of its own'
+  return members.map((member) => (outsiderIds.includes(member.id) ? { ...member, data } : member))
+}
+
 /** The election after `started` have been started with this data. */
 export function withStarted(election: Election, started: readonly Pick<ElectionMember, 'id' | 'data'>[]): Election {
   const members = election.members.map((member): ElectionMember => {

@@ -7,6 +7,7 @@ import {
   lossOf,
   startOrderRefusal,
   withoutForeignData,
+  withoutOutsiderData,
 } from '../../src/ensemble/start-order.ts'
 
 const EPOCH = 1n << 32n
@@ -74,6 +75,15 @@ test('data of an epoch that no member has accepted is not compared', () => {
   expect(isCompared([down(5), down(5, later)])).toEqual([true, false])
   expect(isCompared([down(5), down(5, { ...later, acceptedEpoch: 9n })])).toEqual([true, true])
   expect(isCompared([down(5), down(5, { ...later, currentEpoch: null })])).toEqual([true, true])
+})
+
+test('the zxid of a member outside the quorum blocks no start, unless another member may have lost writes', () => {
+  const answerFor = (first) => {
+    const election = electionOf([first, up(5), down(9)])
+    return judgeStart({ ...election, members: withoutOutsiderData(election.members, [3]) }, 1).answer
+  }
+  expect(answerFor(up(5))).toBe('yes')
+  expect(answerFor(up(5, { lossSign: 'its log is cut' }))).toBe('unknown')
 })
 
 const ensembles = fc.array(

@@ -17,6 +17,7 @@ import {
   lossOf,
   startOrderRefusal,
   withoutForeignData,
+  withoutOutsiderData,
   withStarted,
 } from '../../ensemble/start-order.ts'
 import { minOf } from '../../support/bigint.ts'
@@ -57,7 +58,9 @@ export async function observeElection(view: RollView, { copy }: RehearsedJob, en
     if (member?.answer != null && !member.isOutsider) return 'running'
     return reading.hasProcess ? 'silent' : 'stopped'
   }
-  const members = withoutForeignData([own, ...others]).map((reading) => ({ ...reading, state: stateOf(reading) }))
+  const outsiderIds = view.members.filter(({ isOutsider }) => isOutsider).map((member) => member.id)
+  const readings = withoutForeignData([own, ...withoutOutsiderData(others, outsiderIds)])
+  const members = readings.map((reading) => ({ ...reading, state: stateOf(reading) }))
   return electionOf(electorate, members)
 }
 

@@ -73,6 +73,32 @@ test.each([
     ['3 --remedy data.resync'],
   ],
   ['foreign data', [LEADER, FOLLOWER, { ...DOWN, dataEpoch: 9 }], undefined, ['3 --remedy data.set-aside', '3']],
+  ...[
+    ['foreign data', 0x9_0000_0020n, ['3 --remedy data.set-aside', '3']],
+    ['a low epoch file', 0x2_0000_0020n, ['3']],
+  ].map(([name, zxid, steps]) => [
+    `${name} that only the log shows`,
+    [LEADER, FOLLOWER, { ...DOWN, epoch: Number.NaN, hasData: undefined }],
+    [
+      fault('data.epoch-behind', 3, {
+        source: 'log',
+        excerpt: `The current epoch, 1, is older than the last zxid, ${zxid}`,
+      }),
+    ],
+    steps,
+  ]),
+  [
+    'an accepted epoch ahead beside a digest mismatch',
+    [LEADER, FOLLOWER, LOOKING],
+    ['data.digest-mismatch', 'diagnose.leader-epoch-behind'].map((code) => fault(code, 3, { source: 'log' })),
+    ['3 --remedy data.resync'],
+  ],
+  [
+    'a second leader whose list is corrected, without a quorum',
+    [{ ...LEADER, outsider: true }, LOOKING, DOWN],
+    [fault('health.next-start', 1, { evidence: { fault: 'membership' } })],
+    ['3', '1 --remedy data.set-aside', '1'],
+  ],
   ['a low epoch file', [LEADER, FOLLOWER, DOWN], [fault('data.epoch-behind', 3, { source: 'log' })], ['3']],
   [
     'a diverged member',

@@ -1,6 +1,7 @@
 /* What the recovery is planned from, arranged by member. Pure. */
 
 import { type CommandTarget, memberCommand } from '../../../ensemble/member-command.ts'
+import { epochOf } from '../../../formats/zxid.ts'
 import { containerOf } from '../../../net/platform/container.ts'
 import { attemptUnless, ZkopsError } from '../../../support/errors.ts'
 import type { CollectedMember } from '../collect/result.ts'
@@ -54,19 +55,33 @@ export function memberFacts(faults: readonly Draft[], evidence: Evidence): reado
   return all.map((member, i) => {
     const { id, host } = member
     const entries = listed?.get(id!)
+    // A standalone server reports no id.
+    const ownFaults = faults.filter((fault) => all.length === 1 || fault.member === String(id))
+    const hostFacts = hosts.find((candidate) => candidate.id === id)
     return {
       state: undefined,
-      ...hosts.find((one) => one.id === id),
+      ...hostFacts,
       ...observed[i],
       ...member,
+      ...(hostFacts?.hasData === undefined && loggedEpochs(ownFaults)),
       name: id === null ? host : `server ${id}`,
       logged: servers.find((one) => one.id === id || all.length === 1),
       listsNoPeer: entries === undefined ? undefined : hasPeers && entries <= 1,
       isOverruled: overruled.includes(id) && member.condition !== 'serving',
-      // A standalone server reports no id.
-      faults: faults.filter((fault) => all.length === 1 || fault.member === String(id)),
+      faults: ownFaults,
     }
   })
+}
+
+/** ZooKeeper's own message for `data.epoch-behind`. The epoch is hexadecimal, and the zxid decimal. */
+const EPOCH_BEHIND = /The current epoch, ([\da-f]+), is older than the last zxid, (\d+)/
+
+/** The files of a pod in a crash loop cannot be listed, but its failed start may name their epochs. */
+function loggedEpochs(faults: readonly Draft[]): Pick<HostFacts, 'epoch' | 'dataEpoch' | 'hasData'> | undefined {
+  const failure = faults.find(({ code, source }) => code === 'data.epoch-behind' && source === 'log')
+  const [, epoch, zxid] = EPOCH_BEHIND.exec(failure?.excerpt ?? '') ?? []
+  if (epoch === undefined || zxid === undefined) return undefined
+  return { epoch: Number.parseInt(epoch, 16), dataEpoch: Number(epochOf(BigInt(zxid))), hasData: true }
 }
 
 export function isPod(id: number | null, { collected, hosts }: Evidence): boolean {

@@ -30,16 +30,26 @@ export function isDamage({ code, evidence, severity }: Draft, { access, faults }
 export const damageOf = (member: MemberFacts): Draft | undefined =>
   member.faults.find((fault) => isDamage(fault, member))
 
+const isPendingEdit = ({ code }: Draft): boolean => code === 'health.file-differs' || code === 'health.restart-pending'
+
+/** The findings about a server list that is wrong, or that the running process has not loaded. */
+export const serverListFaults = ({ faults }: MemberFacts): readonly Draft[] =>
+  faults.filter((fault) => fault.evidence?.fault === 'membership' || isPendingEdit(fault))
+
 export function obstaclesOf(member: MemberFacts, evidence: Evidence): readonly Step[] {
   const { name, faults, listsNoPeer, outsider } = member
   // The remedy of a pending edit is to apply it, which must wait until the file is correct.
-  const edits = faults.filter(({ code }) => code === 'health.file-differs' || code === 'health.restart-pending')
+  const edits = faults.filter(isPendingEdit)
   if (listsNoPeer ?? outsider) {
     const manual = 'Copy the server.N entries of the other members into its configuration, but do not restart it.'
-    const resolves = [...faults.filter((fault) => fault.evidence?.fault === 'membership'), ...edits]
+    const resolves = serverListFaults(member)
     return [{ why: `${name} does not have the server list of the ensemble`, manual, resolves }]
   }
-  const found = faults.filter((fault) => needsPerson(fault, member, evidence) && !isGone(fault, member))
+  // Once the list of a member outside the quorum is corrected, it is the process that is wrong, not the file.
+  const corrected = outsider ? serverListFaults(member) : []
+  const found = faults.filter(
+    (fault) => !corrected.includes(fault) && needsPerson(fault, member, evidence) && !isGone(fault, member),
+  )
   return [...groupBy(found, (fault) => subjectOf(fault, found)).values()].flatMap((same) => {
     const shown = same.find(({ source }) => source === 'host' || source === 'lint') ?? same[0]!
     return [...purgeSteps(shown, member, evidence), resolving(remedyStep(shown), [...same, ...edits])]

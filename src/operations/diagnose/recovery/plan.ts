@@ -15,7 +15,7 @@ import { isCause, isSymptom } from '../order.ts'
 import { isDataFault } from '../problem.ts'
 import type { DiagnoseResult } from '../result.ts'
 import { type Evidence, type MemberFacts, memberFacts } from './evidence.ts'
-import { damageOf, isDamage, isObstacle, isUnstartedPod, obstaclesOf } from './obstacles.ts'
+import { damageOf, isDamage, isObstacle, isUnstartedPod, obstaclesOf, serverListFaults } from './obstacles.ts'
 import { LOST_DATA, realizedRisks, remedySteps } from './remaining.ts'
 import {
   ensembleStep,
@@ -115,7 +115,10 @@ function memberSteps(members: readonly MemberFacts[], faults: readonly Draft[], 
   const others = members.filter((member) => !outsiders.includes(member) && !unsaved.includes(member))
   const repairs = repairSteps(others, leader !== undefined, evidence)
   const rejoin = (member: MemberFacts): Step =>
-    resolving(memberStep('rejoin', member, `${member.name} has to rejoin`, evidence), endedByRepair(member))
+    resolving(memberStep('rejoin', member, `${member.name} has to rejoin`, evidence), [
+      ...endedByRepair(member),
+      ...serverListFaults(member),
+    ])
   return {
     protect: [...first, ...(leader === undefined ? [] : setAside)],
     restore: [
@@ -200,6 +203,11 @@ function repairOf(member: MemberFacts, evidence: Evidence): readonly Step[] {
   const { id, name, faults, condition } = member
   if (isUnstartedPod(member, evidence)) return []
   const damage = damageOf(member)
+  const refusesLeader = faults.find(({ code }) => code === 'diagnose.leader-epoch-behind')
+  // A member that runs has loaded its files, so no repair of them would make it accept the leader.
+  if (refusesLeader !== undefined && (damage === undefined || condition !== 'down')) {
+    return [memberStep('resync', member, reasonOf(refusesLeader), evidence)]
+  }
   if (damage !== undefined) {
     const why = `the files of ${name} need a repair (${damage.code})`
     const isLocal = evidence.bundleFlags === undefined && (damage.next ?? damage.inquiry) !== undefined
@@ -207,8 +215,6 @@ function repairOf(member: MemberFacts, evidence: Evidence): readonly Step[] {
       ? [{ ...readingStep(damage), why }, startStep(member)]
       : [memberStep('repair', member, why, evidence)]
   }
-  const refusesLeader = faults.find(({ code }) => code === 'diagnose.leader-epoch-behind')
-  if (refusesLeader !== undefined) return [memberStep('resync', member, reasonOf(refusesLeader), evidence)]
   if (condition === 'down') {
     const isBlocked = obstaclesOf(member, evidence).length > 0
     const why = isBlocked ? `once that is corrected, ${name} has to start` : `${name} is not running`
