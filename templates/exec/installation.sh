@@ -241,6 +241,14 @@ launcher_of_config() {
     /*/*) launcher_in "${1%/*/*}/bin" "$1" ;;
   esac
 }
+# Prints the names of the ZooKeeper jars that belong to the launcher $1.
+jars_of() (
+  home=${1%/bin/*}
+  [ "$home" != /usr/share/zookeeper ] || home=/usr/share/java
+  for directory in "" /lib /libs /share/zookeeper /share/java/kafka /build /zookeeper-server/target; do
+    for file in "$home$directory"/*zookeeper-[0-9]*.jar; do [ ! -e "$file" ] || printf "%s\n" "${file##*/}"; done
+  done
+)
 
 service_configs() {
   for _name in $service_names; do fact "$_name" config; done
@@ -296,6 +304,7 @@ describe_start() (
   elif launcher=$(fact "$service" launcher); [ -n "$launcher" ]; then origin=unit
   else launcher=$(launcher_of_config "$config") origin=configuration; fi
   [ -z "$launcher" ] || printf "host launcher %s %s\n" $origin "$launcher"
+  if [ -n "$launcher" ] && [ -z "$process" ]; then jars_of "$launcher" | prefixed "host jar"; fi
   usual_pid_file=$(setting dataDir "$config")/zookeeper_server.pid
   # For a running server, the launcher is needed only to locate the pid file.
   if [ -z "$service" ] && [ "/proc/$(head -c 20 "$usual_pid_file")" != "$process" ]; then

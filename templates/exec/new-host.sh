@@ -87,13 +87,6 @@ if [ -n "$unit" ] && has_systemd; then
     launcher=${kept:-$launcher}
   fi
 fi
-jars_of() (
-  home=${1%/bin/*}
-  [ "$home" != /usr/share/zookeeper ] || home=/usr/share/java
-  for directory in "" /lib /libs /share/zookeeper /share/java/kafka /build /zookeeper-server/target; do
-    for file in "$home$directory"/*zookeeper-[0-9]*.jar; do [ ! -e "$file" ] || printf "%s\n" "${file##*/}"; done
-  done
-)
 for name in $(jars_of "$launcher"); do section jar "$name"; done
 section launcher "$launcher"
 [ -z "$launcher" ] || [ -x "$launcher" ] || section no-launcher

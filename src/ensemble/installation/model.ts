@@ -53,6 +53,8 @@ export interface Installation {
   readonly initScript: string | undefined
   /** That of the running server, or else the unit's, or else the one that belongs to the configuration. */
   readonly launcher: Launcher | undefined
+  /** The versions of the ZooKeeper jars beside the launcher of a stopped server. */
+  readonly versions?: readonly string[]
   readonly pidFile: PidFile | undefined
   /** The parent of the running server. */
   readonly parent: { readonly pid: number; readonly program: string } | undefined

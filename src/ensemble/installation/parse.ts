@@ -2,6 +2,7 @@
  * Builds the installation of one server from the record of its host. installation.sh adds these keys for "host":
  *   own NAME, undecided NAME         the services of this server, and those that may be
  *   launcher ORIGIN PATH
+ *   jar NAME
  *   pidFile UID PID NAMES PATH
  *   parent PID PROGRAM
  *   journal UNIT
@@ -29,6 +30,7 @@ export function installationOf(record: InstallationRecord, running: Running | un
     undecidedUnits: unitsAmong('undecided'),
     initScript: record.all(HOST, 'own').find(isInitScript),
     launcher: launcherOf(record.get(HOST, 'launcher')),
+    versions: versionsOfJars(record.all(HOST, 'jar')),
     pidFile: pidFileOf(record.get(HOST, 'pidFile')),
     parent: program === undefined ? undefined : { pid: Number(parentPid), program },
     journalUnit: record.get(HOST, 'journal'),
@@ -68,4 +70,9 @@ function jvmOf(words: readonly string[], origin: Jvm['origin'], isExact: boolean
   const logDirectory = properties.get('zookeeper.log.dir') ?? properties.get('kafka.logs.dir')
   const java = words.find((word) => /(^|\/)java$/.test(word)) ?? words[0]
   return { origin, java, flags, isExact: isExact && !flags.some((flag) => flag.startsWith('@')), logDirectory }
+}
+
+/** The distinct versions in file names such as zookeeper-3.9.5.jar. */
+export function versionsOfJars(names: readonly string[]): readonly string[] {
+  return [...new Set(names.flatMap((name) => /zookeeper-(\d+\.\d+\.\d+)/.exec(name)?.[1] ?? []))]
 }

@@ -7,6 +7,7 @@ import { type Section, utf8 } from '../../net/remote/frame.ts'
 import { probeInput } from '../../net/remote/input-probe.ts'
 import { packagedScript, runScript } from '../../net/remote/script.ts'
 import { javaMajor } from '../../support/java-version.ts'
+import { versionsOfJars } from '../installation/parse.ts'
 import { readSockets } from '../network/script.ts'
 
 /** What the installation will use. */
@@ -118,7 +119,7 @@ export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' 
     launcher: all('launcher')[0] ?? '',
     lacksLauncher: has('no-launcher'),
     launchers: shortestPaths(all('found')),
-    releases: [...new Set(all('jar').flatMap((name) => /zookeeper-(\d+\.\d+\.\d+)/.exec(name)?.[1] ?? []))],
+    releases: versionsOfJars(all('jar')),
     java: javaMajor(body('java')),
     /** Another Java installation, if the requested one does not run. */
     javaHome: all('java-home')[0],

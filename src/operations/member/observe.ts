@@ -46,19 +46,19 @@ export async function observeForChange(
   return { copy, env: { ...base, member, keeper, readData, flags: `${found.target.flags} --member ${id}` } }
 }
 
-export async function knownVersions({
-  member,
-  observer,
-  found: { target },
-  signal,
-}: MemberEnv): Promise<readonly string[]> {
+/** If no server reports a version and the inventory has none, the jars on the member's host decide. */
+export async function knownVersions(
+  { survey }: OpenedMember,
+  { member, observer, found: { target }, signal }: MemberEnv,
+): Promise<readonly string[]> {
   const access = { ...(await accessOf(target)), signal }
   // A server without a quorum reports its version only in its environment.
   const reportedBy = async (one: RollMember): Promise<string | undefined> =>
     one.version ?? environmentValue('zookeeper.version', one, access)
   const ofPeers = () => Promise.all(observer.first.members.map(reportedBy))
   const versions = await assumedVersions(await reportedBy(member), target.zookeeper, ofPeers)
-  return versions.filter((version) => version !== undefined)
+  const known = versions.filter((version) => version !== undefined)
+  return known.length > 0 ? known : (survey.installation?.versions ?? [])
 }
 
 /** On a new disk, no file shows the server's user. Unless a unit names it, that of a running peer is assumed. */

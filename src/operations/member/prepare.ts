@@ -100,7 +100,7 @@ export async function prepareMember(job: MemberJob, request: MemberRequest): Pro
     return { starting: undefined, change: () => change }
   }
 
-  const versions = await knownVersions(env)
+  const versions = await knownVersions(copy, env)
   const now = { target: found.target, responds: member.answer !== null, othersServe: othersServe(view, id), versions }
   const rehearsal = await rehearse(job, await withPeerUser(copy, env), request, now)
   const rehearsedMs = Date.now()
