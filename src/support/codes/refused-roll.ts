@@ -15,7 +15,7 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   'refused.blocked-path': {
     summary: 'A network path that the change needs is blocked.',
     cause:
-      'A member cannot reach the quorum or election port of another, or resolves its own name to an address that the others do not use.',
+      "A member cannot reach the quorum or election port of another, or resolves its own name to an address that the others do not use. zkops probes both ports in both directions between all voters, and a fault counts if it occurs twice. A roll also probes from an observer to the voters (to observerMasterPort, if set) when that observer or the leader restarts. A member with a static list is probed with the addresses that it will start with. No name may lead to another member. A member's own name must not resolve to a loopback or outdated address, unless it will start with quorumListenOnAllIPs=true. A fault never blocks starting a voter that is not serving, or restarting only a member that has lost its election listener. A membership change probes the new voters, and each observer that joins, changes or loses its leader, but no server that leaves or is down. It expects a refused connection on a follower's quorum port and on ports that are not yet in use. If no member can run probes, zkops tries the joiner's election port from this machine, and only a refused connection to a port that is not forwarded counts.",
     remedy: 'Find the fault with "zkops health network" and repair it, or pass --accept blocked-path.',
   },
   'refused.config': {
@@ -40,7 +40,8 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   },
   'refused.quorum-tls': {
     summary: 'Members cannot complete a quorum TLS handshake.',
-    cause: 'A certificate has expired, is not trusted or lacks a key usage, or sslQuorum differs between the members.',
+    cause:
+      'A certificate has expired, is not trusted or lacks a key usage, or sslQuorum differs between the members. zkops checks the handshake in both directions between every pair of members, at each step of the change. A member that will have restarted by then is checked with the stores on its disk. Any other is checked with the certificate that its election port presents, which is read through exec if a firewall blocks the port. A member is not checked if its election port is unknown, is silent or also accepts plaintext. A health check examines only stores that have changed.',
     remedy:
       'Correct the stores, and run "zkops roll restart --member ID" for the member that the refusal names. To override, pass --accept quorum-tls.',
   },
@@ -111,8 +112,9 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   'refused.membership': {
     summary: 'A member would start with another membership.',
     cause:
-      'Its zoo.cfg has no server.N entries, the files disagree, the deployed list allows two leaders, an edit changes the list, or the host of an entry leads to another server.',
-    remedy: 'Restore the list, or deploy the intermediate lists that the refusal names. See "zkops help preflight".',
+      'Its zoo.cfg has no server.N entries, the files disagree, the deployed list allows two leaders, an edit changes the list, or the host of an entry leads to another server. The host in each server.N entry must lead to server N, possibly through address translation. If server N does not have that address, and the entry has changed or the two members are connected without translation, zkops opens a connection to the address and looks for it on server N. This needs bash. Servers of 3.4 do not report their list, so zkops assumes the members in zkops.yaml. If that file already has the new list, a server that started before its zoo.cfg changed is assumed not to know the members that got their myid later. This needs start times and file times, and is not done for lists with groups.',
+    remedy:
+      'Restore the list, or deploy the intermediate lists that the refusal names. To override, pass --accept membership. See "zkops help preflight".',
   },
   'refused.not-seen': {
     summary: 'The role or id of a member is unknown.',
@@ -176,7 +178,8 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   },
   'refused.unverified-executor': {
     summary: 'The member that a command reaches is unknown.',
-    cause: 'Its myid cannot be read, and nothing else identifies it.',
+    cause:
+      'Its myid cannot be read, and nothing else identifies it. zkops reads myid from the data directory that the inventory or the server names. An unreadable myid is only a warning if the host name matches, or if the command uses {host}, {pod} or {ordinal}. A stopped container is only a warning if the same command reaches the other members.',
     remedy: 'Set "exec" and "dataDir" in zkops.yaml. Rolling restarts also take --accept unverified-executor.',
   },
   'refused.wrong-member': {

@@ -172,7 +172,8 @@ export const SERVER_ERRORS = errorCatalogue(SHARED, {
   },
   'server.timeout': {
     summary: 'A server or remote command did not respond in time.',
-    cause: 'The server is overloaded, starting or without quorum, or a firewall drops the packets.',
+    cause:
+      'The server is overloaded, starting or without quorum, or a firewall drops the packets. If the connection is relayed through exec, the timeout is attributed to the server only if the relay confirms one more second of silence. If the relay does not answer within 4 seconds, the state of the member is unknown.',
     remedy: 'Run "zkops ensemble status". If the server is only slow, increase the timeout.',
   },
   'server.tls': {

@@ -76,13 +76,15 @@ export const STOPPED_ERRORS = errorCatalogue(SHARED, {
   },
   'stopped.user': {
     summary: 'A restarted member runs as another user.',
-    cause: 'The restart command does not start the server as its user, who may be unable to use the new files.',
+    cause:
+      'The restart command does not start the server as its user, who may be unable to use the new files. A server that was running must keep its uid, unless that was root. A server that was stopped must not run as root if its last data file belongs to another user, or if no peer runs as root. A joiner may run as root only if a member does.',
     remedy:
       'Stop the member, correct the owner of its files and the command, and run "zkops roll resume". If it is intended, add --accept user.',
   },
   'stopped.jvm-flags': {
     summary: 'A restarted member lacks JVM flags that it had, or that its peers have.',
-    cause: 'The flags were set in an environment or a file that the restart command does not use.',
+    cause:
+      'The flags were set in an environment or a file that the restart command does not use. A server that was running may gain flags. It may lose one only if a file of its launcher was edited since the start and no longer sets it, or if its container has a new definition. A joiner, or a server that was stopped, must have the value of at least one serving voter, from a flag or from zoo.cfg. A stopped server without peers must have the flags in the files of its launcher. A value that changed in a file that zkops does not read, such as zkEnv.sh, is not checked; removing a flag there needs --accept jvm-flags.',
     remedy:
       'Set the flags where the launcher reads them, and run "zkops roll resume". If it is intended, add --accept jvm-flags.',
   },
@@ -98,7 +100,8 @@ export const STOPPED_ERRORS = errorCatalogue(SHARED, {
   },
   'stopped.not-back': {
     summary: 'A member did not return to service.',
-    cause: 'The restarted member did not sync in time, or another member failed in the meantime.',
+    cause:
+      "The restarted member did not sync in time, or another member failed in the meantime. A member is back when it has a new process, serves, is counted by the leader and has the leader's configuration. It may have at most 50 outstanding requests, or twice as many as before. Every member that served before must serve again. zkops stops waiting early if the process is gone, and either a new process was seen or the log shows an error. The launcher first gets five seconds, plus the RestartSec of its unit, to start the server again.",
     remedy: 'Check the log of that member and the network. Start it if it is down, then run "zkops roll resume".',
   },
   'stopped.not-gone': {
@@ -113,7 +116,8 @@ export const STOPPED_ERRORS = errorCatalogue(SHARED, {
   },
   'stopped.not-restarted': {
     summary: 'The restart command did not restart the member.',
-    cause: 'The command succeeded, but the member shows no sign of a restart.',
+    cause:
+      'The command succeeded, but the member shows no sign of a restart. On this machine, zkops compares the pid and start time of the process that listens on the client port. A remote member counts as restarted if its per-process counters have decreased (3.6 and later), if its client port was briefly closed, or if it was down before.',
     remedy: 'Correct the command in zkops.yaml, then run "zkops roll resume".',
   },
   'stopped.dependent': {
