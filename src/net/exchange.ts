@@ -8,7 +8,7 @@ import type { SecureVersion } from 'node:tls'
 import { interrupted, systemErrorCode, ZkopsError } from '../support/errors.ts'
 import { type HostPort, hostPort, unbracketed } from '../support/host-port.ts'
 import { onAbort } from '../support/on-abort.ts'
-import { cannotConnect } from './connect-failure.ts'
+import { ConnectError } from './connect-failure.ts'
 import { lookupOnce } from './lookup.ts'
 import { openTransport, RelayError, type Transport, type TransportOptions, type TransportUse } from './transport.ts'
 
@@ -117,7 +117,7 @@ export async function converse(
       // A server may reset the connection if it closes right after its response, or if it has too many connections.
       if ((size > 0 || endpoint.tls == null) && (code === 'ECONNRESET' || code === 'EPIPE')) return
       const kind = endpoint.tls != null && !SYSTEM_CODE.test(code ?? '') ? 'server.tls' : 'server.refused'
-      fail(new ZkopsError(kind, cannotConnect(where, code ?? error.message), { cause: error }))
+      fail(new ConnectError(kind, where, code ?? error.message, { cause: error }))
     })
     socket.on('close', () => {
       clearTimeout(deadline)

@@ -54,29 +54,29 @@ export interface TransportOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** Identifies a `RelayError` where only its message is kept. */
-export const RELAY_FAILURE = 'through exec:'
 export const RELAY_HINT =
   'Check that exec in zkops.yaml runs a command on this member. The state of the server is unknown.'
 
+export const relayMessage = (where: string, why: string): string => `cannot connect to ${where} through exec: ${why}`
+
 /** A failure of `exec`, which says nothing about the state of the server. */
 export class RelayError extends ZkopsError {
-  readonly #where: string
+  readonly where: string
   readonly why: string
 
   constructor(where: string, why: string, code: ErrorCode = 'server.refused', hint: string = RELAY_HINT) {
-    super(code, `cannot connect to ${where} ${RELAY_FAILURE} ${why}`, { hint })
-    this.#where = where
+    super(code, relayMessage(where, why), { hint })
+    this.where = where
     this.why = why
   }
 
   /** Explains another error. Its code is kept, because that tells whether a request may have reached the server. */
   inPlaceOf({ code }: ZkopsError): RelayError {
-    return new RelayError(this.#where, this.why, code)
+    return new RelayError(this.where, this.why, code)
   }
 
   explainedBy(platform: PlatformState | undefined): RelayError {
-    return platform === undefined ? this : new RelayError(this.#where, platform.reason, this.code, platform.remedy)
+    return platform === undefined ? this : new RelayError(this.where, platform.reason, this.code, platform.remedy)
   }
 }
 

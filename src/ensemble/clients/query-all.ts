@@ -3,7 +3,7 @@
 import type { Connection, ConnectionsReport } from '../../net/observe/connections.ts'
 import { type ObservedMember, type ReportedState, reportedState, stateOf } from '../../net/observe/model.ts'
 import type { QueryOptions, Report, Unreported } from '../../net/observe/query.ts'
-import { RELAY_FAILURE, RELAY_HINT } from '../../net/transport.ts'
+import { RELAY_HINT } from '../../net/transport.ts'
 import type { Finding } from '../../support/finding.ts'
 import { mapConcurrent } from '../../support/pool.ts'
 import { SLOW_ADMIN_ADVICE, settingAdvice } from '../../support/setup-gaps.ts'
@@ -109,8 +109,8 @@ export function unreportedFindings(what: string, reports: readonly FromMember<Re
   )
 }
 
-function remedyFor({ why, setting, isAdminLate }: Unreported): string {
+function remedyFor({ setting, isAdminLate, relayFailed }: Unreported): string {
   if (isAdminLate) return SLOW_ADMIN_ADVICE
   if (setting !== null) return `${settingAdvice(setting)}, or enable the AdminServer (admin.enableServer=true).`
-  return why.includes(RELAY_FAILURE) ? RELAY_HINT : CLIENT_FINDINGS['clients.not-told'].remedy
+  return relayFailed ? RELAY_HINT : CLIENT_FINDINGS['clients.not-told'].remedy
 }

@@ -2,14 +2,14 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ZkopsError } from '../../support/errors.ts'
 import type { HostPort } from '../../support/host-port.ts'
-import { cannotConnect } from '../connect-failure.ts'
+import { ConnectError } from '../connect-failure.ts'
 import type { SessionOptions } from './types.ts'
 
 /** A server logs a warning for each probe, so ports are probed only if a session takes this long. */
 const PROBE_AFTER_MS = 500
 
 export function refused(connect: string, why: string): ZkopsError {
-  return new ZkopsError('server.refused', cannotConnect(connect, why), {
+  return new ConnectError('server.refused', connect, why, {
     hint: 'Check that the server is running and that this is its client port.',
   })
 }

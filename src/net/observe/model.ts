@@ -3,6 +3,7 @@
 import type { Role } from '../../config/verdict/server-line.ts'
 import type { AdminAccess } from '../admin/admin-server.ts'
 import type { SaslMechanism, SessionOptions } from '../client/types.ts'
+import type { ConnectFault } from '../connect-failure.ts'
 import type { TlsMaterial } from '../exchange.ts'
 import type { PlatformState } from '../platform/model.ts'
 import type { Routes } from '../transport.ts'
@@ -168,6 +169,9 @@ export interface SourceFailure {
   readonly unreached?: boolean
   /** The member's `exec` failed, which says nothing about the server. */
   readonly relayFailed?: boolean
+  /** The address and the error of the failed `exec`. */
+  readonly relay?: { readonly where: string; readonly why: string }
+  readonly connectFault?: ConnectFault | undefined
   /** The state of the member's pod or container. Only the last failure has it. */
   readonly platform?: PlatformState
 }

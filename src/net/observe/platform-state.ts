@@ -1,6 +1,6 @@
 /* Adds the state of its pod or container to a member that does not respond. */
 import type { PlatformState } from '../platform/model.ts'
-import { RELAY_FAILURE } from '../transport.ts'
+import { relayMessage } from '../transport.ts'
 import { type ObservedMember, type ObserveOptions, platformOf, type SourceFailure } from './model.ts'
 
 /** Something listens at the member's address. */
@@ -10,13 +10,11 @@ export async function withPlatformState(member: ObservedMember, options: Observe
   const { address, answer, failures } = member
   const last = failures.at(-1)
   if (answer !== null || last === undefined || ANSWERED.includes(last.code)) return member
-  const execError = last.relayFailed ? last.message.replace(THROUGH_EXEC, '') : undefined
+  const execError = last.relay?.why
   const at = { host: address.host, port: address.clientPort ?? address.securePort ?? 0 }
   const platform = await options.routes?.platformState(at, { id: address.id, execError, signal: options.signal })
   return platform === undefined ? member : explainedBy(member, platform)
 }
-
-const THROUGH_EXEC = new RegExp(`^.*? ${RELAY_FAILURE} `)
 
 /** Only a container that does not run changes the member's state. Any other result adds a reason and a remedy. */
 export function explainedBy(member: ObservedMember, platform: PlatformState): ObservedMember {
@@ -27,7 +25,9 @@ export function explainedBy(member: ObservedMember, platform: PlatformState): Ob
     failures: [...member.failures.slice(0, -1), { ...failure, platform }],
   })
   if (state === 'down') return ending({ source: last.source, code: 'server.refused', message: reason })
-  if (last.relayFailed) return ending({ ...last, message: `${THROUGH_EXEC.exec(last.message)?.[0] ?? ''}${reason}` })
+  if (last.relayFailed) {
+    return ending({ ...last, message: last.relay ? relayMessage(last.relay.where, reason) : reason })
+  }
   // The platform has no advice on the network between this host and a running container.
   if (state === 'unknown' || (state === 'running' && last.unreached)) return member
   return ending({ ...last, message: `${last.message}; ${reason}` })

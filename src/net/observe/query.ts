@@ -7,10 +7,12 @@
  * timeout, a third of which is reserved for the fallback. A four-letter command covers only the port that received it:
  * each client port lists only its own connections.
  */
+
 import { ZkopsError } from '../../support/errors.ts'
 import { queryAdmin } from '../admin/admin-server.ts'
 import { fourLetterCommand, isNotAllowed, NOT_SERVING } from '../admin/four-letter.ts'
 import { remainingTimeoutMs, type TlsMaterial } from '../exchange.ts'
+import { RelayError } from '../transport.ts'
 import { isKeeper, KEEPER } from './keeper.ts'
 import { type ObservedMember, type ObserveOptions, routeFailureOf } from './model.ts'
 import type { ClientEndpoint } from './source.ts'
@@ -45,6 +47,8 @@ export interface PortResponse {
 export interface Unreported {
   readonly why: string
   readonly setting: string | null
+  /** The member's `exec` failed. */
+  readonly relayFailed?: true
   /** The AdminServer may report it with a longer timeout. */
   readonly isAdminLate?: true
 }
@@ -58,6 +62,8 @@ export interface QueryResult {
 export interface Report extends Pick<QueryResult, 'unreported'> {
   readonly via: 'admin' | '4lw' | null
 }
+
+const relayGap = (why: string): Unreported => ({ why, setting: null, relayFailed: true })
 
 const unanswered = (why: string): QueryResult => ({ answer: null, unreported: [{ why, setting: null }] })
 
@@ -77,7 +83,9 @@ export async function queryMember(
   member: ObservedMember,
   { timeoutMs, tls, admin, routes, signal }: QueryOptions,
 ): Promise<QueryResult> {
-  if (member.answer === null) return unanswered(routeFailureOf(member) ?? 'the server does not respond')
+  const routeFailure = routeFailureOf(member)
+  if (routeFailure !== undefined) return { answer: null, unreported: [relayGap(routeFailure)] }
+  if (member.answer === null) return unanswered('the server does not respond')
   if (isKeeper(member)) return unanswered(`this is not supported for ${KEEPER}`)
   const last: QueryContext = { tls, admin, routes, signal, deadline: performance.now() + timeoutMs }
   const first: QueryContext = { ...last, deadline: last.deadline - timeoutMs / 3 }
@@ -171,6 +179,6 @@ async function queryPort(
     return { text, secure: tls !== null, localPort }
   } catch (error) {
     if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
-    return { why: error.message, setting: null }
+    return error instanceof RelayError ? relayGap(error.message) : { why: error.message, setting: null }
   }
 }

@@ -1,5 +1,7 @@
 /* Helpers shared by the sources through which a member is queried. */
+
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { ConnectError } from '../connect-failure.ts'
 import { type ExchangeOptions, remainingTimeoutMs, StalledError, type TlsMaterial } from '../exchange.ts'
 import { RelayError } from '../transport.ts'
 import type { MemberAddress, MemberResponse, ObservedMember, ObserveOptions, Source, SourceFailure } from './model.ts'
@@ -62,9 +64,19 @@ export function failureOf(source: Source, error: unknown): SourceFailure {
   if (error instanceof ZkopsError) {
     const { code, message } = error
     if (error instanceof StalledError) return { source, code, message, stalled: true }
-    if (error instanceof RelayError) return { source, code, message, unreached: true, relayFailed: true }
+    if (error instanceof RelayError) {
+      return {
+        source,
+        code,
+        message,
+        unreached: true,
+        relayFailed: true,
+        relay: { where: error.where, why: error.why },
+      }
+    }
     const unreached = code === 'server.timeout' || NO_ROUTE.test(systemErrorCode(error.cause) ?? '')
-    return { source, code, message, ...(unreached ? { unreached } : {}) }
+    const connectFault = error instanceof ConnectError ? error.fault : undefined
+    return { source, code, message, connectFault, ...(unreached ? { unreached } : {}) }
   }
   return { source, code: 'server.answer', message: `cannot parse the response: ${(error as Error).message}` }
 }

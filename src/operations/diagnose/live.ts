@@ -2,7 +2,7 @@
 
 import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
 import type { MemberHealth } from '../../ensemble/member-status.ts'
-import { RELAY_FAILURE } from '../../net/transport.ts'
+import type { ObservedMember } from '../../net/observe/model.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { HealthResult } from '../health/check.ts'
 import { isSymptom } from './order.ts'
@@ -18,8 +18,6 @@ export interface LiveCheck extends HealthResult {
   readonly members: readonly (MemberHealth & ObservedState)[]
 }
 
-const UNRESOLVED = /ENOTFOUND|EAI_|lookup of/
-
 /** `usesExec` allows the checks that run a command on the members. */
 export async function checkLive(live: LiveTarget, usesExec: boolean, signal: AbortSignal): Promise<LiveCheck> {
   const [{ checkHealth }, { RULES }] = await Promise.all([
@@ -31,21 +29,23 @@ export async function checkLive(live: LiveTarget, usesExec: boolean, signal: Abo
     ({ code }) => code,
   )
   const rules = { only: [], skip, warn: [], critical: [] }
+  const observed: ObservedMember[] = []
   const health = await checkHealth({
     ...live,
     ...rules,
     state: live.state,
     readOnly: true,
     omitsDiagnose: true,
+    onObserved: (members) => observed.push(...members),
     server: undefined,
     local: usesExec ? undefined : false,
     splayMs: 0,
     signal,
   })
-  const members = health.members.map((member): LiveCheck['members'][number] => ({
+  const members = health.members.map((member, i): LiveCheck['members'][number] => ({
     ...member,
     isClientPortClosed: health.findings.some((finding) => isUnreachablePort(finding, member)),
-    failure: member.platform?.state === 'down' ? 'refused' : failureOf(member.reason),
+    failure: member.platform?.state === 'down' ? 'refused' : failureOf(observed[i]!),
   }))
   return { ...health, members }
 }
@@ -55,10 +55,10 @@ function isUnreachablePort({ code, evidence = {} }: Finding, { host, clientPort 
   return code === 'health.client-port' && evidence.fault === 'unreachable' && isOwnPort
 }
 
-function failureOf(reason: string | null): ObservedState['failure'] {
-  if (reason === null) return undefined
-  if (reason.includes(RELAY_FAILURE)) return 'relay'
-  return UNRESOLVED.test(reason) ? 'unresolved' : reason.includes('ECONNREFUSED') ? 'refused' : undefined
+function failureOf({ answer, failures }: ObservedMember): ObservedState['failure'] {
+  const last = failures.at(-1)
+  if (answer !== null || last === undefined) return undefined
+  return last.relayFailed ? 'relay' : last.connectFault
 }
 
 /** Undefined if a collection would add little. `logged` is the number of servers whose logs were passed. */

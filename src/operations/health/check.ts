@@ -29,7 +29,7 @@ import { ownerOf, readOwnState, stateFileFor, stateTarget } from '../../ensemble
 import { hasEmptyTree } from '../../ensemble/stop/files.ts'
 import { isOutsider } from '../../ensemble/stop/outsiders.ts'
 import { writeHazard } from '../../ensemble/stop/write-guard.ts'
-import { idOf, stateOf } from '../../net/observe/model.ts'
+import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import type { Count, IsoTime } from '../../support/json-types.ts'
@@ -54,6 +54,8 @@ export interface CheckOptions extends LiveOptions, LimitFlags {
   readonly readOnly?: boolean
   /** The check is part of a diagnosis, so its remedies do not ask for one. */
   readonly omitsDiagnose?: boolean
+  /** Receives what was observed of each member, in the order of the result's `members`. */
+  readonly onObserved?: (members: readonly ObservedMember[]) => void
   readonly only: readonly string[]
   readonly skip: readonly string[]
   /** Check only this member. */
@@ -221,6 +223,7 @@ async function check(run: Run, { state, problem, unsupported = false }: ReadStat
     rules: applied,
     sparesClientPorts,
   })
+  options.onObserved?.(overview.members)
   const singleMember = options.server !== undefined
   const sampled = healthView(
     overview,

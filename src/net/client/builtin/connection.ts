@@ -8,7 +8,7 @@ import { readEvent } from '../../../formats/wire/records.ts'
 import { systemErrorCode, ZkopsError } from '../../../support/errors.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import { exactSizeText } from '../../../support/size.ts'
-import { cannotConnect } from '../../connect-failure.ts'
+import { ConnectError } from '../../connect-failure.ts'
 import { type OpenSocket, openSocket, type TlsMaterial } from '../../exchange.ts'
 import { RelayError, type TransportOptions } from '../../transport.ts'
 import type { Address } from '../resolve.ts'
@@ -92,7 +92,7 @@ export class Connection {
       if (error instanceof RelayError) {
         this.end(connected ? this.lost(error.message) : error)
       } else if (!connected) {
-        this.end(new ZkopsError('server.refused', cannotConnect(this.where, code ?? error.message), { cause: error }))
+        this.end(new ConnectError('server.refused', this.where, code ?? error.message, { cause: error }))
       }
       // With TLS 1.3 a server rejects our certificate only after our side of the handshake.
       else if (secure && !this.#greeted) {
