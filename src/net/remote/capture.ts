@@ -13,6 +13,7 @@ export interface Output {
   readonly text: string
   /** Why the command failed or was terminated. Any output up to that point is kept. */
   readonly problem: string | undefined
+  readonly timedOut?: boolean
 }
 
 const OUTPUT_WAIT_MS = 2000
@@ -24,15 +25,17 @@ export async function capture(
   maxBytes: number,
 ): Promise<Output> {
   const { add: onOutput, chunks } = tail(maxBytes)
+  let timedOut = false
   const problem = await runCommand(command, { timeoutMs, signal, onOutput, outputWaitMs: OUTPUT_WAIT_MS }).then(
     ({ exitCode, stderr, stdout }) => {
       if (exitCode === 0) return undefined
       return `${command.text} failed: ${lastLines(stderr) || lastLines(String(stdout)) || `exit code ${exitCode}`}`
     },
     (error: Error) => {
+      timedOut = isCode(error, 'server.timeout')
       if (isCode(error, 'server.timeout', 'environment.command')) return error.message
       throw error
     },
   )
-  return { text: Buffer.concat(chunks).toString('latin1'), problem }
+  return { text: Buffer.concat(chunks).toString('latin1'), problem, timedOut }
 }

@@ -36,6 +36,11 @@ export interface ScriptOptions {
   readonly name?: string
 }
 
+export const QUOTING_HINT = `For ssh, which splits its arguments again, use "exec: ssh {host}" or "${SUDO_EXEC}".`
+
+/** The pod or container that `exec` enters does not exist. */
+export class MissingContainerError extends ZkopsError {}
+
 export interface ScriptResult extends Frame {
   /**
    * Why the script did not finish: `server.timeout`, `input.too-long`, `stopped.command` if the host was not reached,
@@ -163,12 +168,12 @@ async function send(
     const { askPlatform } = await import('../platform/ask.ts')
     const platform = await askPlatform(executor, why, { timeoutMs: execTimeoutMs(0), signal })
     const message = `${name} failed: ${platform?.reason ?? why}`
-    return result(new ZkopsError('stopped.command', message, { hint: platform?.remedy }))
+    const ExecError = platform?.state === 'missing' ? MissingContainerError : ZkopsError
+    return result(new ExecError('stopped.command', message, { hint: platform?.remedy }))
   }
   if (reader.isOpen) {
     const hint = 'Retry. If this happens again, remove whatever filters the output of exec.'
     return unusable('preserve the output of a command: it was cut off', hint)
   }
-  const hint = `For ssh, which splits its arguments again, use "exec: ssh {host}" or "${SUDO_EXEC}".`
-  return unusable('preserve the quoting or the output of a command', hint)
+  return unusable('preserve the quoting or the output of a command', QUOTING_HINT)
 }

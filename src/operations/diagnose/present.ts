@@ -1,7 +1,8 @@
 /* The state of the ensemble at the time of the health check, which is used to reassess the problems in the logs. */
+
 import type { MemberState } from '../../net/observe/model.ts'
 import type { MemberEvent } from '../../serverlog/members.ts'
-import type { CollectedMember } from './collect/result.ts'
+import { problemsOf, type StoredMember } from './collect/problems.ts'
 import type { LogFinding } from './log-findings.ts'
 import {
   asSecondInstance,
@@ -58,16 +59,14 @@ type Ids = readonly (number | null)[]
 
 /** The default maxSessionTimeout, and the time to start serving. */
 const EXPIRY_DELAY_MS = 60_000
-/** The exec errors that mean that the host does not respond at all. */
-const NO_ANSWER = /timed out|did not (?:finish|answer|respond)|No route to host|unreachable|Host is down/i
 /** Faults that count as resolved once the affected members are serving. */
 const OUTAGE = /peer-un|no-leader|election-loop|isolated|sync-timeout|leader-epoch-behind|other-id/
 
 /** `hosts` holds the data collected from the members at the time of the check. */
-export function presentOf({ at, hasQuorum, members }: Observation, hosts: readonly CollectedMember[] = []): LiveState {
+export function presentOf({ at, hasQuorum, members }: Observation, hosts: readonly StoredMember[] = []): LiveState {
   const conditionOf = (
     { state, isClientPortClosed, failure }: ObservedState,
-    host: CollectedMember | undefined,
+    host: StoredMember | undefined,
   ): MemberCondition => {
     if (state === undefined) return 'unknown'
     if (state === 'looking' || state === 'read-only') return hasQuorum ? 'cut-off' : 'no-leader'
@@ -76,7 +75,7 @@ export function presentOf({ at, hasQuorum, members }: Observation, hosts: readon
     if (
       host?.hostname === null &&
       host.process !== 'absent' &&
-      host.problems.some((problem) => NO_ANSWER.test(problem))
+      problemsOf(host).some(({ kind }) => kind === 'no-answer')
     ) {
       return 'dark'
     }

@@ -150,3 +150,13 @@ test.each([
   const { findings } = await collected(QUIET, SECOND_DOWN, { problems: [`the logs were not read to the end: ${why}`] })
   expect(findings.find(({ code }) => code === 'diagnose.not-collected')!.remedy).toMatch(remedy)
 })
+
+test('the stored cause of a problem decides, whatever its wording, and stays out of the result', async () => {
+  const problems = ['reworded', 'no log was found']
+  const problemCauses = [{ kind: 'no-answer', execFailed: true }, { kind: 'denied' }]
+  const member = { hostname: null, process: 'unknown', answered: false, problems, problemCauses }
+  const { present, findings, collections } = await collected(QUIET, SECOND_DOWN, member)
+  expect(present!.members[1]!.condition).toBe('dark')
+  expect(findings.find(({ message }) => message.endsWith('no log was found'))!.remedy).toMatch(/^Pass --sudo/)
+  expect(collections![0]!.members[1]).not.toHaveProperty('problemCauses')
+})

@@ -1,4 +1,5 @@
 /* The format of a diagnostic bundle (docs/formats.md). Collected data is always diagnosed from a bundle. */
+
 import { lstatSync } from 'node:fs'
 import { join } from 'node:path'
 import { attempt, ZkopsError } from '../../../support/errors.ts'
@@ -8,6 +9,7 @@ import { LIMITS, readBounded, readTextFile, type SizeLimit } from '../../../supp
 import type { HealthStatus } from '../../health/judge.ts'
 import { BUNDLE_MANIFEST } from '../inputs.ts'
 import type { ObservedState } from '../present.ts'
+import type { StoredMember } from './problems.ts'
 import type { CollectedMember, Collection } from './result.ts'
 
 export const BUNDLE_VERSION = 1
@@ -27,6 +29,7 @@ export interface Manifest extends Collection {
   readonly zkopsBundle: typeof BUNDLE_VERSION
   /** The release in the inventory. */
   readonly zookeeper: string | null
+  readonly members: readonly StoredMember[]
   readonly health: SavedHealth
 }
 
@@ -143,6 +146,8 @@ const MEMBER = record({
     }),
   ),
   problems: list(text),
+  // A kind that a later release has added is accepted, and has no remedy.
+  problemCauses: optional(list(record({ kind: text, execFailed: optional(flag) }))),
 })
 const MEMBER_STATE = /^(?:leading|following|observing|standalone|read-only|looking|serving|unknown|down)$/
 const FIELDS: Readonly<Record<string, Check>> = {

@@ -37,7 +37,7 @@ export function openBundles(directories: readonly string[]): BundleEvidence {
       ensemble,
       collectedAt,
       since,
-      members,
+      members: members.map(({ problemCauses: _causes, ...member }) => member),
     })),
     origins: new Map(bundles.flatMap(originsOf)),
     notes: (logs) => bundles.flatMap((bundle) => collectionNotes(bundle, new Set(logs.map(({ file }) => file)))),

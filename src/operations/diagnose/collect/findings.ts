@@ -1,4 +1,5 @@
 import { type FindingCatalogue, findingFactory } from '../../../support/finding.ts'
+import type { CollectionProblem } from './problems.ts'
 
 export const COLLECT_FINDINGS = {
   'diagnose.client-port': {
@@ -45,4 +46,4 @@ export const COLLECT_FINDINGS = {
 export const collectFinding = findingFactory(COLLECT_FINDINGS)
 
 /** The problem that a bundle stores for a peer whose host the command was not asked to reach. */
-export const ON_ANOTHER_HOST = 'it is on another host'
+export const ON_ANOTHER_HOST: CollectionProblem = { kind: 'other-host', message: 'it is on another host' }

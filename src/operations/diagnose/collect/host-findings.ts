@@ -20,52 +20,53 @@ import { areServing } from '../present.ts'
 import { listText, secondsText } from '../problem.ts'
 import type { DiagnosisFinding, Present } from '../result.ts'
 import { type Bundle, contentOf, listingOf, type MemberFile } from './bundle.ts'
-import { collectFinding, ON_ANOTHER_HOST } from './findings.ts'
+import { collectFinding } from './findings.ts'
 import { unrecognizedLogs } from './own-records.ts'
+import { type ProblemKind, problemsOf } from './problems.ts'
 import type { CollectedMember } from './result.ts'
 
 const knownFinding = findingFactory({ ...DATA_FINDINGS, ...SERVER_LOG_FINDINGS })
 
-const REMEDIES: readonly (readonly [problem: RegExp, remedy: string])[] = [
+const REMEDIES: ReadonlyMap<ProblemKind, string> = new Map([
   [
-    /^no log was found/,
+    'no-log',
     "Set logs in the inventory (zkops help collect), or pass an earlier --since. Debian's package logs nothing until slf4j-log4j12.jar and log4j-1.2.jar are in the CLASSPATH of conf/environment.",
   ],
-  [/^no log record/, 'Check what this source contains, and set logs in the inventory (zkops help collect).'],
-  [/^no configuration|does not exist$|^exec and config/, 'Check exec and config of this server in the inventory.'],
+  ['no-record', 'Check what this source contains, and set logs in the inventory (zkops help collect).'],
+  ['wrong-config', 'Check exec and config of this server in the inventory.'],
   [
-    /^cannot read .*denied$/,
+    'denied',
     'Pass --sudo. In zkops.yaml, use an exec that can read the files, such as "ssh {host} sudo -n sh -c {command}".',
   ],
-  [/cannot write its log$/, 'Free space on that disk. Faults since it filled up were not logged.'],
-  [/cannot write to it$/, "Make the server's user the owner of the file. The server opens it at its next start."],
-  [/^the inventory has no exec/, 'Set exec for this server in the inventory.'],
-  [/Forbidden/, POD_PERMISSIONS],
-  [/quoting/, 'For ssh, use "exec: ssh {host}" or "exec: ssh {host} sudo -n sh -c {command}".'],
-  [/^the logs were not.*(did not finish|output exceeds)|40 files/, 'Pass a later --since, or a longer --timeout.'],
-  [/^the logs were not/, 'Collect again: the connection broke, or the container exited meanwhile.'],
-]
+  ['log-disk-full', 'Free space on that disk. Faults since it filled up were not logged.'],
+  ['log-owner', "Make the server's user the owner of the file. The server opens it at its next start."],
+  ['no-exec', 'Set exec for this server in the inventory.'],
+  ['forbidden', POD_PERMISSIONS],
+  ['quoting', 'For ssh, use "exec: ssh {host}" or "exec: ssh {host} sudo -n sh -c {command}".'],
+  ['log-limit', 'Pass a later --since, or a longer --timeout.'],
+  ['log-cut-off', 'Collect again: the connection broke, or the container exited meanwhile.'],
+])
 
 /** Reports what the bundle lacks, and how its times were corrected. */
 export function collectionNotes(bundle: Bundle, recognized: ReadonlySet<string>): readonly DiagnosisFinding[] {
   const { members, directory } = bundle
   return members.flatMap((collected): DiagnosisFinding[] => {
     const { id, host, logs, clockOffsetMs, platform } = collected
-    const problems = [...collected.problems, ...unrecognizedLogs(bundle, collected, recognized)]
+    const problems = [...problemsOf(collected), ...unrecognizedLogs(bundle, collected, recognized)]
     const name = `server ${id} (${host})`
     const member = String(id)
     // diagnose.not-running already says why a stopped container cannot be entered.
     const notes = problems.map((problem) => {
-      const message = `the evidence of ${name} is incomplete: ${problem}`
-      if (problem === ON_ANOTHER_HOST) {
+      const message = `the evidence of ${name} is incomplete: ${problem.message}`
+      if (problem.kind === 'other-host') {
         const remedy = `Run: zkops diagnose --connect ${quoted(`ssh://${host}`)} --sudo`
         return collectFinding('diagnose.not-collected', collected.answered ? 'info' : 'warning', message, {
           member,
           remedy,
         })
       }
-      const severity = platform?.state === 'down' && problem.startsWith('exec') ? 'info' : 'warning'
-      const remedy = REMEDIES.find(([pattern]) => pattern.test(problem))?.[1] ?? platform?.remedy
+      const severity = platform?.state === 'down' && problem.execFailed ? 'info' : 'warning'
+      const remedy = REMEDIES.get(problem.kind) ?? platform?.remedy
       return collectFinding('diagnose.not-collected', severity, message, { member, remedy })
     })
     if (clockOffsetMs) {

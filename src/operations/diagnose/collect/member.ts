@@ -1,4 +1,5 @@
 /* Collects one member's data into its bundle directory. No data returned by the member determines a local path. */
+
 import type { TargetServer } from '../../../config/inventory/target.ts'
 import { isLocalHost } from '../../../ensemble/member-host.ts'
 import { systemProperties } from '../../../ensemble/survey/flags.ts'
@@ -9,17 +10,19 @@ import { lastLines } from '../../../net/remote/run.ts'
 import { copyOf, MEMBER_FILES, memberDirectory } from './bundle.ts'
 import { logZone } from './clocks.ts'
 import { type Excerpt, excerptsOf } from './excerpt.ts'
+import { deniedProblem, readProblem, surveyProblem } from './failures.ts'
 import { accessFindings } from './host-findings.ts'
+import { type CollectionProblem, type StoredMember, storedProblems } from './problems.ts'
 import { type LogRequest, NO_LOGS, readLogs } from './read-logs.ts'
 import { commandSecrets, knownSecrets } from './redact.ts'
-import type { CollectedDirectory, CollectedDisk, CollectedFile, CollectedLog, CollectedMember } from './result.ts'
+import type { CollectedDirectory, CollectedDisk, CollectedFile, CollectedLog } from './result.ts'
 import type { BundleWriter } from './writer.ts'
 
 export interface SurveyedMember {
   readonly server: TargetServer
   /** Undefined if the member's host was not reached. */
   readonly survey: Survey | undefined
-  readonly problem: string | undefined
+  readonly problem: CollectionProblem | undefined
   /** Whether the host is local or has an `exec` command, so that its logs can be read. */
   readonly hasAccess: boolean
 }
@@ -29,13 +32,15 @@ export interface MemberRequest extends LogRequest {
 }
 
 const MAX_NUMBER_BYTES = 64
+const NO_EXEC: CollectionProblem = { kind: 'no-exec', message: 'the inventory has no exec' }
+const NO_LOG: CollectionProblem = { kind: 'no-log', message: 'no log was found' }
 
 export function canCollect({ exec, host }: TargetServer): boolean {
   return exec !== null || isLocalHost(host)
 }
 
 export async function surveyMember(server: TargetServer, limits: Limits): Promise<SurveyedMember> {
-  if (!canCollect(server)) return { server, survey: undefined, problem: 'the inventory has no exec', hasAccess: false }
+  if (!canCollect(server)) return { server, survey: undefined, problem: NO_EXEC, hasAccess: false }
   const { survey, failure } = await surveyHost(server, {
     ...limits,
     diagnosis: true,
@@ -43,7 +48,7 @@ export async function surveyMember(server: TargetServer, limits: Limits): Promis
     port: server.ports.client ?? server.ports.secure,
     name: 'exec',
   })
-  return { server, survey, problem: failure?.message, hasAccess: true }
+  return { server, survey, problem: failure && surveyProblem(failure), hasAccess: true }
 }
 
 /** Two inventory entries that point to the same server must not be mistaken for two servers with the same id. */
@@ -52,7 +57,8 @@ export function rejectDuplicateServer(own: SurveyedMember, all: readonly Surveye
   const owner = sharing.find(({ server, survey }) => survey?.files.myid?.content.trim() === String(server.id))
   const { server } = owner ?? sharing[0] ?? own
   if (server === own.server) return own
-  const problem = `exec and config lead to the same server as those of server ${server.id}`
+  const message = `exec and config lead to the same server as those of server ${server.id}`
+  const problem: CollectionProblem = { kind: 'wrong-config', execFailed: true, message }
   return { server: own.server, survey: undefined, problem, hasAccess: false }
 }
 
@@ -65,7 +71,7 @@ export function secretsOf({ server, survey }: SurveyedMember): readonly string[]
 export async function collectMember(
   { server, survey, problem, hasAccess }: SurveyedMember,
   request: MemberRequest,
-): Promise<Omit<CollectedMember, 'answered' | 'clockOffsetMs'>> {
+): Promise<Omit<StoredMember, 'answered' | 'clockOffsetMs'>> {
   const { id, host } = server
   const { writer } = request
   const raw = hasAccess ? await readLogs(server, survey, request) : NO_LOGS
@@ -82,7 +88,7 @@ export async function collectMember(
   const problems = [
     ...(problem === undefined ? [] : [problem]),
     ...raw.problems,
-    ...(survey === undefined || raw.isFound || raw.problems.length > 0 ? [] : ['no log was found']),
+    ...(survey === undefined || raw.isFound || raw.problems.length > 0 ? [] : [NO_LOG]),
     ...(survey === undefined || problem !== undefined ? [] : unreadFiles(survey)),
   ]
   return {
@@ -98,7 +104,7 @@ export async function collectMember(
     stalePidFile: pidFile?.names === 'other' ? pidFile.path : undefined,
     files: survey === undefined ? [] : writeFiles(writer, id, survey),
     logs: writeLogs(writer, id, excerpts),
-    problems,
+    ...storedProblems(problems),
   }
 }
 
@@ -120,14 +126,16 @@ export function zoneOf(survey: Survey, nowMs: number): string | null {
   return logZone(jvmZones, survey.logging.zoneNames, survey.logging.utcOffset, nowMs)
 }
 
-function unreadFiles({ files }: Survey): readonly string[] {
-  if (files.config === undefined) return ['no configuration was found']
-  if (files.config.status === 'missing') return [`${files.config.path} does not exist`]
+function unreadFiles({ files }: Survey): readonly CollectionProblem[] {
+  if (files.config === undefined) return [{ kind: 'wrong-config', message: 'no configuration was found' }]
+  if (files.config.status === 'missing') {
+    return [{ kind: 'wrong-config', message: `${files.config.path} does not exist` }]
+  }
   const wanted = MEMBER_FILES.flatMap((kind) => files[kind] ?? [])
   const denied = wanted.filter(({ status }) => status === 'denied').map(({ path }) => path)
   return [
-    ...(denied.length === 0 ? [] : [`cannot read ${denied.join(', ')}: permission denied`]),
-    ...wanted.flatMap(({ path, error }) => (error === undefined ? [] : [`cannot read ${path}: ${lastLines(error)}`])),
+    ...(denied.length === 0 ? [] : [deniedProblem(denied.join(', '))]),
+    ...wanted.flatMap(({ path, error }) => (error === undefined ? [] : [readProblem(path, lastLines(error))])),
   ]
 }
 

@@ -7,6 +7,7 @@ import { isFrame, isServerText, levelOf } from '../../../serverlog/record.ts'
 import { QUIET_SERVER } from '../../../serverlog/rules/routine.ts'
 import { withoutPid } from '../../../serverlog/scanner.ts'
 import type { Bundle } from './bundle.ts'
+import type { CollectionProblem } from './problems.ts'
 import type { CollectedMember } from './result.ts'
 
 /** The console output of a server that dies before its first record, or that logs to another file. */
@@ -43,7 +44,7 @@ export function unrecognizedLogs(
   { directory }: Bundle,
   { logs }: CollectedMember,
   recognized: ReadonlySet<string>,
-): readonly string[] {
+): readonly CollectionProblem[] {
   const hasRecord = (file: string): boolean =>
     recognized.has(file) ||
     readFileSync(file, 'latin1')
@@ -56,5 +57,8 @@ export function unrecognizedLogs(
   // If the server has a separate log, a file with redirected output often contains only JVM notices.
   return withoutRecords
     .filter(({ source }) => !source.startsWith('/') || withoutRecords.length === logs.length)
-    .map(({ source }) => `no log record was recognized in ${source.startsWith('/') ? '' : 'the output of '}${source}`)
+    .map(({ source }) => ({
+      kind: 'no-record',
+      message: `no log record was recognized in ${source.startsWith('/') ? '' : 'the output of '}${source}`,
+    }))
 }

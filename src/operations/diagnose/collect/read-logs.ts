@@ -8,6 +8,7 @@
  *   access UID MODE MODIFIED FREE_KIB PATH          a file that a server would append to
  *   exists SOURCE                                   a log that has content, perhaps only from before the period
  */
+
 import { posix } from 'node:path'
 import type { TargetServer } from '../../../config/inventory/target.ts'
 import type { Survey } from '../../../ensemble/survey/model.ts'
@@ -16,8 +17,10 @@ import { capture, type Limits } from '../../../net/remote/capture.ts'
 import type { Section } from '../../../net/remote/frame.ts'
 import { lastLines } from '../../../net/remote/run.ts'
 import { packagedScript, runScript } from '../../../net/remote/script.ts'
+import { cutOffProblem, deniedProblem, outputKind, readProblem } from './failures.ts'
 import { certainSources, logSources, NOT_SERVER_LOGS } from './log-sources.ts'
 import { ownRecords } from './own-records.ts'
+import type { CollectionProblem } from './problems.ts'
 
 export interface RawLog {
   /** The path on the member, or the command that printed it. */
@@ -34,9 +37,9 @@ export interface RawLog {
 
 export interface RawLogs {
   readonly logs: readonly RawLog[]
-  readonly problems: readonly string[]
+  readonly problems: readonly CollectionProblem[]
   /** Problems with sources that may not contain a log. Omitted if the search found a running server's log. */
-  readonly hidden?: readonly string[]
+  readonly hidden?: readonly CollectionProblem[]
   /** Whether a log exists, even if it has nothing from the period. */
   readonly isFound: boolean
 }
@@ -60,10 +63,10 @@ const NO_CONTAINER = /not found|no such container|is waiting to start|does not h
 /** journalctl prints the second message if no unit matches a pattern. */
 export const NO_JOURNAL = /No journal files were found|filter for units: No data available/
 export const JOURNAL_DENIED = /insufficient permissions|not seeing messages from other users|permission denied/i
-export const UNREAD: Readonly<Record<string, (path: string) => string>> = {
-  denied: (path) => `cannot read ${path}: permission denied`,
-  packed: (path) => `cannot read ${path}: the member has no program to decompress it`,
-  omitted: (path) => `${path} and older logs were not read: the limit is 40 files`,
+export const UNREAD: Readonly<Record<string, (path: string) => CollectionProblem>> = {
+  denied: deniedProblem,
+  packed: (path) => ({ kind: 'other', message: `cannot read ${path}: the member has no program to decompress it` }),
+  omitted: (path) => ({ kind: 'log-limit', message: `${path} and older logs were not read: the limit is 40 files` }),
 }
 
 /** `survey` is undefined if `exec` failed, as it does for a container that is not running. */
@@ -79,12 +82,13 @@ export async function readLogs(
     ...(survey === undefined ? [] : [readOnHost(server, survey, request)]),
     ...(container ? containerLogs(container, isUp ? sinceSeconds : undefined) : []).map(
       async ({ source, name, command }): Promise<RawLogs> => {
-        const { text, problem } = await capture(command, request, request.logBytes)
+        const { text, problem, timedOut } = await capture(command, request, request.logBytes)
         if (problem === undefined) {
           return { logs: [rawLog(source, name, text, request.logBytes, undefined)], problems: [], isFound: true }
         }
         const isExpected = (survey === undefined || source.endsWith('--previous')) && NO_CONTAINER.test(problem)
-        return isExpected ? NO_LOGS : { ...NO_LOGS, problems: [problem] }
+        if (isExpected) return NO_LOGS
+        return { ...NO_LOGS, problems: [{ kind: timedOut ? 'no-answer' : outputKind(problem), message: problem }] }
       },
     ),
   ])
@@ -95,11 +99,9 @@ export async function readLogs(
   // The search also covers paths that this server does not use. Skip their problems if it is up and has a current log.
   const isFound = parts.some((part) => part.isFound)
   const isNeeded = !isUp || logs.length === 0 || server.logs != null
-  return {
-    logs,
-    problems: [...new Set(parts.flatMap(({ problems, hidden = [] }) => [...problems, ...(isNeeded ? hidden : [])]))],
-    isFound,
-  }
+  const reported = parts.flatMap(({ problems, hidden = [] }) => (isNeeded ? [...problems, ...hidden] : problems))
+  const distinct = new Map(reported.map((problem) => [problem.message, problem]))
+  return { logs, problems: [...distinct.values()], isFound }
 }
 
 async function readOnHost(server: TargetServer, survey: Survey, request: LogRequest): Promise<RawLogs> {
@@ -121,10 +123,10 @@ async function readOnHost(server: TargetServer, survey: Survey, request: LogRequ
   const unread = sections.flatMap(({ kind, detail }) => (Object.hasOwn(UNREAD, kind) ? UNREAD[kind]!(detail) : []))
   const failed = sections.flatMap((section) =>
     logOf(section).flatMap(({ source }) =>
-      section.error ? `cannot read all of ${source}: ${lastLines(section.error)}` : [],
+      section.error ? readProblem(`all of ${source}`, lastLines(section.error)) : [],
     ),
   )
-  const cutShort = failure === undefined ? [] : [`the logs were not read to the end: ${failure.message}`]
+  const cutShort = failure === undefined ? [] : [cutOffProblem(failure)]
   return {
     logs,
     problems: [...unread, ...failed, ...cutShort, ...unwritableLogs(sections, survey, isOwn)],
@@ -134,11 +136,11 @@ async function readOnHost(server: TargetServer, survey: Survey, request: LogRequ
 }
 
 /** Explains why a source that appears empty may have content. */
-function hiddenSource({ kind, detail, error = '' }: Section): readonly string[] {
-  if (kind === 'closed') return HOME.test(detail) ? [] : [UNREAD.denied!(detail)]
+function hiddenSource({ kind, detail, error = '' }: Section): readonly CollectionProblem[] {
+  if (kind === 'closed') return HOME.test(detail) ? [] : [deniedProblem(detail)]
   if (kind !== 'empty' || error === '' || (NO_JOURNAL.test(error) && !JOURNAL_DENIED.test(error))) return []
   const source = `the journal of ${detail}`
-  return [JOURNAL_DENIED.test(error) ? UNREAD.denied!(source) : `cannot read ${source}: ${lastLines(error)}`]
+  return [JOURNAL_DENIED.test(error) ? deniedProblem(source) : readProblem(source, lastLines(error))]
 }
 
 function logOf({ kind, detail, body }: Section): readonly RawLog[] {
@@ -163,14 +165,19 @@ function unwritableLogs(
   sections: readonly Section[],
   survey: Survey,
   isOwn: (path: string) => boolean,
-): readonly string[] {
+): readonly CollectionProblem[] {
   const { process, launchers } = survey
   const user = process?.uid ?? survey.user?.uid ?? 0
-  return sections.flatMap(({ kind, detail }) => {
+  return sections.flatMap(({ kind, detail }): CollectionProblem[] => {
     const [, uid, mode, modified, free, path] = (kind === 'access' && ACCESS.exec(detail)) || []
     if (path === undefined || !isOwn(path)) return []
     if (Number(free) < FULL_KIB) {
-      return [`the disk of ${posix.dirname(path)} is full, so the server cannot write its log`]
+      return [
+        {
+          kind: 'log-disk-full',
+          message: `the disk of ${posix.dirname(path)} is full, so the server cannot write its log`,
+        },
+      ]
     }
     const isShared = (Number.parseInt(mode!, 8) & 0o022) !== 0
     // A supervisor that runs as root may write the file on behalf of the server.
@@ -178,6 +185,11 @@ function unwritableLogs(
       1000 * Number(modified) >= (process?.startedAtMs ?? Number.POSITIVE_INFINITY) ||
       launchers.some(({ content }) => content.includes(`:${path}`))
     if (user === 0 || Number(uid) === user || isShared || isWritten) return []
-    return [`${path} belongs to the user id ${uid}, so the server (user id ${user}) cannot write to it`]
+    return [
+      {
+        kind: 'log-owner',
+        message: `${path} belongs to the user id ${uid}, so the server (user id ${user}) cannot write to it`,
+      },
+    ]
   })
 }

@@ -82,7 +82,7 @@ async function listFiles(
   const { sections, failure } = await runScript(executor, packagedScript('log-stream'), { signal, args, name: 'exec' })
   if (failure !== undefined) throw failure
   const files = sections.flatMap(({ kind, detail }): LogFile[] => {
-    if (Object.hasOwn(UNREAD, kind)) onProblem(UNREAD[kind]!(detail))
+    if (Object.hasOwn(UNREAD, kind)) onProblem(UNREAD[kind]!(detail).message)
     const [, size, modified, head = '', path] = (kind === 'file' && /^(\d+) (\d+) x(\w*) (.*)/.exec(detail)) || []
     if (path === undefined) return []
     return [

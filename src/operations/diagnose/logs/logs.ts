@@ -43,7 +43,7 @@ export async function streamLogs(options: LogsOptions): Promise<void> {
     // The platform has the log of a container that does not run.
     const isReadable = hasAccess && (survey !== undefined || containerOf(server) !== undefined)
     if (isReadable) logs.set(server.id, memberLog(member, { ...options, secrets, onProblem: problemOf(server.id) }))
-    else problemOf(server.id)(problem ?? 'the host was not reached')
+    else problemOf(server.id)(problem?.message ?? 'the host was not reached')
   }
   if (logs.size === 0) throw new ZkopsError('server.refused', 'cannot reach the host of any member')
   let count = 0
