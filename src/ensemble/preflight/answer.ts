@@ -5,6 +5,7 @@ import { type Refusal, refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
 import { groupBy } from '../../support/group.ts'
 import { nameList } from '../network/model.ts'
+import { type Remedy, remedyText } from '../remedies.ts'
 import type { UnsafeStop } from '../stop/verdict.ts'
 
 /** The preflight checks, each worded as the statement that holds if the check passes. */
@@ -48,6 +49,8 @@ export interface FaultOutcome {
   readonly fault: Fault
   readonly problem: string
   readonly remedy: string
+  /** The same remedy, for a caller that completes its command with a target. */
+  readonly liveRemedy?: Exclude<Remedy, string>
   /** The member would still start as a member of an ensemble. */
   readonly starts?: boolean
   /** The fault is that the running server must not be stopped. The remedy then ends with a command. */
@@ -85,12 +88,10 @@ export function passIfExamined(items: readonly CheckItem[], warning?: string): O
 
 export const unknown = (why: string): Outcome => ({ answer: 'unknown', why })
 
-export const no = (fault: Fault, problem: string, remedy: string): FaultOutcome => ({
-  answer: 'no',
-  fault,
-  problem,
-  remedy,
-})
+export function no(fault: Fault, problem: string, remedy: Remedy): FaultOutcome {
+  const outcome: FaultOutcome = { answer: 'no', fault, problem, remedy: remedyText(remedy) }
+  return typeof remedy === 'string' ? outcome : { ...outcome, liveRemedy: remedy }
+}
 
 /** The refusal for the first fault that is neither tolerated nor accepted. A server that must not stop comes first. */
 export function firstRefusal(answers: readonly Answer[], accept: readonly string[]): Refusal | null {

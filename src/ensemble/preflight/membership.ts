@@ -1,4 +1,5 @@
 /* Whether a member would start with the expected membership. The network probes check its addresses. Pure. */
+
 import { isQuorum, votersOf } from '../../config/ensemble.ts'
 import { isOn } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
@@ -7,6 +8,7 @@ import { findSplitBrain } from '../../quorum/rolling-change.ts'
 import { isCode } from '../../support/errors.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { nameList } from '../network/model.ts'
+import type { Remedy } from '../remedies.ts'
 import { checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
 import type { MemberEvidence } from './judge.ts'
 import type { NextStart } from './next-start.ts'
@@ -51,7 +53,8 @@ export function judgeMembership({ id, answer, expected, release }: MembershipEvi
   const problem = `${file} of server ${id} lists ${change}`
   const starts = !isQuorum(list, new Set([BigInt(id)]))
   if (!adoptsMembership(next, expected, release)) {
-    const remedy = 'Restore the list, or deploy the same list on all members and roll it out with "zkops roll restart"'
+    const remedy: Remedy = ({ live }) =>
+      `Restore the list, or deploy the same list on all members and roll it out with "${live('roll restart')}"`
     return { ...no('membership', problem, remedy), starts }
   }
   try {

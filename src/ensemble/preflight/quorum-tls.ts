@@ -1,6 +1,8 @@
 /* Whether quorum TLS handshakes succeed in every state that a change passes through. Pure. */
+
 import { type HandshakeFault, judgeHandshakes } from '../network/handshakes.ts'
 import type { QuorumTls } from '../network/quorum-tls.ts'
+import type { Remedy } from '../remedies.ts'
 import { type Answer, no, type Outcome, passIfExamined } from './answer.ts'
 
 export interface Restart {
@@ -56,11 +58,12 @@ export function judgeQuorumTls(evidence: readonly QuorumTls[], restarts: readonl
   const persistent = faults.find(({ repairedByRestart }) => !repairedByRestart)
   const { member, message } = persistent ?? faults[0]!
   const isRepairedByOneRestart = faultsOfStep({ id: member, leads: true, serving: true }, []).length === 0
-  const remedy =
+  const remedy: Remedy =
     persistent !== undefined
       ? (persistent.remedy ?? `Correct the stores or settings of server ${member}`)
       : isRepairedByOneRestart
-        ? `Its files on disk are valid, so restart server ${member} first with "zkops roll restart --member ${member}"`
+        ? ({ live }) =>
+            `Its files on disk are valid, so restart server ${member} first with "${live('roll restart')} --member ${member}"`
         : 'The files on disk are valid, so restarting all members repairs this, but clients wait until a quorum has been restarted'
   const answers = [answerFor(member, no('quorum-tls', message, remedy))]
   return { answers, repairNeedsOutage: persistent === undefined && !isRepairedByOneRestart }

@@ -9,9 +9,6 @@ import { diffRemedy } from '../host-remedies.ts'
 import { memberRule, namesOf, type Rule, rule } from '../rule.ts'
 import { isEditedSince } from '../view.ts'
 
-/** The preflight names this command without a target. */
-const RESTART = 'zkops roll restart'
-
 const applyFile = ({ restart }: Commands): string => `Run "${restart}" off-peak, or restore the previous file.`
 
 const PROPOSAL_GRACE_MS = 5 * 60_000
@@ -36,13 +33,13 @@ export const NEXT_START_RULES: readonly Rule[] = [
       for (const member of members) {
         for (const one of answersOf(member)) {
           if (one.answer !== 'no') continue
-          const { fault, problem: message, remedy, starts, stop } = one
+          const { fault, problem: message, remedy, liveRemedy, starts, stop } = one
           if (stop === undefined) {
             yield {
               member,
               severity: starts ? 'warning' : 'error',
               message,
-              remedy: ({ live }) => `${remedy.replace(RESTART, () => live('roll restart'))}.`,
+              remedy: (commands) => `${liveRemedy?.(commands) ?? remedy}.`,
               evidence: { fault },
             }
           } else {
