@@ -130,9 +130,6 @@ type PlanParts<Base extends PlanBase> = Omit<Plan<Base>, 'id' | 'steps'> & {
   readonly steps: readonly Omit<PlanStep, 'n'>[]
 }
 
-/** Returns a plan's `undo` if it is a command, or null if it is a description. Journals store nothing else about it. */
-export const undoCommand = (undo: string): string | null => (undo.startsWith('zkops ') ? undo : null)
-
 export function makePlan<Base extends PlanBase>({ kind, base, steps, loses, undo }: PlanParts<Base>): Plan<Base> {
   const numbered = steps.map((step, i) => ({ n: i + 1, ...step }))
   const parts = { kind, base, steps: numbered, loses, undo }

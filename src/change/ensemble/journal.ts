@@ -3,7 +3,7 @@
  *
  *     zkops/journals/<time>-<kind>-<8 hex>.jsonl in XDG_STATE_HOME, mode 0600
  *     line 1 => {"zkopsJournal":1,"id","kind","ensemble","members":["host:port"],"inventory","route",
- *                "flags","startedAt","by","plan","data"}
+ *                "flags","hasUndoCommand","startedAt","by","plan","data"}
  *     then   => {"at","event":"begin|done|failed|note","step","detail","evidence"}
  *             | {"at","event":"resume","by"} | {"at","event":"end","outcome","detail"}
  *
@@ -55,6 +55,8 @@ export interface Journal<Kind extends string = string, Base extends PlanBase = P
   readonly kind: Kind
   /** The target and login flags of the command that started the change. Journals of earlier releases lack them. */
   readonly flags?: string
+  /** The plan's `undo` is a command, not a description. Journals of earlier releases lack this. */
+  readonly hasUndoCommand?: boolean
   readonly startedAt: string
   readonly by: JournalAuthor
   /** In JSON form, with 64-bit values as `0x…` strings. */
@@ -65,7 +67,10 @@ export interface Journal<Kind extends string = string, Base extends PlanBase = P
   readonly entries: readonly JournalEntry[]
 }
 
-export type NewJournal<J extends Journal> = Pick<J, keyof EnsembleName | 'kind' | 'flags' | 'data'> & {
+export type NewJournal<J extends Journal> = Pick<
+  J,
+  keyof EnsembleName | 'kind' | 'flags' | 'hasUndoCommand' | 'data'
+> & {
   readonly plan: Plan
 }
 

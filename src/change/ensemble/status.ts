@@ -2,13 +2,13 @@
 
 import { ensembleName } from '../../ensemble/identity.ts'
 import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
-import { type Check, undoCommand } from '../../support/change.ts'
+import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { type JournalOptions, journalsOf, unfinishedChange, unreadableJournalFindings } from './find.ts'
 import { isInProgress, type Journal, type JournalOutcome, progressOf, resumeJournal } from './journal.ts'
-import { flagsOf, runningRefusal } from './unfinished.ts'
+import { flagsOf, recordsUndoCommand, runningRefusal } from './unfinished.ts'
 
 export interface StepStatus {
   readonly n: Count
@@ -126,5 +126,10 @@ export async function abortChange<J extends Journal>(
   const { undo } = journal.plan
   const isCleanedUp = (n: number): boolean => verified !== undefined && journal.plan.steps[n - 1]?.action !== 'reconfig'
   const hasStarted = ![...done, openStep ?? []].flat().every(isCleanedUp)
-  return { ensemble, change, undo: hasStarted ? undoCommand(undo) : null, ...(verified && { verified }) }
+  return {
+    ensemble,
+    change,
+    undo: hasStarted && recordsUndoCommand(journal) ? undo : null,
+    ...(verified && { verified }),
+  }
 }

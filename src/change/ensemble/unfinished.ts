@@ -60,3 +60,8 @@ export function flagsOf({ flags, kind, plan }: Journal, fallback: string): strin
     (kind === 'reconfig' ? / --(inventory|ensemble|connect|config) .*/.exec(plan.undo)?.[0] : undefined) ?? fallback
   )
 }
+
+/** In the journals of earlier releases, a command is recognized by the name of the program. */
+export function recordsUndoCommand({ hasUndoCommand, plan }: Journal): boolean {
+  return hasUndoCommand ?? plan.undo.startsWith('zkops ')
+}

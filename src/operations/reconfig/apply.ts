@@ -80,6 +80,7 @@ export function applyReconfig(work: ReconfigWork): Promise<Applied> {
       kind: 'reconfig',
       ...ensembleName(seen.target, seen.sessions.addresses),
       flags: portableFlags(seen.target.flags),
+      hasUndoCommand: true,
       plan,
       data,
     },

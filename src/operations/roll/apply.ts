@@ -34,13 +34,13 @@ import { hasQuorumWithout, type RollMember, type RollView } from '../../change/r
 import { ensembleName } from '../../ensemble/identity.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { maintenanceOf } from '../../ensemble/state/silence.ts'
-import { undoCommand } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { secondsText } from '../../support/duration.ts'
 import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { requirePaths } from './paths.ts'
 import { requirePreflight, surveyMembers } from './preflight.ts'
 import { type Attempt, checksAfterStop, handleFailure, restartMember, type Step } from './step.ts'
+import { hasUndoCommand } from './undo.ts'
 import { verifyRoll } from './verify.ts'
 import type { RollApplied, RolledMember, RollJournal, RollStep, RollWork } from './work.ts'
 
@@ -54,7 +54,14 @@ export function applyRoll(work: RollWork): Promise<RollApplied> {
   const { steps, settleMs, waitMs, bootMs, exec = null, to = null, accept, rollback } = work
   const data = { steps, settleMs, waitMs, bootMs, exec, to, accept, rollback, kind: kind.data ?? null }
   const change: OnlineChange<RollJournal> = {
-    head: { kind: 'roll', ...name, flags: portableFlags(work.found.target.flags), plan, data },
+    head: {
+      kind: 'roll',
+      ...name,
+      flags: portableFlags(work.found.target.flags),
+      hasUndoCommand: hasUndoCommand(work),
+      plan,
+      data,
+    },
     resumed: resumed && { journal: resumed, done: work.done, changed: true },
     signal,
     withLock: (run) => withOptionalLock({ connect: () => lockSession(work), kind: plan.kind, signal }, run),
@@ -154,7 +161,7 @@ async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<
         ? [...(await verifyRoll(work, rolled)), ...comparisonChecks(compared), lockCheck(lock)]
         : await checksAfterStop(work),
     journal: journal.file,
-    undo: undoCommand(work.plan.undo),
+    undo: hasUndoCommand(work) ? work.plan.undo : null,
     members: rolled,
     timing: { totalMs, waitedMs, waitedShare: totalMs === 0 ? 1 : Math.round((waitedMs / totalMs) * 1000) / 1000 },
     ...failure?.result,

@@ -20,12 +20,12 @@ import { actionMember, type RollMember, type RollView } from '../../change/resta
 import { CUT_OFF, CUT_OFF_HINT, isCutOff, RECOVER_HINT, unreachedVoters } from '../../ensemble/outage.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import type { Check, Stopped } from '../../support/change.ts'
-import { undoCommand } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { QUORUM_CHECK } from '../../support/plan-phrases.ts'
 import { requirePreflight, surveyMembers } from './preflight.ts'
 import { restartKind } from './restart.ts'
+import { hasUndoCommand } from './undo.ts'
 import type { Reversal, Rollback, RolledMember, RollWork } from './work.ts'
 
 export interface Attempt {
@@ -141,7 +141,7 @@ export async function handleFailure(
   if (reversal === undefined || !mayHelp) return stop(`${replaced}${resume}`)
   if (!work.rollback) {
     // The undo of a TLS roll cannot run while a member is down.
-    const canUndo = work.kind.kind !== 'roll tls' && undoCommand(work.plan.undo) !== null
+    const canUndo = work.kind.kind !== 'roll tls' && hasUndoCommand(work)
     return stop(
       `${replaced}${canUndo ? `To restore the old settings: ${work.plan.undo}` : `${reversal.manual} ${resume}`}`,
     )

@@ -73,6 +73,7 @@ export function upgradeKind(to: string, progress: Progress, recorded?: string): 
         data.refused,
       findings: [...required.findings, ...traps, ...unknown.findings, ...data.findings, ...oldFiles(runtimes)],
       undo,
+      isUndoManual: !isCommand,
       ...(sandbox === null ? {} : { begin: install }),
       phases: [
         {

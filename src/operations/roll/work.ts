@@ -70,6 +70,8 @@ export interface RollKind<K extends KindName = KindName> {
   readonly refused?: Refusal | null
   readonly findings?: readonly Finding[]
   readonly undo?: string
+  /** `undo` describes what to do, and cannot be run as a command. */
+  readonly isUndoManual?: boolean
   /** Called once, after confirmation and before the journal is created. */
   readonly begin?: () => Promise<void>
   /** Local steps after the last restart. One that fails does not stop the roll, so `checks` must report it. */

@@ -42,13 +42,13 @@ export async function enableKind(restarts: readonly Restart[], env: RollEnv, opt
   const downtime = warnings.some(({ code }) => code === 'reconfig.downtime')
   const data: EnableData = { ...base.data!, downtime, myid: myid.create ?? null }
   const restore = `before any membership change, restore each zoo.cfg from ${data.folder}/old and run zkops roll restart`
+  const command = undoOf(restarts, env.members.length, env.flags)
   return {
     ...extend(base, data, env, options.sessions),
     refused: myid.refused ?? base.refused ?? null,
     findings: [...warnings, ...(base.findings ?? [])],
-    undo: downtime
-      ? restore
-      : (undoOf(restarts, env.members.length, env.flags) ?? `${NOTHING_TO_UNDO}: no file changes`),
+    undo: downtime ? restore : (command ?? `${NOTHING_TO_UNDO}: no file changes`),
+    isUndoManual: downtime || command === undefined,
   }
 }
 
