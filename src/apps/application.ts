@@ -44,6 +44,7 @@ export function valueReader(source: TreeSource): ValueReader {
     pending.requests.push({ paths, visit })
     await pending.done
   }
+
   const all: ValueReader['all'] = async (paths) => {
     const values = new Array<Value>(paths.length)
     await each(paths, (value, index) => {

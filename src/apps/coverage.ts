@@ -18,12 +18,14 @@ export function covered(names: string): Coverage {
 
 /** The size of `{}`, which applications write for an empty value. */
 const EMPTY_BYTES = 2
+const MAX_EVIDENCE = 100
 
 /** Returns the relative paths of the children that are neither covered nor empty. Allocates only for those. */
 export function uncoveredIn(coverage: Coverage): (directory: TreeNode) => string[] {
   const byLength: { readonly name: string; readonly below: ((directory: TreeNode) => string[]) | undefined }[][] = []
   for (const [name, entry] of Object.entries(coverage)) {
-    ;(byLength[name.length] ??= []).push({ name, below: entry === true ? undefined : uncoveredIn(entry) })
+    byLength[name.length] ??= []
+    byLength[name.length]!.push({ name, below: entry === true ? undefined : uncoveredIn(entry) })
   }
   return (directory) => {
     const found: string[] = []
@@ -58,7 +60,7 @@ export function reportUncovered(applications: readonly Application[], report: Re
   })
   for (const [type, group] of groupBy(partial, ({ application }) => application.type)) {
     const { path } = group[0]!.application
-    const znodes = [...new Set(group.flatMap((one) => one.znodes))].sort()
+    const znodes = [...new Set(group.flatMap((uncovered) => uncovered.znodes))].sort()
     const others = group.length === 1 ? '' : ` and ${group.length - 1} more`
     const message = `znodes of ${type} at ${path}${others} were not checked: ${abbreviateList(znodes)}`
     const evidence = { count: group.length, znodes: znodes.slice(0, MAX_EVIDENCE) }
@@ -66,5 +68,3 @@ export function reportUncovered(applications: readonly Application[], report: Re
   }
   return new Set(partial.map(({ application }) => application))
 }
-
-const MAX_EVIDENCE = 100

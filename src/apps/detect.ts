@@ -98,15 +98,21 @@ export async function findAll(survey: Survey, report: Report): Promise<Detected>
     return found.map((application) => ({ command, application }))
   })
   const found = (await Promise.all(byKind)).flat()
-  const where = (test: (command: Kind) => boolean): readonly Application[] =>
+  const applicationsOf = (test: (command: Kind) => boolean): readonly Application[] =>
     found.filter(({ command }) => test(command)).map(({ application }) => application)
   const products = findProducts(survey)
-  const productOf = createOwnerLookup([...products, ...where((command) => MODULES[command].ownsRecipes === true)])
-  const yarnOf = createOwnerLookup(where((command) => command === 'yarn'))
-  const inspectable = found.filter(
-    ({ command, application: { path } }) =>
-      !isRecipe(command) || (productOf(path) ?? (command === 'elections' ? yarnOf(path) : undefined)) === undefined,
-  )
+  const productOf = createOwnerLookup([
+    ...products,
+    ...applicationsOf((command) => MODULES[command].ownsRecipes === true),
+  ])
+  const yarnOf = createOwnerLookup(applicationsOf((command) => command === 'yarn'))
+  const isInternalRecipe = ({ command, application: { path } }: DetectedApplication): boolean => {
+    if (!isRecipe(command)) return false
+    if (productOf(path) !== undefined) return true
+    return command === 'elections' && yarnOf(path) !== undefined
+  }
+
+  const inspectable = found.filter((detected) => !isInternalRecipe(detected))
   const listed = inspectable.filter(({ command }) => command !== 'locks').map(({ application }) => application)
   const ownerOf = createOwnerLookup([...products, ...listed])
   const groups = findGroups(survey).filter(({ path }) => ownerOf(path) === undefined)
@@ -144,7 +150,8 @@ function findGroups({ withSessions }: Survey): readonly Application[] {
   return withSessions.flatMap((directory) => {
     const isParty = directory.someChild(({ name }) => /^[0-9a-f]{32}__party__$/.test(name))
     if (!isParty && unknownWaitQueue(directory).length === 0) return []
-    const [kind, type] = isParty ? ['party', 'kazoo Party'] : ['sequence', 'probable election, lock or group']
+    const kind = isParty ? 'party' : 'sequence'
+    const type = isParty ? 'kazoo Party' : 'probable election, lock or group'
     return [{ ...wholeSubtree(kind, type, directory), running: true }]
   })
 }
@@ -170,7 +177,7 @@ function reportNotListed(report: Report, kind: string, found: readonly Applicati
   })
   for (const [type, group] of groupBy(hidden, ({ owner }) => owner.type)) {
     const { path, owner } = group[0]!
-    const others = new Set(group.map((one) => one.owner)).size - 1
+    const others = new Set(group.map((recipe) => recipe.owner)).size - 1
     const inside = `${type} at ${owner.path}${others === 0 ? '' : ` and ${others} more`}`
     const verb = group.length === 1 ? 'is' : 'are'
     const message = `${plural(group.length, kind.slice(0, -1))} inside ${inside} ${verb} not listed`

@@ -100,10 +100,14 @@ function electionAt(directory: TreeNode, contenders: readonly Contender[], type:
 function masterWorker(directory: TreeNode, isExplicitPath: boolean): Inspectable<Election> | undefined {
   const master = directory.child('master')
   const group = directory.child('workers')
-  if (group === undefined || (master !== undefined && master.session === null && !master.unreadable)) return undefined
+  if (group === undefined) return undefined
+  const hasPersistentMaster = master !== undefined && master.session === null && !master.unreadable
+  if (hasPersistentMaster) return undefined
+
   const workers = group.sortedChildren().filter(({ session, unreadable }) => session !== null || unreadable)
   const subtrees = directory.childrenNamed(['master', 'workers', 'tasks', 'assign'])
-  if (master === undefined && (workers.length === 0 || (subtrees.length === 1 && !isExplicitPath))) return undefined
+  const isAmbiguous = subtrees.length === 1 && !isExplicitPath
+  if (master === undefined && (workers.length === 0 || isAmbiguous)) return undefined
   return {
     kind: 'elections',
     path: directory.path,

@@ -1,7 +1,9 @@
 /*
- * The automatic failover of Hadoop's HDFS nameservices and YARN ResourceManagers, which share ActiveStandbyElector. The
- * winner creates the ephemeral lock, fences the node that the persistent breadcrumb names, writes its own data to the
- * breadcrumb, and only then becomes active.
+ * Finds the elections of Hadoop's ActiveStandbyElector, and reports which node is active.
+ *
+ * HDFS NameNodes and YARN ResourceManagers both use this elector for automatic failover. The winner creates the
+ * ephemeral lock and fences the node that the persistent breadcrumb names. It then writes its own data to the
+ * breadcrumb and becomes active, so a node counts as active only if both znodes name it.
  */
 
 import { isDeepStrictEqual } from 'node:util'
@@ -20,6 +22,8 @@ import type { Survey } from './survey.ts'
 
 export const LOCK = 'ActiveStandbyElectorLock'
 export const BREADCRUMB = 'ActiveBreadCrumb'
+/** The winner creates the lock and the breadcrumb. */
+const ZNODES_PER_ELECTION = 2
 
 type Owner = 'hdfs' | 'yarn'
 
@@ -43,12 +47,16 @@ async function findElectors(survey: Survey, owner: Owner, report: Report): Promi
       else if (defaultOwner === undefined) reportUnknown(elector.directory, report)
     }
     const { parent } = group[0]!.directory
-    if (parent === undefined || parent.path === '/' || group.some((one) => (one.owner ?? defaultOwner) !== owner)) {
-      continue
-    }
+    const isShared = group.some((elector) => (elector.owner ?? defaultOwner) !== owner)
+    if (parent === undefined || parent.path === '/' || isShared) continue
     // Next to an election, an empty directory that once had children is an election whose nodes resigned gracefully.
-    found.push(...[...parent.children()].filter((node) => isVacant(node) && (node.creates ?? 0) >= 2))
+    found.push(...[...parent.children()].filter((node) => isVacant(node) && (node.creates ?? 0) >= ZNODES_PER_ELECTION))
   }
+  return distinctNodes([...found, ...findUnmarked(survey, owner)])
+}
+
+/** The elections in the default parent that are vacant, or that use Curator's latch instead of the lock. */
+function findUnmarked(survey: Survey, owner: Owner): readonly TreeNode[] {
   const { root } = survey
   const inDefaultParent = [...survey.named(PARENTS[owner]), root].flatMap((node) => {
     if (node.name === PARENTS[owner]) return [...node.children()]
@@ -56,7 +64,7 @@ async function findElectors(survey: Survey, owner: Owner, report: Report): Promi
   })
   const isLatch = (node: TreeNode): boolean =>
     owner === 'yarn' && node.someChild(({ name }) => name.includes('-latch-'))
-  return distinctNodes([...found, ...inDefaultParent.filter((node) => isVacant(node) || isLatch(node))])
+  return inDefaultParent.filter((node) => isVacant(node) || isLatch(node))
 }
 
 function isVacant(node: TreeNode): boolean {
@@ -157,6 +165,7 @@ async function readNameservice(directory: TreeNode, context: Context): Promise<N
     const message = `${lock.namenodeId} holds the lock of ${name} but is not recorded as active`
     context.report.add('hdfs.in-transition', 'warning', message, { path })
   }
+
   const ids = { elected: lock?.namenodeId ?? null, lastActive: breadcrumb?.namenodeId ?? null }
   return {
     path,

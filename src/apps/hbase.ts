@@ -157,6 +157,7 @@ function checkServers(root: TreeNode, { path, meta, master, regionServers }: Hba
       report.add('hbase.duplicate-server', 'warning', `${address} is registered ${length} times`, { path })
     }
   }
+
   const owners = root.child('replication')?.child('rs')?.sortedChildren() ?? []
   const servers = owners.filter(({ name, childCount }) => childCount > 0 && isGone(name)).map(({ name }) => name)
   if (servers.length > 0) {

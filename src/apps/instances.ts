@@ -42,10 +42,12 @@ export interface ParsedInstance {
 
 const SERVICE_TYPES: readonly unknown[] = ['DYNAMIC', 'DYNAMIC_SEQUENTIAL', 'STATIC', 'PERMANENT']
 
+export const OPENING_BRACE = 0x7b
+
 export const CURATOR_INSTANCE: Format<ParsedInstance> = {
   name: 'the JSON of a service instance',
   parse(bytes) {
-    const json = bytes[0] === 0x7b ? jsonObject(bytes) : null
+    const json = bytes[0] === OPENING_BRACE ? jsonObject(bytes) : null
     if (json === null || typeof json.name !== 'string' || typeof json.id !== 'string') return null
     if (!SERVICE_TYPES.includes(json.serviceType) || !('registrationTimeUTC' in json)) return null
     const payloadClass = (isRecord(json.payload) && stringOrNull(json.payload['@class'])) || ''
@@ -89,9 +91,10 @@ export function parseProvider(name: string): Registration | null {
   const [, protocol = '', host = '', port, path = '', query] = url
   const parameters = new URLSearchParams(query)
   const kept = ['group', 'version'].flatMap((key) => (parameters.has(key) ? [`${key}=${parameters.get(key)}`] : []))
+  const keptQuery = kept.length === 0 ? '' : `?${kept.join('&')}`
   const authority = port === undefined ? host : `${host}:${port}`
   return {
-    id: `${protocol}://${authority}${path}${kept.length === 0 ? '' : `?${kept.join('&')}`}`,
+    id: `${protocol}://${authority}${path}${keptQuery}`,
     address: unbracketed(host),
     port: port === undefined ? null : Number(port),
     sslPort: null,

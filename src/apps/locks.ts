@@ -68,7 +68,8 @@ export function lockLayout(directory: TreeNode): LockLayout | undefined {
 
 function curatorSemaphore(inner: TreeNode): LockLayout | undefined {
   if (inner.name !== 'locks' && inner.name !== 'leases') return undefined
-  const [waitQueue, pool] = inner.name === 'locks' ? [inner, inner.sibling('leases')] : [inner.sibling('locks'), inner]
+  const waitQueue = inner.name === 'locks' ? inner : inner.sibling('locks')
+  const pool = inner.name === 'leases' ? inner : inner.sibling('leases')
   if (pool === undefined) return undefined
   const isCurator = ({ library }: Contender): boolean => library === 'curator'
   const leases = contendersIn(pool, 'lease').filter(isCurator)
@@ -86,14 +87,14 @@ function kazooSemaphore(node: TreeNode): LockLayout | undefined {
   if (pool === undefined || waitQueue === undefined) return undefined
   const leases = contendersIn(pool, 'lease')
   const contenders = contendersIn(waitQueue, 'lock')
-  return leases.length + contenders.length === 0
-    ? undefined
-    : { path: pool.path, directory: waitQueue, contenders, leases }
+  if (leases.length + contenders.length === 0) return undefined
+  return { path: pool.path, directory: waitQueue, contenders, leases }
 }
 
 function lockAt(layout: LockLayout): Inspectable<Lock> {
   const all = [...(layout.leases ?? []), ...layout.contenders]
-  const form = layout.leases ? 'semaphore' : all.some(({ readWrite }) => readWrite) ? 'read-write lock' : 'lock'
+  const lockForm = all.some(({ readWrite }) => readWrite) ? 'read-write lock' : 'lock'
+  const form = layout.leases ? 'semaphore' : lockForm
   const type = `${LIBRARY_NAMES[all[0]!.library]} ${form}`
   return {
     kind: 'locks',

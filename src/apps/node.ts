@@ -163,7 +163,10 @@ export type Picked<Name extends string> = Readonly<Partial<Record<Name, TreeNode
 /** Finds children with ASCII names in one pass. Unlike `child`, it keeps no index, which suits thousands of small directories. */
 export function childPicker<const Name extends string>(names: readonly Name[]): (directory: TreeNode) => Picked<Name> {
   const byLength: Name[][] = []
-  for (const name of names) (byLength[name.length] ??= []).push(name)
+  for (const name of names) {
+    byLength[name.length] ??= []
+    byLength[name.length]!.push(name)
+  }
   return (directory) => {
     const found: Partial<Record<Name, TreeNode>> = {}
     directory.eachChildName((bytes, at) => {
@@ -189,7 +192,8 @@ function sumBytes(shape: TreeShape, from: number, to: number): number {
 
 /** Compares UTF-16 code units, as Java and therefore most recipes do. */
 export function compareText(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0
+  if (a < b) return -1
+  return a > b ? 1 : 0
 }
 
 export function distinctNodes(nodes: readonly TreeNode[]): TreeNode[] {

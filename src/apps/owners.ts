@@ -45,6 +45,7 @@ async function ownersOf(source: TreeSource, path: string, skip: (path: string) =
     survey = await surveyTree(source, path, skip)
   }
   if (survey === 'missing') return []
+
   const { inspectable, others } = await findAll(survey, new Report())
   const isAffected = (application: Application): boolean =>
     isWithin(application.path, path) ||
@@ -62,17 +63,28 @@ function createSkipFilter(target: string): (path: string) => boolean {
     sampled.set(parent, count)
     return count <= SAMPLED_CHILDREN
   }
+
   return (path) => {
     if (isWithin(target, path)) return false
     if (isWithin(path, target)) return /\/brokers\/topics\/[^/]+$/.test(path)
     const parent = parentPath(path)
     if (path.endsWith(KAZOO_LOCK_SUFFIX) && isWithin(target, path.slice(0, -KAZOO_LOCK_SUFFIX.length))) return false
-    for (let ancestor = parent; ; ancestor = parentPath(ancestor)) {
-      const relative = path.slice(ancestor === '/' ? 1 : ancestor.length + 1)
-      if (isWithin(target, ancestor) && SIGNATURE.test(relative)) {
-        return relative.includes('/') && !relative.startsWith('brokers/') && !isSampled(parent)
-      }
-      if (ancestor === '/') return !(parent === parentPath(target) && isSampled(parent))
+
+    const signature = signaturePath(path, target)
+    if (signature === undefined) {
+      const isSibling = parent === parentPath(target)
+      return !isSibling || !isSampled(parent)
     }
+    const isAlwaysRead = !signature.includes('/') || signature.startsWith('brokers/')
+    return !isAlwaysRead && !isSampled(parent)
+  }
+}
+
+/** The path relative to the nearest ancestor of `target` that it could identify as an application. */
+function signaturePath(path: string, target: string): string | undefined {
+  for (let ancestor = parentPath(path); ; ancestor = parentPath(ancestor)) {
+    const relative = path.slice(ancestor === '/' ? 1 : ancestor.length + 1)
+    if (isWithin(target, ancestor) && SIGNATURE.test(relative)) return relative
+    if (ancestor === '/') return undefined
   }
 }

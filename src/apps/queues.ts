@@ -64,6 +64,8 @@ const RECIPES: Readonly<Record<ItemKind, string>> = {
 const DUE = /^queue-\|([0-9A-F]{11})\|/
 const GENERIC = 'generic queue'
 const SAMPLED_ITEMS = 5
+/** Jute writes a length before the list of children and before each name. */
+const LENGTH_BYTES = 4
 const FRAME_START = Buffer.of(0, 1, 0, 1)
 
 export const queues: Module<Queue> = {
@@ -147,7 +149,10 @@ function mayBeFramed({ sample }: QueueLayout): boolean {
 /** Other applications use Curator's names too, so only the values identify it. Reads a few of them. */
 async function looksLikeCurator(directory: TreeNode, { values }: Survey): Promise<boolean> {
   const paths = [directory.path]
-  for (const { node } of itemsIn(directory)) if (paths.push(node.path) > SAMPLED_ITEMS) break
+  for (const { node } of itemsIn(directory)) {
+    paths.push(node.path)
+    if (paths.length > SAMPLED_ITEMS) break
+  }
   const [parent, ...items] = await values.all(paths)
   return hasCreatorAddress(parent) || items.some(hasFrame)
 }
@@ -160,9 +165,9 @@ function hasCreatorAddress(parent: Value | undefined): boolean {
 /** An item that was requeued after a failure has a plain name, even in a priority or delay queue. */
 function recipeOf({ path, directory }: QueueLayout, items: readonly Item[]): string {
   if (path !== directory.path) return 'kazoo LockingQueue'
-  return isDelayed(items)
-    ? 'Curator delay queue'
-    : RECIPES[(items.find(({ kind }) => kind !== 'plain') ?? items[0]!).kind]
+  if (isDelayed(items)) return 'Curator delay queue'
+  const typical = items.find(({ kind }) => kind !== 'plain') ?? items[0]!
+  return RECIPES[typical.kind]
 }
 
 function isDelayed(items: readonly Item[]): boolean {
@@ -200,7 +205,7 @@ async function readQueue(layout: QueueLayout, context: Context): Promise<Queue> 
     headDue: due === undefined ? null : dateOf(Number.parseInt(due, 16)),
     znodes: znodes.length,
     oldest: ageOf(oldest.node, context),
-    listBytes: znodes.reduce((sum, { node }) => sum + 4 + Buffer.byteLength(node.name), 4),
+    listBytes: znodes.reduce((sum, { node }) => sum + LENGTH_BYTES + Buffer.byteLength(node.name), LENGTH_BYTES),
     lockPath: locks?.path ?? null,
     sequence: sequenceOf(path, directory, znodes, context),
   }
@@ -228,7 +233,10 @@ async function readFrames(
     if (value === 'missing') return
     isCurator ||= hasFrame(value)
     const items = value === 'unreadable' ? [null] : value && decodeQueueItems(value)
-    if (items === null) return void damaged.push(znodes[index]!.node)
+    if (items === null) {
+      damaged.push(znodes[index]!.node)
+      return
+    }
     counts[index] = items.length
     if (items.length > 0 && index < head.index && !isTaken(index)) head = { index, bytes: items[0] ?? null }
   })

@@ -16,7 +16,14 @@ import {
   wholeSubtree,
 } from './application.ts'
 import { covered, partsOfRoot } from './coverage.ts'
-import { CURATOR_INSTANCE, decodeName, isDubboUrl, parseProvider, type Registration } from './instances.ts'
+import {
+  CURATOR_INSTANCE,
+  decodeName,
+  isDubboUrl,
+  OPENING_BRACE,
+  parseProvider,
+  type Registration,
+} from './instances.ts'
 import { distinctNodes, type TreeNode } from './node.ts'
 import { MIN_INSTANCE_BYTES, type Survey } from './survey.ts'
 
@@ -81,14 +88,15 @@ function probesIn(directory: TreeNode, maxProbes: number): { readonly directory:
   const probes = []
   for (const child of directory.children()) {
     if (child.childCount > 0 || child.dataBytes < MIN_INSTANCE_BYTES) continue
-    if (probes.push({ directory, path: child.path }) === maxProbes) break
+    probes.push({ directory, path: child.path })
+    if (probes.length === maxProbes) break
   }
   return probes
 }
 
 /** A truncated instance is recognized by the prefix that Curator's serializer writes. */
 function recipeIn(value: Value, directory: TreeNode): string | undefined {
-  if (!(value instanceof Uint8Array) || value[0] !== 0x7b) return undefined
+  if (!(value instanceof Uint8Array) || value[0] !== OPENING_BRACE) return undefined
   const text = textOf(value)
   if (!text.includes('"sslPort"') && !text.includes('"serviceType"')) return undefined
   const instance = CURATOR_INSTANCE.parse(value)
@@ -101,7 +109,9 @@ async function readCuratorService(directory: TreeNode, recipe: string, context: 
   const nodes = directory.sortedChildren().filter(({ childCount }) => childCount === 0)
   const values = await context.values.all(nodes.map(({ path }) => path))
   const parsed = nodes.map((node, i) => parseValue(context.report, node.path, values[i] as Value, CURATOR_INSTANCE))
-  const instances = parsed.flatMap((one, i) => (one ? [instanceOf(one.registration, nodes[i]!, context)] : []))
+  const instances = parsed.flatMap((instance, i) =>
+    instance ? [instanceOf(instance.registration, nodes[i]!, context)] : [],
+  )
   const service = { path: directory.path, name: directory.name, recipe, instances, consumers: null }
   checkService(service, !parsed.includes(null), context)
   return service
@@ -147,6 +157,7 @@ function checkService({ path, name, recipe, instances }: Service, isComplete: bo
     if (recipe === 'Dubbo') return id
     return address === null || (port ?? sslPort) === null ? undefined : hostText(address, port ?? sslPort)
   }
+
   for (const [address, duplicates] of groupBy(instances, endpoint)) {
     if (duplicates.length === 1) continue
     const message = `${duplicates.length} instances of service ${name} are registered as ${address}`

@@ -67,13 +67,22 @@ export const MIN_INSTANCE_BYTES = 100
 /** Curator creates parents without data, or with the creator's IP address. */
 const MAX_ADDRESS_BYTES = 45
 const UUID_LENGTH = 36
+const SEQUENCE_LENGTH = 10
+const KAZOO_ID_LENGTH = 32
+const KAZOO_LOCK_LENGTH = KAZOO_ID_LENGTH + '__lock__'.length + SEQUENCE_LENGTH
+const ZERO = 0x30
+const NINE = 0x39
+const UNDERSCORE = 0x5f
 
 const ITEM_PREFIXES = ['queue-', 'qn-', 'entry-'].map((prefix) => Buffer.from(prefix))
 const QUEUE = Buffer.from('queue')
 /** Kafka has a `state` znode for each partition, and each is in a separate directory. */
 const STATE = Buffer.from('state')
 const MARKERS_BY_LENGTH: (readonly [Marker, Uint8Array])[][] = []
-for (const marker of MARKERS) (MARKERS_BY_LENGTH[marker.length] ??= []).push([marker, Buffer.from(marker)])
+for (const marker of MARKERS) {
+  MARKERS_BY_LENGTH[marker.length] ??= []
+  MARKERS_BY_LENGTH[marker.length]!.push([marker, Buffer.from(marker)])
+}
 
 /** `skip` selects the subtrees that a live survey need not read. */
 export async function surveyTree(source: TreeSource, root: string, skip: Skip): Promise<Survey | 'missing'> {
@@ -92,12 +101,16 @@ export async function surveyTree(source: TreeSource, root: string, skip: Skip): 
 }
 
 /** `hasAcls` is false if every znode is readable. */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: This loop visits every znode, so it tests all traits in one pass and keeps them in local variables.
 function collect(subtree: Subtree, unreadable: string[], hasAcls: boolean): Omit<Survey, 'values' | 'zxid'> {
   const { shape } = subtree
   const { root, firsts } = shape
   const markers = new Map<Marker, TreeNode[]>(MARKERS.map((marker) => [marker, []]))
-  const [withSessions, withItems, withDocuments]: [TreeNode[], TreeNode[], TreeNode[]] = [[], [], []]
+  const withSessions: TreeNode[] = []
+  const withItems: TreeNode[] = []
+  const withDocuments: TreeNode[] = []
   const clickhouseTables: TableLayout[] = []
+  // Marks the large subtrees of ClickHouse tables, in which only the queues are searched.
   const isBulk = new Uint8Array(firsts.length)
   if (shape.owner(root) === null) unreadable.push(shape.path(root))
   for (const { from, to } of levelsOf(shape)) {
@@ -124,10 +137,8 @@ function collect(subtree: Subtree, unreadable: string[], hasAcls: boolean): Omit
         const isEphemeral = owner !== 0n && (owner === null || nodeKind(owner) === 'ephemeral')
         hasSessions ||= isEphemeral ? isRecipeName(name) : isKazooName(name)
         hasItems ||= isItemName(name)
-        hasDocuments ||=
-          (hasLittleData || isEphemeral || name.length === UUID_LENGTH) &&
-          !isNamed(name, STATE) &&
-          shape.dataBytes(child) >= MIN_INSTANCE_BYTES
+        const mayBeInstance = hasLittleData || isEphemeral || name.length === UUID_LENGTH
+        hasDocuments ||= mayBeInstance && !isNamed(name, STATE) && shape.dataBytes(child) >= MIN_INSTANCE_BYTES
       }
       const table = hasBlockNumbers ? tableAt(new TreeNode(subtree, directory)) : undefined
       if (table !== undefined) {
@@ -173,14 +184,16 @@ function isItemName(name: Uint8Array): boolean {
 
 /** A negative sequence number can have only nine digits. */
 function hasSequenceSuffix(name: Uint8Array): boolean {
-  if (name.length < 10) return false
-  for (let i = name.length - 9; i < name.length; i++) if (name[i]! < 0x30 || name[i]! > 0x39) return false
+  if (name.length < SEQUENCE_LENGTH) return false
+  for (let i = name.length - SEQUENCE_LENGTH + 1; i < name.length; i++) {
+    if (name[i]! < ZERO || name[i]! > NINE) return false
+  }
   return true
 }
 
 /** The leases and party members of kazoo have no sequence number. */
 function isRecipeName(name: Uint8Array): boolean {
-  return hasSequenceSuffix(name) || name.length === 32 || (name[32] === 0x5f && name[33] === 0x5f)
+  return hasSequenceSuffix(name) || name.length === KAZOO_ID_LENGTH || hasKazooSeparator(name)
 }
 
 function isNamed(name: Uint8Array, expected: Uint8Array): boolean {
@@ -189,7 +202,11 @@ function isNamed(name: Uint8Array, expected: Uint8Array): boolean {
 
 /** Matches the prefix of a kazoo name: 32 hexadecimal digits followed by two underscores. */
 function isKazooName(name: Uint8Array): boolean {
-  return name.length >= 50 && name[32] === 0x5f && name[33] === 0x5f
+  return name.length >= KAZOO_LOCK_LENGTH && hasKazooSeparator(name)
+}
+
+function hasKazooSeparator(name: Uint8Array): boolean {
+  return name[KAZOO_ID_LENGTH] === UNDERSCORE && name[KAZOO_ID_LENGTH + 1] === UNDERSCORE
 }
 
 function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {

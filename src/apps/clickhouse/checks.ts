@@ -43,6 +43,7 @@ async function checkQuorum(
   // On a live server, the value may belong to a later insert, whose part was not listed.
   const currentZnode = await context.stat(status.path)
   if (!part || typeof currentZnode === 'string' || currentZnode.stat.czxid !== status.znode?.stat.czxid) return
+
   const { ageMs } = ageOf(status, context)
   const isKnown = replicas.every(({ replica }) => replica.parts !== null)
   const holders = replicas.filter(({ parts }) => parts?.has(part)).map(({ replica }) => replica.name)
@@ -53,6 +54,7 @@ async function checkQuorum(
     context.report.add('clickhouse.quorum-pending', 'warning', message, { ...details, remedy })
     return
   }
+
   const isOverdue = (ageMs ?? 0) > QUORUM_TIMEOUT_MS
   const age = ageMs === null ? '' : ` after ${spanText(ageMs)}`
   const message = `table ${path} rejects further quorum inserts until part ${part} has its quorum, which it lacks${age}`
@@ -75,6 +77,7 @@ async function checkVersions(
     const replicaVersion = await readParsed(context, facts.queue.parent!.below('metadata_version'), VERSION)
     return typeof queue !== 'string' && queue.children === 0 && replicaVersion === facts.metadataVersion
   }
+
   const stuck = await filterAsync(differing, isStuck)
   const currentZnode = await context.stat(metadata.path)
   if (typeof currentZnode === 'string' || currentZnode.stat.version !== version) return
@@ -98,7 +101,7 @@ type Table = TableFacts['table']
 type AddFinding = Report['add']
 
 export function checkTable(facts: TableFacts, report: Report): void {
-  const { table, replicas, drop, isCleanupOverdue } = facts
+  const { table, drop, isCleanupOverdue } = facts
   const { path, missing } = table
   const add: AddFinding = (code, severity, message, details) =>
     report.add(code, severity, message, { path, ...details })
@@ -111,19 +114,26 @@ export function checkTable(facts: TableFacts, report: Report): void {
     const evidence = { missing: missing.join(', ') }
     add('clickhouse.table-incomplete', 'error', `table ${path} lacks the znodes ${evidence.missing}`, { evidence })
   }
-  const isReadOnly = replicas.length > 0 && table.replicas.every(({ active, lost }) => active === false || lost)
-  if (isReadOnly) reportReadOnly(facts, add)
-  for (const one of replicas) {
-    if (one.replica.missing.length > 0) reportHalfDropped(table, one.replica, add)
-    else if (one.replica.active === true && !one.replica.lost) checkBacklog(table, one, add)
-    else if (!isReadOnly || replicas.length > 1) checkInactive(table, one, add)
-  }
+  checkReplicas(facts, add)
   if (isCleanupOverdue) {
     const message = `the log of table ${path} has ${entriesText(table.logEntries!)} and is not being cleaned up`
     add('clickhouse.log-growth', 'warning', message, { evidence: { entries: table.logEntries } })
   }
   checkCounters(table, add)
   checkMutations(facts, add)
+}
+
+function checkReplicas(facts: TableFacts, add: AddFinding): void {
+  const { table, replicas } = facts
+  const isReadOnly = replicas.length > 0 && table.replicas.every(({ active, lost }) => active === false || lost)
+  if (isReadOnly) reportReadOnly(facts, add)
+
+  for (const replicaFacts of replicas) {
+    const { replica } = replicaFacts
+    if (replica.missing.length > 0) reportHalfDropped(table, replica, add)
+    else if (replica.active === true && !replica.lost) checkBacklog(table, replicaFacts, add)
+    else if (!isReadOnly || replicas.length > 1) checkInactive(table, replicaFacts, add)
+  }
 }
 
 function dropStatement({ path }: Table, { name }: Replica): string {
@@ -152,7 +162,9 @@ function reportReadOnly({ table, replicas }: TableFacts, add: AddFinding): void 
     add('clickhouse.read-only', 'error', message, { evidence, remedy: recovery })
     return
   }
-  const state = replica.lost ? 'is lost' : neverActive ? 'has never been active' : 'is inactive'
+
+  const inactiveState = neverActive ? 'has never been active' : 'is inactive'
+  const state = replica.lost ? 'is lost' : inactiveState
   const message = `table ${path} is read-only or down: its only replica ${label(replica)} ${state}`
   const remedy =
     recovery ??
@@ -188,10 +200,10 @@ function checkInactive(table: Table, { replica, neverActive }: ReplicaFacts, add
     add('clickhouse.replica-lost', 'warning', `${subject} is lost and is recovering`, { evidence, remedy })
     return
   }
-  const details = [
-    ...(neverActive ? ['has never been active'] : []),
-    ...((lag ?? 0) > 0 ? [`is ${lagText(table, replica)}`] : []),
-  ]
+
+  const details: string[] = []
+  if (neverActive) details.push('has never been active')
+  if ((lag ?? 0) > 0) details.push(`is ${lagText(table, replica)}`)
   const state = lost ? 'is inactive and marked as lost' : 'is inactive (down or read-only)'
   const message = `${subject} ${state}${details.length === 0 ? '' : `: it ${details.join(' and ')}`}`
   const remedy = `Start its server. If it runs, attach the table or run SYSTEM RESTART REPLICA there. ${leftoverAdvice(table, replica)}`

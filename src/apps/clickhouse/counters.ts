@@ -96,6 +96,7 @@ function suspectBlocks(counters: TreeNode | undefined, usedNumbers: UsedNumbers,
     const part = directories.map((directory) => directory.child(invalid)).find((node) => node !== undefined)
     if (part !== undefined) report.unparsable(part.path, 'the name of a part', part.dataBytes)
   }
+
   let current: ReadonlyMap<string, unknown> | undefined
   const check = (id: string, highest: number): void => {
     if (highest < 0) return
@@ -111,6 +112,7 @@ function suspectBlocks(counters: TreeNode | undefined, usedNumbers: UsedNumbers,
     const znode = `block_numbers/${id}`
     suspects.set(znode, Math.max(highest, suspects.get(znode) ?? 0))
   }
+
   for (const [id, { block, mutation }] of partitions) {
     const base = id.replace(PATCH_PREFIX, '')
     check(isPartition(id) ? id : base, block)

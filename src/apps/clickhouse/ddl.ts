@@ -54,6 +54,7 @@ export async function readDdlQueue(
     const matchingServers = (await servers).filter(({ address }) => isSameServer(address, parseHostId(id)))
     return matchingServers.length > 0 && matchingServers.every(({ active }) => !active)
   }
+
   const hosts = [...groupBy(waits, ({ id }) => id)].map(([id, hostWaits]) =>
     checkHost({ queue, nodes, id, tasks: hostWaits.map(({ task }) => task), isDown }, context),
   )
@@ -78,7 +79,9 @@ async function readUnfinished(nodes: readonly TreeNode[], { values, report }: Co
     const node = nodes[index]!
     const { active, finished } = pickStatus(node)
     const isHalfRemoved = active === undefined && (node.creates ?? 0) > node.childCount
-    if (finished?.unreadable || (isHalfRemoved && (finished === undefined || !bytesOf(value)?.length))) return
+    const hasLostContent = isHalfRemoved && (finished === undefined || !bytesOf(value)?.length)
+    if (finished?.unreadable || hasLostContent) return
+
     const entry = parseValue(report, node.path, value, DDL_ENTRY)
     if (!entry) return
     const done = new Set([...(finished?.children() ?? [])].map(({ name }) => name))
@@ -117,23 +120,42 @@ async function checkHost({ queue, nodes, id, tasks, isDown }: Host, context: Con
   const idleMs = Math.min(ageMs ?? 0, ageOf(previous && resultIn(previous), context).ageMs ?? Number.POSITIVE_INFINITY)
   const isRunning = (await context.stat(node.below(`active/${id}`))) !== 'missing'
   const isStopped = !isRunning && (await isDown(id))
-  const isStuck = isHalfRemoved || (ageMs ?? 0) > DDL_TIMEOUT_MS || isStopped || (!isRunning && idleMs > DDL_START_MS)
+  const isOverdue = (ageMs ?? 0) > DDL_TIMEOUT_MS
+  const isIgnored = !isRunning && idleMs > DDL_START_MS
+  const isStuck = isHalfRemoved || isOverdue || isStopped || isIgnored
 
-  const idle = isHalfRemoved ? 'cannot start it, because its active znode is missing' : 'has not started it'
-  const state = isRunning ? 'is still running it' : isStopped ? 'seems to be down' : idle
+  const { state, remedy } = explainWait(host, { isRunning, isStopped, isHalfRemoved })
   const task = `ON CLUSTER task ${node.name}${statement === null ? '' : ` (${statement})`} in ${queue.path}`
   const age = ageMs === null ? '' : ` for ${spanText(ageMs)}`
   const more = tasks.length === 1 ? '' : `; ${plural(tasks.length - 1, 'later task')} must wait too`
   const message = `${task} has waited${age} on ${host}, which ${state}${more}`
   const details = { path: queue.path, evidence: { task: node.name, host, tasks: tasks.length, ageMs } }
-  const remedy = isRunning
-    ? `Check the progress of the statement in system.processes on ${host}.`
-    : isHalfRemoved && !isStopped
-      ? `Check the log of ${host} for DDLWorker errors with code 341, and whether the statement has taken effect there.`
-      : undefined
   if (isStuck) context.report.add('clickhouse.ddl-hanging', 'warning', message, { ...details, remedy })
   else context.report.add('clickhouse.ddl-unfinished', 'info', message, details)
   return isStuck
+}
+
+interface TaskProgress {
+  readonly isRunning: boolean
+  readonly isStopped: boolean
+  readonly isHalfRemoved: boolean
+}
+
+function explainWait(host: string, progress: TaskProgress): { state: string; remedy?: string } {
+  if (progress.isRunning) {
+    return {
+      state: 'is still running it',
+      remedy: `Check the progress of the statement in system.processes on ${host}.`,
+    }
+  }
+  if (progress.isStopped) return { state: 'seems to be down' }
+  if (progress.isHalfRemoved) {
+    return {
+      state: 'cannot start it, because its active znode is missing',
+      remedy: `Check the log of ${host} for DDLWorker errors with code 341, and whether the statement has taken effect there.`,
+    }
+  }
+  return { state: 'has not started it' }
 }
 
 interface Server {
@@ -153,6 +175,7 @@ async function readServers(tables: readonly TableLayout[], { values }: Context):
       replicas.push({ path: replica.below('host'), active: isHeld(marker) })
     }
   }
+
   const servers = new Map<string, Server>()
   const paths = replicas.map(({ path }) => path)
   await values.each(paths, (value, index) => {
@@ -165,8 +188,14 @@ async function readServers(tables: readonly TableLayout[], { values }: Context):
 
 /** A replica records its fully qualified host name, while a cluster definition often has the short one. */
 function isSameServer(a: HostPort, b: HostPort): boolean {
-  const [one, other] = [a, b].map(({ host }) => (host === 'localhost' ? '127.0.0.1' : host.toLowerCase()))
-  return a.port === b.port && (one === other || one!.startsWith(`${other}.`) || other!.startsWith(`${one}.`))
+  if (a.port !== b.port) return false
+  const hostA = normalizeHost(a.host)
+  const hostB = normalizeHost(b.host)
+  return hostA === hostB || hostA.startsWith(`${hostB}.`) || hostB.startsWith(`${hostA}.`)
+}
+
+function normalizeHost(host: string): string {
+  return host === 'localhost' ? '127.0.0.1' : host.toLowerCase()
 }
 
 /** The size of a successful result: the code 0 and a line feed. */

@@ -8,13 +8,14 @@ import { hasPrefix, type TreeNode } from '../node.ts'
 export const POINTER = textFormat('a log position', (text) => (/^\d{0,15}$/.test(text) ? Number(text) : null))
 
 /** The name of the last finished mutation; -1 if there is none. */
-export const MUTATION_POINTER = textFormat('the number of a mutation', (text) =>
-  text === '' ? -1 : /^\d{10}$/.test(text) ? Number(text) : null,
-)
+export const MUTATION_POINTER = textFormat('the number of a mutation', (text) => {
+  if (text === '') return -1
+  return /^\d{10}$/.test(text) ? Number(text) : null
+})
 
 export const VERSION = textFormat('a version', (text) => (/^-?\d{1,10}$/.test(text) ? Number(text) : null))
 
-export const FLAG = textFormat('0 or 1', (text) => (text === '1' ? true : text === '0' ? false : null))
+export const FLAG = textFormat('0 or 1', (text) => (text === '0' || text === '1' ? text === '1' : null))
 
 /** The name of the part in a ReplicatedMergeTreeQuorumEntry. */
 export const QUORUM_PART = textFormat(
@@ -72,6 +73,7 @@ export function parseHostId(id: string): HostPort {
 }
 
 const SEQUENCE_DIGITS = 10
+const ASCII_ZERO = 0x30
 
 /** The sequence numbers of the children that are named `prefix` and ten digits, in ascending order. */
 export function sequenceNumbers(directory: TreeNode | undefined, prefix: string): number[] {
@@ -80,7 +82,7 @@ export function sequenceNumbers(directory: TreeNode | undefined, prefix: string)
     if (name.length !== prefix.length + SEQUENCE_DIGITS || !hasPrefix(name, prefix)) return
     let number = 0
     for (let i = prefix.length; i < name.length; i++) {
-      const digit = name[i]! - 0x30
+      const digit = name[i]! - ASCII_ZERO
       if (digit < 0 || digit > 9) return
       number = number * 10 + digit
     }

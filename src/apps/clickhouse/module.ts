@@ -64,6 +64,7 @@ async function readDatabase(root: TreeNode, context: Context): Promise<Database>
       lagMs: next === undefined ? null : await ageAt(root.below(sequenceName('log/query-', next)), context),
     }
   }
+
   const replicas = await Promise.all(directory.sortedChildren().map(read))
   const report = new Report(context.report)
   for (const replica of replicas) checkReplica(path, replica, report)

@@ -26,6 +26,10 @@ const MINUS = 0x2d
 const ZERO = 0x30
 const DATE_DIGITS = 8
 const MONTH_DIGITS = 6
+/** The positions of the numbers in MIN_MAX_LEVEL[_MUTATION]. The old syntax has a second date before them. */
+const MAX_BLOCK_FIELD = 1
+const MUTATION_FIELD = 3
+const REQUIRED_FIELDS = 3
 const MAX_FIELDS = 5
 const HASH_MASK = 0xffffff
 
@@ -47,29 +51,39 @@ export function summarizeParts(directories: readonly TreeNode[], isPartition: (i
     recent.set(hash, [id, usage])
     return usage
   }
+
   const visit = (name: Uint8Array): void => {
-    let end = 0
-    while (end < name.length && name[end] !== UNDERSCORE) end++
+    const end = firstFieldEnd(name)
     const count = end > 0 ? readFields(name, end + 1, fields) : 0
-    const isOld = count >= 4 && startsWithDates(name) && (count === 5 || !isPartition(ascii(name, end)))
+    const mayBeOld = count > REQUIRED_FIELDS && startsWithDates(name)
+    const isOld = mayBeOld && (count === MAX_FIELDS || !isPartition(ascii(name, end)))
     const first = isOld ? 1 : 0
-    if (count - first !== 3 && count - first !== 4) {
+    const hasMutation = count - first === REQUIRED_FIELDS + 1
+    if (count - first !== REQUIRED_FIELDS && !hasMutation) {
       invalid ??= Buffer.from(name).toString()
       return
     }
     const usage = usageOf(name, isOld ? MONTH_DIGITS : end)
-    usage.block = Math.max(usage.block, fields[first + 1]!)
-    if (count - first === 4) usage.mutation = Math.max(usage.mutation, fields[first + 3]!)
+    usage.block = Math.max(usage.block, fields[first + MAX_BLOCK_FIELD]!)
+    if (hasMutation) usage.mutation = Math.max(usage.mutation, fields[first + MUTATION_FIELD]!)
   }
   for (const directory of directories) directory.eachChildName(visit)
   return { partitions, invalid }
 }
 
+function firstFieldEnd(name: Uint8Array): number {
+  let end = 0
+  while (end < name.length && name[end] !== UNDERSCORE) end++
+  return end
+}
+
 /** Returns the number of fields, or 0 unless the rest of the name consists of underscore-separated integers. */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: This loop reads each byte of every part name once, without allocating.
 function readFields(name: Uint8Array, from: number, fields: number[]): number {
   for (let at = from, count = 0; count < MAX_FIELDS; at++) {
     const isNegative = name[at] === MINUS
-    const start = isNegative ? ++at : at
+    if (isNegative) at++
+    const start = at
     let value = 0
     for (; at < name.length && name[at] !== UNDERSCORE; at++) {
       const digit = name[at]! - ZERO

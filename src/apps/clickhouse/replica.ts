@@ -1,7 +1,8 @@
 /* Reads one replica of a table, and computes the metrics that system.replicas reports. */
+
 import { hostPort } from '../../support/host-port.ts'
 import type { Count } from '../../support/json-types.ts'
-import { ageAt, bytesOf, type Context, dateOf, parseValue, type Value } from '../application.ts'
+import { ageAt, bytesOf, type Context, dateOf, type Format, parseValue, type Value } from '../application.ts'
 import type { TreeNode } from '../node.ts'
 import type { Report } from '../report.ts'
 import {
@@ -93,22 +94,19 @@ export function parseReplica(
   logs: Logs,
   report: Report,
 ): ReplicaFacts {
-  const { node, children, paths } = layout
+  const { node, children } = layout
   const { is_active: marker, queue, parts } = children
   const active = node.unreadable ? null : isHeld(marker)
-  const logPointer = parseValue(report, paths[0]!, rawValues[0]!, POINTER) ?? null
-  const lost = parseValue(report, paths[1]!, rawValues[1]!, FLAG)
-  const finished = logs.mutations.length > 0 ? parseValue(report, paths[2]!, rawValues[2]!, MUTATION_POINTER) : null
-  const at = logs.mutations.length > 0 ? 3 : 2
-  const metadataVersion = (children.metadata_version && parseValue(report, paths[at]!, rawValues[at]!, VERSION)) ?? null
+  const { logPointer, lost, mutationPointer, metadataVersion } = parseState(layout, rawValues, logs, report)
   const host = active === false ? bytesOf(rawValues.at(-1)) : null
   const address = addressIn(host)
   const missing: string[] = active === null ? [] : REQUIRED.filter((name) => children[name] === undefined)
   if (children.metadata_version !== undefined && children.metadata === undefined) missing.push('metadata')
+
   const replica: Replica = {
     name: node.name,
     active,
-    lost: lost === undefined ? false : lost,
+    lost,
     missing,
     session: marker?.session ?? null,
     activeSince: active ? dateOf(marker?.znode?.stat.ctime) : null,
@@ -120,8 +118,34 @@ export function parseReplica(
     queueAgeMs: null,
     parts: countOf(parts),
   }
-  const mutationPointer = finished === undefined ? -1 : finished
   return { replica, queue, parts, neverActive: host?.length === 0, mutationPointer, metadataVersion, entries: [] }
+}
+
+type StoredState = Pick<Replica, 'logPointer' | 'lost'> & Pick<ReplicaFacts, 'mutationPointer' | 'metadataVersion'>
+
+/** Parses the values in the order in which `replicaAt` lists their paths. */
+function parseState(
+  { children, paths }: ReplicaLayout,
+  rawValues: readonly Value[],
+  logs: Logs,
+  report: Report,
+): StoredState {
+  let next = 0
+  const parseNext = <T>(format: Format<T>): T | null | undefined => {
+    const index = next++
+    return parseValue(report, paths[index]!, rawValues[index]!, format)
+  }
+
+  const logPointer = parseNext(POINTER)
+  const lost = parseNext(FLAG)
+  const mutationPointer = logs.mutations.length > 0 ? parseNext(MUTATION_POINTER) : null
+  const metadataVersion = children.metadata_version && parseNext(VERSION)
+  return {
+    logPointer: logPointer ?? null,
+    lost: lost === undefined ? false : lost,
+    mutationPointer: mutationPointer === undefined ? -1 : mutationPointer,
+    metadataVersion: metadataVersion ?? null,
+  }
 }
 
 export function hasBacklog({ replica }: ReplicaFacts): boolean {
@@ -135,10 +159,9 @@ export async function withAges(facts: ReplicaFacts, logs: Logs, context: Context
   const queued = numbers.map((number) => queue!.below(sequenceName('queue-', number)))
   const lagMs = unread === undefined ? null : await ageAt(logs.root.below(sequenceName('log/log-', unread)), context)
   const queueAgeMs = queued.length === 0 ? null : await ageAt(queued[0]!, context)
+  const hasWork = replica.active === true && queued.length > 0
   const mayBeOverdue =
-    replica.active === true &&
-    queued.length > 0 &&
-    ((queueAgeMs ?? 0) > MAX_DELAY_MS || (await hasOldMutation(logs, mutationPointer, context)))
+    hasWork && ((queueAgeMs ?? 0) > MAX_DELAY_MS || (await hasOldMutation(logs, mutationPointer, context)))
   const entries = mayBeOverdue ? await readEntries(queued, context) : []
   return { ...facts, replica: { ...replica, lagMs, queueAgeMs }, entries }
 }

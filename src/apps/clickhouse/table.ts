@@ -83,9 +83,12 @@ export function tableReader(tables: readonly TableLayout[]): (index: number, con
     }
     return values.all(paths)
   }
+
   return (index, context) => {
     loading ??= load(context)
-    return loading.then((read) => readTable(tables[index]!, read.slice(starts[index], starts[index + 1]), context))
+    return loading.then((rawValues) =>
+      readTable(tables[index]!, rawValues.slice(starts[index], starts[index + 1]), context),
+    )
   }
 }
 
@@ -101,26 +104,24 @@ function partsOf(nodes: TableNodes): TableParts {
   return { mutations, layouts, leaderPaths: leaderPathsIn(nodes.leader_election) }
 }
 
-/** `read` contains the value of the leader znode, followed by the values of each replica. */
-async function readTable({ root, nodes }: TableLayout, read: readonly Value[], context: Context): Promise<Table> {
+/** `rawValues` contains the value of the leader znode, followed by the values of each replica. */
+async function readTable({ root, nodes }: TableLayout, rawValues: readonly Value[], context: Context): Promise<Table> {
   const { mutations, layouts, leaderPaths } = partsOf(nodes)
-  const leader = leaderPaths.length === 0 ? null : bytesOf(read[0])
+  const leader = leaderPaths.length === 0 ? null : bytesOf(rawValues[0])
   const log = isReadable(nodes.log) ? sequenceNumbers(nodes.log, 'log-') : null
   const logs = { root, log, mutations }
-  let at = leaderPaths.length
-  let facts = layouts.map((one) => parseReplica(one, read.slice(at, (at += one.paths.length)), logs, context.report))
-  if (facts.some(hasBacklog)) facts = await Promise.all(facts.map((one) => withAges(one, logs, context)))
+  let facts = parseReplicas(layouts, rawValues.slice(leaderPaths.length), logs, context.report)
+  if (facts.some(hasBacklog)) facts = await Promise.all(facts.map((replica) => withAges(replica, logs, context)))
+
   const replicas = facts.map(({ replica }) => replica)
   const unfinished = unfinishedMutations(mutations, facts)
   const suspects = suspectCounters(nodes, { log: log ?? [], mutations, replicas: facts }, context.report)
-  const isActiveCountKnown = isReadable(nodes.replicas) && replicas.every(({ active }) => active !== null)
   const table = {
     kind: 'table' as const,
     path: root.path,
     problems: 0,
-    leader: leader && (replicas.find(({ name }) => name === textOf(leader))?.name ?? null),
-    totalReplicas: isReadable(nodes.replicas) ? replicas.length : null,
-    activeReplicas: isActiveCountKnown ? replicas.filter(({ active }) => active).length : null,
+    leader: leaderAmong(replicas, leader),
+    ...countReplicas(nodes.replicas, replicas),
     replicas,
     logEntries: log?.length ?? null,
     logMaxIndex: log?.at(-1) ?? null,
@@ -130,8 +131,8 @@ async function readTable({ root, nodes }: TableLayout, read: readonly Value[], c
     countersBehind: suspects.size === 0 ? [] : await confirmCounters(root, suspects, context),
     missing: TABLE_CHILDREN.filter((name) => nodes[name] === undefined),
   }
-  const drop = nodes.dropped === undefined ? null : nodes.dropped.childCount > 0 ? 'running' : 'abandoned'
-  const isCleanupOverdue = (log?.length ?? 0) > MAX_CONSUMED_ENTRIES && (await hasOldEntries(logs, replicas, context))
+  const drop = dropState(nodes.dropped)
+  const isCleanupOverdue = isLongLog(log) && (await hasOldEntries(logs, replicas, context))
   const logTail = (table.mutationAgeMs ?? 0) > MUTATION_STALL_MS ? await readLogTail(logs, context) : []
   const report = new Report(context.report)
   checkTable({ table, replicas: facts, drop, isCleanupOverdue, logTail }, report)
@@ -139,6 +140,46 @@ async function readTable({ root, nodes }: TableLayout, read: readonly Value[], c
   if (rejections !== undefined) await rejections
   table.problems = report.problems
   return table
+}
+
+function parseReplicas(
+  layouts: readonly ReplicaLayout[],
+  values: readonly Value[],
+  logs: Logs,
+  report: Report,
+): ReplicaFacts[] {
+  let end = 0
+  return layouts.map((layout) => {
+    const start = end
+    end += layout.paths.length
+    return parseReplica(layout, values.slice(start, end), logs, report)
+  })
+}
+
+function countReplicas(
+  directory: TreeNode | undefined,
+  replicas: readonly Replica[],
+): Pick<Table, 'totalReplicas' | 'activeReplicas'> {
+  if (!isReadable(directory)) return { totalReplicas: null, activeReplicas: null }
+  const isActiveCountKnown = replicas.every(({ active }) => active !== null)
+  return {
+    totalReplicas: replicas.length,
+    activeReplicas: isActiveCountKnown ? replicas.filter(({ active }) => active).length : null,
+  }
+}
+
+function leaderAmong(replicas: readonly Replica[], leader: Uint8Array | null): string | null {
+  if (leader === null) return null
+  return replicas.find(({ name }) => name === textOf(leader))?.name ?? null
+}
+
+function dropState(dropped: TreeNode | undefined): TableFacts['drop'] {
+  if (dropped === undefined) return null
+  return dropped.childCount > 0 ? 'running' : 'abandoned'
+}
+
+function isLongLog(log: Logs['log']): boolean {
+  return log !== null && log.length > MAX_CONSUMED_ENTRIES
 }
 
 function readLogTail({ root, log }: Logs, context: Context): Promise<readonly QueueEntry[]> {
@@ -175,7 +216,7 @@ function logHolder(replicas: readonly Replica[]): Replica | undefined {
 /** Whether the log has many old entries that no replica needs. */
 async function hasOldEntries({ root, log }: Logs, replicas: readonly Replica[], context: Context): Promise<boolean> {
   const needed = logHolder(replicas)?.logPointer ?? Number.POSITIVE_INFINITY
-  const number = log?.filter((one) => one < needed).at(-1 - MAX_CONSUMED_ENTRIES)
+  const number = log?.filter((entry) => entry < needed).at(-1 - MAX_CONSUMED_ENTRIES)
   if (number === undefined) return false
   return ((await ageAt(root.below(sequenceName('log/log-', number)), context)) ?? 0) > MAX_CLEANUP_DELAY_MS
 }

@@ -68,7 +68,11 @@ export type Tenures = ReadonlyMap<string, Tenure>
 /** The last loss of each single role, by `vacancyKey`. */
 export type Vacancies = Map<string, Pick<AppEvent, 'who' | 'cause' | 'reason'> & { readonly timeMs: number }>
 
-const VERBS = { lock: ['acquired', 'released'], single: ['elected', 'lost'], member: ['joined', 'left'] } as const
+const VERBS = {
+  lock: { start: 'acquired', end: 'released' },
+  single: { start: 'elected', end: 'lost' },
+  member: { start: 'joined', end: 'left' },
+} as const
 
 /** The tree does not record when a wait queue or elector granted a role. Other roles start at the znode's ctime. */
 export function initialTenures(occupants: readonly Occupant[]): Tenures {
@@ -96,8 +100,35 @@ export interface Transition {
 
 /** Emits the events of ended roles first, and returns the new tenures. */
 export function transition(input: Transition, emit: (event: AppEvent) => void): Tenures {
-  const { before, occupants, change, exists, vacancies } = input
-  const elapsed = (fromMs: number): number => Math.max(0, change.timeMs - fromMs)
+  const { before, change, vacancies } = input
+  const { after, started, continued } = compareTenures(input)
+
+  // A semaphore client uses one znode while it waits and another while it holds the lease.
+  const requestedMs = new Map<Occupant, number>()
+  for (const [path, tenure] of before) {
+    if (continued.has(path)) continue
+    const { occupant } = tenure
+    const promoted =
+      occupant.waiting && started.find((holder) => holder.node.path === path || isHandOver(occupant, holder, change))
+    if (promoted) requestedMs.set(promoted, occupant.node.ctimeMs)
+    else endTenure(tenure, input, emit)
+  }
+
+  for (const occupant of started) {
+    emit(startTenure(occupant, requestedMs.get(occupant) ?? occupant.node.ctimeMs, change, vacancies))
+  }
+  return after
+}
+
+interface TenureChanges {
+  readonly after: Tenures
+  /** The occupants that have gained their role. */
+  readonly started: readonly Occupant[]
+  /** The paths of the unchanged tenures. */
+  readonly continued: ReadonlySet<string>
+}
+
+function compareTenures({ before, occupants, change }: Transition): TenureChanges {
   const after = new Map<string, Tenure>()
   const started: Occupant[] = []
   const continued = new Set<string>()
@@ -110,44 +141,49 @@ export function transition(input: Transition, emit: (event: AppEvent) => void): 
     if (continues) continued.add(path)
     else if (!occupant.waiting) started.push(occupant)
   }
-  // A semaphore client uses one znode while it waits and another while it holds the lease.
-  const requestedMs = new Map<Occupant, number>()
-  for (const [path, { occupant, sinceMs, hadRole }] of before) {
-    if (continued.has(path)) continue
-    const { node, role, waiting, who } = occupant
-    const promoted = waiting && started.find((one) => one.node.path === path || isHandOver(occupant, one, change))
-    if (promoted) {
-      requestedMs.set(promoted, node.ctimeMs)
-      continue
-    }
-    const cause = causeOf(occupant, change, exists(path))
-    const by = cause === 'deleted' || cause === 'replaced' ? change.session : null
-    if (waiting) {
-      // An elector that resigns deletes the breadcrumb first, so it seems to wait until it deletes the lock.
-      if (!hadRole) emit({ ...eventOf(occupant, 'gave-up', change), cause, by, waitMs: elapsed(node.ctimeMs) })
-      continue
-    }
-    const family = ROLES[role]
-    const isBroken = family === 'lock' && cause === 'deleted' && (node.session ?? node.creator) !== null
-    const holdMs = sinceMs === null ? null : elapsed(sinceMs)
-    const reason = cause === 'session-expired' ? null : (occupant.reasonAt?.(change.timeMs) ?? null)
-    emit({ ...eventOf(occupant, isBroken ? 'broken' : VERBS[family][1], change), cause, reason, by, holdMs })
-    if (family === 'single') vacancies.set(vacancyKey(occupant), { who, cause, reason, timeMs: change.timeMs })
+  return { after, started, continued }
+}
+
+/** Emits the end of a wait or a role, and records the vacancy of a single role. */
+function endTenure(
+  { occupant, sinceMs, hadRole }: Tenure,
+  { change, exists, vacancies }: Transition,
+  emit: (event: AppEvent) => void,
+): void {
+  const { node, role, waiting, who } = occupant
+  const cause = causeOf(occupant, change, exists(node.path))
+  const by = cause === 'deleted' || cause === 'replaced' ? change.session : null
+  if (waiting) {
+    // An elector that resigns deletes the breadcrumb first, so it seems to wait until it deletes the lock.
+    if (!hadRole) emit({ ...eventOf(occupant, 'gave-up', change), cause, by, waitMs: elapsed(node.ctimeMs, change) })
+    return
   }
-  for (const occupant of started) {
-    const { role, node } = occupant
-    const vacancy = ROLES[role] === 'single' ? vacancies.get(vacancyKey(occupant)) : undefined
-    if (vacancy !== undefined) vacancies.delete(vacancyKey(occupant))
-    emit({
-      ...eventOf(occupant, VERBS[ROLES[role]][0], change),
-      cause: vacancy?.cause ?? null,
-      reason: occupant.electedBy ?? vacancy?.reason ?? null,
-      previous: vacancy?.who ?? null,
-      waitMs: hasWaitQueue(role) ? elapsed(requestedMs.get(occupant) ?? node.ctimeMs) : null,
-      vacantMs: vacancy === undefined ? null : elapsed(vacancy.timeMs),
-    })
+
+  const family = ROLES[role]
+  const isBroken = family === 'lock' && cause === 'deleted' && (node.session ?? node.creator) !== null
+  const holdMs = sinceMs === null ? null : elapsed(sinceMs, change)
+  const reason = cause === 'session-expired' ? null : (occupant.reasonAt?.(change.timeMs) ?? null)
+  emit({ ...eventOf(occupant, isBroken ? 'broken' : VERBS[family].end, change), cause, reason, by, holdMs })
+  if (family === 'single') vacancies.set(vacancyKey(occupant), { who, cause, reason, timeMs: change.timeMs })
+}
+
+/** Returns the event of a gained role, and removes the vacancy that it fills. */
+function startTenure(occupant: Occupant, requestedMs: number, change: Change, vacancies: Vacancies): AppEvent {
+  const family = ROLES[occupant.role]
+  const vacancy = family === 'single' ? vacancies.get(vacancyKey(occupant)) : undefined
+  if (vacancy !== undefined) vacancies.delete(vacancyKey(occupant))
+  return {
+    ...eventOf(occupant, VERBS[family].start, change),
+    cause: vacancy?.cause ?? null,
+    reason: occupant.electedBy ?? vacancy?.reason ?? null,
+    previous: vacancy?.who ?? null,
+    waitMs: hasWaitQueue(occupant.role) ? elapsed(requestedMs, change) : null,
+    vacantMs: vacancy === undefined ? null : elapsed(vacancy.timeMs, change),
   }
-  return after
+}
+
+function elapsed(fromMs: number, change: Change): number {
+  return Math.max(0, change.timeMs - fromMs)
 }
 
 function vacancyKey({ kind, path, part = '', role }: Occupant): string {

@@ -32,7 +32,10 @@ export class LockCounter {
 
   add({ path, event, cause, holdMs, waitMs }: AppEvent): void {
     const tally = getOrInsert(this.#tallies, path, emptyTally)
-    if (event === 'gave-up') return void tally.gaveUp++
+    if (event === 'gave-up') {
+      tally.gaveUp++
+      return
+    }
     if (event === 'acquired') tally.acquired++
     if (event === 'broken') tally.broken++
     if (cause === 'session-expired') tally.expired++

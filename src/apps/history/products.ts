@@ -78,6 +78,7 @@ export function serviceTrackers(): readonly Tracker[] {
     const { id, address, port, sslPort } = instance.registration
     return address === null ? id : `${id} (${hostText(address, port ?? sslPort)})`
   }
+
   const curator = singleZnodeTracker({
     kind: 'services',
     role: 'instance',

@@ -21,9 +21,12 @@ function contenderOf(node: TrackedNode): TrackedEntry {
   })
 }
 
+const MAX_ID_BYTES = 200
+
 /** The participant's data, if it is short text. */
 function idIn({ path, data }: TrackedNode): string | null {
-  if (data === null || data.length === 0 || data.length > 200 || redactedData(path, data) === null) return null
+  if (data === null || data.length === 0 || data.length > MAX_ID_BYTES) return null
+  if (redactedData(path, data) === null) return null
   return printableText(data)
 }
 
@@ -36,7 +39,10 @@ function occupantsOf(kind: string, path: string, role: Role, queue: WaitQueue<Tr
     who,
     waiting,
   })
-  return [...queue.holders.map((one) => occupant(one, false)), ...queue.waiters.map((one) => occupant(one, true))]
+  return [
+    ...queue.holders.map((holder) => occupant(holder, false)),
+    ...queue.waiters.map((waiter) => occupant(waiter, true)),
+  ]
 }
 
 /**

@@ -80,13 +80,16 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
     }
   }
 
-  const updateTenures = (change: Change | undefined): void => {
-    for (const { tracker, key } of [...touched]) {
-      const depends = tracker.dependents?.(key)
-      if (depends !== undefined) {
-        for (const other of groups.get(tracker)!.values()) if (depends(other.key)) touched.add(other)
-      }
+  const touchDependents = ({ tracker, key }: Group): void => {
+    const depends = tracker.dependents?.(key)
+    if (depends === undefined) return
+    for (const other of groups.get(tracker)!.values()) {
+      if (depends(other.key)) touched.add(other)
     }
+  }
+
+  const updateTenures = (change: Change | undefined): void => {
+    for (const group of [...touched]) touchDependents(group)
     for (const group of touched) {
       const { tracker, key, nodes, tenures: before } = group
       const occupants = tracker.occupants(key, [...nodes.values()], (other) => groups.get(tracker)!.get(other)?.nodes)

@@ -85,7 +85,8 @@ function isKafka(root: TreeNode): boolean {
 }
 
 async function readCluster(root: TreeNode, context: Context): Promise<KafkaCluster> {
-  const [ids, topics] = ['ids', 'topics'].map((name) => root.child('brokers')!.child(name))
+  const ids = root.child('brokers')!.child('ids')
+  const topics = root.child('brokers')!.child('topics')
   const deleting = root.child('admin')?.child('delete_topics')?.childNames() ?? []
   const deleted = new Set(deleting)
   const names = (topics?.childNames() ?? []).filter((name) => !deleted.has(name))
@@ -151,7 +152,9 @@ function migrationState(
 
 function checkPartitions(cluster: KafkaCluster, { report }: Context, isAlive: (id: number) => boolean): void {
   const { path, offline, underMinIsr, underReplicated, deleting } = cluster
-  const replicas = cluster.topics.flatMap(({ partitions }) => partitions ?? []).flatMap((one) => one.replicas)
+  const replicas = cluster.topics
+    .flatMap(({ partitions }) => partitions ?? [])
+    .flatMap((partition) => partition.replicas)
   const missing = [...new Set(replicas)].filter((id) => !isAlive(id)).sort((a, b) => a - b)
   const brokers = `${missing.length === 1 ? 'broker' : 'brokers'} ${abbreviateList(missing.map(String))}`
   const lists = [
@@ -197,6 +200,7 @@ function checkController(root: TreeNode, cluster: KafkaCluster, facts: Controlle
       mismatch('the controller znode is persistent, which blocks elections')
     }
   }
+
   // A KRaft controller writes its own epoch into the partition states. Only a ZooKeeper controller compares the two.
   const isZooKeeperMode = controller ? controller.kraftEpoch === null : migration.state === 'pre-migration'
   if (!isZooKeeperMode) return

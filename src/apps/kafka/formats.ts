@@ -20,7 +20,8 @@ export interface Controller {
 const CONTROLLER_JSON = jsonFormat<Controller>('the JSON of a controller', (json) => {
   const id = integerOrNull(json.brokerid)
   const kraftEpoch = integerOrNull(json.kraftControllerEpoch) ?? -1
-  return id === null ? null : { id, kraftEpoch: kraftEpoch < 0 ? null : kraftEpoch }
+  if (id === null) return null
+  return { id, kraftEpoch: kraftEpoch < 0 ? null : kraftEpoch }
 })
 
 /** Early releases of 0.8 wrote only the id. */
@@ -63,6 +64,7 @@ export const TOPIC = jsonFormat<TopicInfo>('the JSON of a replica assignment', (
     const list = isRecord(lists) ? lists[key] : undefined
     return isIdList(list) ? list : []
   }
+
   const assignments: Assignment[] = []
   // Keys that are integers are listed in ascending order.
   for (const [key, replicas] of Object.entries(json.partitions)) {

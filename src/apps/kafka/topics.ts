@@ -58,6 +58,7 @@ export async function readTopics(root: TreeNode, names: readonly string[], conte
       shared,
     ])
     if (info === undefined) return []
+
     const { id, assignments } = info ?? { id: null, assignments: [] }
     const paths = assignments.map(({ partition }) => `${path}/partitions/${partition}/state`)
     const states = new Array<PartitionState | null | undefined>(paths.length)
@@ -75,24 +76,35 @@ const NONE: ReadonlySet<string> = new Set()
 
 /** Applies the rules of kafka-topics. As in a metadata response, a broker that is not alive is never a leader. */
 export function classifyTopics(stored: readonly StoredTopic[], isAlive: (broker: number) => boolean): TopicLists {
-  const underReplicated: TopicPartition[] = []
-  const offline: TopicPartition[] = []
-  const underMinIsr: TopicPartition[] = []
-  const reassigning: TopicPartition[] = []
-  const topics = stored.map(({ name: topic, id, minIsr, assignments, states, requested }): Topic => {
-    const partitions = assignments.map(({ partition, replicas, adding, removing }, index): Partition => {
-      const isRequested = requested.size > 0 && requested.has(`${topic}/${partition}`)
-      if (adding.length + removing.length > 0 || isRequested) reassigning.push({ topic, partition })
-      const state = states[index]
-      if (state === null) return { partition, leader: null, replicas, isr: null }
-      const leader = state !== undefined && state.leader >= 0 && isAlive(state.leader) ? state.leader : null
-      const isr = state?.isr ?? []
-      if (leader === null) offline.push({ topic, partition })
-      if (leader === null || isr.length < (minIsr ?? 1)) underMinIsr.push({ topic, partition })
-      if (isr.length < replicas.length - adding.length) underReplicated.push({ topic, partition })
-      return { partition, leader, replicas, isr }
-    })
-    return { name: topic, id, minIsr, partitions }
+  const lists: PartitionLists = { underReplicated: [], offline: [], underMinIsr: [], reassigning: [] }
+  const topics = stored.map((topic): Topic => {
+    const partitions = topic.assignments.map((_, index) => classifyPartition(topic, index, isAlive, lists))
+    return { name: topic.name, id: topic.id, minIsr: topic.minIsr, partitions }
   })
-  return { topics, underReplicated, offline, underMinIsr, reassigning }
+  return { topics, ...lists }
+}
+
+type PartitionLists = Record<Exclude<keyof TopicLists, 'topics'>, TopicPartition[]>
+
+/** Describes a partition, and adds it to each list that applies. */
+function classifyPartition(
+  stored: StoredTopic,
+  index: number,
+  isAlive: (broker: number) => boolean,
+  lists: PartitionLists,
+): Partition {
+  const { name: topic, minIsr, assignments, states, requested } = stored
+  const { partition, replicas, adding, removing } = assignments[index]!
+  const isRequested = requested.size > 0 && requested.has(`${topic}/${partition}`)
+  if (adding.length + removing.length > 0 || isRequested) lists.reassigning.push({ topic, partition })
+
+  const state = states[index]
+  if (state === null) return { partition, leader: null, replicas, isr: null }
+
+  const leader = state !== undefined && state.leader >= 0 && isAlive(state.leader) ? state.leader : null
+  const isr = state?.isr ?? []
+  if (leader === null) lists.offline.push({ topic, partition })
+  if (leader === null || isr.length < (minIsr ?? 1)) lists.underMinIsr.push({ topic, partition })
+  if (isr.length < replicas.length - adding.length) lists.underReplicated.push({ topic, partition })
+  return { partition, leader, replicas, isr }
 }

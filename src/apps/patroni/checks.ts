@@ -43,13 +43,8 @@ export function checkCluster(evidence: Evidence, context: Context): void {
   if (leaderKnown && leader === null && explainNoLeader(evidence, add) === 'has no data') return
   if (members === null) return
   if (leader !== null) checkLeader(evidence, add)
-  const primaries = observed.filter(({ record }) => record?.role === 'primary' && record.state === 'running')
-  const otherPrimaries = primaries.filter(({ member }) => member.name !== leader)
-  if (otherPrimaries.length > (leader === null ? 1 : 0)) {
-    const lock = leader === null ? '' : `, but ${leader} holds the leader lock`
-    add('patroni.second-primary', 'error', `has a running primary on ${namesOf(otherPrimaries)}${lock}`)
-  }
-  for (const one of observed) checkMember(one, evidence, context.nowMs, add)
+  checkPrimaries(evidence, add)
+  for (const member of observed) checkMember(member, evidence, context.nowMs, add)
   if (leader !== null && cluster.leaderLsn === null && members.length > 1) {
     const message = `the replication lag of ${subject} was not checked: the leader has not published its position`
     context.report.notChecked(path, message, 'Read pg_stat_replication on the leader.')
@@ -60,6 +55,15 @@ export function checkCluster(evidence: Evidence, context: Context): void {
       'info',
       `still keeps replication slots for absent members: ${cluster.absentMembers.join(', ')}`,
     )
+  }
+}
+
+function checkPrimaries({ cluster: { leader }, observed }: Evidence, add: AddFinding): void {
+  const primaries = observed.filter(({ record }) => record?.role === 'primary' && record.state === 'running')
+  const otherPrimaries = primaries.filter(({ member }) => member.name !== leader)
+  if (otherPrimaries.length > (leader === null ? 1 : 0)) {
+    const lock = leader === null ? '' : `, but ${leader} holds the leader lock`
+    add('patroni.second-primary', 'error', `has a running primary on ${namesOf(otherPrimaries)}${lock}`)
   }
 }
 
@@ -76,8 +80,8 @@ function explainNoLeader(evidence: Evidence, add: AddFinding): 'has no data' | u
   const { members } = cluster
   const remove = patronictl('remove', cluster)
   const isIdle = ({ record }: ObservedMember): boolean => /^stopped$|failed$/.test(record?.state ?? 'stopped')
-  const isEmpty = (one: ObservedMember): boolean => one.record?.role === 'uninitialized' && isIdle(one)
-  const busy = observed.filter((one) => !isIdle(one))
+  const isEmpty = (member: ObservedMember): boolean => member.record?.role === 'uninitialized' && isIdle(member)
+  const busy = observed.filter((member) => !isIdle(member))
   if (systemId === '' && busy.length > 0) {
     add('patroni.bootstrapping', 'info', `has no leader yet: ${namesOf(busy)} is bootstrapping it`)
   } else if (systemId === '' && members !== null) {
@@ -118,15 +122,15 @@ function whyNoLeader({ cluster, observed, settings, sync }: Evidence): readonly 
   if (cluster.members === null || observed.some(({ record }) => record === null)) return ['its members are unknown']
   if (observed.length === 0) return ['no member is registered', `${start} Then start the other members.`]
   if (cluster.paused) {
-    const streaming = observed.filter(({ record }) => record?.replicationState === 'streaming')
-    const sign = streaming.length === 0 ? '' : ` (still streaming: ${namesOf(streaming)})`
-    const reason = `it is paused, and PostgreSQL on ${leader} may still be the primary${sign}`
+    const reason = `it is paused, and PostgreSQL on ${leader} may still be the primary${streamingText(observed)}`
     return [reason, `${start} Do not resume before it leads again: that can create a second primary. ${force}`]
   }
   if (running.length === 0) return ['PostgreSQL is not running on any member', `${start} Check the log of PostgreSQL.`]
   if (candidates.length === 0) return ['every running member has the tag nofailover', start]
+
   const mayLead = ({ member }: ObservedMember): boolean => member.synchronous || member.name === sync?.leader
-  if (settings !== null && settings.synchronousMode !== 'off' && sync?.leader && !candidates.some(mayLead)) {
+  const isSynchronous = settings !== null && settings.synchronousMode !== 'off'
+  if (isSynchronous && sync?.leader && !candidates.some(mayLead)) {
     return ['neither the last leader nor a synchronous standby is running', start]
   }
   if (settings !== null && candidates.every(({ member }) => (member.lagBytes ?? 0) > settings.maxLagBytes)) {
@@ -135,9 +139,14 @@ function whyNoLeader({ cluster, observed, settings, sync }: Evidence): readonly 
   return [`the leader lock is free, although PostgreSQL runs on ${namesOf(candidates)}`]
 }
 
+function streamingText(observed: readonly ObservedMember[]): string {
+  const streaming = observed.filter(({ record }) => record?.replicationState === 'streaming')
+  return streaming.length === 0 ? '' : ` (still streaming: ${namesOf(streaming)})`
+}
+
 function checkLeader({ cluster: { leader }, observed, lock, settings, sync }: Evidence, add: AddFinding): void {
-  const own = observed.find(({ member }) => member.name === leader)
-  const { state, role } = own?.record ?? { state: 'running', role: 'primary' }
+  const holder = observed.find(({ member }) => member.name === leader)
+  const { state, role } = holder?.record ?? { state: 'running', role: 'primary' }
   const unavailable = (text: string, remedy?: string): void =>
     add('patroni.leader-unavailable', 'error', `has the leader ${leader}, but ${text}`, remedy)
   if (lock!.session === null) {
@@ -145,7 +154,7 @@ function checkLeader({ cluster: { leader }, observed, lock, settings, sync }: Ev
       'the lock is persistent and never expires',
       `Check on ${leader} whether Patroni and PostgreSQL run. No failover can take place while the lock exists.`,
     )
-  } else if (own === undefined) {
+  } else if (holder === undefined) {
     unavailable('no member has that name')
   } else if (state !== 'running') {
     unavailable(`the state of its PostgreSQL is "${state}"`)
@@ -153,8 +162,12 @@ function checkLeader({ cluster: { leader }, observed, lock, settings, sync }: Ev
     unavailable(`its role is still ${role}`)
   }
   if (settings === null || settings.synchronousMode === 'off' || sync === null) return
-  const replicas = observed.filter((one) => one !== own && (one.record === null || isReplicating(one.record)))
+
+  const replicas = observed.filter(
+    (member) => member !== holder && (member.record === null || isReplicating(member.record)),
+  )
   if (replicas.some(({ member }) => member.synchronous)) return
+
   // In strict mode, Patroni lets any replica confirm commits until it has chosen one.
   const blocks = settings.strict && replicas.length === 0
   const effect = blocks ? 'commits block' : 'it cannot fail over automatically'
@@ -169,11 +182,12 @@ function isReplicating({ state, replicationState, reportsReplication }: MemberRe
   return state === 'running' && (replicationState !== null || !reportsReplication)
 }
 
-function checkMember(one: ObservedMember, evidence: Evidence, nowMs: number | null, add: AddFinding): void {
+function checkMember(observedMember: ObservedMember, evidence: Evidence, nowMs: number | null, add: AddFinding): void {
   const { cluster, observed } = evidence
-  const { member, record, node } = one
+  const { member, record, node } = observedMember
   const { name } = member
   if (record === null) return
+
   const leader = observed.find((other) => other.member.name === cluster.leader)
   if (node.session === null) {
     const remedy = `Check whether Patroni runs on ${name}, and whether the znode comes from a copy of the tree.`
@@ -182,22 +196,36 @@ function checkMember(one: ObservedMember, evidence: Evidence, nowMs: number | nu
     add('patroni.bootstrapping', 'info', `is copying the data to ${name}`)
   } else if (record.state !== 'running') {
     // Without a leader, the related finding about the leader is reported instead, because its remedy is safer.
-    if (one !== leader && cluster.leader !== null) {
+    if (observedMember !== leader && cluster.leader !== null) {
       add('patroni.member-down', 'warning', `has the member ${name} in state "${record.state}"`)
     }
   } else if (leader !== undefined && record.role !== 'primary' && record.role !== 'promoted') {
-    const own = record.timeline
-    const current = leader.record?.timeline ?? null
-    const isDiverged = record.replicationState !== 'streaming' && own !== null && current !== null && own !== current
-    if (isDiverged || (!isReplicating(record) && (one !== leader || record.role === 'standby_leader'))) {
-      const timelines = isDiverged ? `: it is on timeline ${own}, and the leader on ${current}` : ''
-      const remedy =
-        one === leader ? `Check the source in standby_cluster, and the PostgreSQL log of ${name}.` : undefined
-      add('patroni.not-replicating', 'warning', `has the member ${name}, which does not replicate${timelines}`, remedy)
-    } else {
-      checkLag(one, evidence, nowMs, add)
-    }
+    const replicates = checkReplication(observedMember, record, leader, add)
+    if (replicates) checkLag(observedMember, evidence, nowMs, add)
   }
+}
+
+/** Returns false, after reporting it, if a running standby has diverged or does not replicate. */
+function checkReplication(
+  standby: ObservedMember,
+  record: MemberRecord,
+  leader: ObservedMember,
+  add: AddFinding,
+): boolean {
+  const { name } = standby.member
+  const timeline = record.timeline
+  const leaderTimeline = leader.record?.timeline ?? null
+  const isOnOtherTimeline = timeline !== null && leaderTimeline !== null && timeline !== leaderTimeline
+  const isDiverged = record.replicationState !== 'streaming' && isOnOtherTimeline
+  const mustReplicate = standby !== leader || record.role === 'standby_leader'
+  const isDisconnected = mustReplicate && !isReplicating(record)
+  if (!isDiverged && !isDisconnected) return true
+
+  const timelines = isDiverged ? `: it is on timeline ${timeline}, and the leader on ${leaderTimeline}` : ''
+  const remedy =
+    standby === leader ? `Check the source in standby_cluster, and the PostgreSQL log of ${name}.` : undefined
+  add('patroni.not-replicating', 'warning', `has the member ${name}, which does not replicate${timelines}`, remedy)
+  return false
 }
 
 /** The leader and a replica publish their positions at different times, so a busy replica may falsely appear to lag. */

@@ -1,4 +1,5 @@
 /* Patroni clusters: one for each scope, or for each group of a Citus scope. */
+
 import type { Count, Int } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
 import { filterAsync } from '../../support/pool.ts'
@@ -26,7 +27,10 @@ import {
   INITIALIZE,
   LEADER,
   MEMBER,
+  type MemberRecord,
+  type Settings,
   STATUS,
+  type Status,
   type Switchover,
   SYNC,
   type SynchronousMode,
@@ -97,16 +101,18 @@ export const patroni: Module<PatroniCluster> = {
       read: (context) => readCluster(root, context),
     }))
   },
-  summarize: ({ leader, leaderKnown, members, paused, standbyCluster }) =>
-    [
-      leaderKnown
-        ? leader === null
-          ? 'no leader'
-          : `${standbyCluster ? 'standby ' : ''}leader ${leader}`
-        : 'leader unknown',
-      members === null ? 'members unknown' : plural(members.length, 'member'),
-      ...(paused ? ['paused'] : []),
-    ].join(', '),
+  summarize(cluster) {
+    const { members, paused } = cluster
+    const parts = [leaderText(cluster), members === null ? 'members unknown' : plural(members.length, 'member')]
+    if (paused) parts.push('paused')
+    return parts.join(', ')
+  },
+}
+
+function leaderText({ leader, leaderKnown, standbyCluster }: PatroniCluster): string {
+  if (!leaderKnown) return 'leader unknown'
+  if (leader === null) return 'no leader'
+  return standbyCluster ? `standby leader ${leader}` : `leader ${leader}`
 }
 
 /** `members` and `config` are common names, so a scope that lacks one of its three znodes is recognized by a value. */
@@ -144,25 +150,7 @@ async function readCluster(root: TreeNode, context: Context): Promise<PatroniClu
   const observed = nodes.flatMap((node, index): readonly ObservedMember[] => {
     const record = records[index]
     if (record === undefined) return []
-    const { name, session } = node
-    const lagOf = (lsn: number | null | undefined): number | null =>
-      name === leader || !lsn || !status?.lsn ? null : Math.max(0, status.lsn - lsn)
-    const member = {
-      name,
-      host: record?.host ?? null,
-      port: record?.port ?? null,
-      role: record?.role ?? null,
-      state: (name === leader && !settings?.standbyCluster ? null : record?.replicationState) ?? record?.state ?? null,
-      synchronous: name !== leader && standbys.includes(name.toLowerCase()),
-      timeline: record?.timeline ?? null,
-      lagBytes: lagOf(record?.lsn),
-      replayLagBytes: lagOf(record?.replayLsn),
-      noFailover: record?.noFailover ?? null,
-      pendingRestart: record?.pendingRestart ?? null,
-      version: record?.version ?? null,
-      session,
-      ...ageOf(node, context),
-    }
+    const member = describeMember(node, record, { leader, settings, status, standbys }, context)
     return [{ member, record, node }]
   })
   const slots = new Set(nodes.map(({ name }) => slotName(name)))
@@ -173,9 +161,7 @@ async function readCluster(root: TreeNode, context: Context): Promise<PatroniClu
     leaderSince: ageOf(leader === undefined ? undefined : lock, context).since,
     leaderKnown: leader !== null,
     systemId: systemId || null,
-    paused: settings?.paused ?? null,
-    standbyCluster: settings?.standbyCluster ?? null,
-    synchronousMode: settings?.synchronousMode ?? null,
+    ...settingFields(settings),
     leaderLsn: status?.lsn ?? null,
     members: directory?.unreadable ? null : observed.map(({ member }) => member),
     absentMembers: directory?.unreadable ? [] : (status?.slots ?? []).filter((slot) => !slots.has(slot)),
@@ -184,6 +170,51 @@ async function readCluster(root: TreeNode, context: Context): Promise<PatroniClu
   }
   checkCluster({ cluster, observed, lock, systemId, settings, sync, statusNode }, context)
   return cluster
+}
+
+interface ClusterState {
+  readonly leader: string | null | undefined
+  readonly settings: Settings | null
+  readonly status: Status | null | undefined
+  /** The names of the synchronous standbys, in lower case. */
+  readonly standbys: readonly string[]
+}
+
+function describeMember(
+  node: TreeNode,
+  record: MemberRecord | null,
+  { leader, settings, status, standbys }: ClusterState,
+  context: Context,
+): PatroniMember {
+  const { name, session } = node
+  const lagOf = (lsn: number | null | undefined): number | null =>
+    name === leader || !lsn || !status?.lsn ? null : Math.max(0, status.lsn - lsn)
+  const isPrimary = name === leader && !settings?.standbyCluster
+  const replicationState = isPrimary ? null : record?.replicationState
+  return {
+    name,
+    host: record?.host ?? null,
+    port: record?.port ?? null,
+    role: record?.role ?? null,
+    state: replicationState ?? record?.state ?? null,
+    synchronous: name !== leader && standbys.includes(name.toLowerCase()),
+    timeline: record?.timeline ?? null,
+    lagBytes: lagOf(record?.lsn),
+    replayLagBytes: lagOf(record?.replayLsn),
+    noFailover: record?.noFailover ?? null,
+    pendingRestart: record?.pendingRestart ?? null,
+    version: record?.version ?? null,
+    session,
+    ...ageOf(node, context),
+  }
+}
+
+function settingFields(
+  settings: Settings | null,
+): Pick<PatroniCluster, 'paused' | 'standbyCluster' | 'synchronousMode'> {
+  if (settings === null) return { paused: null, standbyCluster: null, synchronousMode: null }
+  const { paused, standbyCluster, synchronousMode } = settings
+  return { paused, standbyCluster, synchronousMode }
 }
 
 function nameOf(path: string): Pick<PatroniCluster, 'scope' | 'group'> {

@@ -73,21 +73,28 @@ export interface Settings {
   readonly loopMs: number
 }
 
+const DEFAULT_MAX_LAG_BYTES = 1_048_576
+const DEFAULT_LOOP_SECONDS = 10
+
 export const DEFAULT_SETTINGS: Settings = settingsOf({})
 export const CONFIG = jsonFormat("Patroni's dynamic configuration as JSON", settingsOf)
 
 function settingsOf(json: JsonObject): Settings {
   const { standby_cluster: source, synchronous_mode: mode } = json
   const standbyCluster = isRecord(source) && Boolean(source.host || source.port || source.restore_command)
-  const synchronousMode = stringOrNull(mode)?.toLowerCase() === 'quorum' ? 'quorum' : isOn(mode) ? 'on' : 'off'
   return {
     paused: isOn(json.pause),
     standbyCluster,
-    synchronousMode: standbyCluster ? 'off' : synchronousMode,
+    synchronousMode: standbyCluster ? 'off' : synchronousModeOf(mode),
     strict: isOn(json.synchronous_mode_strict),
-    maxLagBytes: numberOf(json.maximum_lag_on_failover) ?? 1_048_576,
-    loopMs: (numberOf(json.loop_wait) ?? 10) * 1000,
+    maxLagBytes: numberOf(json.maximum_lag_on_failover) ?? DEFAULT_MAX_LAG_BYTES,
+    loopMs: (numberOf(json.loop_wait) ?? DEFAULT_LOOP_SECONDS) * 1000,
   }
+}
+
+function synchronousModeOf(value: unknown): SynchronousMode {
+  if (stringOrNull(value)?.toLowerCase() === 'quorum') return 'quorum'
+  return isOn(value) ? 'on' : 'off'
 }
 
 export interface Status {
@@ -109,6 +116,8 @@ export const STATUS: Format<Status> = {
   },
 }
 
+const MAX_IDENTIFIER_LENGTH = 63
+
 /** The name that Patroni gives the replication slot of a member. */
 export function slotName(member: string): string {
   const replacement = (char: string): string =>
@@ -116,7 +125,7 @@ export function slotName(member: string): string {
   return member
     .toLowerCase()
     .replace(/[^a-z0-9_]/gu, replacement)
-    .slice(0, 63)
+    .slice(0, MAX_IDENTIFIER_LENGTH)
 }
 
 export interface SyncState {

@@ -24,18 +24,23 @@ function primaryTracker(): Tracker {
       else if (path.endsWith('/members')) joined.add(parentPath(path))
     },
     confirms: (path) => initialized.has(path) && joined.has(path),
-    groupOf: (path, isEphemeral) =>
-      path.endsWith(isEphemeral ? '/leader' : '/failover') ? parentPath(path) : undefined,
+    groupOf(path, isEphemeral) {
+      const suffix = isEphemeral ? '/leader' : '/failover'
+      return path.endsWith(suffix) ? parentPath(path) : undefined
+    },
     occupants(path, nodes): readonly Occupant[] {
       const node = nodes.find(({ session }) => session !== null)
       const holderName = LEADER.parse(node?.data ?? EMPTY)
       // Solr and Pulsar store JSON in their leader znodes, and there can be thousands of them.
       if (node === undefined || holderName === null || holderName.startsWith('{')) return []
+
       const request = FAILOVER.parse(nodes.find(({ session }) => session === null)?.data ?? EMPTY)
       const reasonAt = (timeMs: number): string | null => {
         if (request === null || request === 'none' || (request.scheduledAt?.getTime() ?? 0) > timeMs) return null
-        return request.from === null ? 'manual failover' : request.from === holderName ? 'switchover' : null
+        if (request.from === null) return 'manual failover'
+        return request.from === holderName ? 'switchover' : null
       }
+
       // In a cluster without a leader, the request arrives after the last leader has left.
       const isForced = request !== null && request !== 'none' && request.from === null && request.to === holderName
       const electedBy = isForced ? 'manual failover' : undefined

@@ -38,7 +38,11 @@ function registrationsIn(root: TreeNode): Registrations {
   return {
     nodes,
     complete,
-    stateOf: (id) => (readOnly?.has(id) ? 'read-only' : nodes.has(id) ? 'writable' : complete ? 'down' : 'unknown'),
+    stateOf(id) {
+      if (readOnly?.has(id)) return 'read-only'
+      if (nodes.has(id)) return 'writable'
+      return complete ? 'down' : 'unknown'
+    },
   }
 }
 
@@ -78,6 +82,7 @@ function checkBookies(root: TreeNode, bookies: readonly Bookie[], scan: LedgerSc
     report.add('bookkeeper.bookie-down', 'warning', message, { path, evidence: { bookie: id, ledgers }, remedy })
   }
   if (root.child('available')?.unreadable) return
+
   const { path } = root
   const writable = bookies.filter(({ state }) => state === 'writable').length
   if (writable === 0) {
@@ -126,7 +131,7 @@ export async function readBookKeeper(storage: Storage, context: Context): Promis
   const generator = layout && (await readIdGenerator(root, layout, context))
   const bookies = listBookies(root, registrations, scan, context)
   const underReplicated =
-    marked.underReplicated?.map((one) => ({ ...one, topic: scan.topics.get(one.id) ?? null })) ?? null
+    marked.underReplicated?.map((ledger) => ({ ...ledger, topic: scan.topics.get(ledger.id) ?? null })) ?? null
   const recovery = { ...marked, underReplicated }
   const { degraded, unavailable } = scan
   if (storage.isLeftover()) {
@@ -158,11 +163,12 @@ export function summarizeBookKeeper({ bookies, ledgers, underReplicated, degrade
   const writable = bookies.filter(({ state }) => state === 'writable').length
   const isKnown = bookies.every(({ state }) => state !== 'unknown')
   const affected = new Set([...(underReplicated ?? []), ...degraded].map(({ id }) => id)).size
-  return [
+  const parts = [
     isKnown ? `${writable} of ${plural(bookies.length, 'bookie')} writable` : plural(bookies.length, 'bookie'),
-    ...(ledgers === null ? [] : [plural(ledgers.total, 'ledger')]),
-    ...(affected === 0 ? [] : [`${affected} under-replicated`]),
-  ].join(', ')
+  ]
+  if (ledgers !== null) parts.push(plural(ledgers.total, 'ledger'))
+  if (affected > 0) parts.push(`${affected} under-replicated`)
+  return parts.join(', ')
 }
 
 /**
@@ -183,7 +189,7 @@ async function readIdGenerator(root: TreeNode, layout: Layout, { stat }: Context
   const long = layout === 'flat' ? undefined : root.child('idgen-long')
   if (layout === 'other' || long?.unreadable) return null
   const range = long?.sortedChildren().findLast(({ name }) => /^HOB-\d{10}$/.test(name))
-  const base = long === undefined ? 0n : BigInt(range?.name.slice(4) ?? 1) << 32n
+  const base = long === undefined ? 0n : BigInt(range?.name.slice('HOB-'.length) ?? 1) << 32n
   const path = layout === 'flat' ? root.path : (range?.path ?? long?.below('HOB-0000000001') ?? root.below('idgen'))
   const znode = await stat(path)
   if (znode === 'unreadable') return null

@@ -81,23 +81,22 @@ export async function readCoordination(root: TreeNode, context: Context): Promis
   const brokerOf = brokerLookup(registered)
   const isExtensible =
     extension?.has('leader') || registered.some(({ json }) => /Extensible/.test(String(json?.loadManagerClassName)))
-  const leader = elected ? (brokerOf([elected], leaders[0]!) ?? elected) : null
-
-  if (isKnown && registered.length === 0) {
-    context.report.add('pulsar.no-brokers', 'error', `Pulsar at ${path} has no running broker`, { path })
-  } else if (isKnown && leaders.length === 0 && !extension?.unreadable) {
-    context.report.add('pulsar.no-leader', 'warning', `Pulsar at ${path} has no leader broker`, { path })
-  } else if (isKnown && elected && brokerOf([elected], leaders[0]!) === undefined) {
-    const message = `the leader ${elected} of Pulsar at ${path} is not a registered broker`
-    context.report.add('pulsar.unregistered-broker', 'warning', message, { path })
+  const registeredLeader = elected ? brokerOf([elected], leaders[0]!) : undefined
+  const leader = elected ? (registeredLeader ?? elected) : null
+  if (isKnown) {
+    const isVacant = leaders.length === 0 && !extension?.unreadable
+    checkLeadership(path, registered, { isVacant, elected, registeredLeader }, context)
   }
-  const all = owned.map((one) => bundleOf(root, one, brokerOf(one.addresses, one.node), isKnown, context))
-  const areOwnersInTopic = isExtensible && all.length === 0
+
+  const ownedBundles = owned.map((bundle) =>
+    bundleOf(root, bundle, brokerOf(bundle.addresses, bundle.node), isKnown, context),
+  )
+  const areOwnersInTopic = isExtensible && ownedBundles.length === 0
   if (areOwnersInTopic) {
     const message = `the bundle owners of Pulsar at ${path} were not checked: the extensible load manager keeps them in a topic`
     context.report.notChecked(path, message, 'Run "pulsar-admin brokers namespaces" for each broker.')
   }
-  const bundles = areOwnersInTopic || hasUnreadable(root.child('namespace')) ? null : all
+  const bundles = areOwnersInTopic || hasUnreadable(root.child('namespace')) ? null : ownedBundles
   const brokers = registered.map(({ node, json }) => ({
     id: node.name,
     serviceUrl: stringOrNull(json?.pulsarServiceUrl) ?? stringOrNull(json?.pulsarServiceUrlTls),
@@ -107,12 +106,40 @@ export async function readCoordination(root: TreeNode, context: Context): Promis
     bundles: bundles?.filter(({ owner }) => owner === node.name).length ?? null,
   }))
   return {
-    loadManager: isExtensible ? 'extensible' : registered.length > 0 ? 'modular' : null,
+    loadManager: loadManagerOf(isExtensible, registered),
     brokers: isKnown ? brokers : null,
     leader,
     leaderSince: ageOf(leaders[0], context).since,
     bundles,
   }
+}
+
+interface Leadership {
+  readonly isVacant: boolean
+  /** The id or address in the leader znode. */
+  readonly elected: string | null | undefined
+  readonly registeredLeader: string | undefined
+}
+
+function checkLeadership(
+  path: string,
+  brokers: readonly Registration[],
+  { isVacant, elected, registeredLeader }: Leadership,
+  context: Context,
+): void {
+  if (brokers.length === 0) {
+    context.report.add('pulsar.no-brokers', 'error', `Pulsar at ${path} has no running broker`, { path })
+  } else if (isVacant) {
+    context.report.add('pulsar.no-leader', 'warning', `Pulsar at ${path} has no leader broker`, { path })
+  } else if (elected && registeredLeader === undefined) {
+    const message = `the leader ${elected} of Pulsar at ${path} is not a registered broker`
+    context.report.add('pulsar.unregistered-broker', 'warning', message, { path })
+  }
+}
+
+function loadManagerOf(isExtensible: boolean, brokers: readonly Registration[]): Coordination['loadManager'] {
+  if (isExtensible) return 'extensible'
+  return brokers.length > 0 ? 'modular' : null
 }
 
 const URL_FIELDS = ['webServiceUrl', 'httpUrl', 'pulsarServiceUrl', 'nativeUrl'].flatMap((name) => [name, `${name}Tls`])

@@ -63,15 +63,14 @@ function bookKeeperRoots(survey: Survey): readonly TreeNode[] {
 function isMetadataStore(root: TreeNode): boolean {
   const parts = root.childrenNamed(LOCAL_PARTS).map(({ name }) => name)
   if (parts.includes('managed-ledgers')) return parts.length > 1 || root.has('admin') || root.has('ledgers')
-  return parts.includes('bookies') && (parts.length > 1 || root.has('ledgers') || isConfigurationStore(root))
+  if (!parts.includes('bookies')) return false
+  return parts.length > 1 || root.has('ledgers') || isConfigurationStore(root)
 }
 
 function isConfigurationStore(root: TreeNode): boolean {
   const admin = root.child('admin')
-  return (
-    admin?.has('clusters', 'policies') === true &&
-    (admin.has('partitioned-topics') || root.has('managed-ledgers') || root.has('bookies'))
-  )
+  if (!admin?.has('clusters', 'policies')) return false
+  return admin.has('partitioned-topics') || root.has('managed-ledgers') || root.has('bookies')
 }
 
 function pulsarRoots(survey: Survey): readonly TreeNode[] {
@@ -114,6 +113,7 @@ async function readPulsar(root: TreeNode, storages: readonly Storage[], context:
     const coordination = { loadManager: null, brokers: null, leader: null, leaderSince: null, bundles: null }
     return { ...head, ...coordination, topics: null, bookkeeper: null, missingLedgers: null }
   }
+
   const nodes = topicNodes(root)
   const readable = nodes.filter((node) => node !== null)
   const [coordination, stored] = await Promise.all([
@@ -138,15 +138,21 @@ async function readPulsar(root: TreeNode, storages: readonly Storage[], context:
 }
 
 function configurationIn(root: TreeNode): Pick<PulsarCluster, 'store' | 'configuredClusters' | 'namespaces'> {
-  const [clusters, policies] = ['clusters', 'policies'].map((name) => root.child('admin')?.child(name))
+  const clusters = root.child('admin')?.child('clusters')
+  const policies = root.child('admin')?.child('policies')
   const tenants = policies === undefined || policies.unreadable ? null : [...policies.children()]
   return {
-    store: !isMetadataStore(root) ? 'configuration' : isConfigurationStore(root) ? 'both' : 'metadata',
+    store: storeAt(root),
     configuredClusters: clusters === undefined || clusters.unreadable ? null : clusters.childNames(),
     namespaces: tenants?.every(({ unreadable }) => !unreadable)
       ? tenants.reduce((sum, { childCount }) => sum + childCount, 0)
       : null,
   }
+}
+
+function storeAt(root: TreeNode): PulsarCluster['store'] {
+  if (!isMetadataStore(root)) return 'configuration'
+  return isConfigurationStore(root) ? 'both' : 'metadata'
 }
 
 function summarizePulsar({ store, configuredClusters, namespaces, brokers, leader, topics }: PulsarCluster): string {
@@ -155,9 +161,6 @@ function summarizePulsar({ store, configuredClusters, namespaces, brokers, leade
   if (store === 'configuration') {
     return `${count(configuredClusters?.length, 'cluster')}, ${count(namespaces, 'namespace')}`
   }
-  return [
-    count(brokers?.length, 'broker'),
-    ...(leader === null ? [] : [`leader ${leader}`]),
-    count(topics?.length, 'topic'),
-  ].join(', ')
+  const leaderText = leader === null ? '' : `, leader ${leader}`
+  return `${count(brokers?.length, 'broker')}${leaderText}, ${count(topics?.length, 'topic')}`
 }

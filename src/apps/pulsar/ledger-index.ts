@@ -28,8 +28,13 @@ export async function readLayout(root: TreeNode, context: Context): Promise<Layo
 
 export const MAX_SHORT_ID = 2 ** 31 - 1
 
+const SHORT_ID_DIGITS = 10
+const LONG_ID_DIGITS = 19
+/** A number represents every integer of this length exactly. */
+const MAX_SAFE_DIGITS = 15
+
 export function ledgerId(digits: string): ExactInteger {
-  return digits.length < 16 ? Number(digits) : exactInteger(BigInt(digits))
+  return digits.length <= MAX_SAFE_DIGITS ? Number(digits) : exactInteger(BigInt(digits))
 }
 
 export function compareIds(a: ExactInteger, b: ExactInteger): number {
@@ -37,10 +42,10 @@ export function compareIds(a: ExactInteger, b: ExactInteger): number {
 }
 
 export function ledgerPath(root: TreeNode, layout: Layout, id: ExactInteger): string {
-  const short = String(id).padStart(10, '0')
+  const short = String(id).padStart(SHORT_ID_DIGITS, '0')
   if (layout === 'flat') return root.below(`L${short}`)
   if (layout === 'hierarchical' && Number(id) < MAX_SHORT_ID) return root.below(short.replace(/(..)(.{4})/, '$1/$2/L'))
-  return root.below(short.padStart(19, '0').replace(/(...)(.{4})(.{4})(.{4})/, '$1/$2/$3/$4/L'))
+  return root.below(short.padStart(LONG_ID_DIGITS, '0').replace(/(...)(.{4})(.{4})(.{4})/, '$1/$2/$3/$4/L'))
 }
 
 export interface LedgerIndex {
@@ -55,7 +60,9 @@ export function indexLedgers(root: TreeNode): LedgerIndex {
   const index = { ids: [] as ExactInteger[], paths: [] as string[], complete: true }
   const walk = (directory: TreeNode, digits: string): void => {
     if (directory.unreadable) index.complete = false
-    const [ledger, level] = digits === '' ? [/^L\d{10}$/, /^\d{2,3}$/] : [/^L\d{4}$/, /^\d{4}$/]
+    const isRoot = digits === ''
+    const ledger = isRoot ? /^L\d{10}$/ : /^L\d{4}$/
+    const level = isRoot ? /^\d{2,3}$/ : /^\d{4}$/
     for (const child of directory.children()) {
       const { name } = child
       if (ledger.test(name)) {

@@ -47,18 +47,12 @@ export async function scanLedgers(
   const totals = { total: ids.length, open: 0, inRecovery: 0, closed: 0 }
   const byBookie = new Map<string, number>()
   const topics = new Map<ExactInteger, string | null>()
-  const [degraded, unavailable]: [AffectedLedger[], AffectedLedger[]] = [[], []]
+  const degraded: AffectedLedger[] = []
+  const unavailable: AffectedLedger[] = []
   let newest: { readonly id: ExactInteger; readonly ensembleSize: number } | undefined
   let hasTopics = false
-  await values.each(paths, (value, index) => {
-    const ledger = parseValue(report, paths[index]!, value, LEDGER)
-    if (ledger === undefined) totals.total--
-    if (!ledger) return
-    const id = ids[index]!
-    totals[ledger.state === 'OPEN' ? 'open' : ledger.state === 'CLOSED' ? 'closed' : 'inRecovery']++
-    if (newest === undefined || compareIds(id, newest.id) > 0) newest = { id, ensembleSize: ledger.ensembleSize }
-    if (requestedIds.has(id)) topics.set(id, topicOfLedger(ledger))
-    hasTopics ||= topicOfLedger(ledger) !== null
+
+  const recordCopies = (id: ExactInteger, ledger: LedgerMetadata): void => {
     const segments = segmentsOf(ledger)
     const bookies = [...new Set(segments.flatMap((segment) => holdersOf(segment, ledger.quorumSize)))]
     for (const bookie of bookies) byBookie.set(bookie, (byBookie.get(bookie) ?? 0) + 1)
@@ -66,9 +60,26 @@ export async function scanLedgers(
     const affected = { id, topic: topicOfLedger(ledger), bookies: bookies.filter(isDown) }
     degraded.push(affected)
     if (segments.some((segment) => lacksEveryCopy(segment, ledger.quorumSize, isDown))) unavailable.push(affected)
+  }
+
+  await values.each(paths, (value, index) => {
+    const ledger = parseValue(report, paths[index]!, value, LEDGER)
+    if (ledger === undefined) totals.total--
+    if (!ledger) return
+    const id = ids[index]!
+    totals[totalFor(ledger)]++
+    if (newest === undefined || compareIds(id, newest.id) > 0) newest = { id, ensembleSize: ledger.ensembleSize }
+    if (requestedIds.has(id)) topics.set(id, topicOfLedger(ledger))
+    hasTopics ||= topicOfLedger(ledger) !== null
+    recordCopies(id, ledger)
   })
   for (const list of [degraded, unavailable]) list.sort((a, b) => compareIds(a.id, b.id))
   return { totals, byBookie, degraded, unavailable, topics, ensembleSize: newest?.ensembleSize ?? null, hasTopics }
+}
+
+function totalFor({ state }: LedgerMetadata): keyof LedgerTotals {
+  if (state === 'OPEN') return 'open'
+  return state === 'CLOSED' ? 'closed' : 'inRecovery'
 }
 
 interface Segment {

@@ -31,10 +31,12 @@ export interface Recovery {
 
 export const VOTE = /^V_\d{10}$/
 
+const DOUBLE_QUOTE = 0x22
+
 export const AUDITOR: Format<string> = {
   name: 'the id of the auditor',
   parse(bytes) {
-    if (bytes[0] === 0x22) return stringOrNull(parseJson(textOf(bytes))?.value)
+    if (bytes[0] === DOUBLE_QUOTE) return stringOrNull(parseJson(textOf(bytes))?.value)
     const vote = parseTextMessage(bytes)
     return vote && (stringField(vote, 'bookieId')[0] ?? null)
   },
@@ -53,11 +55,13 @@ export function marksIn(root: TreeNode): ReadonlyMap<ExactInteger, TreeNode> | n
   const marks = new Map<ExactInteger, TreeNode>()
   const walk = (node: TreeNode): boolean => {
     if (!/^urL\d+$/.test(node.name)) return !node.unreadable && [...node.children()].every(walk)
-    marks.set(ledgerId(node.name.slice(3)), node)
+    marks.set(ledgerId(node.name.slice('urL'.length)), node)
     return true
   }
   const directory = root.child('underreplication')
-  return !directory?.unreadable && (directory?.childrenNamed(['ledgers']) ?? []).every(walk) ? marks : null
+  if (directory?.unreadable) return null
+  const isComplete = (directory?.childrenNamed(['ledgers']) ?? []).every(walk)
+  return isComplete ? marks : null
 }
 
 /** The topics of the ledgers are null, because their metadata is read separately. */

@@ -12,13 +12,17 @@ export function storageAt(root: TreeNode): Storage {
   let index: LedgerIndex | undefined
   const storage: Storage = {
     root,
-    index: () => (index ??= indexLedgers(root)),
+    index() {
+      index ??= indexLedgers(root)
+      return index
+    },
     isLeftover() {
       const { parent } = root
       const hasBookies = root
         .childrenNamed(['cookies'])
         .some(({ childCount, unreadable }) => childCount > 0 || unreadable)
-      if (parent === undefined || root.name !== 'ledgers' || hasBookies || storage.index().ids.length > 0) return false
+      if (parent === undefined || root.name !== 'ledgers') return false
+      if (hasBookies || storage.index().ids.length > 0) return false
       const writtenTopics = topicNodes(parent).filter((node) => node !== null && node.dataBytes > 0)
       const formatted = createdAt(root.child('INSTANCEID') ?? root.child('LAYOUT'))
       return writtenTopics.length > 0 && writtenTopics.every((node) => createdAt(node!) > formatted)
@@ -65,6 +69,7 @@ export async function findStorage(
   const matching = candidates.flat().filter(({ matches }) => matches)
   const defaultStorage = candidates.flat().find((storage) => storage.root.path === root.below('ledgers'))
   if (defaultStorage?.matches) return defaultStorage
+
   // The storage of another Pulsar cluster can have the same topic names and ledger ids.
   const others = matching.filter(
     (storage) => storage.root.name !== 'ledgers' || !storage.root.sibling('managed-ledgers'),
@@ -119,6 +124,7 @@ export async function checkCursorLedgers(
     const message = `cursor ${urlDecode(node.name)} of topic ${topic} keeps its position in ledger ${id}, which BookKeeper at ${storage.root.path} lacks: acknowledged messages can be delivered again`
     report.add('pulsar.cursor-ledger-missing', 'warning', message, { path: node.path, evidence: { ledger: id } })
   }
+
   await Promise.all(
     topics.flatMap(({ topic, cursorLedgers }) =>
       cursorLedgers.filter(({ id }) => !existing.has(id)).map((cursor) => confirm(topic.name, cursor)),

@@ -54,12 +54,16 @@ export const CURSOR: Format<ManagedCursorInfo | 'zstd'> = {
   parse: (bytes) => decodeManagedInfo('Cursor', bytes),
 }
 
+/** The depth of `persistent` below `managed-ledgers`. */
+const DOMAIN_DEPTH = 3
+const LEGACY_DOMAIN_DEPTH = 4
+
 /** Before Pulsar 2.0, the cluster name follows the tenant in the path. A null entry is an unreadable directory. */
 export function topicNodes(root: TreeNode): readonly (TreeNode | null)[] {
   const collect = (node: TreeNode, depth: number): (TreeNode | null)[] => {
     if (node.unreadable) return [null]
-    if (depth >= 3 && node.name === 'persistent') return node.sortedChildren()
-    return depth < 4 ? node.sortedChildren().flatMap((child) => collect(child, depth + 1)) : []
+    if (depth >= DOMAIN_DEPTH && node.name === 'persistent') return node.sortedChildren()
+    return depth < LEGACY_DOMAIN_DEPTH ? node.sortedChildren().flatMap((child) => collect(child, depth + 1)) : []
   }
   return root.childrenNamed(['managed-ledgers']).flatMap((directory) => collect(directory, 0))
 }

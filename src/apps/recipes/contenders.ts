@@ -138,7 +138,8 @@ function checkHerd(path: string, waitQueue: readonly Contender[], { sessions, re
   for (const { node, session } of waitQueue) {
     const watchers = [...(sessions.watchers(node.path) ?? [])].filter((watcher) => watcher !== session)
     const otherWatchers = watchers.filter((watcher) => !queuedSessions.has(watcher)).length
-    if (otherWatchers <= HERD && (watchers.length < 2 || !watchers.some((watcher) => misplaced.has(watcher)))) continue
+    const wakesWaiters = watchers.length > 1 && watchers.some((watcher) => misplaced.has(watcher))
+    if (otherWatchers <= HERD && !wakesWaiters) continue
     const message = `${watchers.length} sessions watch ${node.path}: its deletion notifies all of them`
     report.add('clients.herd', 'warning', message, { path, evidence: { node: node.path, sessions: watchers.length } })
   }

@@ -3,6 +3,8 @@ import type { Context } from '../application.ts'
 import type { TreeNode } from '../node.ts'
 
 const MAX_SEQUENCE = 2 ** 31 - 1
+const WARNING_SHARE = 0.8
+const ERROR_SHARE = 0.95
 
 export interface Sequence {
   /** @description The next sequence number, which is the number of children ever created. Null after an overflow. */
@@ -30,10 +32,14 @@ export function sequenceOf(
     report.add('recipe.sequence-overflow', 'error', message, { path })
     return { next: null, headroom: 0 }
   }
+
   const used = next / MAX_SEQUENCE
-  if (used >= 0.8) {
+  if (used >= WARNING_SHARE) {
     const message = `the sequence counter of ${directory.path} has used ${Math.floor(used * 100)}% of its range`
-    report.add('recipe.sequence-overflow', used >= 0.95 ? 'error' : 'warning', message, { path, evidence: { next } })
+    report.add('recipe.sequence-overflow', used >= ERROR_SHARE ? 'error' : 'warning', message, {
+      path,
+      evidence: { next },
+    })
   }
   return { next, headroom: MAX_SEQUENCE - next }
 }

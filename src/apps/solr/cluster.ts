@@ -60,11 +60,10 @@ export function collectionsText(collections: readonly SolrCollection[] | null): 
   if (collections === null) return 'collections not checked'
   const problemCount = collections.filter(({ problem }) => problem !== null).length
   const unchecked = collections.filter(({ problem, health }) => problem === null && health === null).length
-  return [
-    plural(collections.length, 'collection'),
-    ...(problemCount === 0 ? [] : [`${problemCount} with problems`]),
-    ...(unchecked === 0 ? [] : [`${unchecked} not checked`]),
-  ].join(', ')
+  const parts = [plural(collections.length, 'collection')]
+  if (problemCount > 0) parts.push(`${problemCount} with problems`)
+  if (unchecked > 0) parts.push(`${unchecked} not checked`)
+  return parts.join(', ')
 }
 
 function noteCollectionAt(root: TreeNode, report: Report): void {

@@ -88,6 +88,7 @@ export async function readCollections(
     const message = `${root.below('collections')} does not exist, so the state of all collections is lost`
     context.report.add('solr.no-state', 'error', message, { path: root.path })
   }
+
   const file = descendant(root, 'clusterstate.json')
   const legacy = file && (file.dataBytes === 0 ? undefined : await readParsed(context, file.path, STATE))
   const names = new Set([...(parent?.childNames() ?? []), ...(legacy?.keys() ?? [])])
@@ -96,12 +97,14 @@ export async function readCollections(
   const cluster = { ...baseCluster, names: aliases && new Set([...known, ...aliases]) }
   const collections = [...names].sort(compareText).map(async (name) => {
     const directory = parent?.child(name)
-    const own = directory && descendant(directory, 'state.json')
+    const stateFile = directory && descendant(directory, 'state.json')
     // Solr prefers the entry in clusterstate.json while a collection has both.
     if (legacy?.has(name)) return readCollection(name, directory, legacy.get(name), cluster, context)
-    if (own === undefined) return readCollection(name, directory, legacy === null ? null : undefined, cluster, context)
+    if (stateFile === undefined) {
+      return readCollection(name, directory, legacy === null ? null : undefined, cluster, context)
+    }
     const format = { name: STATE.name, parse: (bytes: Uint8Array) => STATE.parse(bytes)?.get(name) ?? null }
-    const stored = own && (await readParsed(context, own.path, format))
+    const stored = stateFile && (await readParsed(context, stateFile.path, format))
     // On a live server, the collection can be deleted after its znodes were listed.
     return stored === undefined ? [] : readCollection(name, directory, stored, cluster, context)
   })
@@ -113,14 +116,16 @@ async function readCollection(
   name: string,
   directory: TreeNode | undefined,
   stored: StoredCollection | null | undefined,
-  { root, live, requests, names }: ClusterWithNames,
+  cluster: ClusterWithNames,
   context: Context,
 ): Promise<SolrCollection> {
+  const { root, live, requests } = cluster
   const path = root.below(`collections/${name}`)
-  const own = requests.filter(({ collection }) => collection === name)
+  const ownRequests = requests.filter(({ collection }) => collection === name)
   const file = directory?.child('state.json')
   const operation =
-    own.find((one) => COLLECTION_CHANGES.has(one.operation))?.operation ?? operationFromLock(root, name, file, stored)
+    ownRequests.find((request) => COLLECTION_CHANGES.has(request.operation))?.operation ??
+    operationFromLock(root, name, file, stored)
   if (operation !== undefined) {
     const message = `collection ${name} was not checked, because ${operation.toUpperCase()} is in progress`
     context.report.add('solr.in-progress', 'info', message, { path })
@@ -129,37 +134,27 @@ async function readCollection(
     const problem = stored === undefined && operation === undefined ? reportNoState(directory!, context) : null
     return { name, path, health: null, configName: null, perReplicaState: null, readOnly: null, problem, shards: null }
   }
+
   const scope = {
     name,
     path,
     directory,
     live,
     isChanging: (shard: StoredShard) =>
-      operation !== undefined || own.some((one) => SHARD_CHANGES.has(one.operation) && one.shard === shard.name),
-    isBusy: own.length > 0 || hasSession(descendant(root, 'distributedapi', 'collectionlocks', name)),
+      operation !== undefined ||
+      ownRequests.some((request) => SHARD_CHANGES.has(request.operation) && request.shard === shard.name),
+    isBusy: ownRequests.length > 0 || hasSession(descendant(root, 'distributedapi', 'collectionlocks', name)),
     isScaling:
-      own.some((one) => REPLICA_CHANGES.has(one.operation)) || requests.some((one) => NODE_CHANGES.has(one.operation)),
+      ownRequests.some((request) => REPLICA_CHANGES.has(request.operation)) ||
+      requests.some((request) => NODE_CHANGES.has(request.operation)),
   }
   const children = [...(file?.children() ?? [])].map((child) => child.name)
   const [configName, shards] = await Promise.all([
     stored.configName ?? configNameOf(directory, context),
     Promise.all(currentShards(stored, children).map((shard) => readShard(shard, scope, context))),
   ])
-  const configProblem = operation === undefined && configName !== null ? configSetProblem(root, configName) : undefined
-  if (configProblem !== undefined) {
-    const message = `collection ${name} uses the config set ${configName}, which ${configProblem}: its cores cannot be loaded again`
-    context.report.add('solr.no-config', 'warning', message, { path })
-  }
-  const gap = operation === undefined && own.length === 0 ? gapIn(stored.shards) : undefined
-  if (gap !== undefined) context.report.add('solr.missing-shard', 'error', `collection ${name} ${gap}`, { path })
-  const targets = names === null ? [] : missingTargets(stored.shards, names, context)
-  if (targets.length > 0) {
-    const message = `collection ${name} forwards updates to ${targets.join(', ')}, which does not exist: updates of the migrated keys fail`
-    context.report.add('solr.missing-target', 'warning', message, { path })
-  }
-  if (stored.readOnly) context.report.add('solr.read-only', 'info', `collection ${name} is read-only`, { path })
-  const reference = configProblem ? 'solr.no-config' : targets.length > 0 ? 'solr.missing-target' : null
-  const ownProblem = gap === undefined ? reference : 'solr.missing-shard'
+  const facts = { name, path, stored, configName, operation, hasRequests: ownRequests.length > 0 }
+  const ownProblem = checkCollection(facts, cluster, context)
   const worst = shards.reduce((index, { health }) => Math.max(index, HEALTHS.indexOf(health ?? 'GREEN')), 0)
   return {
     name,
@@ -173,18 +168,50 @@ async function readCollection(
   }
 }
 
+interface CollectionFacts extends Pick<SolrCollection, 'name' | 'path' | 'configName'> {
+  readonly stored: StoredCollection
+  /** The operation that is creating, restoring or deleting the collection. */
+  readonly operation: string | undefined
+  readonly hasRequests: boolean
+}
+
+/** Reports the problems of the collection as a whole, and returns the code of the most serious one. */
+function checkCollection(facts: CollectionFacts, { root, names }: ClusterWithNames, context: Context): string | null {
+  const { name, path, stored, configName, operation, hasRequests } = facts
+  const configProblem = operation === undefined && configName !== null ? configSetProblem(root, configName) : undefined
+  if (configProblem !== undefined) {
+    const message = `collection ${name} uses the config set ${configName}, which ${configProblem}: its cores cannot be loaded again`
+    context.report.add('solr.no-config', 'warning', message, { path })
+  }
+
+  const gap = operation === undefined && !hasRequests ? gapIn(stored.shards) : undefined
+  if (gap !== undefined) context.report.add('solr.missing-shard', 'error', `collection ${name} ${gap}`, { path })
+  const targets = names === null ? [] : missingTargets(stored.shards, names, context)
+  if (targets.length > 0) {
+    const message = `collection ${name} forwards updates to ${targets.join(', ')}, which does not exist: updates of the migrated keys fail`
+    context.report.add('solr.missing-target', 'warning', message, { path })
+  }
+  if (stored.readOnly) context.report.add('solr.read-only', 'info', `collection ${name} is read-only`, { path })
+  if (gap !== undefined) return 'solr.missing-shard'
+  if (configProblem !== undefined) return 'solr.no-config'
+  return targets.length > 0 ? 'solr.missing-target' : null
+}
+
 function hasSession(node: TreeNode | null | undefined): boolean {
   return node?.someChild((child) => child.session !== null || hasSession(child)) ?? false
 }
+
+const MIN_HASH = -(2 ** 31)
+const MAX_HASH = 2 ** 31 - 1
 
 /** Describes the hash range that no active shard covers, if there is one. */
 function gapIn(shards: readonly StoredShard[]): string | undefined {
   const active = shards.filter(({ state }) => state === 'active')
   if (active.length === 0) return 'has no active shard'
   const ranges = active.flatMap(({ range }) => (range === null ? [] : [range])).sort(([a], [b]) => a - b)
-  let next = -(2 ** 31)
+  let next = MIN_HASH
   for (const [from, to] of ranges) if (from <= next) next = Math.max(next, to + 1)
-  const isCovered = ranges.length === 0 || next === 2 ** 31
+  const isCovered = ranges.length === 0 || next === MAX_HASH + 1
   return isCovered ? undefined : `has no active shard for the hashes from ${(next >>> 0).toString(16)}`
 }
 

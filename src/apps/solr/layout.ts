@@ -58,10 +58,8 @@ export function blockerOf(
 ): Candidate | undefined {
   const sessions = live?.sessions
   if (!sessions) return undefined
-  return candidates.find(
-    ({ node }, index) =>
-      !node.unreadable &&
-      !sessions.has(node.session) &&
-      (index === 0 || (ageOf(node, context).ageMs ?? 0) > STARTUP_MS),
-  )
+  return candidates.find(({ node }, index) => {
+    if (node.unreadable || sessions.has(node.session)) return false
+    return index === 0 || (ageOf(node, context).ageMs ?? 0) > STARTUP_MS
+  })
 }

@@ -58,25 +58,11 @@ export async function readOverseer(
   const overseer =
     node === undefined ? null : { node, session: znode?.session ?? null, ...ageOf(znode ?? undefined, context) }
   const isDisabled = String(jsonObject(bytesOf(properties) ?? new Uint8Array())?.overseerEnabled) === 'false'
-  const isGone = node === undefined || (node !== null && (live?.names.has(node) === false || !znode?.session))
-  const waiting = (updates.queue.items ?? 0) + (requests.queue.items ?? 0)
+  const isGone = isOverseerGone(node, znode, live)
   const blocker = blockerOf(candidates, live, context)
   const { path } = root
-  if (isGone && !isDisabled && (live?.names.size !== 0 || waiting > 0)) {
-    const isBlocked = node === undefined && blocker !== undefined && blocker === candidates[0]
-    const reason = isBlocked ? blockedText(blocker) : absenceText(node, candidates, live)
-    const counts = `${plural(requests.queue.items ?? 0, 'request')} and ${plural(updates.queue.items ?? 0, 'state update')}`
-    const message = `the Solr cluster at ${path} has no overseer: ${reason}; ${counts} are queued, and state.json may be stale`
-    const evidence = {
-      requests: requests.queue.items,
-      stateUpdates: updates.queue.items,
-      head: candidates[0]?.node.path,
-    }
-    context.report.add('solr.no-overseer', 'error', message, {
-      path,
-      evidence,
-      remedy: isBlocked ? unblockRemedy(blocker) : undefined,
-    })
+  if (isGone && !isDisabled) {
+    reportNoOverseer(path, { node, candidates, blocker, live }, updates.queue, requests.queue, context)
   } else if (!isGone) {
     if (blocker !== undefined) reportBlocker("the overseer's election", blocker, path, context)
     checkQueues(path, updates.queue, requests.queue, queued, context)
@@ -87,6 +73,47 @@ export async function readOverseer(
     queues: [updates.queue, requests.queue],
     requests: isGone ? [] : queued.filter(({ running, ageMs }) => running || ageMs <= REQUEST_MS),
   }
+}
+
+/** `node` is undefined if the leader znode is missing, and null if its value is unknown. */
+function isOverseerGone(
+  node: string | null | undefined,
+  znode: TreeNode | null | undefined,
+  live: LiveNodes | null,
+): boolean {
+  if (node === undefined) return true
+  if (node === null) return false
+  return live?.names.has(node) === false || !znode?.session
+}
+
+interface OverseerElection {
+  readonly node: string | null | undefined
+  readonly candidates: readonly Candidate[]
+  readonly blocker: Candidate | undefined
+  readonly live: LiveNodes | null
+}
+
+function reportNoOverseer(
+  path: string,
+  { node, candidates, blocker, live }: OverseerElection,
+  updates: OverseerQueue,
+  requests: OverseerQueue,
+  context: Context,
+): void {
+  // A stopped cluster without queued work needs no overseer.
+  const waiting = (updates.items ?? 0) + (requests.items ?? 0)
+  if (live?.names.size === 0 && waiting === 0) return
+
+  const isBlocked = node === undefined && blocker !== undefined && blocker === candidates[0]
+  const reason = isBlocked ? blockedText(blocker) : absenceText(node, candidates, live)
+  const counts = `${plural(requests.items ?? 0, 'request')} and ${plural(updates.items ?? 0, 'state update')}`
+  const message = `the Solr cluster at ${path} has no overseer: ${reason}; ${counts} are queued, and state.json may be stale`
+  const evidence = { requests: requests.items, stateUpdates: updates.items, head: candidates[0]?.node.path }
+  context.report.add('solr.no-overseer', 'error', message, {
+    path,
+    evidence,
+    remedy: isBlocked ? unblockRemedy(blocker) : undefined,
+  })
 }
 
 function absenceText(
@@ -159,12 +186,14 @@ function checkQueues(
     const message = `${updates.path} has ${plural(updates.items!, 'state update')}, the oldest for ${minutes(updateMs)}, so state.json is stale`
     report.add('solr.queue-stuck', 'error', message, { path, evidence: { items: updates.items, ageMs: updateMs } })
   }
+
   const old = queued.filter(({ ageMs }) => ageMs > REQUEST_MS)
   // A long task, such as a backup, holds a lock that other requests for its collection wait for.
   const busy = new Set(queued.filter(({ running }) => running).map(({ collection }) => collection))
   const stuck = old.find(({ collection }) => !busy.has(collection))
   const reported = stuck ?? old[0]
   if (reported === undefined) return
+
   const { operation, collection, ageMs } = reported
   const request = `${operation.toUpperCase()}${collection === null ? '' : ` of ${collection}`}`
   const message = `${requests.path} has ${plural(requests.items!, 'request')}; ${request} has not finished after ${minutes(ageMs)}`

@@ -69,13 +69,13 @@ interface Evidence {
   readonly record: LeaderRecord | null | undefined
   readonly isPersistent: boolean
   /** Null if the election is unreadable. */
-  readonly line: readonly Candidate[] | null
+  readonly candidates: readonly Candidate[] | null
   readonly blocker: Candidate | undefined
   readonly live: ReadonlySet<string>
 }
 
 export async function readShard(stored: StoredShard, scope: Scope, context: Context): Promise<SolrShard> {
-  const { directory, live, path } = scope
+  const { directory, live } = scope
   const { name, state } = stored
   const znode = directory && descendant(directory, 'leaders', name, 'leader')
   const termsNode = directory && descendant(directory, 'terms', name)
@@ -87,13 +87,13 @@ export async function readShard(stored: StoredShard, scope: Scope, context: Cont
   const replicas = replicasOf(stored, live, terms ?? new Map())
   const recorded = stored.replicas.filter(({ leader }) => leader).map((replica) => replica.name)
   const active = replicas.filter((replica) => replica.state === 'active').map((replica) => replica.name)
-  const recordedLeader = recorded.find((one) => active.includes(one)) ?? recorded[0] ?? null
-  const byCore = record && replicas.find(({ core, node }) => core === record.core && node === record.node)
+  const recordedLeader = recorded.find((replica) => active.includes(replica)) ?? recorded[0] ?? null
+
   const shard = {
     name,
     state,
     health: live && healthOf(active.length, replicas.length, active.includes(recordedLeader ?? '')),
-    leader: record ? (record.replica ?? byCore?.name ?? record.core) : null,
+    leader: record ? leaderName(record, replicas) : null,
     leaderSince: ageOf(record ? znode! : undefined, context).since,
     recordedLeader,
     replicas,
@@ -101,7 +101,15 @@ export async function readShard(stored: StoredShard, scope: Scope, context: Cont
   if (live === null || state === 'inactive' || scope.isChanging(stored)) return { ...shard, problem: null }
   const candidates = election === null ? null : candidatesOf(election)
   const blocker = blockerOf(candidates ?? [], live, context)
-  const evidence = { shard, record, isPersistent: znode?.session === null, line: candidates, blocker, live: live.names }
+  const evidence = { shard, record, isPersistent: znode?.session === null, candidates, blocker, live: live.names }
+  return { ...shard, problem: checkShard(stored, evidence, scope, context) }
+}
+
+/** Reports the shard's problems, and returns the code of its warning or error. */
+function checkShard(stored: StoredShard, evidence: Evidence, scope: Scope, context: Context): string | null {
+  const { path } = scope
+  const { blocker } = evidence
+  const { name, state, replicas } = evidence.shard
   const problem =
     splitProblem(stored, replicas, scope, context) ??
     leaderProblem(evidence) ??
@@ -111,10 +119,17 @@ export async function readShard(stored: StoredShard, scope: Scope, context: Cont
     const { code, severity, text, remedy } = problem
     context.report.add(code, severity, `${subject} ${text}`, { path, evidence: { shard: name }, remedy })
   }
+
   const isAtRisk = state === 'active' && blocker !== undefined && problem?.code !== 'solr.no-leader'
   if (isAtRisk) reportBlocker(`the election of ${subject}`, blocker, path, context)
-  const code = problem !== undefined && problem.severity !== 'info' ? problem.code : null
-  return { ...shard, problem: code ?? (isAtRisk ? 'solr.stale-candidate' : null) }
+  if (problem !== undefined && problem.severity !== 'info') return problem.code
+  return isAtRisk ? 'solr.stale-candidate' : null
+}
+
+/** Older releases record only the leader's core. */
+function leaderName(record: LeaderRecord, replicas: readonly SolrReplica[]): string | null {
+  const byCore = replicas.find(({ core, node }) => core === record.core && node === record.node)
+  return record.replica ?? byCore?.name ?? record.core
 }
 
 function replicasOf(shard: StoredShard, live: LiveNodes | null, terms: ReadonlyMap<string, number>): SolrReplica[] {
@@ -128,7 +143,8 @@ function replicasOf(shard: StoredShard, live: LiveNodes | null, terms: ReadonlyM
 
 function healthOf(active: number, total: number, hasLeader: boolean): Health {
   if (!hasLeader) return 'RED'
-  return active === total ? 'GREEN' : active * 2 > total ? 'YELLOW' : 'ORANGE'
+  if (active === total) return 'GREEN'
+  return active * 2 > total ? 'YELLOW' : 'ORANGE'
 }
 
 /** The new shards of a split change their state within this time, unless their replicas are recovering. */
@@ -160,6 +176,7 @@ function leaderProblem(evidence: Evidence): Problem | undefined {
     return health === 'RED' ? { code: 'solr.no-leader', severity: 'error', text } : undefined
   }
   if (health !== 'RED' && recordedLeader === leader) return undefined
+
   const state = shard.replicas.find(({ name }) => name === leader)?.state
   const recorded = recordedLeader === leader ? `has it as ${state}` : `names ${recordedLeader ?? 'no leader'}`
   const text = `has elected ${leader} on ${record!.node}, but state.json ${recorded}, so updates can fail`
@@ -180,7 +197,7 @@ function whyInvalid({ node }: LeaderRecord, { shard, live, isPersistent }: Evide
   return { text: `${leader} holds the leader znode, but is not in state.json`, remedy: `Restart ${node}.` }
 }
 
-function whyNoLeader({ shard: { replicas }, line: candidates, blocker, live }: Evidence): Reason {
+function whyNoLeader({ shard: { replicas }, candidates, blocker, live }: Evidence): Reason {
   const nodesOf = (subset: readonly SolrReplica[]): string => [...new Set(subset.map(({ node }) => node))].join(', ')
   const eligible = replicas.filter(({ type }) => type !== 'PULL')
   const running = eligible.filter(({ node }) => live.has(node))
@@ -199,6 +216,7 @@ function whyNoLeader({ shard: { replicas }, line: candidates, blocker, live }: E
     return { text: `${text} (down: ${nodesOf(eligible)})`, remedy: start }
   }
   if (candidates === null) return { text: 'its election is unreadable' }
+
   const [head] = candidates
   if (head === undefined) {
     const remedy = `Check the Solr log on ${nodesOf(running)} for cores that failed to load.`
