@@ -74,6 +74,7 @@ async function collectWatches(
       return false
     }
   }
+
   const replies = await ensemble.all((member, options) =>
     readWatches(member, options, (path, session) => watchers.get(path)?.add(BigInt.asIntN(64, session))),
   )

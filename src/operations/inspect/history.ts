@@ -58,6 +58,7 @@ interface HistoryResult {
 }
 
 /** Throws `input.no-logs` if the input has no transaction logs. */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The inner loop runs for every transaction, and must await only where a gap starts a new segment.
 export async function readHistory(tree: DataInput, scope: HistoryScope): Promise<HistoryResult> {
   const { location, logs: logLocations } = tree
   if (logLocations.length === 0) {
@@ -65,6 +66,7 @@ export async function readHistory(tree: DataInput, scope: HistoryScope): Promise
       hint: 'Pass the data directory, and the log directory with --log-dir if it is separate.',
     })
   }
+
   const report = new Report()
   const trackers = trackersFor(scope.kind, scope.root)
   const events = eventCollector(scope)
@@ -153,8 +155,13 @@ interface EventCollector {
   result(): Pick<History, 'events' | 'omitted' | 'locks'>
 }
 
+/** Events are kept beyond the limit, to replace those of applications that are not confirmed. */
+const MIN_RESERVE_EVENTS = 500
+
 /** Retains the newest events. They are filtered last, because a tracker can confirm an application only at the end. */
-function eventCollector({ kind, root = '/', sinceMs, limit, includes }: HistoryScope): EventCollector {
+function eventCollector(scope: HistoryScope): EventCollector {
+  const { limit } = scope
+  const reserve = limit + MIN_RESERVE_EVENTS
   const counter = new LockCounter()
   const counts = new Map<Tracker, Map<string, number>>()
   let kept: { readonly event: AppEvent; readonly tracker: Tracker }[] = []
@@ -162,24 +169,34 @@ function eventCollector({ kind, root = '/', sinceMs, limit, includes }: HistoryS
   const confirms = (tracker: Tracker, path: string): boolean => tracker.confirms?.(path) ?? true
   return {
     add(event, tracker) {
-      if ((kind !== undefined && event.kind !== kind) || !isWithin(event.path, root)) return
-      if (includes?.(event.path) === false) return
-      if (sinceMs !== undefined && (event.time?.getTime() ?? 0) < sinceMs) return
+      if (!isInScope(event, scope)) return
       if (event.role === 'holder') {
         lockTracker = tracker
         counter.add(event)
       }
       const byPath = counts.get(tracker) ?? new Map<string, number>()
       counts.set(tracker, byPath.set(event.path, (byPath.get(event.path) ?? 0) + 1))
-      if (kept.push({ event, tracker }) > 3 * limit + 1000) kept = kept.slice(-(2 * limit + 500))
+      kept.push({ event, tracker })
+      if (kept.length > limit + 2 * reserve) kept = kept.slice(-(limit + reserve))
     },
     result() {
       const confirmed = kept.filter(({ event, tracker }) => confirms(tracker, event.path)).map(({ event }) => event)
       const events = confirmed.slice(Math.max(0, confirmed.length - limit))
       let total = 0
-      for (const [tracker, byPath] of counts) for (const [path, n] of byPath) total += confirms(tracker, path) ? n : 0
+      for (const [tracker, byPath] of counts) {
+        for (const [path, count] of byPath) {
+          if (confirms(tracker, path)) total += count
+        }
+      }
       const locks = counter.totals().filter(({ path }) => confirms(lockTracker!, path))
       return { events, omitted: total - events.length, locks }
     },
   }
+}
+
+function isInScope(event: AppEvent, { kind, root = '/', sinceMs, includes }: HistoryScope): boolean {
+  if (kind !== undefined && event.kind !== kind) return false
+  if (!isWithin(event.path, root) || includes?.(event.path) === false) return false
+  const isTooOld = sinceMs !== undefined && (event.time?.getTime() ?? 0) < sinceMs
+  return !isTooOld
 }

@@ -81,6 +81,7 @@ export async function inspect<Entry>(
       inspectSource(source, root, inspector, lookUp),
     )
   }
+
   const { openInput } = await import('../../input/open.ts')
   const { openOfflineTree } = await import('../../znodes/offline.ts')
   const tree = await openInput({ ...input.tree, history: input.history, signal, progress }, 'tree')
@@ -90,6 +91,7 @@ export async function inspect<Entry>(
     return { ...NO_SESSIONS, timeoutMs: (session) => timeouts.get(session) ?? null }
   })
   if (input.history === undefined) return result
+
   const { readHistory } = await import('./history.ts')
   const scope = { kind: inspector.kind, root: options.root, toZxid: source.zxid }
   const { history, findings, complete } = await readHistory(tree, { ...input.history, ...scope })
@@ -126,6 +128,7 @@ async function inspectSource<Entry>(
       return { values: survey.values, report, sessions, nowMs, serverPath: source.serverPath, stat: source.stat }
     })
   }
+
   // The report lists each unreadable znode, so the source's count of them is redundant.
   const sourceFindings = source.findings.filter(({ code }) => code !== 'znode.not-readable')
   if (survey !== 'missing' && root !== '/' && entries.length === 0) {
@@ -151,8 +154,9 @@ function reportNoRoot(source: TreeSource, root: string, report: Report): void {
 /** An empty result inside an application does not mean that the application is healthy. */
 async function reportOwners(source: TreeSource, root: string, kind: Kind | undefined, report: Report): Promise<void> {
   const { applicationsAbove } = await import('../../apps/owners.ts')
-  for (const { kind: own, path, type } of await applicationsAbove(source, root)) {
-    if (kind !== undefined && kind !== (own === 'bookkeeper' ? 'pulsar' : own.split('-')[0])) continue
+  for (const { kind: ownerKind, path, type } of await applicationsAbove(source, root)) {
+    const command = ownerKind === 'bookkeeper' ? 'pulsar' : ownerKind.split('-')[0]
+    if (kind !== undefined && kind !== command) continue
     const message = `${root} is part of ${type} at ${path}, which was not checked`
     report.notChecked(path, message, shell`Pass --root ${path}.`)
   }

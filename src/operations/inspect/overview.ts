@@ -22,8 +22,14 @@ interface UnknownSubtree extends Size {
   readonly path: string
 }
 
-/** The large subtrees that belong to no known application. */
-function reportUnknown(root: TreeNode, applications: readonly Application[], report: Report): void {
+/** Znodes by their numbers. */
+interface Claims {
+  /** The roots of the applications' subtrees. */
+  readonly claimed: ReadonlySet<number>
+  readonly ancestors: ReadonlyMap<number, TreeNode>
+}
+
+function claimsOf(root: TreeNode, applications: readonly Application[]): Claims {
   const claimed = new Set<number>()
   const ancestors = new Map<number, TreeNode>([[root.number, root]])
   for (const subtree of applications.flatMap(({ subtrees }) => subtrees)) {
@@ -33,31 +39,46 @@ function reportUnknown(root: TreeNode, applications: readonly Application[], rep
       ancestors.set(node.number, node)
     }
   }
+  return { claimed, ancestors }
+}
+
+function isServerSubtree(directory: TreeNode, child: TreeNode): boolean {
+  return child.childCount > 0 && directory.path === '/' && SERVER_SUBTREES.includes(child.path)
+}
+
+/** The large subtrees that belong to no known application, largest first. */
+function findUnknown(root: TreeNode, { claimed, ancestors }: Claims): UnknownSubtree[] {
   const minNodes = Math.min(LARGE_NODES, Math.max(MIN_NODES, MIN_SHARE * root.size().nodes))
   const isLarge = ({ nodes, dataBytes }: Size): boolean => nodes >= minNodes || dataBytes >= LARGE_BYTES
   const found: UnknownSubtree[] = []
-  // The list grows during iteration. The sizes of a znode's small subtrees are added together.
+
+  // The sizes of a znode's small subtrees are added together in `rest`.
+  const addSubtree = (child: TreeNode, rest: { nodes: number; dataBytes: number }): void => {
+    const size = child.childCount === 0 ? { nodes: 1, dataBytes: child.dataBytes } : child.size()
+    if (isLarge(size)) {
+      found.push({ path: child.path, ...size })
+    } else {
+      rest.nodes += size.nodes
+      rest.dataBytes += size.dataBytes
+    }
+  }
+
+  // The list grows during iteration.
   const directories = claimed.has(root.number) ? [] : [root]
   for (const directory of directories) {
     const rest = { nodes: 0, dataBytes: 0 }
     for (const child of directory.children()) {
       if (claimed.has(child.number)) continue
-      if (ancestors.has(child.number)) {
-        directories.push(child)
-        continue
-      }
-      if (child.childCount > 0 && directory.path === '/' && SERVER_SUBTREES.includes(child.path)) continue
-      const size = child.childCount === 0 ? { nodes: 1, dataBytes: child.dataBytes } : child.size()
-      if (isLarge(size)) {
-        found.push({ path: child.path, ...size })
-      } else {
-        rest.nodes += size.nodes
-        rest.dataBytes += size.dataBytes
-      }
+      if (ancestors.has(child.number)) directories.push(child)
+      else if (!isServerSubtree(directory, child)) addSubtree(child, rest)
     }
     if (isLarge(rest)) found.push({ path: directory.path, ...rest })
   }
-  found.sort((a, b) => b.nodes - a.nodes || compareText(a.path, b.path))
+  return found.sort((a, b) => b.nodes - a.nodes || compareText(a.path, b.path))
+}
+
+function reportUnknown(root: TreeNode, applications: readonly Application[], report: Report): void {
+  const found = findUnknown(root, claimsOf(root, applications))
   for (const [index, { path, nodes, dataBytes }] of found.slice(0, MAX_NAMED).entries()) {
     const omitted = index === MAX_NAMED - 1 ? found.length - MAX_NAMED : 0
     const more = omitted === 0 ? '' : `; nor were ${plural(omitted, 'smaller subtree')}`
@@ -102,7 +123,7 @@ export function inspectAll(options: InspectOptions): Promise<InspectionResult<Ap
         ...reportUncovered(applications, report),
       ])
       const summaries = await Promise.all(
-        inspectable.map((one) => examine(one, context, restricted.has(one.application))),
+        inspectable.map((detected) => examine(detected, context, restricted.has(detected.application))),
       )
       reportUnchecked(others, report)
       const all = [...applications, ...others]
