@@ -30,10 +30,12 @@ export class ClientTracker {
     const address = dialedIn(header.text) ?? (fault && dialedIn(recordLines(match).join('\n')))
     if (address !== undefined && address !== this.dialed) this.dialed = detachedCopy(address)
     if (fault === undefined && !CONNECTED.test(match.rule.literal)) return false
+
     const series = this.seriesOf(fault)
     // The value shows whether the application treated the fault as an error.
     const value = Number(FATAL.test(header.text))
     if (store.merge(series, time, value)) return true
+
     const length = fault?.code === 'client.wrong-protocol' ? PACKET_LENGTH.exec(recordLines(match).join('\n')) : null
     const event = newEvent(run, fault === undefined ? 'client-connected' : 'client-error', match, {
       code: fault?.code,

@@ -44,27 +44,43 @@ export class Departures {
     if (broken !== undefined) {
       this.lastBroken = this.add(run, match, Number(broken), Math.abs(time - this.droppedAt) <= SAME_EXIT_MS)
     } else if (dropped !== undefined) {
-      const [follower] = [...this.followers].find(([, address]) => address === dropped) ?? []
-      const timeout = this.timeouts.find((one) => one.subject === undefined && !(time - one.time > SAME_EXIT_MS))
-      const peer = droppedId === undefined ? follower : Number(droppedId)
-      if (timeout !== undefined) Object.assign(timeout, { subject: detachedCopy(addressText(dropped)), peer })
-      if (follower !== undefined) return void this.add(run, match, follower, true)
-      this.droppedAt = time
-      const { lastBroken } = this
-      if (lastBroken !== undefined && Math.abs(time - lastBroken.time) <= SAME_EXIT_MS) lastBroken.value = LEFT_LEADER
+      this.followerDropped(run, match, dropped, droppedId)
     } else if (reconfigured !== undefined) {
       if (time > this.reconfiguredAt) this.reconfiguredAt = time
     } else if (outsider !== undefined) {
       if (this.outsiders.size < MAX_MEMBERS) this.outsiders.add(Number(outsider))
     } else if (learner !== undefined && this.followers.size < MAX_MEMBERS) {
-      this.outsiders.delete(Number(subject))
-      const host = LOOPBACK.test(learner) ? undefined : addressText(learner).replace(/\d+$/, '')
-      for (const timeout of this.timeouts) {
-        if (host && timeout.subject?.startsWith(host)) timeout.peer ??= Number(subject)
-      }
-      // Observers are not tracked, because they also disconnect from the leader to switch to an observer master.
-      if (observer === undefined) this.followers.set(Number(subject), detachedCopy(learner))
+      this.learnerJoined(Number(subject), learner, observer !== undefined)
     }
+  }
+
+  private followerDropped(run: Run, match: Match, address: string, loggedId: string | undefined): void {
+    const { time } = match
+    const [follower] = [...this.followers].find(([, known]) => known === address) ?? []
+    const timeout = this.timeouts.find((event) => event.subject === undefined && !(time - event.time > SAME_EXIT_MS))
+    if (timeout !== undefined) {
+      timeout.subject = detachedCopy(addressText(address))
+      timeout.peer = loggedId === undefined ? follower : Number(loggedId)
+    }
+    if (follower !== undefined) {
+      this.add(run, match, follower, true)
+      return
+    }
+
+    // An unknown follower is identified by the election connection that closes at the same time.
+    this.droppedAt = time
+    const { lastBroken } = this
+    if (lastBroken !== undefined && Math.abs(time - lastBroken.time) <= SAME_EXIT_MS) lastBroken.value = LEFT_LEADER
+  }
+
+  private learnerJoined(id: number, learner: string, isObserver: boolean): void {
+    this.outsiders.delete(id)
+    const host = LOOPBACK.test(learner) ? undefined : addressText(learner).replace(/\d+$/, '')
+    for (const timeout of this.timeouts) {
+      if (host && timeout.subject?.startsWith(host)) timeout.peer ??= id
+    }
+    // Observers are not tracked, because they also disconnect from the leader to switch to an observer master.
+    if (!isObserver) this.followers.set(id, detachedCopy(learner))
   }
 
   private add(run: Run, match: Match, peer: number, isConfirmed: boolean): LogEvent | undefined {

@@ -55,20 +55,30 @@ const QUIET_KINDS: ReadonlySet<string> = new Set([
 
 /** The message of the record and the exception that explains it. */
 export function evidenceText(match: Match): string {
+  const parts = quotedLines(match).map(redactedMessage)
+  return detachedCopy(parts.map((part, i) => (i < parts.length - 1 ? part.replace(/[.:\s]+$/, '') : part)).join(': '))
+}
+
+function quotedLines(match: Match): readonly string[] {
   const { rule, header, line } = match
-  const lines = QUIET_KINDS.has(rule.kind) ? [header.text] : recordLines(match)
+  if (QUIET_KINDS.has(rule.kind)) return [header.text]
+
+  const lines = recordLines(match)
+  const first = lines[0]!
   const wantsDeepest = line === header || rule.code === 'data.config' || rule.code === undefined
   const deepest = lines[deepestCause(lines)] ?? lines.findLast((text) => !isFrame(text) && text.trim().length > 1)
-  const cause = QUIET_KINDS.has(rule.kind) ? undefined : wantsDeepest ? deepest : line.text
-  const isSingleLine = cause === undefined || cause === lines[0]
-  const parts = (isSingleLine ? [lines[0]!] : lines[0] === '#' ? [cause] : [lines[0]!, cause]).map((text) => {
-    const message = messageOf(text)
-      .replace(/^(?:Caused by:|#) /, '')
-      .replace(/^(?:[a-z]\w*\.)+(?:\w+\$)?(?=\w+(?:Exception|Error))/, '')
-    const safe = message.replace(PACKET_DUMP, '$1').replace(SECRET, '$1[redacted]').replace(TRANSACTION, '$1')
-    return safe.length > MAX_PART_CHARACTERS ? `${safe.slice(0, MAX_PART_CHARACTERS)}...` : safe
-  })
-  return detachedCopy(parts.map((part, i) => (i < parts.length - 1 ? part.replace(/[.:\s]+$/, '') : part)).join(': '))
+  const cause = wantsDeepest ? deepest : line.text
+  if (cause === undefined || cause === first) return [first]
+  // The JVM begins the report of a fatal error with an empty comment.
+  return first === '#' ? [cause] : [first, cause]
+}
+
+function redactedMessage(text: string): string {
+  const message = messageOf(text)
+    .replace(/^(?:Caused by:|#) /, '')
+    .replace(/^(?:[a-z]\w*\.)+(?:\w+\$)?(?=\w+(?:Exception|Error))/, '')
+  const safe = message.replace(PACKET_DUMP, '$1').replace(SECRET, '$1[redacted]').replace(TRANSACTION, '$1')
+  return safe.length > MAX_PART_CHARACTERS ? `${safe.slice(0, MAX_PART_CHARACTERS)}...` : safe
 }
 
 /** Decodes UTF-8. The result is a new string, whereas a slice would keep the whole window in memory. */

@@ -11,7 +11,7 @@ import { levelOf } from './record.ts'
 import { MAIN_THREAD_DIED } from './rules/fatal.ts'
 import type { EventKind, Rule } from './rules/rule.ts'
 import { ABORT } from './rules/start.ts'
-import { MAX_MEMBERS, type Runs } from './runs.ts'
+import { MAX_ID_DIGITS, MAX_MEMBERS, type Runs } from './runs.ts'
 
 const FATAL_KINDS: ReadonlySet<string> = new Set(['start-failed', 'fatal-error', 'out-of-memory'])
 const LOAD_FAILED = /exiting abnormally|Unable to load database/
@@ -54,21 +54,30 @@ export class Faults {
   symptom(run: Run, kind: EventKind, match: Match, advice: Advice | undefined): void {
     const { rule, groups, time } = match
     if (rule.launch !== undefined || this.endsStart(run, match)) return this.fail(run, match)
-    const peer =
-      kind.includes('peer') && groups?.subject !== undefined ? Number(groups.subject.slice(0, 15)) : undefined
+    const peer = peerIn(kind, groups)
     if (peer !== undefined) run.stream.returnedPeers.delete(peer)
+
     const value = kind === 'session-expired' ? this.countExpiry(time) : valueIn(groups)
     const series = this.seriesOf(run, peer === undefined ? (advice ?? rule) : `${kind} ${peer}`)
     if (this.store.merge(series, time, value)) return
-    const details = detailsOf(match, rule.code)
-    const size = / id$|version$/.test(rule.literal) ? 8 : 4
-    const decoded = groups?.bytes === undefined ? undefined : foreignBytes(groups.bytes, size).description
-    const subject = details.subject ?? (decoded !== undefined && size === 8 ? this.caller : undefined)
+    const details = this.symptomDetails(match)
     const eventKind = kind === 'start-failed' ? 'data-error' : kind
-    const event = newEvent(run, eventKind, match, { ...details, subject, decoded, peer, value })
+    const event = newEvent(run, eventKind, match, { ...details, peer, value })
     if (advice?.variant === 'follower-silent') run.stream.departures.awaitFollower(event)
     else if (kind === 'sync-timeout' && run.state !== 'leading') event.subject = run.leader
     this.store.add(series, event)
+  }
+
+  private symptomDetails(match: Match): Details & Pick<LogEvent, 'decoded'> {
+    const { rule, groups } = match
+    const details = detailsOf(match, rule.code)
+    if (groups?.bytes === undefined) return { ...details, decoded: undefined }
+
+    // The election port first reads an id or version of eight bytes. The other ports read a length of four.
+    const isElectionPort = / id$|version$/.test(rule.literal)
+    const decoded = foreignBytes(groups.bytes, isElectionPort ? 8 : 4).description
+    const caller = isElectionPort ? this.caller : undefined
+    return { ...details, subject: details.subject ?? caller, decoded }
   }
 
   /** A failed start is logged up to three times: by the loader, by the main class and on standard error. */
@@ -110,17 +119,7 @@ export class Faults {
       // A running member that fails to reload its data exits in the same way as one that fails at startup.
       return rule.kind === 'start-failed' && (rule.code === 'data.heap' || LOAD_FAILED.test(header.text))
     }
-    if (rule.kind === 'start-failed' && (!header.isStamped || rule.code === 'data.heap' || ABORT.test(header.text))) {
-      return true
-    }
-    // The main thread of a standalone server keeps running after startup, and can throw an OutOfMemoryError later.
-    if (rule.kind === 'out-of-memory') return state !== undefined || LOAD_FAILED.test(header.text)
-    if (MAIN_THREAD_DIED.test(header.text)) return true
-    // A trace whose first line was cut off still shows that the main class threw it.
-    const isBare = rule.code !== 'diagnose.admin-port-in-use' && levelOf(header.text) === undefined
-    if (isBare && recordLines(match).some((text) => STARTING_FRAME.test(text))) return true
-    // A failed snapshot write logs the same message at startup and later.
-    return LOAD_FAILED.test(header.text) || (state !== undefined && ABORT.test(header.text))
+    return abortsStartup(state, match)
   }
 
   private countExpiry(time: number): number {
@@ -139,6 +138,29 @@ export class Faults {
   }
 }
 
+/** Whether a record is fatal for a run that has not finished starting, or whose state is unknown. */
+function abortsStartup(state: Run['state'], match: Match): boolean {
+  const { rule, header } = match
+  if (rule.kind === 'start-failed') {
+    const isAborted = !header.isStamped || rule.code === 'data.heap' || ABORT.test(header.text)
+    if (isAborted) return true
+  }
+  // The main thread of a standalone server keeps running after startup, and can throw an OutOfMemoryError later.
+  if (rule.kind === 'out-of-memory') return state !== undefined || LOAD_FAILED.test(header.text)
+  if (MAIN_THREAD_DIED.test(header.text)) return true
+
+  // A trace whose first line was cut off still shows that the main class threw it.
+  const isBare = rule.code !== 'diagnose.admin-port-in-use' && levelOf(header.text) === undefined
+  if (isBare && recordLines(match).some((text) => STARTING_FRAME.test(text))) return true
+  // A failed snapshot write logs the same message at startup and later.
+  return LOAD_FAILED.test(header.text) || (state !== undefined && ABORT.test(header.text))
+}
+
+function peerIn(kind: EventKind, groups: Match['groups']): number | undefined {
+  if (!kind.includes('peer') || groups?.subject === undefined) return undefined
+  return Number(groups.subject.slice(0, MAX_ID_DIGITS))
+}
+
 type Details = Pick<LogEvent, 'code' | 'advice' | 'subject'>
 
 function detailsOf(match: Match, code: string | undefined): Details {
@@ -151,7 +173,8 @@ function detailsOf(match: Match, code: string | undefined): Details {
 function isMoreSpecific({ code, advice }: Details, failure: LogEvent): boolean {
   if (failure.code !== 'diagnose.start-failed') return false
   const isVague = failure.advice === undefined || failure.advice.variant === 'no-reason'
-  return code !== failure.code || (isVague && advice !== undefined && advice.variant !== 'no-reason')
+  if (code !== failure.code) return true
+  return isVague && advice !== undefined && advice.variant !== 'no-reason'
 }
 
 /** The duration or length in a message, or the number of transactions by which a client is ahead. */

@@ -26,13 +26,16 @@ function isRecord({ isStamped, text }: LogLine): boolean {
 /** Returns the first error line after a banner, if the server logs no record before the next banner. */
 export function errorAfter(banner: Match): Match | undefined {
   let errorLine: Match | undefined
-  let isHarmless = false
+  let isInAppenderError = false
   for (const { line, end, distance } of banner.window.linesAfter(banner.line.tag, banner.lineEnd, MAX_LINES)) {
     if (isRecord(line)) return undefined
     if (isBanner(line)) break
     // An exception from a log4j appender that cannot be opened does not abort startup.
-    isHarmless = HARMLESS.test(line.text) ? line.text.includes('log4j:ERROR') : isHarmless && isContinuation(line)
-    if (errorLine !== undefined || isHarmless || !SCRIPT_ERROR.test(line.text) || HARMLESS.test(line.text)) continue
+    isInAppenderError = HARMLESS.test(line.text)
+      ? line.text.includes('log4j:ERROR')
+      : isInAppenderError && isContinuation(line)
+    if (errorLine !== undefined || isInAppenderError) continue
+    if (!SCRIPT_ERROR.test(line.text) || HARMLESS.test(line.text)) continue
     errorLine = {
       ...banner,
       header: line,

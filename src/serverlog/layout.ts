@@ -12,8 +12,10 @@
  */
 
 import { attempt } from '../support/errors.ts'
+import { OPENING_BRACE, TAB } from './ascii.ts'
 import type { Prefixes } from './prefixes.ts'
 import { isFrame, levelOf } from './record.ts'
+import { clockAt, log4jClock, offsetOf } from './timestamps.ts'
 
 export interface LogLine {
   /** The origin given in the wrapper, such as a pod or a host and process. Empty if there is none. */
@@ -31,6 +33,8 @@ export interface LogLine {
 const MONTHS = 'JanFebMarAprMayJunJulAugSepOctNovDec'
 const QUARTER_HOUR_MS = 900_000
 const MAX_OFFSET_MS = 14 * 3_600_000
+/** A larger value is not a plausible time in milliseconds. */
+const MAX_TIME_MS = 1e14
 const ISO = String.raw`\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?`
 const ZONE = String.raw`Z|[+-]\d\d:?\d\d`
 const PROCESS = String.raw`(?<host>[\w.-]+ [\w@./-]+(?:\[\d+\])?):(?: |$)`
@@ -79,8 +83,15 @@ export function syslogYears(text: string, fallback: number): YearOf {
 export function parseLine(raw: string, yearOf: YearOf, prefixes?: Prefixes): LogLine {
   const clock = prefixes?.startsWithTime || prefixes?.isSampling ? Number.NaN : log4jClock(raw)
   if (!Number.isNaN(clock)) return { tag: '', text: raw, clock, offset: Number.NaN, isStamped: true }
-  if (raw.charCodeAt(0) === 9) return parseServerLayout('', raw, Number.NaN, Number.NaN)
-  if (raw.charCodeAt(0) === 0x7b) return parseJson(raw) ?? stripCustomPrefix('', raw, Number.NaN, Number.NaN, prefixes)
+  if (raw.charCodeAt(0) === TAB) return parseServerLayout('', raw, Number.NaN, Number.NaN)
+  if (raw.charCodeAt(0) === OPENING_BRACE) {
+    return parseJson(raw) ?? stripCustomPrefix('', raw, Number.NaN, Number.NaN, prefixes)
+  }
+  return parseWrapped(raw, yearOf, prefixes)
+}
+
+/** Parses a line that may begin with the prefix of journald, kubectl, CRI or Compose. */
+function parseWrapped(raw: string, yearOf: YearOf, prefixes: Prefixes | undefined): LogLine {
   // A log that was rotated by truncation can start with a run of zero bytes.
   const plain = (raw.includes('\x1b') ? raw.replace(COLORS, '') : raw).replace(/^(?:\xef\xbb\xbf|\0+)/, '')
   const origin = ORIGIN.exec(plain)
@@ -89,6 +100,7 @@ export function parseLine(raw: string, yearOf: YearOf, prefixes?: Prefixes): Log
   const { time, zone, host = '', month, day } = wrapper?.groups ?? {}
   const tag = origin?.[1] ?? origin?.[2] ?? host
   if (wrapper === null) return stripCustomPrefix(tag, rest, Number.NaN, Number.NaN, prefixes)
+
   const index = month === undefined ? undefined : MONTHS.indexOf(month) / 3
   const date = index === undefined ? '' : `${yearOf(index)}-${pad(index + 1)}-${pad(Number(day))} `
   const text = rest.slice(wrapper[0].length)
@@ -106,7 +118,7 @@ function stripCustomPrefix(
   offset: number,
   prefixes: Prefixes | undefined,
 ): LogLine {
-  const found = text.charCodeAt(0) === 9 ? undefined : prefixes?.split(text)
+  const found = text.charCodeAt(0) === TAB ? undefined : prefixes?.split(text)
   if (found === undefined) return parseServerLayout(tag, text, clock, offset)
   const time = Number.isNaN(clock) ? PREFIX_TIME.exec(found.prefix) : null
   const origin = tag === '' || found.tag === '' ? tag + found.tag : `${found.tag} ${tag}`
@@ -144,11 +156,15 @@ export function messageOf(text: string): string {
 function parseServerLayout(tag: string, text: string, outerClock: number, outerOffset: number): LogLine {
   let clock = log4jClock(text)
   let offset = Number.NaN
-  if (Number.isNaN(clock) && text.charCodeAt(0) !== 9) {
+  if (Number.isNaN(clock) && text.charCodeAt(0) !== TAB) {
     const stamp = STAMP.exec(text)
     const short = stamp === null ? SHORT_YEAR.exec(text) : null
-    if (stamp !== null) [clock, offset] = [clockAt(stamp[1]!, 0), offsetOf(stamp[2])]
-    else if (short !== null) clock = clockAt(`20${short[1]}-${short[2]}-${short[3]} ${short[4]}`, 0)
+    if (stamp !== null) {
+      clock = clockAt(stamp[1]!, 0)
+      offset = offsetOf(stamp[2])
+    } else if (short !== null) {
+      clock = clockAt(`20${short[1]}-${short[2]}-${short[3]} ${short[4]}`, 0)
+    }
   }
   if (Number.isNaN(clock)) return { tag, text, clock: outerClock, offset: outerOffset, isStamped: false }
   const difference = Math.round((clock - outerClock + outerOffset) / QUARTER_HOUR_MS) * QUARTER_HOUR_MS
@@ -163,10 +179,12 @@ function parseJson(raw: string): LogLine | undefined {
     names.map((name) => fields[name]).find((value) => typeof value === 'string')
   const text = field('log', 'MESSAGE', 'message')
   if (text === undefined) return undefined
+
   const host = field('_HOSTNAME')
   const pid = field('_PID')
   const micros = field('__REALTIME_TIMESTAMP')
-  const tag = host === undefined ? '' : `${host} ${field('SYSLOG_IDENTIFIER') ?? ''}${pid ? `[${pid}]` : ''}`
+  const pidSuffix = pid ? `[${pid}]` : ''
+  const tag = host === undefined ? '' : `${host} ${field('SYSLOG_IDENTIFIER') ?? ''}${pidSuffix}`
   const time = micros === undefined ? Date.parse(field('time', '@timestamp', 'timestamp') ?? '') : Number(micros) / 1000
   const level = field('level', 'log.level', 'severity')
   const logger = field('logger_name', 'loggerName', 'logger', 'log.logger')
@@ -174,47 +192,7 @@ function parseJson(raw: string): LogLine | undefined {
   const message = level && logger ? `${level.toUpperCase()} ${text} (${logger})` : text.trimEnd()
   const trace = field('stack_trace', 'stacktrace', 'error.stack_trace', 'exception', 'throwable')
   const fullText = trace === undefined ? message : `${message}\n${trace}`
-  return parseServerLayout(tag, fullText, Math.abs(time) < 1e14 ? Math.floor(time) : Number.NaN, 0)
-}
-
-/** Reads `%d{ISO8601}` at the start of a line, with or without brackets. NaN for anything else. */
-function log4jClock(text: string): number {
-  const at = text.charCodeAt(0) === 0x5b ? 1 : 0
-  const after = text.charCodeAt(at + 23)
-  return text.charCodeAt(at + 19) === 0x2c && (after === 0x20 || after === 0x5d) ? clockAt(text, at) : Number.NaN
-}
-
-let cachedDate = 0
-let cachedMidnight = Number.NaN
-
-function clockAt(text: string, at: number): number {
-  const year = 100 * twoDigits(text, at) + twoDigits(text, at + 2)
-  const month = twoDigits(text, at + 5)
-  const day = twoDigits(text, at + 8)
-  const date = year * 10_000 + month * 100 + day
-  if (date !== cachedDate) {
-    cachedDate = date
-    cachedMidnight =
-      year >= 1970 && year < 9999 && month >= 1 && month <= 12 ? Date.UTC(year, month - 1, day) : Number.NaN
-  }
-  const seconds = 3600 * twoDigits(text, at + 11) + 60 * twoDigits(text, at + 14) + twoDigits(text, at + 17)
-  const separator = text.charCodeAt(at + 19)
-  const millis =
-    separator === 0x2c || separator === 0x2e ? 10 * twoDigits(text, at + 20) + text.charCodeAt(at + 22) - 0x30 : 0
-  return seconds >= 0 && seconds <= 86_400
-    ? cachedMidnight + 1000 * seconds + (millis >= 0 && millis < 1000 ? millis : 0)
-    : Number.NaN
-}
-
-/** Does not validate: the callers check the range, and non-digits nearly always give a value outside it. */
-function twoDigits(text: string, at: number): number {
-  return 10 * text.charCodeAt(at) + text.charCodeAt(at + 1) - 11 * 0x30
-}
-
-function offsetOf(zone: string | undefined): number {
-  if (zone === 'Z' || zone === 'UTC') return 0
-  if (zone === undefined || !/^[+-]\d\d:?\d\d$/.test(zone)) return Number.NaN
-  return (zone.startsWith('-') ? -60_000 : 60_000) * (60 * Number(zone.slice(1, 3)) + Number(zone.slice(-2))) + 0
+  return parseServerLayout(tag, fullText, Math.abs(time) < MAX_TIME_MS ? Math.floor(time) : Number.NaN, 0)
 }
 
 function pad(value: number): string {

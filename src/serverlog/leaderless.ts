@@ -4,7 +4,10 @@
  * A server logs nothing when it is stopped or killed, and one member can look for a leader while the others have one.
  * A period therefore counts only if it ends with a new leader, or if no member shows that it is still serving.
  */
+
+import { isState } from './events.ts'
 import type { History, Member, MemberEvent } from './members.ts'
+import type { EventKind } from './rules/rule.ts'
 
 export interface LeaderlessPeriod {
   readonly from: number
@@ -28,66 +31,95 @@ const STILL_RUNNING_MS = 1000
 const OUT_OF_QUORUM = /^(?:election-stalled|join-failed|leader-lost|not-serving|peer-|quorum-lost)/
 
 /** Events before `since` are ignored. */
-export function leaderlessPeriods({ events, members }: History, since: number): readonly LeaderlessPeriod[] {
-  const periods: LeaderlessPeriod[] = []
-  const absent = new Map<Member, Absence>()
-  const states = new Map<Member, MemberEvent>()
-  let leader: Member | undefined
-  let lastEnd = since
-  const serving = (): Member[] =>
-    [...states.values()].flatMap(({ kind, member }) => (kind === 'serving' ? [member] : []))
-  const period = (to: number): LeaderlessPeriod | undefined => {
-    const recent = [...absent.values()].filter(({ event }) => event.time >= lastEnd)
-    const drops = recent.filter(({ hasDropped }) => hasDropped).map(({ event }) => event.time)
-    const starts =
-      drops.length > 0
-        ? drops.filter((time) => time >= Math.max(...drops) - SAME_LOSS_MS)
-        : recent.map(({ event }) => event.time)
-    return starts.length === 0
-      ? undefined
-      : { from: Math.min(...starts), to, witnesses: [...absent.values()].map(({ event }) => event) }
+export function leaderlessPeriods(history: History, since: number): readonly LeaderlessPeriod[] {
+  const leadership = new Leadership(history, since)
+  for (const event of history.events) {
+    if (event.time >= since && !event.run.isStandalone) leadership.accept(event)
   }
-  // A log that begins after the last election shows no state, but would show the loss of the leader.
-  const isContradicted = ({ from, to }: LeaderlessPeriod): boolean =>
-    members.some(
-      (member) =>
-        !states.has(member) &&
-        member.states[0]?.kind !== 'start' &&
-        member.lastTime > from + STILL_RUNNING_MS &&
-        !member.events.some(({ kind, time, until }) => until >= from && !(time > to) && OUT_OF_QUORUM.test(kind)),
-    )
-  for (const event of events) {
+  const open = leadership.openPeriod()
+  return open === undefined ? leadership.endedPeriods : [...leadership.endedPeriods, open]
+}
+
+/** Follows the state changes of all members in the order of time. */
+class Leadership {
+  readonly endedPeriods: LeaderlessPeriod[] = []
+  private readonly history: History
+  /** The members that have begun an election and do not serve yet. */
+  private readonly absent = new Map<Member, Absence>()
+  private readonly states = new Map<Member, EventKind>()
+  private leader: Member | undefined
+  private lastEnd: number
+
+  constructor(history: History, since: number) {
+    this.history = history
+    this.lastEnd = since
+  }
+
+  accept(event: MemberEvent): void {
     const { kind, member, time } = event
-    if (!(time >= since) || event.run.isStandalone) continue
-    const before = states.get(member)?.kind
-    if (kind === 'looking' && !absent.has(member)) {
-      absent.set(member, { event, hasDropped: before !== 'start' })
+    if (!isState(kind)) return
+
+    const before = this.states.get(member)
+    if (kind === 'looking' && !this.absent.has(member)) {
+      this.absent.set(member, { event, hasDropped: before !== 'start' })
     } else if (kind === 'start' || kind === 'start-failed' || kind === 'exited') {
-      absent.delete(member)
+      this.absent.delete(member)
     } else if (kind === 'serving') {
-      const isNewLeader = before === 'leading'
-      if (isNewLeader || (leader === undefined && serving().length === 0)) {
-        const endedPeriod = period(time)
-        if (endedPeriod !== undefined && (isNewLeader || !isContradicted(endedPeriod))) periods.push(endedPeriod)
-        lastEnd = time + 1
-      }
-      if (isNewLeader) leader = member
-      absent.delete(member)
-    } else if (!/^(looking|leading|following|observing)$/.test(kind)) {
-      continue
+      this.startServing(member, time, before === 'leading')
     }
-    if (member === leader && kind !== 'serving') leader = undefined
-    states.set(member, event)
+    if (member === this.leader && kind !== 'serving') this.leader = undefined
+    this.states.set(member, kind)
   }
-  const open = period(Number.NaN)
-  const isStillLooking = [...absent.keys()].some((member) => states.get(member)!.kind === 'looking')
-  // A healthy member can be silent while another one fails to join it.
-  const hasDropped = [...absent.values()].some((absence) => absence.hasDropped)
-  const hasStopped = ({ id, lastTime }: Member): boolean =>
-    hasDropped || events.some(({ peer, until }) => peer === id && until > lastTime)
-  const hasLeader =
-    open === undefined ||
-    isContradicted(open) ||
-    serving().some((member) => member.lastTime > open.from + STILL_RUNNING_MS || !hasStopped(member))
-  return hasLeader || !isStillLooking ? periods : [...periods, open]
+
+  /** The period that lasts until the end of the logs, if there is one. */
+  openPeriod(): LeaderlessPeriod | undefined {
+    const open = this.periodUntil(Number.NaN)
+    const isStillLooking = [...this.absent.keys()].some((member) => this.states.get(member) === 'looking')
+    if (open === undefined || !isStillLooking || this.isContradicted(open)) return undefined
+
+    // A healthy member can be silent while another one fails to join it.
+    const hasDropped = [...this.absent.values()].some((absence) => absence.hasDropped)
+    const hasStopped = ({ id, lastTime }: Member): boolean =>
+      hasDropped || this.history.events.some(({ peer, until }) => peer === id && until > lastTime)
+    const stillServes = (member: Member): boolean =>
+      member.lastTime > open.from + STILL_RUNNING_MS || !hasStopped(member)
+    return this.servingMembers().some(stillServes) ? undefined : open
+  }
+
+  private startServing(member: Member, time: number, isNewLeader: boolean): void {
+    const isFirstToServe = this.leader === undefined && this.servingMembers().length === 0
+    if (isNewLeader || isFirstToServe) {
+      const period = this.periodUntil(time)
+      if (period !== undefined && (isNewLeader || !this.isContradicted(period))) this.endedPeriods.push(period)
+      this.lastEnd = time + 1
+    }
+    if (isNewLeader) this.leader = member
+    this.absent.delete(member)
+  }
+
+  private servingMembers(): Member[] {
+    return [...this.states.keys()].filter((member) => this.states.get(member) === 'serving')
+  }
+
+  /** A period begins with the latest loss of a leader or, if no member had one, with the first election. */
+  private periodUntil(to: number): LeaderlessPeriod | undefined {
+    const absences = [...this.absent.values()]
+    const recent = absences.filter(({ event }) => event.time >= this.lastEnd)
+    if (recent.length === 0) return undefined
+
+    const drops = recent.filter(({ hasDropped }) => hasDropped).map(({ event }) => event.time)
+    const latestDrops = drops.filter((time) => time >= Math.max(...drops) - SAME_LOSS_MS)
+    const starts = drops.length > 0 ? latestDrops : recent.map(({ event }) => event.time)
+    return { from: Math.min(...starts), to, witnesses: absences.map(({ event }) => event) }
+  }
+
+  /** A log that begins after the last election shows no state, but would show the loss of the leader. */
+  private isContradicted({ from, to }: LeaderlessPeriod): boolean {
+    const showsLoss = ({ kind, time, until }: MemberEvent): boolean =>
+      until >= from && !(time > to) && OUT_OF_QUORUM.test(kind)
+    return this.history.members.some((member) => {
+      const showsNoState = !this.states.has(member) && member.states[0]?.kind !== 'start'
+      return showsNoState && member.lastTime > from + STILL_RUNNING_MS && !member.events.some(showsLoss)
+    })
+  }
 }

@@ -82,11 +82,7 @@ function withoutForeignErrors(text: string): string {
 /** Undefined for an unknown message. */
 export async function codeOfServerMessage(message: string): Promise<MessageCode | undefined> {
   const store = new EventStore()
-  const text = LITERALS.reduce(
-    (result, literal) =>
-      result.replace(new RegExp(literal.replace(/[.$]/g, '\\$&').replaceAll(' ', '\\s+'), 'gi'), () => literal),
-    withoutForeignErrors(message.replace(/ {2,}/g, ' ')),
-  )
+  const text = normalizeLiterals(withoutForeignErrors(message.replace(/ {2,}/g, ' ')))
   await scanLog('-', readerOf(Buffer.from(text)), { store, zone: undefined, year: 2000 })
   const events = store.all().filter(({ code, kind }) => code !== undefined && !kind.startsWith('unknown-'))
   const first = [...events].sort((a, b) => RULES.indexOf(a.rule) - RULES.indexOf(b.rule))[0]
@@ -94,12 +90,14 @@ export async function codeOfServerMessage(message: string): Promise<MessageCode 
   const isBareLength =
     first?.rule.literal === 'Unreasonable length' && first.kind === 'oversized-packet' && !/leader|Learner/i.test(text)
   if (first !== undefined && !isBareLength) return codeOfEvent(first, text)
+
   const lines = text.split('\n')
   const cause = deepestCause(lines)
   const routine = routineOf(lines[0]!, cause === -1 ? undefined : lines.slice(cause, cause + 3).join('\n'))
   if (routine !== undefined && !/Last transaction was partial/.test(text)) {
     return { ...ROUTINE, details: { cause: routine.reason } }
   }
+
   const [, code, ...alternatives] = WITHOUT_CONTEXT.find(([pattern]) => pattern.test(text)) ?? []
   if (code === 'diagnose.session-expiry') return ONE_EXPIRY
   if (code !== undefined) return { code, alternatives, details: detailsOf(adviceFor(code, text), undefined) }
@@ -108,14 +106,23 @@ export async function codeOfServerMessage(message: string): Promise<MessageCode 
   return routineExcerpt(lines) ?? (QUIET_SERVER.test(text) ? ROUTINE : undefined)
 }
 
+/** Restores the case and spacing of the rules' literals in a message that was retyped or wrapped. */
+function normalizeLiterals(message: string): string {
+  let text = message
+  for (const literal of LITERALS) {
+    const pattern = literal.replace(/[.$]/g, '\\$&').replaceAll(' ', '\\s+')
+    text = text.replace(new RegExp(pattern, 'gi'), () => literal)
+  }
+  return text
+}
+
 /** An excerpt without exceptions is routine if all of its warnings and errors are. */
 function routineExcerpt(lines: readonly string[]): MessageCode | undefined {
   if (lines.some((line) => line.match(EXCEPTION_NAME) !== null)) return undefined
   const routines = lines.filter((line) => PROBLEM_LEVEL.test(line)).map((line) => routineOf(line, undefined))
   const [first] = routines
-  return first === undefined || routines.includes(undefined)
-    ? undefined
-    : { ...ROUTINE, details: { cause: first.reason } }
+  if (first === undefined || routines.includes(undefined)) return undefined
+  return { ...ROUTINE, details: { cause: first.reason } }
 }
 
 function codeOfEvent({ code, rule, advice, clientFault, subject, decoded, kind }: LogEvent, text: string): MessageCode {

@@ -10,10 +10,10 @@ function shortName(address: string | undefined): string | undefined {
 /** Such a server fails to listen on the address of another host, and dials its own host as a peer. */
 export function correctIds(events: readonly LogEvent[]): readonly LogEvent[] {
   const ownCalls = new Set<LogEvent>()
-  for (const [run, own] of groupBy(events, ({ run }) => (run.hostName === undefined ? undefined : run))) {
+  for (const [run, runEvents] of groupBy(events, ({ run }) => (run.hostName === undefined ? undefined : run))) {
     const isOwnHost = ({ subject }: LogEvent): boolean => shortName(subject) === shortName(run.hostName)
-    const binds = own.filter((event) => event.advice?.variant === 'address-not-local' && !isOwnHost(event))
-    const calls = own.filter((event) => event.kind === 'peer-unreachable' && isOwnHost(event))
+    const binds = runEvents.filter((event) => event.advice?.variant === 'address-not-local' && !isOwnHost(event))
+    const calls = runEvents.filter((event) => event.kind === 'peer-unreachable' && isOwnHost(event))
     const [id, ...others] = new Set(calls.map(({ peer }) => peer))
     if (binds.length === 0 || id === undefined || others.length > 0) continue
     const phrase = `has myid ${run.id}, although its host ${run.hostName} is server.${id} in the server list`
@@ -23,9 +23,11 @@ export function correctIds(events: readonly LogEvent[]): readonly LogEvent[] {
     for (const event of calls) ownCalls.add(event)
     // The same log may also have runs with the right id, or runs of the member that has this one.
     const { facts } = run.stream
-    const wrong = facts.get(run.id)
-    const right = facts.get(id)
-    if (wrong !== undefined && !(right && right.lastTime > run.lastTime)) facts.set(id, wrong)
+    const factsOfWrongId = facts.get(run.id)
+    const factsOfRightId = facts.get(id)
+    if (factsOfWrongId !== undefined && !(factsOfRightId && factsOfRightId.lastTime > run.lastTime)) {
+      facts.set(id, factsOfWrongId)
+    }
     if (events.every(({ run: other }) => other === run || other.stream !== run.stream || other.id !== run.id)) {
       facts.delete(run.id)
     }

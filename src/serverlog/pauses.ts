@@ -9,6 +9,9 @@ export const MAX_PAUSES = 128
 
 /** Extends an event to a later occurrence. */
 export function extend(event: LogEvent, time: number): void {
-  if (time - event.until > MIN_PAUSE_MS && event.pauses.push([event.until, time]) > MAX_PAUSES) event.pauses.shift()
+  if (time - event.until > MIN_PAUSE_MS) {
+    event.pauses.push([event.until, time])
+    if (event.pauses.length > MAX_PAUSES) event.pauses.shift()
+  }
   if (time > event.until) event.until = time
 }

@@ -47,10 +47,12 @@ export class Prefixes {
       return knownPrefix?.prefix.length === recordStart ? knownPrefix : this.registerPrefix(line, recordStart, true)
     }
     if (knownPrefix !== undefined) return knownPrefix
+
     const other = line.search(OTHER_RECORD)
     if (other > 0) {
       return this.registerPrefix(line, other, /org\.apache\.zookeeper\.server/.test(line) && line[0] !== '[')
     }
+
     const frame = other === -1 && this.isSampling ? line.search(FRAME) : -1
     const before = line.slice(0, Math.max(0, frame)).trimEnd()
     if (before === '' || NOT_A_PREFIX.test(before)) return undefined
@@ -62,7 +64,10 @@ export class Prefixes {
     let namesOrigin = false
     for (const shape of this.shapes) {
       const found = shape.pattern.exec(line)?.[0]
-      if (found !== undefined && found.length > prefix.length) [prefix, namesOrigin] = [found, shape.namesOrigin]
+      if (found !== undefined && found.length > prefix.length) {
+        prefix = found
+        namesOrigin = shape.namesOrigin
+      }
     }
     return prefix === '' ? undefined : splitPrefix(line, prefix.length, namesOrigin)
   }

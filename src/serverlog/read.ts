@@ -1,5 +1,7 @@
 /* Reads a log in overlapping windows of constant size. */
+
 import type { Read } from '../io/pieces.ts'
+import { CARRIAGE_RETURN, LINE_FEED } from './ascii.ts'
 import type { Stream } from './events.ts'
 import { Prefixes } from './prefixes.ts'
 import { Scanner, type ScanOptions } from './scanner.ts'
@@ -31,19 +33,25 @@ export async function scanLog(file: string, read: Read, options: ScanOptions): P
   const scanner = new Scanner(file, options)
   const prefixes = new Prefixes()
   const levels = new Set<string>()
-  for (let base = 0, from = 0, filled = 0; ; ) {
-    let count = 1
-    while (count > 0 && filled < WINDOW_BYTES) filled += count = await read(buffer.subarray(filled))
+  let base = 0
+  let from = 0
+  let filled = 0
+  let isEof = false
+
+  for (;;) {
+    while (!isEof && filled < WINDOW_BYTES) {
+      const count = await read(buffer.subarray(filled))
+      filled += count
+      isEof = count === 0
+    }
     normalizeBareCarriageReturns(buffer.subarray(0, filled))
     const window = new TextWindow(buffer.toString('latin1', 0, filled), base, options.year, prefixes)
-    if (base < LEVEL_SAMPLE_BYTES && !levels.has('INFO')) {
-      for (const [level, pattern] of LEVELS) if (pattern.test(window.text)) levels.add(level)
-    }
-    const to = count === 0 ? filled : filled - CONTEXT_BYTES
+    sampleLevels(window, levels)
+
+    const to = isEof ? filled : filled - CONTEXT_BYTES
     scanner.scan(window, buffer.subarray(0, filled), words, from, to)
-    if (count === 0) {
-      const lines =
-        scanner.lineNumber - (filled === 0 || buffer[filled - 1] === 10 || buffer[filled - 1] === 13 ? 1 : 0)
+    if (isEof) {
+      const lines = scanner.lineNumber - (endsWithEmptyLine(buffer.subarray(0, filled)) ? 1 : 0)
       return { file, lines, levels, streams: scanner.finish(), offsets: [...scanner.offsets] }
     }
     buffer.copyWithin(0, to - CONTEXT_BYTES)
@@ -53,13 +61,23 @@ export async function scanLog(file: string, read: Read, options: ScanOptions): P
   }
 }
 
+function sampleLevels(window: TextWindow, levels: Set<string>): void {
+  if (window.base >= LEVEL_SAMPLE_BYTES || levels.has('INFO')) return
+  for (const [level, pattern] of LEVELS) if (pattern.test(window.text)) levels.add(level)
+}
+
+function endsWithEmptyLine(bytes: Buffer): boolean {
+  const last = bytes.at(-1)
+  return last === undefined || last === LINE_FEED || last === CARRIAGE_RETURN
+}
+
 /** Replaces each bare CR with LF. Trailing CRs are handled in the next window, which includes them as context. */
 function normalizeBareCarriageReturns(bytes: Buffer): void {
-  for (let at = bytes.indexOf(13); at !== -1; ) {
+  for (let at = bytes.indexOf(CARRIAGE_RETURN); at !== -1; ) {
     let end = at
-    while (bytes[end] === 13) end++
-    if (end < bytes.length && bytes[end] !== 10) bytes.fill(10, at, end)
-    at = bytes.indexOf(13, end)
+    while (bytes[end] === CARRIAGE_RETURN) end++
+    if (end < bytes.length && bytes[end] !== LINE_FEED) bytes.fill(LINE_FEED, at, end)
+    at = bytes.indexOf(CARRIAGE_RETURN, end)
   }
 }
 
@@ -77,7 +95,8 @@ export function readerOf(bytes: Uint8Array): Read {
 export async function asUtf8(read: Read): Promise<Read> {
   const raw = new Uint8Array(64 * 1024)
   const first = raw.subarray(0, await read(raw))
-  const decoder = first[0] === 0xff && first[1] === 0xfe ? new TextDecoder('utf-16le') : undefined
+  const hasByteOrderMark = first[0] === 0xff && first[1] === 0xfe
+  const decoder = hasByteOrderMark ? new TextDecoder('utf-16le') : undefined
   const decoded = (bytes: Uint8Array): Read =>
     readerOf(decoder ? Buffer.from(decoder.decode(bytes, { stream: true })) : bytes)
   let pending = decoded(first)

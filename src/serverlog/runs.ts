@@ -7,11 +7,13 @@
  */
 
 import { getOrInsert } from '../support/group.ts'
+import { CLOSING_BRACKET, NINE, ZERO } from './ascii.ts'
 import { type Facts, Run, type Stream } from './events.ts'
 import type { Match } from './evidence.ts'
 
 export const MAX_MEMBERS = 256
-const MAX_ID_DIGITS = 15
+export const MAX_ID_DIGITS = 15
+const ID_OFFSET = '[myid:'.length
 /** A larger backward jump of the timestamps marks the start of another member's log. */
 const MAX_BACKWARD_JUMP_MS = 2000
 
@@ -48,8 +50,27 @@ export class Runs {
     return (this.anonymous && this.runs.get(idIn(header.text) ?? -1)) ?? this.latest
   }
 
+  /** Returns the run that wrote a record. Records must be passed in the order of their lines. */
   of({ rule, header, groups, time }: Match): Run {
     const id = groups?.id === undefined ? idIn(header.text) : Number(groups.id.slice(0, MAX_ID_DIGITS))
+    this.detectNewLog(time, id)
+
+    // Only a server that has finished starting logs these.
+    if (id === undefined && (rule.kind === 'session' || groups?.caller !== undefined)) return this.latest
+    if (rule.kind === 'start' && !this.rereadsConfig) return this.beginRun()
+    this.rereadsConfig = false
+
+    const isKnown = id !== undefined && this.runs.has(id)
+    const continuesStart = this.starting.length > 0 && (!isKnown || /start|standalone/.test(rule.kind))
+    if (continuesStart) this.continueStart(time)
+    if (id === undefined) return continuesStart ? this.current : this.latest
+
+    this.switchTo(id)
+    return this.current
+  }
+
+  /** Forgets the runs so far if the log of another member begins with this record. */
+  private detectNewLog(time: number, id: number | undefined): void {
     const isNewLog = time < this.lastTime - MAX_BACKWARD_JUMP_MS
     if (!Number.isNaN(time)) this.lastTime = time
     if (isNewLog && (id === undefined || id !== this.current.id)) {
@@ -58,32 +79,38 @@ export class Runs {
       this.starting = []
       this.runs.clear()
     }
-    // Only a server that has finished starting logs these.
-    if (id === undefined && (rule.kind === 'session' || groups?.caller !== undefined)) return this.latest
-    if (rule.kind === 'start' && !this.rereadsConfig) {
-      this.current = this.newRun(this.anonymous ? undefined : (this.current.id ?? this.current.inheritedId))
-      this.starting = [...this.starting.slice(-MAX_MEMBERS), this.current]
-      return this.current
-    }
-    this.rereadsConfig = false
-    const isKnown = id !== undefined && this.runs.has(id)
-    if (this.starting.length > 0 && (!isKnown || /start|standalone/.test(rule.kind))) {
-      // If several members share the file, the oldest run continues first. Otherwise the earlier runs were killed.
-      const isShared = this.anonymous !== undefined || time - this.starting[0]!.startedAt < MAX_BACKWARD_JUMP_MS
-      this.current = isShared ? this.starting.shift()! : this.starting.splice(0).at(-1)!
-    } else if (id === undefined) {
-      return this.anonymous ?? this.current
-    }
-    if (id === undefined || id === this.current.id || id === this.current.rejectedId) return this.current
-    if (isKnown && !(this.current.id === undefined && !this.starting.includes(this.current))) {
-      this.anonymous ??= this.newRun(undefined)
-      this.current = this.runs.get(id)!
-      return this.current
-    }
-    if (this.runs.size >= MAX_MEMBERS && !isKnown) return this.current
-    if (this.current.id !== undefined || this.current.rejectedId !== undefined) this.current = this.newRun(undefined)
-    this.identify(this.current, id)
+  }
+
+  private beginRun(): Run {
+    this.current = this.newRun(this.anonymous ? undefined : (this.current.id ?? this.current.inheritedId))
+    this.starting = [...this.starting.slice(-MAX_MEMBERS), this.current]
     return this.current
+  }
+
+  private continueStart(time: number): void {
+    // If several members share the file, the oldest run continues first. Otherwise the earlier runs were killed.
+    const isShared = this.anonymous !== undefined || time - this.starting[0]!.startedAt < MAX_BACKWARD_JUMP_MS
+    this.current = isShared ? this.starting.shift()! : this.starting.splice(0).at(-1)!
+  }
+
+  /** Makes the run with this id the current one. */
+  private switchTo(id: number): void {
+    const { current } = this
+    if (id === current.id || id === current.rejectedId) return
+
+    const knownRun = this.runs.get(id)
+    const awaitsId = current.id === undefined && !this.starting.includes(current)
+    if (knownRun !== undefined && !awaitsId) {
+      // The lines of several members alternate.
+      this.anonymous ??= this.newRun(undefined)
+      this.current = knownRun
+      return
+    }
+    if (knownRun === undefined && this.runs.size >= MAX_MEMBERS) return
+
+    const hasOtherId = current.id !== undefined || current.rejectedId !== undefined
+    if (hasOtherId) this.current = this.newRun(undefined)
+    this.identify(this.current, id)
   }
 
   private identify(run: Run, id: number): void {
@@ -115,13 +142,15 @@ export class Runs {
 
 /** The id in "[myid:1]" of the stock layout, or in "[myid=1]" of a thread name. */
 function idIn(text: string): number | undefined {
-  for (let at = text.indexOf('[myid'); at !== -1; at = text.indexOf('[myid', at + 6)) {
+  for (let at = text.indexOf('[myid'); at !== -1; at = text.indexOf('[myid', at + ID_OFFSET)) {
     let id = 0
-    let end = at + 6
-    for (let code = text.charCodeAt(end); code >= 0x30 && code <= 0x39; code = text.charCodeAt(++end)) {
-      id = 10 * id + code - 0x30
+    let end = at + ID_OFFSET
+    for (let code = text.charCodeAt(end); code >= ZERO && code <= NINE; code = text.charCodeAt(++end)) {
+      id = 10 * id + code - ZERO
     }
-    if (end > at + 6 && end <= at + 6 + MAX_ID_DIGITS && text.charCodeAt(end) === 0x5d) return id
+    if (end > at + ID_OFFSET && end <= at + ID_OFFSET + MAX_ID_DIGITS && text.charCodeAt(end) === CLOSING_BRACKET) {
+      return id
+    }
   }
   return undefined
 }

@@ -4,6 +4,7 @@
  * Lines that contain neither a rule's literal nor a warning, error or exception keyword are only counted. For all
  * others, the scanner finds the enclosing record and passes its first matching rule to the tracker of its origin.
  */
+import { HOUR_MS } from '../support/duration.ts'
 import { instantsAt, type TimeZone } from '../support/time.ts'
 import type { EventStore, Stream } from './events.ts'
 import { detachedCopy, type Match, recordLines } from './evidence.ts'
@@ -46,7 +47,6 @@ const SERVER_LAYOUT = /\[myid:\d+\] - |\(org\.apache\.zookeeper\.server\.|^zooke
 const STOCK_LAYOUT = /\[myid:\] - /
 /** Text after these words, and transaction lines, can contain client-supplied znode paths and must not match rules. */
 const CLIENT_TEXT = /(?:Error P|reqp)ath:|Invalid path /
-const HOUR_MS = 3_600_000
 
 export class Scanner {
   /** The UTC offsets found in timestamps. NaN represents timestamps without an offset. */
@@ -129,9 +129,9 @@ export class Scanner {
   private markUpTo(end: number): void {
     for (const { triggers } = this; triggers.next < end; triggers.skipTo(this.lineEnd)) {
       this.advance(triggers.next)
-      const line = (this.line ??= this.enterLine())
+      this.line ??= this.enterLine()
       this.origin.isMarked = true
-      if (this.origin.precedence > UNMATCHED) this.choose(UNMATCHED, line, undefined)
+      if (this.origin.precedence > UNMATCHED) this.choose(UNMATCHED, this.line, undefined)
     }
   }
 
@@ -140,8 +140,8 @@ export class Scanner {
     this.advance(at)
     if (this.seenIn[literal] === this.lineNumber) return
     this.seenIn[literal] = this.lineNumber
-    const line = (this.line ??= this.enterLine())
-    const { origin } = this
+    this.line ??= this.enterLine()
+    const { line, origin } = this
     const header = origin.header!.line
     for (const precedence of RULES_OF_LITERAL[literal]!) {
       if (precedence >= origin.precedence) return
@@ -162,16 +162,23 @@ export class Scanner {
   private matchOf(precedence: number, line: LogLine, groups: Match['groups']): Match {
     const { origin, window, lineEnd, lineNumber } = this
     const { line: header, position } = origin.header!
-    const headerEnd = header === line ? lineEnd : position < window.base ? -1 : window.endOf(position - window.base)
+    const headerEnd = header === line ? lineEnd : this.endInWindow(position)
     const rule = RULES[precedence]!
     return { rule, precedence, groups, header, headerEnd, line, lineEnd, lineNumber, time: origin.time, window }
+  }
+
+  /** The end of the line at a position in the file, or -1 if the line starts in an earlier window. */
+  private endInWindow(position: number): number {
+    const { window } = this
+    return position < window.base ? -1 : window.endOf(position - window.base)
   }
 
   private enterLine(): LogLine {
     const { window, lineStart } = this
     let line = window.lineAt(lineStart, this.lineEnd)
     if (this.hasTags && line.tag === '' && isContinuation(line)) line = { ...line, tag: window.tagAbove(lineStart) }
-    const origin = (this.origin = this.originOf(line.tag))
+    const origin = this.originOf(line.tag)
+    this.origin = origin
     const header = window.headerOf(line, lineStart, origin.linePosition, origin.header)
     if (header.position !== origin.header?.position) {
       this.flush(origin)
@@ -180,7 +187,8 @@ export class Scanner {
         : header.line
       const time = timestampedLine === undefined ? origin.time : this.timeOf(timestampedLine)
       // A wrapper's timestamp may be truncated to seconds, and then appears to precede the previous record.
-      if (timestampedLine?.isStamped || !(time < origin.time && time > origin.time - 1000)) origin.time = time
+      const isTruncated = !timestampedLine?.isStamped && time < origin.time && time > origin.time - 1000
+      if (!isTruncated) origin.time = time
     }
     origin.header = header
     origin.linePosition = window.base + lineStart
@@ -190,8 +198,7 @@ export class Scanner {
   private originOf(tag: string): Origin {
     const existing = this.origins.get(tag)
     if (existing !== undefined) return existing
-    // A crash loop under systemd has a new process id for every start.
-    const key = this.origins.size < MAX_ORIGINS ? tag : this.origins.size < 2 * MAX_ORIGINS ? withoutPid(tag) : ''
+    const key = this.boundedKey(tag)
     let origin = this.origins.get(key)
     if (origin === undefined) {
       const detachedKey = Buffer.from(key, 'latin1').toString('latin1')
@@ -199,6 +206,13 @@ export class Scanner {
       this.origins.set(detachedKey, origin)
     }
     return origin
+  }
+
+  /** Limits the number of origins by merging new ones. */
+  private boundedKey(tag: string): string {
+    if (this.origins.size < MAX_ORIGINS) return tag
+    // A crash loop under systemd has a new process id for every start.
+    return this.origins.size < 2 * MAX_ORIGINS ? withoutPid(tag) : ''
   }
 
   private flush(origin: Origin): void {
@@ -213,8 +227,12 @@ export class Scanner {
   }
 
   private hostTimeOf({ clock, offset }: LogLine): number {
-    if (!Object.is(offset, this.lastOffset)) this.offsets.add((this.lastOffset = offset))
+    if (!Object.is(offset, this.lastOffset)) {
+      this.lastOffset = offset
+      this.offsets.add(offset)
+    }
     if (!Number.isNaN(offset)) return clock - offset
+
     const { zone } = this.options
     if (zone === undefined) return clock
     const hour = Math.floor(clock / HOUR_MS)

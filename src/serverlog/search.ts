@@ -17,6 +17,7 @@ interface Candidate {
   readonly offset: number
 }
 
+/** Knuth's multiplicative hash. The multiplier stays a literal, because this runs for every four bytes of a log. */
 function hash(word: number): number {
   return Math.imul(word, 0x9e3779b1) >>> (32 - HASH_BITS)
 }

@@ -56,6 +56,7 @@ export class Tracker {
     const { stream, faults } = this
     stream.isStamped ||= header.isStamped
     if (faults.isLaunching && (header.isStamped || levelOf(header.text) === 'info')) faults.isLaunching = false
+
     const verdict = rule.isGeneric || AMBIGUOUS_KINDS.has(rule.kind) ? verdictOf(match) : undefined
     if (rule.kind === 'unmatched' && !verdict!.isNotable) return
     if (verdict?.writer === 'client') {
@@ -63,6 +64,12 @@ export class Tracker {
       if (!this.client.accept(match, verdict.clientFault)) this.unexplained(match, verdict)
       return
     }
+    this.acceptServerRecord(match, verdict, isMarked)
+  }
+
+  private acceptServerRecord(match: Match, verdict: Verdict | undefined, isMarked: boolean): void {
+    const { rule } = match
+    const { stream } = this
     stream.isServer ||= !rule.isGeneric || verdict?.writer === 'server'
     const isDisconnect =
       (rule.kind === 'sasl-failure' || rule.kind === 'fatal-error') && verdict!.routine?.needsException
@@ -73,8 +80,14 @@ export class Tracker {
     stream.isServer ||= rule.launch !== undefined && SERVER_NAME.test(stream.tag)
     stream.hasMatch ||= !isFromOtherProgram(match)
     this.apply(this.runOf(match), match, verdict)
-    if (isMarked && rule.kind === 'noise') countRoutine(stream.routineCounts, rule, match)
-    if (!isMarked || !PARTIAL_KINDS.has(rule.kind)) return
+    if (isMarked) this.countRemainder(match)
+  }
+
+  /** Counts a warning, error or exception that the rule of its record ignores or explains only in part. */
+  private countRemainder(match: Match): void {
+    const { rule } = match
+    if (rule.kind === 'noise') countRoutine(this.stream.routineCounts, rule, match)
+    if (!PARTIAL_KINDS.has(rule.kind)) return
     const recordVerdict = verdictOf(match)
     if (recordVerdict.isNotable && (recordVerdict.level === 'error' || recordVerdict.routine !== undefined)) {
       this.unexplained(match, recordVerdict)
@@ -111,29 +124,18 @@ export class Tracker {
       case 'unmatched':
         return
       case 'vote':
-        if (facts.votes.size < MAX_MEMBERS) facts.votes.set(Number(groups?.subject), time)
-        if (stream.returnedPeers.size < MAX_MEMBERS) stream.returnedPeers.add(Number(groups?.subject))
-        return stream.departures.accept(run, match)
+        return this.noteVote(run, facts, match)
       case 'fact':
         this.updateFacts(run, facts, groups!)
         stream.departures.accept(run, match)
         // A loopback address may turn out to be the cause, so this line is kept as evidence.
         if (LOOPBACK.test(groups!.electionAddress ?? '')) faults.listen(run, match)
         return
-      case 'banner': {
-        faults.isLaunching = true
-        if (groups?.config !== undefined) facts.config ??= detachedCopy(groups.config)
-        const errorLine = errorAfter(match)
-        if (errorLine !== undefined) faults.fail(run, errorLine, 'diagnose.start-failed')
-        return
-      }
+      case 'banner':
+        return this.noteBanner(run, facts, match)
       case 'peer-start':
       case 'standalone':
-        run.isStandalone = rule.kind === 'standalone'
-        facts.role = run.isStandalone ? 'standalone' : 'quorum'
-        this.runs.rereadsConfig = rule.literal.startsWith('no quorum')
-        if (run.state !== 'start') faults.enter(run, 'start', match)
-        return
+        return this.noteRole(run, facts, match)
       case 'start':
         facts.config = detachedCopy(groups!.config!)
         if (run.state === undefined) faults.enter(run, 'start', match)
@@ -141,10 +143,7 @@ export class Tracker {
       case 'session':
       case 'synced':
       case 'serving':
-        if (this.runs.isAnonymous(run)) return
-        if (indicatesServing(run, match)) faults.enter(run, 'serving', match)
-        else if (rule.code !== undefined && run.state !== 'serving') faults.symptom(run, 'syncing', match, undefined)
-        return
+        return this.noteProgress(run, match)
       case 'looking':
       case 'leading':
       case 'following':
@@ -167,6 +166,41 @@ export class Tracker {
     }
   }
 
+  private noteVote(run: Run, facts: Facts, match: Match): void {
+    const { stream } = this
+    const peer = Number(match.groups?.subject)
+    if (facts.votes.size < MAX_MEMBERS) facts.votes.set(peer, match.time)
+    if (stream.returnedPeers.size < MAX_MEMBERS) stream.returnedPeers.add(peer)
+    stream.departures.accept(run, match)
+  }
+
+  private noteBanner(run: Run, facts: Facts, match: Match): void {
+    const { groups } = match
+    const { faults } = this
+    faults.isLaunching = true
+    if (groups?.config !== undefined) facts.config ??= detachedCopy(groups.config)
+    const errorLine = errorAfter(match)
+    if (errorLine !== undefined) faults.fail(run, errorLine, 'diagnose.start-failed')
+  }
+
+  private noteRole(run: Run, facts: Facts, match: Match): void {
+    const { rule } = match
+    const { faults } = this
+    run.isStandalone = rule.kind === 'standalone'
+    facts.role = run.isStandalone ? 'standalone' : 'quorum'
+    this.runs.rereadsConfig = rule.literal.startsWith('no quorum')
+    if (run.state !== 'start') faults.enter(run, 'start', match)
+  }
+
+  /** Records that a member is syncing or has begun to serve. */
+  private noteProgress(run: Run, match: Match): void {
+    const { rule } = match
+    const { faults } = this
+    if (this.runs.isAnonymous(run)) return
+    if (indicatesServing(run, match)) faults.enter(run, 'serving', match)
+    else if (rule.code !== undefined && run.state !== 'serving') faults.symptom(run, 'syncing', match, undefined)
+  }
+
   private updateFacts(run: Run, facts: Facts, groups: NonNullable<Match['groups']>): void {
     for (const key of ['version', 'dataDir', 'dataLogDir'] as const) {
       if (groups[key] !== undefined) facts[key] = detachedCopy(groups[key])
@@ -181,33 +215,46 @@ export class Tracker {
     }
     if (groups.electionAddress !== undefined) facts.electionAddress = detachedCopy(addressText(groups.electionAddress))
     if (groups.clientPort !== undefined) {
-      facts.clientPorts = [...new Set([Number(groups.clientPort), ...(facts.clientPorts ?? [])])].slice(
-        0,
-        MAX_CLIENT_PORTS,
-      )
+      const ports = new Set([Number(groups.clientPort), ...(facts.clientPorts ?? [])])
+      facts.clientPorts = [...ports].slice(0, MAX_CLIENT_PORTS)
     }
     if (groups.workingDirectory !== undefined) run.workingDirectory = detachedCopy(groups.workingDirectory)
     if (run.workingDirectory !== undefined) resolvePaths(facts, run.workingDirectory)
   }
 
   /** Counts a warning or an error that no rule explains, unless it is routine. */
-  private unexplained(match: Match, { writer, level, routine, signature }: Verdict): void {
+  private unexplained(match: Match, verdict: Verdict): void {
+    const { level, routine, signature } = verdict
     if (level !== 'error' && level !== 'warning') return
     if (routine !== undefined) countRoutine(this.stream.routineCounts, routine, match)
     if (routine !== undefined && !routine.mayFlood) return
-    const run =
-      writer === 'client' ? this.client.run : routine === undefined ? this.runOf(match) : this.runs.peek(match)
+
+    const run = this.writerOf(match, verdict)
     // The start-failed event already includes the launcher's output.
     if (run.state === 'start-failed' && !match.header.isStamped && levelOf(match.header.text) === undefined) return
     const id = run.isClient ? null : (run.id ?? run.inheritedId)
     let groups = this.groups.get(id)
-    if (groups === undefined) this.groups.set(id, (groups = this.store.newGroups()))
+    if (groups === undefined) {
+      groups = this.store.newGroups()
+      this.groups.set(id, groups)
+    }
+
     const key = routine?.message.source ?? signature
     if (groups.count(key, match.time, match.lineNumber)) return
-    const kind = routine !== undefined ? 'flood' : level === 'error' ? 'unknown-error' : 'unknown-warning'
+    const kind = unexplainedKind(verdict)
     const code = kind === 'flood' ? 'diagnose.log-flood' : `diagnose.${kind}`
     groups.add(key, newEvent(run, kind, match, { code, subject: key, value: 1 }))
   }
+
+  private writerOf(match: Match, { writer, routine }: Verdict): Run {
+    if (writer === 'client') return this.client.run
+    return routine === undefined ? this.runOf(match) : this.runs.peek(match)
+  }
+}
+
+function unexplainedKind({ routine, level }: Verdict): 'flood' | 'unknown-error' | 'unknown-warning' {
+  if (routine !== undefined) return 'flood'
+  return level === 'error' ? 'unknown-error' : 'unknown-warning'
 }
 
 /** Whether an uncaught exception has a stack trace with no ZooKeeper or JVM agent frames. */

@@ -40,10 +40,9 @@ interface Summary {
 function summaryOf(events: readonly LogEvent[]): Summary {
   // A second process on the same host fails to bind the first one's ports, and is not a separate server.
   const portConflictRuns = new Set(events.filter(({ code }) => code === 'diagnose.port-in-use').map(({ run }) => run))
-  const marks = events.filter(
-    ({ kind, time, run }) =>
-      (isState(kind) || kind === 'duplicate-id') && !Number.isNaN(time) && !portConflictRuns.has(run),
-  )
+  const marks = events
+    .filter(({ kind }) => isState(kind) || kind === 'duplicate-id')
+    .filter(({ time, run }) => !Number.isNaN(time) && !portConflictRuns.has(run))
   return {
     marks,
     exact: new Set(marks.map(({ kind, time }) => `${kind} ${time % ZONE_STEP_MS}`)),

@@ -41,8 +41,13 @@ export class Groups {
     event.count++
     event.lastLine = line
     extend(event, time)
-    if (!(Math.abs(time - group.burstStart) <= BURST_MS)) [group.burstStart, group.burstSize] = [time, 0]
-    if (++group.burstSize > event.value) event.value = group.burstSize
+    const continuesBurst = Math.abs(time - group.burstStart) <= BURST_MS
+    if (!continuesBurst) {
+      group.burstStart = time
+      group.burstSize = 0
+    }
+    group.burstSize++
+    if (group.burstSize > event.value) event.value = group.burstSize
     group.lastSeen = this.clock++
     return true
   }

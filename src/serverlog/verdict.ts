@@ -31,7 +31,8 @@ export function verdictOf(match: Match): Verdict {
   let verdict = verdicts.get(shape)
   if (verdict === undefined) {
     if (verdicts.size === MAX_SHAPES) verdicts.clear()
-    verdicts.set(shape, (verdict = classify(lines, match)))
+    verdict = classify(lines, match)
+    verdicts.set(shape, verdict)
   }
   return verdict
 }
@@ -40,12 +41,17 @@ function classify(lines: readonly string[], { rule }: Match): Verdict {
   const header = lines[0]!
   const text = lines.join('\n')
   const cause = deepestCause(lines)
-  const isServer = isServerText(text)
   const routine = routineOf(header, cause === -1 ? undefined : lines.slice(cause, cause + 3).join('\n'))
-  const isClient = !isServer && (rule.kind === 'client' || isClientText(text)) && routine?.writer !== 'server'
+  const isServer = isServerText(text)
+  const mayBeClient = !isServer && routine?.writer !== 'server'
+  const isClient = mayBeClient && (rule.kind === 'client' || isClientText(text))
+  let writer = routine?.writer
+  if (isServer) writer = 'server'
+  else if (isClient) writer = 'client'
+
   const level = levelOf(header)
   return {
-    writer: isServer ? 'server' : isClient ? 'client' : routine?.writer,
+    writer,
     level: cause !== -1 || (level === undefined && UNLEVELLED_ERROR.test(header)) ? 'error' : level,
     isNotable: level !== 'debug' && (level !== 'info' || lines.length > 1),
     routine,

@@ -1,4 +1,5 @@
 /* A part of a log in memory, with access to the lines around a position. */
+import { CARRIAGE_RETURN, OPENING_BRACE } from './ascii.ts'
 import { isContinuation, type LogLine, parseLine, startsRecord, syslogYears, type YearOf } from './layout.ts'
 import type { Prefixes } from './prefixes.ts'
 
@@ -46,10 +47,11 @@ export class TextWindow {
     const { text } = this
     let from = start
     while (from < end && text.charCodeAt(from) === 0) from++
-    const limit = text.charCodeAt(from) === 0x7b ? MAX_JSON_LINE_BYTES : MAX_LINE_BYTES
-    const to = Math.min(text.charCodeAt(end - 1) === 13 ? end - 1 : end, from + limit)
+    const limit = text.charCodeAt(from) === OPENING_BRACE ? MAX_JSON_LINE_BYTES : MAX_LINE_BYTES
+    const to = Math.min(text.charCodeAt(end - 1) === CARRIAGE_RETURN ? end - 1 : end, from + limit)
     this.lineStart = start
-    return (this.line = parseLine(text.slice(from, to), this.yearOf, this.prefixes))
+    this.line = parseLine(text.slice(from, to), this.yearOf, this.prefixes)
+    return this.line
   }
 
   /** Detects the prefixes of the first lines. Returns whether any of those lines names an origin. */
@@ -110,7 +112,8 @@ export class TextWindow {
       lines.push(below)
     }
     this.restAfter = end
-    return (this.rest = lines)
+    this.rest = lines
+    return lines
   }
 
   /** Yields the lines with origin `tag` among the `limit` lines after `end`, each with its end and line distance. */
@@ -137,5 +140,6 @@ export class TextWindow {
 
 /** Text copied from a web page can have an empty line after each line. */
 function hasOrigin(line: LogLine, tag: string): boolean {
-  return line.text !== '' && (line.tag === tag || (line.tag === '' && isContinuation(line)))
+  if (line.text === '') return false
+  return line.tag === tag || (line.tag === '' && isContinuation(line))
 }

@@ -41,7 +41,8 @@ function group(
   ...entries: readonly (RegExp | readonly [message: RegExp, exception: RegExp])[]
 ): readonly Routine[] {
   return entries.map((entry) => {
-    const [message, exception] = entry instanceof RegExp ? [entry, DISCONNECT] : entry
+    const message = entry instanceof RegExp ? entry : entry[0]
+    const exception = entry instanceof RegExp ? DISCONNECT : entry[1]
     return { message, exception, mayFlood: false, needsException: false, ...shared }
   })
 }
