@@ -112,9 +112,8 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   'refused.membership': {
     summary: 'A member would start with another membership.',
     cause:
-      'Its zoo.cfg has no server.N entries, the files disagree, the deployed list allows two leaders, an edit changes the list, or the host of an entry leads to another server. The host in each server.N entry must lead to server N, possibly through address translation. If server N does not have that address, and the entry has changed or the two members are connected without translation, zkops opens a connection to the address and looks for it on server N. This needs bash. Servers of 3.4 do not report their list, so zkops assumes the members in zkops.yaml. If that file already has the new list, a server that started before its zoo.cfg changed is assumed not to know the members that got their myid later. This needs start times and file times, and is not done for lists with groups.',
-    remedy:
-      'Restore the list, or deploy the intermediate lists that the refusal names. To override, pass --accept membership. See "zkops help preflight".',
+      'Its zoo.cfg has no server.N entries, the files disagree, the deployed list allows two leaders, an edit changes the list, or the host of an entry leads to another server. The host in each server.N entry must lead to server N, possibly through address translation. If server N does not have that address, and the entry has changed or the two members are connected without translation, zkops opens a connection to the address and looks for it on server N. This needs bash. If the result is wrong, --accept membership overrides it. Servers of 3.4 do not report their list, so zkops assumes the members in zkops.yaml. If that file already has the new list, a server that started before its zoo.cfg changed is assumed not to know the members that got their myid later. This needs start times and file times, and is not done for lists with groups.',
+    remedy: 'Restore the list, or deploy the intermediate lists that the refusal names. See "zkops help preflight".',
   },
   'refused.not-seen': {
     summary: 'The role or id of a member is unknown.',
