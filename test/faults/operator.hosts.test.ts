@@ -3,7 +3,7 @@ import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { describeOnHosts } from '../helpers/hosts/suite.ts'
 import { type OperatorOptions, runOperator } from './operator.ts'
 import { CONFIG, type FaultName } from './operator-faults.ts'
-import { type OperatorPlan, PLAIN_HOSTS, type PlacedFault } from './operator-plan.ts'
+import { type OperatorPlan, operatorPlanOf, PLAIN_HOSTS, type PlacedFault } from './operator-plan.ts'
 
 function planOf(name: FaultName, on: PlacedFault['on'], layout: Partial<OperatorPlan> = {}): OperatorPlan {
   return { ...PLAIN_HOSTS, snapCount: 200, withoutAdminServer: !FULL, ...layout, seed: 0, faults: [{ name, on }] }
@@ -27,6 +27,15 @@ const PLANS: readonly (readonly [string, OperatorPlan])[] = [
       earlier: 'a client at the connection limit',
     }),
   ],
+  [
+    'a deleted log in a container',
+    planOf('the newest log deleted', 'all members', {
+      platform: 'containers',
+      topology: 'standalone',
+      earlier: 'a crash',
+    }),
+  ],
+  ['a stopped only server with a setting of 3.10', operatorPlanOf(27_020_026)],
   ['lost tails', LOST_TAILS],
   ['older images', planOf('older images on a majority', 'a follower')],
 ]
