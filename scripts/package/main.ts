@@ -34,7 +34,7 @@ process.env.SOURCE_DATE_EPOCH = epoch
 
 const work = mkdtempSync(join(tmpdir(), 'zkops-release-'))
 try {
-  const runtime = runtimeAt(values.runtime ?? process.execPath, engines.node.replace('>=', ''))
+  const runtime = runtimeAt(values.runtime ?? process.execPath, engines.node)
   const maintainer = maintainerFrom(process.env)
   mkdirSync(release, { recursive: true })
   const packed = read('npm', ['pack', '--json', '--ignore-scripts', '--pack-destination', release])

@@ -40,8 +40,8 @@ interface Description {
   readonly shared: boolean
 }
 
-/** `path` is a node executable or its installation directory. `oldest` is the first version that runs zkops. */
-export function runtimeAt(path: string, oldest: string): Runtime {
+/** `path` is a node executable or its installation directory. `supported` is the range in `engines`. */
+export function runtimeAt(path: string, supported: string): Runtime {
   const given = statSync(path, { throwIfNoEntry: false })?.isDirectory() ? join(path, 'bin/node') : path
   const invalid = (why: string): PackagingError => new PackagingError(`cannot include the runtime ${given}: ${why}`)
   if (!existsSync(given)) throw invalid('no such file')
@@ -50,8 +50,8 @@ export function runtimeAt(path: string, oldest: string): Runtime {
   if (found === undefined) throw invalid('it is not a Node executable that runs on this machine')
   const { version, target, shared } = found
   const own = `${process.platform}-${process.arch}`
-  if (compareVersions(versionOf(version)!, versionOf(oldest)!) < 0) {
-    throw invalid(`it is Node ${version}, but zkops requires ${oldest} or later`)
+  if (!isInRange(version, supported)) {
+    throw invalid(`it is Node ${version}, but zkops requires ${supported}`)
   }
   if (target !== own) throw invalid(`it is built for ${target}, but the native packages are built for ${own}`)
   if (shared) throw invalid('it depends on a shared libnode. Use a build from nodejs.org')
@@ -59,6 +59,16 @@ export function runtimeAt(path: string, oldest: string): Runtime {
   const license = LICENSES.map((file) => join(prefix, file)).find((file) => existsSync(file))
   if (license === undefined) throw invalid(`its license is not in ${prefix}`)
   return { executable, prefix, license, version }
+}
+
+/** Reads alternatives of the forms ^VERSION and >=VERSION. The release script imports this file without any npm package. */
+function isInRange(version: string, range: string): boolean {
+  return range.split(' || ').some((alternative) => {
+    const oldest = alternative.replace(/^(?:\^|>=)/, '')
+    const hasOtherMajor = Number.parseInt(version, 10) !== Number.parseInt(oldest, 10)
+    if (alternative.startsWith('^') && hasOtherMajor) return false
+    return compareVersions(versionOf(version)!, versionOf(oldest)!) >= 0
+  })
 }
 
 function describe(executable: string): Description | undefined {

@@ -1,6 +1,7 @@
 import { mkdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import manifest from '../../package.json' with { type: 'json' }
 import { runtimeAt, supportWarning } from '../../scripts/package/runtime.ts'
 import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 
@@ -28,20 +29,20 @@ function installation(description: object, hasLicense = true): string {
 
 test('a runtime is named by its directory or its executable', () => {
   const prefix = installation({})
-  expect(runtimeAt(prefix, '20.19.0')).toMatchObject({ prefix, version: '24.1.0' })
-  expect(runtimeAt(join(prefix, 'bin/node'), '20.19.0')).toEqual(runtimeAt(prefix, '20.19.0'))
+  expect(runtimeAt(prefix, manifest.engines.node)).toMatchObject({ prefix, version: '24.1.0' })
+  expect(runtimeAt(join(prefix, 'bin/node'), manifest.engines.node)).toEqual(runtimeAt(prefix, manifest.engines.node))
 })
 
 test.each([
-  [{ version: '20.9.0' }, 'zkops requires 20.19.0 or later'],
+  ...['20.9.0', '21.7.0', '22.2.0'].map((version) => [{ version }, 'zkops requires ^20.19.0 || >=22.3.0']),
   [{ version: 'other' }, 'not a Node executable'],
   [{ target: 'aix-ppc64' }, 'built for aix-ppc64'],
   [{ shared: true }, 'shared libnode'],
 ])('a runtime with %j is rejected', (description, why) => {
-  expect(() => runtimeAt(installation(description), '20.19.0')).toThrow(why)
+  expect(() => runtimeAt(installation(description), manifest.engines.node)).toThrow(why)
 })
 
 test('a missing runtime and one without a license are rejected', () => {
-  expect(() => runtimeAt(scratchDirectory(), '20.19.0')).toThrow('no such file')
-  expect(() => runtimeAt(installation({}, false), '20.19.0')).toThrow('its license is not in')
+  expect(() => runtimeAt(scratchDirectory(), manifest.engines.node)).toThrow('no such file')
+  expect(() => runtimeAt(installation({}, false), manifest.engines.node)).toThrow('its license is not in')
 })
