@@ -9,6 +9,7 @@ on:
   schedule:
     - cron: 17 2 * * 0
   workflow_dispatch:
+  workflow_call:
 
 permissions:
   contents: read

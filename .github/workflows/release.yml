@@ -1,4 +1,4 @@
-# Builds the release files of a tag and attaches them to a draft release, which a maintainer then publishes.
+# Tests a tag, builds its release files and attaches them to a draft release, which a maintainer then publishes.
 name: Release
 
 on:
@@ -11,6 +11,9 @@ permissions:
 concurrency: release-${{ github.ref }}
 
 jobs:
+  test:
+    uses: ./.github/workflows/ci.yml
+
   build:
     runs-on: ubuntu-24.04
     # The packages include the Node of this image, and its Debian release determines the glibc that they need.
@@ -36,7 +39,7 @@ jobs:
 
   # Only this job may write to the repository, so it installs no npm package.
   draft:
-    needs: build
+    needs: [test, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:

@@ -9,8 +9,11 @@ export function releaseNotes(tag: string, version: string, changelog: string): s
   if (tag !== `v${version}`) {
     throw new PackagingError(`invalid tag "${tag}": expected v${version}, the version in package.json`)
   }
-  const [, heading, body = ''] = changelog.split(/^## (.*)$/m).map((part) => part.trim())
-  if (heading !== version) throw new PackagingError(`the first section of the changelog must be "## ${version}"`)
+  const [, heading = '', body = ''] = changelog.split(/^## (.*)$/m).map((part) => part.trim())
+  const datedVersion = /^(\S+) - \d{4}-\d\d-\d\d$/.exec(heading)?.[1]
+  if (datedVersion !== version) {
+    throw new PackagingError(`the first section of the changelog must be "## ${version} - YYYY-MM-DD"`)
+  }
   if (body === '') throw new PackagingError(`the changelog section of ${version} is empty`)
   return `${body}\n`
 }

@@ -10,7 +10,7 @@ import { ROOT } from '../helpers/cli/run.ts'
 import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 
 const NOTES = '### Upgrade steps\n\n- Run `zkops "$HOME"`.\n'
-const CHANGELOG = `# Changelog\n\n## 1.2.3\n\n${NOTES}\n## 1.2.2\n\n- Older.\n`
+const CHANGELOG = `# Changelog\n\n## 1.2.3 - 2027-01-02\n\n${NOTES}\n## 1.2.2 - 2027-01-02\n\n- Older.\n`
 const FILES = ['zkops-1.2.3.tgz', 'zkops_1.2.3_amd64.deb'] as const
 
 /** This mock of `gh release` keeps one release in github/, and fails the subcommand in $FAIL. */
@@ -39,10 +39,11 @@ function writeBuild(directory: string, content: string): string {
 test.each([
   ['v1.2.2', CHANGELOG, 'expected v1.2.3'],
   ['1.2.3', CHANGELOG, 'expected v1.2.3'],
-  ['v1.2.3', `## Unreleased\n\n- Newer.\n${CHANGELOG}`, 'must be "## 1.2.3"'],
-  ['v1.2.3', '## 1.2.30\n\n- Other.\n', 'must be "## 1.2.3"'],
-  ['v1.2.3', '', 'must be "## 1.2.3"'],
-  ['v1.2.3', '## 1.2.3\n\n## 1.2.2\n\n- Older.\n', 'is empty'],
+  ['v1.2.3', `## Unreleased\n\n- Newer.\n${CHANGELOG}`, 'must be "## 1.2.3 - YYYY-MM-DD"'],
+  ['v1.2.3', '## 1.2.30 - 2027-01-02\n\n- Other.\n', 'must be "## 1.2.3 - YYYY-MM-DD"'],
+  ['v1.2.3', '## 1.2.3\n\n- Undated.\n', 'must be "## 1.2.3 - YYYY-MM-DD"'],
+  ['v1.2.3', '', 'must be "## 1.2.3 - YYYY-MM-DD"'],
+  ['v1.2.3', '## 1.2.3 - 2027-01-02\n\n## 1.2.2 - 2027-01-02\n\n- Older.\n', 'is empty'],
 ])('refuses the tag %s with the changelog %j', (tag, changelog, message) => {
   expect(() => releaseNotes(tag, '1.2.3', changelog)).toThrow(message)
 })
@@ -108,7 +109,7 @@ describe('the steps of the workflow, with a mock of gh', { tags: ['slow'], timeo
     expect(stored(root)).toEqual([NOTES, 'first'])
 
     writeBuild(join(root, 'release'), 'second')
-    writeFileSync(join(root, 'CHANGELOG.md'), '## 1.2.3\n\n- Corrected.')
+    writeFileSync(join(root, 'CHANGELOG.md'), '## 1.2.3 - 2027-01-02\n\n- Corrected.')
     expect(runStep(root, 'draft')).toMatchObject({ status: 0 })
     expect(stored(root)).toEqual(['- Corrected.\n', 'second'])
 
