@@ -10,11 +10,11 @@
  * 5. In a roll with several phases, each phase is completed on all members before the next begins.
  *
  * No second member is touched while one is down. Anything unexpected stops the roll, and the journal records the
- * completed steps. A member that fails with a new file is rolled back (step.ts).
+ * completed steps. A member that fails with a new file is rolled back (failure.ts).
  */
 
 import { unfinishedJournals } from '../../change/ensemble/find.ts'
-import { isInProgress, resumeJournal } from '../../change/ensemble/journal.ts'
+import { isInProgress, type OpenJournal, resumeJournal } from '../../change/ensemble/journal.ts'
 import { withOptionalLock } from '../../change/ensemble/lock-znode.ts'
 import { requireWindowOpen } from '../../change/ensemble/maintenance.ts'
 import { type OnlineChange, type Run, runChange, type StepAction } from '../../change/ensemble/runner.ts'
@@ -37,12 +37,13 @@ import { maintenanceOf } from '../../ensemble/state/silence.ts'
 import { clock } from '../../support/clock.ts'
 import { secondsText } from '../../support/duration.ts'
 import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { checksAfterStop, handleFailure } from './failure.ts'
 import { requirePaths } from './paths.ts'
 import { requirePreflight, surveyMembers } from './preflight.ts'
-import { type Attempt, checksAfterStop, handleFailure, restartMember, type Step } from './step.ts'
+import { type Attempt, restartMember, type Step } from './step.ts'
 import { hasUndoCommand } from './undo.ts'
 import { verifyRoll } from './verify.ts'
-import type { RollApplied, RolledMember, RollJournal, RollStep, RollWork } from './work.ts'
+import type { RollApplied, RolledMember, RollJournal, RollStep, RollTiming, RollWork } from './work.ts'
 
 /** How long to wait for the gates to open, because a single poll may miss a busy member. */
 const GATE_WAIT_MS = 5000
@@ -76,38 +77,49 @@ export function applyRoll(work: RollWork): Promise<RollApplied> {
   return runChange(change, (run) => runSteps(work, run))
 }
 
+/** Compares restarted members with their baselines. In an accepted outage, that has to wait until they serve again. */
+class BaselineChecks {
+  /** Undefined for a member that has not been compared since its last restart. */
+  readonly results = new Map<number, Comparisons | undefined>()
+  readonly #pending = new Map<number, Baseline>()
+
+  add(id: number, baseline: Baseline): void {
+    this.results.set(id, undefined)
+    this.#pending.set(id, baseline)
+  }
+
+  /** Throws the first regression that is not accepted. */
+  async compareServing(view: RollView, work: RollWork): Promise<void> {
+    for (const member of view.members.filter(({ id, ready }) => ready && this.#pending.has(id))) {
+      const comparisons = await compareWith(this.#pending.get(member.id)!, member, view, work)
+      const regression = regressionOf(member, comparisons, work.accept)
+      if (regression !== undefined) throw regression
+      this.results.set(member.id, comparisons)
+      this.#pending.delete(member.id)
+    }
+  }
+}
+
 async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<RollApplied> {
   const maintenance = await maintenanceOf(work.found.target)
   const { done, kind, progress, signal } = work
   const started = clock.now()
   const rolled: RolledMember[] = []
-  const left = work.steps.flatMap((step, i) => (done.has(i + 1) ? [] : [{ n: i + 1, ...step }]))
-  const nothingLeft = left.length === 0
-  const compared = new Map<number, Comparisons | undefined>()
-  // In an accepted outage, a restarted member can be compared only once it serves again.
-  const uncompared = new Map<number, Baseline>()
+  const remaining = work.steps.flatMap((step, i) => (done.has(i + 1) ? [] : [{ n: i + 1, ...step }]))
+  const nothingLeft = remaining.length === 0
+  const baselines = new BaselineChecks()
   let attempt: Attempt | undefined
-
-  const compareServing = async (view: RollView): Promise<void> => {
-    for (const member of view.members.filter(({ id, ready }) => ready && uncompared.has(id))) {
-      const comparisons = await compareWith(uncompared.get(member.id)!, member, view, work)
-      const regression = regressionOf(member, comparisons, work.accept)
-      if (regression !== undefined) throw regression
-      compared.set(member.id, comparisons)
-      uncompared.delete(member.id)
-    }
-  }
 
   // The gate chooses the member, because the leader may have changed since the plan was made.
   const gate = async (): Promise<StepAction> => {
-    const due = left.filter(({ phase }) => phase === left[0]!.phase)
+    const due = remaining.filter(({ phase }) => phase === remaining[0]!.phase)
     await requireWindowOpen(maintenance, work.found.target)
     const { member, view, pid, baseline: fresh } = await waitUntilReachable(work, due)
     const plannedStep = due.find(({ id }) => id === member.id)!
     const phase = kind.phases[plannedStep.phase]!
     const trace = await traceOf(member)
     const baseline = work.baselines?.get(plannedStep.n) ?? fresh
-    attempt = { n: plannedStep.n, member, view, pid, baseline, last: left.length === 1 }
+    attempt = { n: plannedStep.n, member, view, pid, baseline, last: remaining.length === 1 }
     let step: Step
     return {
       n: plannedStep.n,
@@ -116,9 +128,8 @@ async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<
       async run() {
         step = await restartMember(attempt!, trace, work, journal)
         const restarted = step.view.members.find(({ id }) => id === member.id)!
-        compared.set(member.id, undefined)
-        uncompared.set(member.id, baseline)
-        await compareServing(step.view)
+        baselines.add(member.id, baseline)
+        await baselines.compareServing(step.view, work)
         const problem = await phase.after?.(restarted)
         if (problem !== undefined) {
           throw new ZkopsError('stopped.not-as-planned', `${member.name} is up, but ${problem}`)
@@ -126,46 +137,63 @@ async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<
         return { commandsMs: step.rolled.commandsMs, readyMs: step.rolled.readyMs }
       },
       async after() {
-        left.splice(left.indexOf(plannedStep), 1)
+        remaining.splice(remaining.indexOf(plannedStep), 1)
         rolled.push(step.rolled)
         progress.step(`${member.name} is back after ${secondsText(step.rolled.commandsMs + step.rolled.readyMs)}`)
-        if (!work.outage && (view.rollout !== undefined || hasQuorumWithout(view, member.id))) {
-          refuseNewLeader(member, view, step.view)
-        }
-        if (left.length === 0) return
+        const keepsLeader = !work.outage && (view.rollout !== undefined || hasQuorumWithout(view, member.id))
+        if (keepsLeader) refuseNewLeader(member, view, step.view)
+        if (remaining.length === 0) return
         await clock.sleep(work.settleMs, signal)
         rolled.splice(-1, 1, { ...step.rolled, settleMs: work.settleMs })
       },
     }
   }
 
-  const halt = await steps(left.map(() => ({ gate })))
+  const halt = await steps(remaining.map(() => ({ gate })))
   const failure =
     halt && (await handleFailure(halt.error, halt.step === undefined ? undefined : attempt, work, journal))
+
   let closed = 0
-  for (const { action, run } of failure === null ? (kind.closing ?? []) : []) {
-    if ((await run().catch(nullOnFailure)) === null) break
-    closed++
-    await journal.step('done', work.steps.length + closed, action)
+  if (failure === null) {
+    closed = await runClosingSteps(work, journal)
+    await journal.end('done', `${rolled.length} members`)
+  } else if (failure.isUndone && remaining.length === work.steps.length) {
+    // No member is left changed, so the journal must not block other changes.
+    await journal.end('aborted', 'rolled back')
   }
-  if (failure === null) await journal.end('done', `${rolled.length} members`)
-  // No member is left changed, so the journal must not block other changes.
-  else if (failure.isUndone && left.length === work.steps.length) await journal.end('aborted', 'rolled back')
-  const totalMs = Math.round(clock.now() - started)
-  const waitedMs = rolled.reduce((sum, one) => sum + one.commandsMs + one.readyMs + one.settleMs, 0)
+
+  const timing = timingOf(rolled, Math.round(clock.now() - started))
   return {
     // A resumed roll may have only the verification left.
     stepsDone: nothingLeft ? 1 : rolled.length + closed,
     verified:
       failure === null
-        ? [...(await verifyRoll(work, rolled)), ...comparisonChecks(compared), lockCheck(lock)]
+        ? [...(await verifyRoll(work, rolled)), ...comparisonChecks(baselines.results), lockCheck(lock)]
         : await checksAfterStop(work),
     journal: journal.file,
     undo: hasUndoCommand(work) ? work.plan.undo : null,
     members: rolled,
-    timing: { totalMs, waitedMs, waitedShare: totalMs === 0 ? 1 : Math.round((waitedMs / totalMs) * 1000) / 1000 },
+    timing,
     ...failure?.result,
   }
+}
+
+/** Stops at the first failure, which the verification reports. Returns the number of completed steps. */
+async function runClosingSteps({ kind, steps }: RollWork, journal: OpenJournal): Promise<number> {
+  let completed = 0
+  for (const { action, run } of kind.closing ?? []) {
+    const result = await run().catch(nullOnFailure)
+    if (result === null) break
+    completed++
+    await journal.step('done', steps.length + completed, action)
+  }
+  return completed
+}
+
+function timingOf(rolled: readonly RolledMember[], totalMs: number): RollTiming {
+  const waitedMs = rolled.reduce((sum, member) => sum + member.commandsMs + member.readyMs + member.settleMs, 0)
+  const waitedShare = totalMs === 0 ? 1 : Math.round((waitedMs / totalMs) * 1000) / 1000
+  return { totalMs, waitedMs, waitedShare }
 }
 
 type NextRestart = Pick<Attempt, 'member' | 'view'>
@@ -175,18 +203,21 @@ async function waitUntilReachable(
   work: RollWork,
   due: readonly RollStep[],
 ): Promise<NextRestart & Pick<Attempt, 'pid' | 'baseline'>> {
-  for (let candidate = await waitForGates(work, due); ; ) {
+  let candidate = await waitForGates(work, due)
+  for (;;) {
     const started = clock.now()
     const { view, member } = candidate
     const step = due.find(({ id }) => id === member.id)!
     const surveys = await surveyMembers(view, [member.id], work)
     await Promise.all([requirePreflight(view, step, surveys, work), requirePaths(view, member, work, surveys)])
+
     const survey = surveys.get(member.id)
     const pid = survey?.process?.pid
     const phase = work.kind.phases[step.phase]!
     const taken = await takeBaseline(member, view, { survey, newConfig: phase.newConfig?.(member) }, work)
     const baseline = withoutFlags(taken, phase.changedFlags?.(member) ?? [])
     if (clock.now() - started < POLL_MS) return { ...candidate, pid, baseline }
+
     const probed = candidate
     candidate = await waitForGates(work, due)
     if (candidate.member.id === probed.member.id && candidate.view.leaders[0] === probed.view.leaders[0]) {

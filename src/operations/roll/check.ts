@@ -36,7 +36,9 @@ export const refusedRoll = (refused: Refusal | null): RollJudgement => ({
 const HANDSHAKE_REFUSALS = ['refused.degraded', 'refused.no-leader']
 
 /** Whether accepting an outage would lift a refusal of the ensemble's state. */
-function isAboutDowntime({ code }: Refusal, { overview }: RollView): boolean {
+function isLiftedByDowntime(refused: Refusal, unhealthy: Refusal | null, { overview }: RollView): boolean {
+  if (refused !== unhealthy) return false
+  const { code } = refused
   const answers = overview.members.flatMap(({ answer }) => answer ?? [])
   const isOnlyServer = answers.length === 1 && answers[0]!.state === 'standalone'
   return code === 'refused.no-spare' || (code === 'refused.standalone' && isOnlyServer)
@@ -52,43 +54,72 @@ export async function checkRoll(
   const view = observer.first
   const ids = [...new Set(steps.map(({ id }) => id))]
   const unsafe: Answer[] = pending.unsafe ? [{ ...pending.unsafe, question: 'membership', server: null }] : []
-  const infeasible = view.rollout === undefined ? null : rolloutRefusal(view, view.rollout, ids)
-  const downtime = infeasible?.code === 'refused.no-spare' && accept.includes(DOWNTIME)
-  const mayBeHandshakeFailure =
-    unhealthy !== null && HANDSHAKE_REFUSALS.includes(unhealthy.code) && allVotersAnswer(view)
-  const refused: Refusal | null =
-    (ids.length === 0 ? null : firstRefusal(unsafe, accept)) ??
-    (mayBeHandshakeFailure ? null : (unhealthy ?? kind.refused ?? null))
-  const blocked = downtime ? null : infeasible
-  const idle = ids.length === 0 && kind.kind !== 'reconfig enable'
-  const needsDowntime = refused !== null && refused === unhealthy && isAboutDowntime(refused, view)
-  if ((refused !== null && !needsDowntime) || idle) return refusedRoll(refused ?? blocked ?? unhealthy)
-  if (needsDowntime || blocked !== null) {
+  const { blocked, acceptsDowntime } = rolloutFeasibility(view, ids, accept)
+  const unsafeList = ids.length === 0 ? null : firstRefusal(unsafe, accept)
+  const refused = unsafeList ?? refusalBeforePreflight(unhealthy, roll)
+
+  const isIdle = ids.length === 0 && kind.kind !== 'reconfig enable'
+  if (isIdle) return refusedRoll(refused ?? blocked ?? unhealthy)
+  if (refused !== null && !isLiftedByDowntime(refused, unhealthy, view)) return refusedRoll(refused)
+  const obstacle = refused ?? blocked
+  if (obstacle !== null) {
     // An outage must not be suggested while the server would lose its data, or reject its zoo.cfg.
-    const { answers } = await rollPreflight(view, steps, surveys, roll)
-    const aboutFiles = answers.filter(({ question }) => question === 'config' || question === 'data-directory')
-    return refusedRoll(firstRefusal(aboutFiles, accept) ?? refused ?? blocked)
+    return refusedRoll(await preferFileRefusal(obstacle, steps, surveys, roll))
   }
+
   const [preflight, paths] = await Promise.all([
     rollPreflight(view, steps, surveys, roll),
     checkPaths(view, ids, roll, surveys),
   ])
   if (unhealthy !== null && !preflight.repairNeedsOutage) return refusedRoll(unhealthy)
+
   const answers = [...unsafe, ...preflight.answers]
-  const outage = downtime || preflight.repairNeedsOutage
+  const outage = acceptsDowntime || preflight.repairNeedsOutage
   return {
     refused: kind.refused ?? firstRefusal(answers, accept) ?? paths.refused,
     findings: [...preflightFindings(answers, view), ...paths.findings],
-    notes: [
-      ...(view.rollout === undefined ? [] : rolloutNotes(view, view.rollout)),
-      ...(outage ? ['downtime: clients wait until a quorum of the members has been restarted'] : []),
-      ...(outage || view.rollout !== undefined || kind.kind === 'reconfig enable' ? [] : downtimeNotes(view, ids)),
-      ...preflightNotes(answers),
-      ...paths.notes,
-    ],
+    notes: [...availabilityNotes(ids, outage, roll), ...preflightNotes(answers), ...paths.notes],
     outage,
     atRisk: dataAtRisk(answers, view),
   }
+}
+
+/** A pending server list that cannot be rolled out blocks the roll, unless it only needs an outage that was accepted. */
+function rolloutFeasibility(
+  view: RollView,
+  ids: readonly number[],
+  accept: readonly string[],
+): { readonly blocked: Refusal | null; readonly acceptsDowntime: boolean } {
+  const infeasible = view.rollout === undefined ? null : rolloutRefusal(view, view.rollout, ids)
+  const acceptsDowntime = infeasible?.code === 'refused.no-spare' && accept.includes(DOWNTIME)
+  return { blocked: acceptsDowntime ? null : infeasible, acceptsDowntime }
+}
+
+/** If failed handshakes may explain the ensemble's state, the preflight decides whether the roll repairs them. */
+function refusalBeforePreflight(unhealthy: Refusal | null, { kind, observer }: Unplanned): Refusal | null {
+  if (unhealthy === null) return kind.refused ?? null
+  const mayBeHandshakeFailure = HANDSHAKE_REFUSALS.includes(unhealthy.code) && allVotersAnswer(observer.first)
+  return mayBeHandshakeFailure ? null : unhealthy
+}
+
+/** Returns the preflight's refusal of a zoo.cfg or a data directory, or else `fallback`. */
+async function preferFileRefusal(
+  fallback: Refusal,
+  steps: readonly RollStep[],
+  surveys: Surveys,
+  roll: Unplanned,
+): Promise<Refusal> {
+  const { answers } = await rollPreflight(roll.observer.first, steps, surveys, roll)
+  const aboutFiles = answers.filter(({ question }) => question === 'config' || question === 'data-directory')
+  return firstRefusal(aboutFiles, roll.accept) ?? fallback
+}
+
+function availabilityNotes(ids: readonly number[], outage: boolean, { kind, observer }: Unplanned): readonly string[] {
+  const view = observer.first
+  const notes = view.rollout === undefined ? [] : rolloutNotes(view, view.rollout)
+  if (outage) return [...notes, 'downtime: clients wait until a quorum of the members has been restarted']
+  if (view.rollout !== undefined || kind.kind === 'reconfig enable') return notes
+  return downtimeNotes(view, ids)
 }
 
 /** Other voters keep a copy of what a restarted member has, unless their data differs. An only voter has just its files. */
@@ -96,9 +127,9 @@ function dataAtRisk(answers: readonly Answer[], view: RollView): string | undefi
   if (answers.some(({ question, answer }) => question === 'data' && answer === 'no')) {
     return 'whatever only a restarted member has, because the members have different data'
   }
-  const open = answers.find(({ question, answer }) => question === 'data-directory' && answer !== 'yes')
-  if (open === undefined || votersIn(view).length > 1) return undefined
-  return `whatever the files of server ${open.server} lack, because they were not confirmed to have its data`
+  const unconfirmed = answers.find(({ question, answer }) => question === 'data-directory' && answer !== 'yes')
+  if (unconfirmed === undefined || votersIn(view).length > 1) return undefined
+  return `whatever the files of server ${unconfirmed.server} lack, because they were not confirmed to have its data`
 }
 
 /** Adds the results of the checks to a plan. */

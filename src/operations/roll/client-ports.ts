@@ -45,16 +45,21 @@ async function closingFindings(changes: readonly (RollMember & PortChange)[], ro
   )
   const connections = lists.flatMap((list) => list ?? [])
   const addresses = [...new Set(connections)].sort()
-  const shown = addresses.slice(0, SHOWN_ADDRESSES).join(', ') + (addresses.length > SHOWN_ADDRESSES ? ' and more' : '')
-  const [severity, usage] =
-    connections.length > 0
-      ? (['warning', `still has ${plural(connections.length, 'connection')} from ${shown}`] as const)
-      : lists.includes(undefined)
-        ? (['warning', 'may still have clients: its connections could not be listed'] as const)
-        : (['info', 'has no connection now'] as const)
   const ports = [...new Set(closed.map(({ port }) => port))]
-  const message = `the roll closes client port ${ports.join(', ')}, which ${usage}`
-  return [rollFinding('roll.port-closes', severity, message, { evidence: { ports, addresses } })]
+  const finding = (severity: Finding['severity'], usage: string): Finding => {
+    const message = `the roll closes client port ${ports.join(', ')}, which ${usage}`
+    return rollFinding('roll.port-closes', severity, message, { evidence: { ports, addresses } })
+  }
+
+  if (connections.length > 0) {
+    const shown = addresses.slice(0, SHOWN_ADDRESSES).join(', ')
+    const more = addresses.length > SHOWN_ADDRESSES ? ' and more' : ''
+    return [finding('warning', `still has ${plural(connections.length, 'connection')} from ${shown}${more}`)]
+  }
+  if (lists.includes(undefined)) {
+    return [finding('warning', 'may still have clients: its connections could not be listed')]
+  }
+  return [finding('info', 'has no connection now')]
 }
 
 function staysOpenFindings(changes: readonly PortChange[]): readonly Finding[] {

@@ -37,12 +37,18 @@ export function diffOf({ id, file, before, after, pending }: MemberDraft, releas
   const old = parseProperties(current)
   const now = parseProperties(after)
   // The dynamic file is ignored: it is not replaced, and its path may refer to a different file on this machine.
-  const [from, to] = [current, after].map((bytes) => ({ ...loadMember(file, bytes).member, dynamic: null }))
-  const settings = compareMembers(from!, to!, release).map(({ key, a, b }): SettingChange => {
-    const [before = null, after = null] = [a, b].map(({ file, value }) => file && redactConfigLines([value!])[0])
-    return { key, before, after, default: [a, b].find(({ file }) => file === null)?.value ?? null }
+  const load = (bytes: Uint8Array) => ({ ...loadMember(file, bytes).member, dynamic: null })
+  const settings = compareMembers(load(current), load(after), release).map(({ key, a, b }): SettingChange => {
+    const unset = [a, b].find((side) => side.file === null)
+    return { key, before: shownValue(a), after: shownValue(b), default: unset?.value ?? null }
   })
   return { id, file, lines: lineDiff(linesOf(old, now, '(old)'), linesOf(now, old, '(new)')), settings }
+}
+
+/** Null if no file sets the key. */
+function shownValue({ file, value }: { readonly file: string | null; readonly value: string | null }): string | null {
+  if (file === null) return null
+  return redactConfigLines([value!])[0] ?? null
 }
 
 /** The lines of a file with secrets hidden. A changed secret is marked with `side`, so that it appears in the diff. */

@@ -52,14 +52,21 @@ export function configRequest({ path, set, jvm }: ConfigOptions): ConfigRequest 
       set.length === 0 ? undefined : rewriteProperties(parseProperties(before), changes)
     return { config, flags: () => given }
   }
+  return requestFromPath(path, given)
+}
+
+/** `given` has the JVM flags of the command line, if there are any. */
+function requestFromPath(path: string, given: Exclude<FlagRequest, { kind: 'saved' }> | undefined): ConfigRequest {
   const saved = readSavedStates(path)
   if (saved !== undefined && given !== undefined) {
     throw new ZkopsError('usage', `${path} has the JVM flags of an earlier roll, so no others can be specified`)
   }
+
   // A roll that has changed only flags has saved no zoo.cfg.
   const files = configsAt(path).filter(({ file }) => saved === undefined || file !== path)
   const loaded = files.map(({ file }) => requireReadable(loadMember(file)).member)
   if (files[0]?.file === path) return { config: (_, before) => keepLayout(loaded[0]!, before), flags: () => given }
+
   const byId = new Map(loaded.map((member) => [idOf(member), member]))
   return {
     config: ({ id }, before) => byId.get(id) && keepLayout(byId.get(id)!, before),
@@ -68,7 +75,7 @@ export function configRequest({ path, set, jvm }: ConfigOptions): ConfigRequest 
       if (state !== undefined) return { kind: 'saved', state }
       const heapBytes = profileHeap(byId.get(id))
       if (heapBytes === null) return given
-      return { kind: given?.kind ?? 'profile', wanted: { [MAX_HEAP]: heapFlag(heapBytes), ...wanted } }
+      return { kind: given?.kind ?? 'profile', wanted: { [MAX_HEAP]: heapFlag(heapBytes), ...given?.wanted } }
     },
   }
 }

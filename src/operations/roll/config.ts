@@ -66,6 +66,7 @@ export function configKind(
     const configDiffs = changed.map((draft) => diffOf(draft, releaseFor(memberOf(draft, env), env)))
     onDiffs([...configDiffs, ...jvm.planned.flatMap(flagDiffs)])
     const savedDirectory = savedFilesDirectory(changed, flagDrafts)
+
     const forbidden =
       (options.membership === true ? null : membershipChangeRefusal(changed)) ??
       wildcardRefusal(changed) ??
@@ -77,6 +78,7 @@ export function configKind(
     const linted = await lintDrafts(forbidden === null ? await withJvmFlags(changed, jvm.planned, env) : [], env)
     const replaceable =
       (forbidden ?? linted.refused) === null ? await checkReplaceable(changed, env, options.isPreview) : undefined
+
     const accepted = new Set([...linted.fixed, ...env.accept.filter((code) => code === 'config.rejected')])
     const flagFiles = flagDrafts.flatMap(({ id, after }) => Object.keys(after.files).map((file) => ({ id, file })))
     const unread = flagDrafts.length === 0 ? unreadKeyFindings(changed, linted.findings) : []
@@ -166,7 +168,7 @@ function rewriteFindings(drafts: readonly MemberDraft[]): readonly Finding[] {
 }
 
 function membershipChangeRefusal(drafts: readonly MemberDraft[]): Refusal | null {
-  const draft = drafts.find((one) => changedKeys(one).some(isMembershipKey))
+  const draft = drafts.find((candidate) => changedKeys(candidate).some(isMembershipKey))
   if (draft === undefined) return null
   const why = `${changedKeys(draft).filter(isMembershipKey).join(', ')} of server ${draft.id} would change, and a rolling restart cannot safely change the membership. See: zkops help reconfig`
   return refusal('membership', why, draft)
@@ -188,9 +190,9 @@ function wildcardRefusal(drafts: readonly MemberDraft[]): Refusal | null {
 /** A TLS-only member and a plaintext-only member cannot connect to each other. */
 function tlsSwitchRefusal(drafts: readonly MemberDraft[], { flags }: RollEnv): Refusal | null {
   const draft = drafts.find(
-    (one) =>
-      changedKeys(one).includes('sslQuorum') &&
-      ![one.before, one.after].every((file) => enables(file, 'portUnification')),
+    (candidate) =>
+      changedKeys(candidate).includes('sslQuorum') &&
+      ![candidate.before, candidate.after].every((file) => enables(file, 'portUnification')),
   )
   if (draft === undefined) return null
   const off = !enables(draft.after, 'sslQuorum')
@@ -214,10 +216,12 @@ function dataDirChangeRefusal(drafts: readonly MemberDraft[], { members }: RollE
   const directories = (bytes: Uint8Array) => {
     const keys = keysOf(bytes)
     const data = keys.get('dataDir') ?? ''
-    return [data, keys.get('dataLogDir') ?? data].map((one) => resolve(one)).join(' and ')
+    return [data, keys.get('dataLogDir') ?? data].map((path) => resolve(path)).join(' and ')
   }
   const voters = new Set(members.flatMap(({ id, role }) => (role === 'participant' ? [id] : [])))
-  const draft = drafts.find((one) => voters.has(one.id) && directories(one.before) !== directories(one.after))
+  const draft = drafts.find(
+    (candidate) => voters.has(candidate.id) && directories(candidate.before) !== directories(candidate.after),
+  )
   if (draft === undefined) return null
   const why = `server ${draft.id} would switch from ${directories(draft.before)} to ${directories(draft.after)}, and lose the transactions it acknowledged. Change one member at a time. ${whileStopped('move its directories (only log.* for a new dataLogDir), edit its zoo.cfg').slice(0, -1)}`
   return refusal('forgetful', why, draft)

@@ -24,7 +24,8 @@ export interface MemberDraft {
   readonly jvmFlags?: { readonly before: readonly string[]; readonly after: readonly string[] }
 }
 
-export const memberOf = ({ id }: MemberDraft, { members }: RollEnv): RollMember => members.find((one) => one.id === id)!
+export const memberOf = ({ id }: MemberDraft, { members }: RollEnv): RollMember =>
+  members.find((member) => member.id === id)!
 
 /** Skips members without a draft. `savedDirectory` is the directory of saved files, and `detailPrefix` prefixes the plan's detail. */
 export function draftPhase(
@@ -72,9 +73,13 @@ async function ineffectiveChange(member: RollMember, draft: MemberDraft, env: Ro
   const onDisk = keysOf(await readConfig(member, env))
   const wanted = keysOf(draft.after)
   const changed = changedKeys(draft)
-  const moved = (key: string) =>
-    onDisk.has(DYNAMIC_FILE) && (key === DYNAMIC_FILE || (isMovedByServer(key) && !onDisk.has(key)))
-  const lost = [...changed, ...wanted.keys()].find((key) => !moved(key) && onDisk.get(key) !== wanted.get(key))
+  const isServerManaged = (key: string): boolean => {
+    if (!onDisk.has(DYNAMIC_FILE)) return false
+    return key === DYNAMIC_FILE || (isMovedByServer(key) && !onDisk.has(key))
+  }
+  const lost = [...changed, ...wanted.keys()].find(
+    (key) => !isServerManaged(key) && onDisk.get(key) !== wanted.get(key),
+  )
   if (lost !== undefined) {
     return `${lost} in ${draft.file} no longer has the planned value: a start script or configuration management may have rewritten the file`
   }
@@ -96,13 +101,11 @@ export function checksOf(members: readonly RollMember[], drafts: readonly Member
   const keys = new Set(drafts.flatMap(changedKeys))
   return [...keys].map((key): Check => {
     const reporting = members.filter(({ answer }) => answer?.settings.has(key) === true)
-    const detail =
-      reporting.length === 0
-        ? `set in the files; ${SETUP_GAPS.unreported}`
-        : reporting
-            .map(({ name, answer }) => `${name} runs with ${displaySettingValue(key, answer!.settings.get(key)!)}`)
-            .join(', ')
-    return { check: key, ok: reporting.length === 0 ? null : true, detail }
+    if (reporting.length === 0) return { check: key, ok: null, detail: `set in the files; ${SETUP_GAPS.unreported}` }
+    const values = reporting.map(
+      ({ name, answer }) => `${name} runs with ${displaySettingValue(key, answer!.settings.get(key)!)}`,
+    )
+    return { check: key, ok: true, detail: values.join(', ') }
   })
 }
 

@@ -38,13 +38,14 @@ export async function lintDrafts(drafts: readonly MemberDraft[], env: RollEnv): 
       return { draft, member, release: releaseFor(member, env), ...(await loadDraft(draft, member, env)) }
     }),
   )
+
   const old: Finding[] = []
   const now: Finding[] = []
   let rejected: Refusal | null = null
   for (const group of groupBy(files, ({ release }) => release.name).values()) {
     const { release } = group[0]!
     const lint = async (side: 'before' | 'after'): Promise<{ verdicts: Verdict[]; findings: readonly Finding[] }> => {
-      const loaded = group.map((one) => one[side])
+      const loaded = group.map((file) => file[side])
       const judged = await allVerdicts(loaded, [release], env.signal)
       const verdicts = new Map(loaded.map(({ member }) => [member, judged.get(member)!.get(release.name)!]))
       return { verdicts: [...verdicts.values()], findings: ruleFindings(verdicts, release) }
@@ -57,6 +58,7 @@ export async function lintDrafts(drafts: readonly MemberDraft[], env: RollEnv): 
       rejected ??= rejection(draft, member, before.verdicts[i]!, after.verdicts[i]!, env)
     }
   }
+
   const changed = new Set(drafts.flatMap(changedKeys))
   const added = difference(now, old, changed)
   const assumed = files
@@ -85,9 +87,9 @@ function rejection(
   const namesAddress = ['clientPortAddress', 'secureClientPortAddress'].some(
     (key) => error.split(':')[0] === keys.get(key),
   )
+  const servesDespiteError = member.ready && error === before.serverError
   // These verdicts depend on the member's resolver, class path or JVM flags, which zkops may not see.
-  const uncertain =
-    namesAddress || error.includes('class was not found') || (member.ready && error === before.serverError)
+  const uncertain = namesAddress || error.includes('class was not found') || servesDespiteError
   if (uncertain && accept.includes(REJECTED)) return null
   const override = uncertain ? `. If the file is valid on that host, pass --accept ${REJECTED}` : ''
   return refusal('config', `${member.name} would reject the new ${draft.file}: ${error}${override}`, draft)
@@ -157,7 +159,10 @@ async function loadDraft(
       member: buildMember(file, properties, jvm, usesDynamic ? { file: dynamicFile, settings: entries } : null, id),
       view: {
         ...loaded.view,
-        properties: (path) => (path === file ? properties : path === dynamicFile ? dynamic : 'missing'),
+        properties(path) {
+          if (path === file) return properties
+          return path === dynamicFile ? dynamic : 'missing'
+        },
         myid: () => ({ line: String(id) }),
         lookup: (name) => (usedNames.has(name) ? { address: PLACEHOLDER_ADDRESS } : loaded.view.lookup(name)),
         writable: () => true,
@@ -181,7 +186,8 @@ async function remoteEnv(host: MemberHost, confDir: string): Promise<JvmEnv | nu
   const read = async (name: string) => {
     const file = join(confDir, name)
     const bytes = await host.read(file)
-    return bytes === 'missing' ? [] : [{ file, text: bytes === 'denied' ? null : bytes.toString() }]
+    if (bytes === 'missing') return []
+    return [{ file, text: bytes === 'denied' ? null : bytes.toString() }]
   }
   const files = (await Promise.all(['environment', 'zookeeper-env.sh', 'java.env'].map(read))).flat()
   return readLauncherEnv(confDir, (path) => files.filter(({ file }) => file === path))

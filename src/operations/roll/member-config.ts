@@ -78,11 +78,13 @@ export async function readConfig(member: RollMember, env: RollEnv): Promise<Buff
 export async function readMemberFile(member: RollMember, file: string, env: RollEnv): Promise<Buffer> {
   const bytes = await hostOf(member, env).read(file)
   if (typeof bytes !== 'string') return bytes
-  const [cause, hint] =
-    bytes === 'missing'
-      ? ['no such file', 'Check the path, and that exec reaches the host or container of the server.']
-      : ['permission denied', `${accessAdvice(env.actions.executor(actionMember(member), 'restart').exec)}.`]
-  throw new ZkopsError('stopped.command', `cannot read ${file} of ${member.name}: ${cause}`, { file, hint })
+  const failure = (cause: string, hint: string): ZkopsError =>
+    new ZkopsError('stopped.command', `cannot read ${file} of ${member.name}: ${cause}`, { file, hint })
+  if (bytes === 'missing') {
+    throw failure('no such file', 'Check the path, and that exec reaches the host or container of the server.')
+  }
+  const { exec } = env.actions.executor(actionMember(member), 'restart')
+  throw failure('permission denied', `${accessAdvice(exec)}.`)
 }
 
 /** Runs a shell command on a member and returns its standard output. Throws `stopped.command`, `refused.executor`. */

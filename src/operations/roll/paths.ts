@@ -39,34 +39,37 @@ export async function checkPaths(
 ): Promise<PathJudgement> {
   const restarted = view.members.filter(({ id }) => ids.includes(id))
   // A member that is not serving is restarted first, which cannot break the quorum. Paths are probed after it rejoins.
-  const repairs = restarted.some(({ ready, role }) => !ready && role === 'participant')
-  const later = restarted.length > 1 ? ['the network paths are probed once all voters are serving'] : []
-  if (repairs && !restarted.some((member) => isStray(member, view, surveys, roll))) {
-    return { refused: null, findings: [], notes: later }
+  const repairsVoter = restarted.some(({ ready, role }) => !ready && role === 'participant')
+  const deferredNotes = restarted.length > 1 ? ['the network paths are probed once all voters are serving'] : []
+  if (repairsVoter && !restarted.some((member) => isStray(member, view, surveys, roll))) {
+    return { refused: null, findings: [], notes: deferredNotes }
   }
-  const voters = restarted.some(({ role }) => role === 'participant')
-  const report = await probeFor(view, restarted, surveys, roll, voters)
-  const faults = repairs ? [] : relevantFaults(report, ids)
-  const notes = repairs ? later : notesOf(report)
+
+  const restartsVoter = restarted.some(({ role }) => role === 'participant')
+  const report = await probeFor(view, restarted, surveys, roll, restartsVoter)
+  const faults = repairsVoter ? [] : relevantFaults(report, ids)
+  const notes = repairsVoter ? deferredNotes : notesOf(report)
   const misdirected = report.misdirected.length === 0 ? [] : [misdirectedText(report.misdirected)]
   if (misdirected.length > 0 && !roll.accept.includes('membership')) {
     return { refused: refusal('membership', `${misdirected[0]}, or pass --accept membership`), findings: [], notes }
   }
+
   const findings = misdirected.map((message) => rollFinding('roll.preflight', 'warning', message))
   if (faults.length === 0) return { refused: null, findings, notes }
   const what = faultsText(faults)
   if (roll.accept.includes(BLOCKED_PATH)) {
     return { refused: null, findings: [...findings, rollFinding('roll.blocked-path', 'warning', what)], notes }
   }
+
   // A static list is probed as it is on disk, so the fault may be in an edit and not in the network.
   const isEdited = (member: RollMember): boolean =>
     predatesConfig(surveys.get(member.id)) && deployedList(member, view, surveys, roll) !== undefined
   const edited = restarted.some((member) => isEdited(member) && faults.some(({ from }) => from === member.id))
   const repair = edited ? 'Check the server.N entries in the changed zoo.cfg and the network' : 'Repair the network'
-  const first = faults.every(({ unbound, to }) => unbound && to === faults[0]!.to)
+  const advice = faults.every(({ unbound, to }) => unbound && to === faults[0]!.to)
     ? `Restart that member first (zkops roll restart --member ${faults[0]!.to}${roll.flags})`
     : `${repair} first (zkops health network${roll.found.target.flags})`
-  const why = `${what}. A restart could leave a member out or stop the ensemble. ${first}, or pass --accept ${BLOCKED_PATH}`
+  const why = `${what}. A restart could leave a member out or stop the ensemble. ${advice}, or pass --accept ${BLOCKED_PATH}`
   return { refused: refusal('blocked-path', why), findings: [], notes }
 }
 
@@ -95,10 +98,10 @@ const relevantFaults = ({ faults }: PathReport, ids: readonly number[]): PathRep
 
 function notesOf({ passed, unchecked }: PathReport): readonly string[] {
   const ports = 'quorum and election ports'
-  return [
-    ...(passed.length === 0 ? [] : [`${PASSED_NOTE}${plural(passed.length, 'path')} to the ${ports}; ${IDLE_CAVEAT}`]),
-    ...(unchecked.size === 0 ? [] : [`${UNCHECKED_NOTE}the paths to the ${ports} from ${uncheckedText(unchecked)}`]),
-  ]
+  const notes: string[] = []
+  if (passed.length > 0) notes.push(`${PASSED_NOTE}${plural(passed.length, 'path')} to the ${ports}; ${IDLE_CAVEAT}`)
+  if (unchecked.size > 0) notes.push(`${UNCHECKED_NOTE}the paths to the ${ports} from ${uncheckedText(unchecked)}`)
+  return notes
 }
 
 function probeFor(
@@ -115,7 +118,8 @@ function probeFor(
     if (to.listening.length === 0) return false
     // An observer with the higher id opens the connection itself, and elections do not depend on it.
     if (!to.votes && (!from.votes || to.id > from.id)) return false
-    return electing || isRestarted(from) || isRestarted(to) || (allVoters && from.votes && to.votes)
+    if (electing || isRestarted(from) || isRestarted(to)) return true
+    return allVoters && from.votes && to.votes
   }
   const members = view.members
     .filter((member) => member.ready || (restarted.includes(member) && isStray(member, view, surveys, roll)))
@@ -139,12 +143,17 @@ function isStray(member: RollMember, view: RollView, surveys: Surveys, roll: Rol
   return (changedEntries(member, deployedList(member, view, surveys, roll), view)?.length ?? 0) > 0
 }
 
+function listeningPorts({ ready, state }: RollMember): PathMember['listening'] {
+  if (!ready) return []
+  return state === 'leading' ? ['election', 'quorum'] : ['election']
+}
+
 function pathMember(member: RollMember, view: RollView, surveys: Surveys, roll: Roll): PathMember {
-  const { id, role, state, ready } = member
+  const { id, role, ready } = member
   const { target } = roll.found
   // A member that the roll restarts will use the addresses in its file.
   const onDisk = deployedList(member, view, surveys, roll)
-  const deployed = onDisk && (view.rollout || roll.members.some((one) => one.id === id)) ? onDisk : undefined
+  const deployed = onDisk && (view.rollout || roll.members.some((selected) => selected.id === id)) ? onDisk : undefined
   const reported = (serverId: number): readonly PeerAddress[] | undefined => {
     const lists = [member, ...view.members, ...roll.observer.first.members].map(({ answer }) => answer?.membership)
     const entries = [deployed, ...lists, view.membership].flatMap((list) => list?.servers.get(BigInt(serverId)) ?? [])
@@ -155,13 +164,13 @@ function pathMember(member: RollMember, view: RollView, surveys: Surveys, roll: 
   }
   const listed = networkMembers({ ...view.overview, membership: null }, target)
   const addressesOf = (serverId: number): readonly PeerAddress[] =>
-    reported(serverId) ?? listed.find((one) => one.id === serverId)?.peers ?? []
+    reported(serverId) ?? listed.find((server) => server.id === serverId)?.peers ?? []
   const changed = changedEntries(member, deployed, view)
   const isEdited = !ready || predatesConfig(surveys.get(id))
   return {
     id,
     votes: role === 'participant',
-    listening: !ready ? [] : state === 'leading' ? ['election', 'quorum'] : ['election'],
+    listening: listeningPorts(member),
     electionPort: ready ? (addressesOf(id)[0]?.electionPort ?? undefined) : undefined,
     assumed: reported(id) === undefined,
     executor: executorOf(target.servers.find((server) => server.id === id)),

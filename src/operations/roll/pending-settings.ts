@@ -43,14 +43,16 @@ export async function pendingSettings(
       const running = member.answer!.membership
       // A server with a dynamic file rewrites zoo.cfg itself.
       const edited = next.config.dynamic === null && predatesConfig(survey)
+      const scope = edited ? 'all' : 'certain'
       const settings = [
-        ...(list && running ? addressChanges(list, running, edited ? 'all' : 'certain') : []),
+        ...(list && running ? addressChanges(list, running, scope) : []),
         ...reportedSettings(member, next.config, release),
         ...(await systemSettings(member, next.config, release, env)),
       ]
       return settings.length > 0 || edited ? [{ id: member.id, settings }] : []
     }),
   )
+
   return [...groupBy(all.flat(), ({ settings }) => JSON.stringify(settings)).values()].map((same) => {
     const ids = same.map(({ id }) => id)
     const { settings } = same[0]!

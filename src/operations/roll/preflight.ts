@@ -100,45 +100,19 @@ export async function rollPreflight(
   const { kind, found, signal } = roll
   const { rollout } = view
   const ids = [...new Set(steps.map(({ id }) => id))]
-  const inUse = listInUse(view, surveys, roll)
-  // A server that is not yet a voter in any serving member's list has not acknowledged any writes.
-  const isCounted = (id: number): boolean =>
-    rollout === undefined || view.members.some((one) => one.ready && votesIn(runningList(one, rollout), id))
-  const planned = view.members.map((member): PreflightMember => {
-    const { id, address, answer } = member
-    const survey = surveys.get(id)
-    const step = steps.find((one) => one.id === id)
-    const draft = step && kind.phases[step.phase]!.newConfig?.(member)
-    const current = bytesOf(survey?.files.config)
-    return {
-      id,
-      answer,
-      survey,
-      observed: view.overview.members.find((one) => one.address === address)!,
-      executor: executorOf(member, roll),
-      votes: member.role === 'participant' && isCounted(id),
-      release: kind.release ?? releaseFor(member, roll),
-      isReleaseUnknown: (kind.release ?? knownRelease(member, roll)) === undefined,
-      newConfig: draft && current ? withCurrentMembership(draft, current) : draft,
-      expected: rollout === undefined ? inUse : nextList(rollout, id),
-      storesMembership: kind.kind === 'reconfig enable',
-    }
-  })
-  // A new zoo.cfg can name files that the survey had no reason to look for.
   const members = await Promise.all(
-    planned.map(async (member, i) => {
-      const next = member.newConfig && nextStartFor(member)
-      const paths =
-        typeof next === 'object' ? [...securityFiles(next, member.release), ...passwordFiles(next, member.release)] : []
-      const isCovered = paths.every((path) => member.survey!.paths.has(path))
-      return isCovered ? member : { ...member, survey: await surveyOf(view.members[i]!, roll, { paths }) }
-    }),
+    plannedMembers(view, steps, surveys, roll).map((planned, i) =>
+      withNewFilesSurveyed(planned, view.members[i]!, roll),
+    ),
   )
+
   const restarts = ids.map((id) => {
     const { state, ready } = view.members.find((member) => member.id === id)!
     return { id, leads: state === 'leading', serving: ready }
   })
-  const leaving = roll.members.filter((member) => kind.phases.some((one) => !one.isDone?.(member))).map(({ id }) => id)
+  const leaving = roll.members
+    .filter((member) => kind.phases.some((phase) => !phase.isDone?.(member)))
+    .map(({ id }) => id)
   const joiningOrPromoted =
     rollout === undefined ? [] : ids.filter((id) => votesIn(rollout.to, id) && !votesIn(rollout.from, id))
   // With reconfig, every member must be able to store the membership, whether or not it is restarted.
@@ -148,6 +122,7 @@ export async function rollPreflight(
     ? members.filter(({ votes, answer }) => votes && answer !== null).map(({ id }) => id)
     : []
   const judged = kind.kind === 'reconfig enable' ? allIds : [...ids, ...electing]
+
   const { auth } = await rollAccess(roll)
   const preflightResult = await preflight({
     target: found.target,
@@ -159,13 +134,61 @@ export async function rollPreflight(
     auth,
     signal,
   })
-  const isRelevant = ({ question, server }: Answer): boolean =>
-    (question === 'config-directory' && kind.kind === 'reconfig enable') ||
-    (question === 'disk' && electing.includes(server!)) ||
-    (server === null || question === 'quorum-tls' ? ids.length > 0 : ids.includes(server))
+
+  const isRelevant = ({ question, server }: Answer): boolean => {
+    if (question === 'config-directory' && kind.kind === 'reconfig enable') return true
+    if (question === 'disk' && electing.includes(server!)) return true
+    if (server === null || question === 'quorum-tls') return ids.length > 0
+    return ids.includes(server)
+  }
   // In an election, a member may load its files again.
-  const isAtRisk = (one: Answer): boolean => one.answer === 'no' && one.stop?.isOnlyCopy === true
-  return { ...preflightResult, answers: preflightResult.answers.filter((one) => isRelevant(one) || isAtRisk(one)) }
+  const isAtRisk = (result: Answer): boolean => result.answer === 'no' && result.stop?.isOnlyCopy === true
+  const answers = preflightResult.answers.filter((result) => isRelevant(result) || isAtRisk(result))
+  return { ...preflightResult, answers }
+}
+
+/** Describes each member of the view as it will start in its first step. */
+function plannedMembers(view: RollView, steps: readonly RollStep[], surveys: Surveys, roll: Roll): PreflightMember[] {
+  const { kind } = roll
+  const { rollout } = view
+  const inUse = listInUse(view, surveys, roll)
+  // A server that is not yet a voter in any serving member's list has not acknowledged any writes.
+  const isCounted = (id: number): boolean =>
+    rollout === undefined || view.members.some((peer) => peer.ready && votesIn(runningList(peer, rollout), id))
+
+  return view.members.map((member) => {
+    const { id, address, answer } = member
+    const survey = surveys.get(id)
+    const firstStep = steps.find((step) => step.id === id)
+    const draft = firstStep && kind.phases[firstStep.phase]!.newConfig?.(member)
+    const current = bytesOf(survey?.files.config)
+    return {
+      id,
+      answer,
+      survey,
+      observed: view.overview.members.find((observed) => observed.address === address)!,
+      executor: executorOf(member, roll),
+      votes: member.role === 'participant' && isCounted(id),
+      release: kind.release ?? releaseFor(member, roll),
+      isReleaseUnknown: (kind.release ?? knownRelease(member, roll)) === undefined,
+      newConfig: draft && current ? withCurrentMembership(draft, current) : draft,
+      expected: rollout === undefined ? inUse : nextList(rollout, id),
+      storesMembership: kind.kind === 'reconfig enable',
+    }
+  })
+}
+
+/** A new zoo.cfg can name files that the survey had no reason to look for. */
+async function withNewFilesSurveyed(
+  planned: PreflightMember,
+  member: RollMember,
+  roll: Roll,
+): Promise<PreflightMember> {
+  const next = planned.newConfig && nextStartFor(planned)
+  if (typeof next !== 'object') return planned
+  const paths = [...securityFiles(next, planned.release), ...passwordFiles(next, planned.release)]
+  const isCovered = paths.every((path) => planned.survey!.paths.has(path))
+  return isCovered ? planned : { ...planned, survey: await surveyOf(member, roll, { paths }) }
 }
 
 /** Throws `refused.*` if the preflight finds a fault that is not accepted. */

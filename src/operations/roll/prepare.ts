@@ -65,6 +65,7 @@ export async function prepareRoll(options: RollOptions, context: TaskContext, ki
   if (view.members.every(({ answer }) => answer === null) && !startsSoleServer) {
     throw noAnswerError(targetName(found.target), view.overview, found.target.flags)
   }
+
   const limits = healthView(view.overview, expectationsOf(found.target), null)
   const waitMs = options.waitMs ?? defaultWaitMs(view, found.target)
   const bootMs = options.waitMs ?? waitMs + BOOT_MARGIN_MS
@@ -79,10 +80,12 @@ export async function prepareRoll(options: RollOptions, context: TaskContext, ki
     const why = [error.message, error.hint ?? []].flat().join('. ')
     return { kind: options.kind ?? 'roll config', phases: [], refused: refusal('executor', why) }
   })
+
   const roll = { ...env, settleMs, bootMs, rollback, kind }
   const pending = pendingRollout(view, surveys, env)
   // Only a plain restart covers every member, so other kinds are refused while a server list is pending.
   if (pending.rollout === undefined || kind.kind !== 'roll restart') return changeOf(roll, executors, surveys, pending)
+
   const widened = withRollout(roll, pending.rollout, options.servers)
   const all = widened.members.map(({ id }) => id)
   const [checked, allSurveys] = await Promise.all([
@@ -132,7 +135,10 @@ async function changeOf(
     surveys,
     roll,
   )
-  const changes = deployed.length > 0 || view.rollout !== undefined
+  const hasChanges = deployed.length > 0 || view.rollout !== undefined
+  const restartUndo = hasChanges
+    ? 'deploy the previous zoo.cfg files, and roll again'
+    : `${NOTHING_TO_UNDO}: a restart changes no settings`
   const plan = makePlan({
     kind: kind.kind,
     base: {
@@ -147,21 +153,19 @@ async function changeOf(
     },
     steps: steps.length === 0 ? [] : planSteps(steps, roll),
     loses: LOSES_NOTHING,
-    undo:
-      kind.undo ??
-      (changes
-        ? 'deploy the previous zoo.cfg files, and roll again'
-        : `${NOTHING_TO_UNDO}: a restart changes no settings`),
+    undo: kind.undo ?? restartUndo,
   })
+
   const unfinished = await unfinishedJournals(ensembleName(found.target))
   const findings = [
     ...found.findings,
     ...(kind.findings ?? []),
-    ...unfinished.flatMap((one) => supersededFindings(one, found.target)),
+    ...unfinished.flatMap((journal) => supersededFindings(journal, found.target)),
   ]
   // A member that another change is restarting must not be reported as down, so that change is named first.
   const blocking = blockingChange(unfinished, found.target)
   if (blocking !== null) return refusedChange(plan, blocking, findings)
+
   const unstartable = members
     .filter(({ id }) => ids.includes(id))
     .flatMap((member) => startRefusal(member, surveys.get(member.id), roll, 'restart') ?? [])
@@ -170,11 +174,13 @@ async function changeOf(
   const checked = unusable === null ? await checkRoll(steps, evidence, roll) : refusedRoll(unusable)
   const { refused, outage } = checked
   if (refused !== null) return refusedChange(plan, await rootCause(refused, roll), findings)
+
   requireCommands(steps, roll)
   const ports = await judgeClientPorts(ids, surveys, roll)
   if (ports.refused !== null) return refusedChange(plan, ports.refused, findings)
   findings.push(...ports.findings)
   if (steps.length > 0) findings.push(...executors.findings, ...checked.findings, ...deployed)
+
   const work: RollWork = { ...roll, plan, steps, done: new Set(), resumed: null, outage }
   return { plan: checkedPlan(plan, checked), refused: null, findings, apply: () => applyRoll(work) }
 }
@@ -202,14 +208,14 @@ export function planSteps(steps: readonly RollStep[], roll: Unplanned): readonly
 /** The plan step quotes its commands verbatim. */
 function planStep({ phase, id }: RollStep, { kind, actions, members, observer }: Unplanned): Omit<PlanStep, 'n'> {
   const { verb, detail, actions: phaseActions } = kind.phases[phase]!
-  const member = members.find((one) => one.id === id)!
+  const member = members.find((candidate) => candidate.id === id)!
   const commands = (phaseActions?.(member) ?? shownRestart(member, actions)).map(({ text }) => text)
+  const parts: string[] = []
   // The leader in a later phase is not known yet.
-  const roleNotes = phase > 0 ? [] : [member.ready ? roleText(member, observer.first) : `${member.state}, so first`]
-  const what = [...roleNotes, ...(detail === undefined ? [] : [detail(member)]), `runs: ${commands.join(' ; ')}`].join(
-    '; ',
-  )
-  return { action: verb, target: `${member.name} (${member.address.host})`, detail: what, reversible: true }
+  if (phase === 0) parts.push(member.ready ? roleText(member, observer.first) : `${member.state}, so first`)
+  if (detail !== undefined) parts.push(detail(member))
+  parts.push(`runs: ${commands.join(' ; ')}`)
+  return { action: verb, target: `${member.name} (${member.address.host})`, detail: parts.join('; '), reversible: true }
 }
 
 /** A host may show no supervisor because of a fault that has its own refusal, which then comes first. */
@@ -237,16 +243,17 @@ function roleText({ id, state, role }: RollMember, { rollout }: RollView): strin
 function selected({ members }: RollView, ids: readonly number[] | undefined): readonly RollMember[] {
   if (ids === undefined) return members
   return [...new Set(ids)].map((id) => {
-    const member = members.find((one) => one.id === id)
+    const member = members.find((candidate) => candidate.id === id)
     if (member !== undefined) return member
-    const known = members.map((one) => one.id).join(', ')
+    const known = members.map((candidate) => candidate.id).join(', ')
     throw new ZkopsError('usage', `server ${id} is not a member`, { hint: `The members are ${known}.` })
   })
 }
 
 /** A new roll replaces an abandoned roll, but any other unfinished change blocks it. */
 function blockingChange(unfinished: readonly Journal[], { flags }: Target): Refusal | null {
-  const other = unfinished.find((one) => isInProgress(one) === true) ?? unfinished.find(({ kind }) => kind !== 'roll')
+  const other =
+    unfinished.find((journal) => isInProgress(journal) === true) ?? unfinished.find(({ kind }) => kind !== 'roll')
   return other === undefined ? null : { ...unfinishedRefusal(other, flags), counterexample: { journal: other.file } }
 }
 

@@ -11,7 +11,9 @@ const phaseOf = (file: Uint8Array): number => PHASES.findLastIndex((key) => enab
 
 /** A member that does not serve may need the whole step to match the others. */
 export function saslSwitchRefusal(drafts: readonly MemberDraft[], env: RollEnv): Refusal | null {
-  const draft = drafts.find((one) => Math.abs(phaseOf(one.after) - phaseOf(one.before)) > 1 && memberOf(one, env).ready)
+  const draft = drafts.find(
+    (candidate) => Math.abs(phaseOf(candidate.after) - phaseOf(candidate.before)) > 1 && memberOf(candidate, env).ready,
+  )
   if (draft === undefined) return null
   const from = phaseOf(draft.before)
   const to = phaseOf(draft.after)

@@ -39,12 +39,14 @@ export async function checkReplaceable(
       }
     }),
   )
-  const refused = checked.find((one) => one.refused !== null)?.refused ?? null
+
+  const refused = checked.find((result) => result.refused !== null)?.refused ?? null
   if (isPreview && refused?.code === 'refused.regenerated') {
     const message = `--execute will be refused: ${refused.why}`
     return { refused: null, findings: [rollFinding('roll.config-generated', 'warning', message)] }
   }
   if (refused !== null) return { refused, findings: [] }
+
   const findings: Finding[] = []
   const affected = checked.filter(({ lost }) => lost !== undefined)
   if (affected.length > 0) {
@@ -72,7 +74,9 @@ async function replaceRefusal(
   const member = memberOf(draft, rollEnv)
   const subject = `${draft.file} of ${member.name}`
   const { exec, commands } = rollEnv.actions.executor(actionMember(member), 'restart')
-  const recreated = [exec ?? '', ...commands.map(({ command }) => command)].some((one) => RECREATES_CONTAINER.test(one))
+  const recreated = [exec ?? '', ...commands.map(({ command }) => command)].some((text) =>
+    RECREATES_CONTAINER.test(text),
+  )
   const source = regeneratedFrom(facts, recreated)
   if (source !== undefined && !rollEnv.accept.includes('regenerated')) {
     const why = `${subject} ${source}, then restart the members: zkops roll restart${rollEnv.flags}`

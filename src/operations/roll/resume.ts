@@ -20,6 +20,7 @@ import {
   configText,
   type Observer,
   observerOf,
+  type RollMember,
   type RollView,
   sameConfig,
 } from '../../change/restart/view.ts'
@@ -41,7 +42,7 @@ import { checkExecutors, planSteps, requireCommands, withRollout } from './prepa
 import { restartKind } from './restart.ts'
 import { resumedTls } from './tls.ts'
 import { resumedUpgrade } from './upgrade.ts'
-import type { KindData, KindName, RollJournal, RollKindOf, RollStep, RollWork, Unplanned } from './work.ts'
+import type { KindData, KindName, RollJournal, RollKindOf, RollPhase, RollStep, RollWork, Unplanned } from './work.ts'
 
 export interface ResumeRollOptions extends JournalOptions {
   readonly otherKinds?: OtherKinds
@@ -61,12 +62,34 @@ export async function prepareResume(options: ResumeRollOptions, context: TaskCon
   if (journal === undefined) {
     return idleChange(emptyPlan('roll resume', { ensemble }, NOTHING_TO_UNDO), found.findings)
   }
-  const { steps, settleMs, waitMs, to, kind: kindData, exec: originalExec, ...chosen } = journal.data
-  const exec = options.exec ?? originalExec ?? undefined
-  const implied = kindData != null && 'downtime' in kindData && kindData.downtime ? [DOWNTIME] : []
-  const accept = [...new Set([...implied, ...(chosen.accept ?? []), ...(options.accept ?? [])])]
-  const rollback = options.rollback ?? chosen.rollback ?? true
-  const ids = [...new Set(steps.map(({ id }) => id))]
+  const { roll, evidence } = await rebuildRoll(journal, found, options, context)
+  return remainingChange(journal, roll, evidence)
+}
+
+type HostEvidence = Omit<RollEvidence, 'unhealthy'>
+
+const memberIds = ({ data }: RollJournal): number[] => [...new Set(data.steps.map(({ id }) => id))]
+
+/** Earlier releases record an accepted outage only in the data of the kind. */
+function acceptedRisks({ data: { kind, accept } }: RollJournal, options: ResumeRollOptions): string[] {
+  const acceptsDowntime = kind != null && 'downtime' in kind && kind.downtime
+  const implied = acceptsDowntime ? [DOWNTIME] : []
+  return [...new Set([...implied, ...(accept ?? []), ...(options.accept ?? [])])]
+}
+
+/** Observes the ensemble, and rebuilds the roll from its journal and the options that override it. */
+async function rebuildRoll(
+  journal: RollJournal,
+  found: Unplanned['found'],
+  options: ResumeRollOptions,
+  context: TaskContext,
+): Promise<{ readonly roll: Unplanned; readonly evidence: HostEvidence }> {
+  const { settleMs, waitMs, bootMs, to, kind: kindData } = journal.data
+  const exec = options.exec ?? journal.data.exec ?? undefined
+  const accept = acceptedRisks(journal, options)
+  const rollback = options.rollback ?? journal.data.rollback ?? true
+
+  const ids = memberIds(journal)
   const soleId = journal.plan.base.members?.length === 1 ? ids[0] : undefined
   const observe = (): Promise<Observer> => observerOf(found, context.signal, accept, soleId)
   const observer = await waitForElection(observe, Math.min(waitMs, ELECTION_MS), context.signal)
@@ -82,24 +105,33 @@ export async function prepareResume(options: ResumeRollOptions, context: TaskCon
     ...context,
   })
   const kind = await kindOf(journal.plan.kind as KindName, kindData, options.otherKinds)(env)
+
   const surveys = await surveyMembers(observer.first, ids, env)
   const pending = pendingRollout(observer.first, surveys, env)
   const { deployed } = journal.plan.base
-  const plain: Unplanned = { ...env, settleMs, bootMs: chosen.bootMs ?? waitMs, rollback, kind }
+  const plain: Unplanned = { ...env, settleMs, bootMs: bootMs ?? waitMs, rollback, kind }
   const continues = pending.rollout && deployed !== undefined && sameConfig(configText(pending.rollout.to), deployed)
   const roll = continues ? withRollout(plain, pending.rollout!, ids) : plain
-  const { members } = roll
-  await env.actions.observe(members.map(actionMember), context.signal)
+  await env.actions.observe(roll.members.map(actionMember), context.signal)
+  return { roll, evidence: { surveys, pending } }
+}
+
+/** Plans and checks the steps that are not done yet. */
+async function remainingChange(journal: RollJournal, roll: Unplanned, evidence: HostEvidence): Promise<Change> {
+  const { found, members, exec } = roll
+  const { steps, exec: originalExec } = journal.data
+  const { deployed } = journal.plan.base
   const view = roll.observer.first
   const done = await doneSteps(journal, roll)
   const order = inRestartOrder(members, view.rollout).map(({ id }) => id)
-  const left = steps
+  const remaining = steps
     .filter(({ id }, i) => !done.has(i + 1) && order.includes(id))
     .sort((a, b) => a.phase - b.phase || order.indexOf(a.id) - order.indexOf(b.id))
+
   const reached = deployed !== undefined && sameConfig(configText(view.membership), deployed)
   const configuration = reached ? configText(view.membership) : journal.plan.base.configuration
   const base = {
-    ensemble,
+    ensemble: ensembleName(found.target).ensemble,
     journal: journal.id,
     roll: journal.plan.kind,
     leader: view.leaders[0] ?? null,
@@ -108,12 +140,15 @@ export async function prepareResume(options: ResumeRollOptions, context: TaskCon
   }
   // A corrected --exec applies to the undo as well.
   const undo = journal.plan.undo.replace(` --exec ${quoted(originalExec ?? '')}`, () => ` --exec ${quoted(exec ?? '')}`)
-  const plan = resumePlan('roll resume', base, planSteps(left, roll), undo)
+  const plan = resumePlan('roll resume', base, planSteps(remaining, roll), undo)
+
   // A rollout may have restarted a member that has left since.
-  const missing = deployed === undefined ? ids.filter((id) => !members.some((member) => member.id === id)) : []
+  const requiredIds = deployed === undefined ? memberIds(journal) : []
+  const missing = requiredIds.filter((id) => !members.some((member) => member.id === id))
   const blocked = runningRefusal(journal) ?? membershipChangedRefusal(view, configuration, missing)
-  const checked = blocked === null ? await checkRemaining(left, { surveys, pending }, roll) : refusedRoll(blocked)
+  const checked = blocked === null ? await checkRemaining(remaining, evidence, roll) : refusedRoll(blocked)
   if (checked.refused !== null) return refusedChange(plan, checked.refused, found.findings)
+
   const work: RollWork = {
     ...roll,
     plan,
@@ -160,22 +195,31 @@ async function doneSteps(journal: RollJournal, roll: Unplanned): Promise<Readonl
     const member = roll.members.find(({ id }) => id === steps[entry.step - 1]?.id)
     const before = entry.evidence?.trace as Trace | undefined
     if (member === undefined || !member.ready || before === undefined) continue
-    const later = journal.entries.slice(i + 1).flatMap((one) => ('step' in one && one.step === entry.step ? [one] : []))
+    const later = journal.entries
+      .slice(i + 1)
+      .flatMap((next) => ('step' in next && next.step === entry.step ? [next] : []))
     // Only the last attempt counts: the process may have changed because an earlier one was rolled back.
     if (later.some(({ event }) => event === 'begin')) continue
-    const isRestarted = hasRestarted(
-      before,
-      await traceOf(member),
-      member,
-      later.some(({ evidence }) => evidence?.restarted === true),
-    )
-    if (isRestarted !== true || (await roll.kind.phases[steps[entry.step - 1]!.phase]!.after?.(member)) !== undefined) {
-      continue
-    }
-    const comparisons = await compareWith(baselinesOf(journal).get(entry.step) ?? {}, member, roll.observer.first, roll)
-    if (regressionOf(member, comparisons, roll.accept) === undefined) done.add(entry.step)
+
+    const wasNoted = later.some(({ evidence }) => evidence?.restarted === true)
+    if (hasRestarted(before, await traceOf(member), member, wasNoted) !== true) continue
+    const phase = roll.kind.phases[steps[entry.step - 1]!.phase]!
+    if (await worksAsPlanned(member, phase, baselinesOf(journal).get(entry.step), roll)) done.add(entry.step)
   }
   return done
+}
+
+/** Whether the phase's change is in effect on a restarted member, and what worked before still works. */
+async function worksAsPlanned(
+  member: RollMember,
+  phase: RollPhase,
+  baseline: Baseline | undefined,
+  roll: Unplanned,
+): Promise<boolean> {
+  const problem = await phase.after?.(member)
+  if (problem !== undefined) return false
+  const comparisons = await compareWith(baseline ?? {}, member, roll.observer.first, roll)
+  return regressionOf(member, comparisons, roll.accept) === undefined
 }
 
 /** What an earlier attempt broke must work again before the roll continues. Earlier releases recorded only the login. */
@@ -202,20 +246,24 @@ function membershipChangedRefusal(view: RollView, planned: string | null, missin
 }
 
 async function checkRemaining(
-  left: readonly RollStep[],
-  evidence: Omit<RollEvidence, 'unhealthy'>,
+  remaining: readonly RollStep[],
+  evidence: HostEvidence,
   roll: Unplanned,
 ): Promise<RollJudgement> {
-  const [first] = left
+  const [first] = remaining
   if (first === undefined) return refusedRoll(null)
-  const members = roll.members.filter(({ id }) => left.some((step) => step.id === id))
+  const members = roll.members.filter(({ id }) => remaining.some((step) => step.id === id))
   const executors = await checkExecutors(members, roll)
   if (executors.refused !== null) return refusedRoll(executors.refused)
-  requireCommands(left, roll)
+  requireCommands(remaining, roll)
   // The first member may have been left stopped. The others are checked after it has rejoined.
   const unhealthy = refusalOf(roll.observer.first, [first.id], roll.accept.includes(DOWNTIME))
   // The refusals specific to this kind of roll apply only to the state before the roll began.
-  const checked = await checkRoll(left, { ...evidence, unhealthy }, { ...roll, kind: { ...roll.kind, refused: null } })
+  const checked = await checkRoll(
+    remaining,
+    { ...evidence, unhealthy },
+    { ...roll, kind: { ...roll.kind, refused: null } },
+  )
   return { ...checked, findings: [...executors.findings, ...checked.findings] }
 }
 

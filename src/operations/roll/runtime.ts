@@ -4,11 +4,13 @@
  *   Java        the runtime that starts a sandbox; the AdminServer or envi; the release file of the running JVM
  *   properties  zoo.cfg, which overrides the rest at the next start; the AdminServer; the flags of the running JVM
  */
+
 import { surveyOf } from '../../change/restart/failed-start.ts'
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
 import { keysOf } from '../../config/file-membership.ts'
 import { accessOf } from '../../ensemble/access.ts'
 import { systemProperties } from '../../ensemble/survey/flags.ts'
+import type { Survey } from '../../ensemble/survey/model.ts'
 import { queryAdmin } from '../../net/admin/admin-server.ts'
 import { environmentValue } from '../../net/observe/query.ts'
 import type { Executor } from '../../net/remote/command.ts'
@@ -37,36 +39,50 @@ export function executorOf(member: RollMember, { actions }: Pick<RollEnv, 'actio
 
 export async function runtimesOf(members: readonly RollMember[], env: RollEnv): Promise<readonly MemberRuntime[]> {
   const access = { ...(await accessOf(env.found.target)), signal: env.signal }
-  const runtimeOf = async (member: RollMember): Promise<MemberRuntime> => {
-    const [host, reported, javaVersion] = await Promise.all([
-      surveyOf(member, env).catch(nullOnFailure),
-      reportedProperties(member, access).catch(nullOnFailure),
-      environmentValue('java.version', member, access),
-    ])
-    const file = host?.files.config?.status === 'read' ? Buffer.from(host.files.config.content, 'latin1') : null
-    const live = reported && Object.entries(reported)
-    const version = javaVersion ?? host?.process?.javaVersion
-    const java = env.actions.sandbox === null ? javaMajor(String(version)) : await installedJavaMajor()
-    const properties = new Map<string, string>([
-      ...systemProperties(host?.process === undefined ? [] : host.flags),
-      ...(live ?? []).map(([key, value]): [string, string] => [key, String(value)]),
-      ...[...keysOf(file ?? Buffer.alloc(0))].map(([key, value]): [string, string] => [`zookeeper.${key}`, value]),
-    ])
-    const propertiesSeen = live !== null || (file !== null && host!.flagsComplete)
-    const snapshots = host?.dataDir?.dataFiles?.filter(({ name }) => name.startsWith('snapshot.'))
-    const newest = snapshots?.toSorted((a, b) => a.modifiedMs - b.modifiedMs).at(-1)?.name ?? ''
-    const method = properties.get('zookeeper.snapshot.compression.method') ?? ''
-    const isCompressed = /\.(gz|snappy)$/.test(newest) || /^(gz|snappy)$/.test(method)
-    const compresses = isCompressed || (propertiesSeen && snapshots !== undefined ? false : undefined)
-    return { member, java: java ?? null, properties, propertiesSeen, compresses }
-  }
-  return Promise.all(members.map(runtimeOf))
+  return Promise.all(members.map((member) => runtimeOf(member, access, env)))
+}
+
+type AdminAccess = Parameters<typeof queryAdmin>[2]
+type QueryAccess = Parameters<typeof environmentValue>[2]
+
+async function runtimeOf(member: RollMember, access: AdminAccess & QueryAccess, env: RollEnv): Promise<MemberRuntime> {
+  const [host, reported, javaVersion] = await Promise.all([
+    surveyOf(member, env).catch(nullOnFailure),
+    reportedProperties(member, access).catch(nullOnFailure),
+    environmentValue('java.version', member, access),
+  ])
+  const file = host?.files.config?.status === 'read' ? Buffer.from(host.files.config.content, 'latin1') : null
+  const live = reported && Object.entries(reported)
+  const version = javaVersion ?? host?.process?.javaVersion
+  const java = env.actions.sandbox === null ? javaMajor(String(version)) : await installedJavaMajor()
+
+  const properties = new Map<string, string>([
+    ...systemProperties(host?.process === undefined ? [] : host.flags),
+    ...(live ?? []).map(([key, value]): [string, string] => [key, String(value)]),
+    ...[...keysOf(file ?? Buffer.alloc(0))].map(([key, value]): [string, string] => [`zookeeper.${key}`, value]),
+  ])
+  const propertiesSeen = live !== null || (file !== null && host!.flagsComplete)
+  const compresses = compressesSnapshots(host?.dataDir, properties, propertiesSeen)
+  return { member, java: java ?? null, properties, propertiesSeen, compresses }
+}
+
+/** Undefined if there is no sign of compression, but the properties or the files could not be inspected. */
+function compressesSnapshots(
+  dataDir: Survey['dataDir'],
+  properties: ReadonlyMap<string, string>,
+  propertiesSeen: boolean,
+): boolean | undefined {
+  const snapshots = dataDir?.dataFiles?.filter(({ name }) => name.startsWith('snapshot.'))
+  const newest = snapshots?.toSorted((a, b) => a.modifiedMs - b.modifiedMs).at(-1)?.name ?? ''
+  const method = properties.get('zookeeper.snapshot.compression.method') ?? ''
+  if (/\.(gz|snappy)$/.test(newest) || /^(gz|snappy)$/.test(method)) return true
+  return propertiesSeen && snapshots !== undefined ? false : undefined
 }
 
 /** An AdminServer is queried only if it has already answered as this member. Throws `server.*`. */
 export async function reportedProperties(
   { address, answer }: RollMember,
-  access: Parameters<typeof queryAdmin>[2],
+  access: AdminAccess,
 ): Promise<Readonly<Record<string, unknown>> | null> {
   if (address.admin === null || answer?.via !== 'admin') return null
   const reply = await queryAdmin(address.admin, 'system_properties', access)

@@ -6,6 +6,12 @@ import type { ReachOptions } from '../../net/reach.ts'
 
 export type Stage = 0 | 1 | 2 | 3
 
+const PLAIN_ONLY = 0
+/** In the two middle stages, a member accepts both protocols. */
+export const SENDS_PLAIN = 1
+export const SENDS_TLS = 2
+const TLS_ONLY = 3
+
 export const SETTINGS: Readonly<Record<Stage, Readonly<Record<string, string | null>>>> = {
   0: { sslQuorum: null, portUnification: null },
   1: { sslQuorum: 'false', portUnification: 'true' },
@@ -20,32 +26,35 @@ export const STAGE_NAMES: Readonly<Record<Stage, string>> = {
   3: 'TLS only',
 }
 
-export const targetStage = ({ off }: { readonly off: boolean }): Stage => (off ? 0 : 3)
+export const targetStage = ({ off }: { readonly off: boolean }): Stage => (off ? PLAIN_ONLY : TLS_ONLY)
 
 export function acceptsTls(file: Uint8Array): boolean {
-  return fileStage(file) > 0
+  return fileStage(file) !== PLAIN_ONLY
 }
 
 function fileStage(file: Uint8Array): Stage {
-  const both = enables(file, 'portUnification')
-  return enables(file, 'sslQuorum') ? (both ? 2 : 3) : both ? 1 : 0
+  const acceptsBoth = enables(file, 'portUnification')
+  if (enables(file, 'sslQuorum')) return acceptsBoth ? SENDS_TLS : TLS_ONLY
+  return acceptsBoth ? SENDS_PLAIN : PLAIN_ONLY
 }
 
 /** If the probe is inconclusive, assumes the stage with more steps left, because the file may not be in effect yet. */
 export function currentStage({ protocol }: MemberPort, file: Uint8Array, off: boolean): Stage {
-  if (protocol === 'plain') return 0
-  if (protocol === 'tls') return 3
-  if (protocol === 'both') return off ? 2 : 1
+  if (protocol === 'plain') return PLAIN_ONLY
+  if (protocol === 'tls') return TLS_ONLY
+  if (protocol === 'both') return off ? SENDS_TLS : SENDS_PLAIN
   const stage = fileStage(file)
-  return stage === targetStage({ off }) ? stage : off ? 3 : 0
+  if (stage === targetStage({ off })) return stage
+  return off ? TLS_ONLY : PLAIN_ONLY
 }
 
 export function stagesFrom(present: readonly Stage[], off: boolean): readonly Stage[] {
-  const all = (off ? [2, 1, 0] : [1, 2, 3]) as readonly Stage[]
-  return all.filter((stage) => present.some((one) => isBefore(one, stage, off)))
+  const all: readonly Stage[] = off ? [SENDS_TLS, SENDS_PLAIN, PLAIN_ONLY] : [SENDS_PLAIN, SENDS_TLS, TLS_ONLY]
+  return all.filter((stage) => present.some((current) => isBefore(current, stage, off)))
 }
 
-export const isBefore = (one: Stage, stage: Stage, off: boolean): boolean => (off ? one > stage : one < stage)
+export const isBefore = (current: Stage, stage: Stage, off: boolean): boolean =>
+  off ? current > stage : current < stage
 
 export interface MemberPort extends ElectionPort {
   readonly member: RollMember

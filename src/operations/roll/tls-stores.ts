@@ -2,6 +2,7 @@
  * Before the first phase, checks the stores that the new files refer to. The preflight covers only the next restart of
  * each member, and a faulty store does not affect the handshakes of the first phase.
  */
+
 import { surveyOf } from '../../change/restart/failed-start.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { settingOf } from '../../config/member.ts'
@@ -15,7 +16,7 @@ import type { Judgement } from '../../ensemble/verify-executors.ts'
 import { DAY_MS } from '../../support/duration.ts'
 import { chainsInStores } from '../health/certs/found-chains.ts'
 import { renewalFindings } from '../health/certs/judge.ts'
-import { type MemberDraft, refusal } from './draft.ts'
+import { type MemberDraft, memberOf, refusal } from './draft.ts'
 import { rollFinding } from './findings.ts'
 import { configOf } from './member-config.ts'
 import { releaseFor } from './preflight.ts'
@@ -24,6 +25,7 @@ import type { RollEnv } from './work.ts'
 
 const PASSWORD_FLAGS =
   '--store-password-file sets the password of both stores, and --trust-store-password-file only that of the trust store'
+const EXPIRY_WARNING_MS = 30 * DAY_MS
 
 /** `drafts` contains each member's configuration as it will be after the last phase. */
 export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv): Promise<Judgement> {
@@ -32,28 +34,12 @@ export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv):
     findings: [],
   })
   const members: TlsMember[] = []
-  for (const { id, file, after } of drafts) {
-    const member = env.members.find((one) => one.id === id)!
-    const { isLocal } = await configOf(member, env)
-    const config = { ...loadMember(file, after).member, ...(isLocal && { flags: loadMember(file).member.flags }) }
-    const missing = STORES.find((key) => settingOf(config, key) === undefined)
-    if (missing) return refuse(`${file} of ${member.name} lacks ${missing}: pass --key-store and --trust-store`, id)
-    const paths = STORES.map((key) => settingOf(config, key)!.value)
-    const stores = configuredStores(config).filter(({ prefix }) => prefix === 'ssl.quorum.')
-    const opened = stores.flatMap((store) => filesOfStore(config, store))
-    const survey = await surveyOf(member, env, { paths: opened })
-    // An incomplete survey has no paths at all.
-    const absent = paths.find((path) => path.startsWith('/') && survey?.paths.size && !survey.paths.has(path))
-    if (absent !== undefined) return refuse(`cannot find ${absent} on ${member.name}`, id)
-    const problem = survey && unreadable(id, survey, opened)
-    if (problem !== undefined) return refuse(`${problem}. ${MAKE_READABLE}`, id)
-    // A password may be a JVM flag, which only the survey shows.
-    const next = nextStartFor({ id, survey, newConfig: after })
-    const known = typeof next === 'string' ? (isLocal ? config : null) : next.config
-    const executor = executorOf(member, env)
-    const release = releaseFor(member, env)
-    members.push({ id, votes: member.role === 'participant', config: known, release, election: null, executor })
+  for (const draft of drafts) {
+    const member = await tlsMemberOf(draft, env)
+    if (typeof member === 'string') return refuse(member, draft.id)
+    members.push(member)
   }
+
   const { evidence, faults, warnings } = await judgeStoresOnDisk(members, env.signal)
   const [fault] = faults
   if (fault) {
@@ -66,10 +52,39 @@ export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv):
     const timeout = timeoutOf(id, disk?.stores ?? [], 'quorum-tls')
     if (timeout !== undefined) return refuse(`${timeout.problem}. ${timeout.remedy}`, id)
   }
+
   const chains = evidence.flatMap(({ id, votes, disk }) => chainsInStores(disk?.stores ?? [], id, null, votes))
   const findings = [
     ...[...warnings.values()].map((message) => rollFinding('roll.preflight', 'warning', message)),
-    ...renewalFindings({ now: Date.now(), warnMs: 30 * DAY_MS, criticalMs: 0 }, chains),
+    ...renewalFindings({ now: Date.now(), warnMs: EXPIRY_WARNING_MS, criticalMs: 0 }, chains),
   ]
   return { refused: null, findings }
+}
+
+/** A text says why the member could not open its stores. */
+async function tlsMemberOf(draft: MemberDraft, env: RollEnv): Promise<TlsMember | string> {
+  const { id, file, after } = draft
+  const member = memberOf(draft, env)
+  const { isLocal } = await configOf(member, env)
+  const config = { ...loadMember(file, after).member, ...(isLocal && { flags: loadMember(file).member.flags }) }
+  const missing = STORES.find((key) => settingOf(config, key) === undefined)
+  if (missing) return `${file} of ${member.name} lacks ${missing}: pass --key-store and --trust-store`
+
+  const paths = STORES.map((key) => settingOf(config, key)!.value)
+  const stores = configuredStores(config).filter(({ prefix }) => prefix === 'ssl.quorum.')
+  const opened = stores.flatMap((store) => filesOfStore(config, store))
+  const survey = await surveyOf(member, env, { paths: opened })
+  // An incomplete survey has no paths at all.
+  const absent = paths.find((path) => path.startsWith('/') && survey?.paths.size && !survey.paths.has(path))
+  if (absent !== undefined) return `cannot find ${absent} on ${member.name}`
+  const problem = survey && unreadable(id, survey, opened)
+  if (problem !== undefined) return `${problem}. ${MAKE_READABLE}`
+
+  // A password may be a JVM flag, which only the survey shows.
+  const next = nextStartFor({ id, survey, newConfig: after })
+  const localConfig = isLocal ? config : null
+  const known = typeof next === 'string' ? localConfig : next.config
+  const executor = executorOf(member, env)
+  const release = releaseFor(member, env)
+  return { id, votes: member.role === 'participant', config: known, release, election: null, executor }
 }

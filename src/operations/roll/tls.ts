@@ -35,6 +35,8 @@ import {
   isBefore,
   type MemberPort,
   memberPorts,
+  SENDS_PLAIN,
+  SENDS_TLS,
   SETTINGS,
   STAGE_NAMES,
   type Stage,
@@ -77,6 +79,7 @@ export function tlsKind(options: TlsOptions, onDiffs: (diffs: readonly PhaseDiff
       const why = 'a standalone server has no quorum connections. For client TLS, use "zkops roll config"'
       return { kind: 'roll tls', phases: [], refused: refusal('standalone', why) }
     }
+
     const files = new Map(
       await Promise.all(members.map(async (member) => [member.id, await readConfig(member, env)] as const)),
     )
@@ -88,6 +91,7 @@ export function tlsKind(options: TlsOptions, onDiffs: (diffs: readonly PhaseDiff
     const phases = await phasesOf(stages, from, files, options, env)
     const diff = (draft: MemberDraft): ConfigDiff => diffOf(draft, releaseFor(memberOf(draft, env), env))
     onDiffs(phases.flatMap(({ drafts }, i) => drafts.map((draft) => ({ phase: i + 1, ...diff(draft) }))))
+
     const replaceable = await checkReplaceable(
       lastDrafts(phases).map((draft) => ({ ...draft, before: files.get(draft.id)! })),
       env,
@@ -194,12 +198,12 @@ function storeKeys({ id, address }: RollMember, options: TlsOptions) {
     ['keyStore', keyStore, storePasswordFile],
     ['trustStore', trustStore, trustStorePasswordFile],
   ] as const
-  return given.flatMap(([store, file, passwordFile]): [string, string][] => [
-    ...(file === undefined ? [] : [[`ssl.quorum.${store}.location`, expandPath(file)] as [string, string]]),
-    ...(passwordFile === undefined
-      ? []
-      : [[`ssl.quorum.${store}.password`, passwordIn(passwordFile)] as [string, string]]),
-  ])
+  const settings = new Map<string, string>()
+  for (const [store, file, passwordFile] of given) {
+    if (file !== undefined) settings.set(`ssl.quorum.${store}.location`, expandPath(file))
+    if (passwordFile !== undefined) settings.set(`ssl.quorum.${store}.password`, passwordIn(passwordFile))
+  }
+  return settings
 }
 
 /** The last draft of each member. */
@@ -209,8 +213,8 @@ const lastDrafts = (phases: readonly Phase[]): readonly MemberDraft[] => [
 
 /** Returns why this stage may not begin: every member must already accept its protocol. */
 async function stageBlocker(view: RollView, to: Stage, off: boolean, env: RollEnv): Promise<string | undefined> {
-  if (to === 1 && !off) return undefined
-  const wanted = off && to < 2 ? 'plain' : 'tls'
+  if (to === SENDS_PLAIN && !off) return undefined
+  const wanted = off && to < SENDS_TLS ? 'plain' : 'tls'
   const ports = await portsOf(view, env, wanted === 'tls' ? null : SILENCE_MS, () => wanted === 'tls')
   const incompatible = ports.find(({ protocol }) => protocol !== 'unseen' && protocol !== 'both' && protocol !== wanted)
   return incompatible && `${incompatible.member.name} does not accept ${wanted === 'tls' ? 'TLS' : 'plaintext'} yet`
@@ -221,14 +225,13 @@ function checksOf(ports: readonly MemberPort[], off: boolean): readonly Check[] 
   const others = ports.filter(({ protocol }) => protocol !== wanted && protocol !== 'unseen')
   const unreachablePorts = ports.filter(({ protocol }) => protocol === 'unseen')
   const names = (all: readonly MemberPort[]) => all.map(({ member }) => member.name).join(', ')
-  const detail =
-    others.length > 0
-      ? `failed on ${names(others)}`
-      : unreachablePorts.length > 0
-        ? `the election port is unreachable from this host: ${names(unreachablePorts)}`
-        : `checked on the election ports of ${names(ports)}`
+
   const check = off ? 'members speak plain with each other' : 'members speak TLS with each other, and refuse plain'
-  return [{ check, ok: others.length > 0 ? false : unreachablePorts.length > 0 ? null : true, detail }]
+  if (others.length > 0) return [{ check, ok: false, detail: `failed on ${names(others)}` }]
+  if (unreachablePorts.length > 0) {
+    return [{ check, ok: null, detail: `the election port is unreachable from this host: ${names(unreachablePorts)}` }]
+  }
+  return [{ check, ok: true, detail: `checked on the election ports of ${names(ports)}` }]
 }
 
 function notReadyRefusal(members: readonly RollMember[], { flags }: RollEnv): Refusal | null {

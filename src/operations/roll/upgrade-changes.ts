@@ -48,14 +48,19 @@ export function upgradeChanges(runtimes: readonly Runtime[], to: Release, flags:
       }
     },
   )
+  return [...findings, ...uncheckedCompressionFindings(runtimes, to)]
+}
+
+/** Snapshot compression was added in 3.6. */
+function uncheckedCompressionFindings(runtimes: readonly Runtime[], to: Release): readonly Finding[] {
   const unchecked = runtimes.filter(
     ({ from, compresses }) => to.minor === 5 && from.minor > 5 && compresses === undefined,
   )
-  if (unchecked.length === 0) return findings
+  if (unchecked.length === 0) return []
   const message = `${to.name} cannot read compressed snapshots, and those of ${namesOf(unchecked)} were not checked`
   const remedy =
     'Check that snapshot.compression.method is not set, and that no newest snapshot ends in .gz or .snappy.'
-  return [...findings, rollFinding('roll.data-not-seen', 'warning', message, { remedy })]
+  return [rollFinding('roll.data-not-seen', 'warning', message, { remedy })]
 }
 
 type Runtimes = readonly MemberRuntime[]

@@ -40,26 +40,29 @@ export function upgradeKind(to: string, progress: Progress, recorded?: string): 
     const { members, actions } = env
     // A sandbox can only install known releases.
     if (actions.sandbox !== null) releaseFor(to)
+
     const pending = members.filter((member) => !runs(member, version))
     const unknown = unknownReleases(pending, version, env)
     const runtimes = await runtimesOf(pending, env)
-    const sources = runtimes.map((one) => ({ ...one, from: assumedRelease(one.member, env) }))
+    const sources = runtimes.map((runtime) => ({ ...runtime, from: assumedRelease(runtime.member, env) }))
     // The --exec of an upgrade installs the release, so the remedies must not repeat it.
     const traps = upgradeChanges(sources, release, env.found.target.flags)
-    const required = checkJava(runtimes, release, env.accept)
+    const java = checkJava(runtimes, release, env.accept)
     const running = runtimes.map(({ member, compresses }) => ({ ...member, compresses }))
     const data = await checkDirectories(pending, release, env, progress)
+
     const { sandbox } = actions
     const { undo, isCommand } = undoOf(pending, to, env)
     // An ensemble keeps serving after a failed step, but an only server has to go back at once.
     const canRevert = votersIn(env.observer.first).length === 1 && isCommand
     const from = recorded ?? (canRevert ? releaseOf(pending[0]!.version ?? '')?.name : undefined)
     const inventory = recordRelease(release, version, env)
-    let found: Promise<Installation> | undefined
+    let installation: Promise<Installation> | undefined
     const install = async () => {
-      found ??= installRelease(release, progress, env.signal)
-      await found
+      installation ??= installRelease(release, progress, env.signal)
+      await installation
     }
+
     return {
       kind: 'roll upgrade',
       base: { to },
@@ -69,9 +72,9 @@ export function upgradeKind(to: string, progress: Progress, recorded?: string): 
         downgradeRefusal(running, to, env.accept) ??
         trapRefusal(traps) ??
         unknown.refused ??
-        required.refused ??
+        java.refused ??
         data.refused,
-      findings: [...required.findings, ...traps, ...unknown.findings, ...data.findings, ...oldFiles(runtimes)],
+      findings: [...java.findings, ...traps, ...unknown.findings, ...data.findings, ...oldFiles(runtimes)],
       undo,
       isUndoManual: !isCommand,
       ...(sandbox === null ? {} : { begin: install }),
@@ -84,7 +87,10 @@ export function upgradeKind(to: string, progress: Progress, recorded?: string): 
           // A resumed roll skips `begin`, so each step also ensures the installation.
           ...(sandbox === null
             ? {}
-            : { before: install, actions: (member) => sandboxActions(member, sandbox, release, () => found!, env) }),
+            : {
+                before: install,
+                actions: (member) => sandboxActions(member, sandbox, release, () => installation!, env),
+              }),
           after: async (member) =>
             runs(member, version) ? undefined : `it runs ${member.version ?? 'an unknown release'}, not ${to}`,
         },
@@ -119,12 +125,9 @@ function reversalOf(member: RollMember, from: string, work: RollWork): Reversal 
 /** `3.9` matches any release of that release line. */
 function runs(member: RollMember, to: Version): boolean {
   const version = versionOf(member.version ?? '')
+  if (version === undefined || compareVersions(version, to) !== 0) return false
   // A pre-release has the number of the release that follows it.
-  return (
-    version !== undefined &&
-    compareVersions(version, to) === 0 &&
-    (to.patch === null || version.prerelease === to.prerelease)
-  )
+  return to.patch === null || version.prerelease === to.prerelease
 }
 
 function releaseCheck(members: readonly RollMember[], to: Version): Check {
@@ -136,8 +139,12 @@ function releaseCheck(members: readonly RollMember[], to: Version): Check {
 function recordRelease({ line }: Release, to: Version, { found: { target }, observer, members }: RollEnv) {
   const file = inventoryFile(target)
   const listed = versionOf(target.zookeeper ?? '')
-  const isComplete = observer.first.members.every((one) => runs(one, to) || members.some(({ id }) => id === one.id))
-  if (file === undefined || listed === undefined || compareVersions(listed, to) === 0 || !isComplete) return undefined
+  const isComplete = observer.first.members.every(
+    (member) => runs(member, to) || members.some(({ id }) => id === member.id),
+  )
+  if (file === undefined || listed === undefined) return undefined
+  if (compareVersions(listed, to) === 0 || !isComplete) return undefined
+
   const zookeeper = listed.patch === null || isNewerLine(to.name) ? line : to.name
   const closing = (): RollKind['closing'] =>
     attemptUnless(ZkopsError, () => inventoryPhases(target, { fields: { zookeeper } }, `record release ${zookeeper}`))
@@ -179,7 +186,7 @@ function undoOf(pending: readonly RollMember[], to: string, env: RollEnv): { und
   const ifDown = votersIn(env.observer.first).length === 1 ? ' --accept unknown-release' : ''
   const command = `zkops roll upgrade --to ${from}${servers}${env.flags}${risk}${ifDown}`
   const { commands } = env.actions.executor(actionMember(pending[0]!), 'restart')
-  const installs = env.actions.sandbox !== null || commands.some((one) => one.command.includes('{to}'))
+  const installs = env.actions.sandbox !== null || commands.some((template) => template.command.includes('{to}'))
   return { undo: installs ? command : `install ${from} again, then run: ${command}`, isCommand: installs }
 }
 

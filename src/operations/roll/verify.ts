@@ -2,7 +2,7 @@
 
 import { syncCountProblem, UNREACHED } from '../../change/restart/gates.ts'
 import { isLeaving, rolloutCheck } from '../../change/restart/rollout.ts'
-import { listsDiffer, sameConfig, votersIn } from '../../change/restart/view.ts'
+import { listsDiffer, type RollView, sameConfig, votersIn } from '../../change/restart/view.ts'
 import { CUT_OFF, isCutOff } from '../../ensemble/outage.ts'
 import { listChange } from '../../ensemble/preflight/server-lists.ts'
 import { hex64 } from '../../support/bigint.ts'
@@ -11,62 +11,75 @@ import { plural } from '../../support/plural.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import type { RolledMember, RollWork } from './work.ts'
 
+const EVERY_MEMBER_SERVES = 'every member serves'
+
 export async function verifyRoll(work: RollWork, rolled: readonly RolledMember[]): Promise<readonly Check[]> {
-  const { observer, steps, kind, plan } = work
+  const { observer, steps, kind } = work
   const view = await observer.poll(true)
   const ids = [...new Set(steps.map(({ id }) => id))].filter((id) => !isLeaving(view, id))
-  if (isCutOff(view.overview)) return [{ check: 'every member serves', ok: null, detail: CUT_OFF }]
+  if (isCutOff(view.overview)) return [{ check: EVERY_MEMBER_SERVES, ok: null, detail: CUT_OFF }]
+
+  const checks = [servingCheck(view)]
+  const isStandalone = view.members.every(({ state }) => state === 'standalone')
+  if (!isStandalone) {
+    checks.push(leaderCheck(view))
+    checks.push(view.rollout ? rolloutCheck(view, view.rollout, ids) : membershipCheck(view, work))
+  }
+
   const restarted = view.members.filter(({ id }) => ids.includes(id))
-  const notReady = view.members.filter(({ ready }) => !ready)
+  checks.push({
+    check: 'each has a new process',
+    ok: restarted.length === ids.length,
+    detail: restartOrderText(rolled, steps.length),
+  })
+  const kindChecks = (await kind.checks?.(restarted)) ?? []
+  return [...checks, ...kindChecks]
+}
+
+function servingCheck({ members }: RollView): Check {
+  const notReady = members.filter(({ ready }) => !ready)
+  if (notReady.length === 0) return { check: EVERY_MEMBER_SERVES, ok: true, detail: plural(members.length, 'member') }
+  const states = notReady.map(({ name, state, unreached }) => `${name} is ${unreached ? UNREACHED : state}`)
+  return { check: EVERY_MEMBER_SERVES, ok: false, detail: states.join(', ') }
+}
+
+function leaderCheck(view: RollView): Check {
+  const check = 'one leader, and it counts all voters in sync'
   const syncProblem = syncCountProblem(view)
-  const configs = [...new Set(view.members.flatMap(({ config }) => config ?? []))]
-  const versions = [...new Set(view.members.flatMap(({ configVersion }) => configVersion ?? []))]
-  const differing = listsDiffer(view)
-  const planned = plan.base.configuration
-  // With the default whitelist, members report only the AdminServer's voting view.
-  const known = observer.first.membership
-  const changes = view.members.flatMap(({ answer }) =>
-    known && answer?.membership ? [listChange(known, answer.membership)] : [],
-  )
-  const isUnchanged =
-    configs.length > 0 ? sameConfig(planned, ...configs) : changes.length > 0 ? !changes.some(Boolean) : null
-  const check = (name: string, ok: boolean | null, detail: string): Check => ({ check: name, ok, detail })
+  if (syncProblem !== undefined) return { check, ok: false, detail: syncProblem }
+
   const leader = view.members.find(({ state }) => state === 'leading')
   const isCounted = votersIn(view).length === 1 || leader?.answer?.metrics.has('synced_followers') === true
   const uncounted = isCounted ? '' : `; its count was not checked: ${SETUP_GAPS.unreported}`
-  const quorumChecks = [
-    check(
-      'one leader, and it counts all voters in sync',
-      view.leaders.length === 1 && syncProblem === undefined,
-      syncProblem ?? `server ${view.leaders.join(' and ') || '?'} is the leader${uncounted}`,
-    ),
-    view.rollout
-      ? rolloutCheck(view, view.rollout, ids)
-      : check(
-          'the membership is unchanged',
-          differing === undefined && isUnchanged,
-          differing ??
-            (isUnchanged === null
-              ? SETUP_GAPS.noMembership
-              : versions.map(hex64).join(', ') || 'compared by the voting view'),
-        ),
-  ]
-  return [
-    check(
-      'every member serves',
-      notReady.length === 0,
-      notReady.length === 0
-        ? plural(view.members.length, 'member')
-        : notReady.map(({ name, state, unreached }) => `${name} is ${unreached ? UNREACHED : state}`).join(', '),
-    ),
-    ...(view.members.every(({ state }) => state === 'standalone') ? [] : quorumChecks),
-    check(
-      'each has a new process',
-      restarted.length === ids.length,
-      rolled.length === steps.length
-        ? `servers ${rolled.map(({ id }) => id).join(', ')}, in this order`
-        : `servers ${rolled.map(({ id }) => id).join(', ') || 'none'} in this run, the others in an earlier run`,
-    ),
-    ...((await kind.checks?.(restarted)) ?? []),
-  ]
+  const detail = `server ${view.leaders.join(' and ') || '?'} is the leader${uncounted}`
+  return { check, ok: view.leaders.length === 1, detail }
+}
+
+function membershipCheck(view: RollView, work: RollWork): Check {
+  const check = 'the membership is unchanged'
+  const differing = listsDiffer(view)
+  if (differing !== undefined) return { check, ok: false, detail: differing }
+
+  const ok = isMembershipUnchanged(view, work)
+  if (ok === null) return { check, ok, detail: SETUP_GAPS.noMembership }
+  const versions = [...new Set(view.members.flatMap(({ configVersion }) => configVersion ?? []))]
+  return { check, ok, detail: versions.map(hex64).join(', ') || 'compared by the voting view' }
+}
+
+/** Null if there is nothing to compare. */
+function isMembershipUnchanged(view: RollView, { plan, observer }: RollWork): boolean | null {
+  const configs = [...new Set(view.members.flatMap(({ config }) => config ?? []))]
+  if (configs.length > 0) return sameConfig(plan.base.configuration, ...configs)
+
+  // With the default whitelist, members report only the AdminServer's voting view.
+  const known = observer.first.membership
+  const reported = view.members.flatMap(({ answer }) => answer?.membership ?? [])
+  if (!known || reported.length === 0) return null
+  return !reported.some((membership) => listChange(known, membership))
+}
+
+function restartOrderText(rolled: readonly RolledMember[], stepCount: number): string {
+  const ids = rolled.map(({ id }) => id).join(', ')
+  if (rolled.length === stepCount) return `servers ${ids}, in this order`
+  return `servers ${ids || 'none'} in this run, the others in an earlier run`
 }

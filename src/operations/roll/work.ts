@@ -113,7 +113,7 @@ export interface Reversal {
   restore(): Promise<readonly MemberAction[] | undefined>
 }
 
-interface ReplacedFile {
+export interface ReplacedFile {
   readonly path: string
   /** The copy of the old file on this machine. */
   readonly backup: string

@@ -63,8 +63,36 @@ async function serviceCaller(
   route: Route,
   signal: AbortSignal,
 ): Promise<Caller | string> {
+  const output = await askHost(route, serviceScript(name, unit, survey), { signal })
+  const { user } = survey
+  const ids = output.detail('account')?.match(/\d+/g) ?? (user && [user.uid, ...user.groups].map(String))
+  if (ids === undefined) return `the user of ${name} is unknown`
+
+  const variablesIn = (kind: string): Variables =>
+    Object.fromEntries(output.lines(kind).map((line) => line.split(/=(.*)/s, 2)))
+  const loaded = { ...variablesIn('inherited'), ...variablesIn('variables') }
+  // What a wrapper script assigns overrides the unit's files.
+  const wrapped = Object.entries(variablesIn('exports')).filter(([variable, value]) => loaded[variable] !== value)
+  const option = output.detail('option')
+  const fixed = { ...Object.fromEntries(wrapped), ...(option && { ZOOCFGDIR: option }) }
+
+  const isShared = (index: number): boolean => output.lines(`users.${index}`).some((path) => !belongsTo(name, path))
+  const files = unit && { name, files: await unitFiles(unit, isShared, route, signal) }
+  const [uid, ...gids] = ids
+  const program = unit?.command[0] ?? name
+  return {
+    account: [uid!, gids[0] ?? uid!, gids.join(',')],
+    cwd: output.detail('cwd') || '/',
+    unit: files,
+    initScript: program.startsWith('/etc/init.d/') ? program : undefined,
+    environment: (edits) => ({ ...loaded, ...(files && unitVariables(files, edits)), ...fixed }),
+  }
+}
+
+/** Prints the account, directory and variables of a service, and the units that use each of its environment files. */
+function serviceScript(name: string, unit: Unit | undefined, survey: Survey): string[] {
   const environmentFiles = unit?.environmentFiles ?? []
-  const lines = [
+  return [
     // These functions need the file name patterns that service.sh turns off.
     'set +f',
     installationLibrary(),
@@ -77,28 +105,10 @@ async function serviceCaller(
       (path, i) => `section users.${i}; grep -rlE ${call(`^EnvironmentFile=-?${path}$`)} ${UNIT_DIRECTORIES}`,
     ),
   ]
-  const output = await askHost(route, lines, { signal })
-  const { user } = survey
-  const ids = output.detail('account')?.match(/\d+/g) ?? (user && [user.uid, ...user.groups].map(String))
-  if (ids === undefined) return `the user of ${name} is unknown`
-  const variablesIn = (kind: string): Variables =>
-    Object.fromEntries(output.lines(kind).map((line) => line.split(/=(.*)/s, 2)))
-  const loaded = { ...variablesIn('inherited'), ...variablesIn('variables') }
-  // What a wrapper script assigns overrides the unit's files.
-  const wrapped = Object.entries(variablesIn('exports')).filter(([variable, value]) => loaded[variable] !== value)
-  const option = output.detail('option')
-  const fixed = { ...Object.fromEntries(wrapped), ...(option && { ZOOCFGDIR: option }) }
-  const isShared = (i: number): boolean => output.lines(`users.${i}`).some((path) => !belongsTo(name, path))
-  const files = unit && { name, files: await unitFiles(unit, isShared, route, signal) }
-  const [uid, ...gids] = ids
-  return {
-    account: [uid!, gids[0] ?? uid!, gids.join(',')],
-    cwd: output.detail('cwd') || '/',
-    unit: files,
-    initScript: [unit?.command[0] ?? name].find((path) => path.startsWith('/etc/init.d/')),
-    environment: (edits) => ({ ...loaded, ...(files && unitVariables(files, edits)), ...fixed }),
-  }
 }
+
+/** A pattern of file names, the system-wide file, or a file that is generated at run time. */
+const UNEDITABLE_ENVIRONMENT = /[*?]|^\/etc\/environment$|^\/run\//
 
 /** Whether a path is the file of this unit or one of its drop-ins, as opposed to a template or another unit. */
 const belongsTo = (unit: string, path: string): boolean =>
@@ -121,7 +131,7 @@ async function unitFiles(
       return {
         path,
         syntax: 'environment' as const,
-        isOwn: !isShared(i) && !/[*?]|^\/etc\/environment$|^\/run\//.test(path),
+        isOwn: !isShared(i) && !UNEDITABLE_ENVIRONMENT.test(path),
       }
     }),
   ]

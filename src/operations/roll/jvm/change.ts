@@ -74,9 +74,8 @@ export function withFlags(
     detail(member) {
       const { files = {} } = draftOf(member)?.after ?? {}
       const changes = Object.entries(files).map(([path, text]) => `${text === null ? 'removes' : 'new'} ${path}`)
-      return (
-        [...(keepsConfig(member) ? [] : [config.detail!(member)]), ...changes].join(', ') || 'the files have the flags'
-      )
+      if (!keepsConfig(member)) changes.unshift(config.detail!(member))
+      return changes.join(', ') || 'the files have the flags'
     },
     isDone: (member) => keepsConfig(member) && draftOf(member) === undefined,
     changedFlags: (member) => Object.keys(draftOf(member)?.after.flags ?? {}),

@@ -18,7 +18,9 @@ const shownLine = (line: string): string =>
 function shownValue(name: string, flag: string | null): string | null {
   if (flag === null) return null
   const shown = redactJvmFlag(flag)
-  return (shown.startsWith(name) && shown.slice(name.length).replace(/^[=:]/, '')) || shown
+  if (!shown.startsWith(name)) return shown
+  const value = shown.slice(name.length).replace(/^[=:]/, '')
+  return value === '' ? shown : value
 }
 
 /** The first file lists the flags. If no file changes, the launcher stands in for it. */

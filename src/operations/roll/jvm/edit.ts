@@ -27,19 +27,21 @@ export async function findEdit(
     return `its ${redactJvmFlag(unexplained)} does not come from the present files of ${launcher.name}. Change it in ${wrapper} or in a file that this reads, unless that is already done`
   }
   if (isEmpty(unmet)) return { edits: new Map(), command }
+
   const base = await replaceInPlace(launcher, unmet, wanted)
   unmet = unmetFlags(wanted, base.command.flags)
   if (isEmpty(unmet)) return base
   const unremoved = Object.keys(unmet).find((name) => unmet[name] === null)
   if (unremoved !== undefined) return obstacle(launcher, unremoved)
+
   const added = Object.values(unmet) as string[]
   for (const carry of launcher.carriers(added.every((flag) => /^-Xm[xs]/.test(flag)))) {
     const edits = carry(base.edits, added)
     const next = edits && (await attempt(launcher, edits, wanted))
     if (next === undefined) continue
-    const left = unmetFlags(wanted, next.flags)
-    if (isEmpty(left)) return { edits: edits!, command: next }
-    unmet = left
+    const stillUnmet = unmetFlags(wanted, next.flags)
+    if (isEmpty(stillUnmet)) return { edits: edits!, command: next }
+    unmet = stillUnmet
   }
   return obstacle(launcher, Object.keys(unmet)[0]!)
 }
@@ -66,6 +68,7 @@ async function replaceInPlace(launcher: FlagLauncher, unmet: WantedFlags, wanted
     const command = await attempt(launcher, edits, wanted)
     return command && { edits, command }
   }
+
   let needed = places
   let edit = await replaceAt(needed)
   if (edit === undefined) return { edits: new Map(), command: launcher.command }

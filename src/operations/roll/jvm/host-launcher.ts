@@ -25,6 +25,14 @@ interface Answer {
   readonly settings: readonly string[]
 }
 
+interface LauncherHost {
+  readonly program: Program
+  readonly caller: Caller
+  readonly survey: Survey
+  readonly route: Route
+  readonly signal: AbortSignal
+}
+
 const MAIN_CLASS = /org\.apache\.zookeeper\.server\.\S*Main/
 const NO_EDITS: Texts = new Map()
 /** Kafka's scripts cannot print their command. If one still reaches Java, the server finds no configuration. */
@@ -43,46 +51,12 @@ export async function hostLauncher(survey: Survey, route: Route, signal: AbortSi
     return 'neither zkServer.sh nor zookeeper-server-start was found. Set the flags where Java is called'
   }
 
-  const asUser = call('as_account', ...caller.account)
-  const run = async (prefix: string, words: readonly string[], entries: readonly string[]) => {
-    const input = Buffer.from(entries.map((entry) => `${entry}\0`).join(''), 'latin1')
-    const command = `${prefix} env -i PATH="$PATH" timeout 20 ${call('bash', '-c', ...words)}`
-    const output = await askHost(route, [`section output; head -c ${input.length} | ${command} 3>&-`], {
-      signal,
-      input,
-    })
-    return output.lines('output')
-  }
-
-  const ask = async (edits: Texts): Promise<Answer> => {
-    // Kafka's EXTRA_ARGS can select the daemon mode, which would empty the server's output file.
-    const variables = { ...caller.environment(edits) }
-    if (variables.EXTRA_ARGS) variables.EXTRA_ARGS = variables.EXTRA_ARGS.replace(/(?<!\S)-daemon(?!\S)/g, '')
-    if (program.kind === 'java') {
-      return {
-        command: commandIn([expandedCommand(caller.unit!, edits, variables)], variables),
-        sourced: [],
-        settings: [],
-      }
-    }
-    const words = program.kind === 'kafka' ? [NO_CONFIG] : ['print-cmd', survey.files.config!.path]
-    const entries = [...entriesOf(variables), ...[...edits].flat()]
-    // The init script reads its files before it changes the user.
-    const prefix = program.kind === 'debian' ? '' : asUser
-    const lines = await run(prefix, [packagedScript('launcher'), program.path, caller.cwd, ...words], entries)
-    const reported = (kind: string) => lines.flatMap((line) => new RegExp(`^zkops ${kind} (.*)`).exec(line)?.[1] ?? [])
-    const exported = Object.fromEntries(reported('variable').map((line) => line.split(/=(.*)/s, 2)))
-    return {
-      command: commandIn(lines, exported),
-      sourced: [...new Set(reported('file'))],
-      settings: reported('settings'),
-    }
-  }
-
-  const { command, sourced, settings } = await ask(NO_EDITS)
+  const host: LauncherHost = { program, caller, survey, route, signal }
+  const { command, sourced, settings } = await askLauncher(host, NO_EDITS)
   if (command === undefined) {
     return `${program.path} does not show its Java command when uid ${caller.account[0]} runs it`
   }
+
   const shellFiles = await Promise.all(
     sourced.map(async (path): Promise<FlagFile> => {
       // Any other file is a script of the release, or may be read by other programs too.
@@ -104,15 +78,55 @@ export async function hostLauncher(survey: Survey, route: Route, signal: AbortSi
     command,
     environment,
     carriers: (isHeap) => carriersOf(program, caller, flagFiles, isHeap),
-    ask: async (edits) => (await ask(edits)).command,
+    ask: async (edits) => (await askLauncher(host, edits)).command,
     async tryJava(flags) {
-      const lines = await run(
-        asUser,
-        [TRY_JAVA, command.java, ...flags],
-        entriesOf({ PATH: environment.PATH ?? '/usr/bin' }),
-      )
-      return lines.at(-1) === 'failed 1' ? lines.slice(0, Math.min(2, lines.length - 1)).join(': ') : undefined
+      const entries = entriesOf({ PATH: environment.PATH ?? '/usr/bin' })
+      const lines = await runBash(host, asUser(caller), [TRY_JAVA, command.java, ...flags], entries)
+      if (lines.at(-1) !== 'failed 1') return undefined
+      const complaint = lines.slice(0, -1)
+      return complaint.slice(0, 2).join(': ')
     },
+  }
+}
+
+const asUser = ({ account }: Caller): string => call('as_account', ...account)
+
+/** Runs `bash -c` in an empty environment, with `entries` on its standard input. Returns the lines of its output. */
+async function runBash(
+  { route, signal }: LauncherHost,
+  prefix: string,
+  words: readonly string[],
+  entries: readonly string[],
+): Promise<readonly string[]> {
+  const input = Buffer.from(entries.map((entry) => `${entry}\0`).join(''), 'latin1')
+  const command = `${prefix} env -i PATH="$PATH" timeout 20 ${call('bash', '-c', ...words)}`
+  const output = await askHost(route, [`section output; head -c ${input.length} | ${command} 3>&-`], { signal, input })
+  return output.lines('output')
+}
+
+/** Finds out what the launcher would read and start if its files had these edits. */
+async function askLauncher(host: LauncherHost, edits: Texts): Promise<Answer> {
+  const { program, caller, survey } = host
+  // Kafka's EXTRA_ARGS can select the daemon mode, which would empty the server's output file.
+  const variables = { ...caller.environment(edits) }
+  if (variables.EXTRA_ARGS) variables.EXTRA_ARGS = variables.EXTRA_ARGS.replace(/(?<!\S)-daemon(?!\S)/g, '')
+  if (program.kind === 'java') {
+    const command = commandIn([expandedCommand(caller.unit!, edits, variables)], variables)
+    return { command, sourced: [], settings: [] }
+  }
+
+  const words = program.kind === 'kafka' ? [NO_CONFIG] : ['print-cmd', survey.files.config!.path]
+  const entries = [...entriesOf(variables), ...[...edits].flat()]
+  // The init script reads its files before it changes the user.
+  const prefix = program.kind === 'debian' ? '' : asUser(caller)
+  const lines = await runBash(host, prefix, [packagedScript('launcher'), program.path, caller.cwd, ...words], entries)
+
+  const reported = (kind: string) => lines.flatMap((line) => new RegExp(`^zkops ${kind} (.*)`).exec(line)?.[1] ?? [])
+  const exported = Object.fromEntries(reported('variable').map((line) => line.split(/=(.*)/s, 2)))
+  return {
+    command: commandIn(lines, exported),
+    sourced: [...new Set(reported('file'))],
+    settings: reported('settings'),
   }
 }
 
@@ -149,9 +163,12 @@ function commandIn(lines: readonly string[], variables: Variables): JavaCommand 
   const line = lines.findLast((candidate) => MAIN_CLASS.test(candidate))
   const quotedWords = line?.slice(0, line.search(MAIN_CLASS)).match(/(?:[^\s"']|"[^"]*"|'[^']*')+/g) ?? []
   const words = quotedWords.map((word) => word.replace(/["']/g, ''))
-  const at = words.findIndex((word) => posix.basename(word) === 'java')
-  if (at === -1) return undefined
-  return { java: words[at]!, flags: withEnvironment(words.slice(at + 1), new Map(Object.entries(variables))) }
+  const javaIndex = words.findIndex((word) => posix.basename(word) === 'java')
+  if (javaIndex === -1) return undefined
+  return {
+    java: words[javaIndex]!,
+    flags: withEnvironment(words.slice(javaIndex + 1), new Map(Object.entries(variables))),
+  }
 }
 
 /** A variable is extended where it is assigned. Each launcher's last variable overrides the others. */
@@ -171,10 +188,10 @@ function carriersOf(
     (variable: string, file: FlagFile): Carrier =>
     (edits, flags) =>
       new Map(edits).set(file.path, appendToShell(edits.get(file.path) ?? file.text ?? '', variable, flags))
-  return variables.flatMap((variable) => [
-    ...flagFiles.filter(({ text }) => text !== null).map((file) => appends(variable, file)),
-    ...(unit === undefined ? [] : [extendsVariable(unit, variable)]),
-    ...flagFiles.filter(({ text }) => text === null).map((file) => appends(variable, file)),
-    ...(unit === undefined ? [] : [assignsVariable(unit, variable)]),
-  ])
+  return variables.flatMap((variable) => {
+    const existingFiles = flagFiles.filter(({ text }) => text !== null).map((file) => appends(variable, file))
+    const newFiles = flagFiles.filter(({ text }) => text === null).map((file) => appends(variable, file))
+    if (unit === undefined) return [...existingFiles, ...newFiles]
+    return [...existingFiles, extendsVariable(unit, variable), ...newFiles, assignsVariable(unit, variable)]
+  })
 }

@@ -18,6 +18,8 @@ import { isUnitFile } from './install.ts'
 
 const MIB = 2 ** 20
 const HEAP_RISK = 'heap'
+/** A heap that takes more of the memory gets a warning. */
+const MAX_HEAP_SHARE = 0.75
 const mib = (bytes: number): string => `${Math.floor(bytes / MIB)} MiB`
 
 export interface HeapFacts {
@@ -35,7 +37,7 @@ export interface HeapProblem {
   readonly message: string
 }
 
-/** A heap that moves in the right direction is not judged by the limit that it leaves behind. Pure. */
+/** A growing heap is compared only with the memory, and a shrinking one only with the tree. Pure. */
 export function heapProblem({
   heapBytes,
   directBytes,
@@ -47,7 +49,7 @@ export function heapProblem({
     const neededBytes = heapBytes + (directBytes ?? 0) + jvmOverhead(memoryBytes)
     const message = `a heap of ${mib(heapBytes)} needs about ${mib(neededBytes)} with the rest of the JVM, and the server can have ${mib(memoryBytes)} of memory`
     if (neededBytes > memoryBytes) return { isFatal: true, message }
-    if (heapBytes > 0.75 * memoryBytes) return { isFatal: false, message }
+    if (heapBytes > MAX_HEAP_SHARE * memoryBytes) return { isFatal: false, message }
   }
   if (tree === undefined || heapBytes >= (presentBytes ?? Infinity)) return undefined
   const [finding] = heapFindings(tree, heapBytes)
@@ -69,6 +71,12 @@ sed -n "s|^0::|/sys/fs/cgroup|p; s|^[0-9]*:memory:|/sys/fs/cgroup/memory|p" /pro
   while [ "$group" != /sys/fs ]; do cat "$group/memory.max" "$group/memory.limit_in_bytes"; group=\${group%/*}; done
 done`
 
+/** Parses the output of `memoryScript`, in which a line is a number of bytes, two factors of it, or `max`. */
+function lowestLimit(lines: readonly string[]): number | undefined {
+  const limits = lines.map((line) => line.split(' ').reduce((bytes, factor) => bytes * Number(factor), 1))
+  return limits.filter(Number.isFinite).sort((a, b) => a - b)[0]
+}
+
 /** systemd loads a unit only for root. A directory that does not exist yet is created in its parent. */
 const accessScript = (path: string): string => `file=$(${call('readlink', '-m', '--', path)}); directory=\${file%/*}
 [ -d "$directory" ] || directory=\${directory%/*}
@@ -89,16 +97,14 @@ export async function judgeFlags(planned: PlannedFlags, env: RollEnv): Promise<J
     return refuse(refusal('not-writable', why, { server: id, file: denied }))
   }
   if (next === undefined) return { refused: null, findings: [] }
+
   const findings: Finding[] = []
   const { heapBytes, directBytes } = parseJvmFlags(
     '',
     next.flags.filter((flag) => flag.startsWith('-')),
   )
   if (heapBytes !== null && MAX_HEAP in draft.after.flags) {
-    const limits = output
-      .lines('memory')
-      .map((line) => line.split(' ').reduce((bytes, factor) => bytes * Number(factor), 1))
-    const memoryBytes = limits.filter(Number.isFinite).sort((a, b) => a - b)[0]
+    const memoryBytes = lowestLimit(output.lines('memory'))
     const presentBytes = heapBytesOf(present[MAX_HEAP])
     const problem = heapProblem({ heapBytes, directBytes, presentBytes, memoryBytes, tree: treeOf(env) })
     if (problem?.isFatal && !env.accept.includes(HEAP_RISK)) {
@@ -108,10 +114,12 @@ export async function judgeFlags(planned: PlannedFlags, env: RollEnv): Promise<J
     }
     if (problem !== undefined) findings.push(rollFinding('roll.heap', 'warning', `${name}: ${problem.message}`))
   }
+
   const complaint = await javaComplaint(next)
   if (complaint !== undefined) {
     return refuse(refusal('jvm-flag', `the Java of ${name} does not start with the new flags: ${complaint}`))
   }
+
   const secrets = Object.values(draft.after.flags).filter((flag) => flag !== null && isSecretFlag(flag))
   if (secrets.length > 0) {
     const message = `every user of a server's host can read ${secrets.map((flag) => flagName(flag!)).join(' and ')} in the process list`

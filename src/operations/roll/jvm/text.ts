@@ -79,17 +79,19 @@ export function assignInUnit(text: string, syntax: Syntax, variable: string, val
 }
 
 /** Adds flags to the end of an assignment's value. */
-export function extendAssignment(text: string, syntax: Syntax, at: Assignment, flags: readonly string[]): string {
-  const written = text.slice(at.start, at.end)
+export function extendAssignment(
+  text: string,
+  syntax: Syntax,
+  assignment: Assignment,
+  flags: readonly string[],
+): string {
+  const written = text.slice(assignment.start, assignment.end)
   const added = ` ${flags.join(' ')}`
-  const replace = (longer: string): string => text.slice(0, at.start) + longer + text.slice(at.end)
+  const replace = (longer: string): string => text.slice(0, assignment.start) + longer + text.slice(assignment.end)
   if (written.endsWith('"')) return replace(`${written.slice(0, -1)}${escaped(added, syntax)}"`)
-  if (syntax !== 'unit') return replace(`"${escaped(at.value + added, syntax)}"`)
-  return replace(
-    written.endsWith("'")
-      ? `${written.slice(0, -1)}${escaped(added, syntax)}'`
-      : `"${written}${escaped(added, syntax)}"`,
-  )
+  if (syntax !== 'unit') return replace(`"${escaped(assignment.value + added, syntax)}"`)
+  if (written.endsWith("'")) return replace(`${written.slice(0, -1)}${escaped(added, syntax)}'`)
+  return replace(`"${written}${escaped(added, syntax)}"`)
 }
 
 /** Adds flags to a unit that calls Java itself. */
