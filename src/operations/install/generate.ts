@@ -9,7 +9,7 @@ import {
   requireInventory,
   updatedInventory,
 } from '../../change/install/inventory.ts'
-import { CONTINUED, type Job, jobChange, phase, unfinishedJob } from '../../change/install/job.ts'
+import { CONTINUED, type Job, jobChange, type Phase, phase, unfinishedJob } from '../../change/install/job.ts'
 import { inTurn, onEach, sitesName } from '../../change/install/site.ts'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import type { Target } from '../../config/inventory/target.ts'
@@ -24,12 +24,12 @@ import { type Generated, type GenerateOptions, planGenerate } from '../config/ge
 import { APACHE_LAUNCHER, DEFAULT_HOME, type Installer } from '../config/generate/service.ts'
 import type { Superuser } from '../config/generate/superuser.ts'
 import { unitOf } from '../config/joiner/service.ts'
+import { hostNotes } from './host-notes.ts'
 import {
   checkPaths,
   containerRefusal,
   examineHost,
   factsOf,
-  hostNotes,
   hostsRefusal,
   type InstallOptions,
   installEmpty,
@@ -71,21 +71,14 @@ export async function planInstalled(options: GenerateOptions, install: InstallOp
   if (detected !== undefined) return planInstalled({ ...options, ...detected }, install)
 
   const key = sha256(JSON.stringify(generated.members))
-  const earlier = await unfinishedJob(target)
-  const hasOwnId = (server: NewServer): boolean => factsOf(server)?.myid === server.executor.id
-  // Without a transaction log, nothing can be lost, and the hosts may have changed since the journal was written.
-  const isRetried = earlier?.kind === KIND && !servers.some((server) => factsOf(server)?.hasLogs)
-  const hasStarted = earlier?.data.key === key && earlier.begun.includes('start')
-  const isContinued = !isRetried && hasStarted && servers.every(hasOwnId)
-  const isOwn = (server: NewServer): boolean => (isContinued || isRetried) && hasOwnId(server)
-  const serves = (server: NewServer): boolean => server.observed.answer !== null && !factsOf(server)?.runsSample
-  const hasData = (server: NewServer): boolean => hasOwnId(server) && factsOf(server)!.data !== undefined
-  const used = servers.filter((server) => !isOwn(server) && (serves(server) || hasData(server)))
-  if (used.length > 0) {
-    const advice = `To apply a profile to an existing ensemble, pass --output DIR in place of --install, and run: zkops roll config DIR${target.flags}`
-    return refuse(refusal('running', `ZooKeeper already runs or has data on ${sitesName(used)}. ${advice}`))
-  }
+  const attempt = await attemptOf(target, key, servers)
+  const isContinued = attempt === 'continued'
+  const isOwn = (server: NewServer): boolean => attempt !== 'first' && hasOwnId(server)
   const unready =
+    inUseRefusal(
+      servers.filter((server) => !isOwn(server)),
+      target,
+    ) ??
     tlsRefusal(target, servers) ??
     hostsRefusal(servers, { releases: [release.name], snapshotBytes: 0 }, (server) =>
       isOwn(server) ? 'leftover' : 'empty',
@@ -93,19 +86,20 @@ export async function planInstalled(options: GenerateOptions, install: InstallOp
   if (unready !== null) return refuse(unready)
   const paths = await checkPaths(servers, work)
 
+  const phases: Phase[] = []
   const files = change.plan.steps.length
-  const installAll = () => inTurn(servers, (server) => installEmpty(server, work, FIRST_VOTE))
+  if (files > 0) phases.push(phase('write', options.output!, plural(files, 'file'), change.apply))
+  if (!isContinued) {
+    const installAll = () => inTurn(servers, (server) => installEmpty(server, work, FIRST_VOTE))
+    phases.push(phase('install', sitesName(servers), [...new Set(servers.map(installText))].join('; '), installAll))
+  }
+  phases.push(...inventoryPhases(target, update, 'record the paths and commands'))
+  phases.push(startPhase(servers, work, isContinued))
+
   const job: Job = {
     ...change.plan,
     data: { key, bundle: key },
-    phases: [
-      ...(files === 0 ? [] : [phase('write', options.output!, plural(files, 'file'), change.apply)]),
-      ...(isContinued
-        ? []
-        : [phase('install', sitesName(servers), [...new Set(servers.map(installText))].join('; '), installAll)]),
-      ...inventoryPhases(target, update, 'record the paths and commands'),
-      startPhase(servers, work, isContinued),
-    ],
+    phases,
     undo: 'a printed command stops and disables the servers, and renames their version-2 directories',
     undoCommand: servers.map(undoCommand).join('; '),
     notes: [...(isContinued ? [CONTINUED] : hostNotes(servers)), ...paths.notes],
@@ -116,12 +110,37 @@ export async function planInstalled(options: GenerateOptions, install: InstallOp
   return refused === null ? { ...generated, change: jobChange(job, null, work) } : refuse(refused)
 }
 
+const hasOwnId = (server: NewServer): boolean => factsOf(server)?.myid === server.executor.id
+
+/** After an interruption, a `retried` installation is done again, and a `continued` one only starts the servers. */
+async function attemptOf(
+  target: Target,
+  key: string,
+  servers: readonly NewServer[],
+): Promise<'first' | 'retried' | 'continued'> {
+  const earlier = await unfinishedJob(target)
+  // Without a transaction log, nothing can be lost, and the hosts may have changed since the journal was written.
+  if (earlier?.kind === KIND && !servers.some((server) => factsOf(server)?.hasLogs)) return 'retried'
+  const hasStarted = earlier?.data.key === key && earlier.begun.includes('start')
+  return hasStarted && servers.every(hasOwnId) ? 'continued' : 'first'
+}
+
+function inUseRefusal(servers: readonly NewServer[], target: Target): Refusal | null {
+  const serves = (server: NewServer): boolean => server.observed.answer !== null && !factsOf(server)?.runsSample
+  const hasData = (server: NewServer): boolean => hasOwnId(server) && factsOf(server)!.data !== undefined
+  const used = servers.filter((server) => serves(server) || hasData(server))
+  if (used.length === 0) return null
+  const advice = `To apply a profile to an existing ensemble, pass --output DIR in place of --install, and run: zkops roll config DIR${target.flags}`
+  return refusal('running', `ZooKeeper already runs or has data on ${sitesName(used)}. ${advice}`)
+}
+
 /** The servers are verified at the inventory's ports, so the files must open those. */
 export function tlsRefusal({ tls }: Target, servers: readonly NewServer[]): Refusal | null {
   for (const { executor, needs, servesTls } of servers) {
     const { secure } = executor.ports
     const isOpen = executor.clientHost !== executor.host || needs.ports.some(({ port }) => port === (secure ?? port))
-    if ((tls ?? secure) !== null && !(servesTls && isOpen)) {
+    const usesTls = tls !== null || secure !== null
+    if (usesTls && !(servesTls && isOpen)) {
       const advice = 'Set ports.secure, and pass the stores in --set'
       return refusal('config', `zkops.yaml uses TLS, but the files do not open that port on ${needs.name}. ${advice}`)
     }
@@ -140,7 +159,7 @@ function undoCommand({ executor, service, needs: { unit, dataDir, logDir } }: Ne
   return `${service!.stop.text} && ${throughExec(commands.join(' && '), executor.exec, executor).text}`
 }
 
-/** What the hosts have takes the place of a default. */
+/** Returns one option whose default does not match the hosts, with the value that they need. */
 function detectedOptions(
   options: GenerateOptions,
   target: Target,
@@ -152,6 +171,7 @@ function detectedOptions(
   const launcher = lacksDefault ? commonLauncher(hosts.map((host) => host!.launchers)) : undefined
   if (launcher?.endsWith(APACHE_LAUNCHER)) return { zookeeperHome: launcher.slice(0, -APACHE_LAUNCHER.length) }
   if (launcher !== undefined) return { kafkaLauncher: launcher }
+
   const javaHomes = new Map(
     servers.flatMap((server) => {
       const home = factsOf(server)?.javaHome
@@ -162,6 +182,7 @@ function detectedOptions(
   if (javaHomes.size > 0 && options.javaHomes === undefined && options.zookeeperHome !== DEBIAN_HOME) {
     return { javaHomes }
   }
+
   const [line, ...others] = new Set(hosts.map((host) => releaseOf(host?.releases[0] ?? '')?.line))
   const isOpen = (options.zookeeper ?? target.zookeeper) === null && line !== DEFAULT_RELEASE_LINE
   return isOpen && line !== undefined && others.length === 0 ? { zookeeper: line } : undefined

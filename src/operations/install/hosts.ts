@@ -35,10 +35,8 @@ import { SUDO_EXEC } from '../../net/remote/command.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { PASSED_NOTE, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
 import type { TaskContext } from '../../support/progress.ts'
-import { sha256 } from '../../support/sha256.ts'
 import { call } from '../../support/shell-words.ts'
 import {
-  BACKUP_DIRECTORY,
   CONFIG_NAME,
   configPathOf,
   type Installer,
@@ -92,7 +90,8 @@ export function platformRefusal(servers: readonly InventoryServer[]): Refusal | 
 }
 
 export function containerRefusal(isPod: boolean): Refusal {
-  const [platform, guide] = isPod ? ['Kubernetes', 'resize-a-statefulset'] : ['Compose or Docker', 'templates']
+  const platform = isPod ? 'Kubernetes' : 'Compose or Docker'
+  const guide = isPod ? 'resize-a-statefulset' : 'templates'
   return refusal('other-command', `${platform} creates the members, so --install cannot. See: zkops help ${guide}`)
 }
 
@@ -116,7 +115,8 @@ function executorOf(paths: InstallPaths, { target }: ServerWork): InventoryServe
   return { ...server, start: onMember(commands.start), stop: server.stop ?? onMember(commands.stop) }
 }
 
-const bytesOf = ({ files }: Installer, name: string): Uint8Array => files.find((file) => file.name === name)!.bytes
+export const bytesOf = ({ files }: Installer, name: string): Uint8Array =>
+  files.find((file) => file.name === name)!.bytes
 
 /** With `keepsUnit`, a unit that the host has is kept, unless the installer copies a member's. */
 export async function examineHost(
@@ -160,6 +160,7 @@ export async function examineHost(
       isLocalHost(executor.host) ||
       work.target.servers.some(({ id, host }) => id !== executor.id && host === executor.host),
   }
+
   const [host, observed] = await Promise.all([surveyNewHost(executor, needs, work.signal), queryServer(site, work)])
   const needsFallback = typeof host !== 'string' && host.lacksSystemd && installer.commands !== fallbackCommands
   if (needsFallback) return examineHost({ ...installer, commands: fallbackCommands }, release, keepsUnit, work)
@@ -207,52 +208,6 @@ export function configNameRefusal(servers: readonly NewServer[], config: string)
   const advice =
     'Eject the install templates again if they are from an earlier release, or install the files without --install'
   return refusal('host', `${other.needs.name} would start with ${config}, but install.sh writes zoo.cfg. ${advice}`)
-}
-
-/** What was checked on the hosts, and what the installation does there besides creating its own files. */
-export function hostNotes(servers: readonly NewServer[]): readonly string[] {
-  return servers.flatMap((server) => {
-    const host = factsOf(server)
-    return host === undefined ? [] : [...effectNotes(server, host), ...checkNotes(server, host)]
-  })
-}
-
-function effectNotes({ installer, needs: { name, unit } }: NewServer, host: NewHost): readonly string[] {
-  const { origin, destinations, user } = installer
-  const replaced = [...host.existing]
-    .filter(([path, checksum]) => checksum !== sha256(bytesOf(installer, destinations.get(path)!)))
-    .map(([path]) => path)
-    .filter((path) => !host.keptFiles.includes(path))
-  // The scripts that earlier releases ejected do not call this function.
-  const keepsCopies = Buffer.from(bytesOf(installer, 'install.sh')).includes('back_up "$file"')
-  const copies = keepsCopies ? `; copies stay in ${BACKUP_DIRECTORY}` : ''
-  const starter = unit === null ? 'is started in the same way' : `gets the unit ${unit}`
-  return [
-    ...(origin?.isByHand ? [`server ${origin.id} has no unit; ${name} ${starter}, with its user and JVM flags`] : []),
-    ...(replaced.length > 0 ? [`replaces ${replaced.join(', ')} on ${name}${copies}`] : []),
-    ...host.keptFiles.map((path) => `keeps the existing ${path} on ${name}, in place of the member's`),
-    ...host.closedDirectories.map((path) => `makes ${user} the owner of ${path} on ${name}; its group stays`),
-    ...(host.runsSample ? [`stops the standalone server of ${unit} on ${name}, which no client has used`] : []),
-  ]
-}
-
-function checkNotes({ needs }: NewServer, { java, releases, configs, servicesProblem }: NewHost): readonly string[] {
-  const { name } = needs
-  const ownFiles = [...needs.ownFiles, ...needs.serviceFiles]
-  const checked = [
-    ...(needs.java === undefined ? [] : [`Java ${java}`]),
-    ...releases.map((release) => `ZooKeeper ${release}`),
-    'ports; space',
-    ...(needs.sharesHost ? [] : ['no other server runs']),
-    `no other data in its directories${needs.sharesHost || configs.length === 0 ? '' : ` or those of ${configs.join(', ')}`}`,
-  ]
-  const unchecked = [
-    ...(needs.java === undefined ? [`Java on ${name}: its start script chooses it`] : []),
-    ...(releases.length > 0 ? [] : [`the release on ${name}: no jar was found beside its start script`]),
-    ...(ownFiles.length > 0 ? [`the contents of ${ownFiles.join(', ')} on ${name}`] : []),
-    ...(servicesProblem === undefined ? [] : [`the other services of ${name}: ${servicesProblem}`]),
-  ]
-  return [`checked on ${name}: ${checked.join('; ')}`, ...unchecked.map((what) => `${UNCHECKED_NOTE}${what}`)]
 }
 
 /** Probes the paths between the servers of a new ensemble. Their ports may be closed, but must not be filtered. */

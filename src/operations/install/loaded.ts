@@ -92,7 +92,8 @@ function missingFile(expected: readonly NamedFile[], { files, isStandalone }: Lo
   const logs = expected.filter(({ kind }) => kind === 'log')
   const isKept = (log: NamedFile): boolean =>
     files.found.some((file) => isSameFile(file, log) && (!isStandalone || file.age !== 'new'))
-  return (isStandalone ? logs.slice(-1) : logs).some(isKept) ? undefined : logs.at(-1)
+  const candidates = isStandalone ? logs.slice(-1) : logs
+  return candidates.some(isKept) ? undefined : logs.at(-1)
 }
 
 /** `first` is the first log that was written after the installation. */

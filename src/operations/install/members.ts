@@ -114,10 +114,10 @@ export function onlyCopyRefusal(
     ...evidenceOf(id, answer, survey),
     votes: role !== 'observer',
   }))
-  for (const one of evidence) {
-    const verdict = judgeStop(one, evidence, membership)
+  for (const member of evidence) {
+    const verdict = judgeStop(member, evidence, membership)
     if (verdict.answer === 'no' && verdict.isOnlyCopy) {
-      return unsavedRefusal(`server ${one.id}`, verdict, `${flags} --member ${one.id}`)
+      return unsavedRefusal(`server ${member.id}`, verdict, `${flags} --member ${member.id}`)
     }
   }
   return null
@@ -128,14 +128,21 @@ export async function openAllMembers(work: ServerWork, acceptLoss: boolean): Pro
   if (target.servers.length === 0) requireInventory(target)
   const failures = new Map<number, ZkopsError>()
   const open = (server: InventoryServer) =>
-    openSite(server, work).catch((error) => nullOnFailure(error) ?? void failures.set(server.id, error))
+    openSite(server, work).catch((error) => {
+      // This rethrows an error that is not a failure of the member.
+      nullOnFailure(error)
+      failures.set(server.id, error)
+      return undefined
+    })
   const opened = (await onEach(target.servers, open)).filter((site) => site !== undefined)
+
   const unsaved = onlyCopyRefusal(opened, null, target)
   // A session is a write, which a server without its files may not survive.
   const env = unsaved === null ? await restartEnv(work) : undefined
   const reported = env?.observer.first.membership ?? null
   const stored = newestList(opened.flatMap(({ executor, survey }) => storedList(executor.id, survey) ?? []))
   const membership = reported?.from === 'voting-view' ? (stored ?? reported) : (reported ?? stored)
+
   const roles = new Map([...(membership?.servers.values() ?? target.servers)].map(({ id, role }) => [Number(id), role]))
   const sites = opened.filter(({ executor }) => roles.has(executor.id))
   const absent = [...roles.keys()].filter((id) => !sites.some(({ executor }) => executor.id === id))
@@ -156,6 +163,7 @@ export async function openAllMembers(work: ServerWork, acceptLoss: boolean): Pro
       async ({ executor, survey, service }) => service && requireReachableAfterStop(executor, survey, signal),
     )
   }
+
   const notes = absent.map(
     (id) =>
       `observer ${id} cannot be reached, and keeps its old data. When its host is back, run: zkops data repair${target.flags} --member ${id} --remedy data.resync`,
@@ -238,7 +246,9 @@ export function stopPhase(sites: readonly MemberSite[], work: ServerWork, mayRes
 /** Starts the servers that ran before a change that has touched none of their files. */
 export async function startAgain(sites: readonly MemberSite[], work: ServerWork): Promise<void> {
   const ran = sites.filter(({ answer }) => answer !== null)
-  const start = async (site: MemberSite) => (await stillRuns(site, work)) || site.service?.start.run(work.signal)
+  const start = async (site: MemberSite): Promise<void> => {
+    if (!(await stillRuns(site, work))) await site.service?.start.run(work.signal)
+  }
   await onEach(ran, start).catch(nullOnFailure)
   await work.movePods?.('start', ran).catch(nullOnFailure)
 }

@@ -16,7 +16,8 @@ export function ownerOf({ files, dataDir, survey: { user } }: MemberSite): reado
 /** Root owns every new file system, which therefore does not show the server's user. */
 function isGuessed({ executor, dataDir, files, survey: { user } }: MemberSite): boolean {
   const isNewDisk = files.uid === 0 && !files.entries.has(`${dataDir}/version-2`)
-  return isNewDisk && containerOf(executor) === undefined && (user === undefined || isAssumedRoot(user))
+  const isUserUnknown = user === undefined || isAssumedRoot(user)
+  return isNewDisk && containerOf(executor) === undefined && isUserUnknown
 }
 
 function installCommand({ dataDir, dataLogDir }: MemberSite, user: string): string {

@@ -50,11 +50,11 @@ export async function proveMember(
   const { sample, members } = tree
   const isStandalone = member.state === 'standalone'
   // A session is a transaction, which makes the server begin its log.
-  const served = await withMemberSession(member, env, async (session) =>
-    sample?.stats === undefined
-      ? undefined
-      : compareServed(sample, isStandalone ? null : tree.acceptedEpoch, await readSample(session, sample)),
-  ).catch(failureAsUnknown)
+  const served = await withMemberSession(member, env, async (session) => {
+    if (sample?.stats === undefined) return undefined
+    return compareServed(sample, isStandalone ? null : tree.acceptedEpoch, await readSample(session, sample))
+  }).catch(failureAsUnknown)
+
   const servedZxid = (await queryServer(site, work)).answer?.zxid ?? null
   const hasAdvanced =
     servedZxid !== null && counterOf(servedZxid) > 0n && servedZxid > (member.answer?.zxid ?? servedZxid)
@@ -72,6 +72,7 @@ export async function proveMember(
   const loaded = await listInstalled(site, installation, work.signal)
     .then((files) => judgeLoaded(installed, { ...evidence, files }))
     .catch(failureAsUnknown)
+
   const list = members && !isStandalone ? compareLists(members, await servedList(member, env)) : undefined
   return [
     treeCheck(member.name, installed.zxid, loaded, sample && served),

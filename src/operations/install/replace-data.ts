@@ -6,7 +6,15 @@
  */
 
 import { bundleId, UNDO_DIRECTORY } from '../../change/files/undo-bundle.ts'
-import { CONTINUED, type Job, type JobData, jobChange, phase, unfinishedJob } from '../../change/install/job.ts'
+import {
+  CONTINUED,
+  type Job,
+  type JobData,
+  jobChange,
+  type Phase,
+  phase,
+  unfinishedJob,
+} from '../../change/install/job.ts'
 import { type ServerWork, stillRuns } from '../../change/install/servers.ts'
 import { holdsOnAll, idOfSite, onEach, runSwap, siteName, sitesName } from '../../change/install/site.ts'
 import { newStore } from '../../change/member/edits.ts'
@@ -58,114 +66,178 @@ interface ReplacementData extends JobData {
   readonly launches?: Launches
 }
 
+/** How this run relates to an unfinished one. */
+interface Attempt {
+  readonly data: ReplacementData
+  /** An earlier run stopped while it replaced the files, so the members may have different data. */
+  readonly isMixed: boolean
+  /** An earlier run has replaced the files on all members, and has begun to start them. */
+  readonly isContinued: boolean
+  /** An earlier run has already moved files into this run's undo bundle. */
+  readonly hasMoved: boolean
+}
+
+interface Hold {
+  /** The pods are held by zkops, or would have to be. */
+  readonly needsHold: boolean
+  /** The operator holds the pods, and starts the servers by releasing them. */
+  readonly awaitsRelease: boolean
+}
+
 export async function replaceData(members: Members, replacement: Replacement, work: ServerWork): Promise<JobChange> {
-  const { kind, key, originals, readData, stage, finish = [], idle = [] } = replacement
+  const { sites } = members
   const { target, signal } = work
-  const earlier = await unfinishedJob<ReplacementData>(target)
-  const isMixed =
-    earlier?.begun.includes('put') === true && !earlier.begun.includes('start') && !members.sites.some(isInQuorum)
-  const isRepeated = isMixed && earlier.kind === kind && earlier.data.bundle !== key
-  const isContinued =
-    earlier?.data.key === key &&
-    earlier.begun.includes('start') &&
-    (await holdsOnAll(members.sites, earlier.data.bundle, '[ -e "$kept/placed" ]', signal))
-  const launches = launchesOf(members.sites, earlier?.data.launches)
-  const data = isContinued
-    ? earlier.data
-    : { key, bundle: isRepeated ? earlier.data.bundle : bundleId(kind), tree: replacement.tree, launches }
-  const { bundle } = data
-  let { sites } = members
-  const name = sitesName(sites)
-  const started = sites.filter((site) => !idle.includes(site))
+  const attempt = await attemptOf(members, replacement, work)
+  const { isContinued } = attempt
   const holds = work.movePods !== undefined
   const lacksHold = !isContinued && sites.some(({ pod }) => pod?.isHeld === false)
   const awaitsRelease = !holds && !lacksHold && sites.some(({ pod }) => pod?.isHeld)
-  let hasMoved = isContinued || (isRepeated && !(await holdsOnAll(sites, bundle, '[ ! -d "$kept" ]', signal)))
+  const needsHold = holds || lacksHold
+  const job = new DataSwap(members, replacement, attempt, work).job({ needsHold, awaitsRelease })
 
-  const put = async (): Promise<void> => {
-    const requireStopped = () =>
-      onEach(
-        sites,
-        async (site) => (await stillRuns(site, work)) && Promise.reject(restartedError({ name: siteName(site) })),
-      )
-    await requireStopped().catch(async (error) => {
-      if (!isMixed) await startAgain(sites, work)
-      throw error
-    })
-    hasMoved = true
-    await onEach(sites, (site) => runSwap(site, bundle, [...ownerOf(site), ...replacement.put(site)], signal))
-    await requireStopped()
-  }
-  const stop = stopPhase(sites, work, !isMixed)
-  const changes = [
-    ...(stage === undefined ? [] : [phase('stage', name, replacement.detail, () => stage(sites))]),
-    { ...stop, run: () => tryMoves(sites, signal).then(stop.run) },
-    phase(
-      'put',
-      name,
-      `${stage ? 'the staged tree' : replacement.detail}; the old files go into ${UNDO_DIRECTORY} on their disks`,
-      put,
-    ),
-  ]
-  const waits = !awaitsRelease && started.length > 0
-  const unverified = unstartedChecks(idle, awaitsRelease, target.flags)
-  const downtime = sites.some(({ answer }) => answer !== null)
-    ? 'downtime: ZooKeeper is unavailable to all clients from the stop until the members have loaded the data and elected a leader'
-    : 'downtime: no member runs, and none is started until all have the data'
-  let orderChecks: readonly Check[] = []
-  const start =
-    readData === undefined
-      ? startPhase(started, work, isContinued)
-      : phase('start', sitesName(started), orderText(started), async () => {
-          orderChecks = await startInOrder(started, { membership: members.membership, readData }, work, isContinued)
-        })
-  const undo = `zkops data undo ${bundle}${target.flags}${holds || lacksHold ? ' --hold' : ''} --confirm ${target.ensemble}`
-  const job: Job = {
-    ...replacement,
-    data,
-    phases: [
-      ...(isContinued ? [] : changes),
-      waits ? start : phase('start', name, 'left to the operator', async () => {}),
-    ],
-    loses: isContinued ? LOSES_NOTHING : replacement.loses,
-    undo,
-    undoCommand: undo,
-    hasEffect: () => hasMoved,
-    notes: [
-      ...(isContinued
-        ? [CONTINUED]
-        : [
-            ...directoryNotes(sites),
-            ...moveNotes(sites),
-            ...sites.flatMap(ownerNotes),
-            downtime,
-            ...replacement.notes,
-          ]),
-      ...members.notes,
-    ],
-    staysOpen: awaitsRelease,
-    around: (run) =>
-      withLeases(members.sites, kind, signal, (leased) => {
-        sites = leased
-        return run()
-      }),
-    async verify() {
-      const checks = waits ? await verifyInstalled(started, { ...data, originals }, work) : []
-      if (waits && finish.length > 0 && checks.every(({ ok }) => ok !== false)) {
-        await onEach(sites, (site) => runSwap(site, bundle, finish, signal))
-      }
-      return [...orderChecks, ...checks, ...unverified]
-    },
-  }
   const refused = members.refused ?? (isContinued ? null : await changeRefusal(sites, replacement, signal))
   const hasData = sites.some((site) => holdsData(site) || counterOf(site.answer?.zxid ?? 0n) > 0n)
   const typed = hasData && !isContinued ? target.ensemble : null
   const change = { ...jobChange(job, refused, work), typed, awaitsRelease }
-  if (refused !== null || !(holds || lacksHold)) return change
+  if (refused !== null || !needsHold) return change
+
   const outlook = await podOutlook([isContinued ? 'start' : 'stop'], sites.map(idOfSite), work)
   const plan = withNotes(change.plan, outlook.notes)
   const unheld = holdRefusal('every pod', holds, outlook.refused)
   return unheld === null ? { ...change, plan } : refusedPreview(plan, unheld, change.findings)
+}
+
+async function attemptOf(
+  members: Members,
+  { kind, key, tree }: Replacement,
+  { target, signal }: ServerWork,
+): Promise<Attempt> {
+  const earlier = await unfinishedJob<ReplacementData>(target)
+  const isMixed =
+    earlier?.begun.includes('put') === true && !earlier.begun.includes('start') && !members.sites.some(isInQuorum)
+  const isContinued =
+    earlier?.data.key === key &&
+    earlier.begun.includes('start') &&
+    (await holdsOnAll(members.sites, earlier.data.bundle, '[ -e "$kept/placed" ]', signal))
+  if (isContinued) return { data: earlier.data, isMixed, isContinued, hasMoved: true }
+
+  const isRepeated = isMixed && earlier.kind === kind && earlier.data.bundle !== key
+  const launches = launchesOf(members.sites, earlier?.data.launches)
+  const bundle = isRepeated ? earlier.data.bundle : bundleId(kind)
+  const hasMoved = isRepeated && !(await holdsOnAll(members.sites, bundle, '[ ! -d "$kept" ]', signal))
+  return { data: { key, bundle, tree, launches }, isMixed, isContinued, hasMoved }
+}
+
+/** The phases of a replacement, and the state that they share while they run. */
+class DataSwap {
+  readonly #members: Members
+  readonly #replacement: Replacement
+  readonly #attempt: Attempt
+  readonly #work: ServerWork
+  /** Once the job runs, each site has its lease. */
+  #sites: readonly MemberSite[]
+  #hasMoved: boolean
+  #orderChecks: readonly Check[] = []
+
+  constructor(members: Members, replacement: Replacement, attempt: Attempt, work: ServerWork) {
+    this.#members = members
+    this.#replacement = replacement
+    this.#attempt = attempt
+    this.#work = work
+    this.#sites = members.sites
+    this.#hasMoved = attempt.hasMoved
+  }
+
+  job({ needsHold, awaitsRelease }: Hold): Job {
+    const { sites, notes: memberNotes } = this.#members
+    const { kind, loses, idle = [] } = this.#replacement
+    const { data, isContinued } = this.#attempt
+    const { target, signal } = this.#work
+    const started = awaitsRelease ? [] : sites.filter((site) => !idle.includes(site))
+    const changes = isContinued ? [] : this.#changePhases()
+    const notes = isContinued ? [CONTINUED] : changeNotes(sites, this.#replacement)
+    const undo = `zkops data undo ${data.bundle}${target.flags}${needsHold ? ' --hold' : ''} --confirm ${target.ensemble}`
+    return {
+      ...this.#replacement,
+      data,
+      phases: [...changes, this.#startPhase(started)],
+      loses: isContinued ? LOSES_NOTHING : loses,
+      undo,
+      undoCommand: undo,
+      hasEffect: () => this.#hasMoved,
+      notes: [...notes, ...memberNotes],
+      staysOpen: awaitsRelease,
+      around: (run) =>
+        withLeases(sites, kind, signal, (leased) => {
+          this.#sites = leased
+          return run()
+        }),
+      verify: async () => [...(await this.#verify(started)), ...unstartedChecks(idle, awaitsRelease, target.flags)],
+    }
+  }
+
+  #changePhases(): readonly Phase[] {
+    const { stage, detail } = this.#replacement
+    const name = sitesName(this.#sites)
+    const phases: Phase[] = []
+    if (stage !== undefined) phases.push(phase('stage', name, detail, () => stage(this.#sites)))
+
+    const stop = stopPhase(this.#sites, this.#work, !this.#attempt.isMixed)
+    phases.push({ ...stop, run: () => tryMoves(this.#sites, this.#work.signal).then(stop.run) })
+
+    const putDetail = `${stage ? 'the staged tree' : detail}; the old files go into ${UNDO_DIRECTORY} on their disks`
+    phases.push(phase('put', name, putDetail, () => this.#put()))
+    return phases
+  }
+
+  async #put(): Promise<void> {
+    try {
+      await this.#requireStopped()
+    } catch (error) {
+      if (!this.#attempt.isMixed) await startAgain(this.#sites, this.#work)
+      throw error
+    }
+    this.#hasMoved = true
+    await this.#runOnAll((site) => [...ownerOf(site), ...this.#replacement.put(site)])
+    await this.#requireStopped()
+  }
+
+  async #requireStopped(): Promise<void> {
+    await onEach(this.#sites, async (site) => {
+      if (await stillRuns(site, this.#work)) throw restartedError({ name: siteName(site) })
+    })
+  }
+
+  async #runOnAll(callsFor: (site: MemberSite) => readonly string[]): Promise<void> {
+    await onEach(this.#sites, (site) => runSwap(site, this.#attempt.data.bundle, callsFor(site), this.#work.signal))
+  }
+
+  #startPhase(started: readonly MemberSite[]): Phase {
+    const { membership } = this.#members
+    const { readData } = this.#replacement
+    const { isContinued } = this.#attempt
+    if (started.length === 0) return phase('start', sitesName(this.#sites), 'left to the operator', async () => {})
+    if (readData === undefined) return startPhase(started, this.#work, isContinued)
+    return phase('start', sitesName(started), orderText(started), async () => {
+      this.#orderChecks = await startInOrder(started, { membership, readData }, this.#work, isContinued)
+    })
+  }
+
+  /** Also runs the final calls of the replacement, unless a check has failed. */
+  async #verify(started: readonly MemberSite[]): Promise<readonly Check[]> {
+    if (started.length === 0) return []
+    const { originals, finish = [] } = this.#replacement
+    const checks = await verifyInstalled(started, { ...this.#attempt.data, originals }, this.#work)
+    if (finish.length > 0 && checks.every(({ ok }) => ok !== false)) await this.#runOnAll(() => finish)
+    return [...this.#orderChecks, ...checks]
+  }
+}
+
+function changeNotes(sites: readonly MemberSite[], replacement: Replacement): readonly string[] {
+  const downtime = sites.some(({ answer }) => answer !== null)
+    ? 'downtime: ZooKeeper is unavailable to all clients from the stop until the members have loaded the data and elected a leader'
+    : 'downtime: no member runs, and none is started until all have the data'
+  return [...directoryNotes(sites), ...moveNotes(sites), ...sites.flatMap(ownerNotes), downtime, ...replacement.notes]
 }
 
 function unstartedChecks(idle: readonly MemberSite[], awaitsRelease: boolean, flags: string): readonly Check[] {

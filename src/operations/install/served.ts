@@ -60,9 +60,11 @@ export function compareServed(sample: TreeSample, acceptedEpoch: number | null, 
       return { answer: 'no', why: `it lacks ${path}, which no client has deleted since the start` }
     }
     if (stat == null) continue
-    // A starting server deletes the ephemeral znodes of unknown sessions at the zxid that it has loaded.
-    const isExplained = (field: (typeof FIELDS)[number], i: number): boolean =>
-      hex64(stat[field]) === installed[i] || isLater(stat[field]) || (field === 'pzxid' && stat.pzxid === zxid)
+    const isExplained = (field: (typeof FIELDS)[number], i: number): boolean => {
+      if (hex64(stat[field]) === installed[i] || isLater(stat[field])) return true
+      // A starting server deletes the ephemeral znodes of unknown sessions at the zxid that it has loaded.
+      return field === 'pzxid' && stat.pzxid === zxid
+    }
     const i = FIELDS.findIndex((field, index) => !isExplained(field, index))
     if (i !== -1) {
       return { answer: 'no', why: `${path} has the ${FIELDS[i]} ${hex64(stat[FIELDS[i]!])} instead of ${installed[i]}` }

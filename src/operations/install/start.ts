@@ -47,7 +47,11 @@ export async function startInOrder(
   mayRun: boolean,
 ): Promise<readonly Check[]> {
   const hasLeader = mayRun && (await onEach(sites, (site) => queryServer(site, work))).some(isInQuorum)
-  if (hasLeader || sites.length === 1) return startServers(sites, work, mayRun).then(() => [])
+  if (hasLeader || sites.length === 1) {
+    await startServers(sites, work, mayRun)
+    return []
+  }
+
   const readings = await readData(sites.map(({ executor }) => executor.id))
   const election = electionOf(
     electorateOf(membership, work.target.servers),
@@ -59,10 +63,12 @@ export async function startInOrder(
       hint: `Start the members with "zkops data repair${work.target.flags} --member ${members[0]!.id}".`,
     })
   }
+
   const first = sites.filter(({ executor }) => members.some(({ id }) => id === executor.id))
   const others = sites.filter((site) => !first.includes(site))
   await startServers(first, work, mayRun)
   await startServers(others, work, mayRun)
+
   const unread = readings.flatMap(({ id, data }) =>
     typeof data === 'string' ? `server ${id} was not read: ${data}` : [],
   )
@@ -70,5 +76,8 @@ export async function startInOrder(
   return [{ check: CHECK, ok: unread.length === 0 || null, detail }]
 }
 
-export const orderText = (sites: readonly MemberSite[]): string =>
-  `${sites.length === 1 ? '' : 'reads their files, and starts a quorum with the latest data first; '}${commandsText(sites, 'start')}`
+export function orderText(sites: readonly MemberSite[]): string {
+  const commands = commandsText(sites, 'start')
+  if (sites.length === 1) return commands
+  return `reads their files, and starts a quorum with the latest data first; ${commands}`
+}

@@ -17,6 +17,29 @@ import { type Replacement, replaceData } from './replace-data.ts'
 
 const KIND = 'data undo'
 
+const idsOf = ({ files }: MemberSite): string[] =>
+  [...files.manifests.keys()].map((path) => basename(path)).filter(isEnsembleBundle)
+
+function newestRestore(sites: readonly MemberSite[]): string | undefined {
+  const restores = sites.flatMap(idsOf).filter((id) => id.endsWith('-restore'))
+  return restores.sort().at(-1)
+}
+
+/** The undo id that an unfinished job has begun to work on. */
+function interruptedBundle(earlier: Awaited<ReturnType<typeof unfinishedJob>>): string | undefined {
+  // The key of an undo is the id that it undoes.
+  if (earlier?.kind === KIND) return earlier.data.key
+  return earlier?.begun.includes('stop') ? earlier.data.bundle : undefined
+}
+
+/** A shell condition: the member had a snapshot or a log before the change, whether or not they were moved since. */
+function hadDataCondition(id: string): string {
+  const hasKeptSnapshot = 'ls "$from"/old-1-version-2/snapshot.*'
+  const hasUnmovedSnapshot = '{ [ ! -e "$from/moved" ] && ls "$data"/version-2/snapshot.*; }'
+  const hasKeptLog = `ls "$logs/${UNDO_DIRECTORY}/${id}"/old-1-version-2/log.*`
+  return `from=$data/${UNDO_DIRECTORY}/${id}; ${hasKeptSnapshot} || ${hasUnmovedSnapshot} || ${hasKeptLog}`
+}
+
 /** `args` may name the bundle (default: the newest). Throws `usage` and `input.*`. */
 export async function planEnsembleUndo(args: readonly string[], options: InstallOptions): Promise<JobChange> {
   const other = args.find((arg, i) => i > 0 || !isEnsembleBundle(arg) || !isBundleId(arg))
@@ -25,24 +48,14 @@ export async function planEnsembleUndo(args: readonly string[], options: Install
       hint: 'To undo a change to one member, pass --member.',
     })
   }
+
   const { target, findings } = await findTargetToChange(options.live)
   const work = serverWork(target, options)
   const members = await openAllMembers(work, false)
   const { sites } = members
   const earlier = await unfinishedJob(target)
-  const idsOf = ({ files }: MemberSite): string[] =>
-    [...files.manifests.keys()].map((path) => basename(path)).filter(isEnsembleBundle)
-  // The key of an undo is the id that it undoes.
-  const interrupted =
-    earlier?.kind === KIND ? earlier.data.key : earlier?.begun.includes('stop') ? earlier.data.bundle : undefined
-  const newest =
-    earlier?.kind === 'backup restore'
-      ? undefined
-      : sites
-          .flatMap(idsOf)
-          .filter((id) => id.endsWith('-restore'))
-          .sort()
-          .at(-1)
+  const interrupted = interruptedBundle(earlier)
+  const newest = earlier?.kind === 'backup restore' ? undefined : newestRestore(sites)
   const id = args[0] ?? (isEnsembleBundle(interrupted ?? '') ? interrupted : newest)
   const base = { ensemble: target.ensemble, bundle: id ?? null }
   if (members.refused !== null) return refusedChange(emptyPlan(KIND, base), members.refused, findings)
@@ -50,13 +63,13 @@ export async function planEnsembleUndo(args: readonly string[], options: Install
 
   // A member that an interrupted restore has not reached still has its original files.
   const lacking = sites.filter((site) => !idsOf(site).includes(id) && id !== interrupted)
-  const hasOriginals = `from=$data/${UNDO_DIRECTORY}/${id}; ls "$from"/old-1-version-2/snapshot.* || { [ ! -e "$from/moved" ] && ls "$data"/version-2/snapshot.*; } || ls "$logs/${UNDO_DIRECTORY}/${id}"/old-1-version-2/log.*`
-  const hadData = await onEach(sites, (site) => holdsOnAll([site], id, hasOriginals, options.signal))
+  const hadData = await onEach(sites, (site) => holdsOnAll([site], id, hadDataCondition(id), options.signal))
   const voters = sites
     .filter(({ executor }, i) => hadData[i] && executor.role !== 'observer')
     .map(({ executor }) => BigInt(executor.id))
   const hasQuorum =
     members.membership === null ? 2 * voters.length > sites.length : isQuorum(members.membership, new Set(voters))
+
   // Clients and membership versions have seen the epochs of the restored ensemble.
   const epoch = highestEpoch(sites)
   const replacement: Replacement = {

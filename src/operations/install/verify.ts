@@ -39,6 +39,7 @@ export async function verifyInstalled(
     detail,
   }
   if (!serves.ok) return [serves]
+
   const epoch = epochOf(leader!.answer!.zxid ?? 0n)
   const baseline = { ports: { [work.target.tls === null ? 'plain' : 'tls']: true } }
   const acceptedEpoch = leader!.state === 'standalone' ? null : (installation?.tree.acceptedEpoch ?? null)
@@ -51,16 +52,18 @@ export async function verifyInstalled(
   const compared = await onEach(serving, (member) =>
     compareWith({ ...baseline, launch: launchOf(member.id) }, member, view, env),
   )
-  return [
-    serves,
-    ...(acceptedEpoch === null
-      ? []
-      : [{ check: 'raised epoch', ok: epoch > acceptedEpoch, detail: `the leader is in epoch ${epoch}` }]),
-    ...serving.flatMap(({ name }, i) => [
+
+  const checks: Check[] = [serves]
+  if (acceptedEpoch !== null) {
+    checks.push({ check: 'raised epoch', ok: epoch > acceptedEpoch, detail: `the leader is in epoch ${epoch}` })
+  }
+  for (const [i, { name }] of serving.entries()) {
+    checks.push(
       ...proofs[i]!,
       ...checkOf(`the client ports of ${name} work`, compared[i]!.ports),
       ...LAUNCH_ASPECTS.flatMap((aspect) => launchCheck(aspect, compared[i]![aspect.name], name, [])),
-    ]),
-    ...(serving.length === 1 ? [] : [await sameDataCheck(null, view, env)]),
-  ]
+    )
+  }
+  if (serving.length !== 1) checks.push(await sameDataCheck(null, view, env))
+  return checks
 }

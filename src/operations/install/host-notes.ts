@@ -1,0 +1,56 @@
+/* The notes of a plan about the hosts on which it installs servers. */
+
+import type { NewHost } from '../../ensemble/survey/new-host.ts'
+import { UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
+import { sha256 } from '../../support/sha256.ts'
+import { BACKUP_DIRECTORY } from '../config/generate/service.ts'
+import { bytesOf, factsOf, type NewServer } from './hosts.ts'
+
+/** What was checked on the hosts, and what the installation does there besides creating its own files. */
+export function hostNotes(servers: readonly NewServer[]): readonly string[] {
+  return servers.flatMap((server) => {
+    const host = factsOf(server)
+    return host === undefined ? [] : [...effectNotes(server, host), ...checkNotes(server, host)]
+  })
+}
+
+function effectNotes({ installer, needs: { name, unit } }: NewServer, host: NewHost): readonly string[] {
+  const { origin, destinations, user } = installer
+  const replaced = [...host.existing]
+    .filter(([path, checksum]) => checksum !== sha256(bytesOf(installer, destinations.get(path)!)))
+    .map(([path]) => path)
+    .filter((path) => !host.keptFiles.includes(path))
+  // The scripts that earlier releases ejected do not call this function.
+  const keepsCopies = Buffer.from(bytesOf(installer, 'install.sh')).includes('back_up "$file"')
+  const copies = keepsCopies ? `; copies stay in ${BACKUP_DIRECTORY}` : ''
+  const starter = unit === null ? 'is started in the same way' : `gets the unit ${unit}`
+
+  const notes: string[] = []
+  if (origin?.isByHand) notes.push(`server ${origin.id} has no unit; ${name} ${starter}, with its user and JVM flags`)
+  if (replaced.length > 0) notes.push(`replaces ${replaced.join(', ')} on ${name}${copies}`)
+  notes.push(
+    ...host.keptFiles.map((path) => `keeps the existing ${path} on ${name}, in place of the member's`),
+    ...host.closedDirectories.map((path) => `makes ${user} the owner of ${path} on ${name}; its group stays`),
+  )
+  if (host.runsSample) notes.push(`stops the standalone server of ${unit} on ${name}, which no client has used`)
+  return notes
+}
+
+function checkNotes({ needs }: NewServer, { java, releases, configs, servicesProblem }: NewHost): readonly string[] {
+  const { name } = needs
+  const checked: string[] = []
+  if (needs.java !== undefined) checked.push(`Java ${java}`)
+  checked.push(...releases.map((release) => `ZooKeeper ${release}`), 'ports; space')
+  if (!needs.sharesHost) checked.push('no other server runs')
+  const otherDirectories = needs.sharesHost || configs.length === 0 ? '' : ` or those of ${configs.join(', ')}`
+  checked.push(`no other data in its directories${otherDirectories}`)
+
+  const unchecked: string[] = []
+  const ownFiles = [...needs.ownFiles, ...needs.serviceFiles]
+  if (needs.java === undefined) unchecked.push(`Java on ${name}: its start script chooses it`)
+  if (releases.length === 0) unchecked.push(`the release on ${name}: no jar was found beside its start script`)
+  if (ownFiles.length > 0) unchecked.push(`the contents of ${ownFiles.join(', ')} on ${name}`)
+  if (servicesProblem !== undefined) unchecked.push(`the other services of ${name}: ${servicesProblem}`)
+
+  return [`checked on ${name}: ${checked.join('; ')}`, ...unchecked.map((what) => `${UNCHECKED_NOTE}${what}`)]
+}
