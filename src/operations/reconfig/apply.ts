@@ -108,6 +108,7 @@ async function runSteps(work: ReconfigWork, steps: readonly MembershipStep[], ru
   const { journal, lock } = run
   await runPhases(ofKind(steps, 'install'), work, run)
   const { committed, joined } = await runRequests(ofKind(steps, 'request'), work, run)
+
   const postChecks = await verifyReconfig(committed, {
     target: seen.target,
     sessions: seen.sessions,
@@ -118,6 +119,7 @@ async function runSteps(work: ReconfigWork, steps: readonly MembershipStep[], ru
     updatesInventory: work.joining !== undefined,
     down: new Set(seen.overview.members.filter(({ answer }) => answer === null).map((member) => idOf(member)!)),
   })
+
   const done = resumed === null ? new Set<number>() : progressOf(resumed.journal).done
   const { open, verified, stopped } = await stopRemoved(ofKind(steps, 'stop'), postChecks, { seen, run, done, signal })
   const checks = [...(lock.session === null ? [NO_LOCK] : []), ...postChecks, ...verified]
@@ -168,6 +170,7 @@ async function runRequests(
   })
   const halt = await run.steps(steps.map(changeStep))
   if (halt === null) return { committed, joined }
+
   const cutOff = isKind(halt.error, 'server') && isCutOff(await observe())
   const error = cutOff ? cutOffError() : halt.error
   if (!['refused', 'server'].includes(errorKind(error.code))) throw error

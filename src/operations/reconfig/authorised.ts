@@ -14,7 +14,7 @@ const LOST_HOST = '. That needs every member; for a lost host, see "zkops help r
 const CHECK = 'PRE5'
 const SUBJECT = 'reconfigEnabled and write access'
 const UNREPORTED = "servers do not report reconfigEnabled, and the leader's value decides"
-const WRITE = 2
+const WRITE_PERMISSION = 2
 
 export function checkAuthorization(seen: EnsembleObservation): PreCheck {
   const { access, target, configs, overview } = seen
@@ -27,7 +27,8 @@ export function checkAuthorization(seen: EnsembleObservation): PreCheck {
     const detail = `reconfigEnabled is off on ${where}${login}. Run "${enableCommand(target)}"${isDegraded ? LOST_HOST : ''}`
     return refused(CHECK, SUBJECT, detail, 'refused.reconfig-disabled')
   }
-  if (granted !== false) return (granted ? passed : notChecked)(CHECK, SUBJECT, `${why}; ${UNREPORTED}`)
+  if (granted === true) return passed(CHECK, SUBJECT, `${why}; ${UNREPORTED}`)
+  if (granted === null) return notChecked(CHECK, SUBJECT, `${why}; ${UNREPORTED}`)
   const detail = `${why}. ${loginAdvice(seen)}. If the ensemble has no superuser (superDigest), run "${enableCommand(target)}"`
   return refused(CHECK, SUBJECT, detail, 'refused.not-authorised')
 }
@@ -47,19 +48,25 @@ interface WriteAccess {
   readonly why: string
 }
 
-function writeAccess({ access, target: { auth, sasl }, sessions }: EnsembleObservation): WriteAccess {
+/** The start of a sentence about the access that the session has. */
+function loginSubject({ access: { identities }, target: { auth, sasl }, sessions }: EnsembleObservation): string {
+  const login = auth ? printedUser(auth.user, auth.scheme) : identities?.find(({ scheme }) => scheme !== 'ip')?.user
+  if (login !== undefined) return `user "${login}" has`
+  if (sasl !== undefined) return 'the SASL user has'
+  if (sessions.access.tls?.cert) return 'the client certificate has'
+  return 'not authenticated, so there is'
+}
+
+function writeAccess(seen: EnsembleObservation): WriteAccess {
+  const { access, target, sessions } = seen
   const { acl, identities, writable } = access
   if (identities?.some(isSuper)) return { granted: true, why: 'authenticated as the superuser' }
   if (writable === true) return { granted: true, why: 'the server grants write access to /zookeeper/config' }
-  const login = auth ? printedUser(auth.user, auth.scheme) : identities?.find(({ scheme }) => scheme !== 'ip')?.user
-  const unnamed =
-    sasl !== undefined ? 'the SASL user has' : sessions.access.tls?.cert ? 'the client certificate has' : null
-  const subject = login === undefined ? (unnamed ?? 'not authenticated, so there is') : `user "${login}" has`
-  const denied = { granted: false, why: `${subject} no write access to /zookeeper/config` }
+  const denied = { granted: false, why: `${loginSubject(seen)} no write access to /zookeeper/config` }
   if (writable === false) return denied
 
   // The probe was inconclusive, so fall back on the ACL.
-  const writers = (acl ?? []).filter(({ perms }) => (perms & WRITE) !== 0)
+  const writers = (acl ?? []).filter(({ perms }) => (perms & WRITE_PERMISSION) !== 0)
   const matching = writers.find(
     (entry) =>
       isOpen(entry) ||
@@ -68,12 +75,9 @@ function writeAccess({ access, target: { auth, sasl }, sessions }: EnsembleObser
   )
   if (matching !== undefined) return { granted: true, why: `${matching.scheme} may write /zookeeper/config` }
   const isAclConclusive = acl !== null && writers.every(({ scheme }) => ['digest', 'world', 'x509'].includes(scheme))
-  if (
-    isAclConclusive &&
-    (identities !== null || (auth === null && sasl === undefined && sessions.access.tls === null))
-  ) {
-    return denied
-  }
+  const isAnonymous = target.auth === null && target.sasl === undefined && sessions.access.tls === null
+  const knowsIdentities = identities !== null || isAnonymous
+  if (isAclConclusive && knowsIdentities) return denied
   return { granted: null, why: 'write access to /zookeeper/config could not be tested' }
 }
 

@@ -77,6 +77,7 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
   const { request } = options
   const missing = () => missingSteps(seen, options, context.signal)
   if (committed === null) return withSteps(noDynamicConfigRefusal(`reconfig ${request.kind}`, seen), await missing())
+
   const access = checkAuthorization(seen)
   const unlisted = unlistedId(request, committed.membership, seen.target)
   if (access.code === 'refused.reconfig-disabled' && (options.install || unlisted !== undefined)) {
@@ -88,6 +89,7 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
     )
   }
   if (unlisted !== undefined) throw unknownAddressError(unlisted, await missing())
+
   const wanted = resolveRequest(request, committed.membership, seen.target, options.accept)
   // The joiner of an unfinished change would otherwise be reported as an obstacle.
   const unfinished = await refuseIfUnfinished(seen)
@@ -101,6 +103,7 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
       return planResume(seen, { ...options, ...options.install, journal: undefined }, context)
     }
   }
+
   const refused = (joining && unfinished) ?? planned.refused ?? unfinished
   const work = withJoining(await workOf(seen, committed, planned, options, context.signal), joining)
   return {
@@ -116,7 +119,8 @@ async function missingSteps(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const lacksReconfig = seen.overview.members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
-  if (request.kind !== 'add' || request.specs.length > 0 || request.servers.length === 0 || lacksReconfig) return []
+  const addsServers = request.kind === 'add' && request.specs.length === 0 && request.servers.length > 0
+  if (!addsServers || lacksReconfig) return []
   return (await import('./missing.ts')).missingForAddition(seen, request.servers, live, signal)
 }
 
@@ -131,8 +135,9 @@ export async function joiningOf(
   signal: AbortSignal,
   earlier?: InstallRecord,
 ): Promise<Joining | undefined> {
-  const options = install && { ...install, live, acceptsMixed: accept.includes('mixed'), signal }
-  return options && (await import('./install.ts')).prepareJoining(seen, wanted, options, earlier)
+  if (install === undefined) return undefined
+  const { prepareJoining } = await import('./install.ts')
+  return prepareJoining(seen, wanted, { ...install, live, acceptsMixed: accept.includes('mixed'), signal }, earlier)
 }
 
 /** A removed server that still runs stays in the inventory, because its stop and the undo need it. */
@@ -197,20 +202,27 @@ export async function planAndCheck(
   const { seen = observed, wanted = requested } = installing ?? {}
   const accepted = new Set(accept)
   const before = await currentStateOf(seen, committed, [])
-  const joiners = (await observeJoiners(joinerLines(wanted, before), seen, signal)).map(
-    (one): JoinerObservation =>
-      installing?.pending.includes(one.id) ? { ...one, member: { ...one.member, answer: null }, isPending: true } : one,
+  const observedJoiners = await observeJoiners(joinerLines(wanted, before), seen, signal)
+  const joiners = observedJoiners.map((joiner) =>
+    installing?.pending.includes(joiner.id) ? asPending(joiner) : joiner,
   )
   const currentState = await currentStateOf(seen, committed, joiners)
   const plan = planReconfig(wanted, currentState, accepted)
   const path = plan.requests.map(({ to }) => to)
   const final = path.at(-1) ?? pathsOf(wanted, currentState)[0]?.at(-1) ?? committed.membership
   const leaving = new Set([...committed.membership.servers.keys()].filter((id) => !final.servers.has(id)))
+
   const change = { committed, path, leaving, joiners }
   const [joining, network, preflight] = await Promise.all([
     Promise.all(joiners.map((joiner) => joinerChecks(joiner, seen, committed, currentState))),
     pathChecks(seen, change, accept, signal),
-    preflightChecks(seen, { ...change, joiners: joiners.filter((one) => !one.isPending) }, path.at(-1), accept, signal),
+    preflightChecks(
+      seen,
+      { ...change, joiners: joiners.filter((joiner) => !joiner.isPending) },
+      path.at(-1),
+      accept,
+      signal,
+    ),
   ])
   const moving = [...movedEntries(wanted, before)].flatMap(([id, line]) => movedChecks(id, line, currentState))
   const servers = [...joining.flat(), ...moving].map((check) => applyStrict(check, strict))
@@ -219,6 +231,7 @@ export async function planAndCheck(
   const options = { degraded: accepted.has('degraded'), mixed: accepted.has('mixed'), strict }
   const pre = prechecks(seen, { ...change, disk }, options)
   const checks = [...pre, ...servers, ...network, ...hosts.filter((check) => check !== disk)]
+
   // A change in progress elsewhere also fails other checks, so only unsaved data is reported before the lock holder.
   const refused =
     firstRefusalIn(checks, ['refused.forgetful']) ??
@@ -230,6 +243,11 @@ export async function planAndCheck(
   const findings = [...checks.flatMap(warningOf), ...seen.findings, ...(installing?.findings ?? [])]
   const removed = seen.overview.members.filter((member) => leaving.has(idOf(member)!))
   return { plan, prechecks: checks, refused, findings, leaving: withSuccessors(removed, installing) }
+}
+
+/** The plan installs this joiner, so the response of a server at its address is ignored. */
+function asPending(joiner: JoinerObservation): JoinerObservation {
+  return { ...joiner, member: { ...joiner.member, answer: null }, isPending: true }
 }
 
 /** Refusals that waiting does not resolve. They take priority, so that a wrong joiner is not reported as lagging. */

@@ -53,7 +53,7 @@ export const isHierarchical = ({ groups }: ParsedMembership): boolean => groups.
 export function withEntries(membership: ParsedMembership, lines: ReadonlyMap<number, ServerLine>): ParsedMembership {
   const servers = new Map([...lines].map(([id, { role }]) => [id, role] as const))
   const groups = [...membership.groups]
-    .map(([id, members]) => [id, members.filter((one) => servers.has(one))] as const)
+    .map(([id, members]) => [id, members.filter((memberId) => servers.has(memberId))] as const)
     .filter(([, members]) => members.length > 0)
   const weights = [...membership.weights].filter(([id]) => servers.has(id))
   return { servers, lines, groups: new Map(groups), weights: new Map(weights) }
@@ -74,8 +74,8 @@ export function sameMembership(a: ParsedMembership, b: ParsedMembership): boolea
 
 function comparable(membership: ParsedMembership): string {
   const { servers, groups, weights } = membership
-  const ids = [...servers.keys()].sort((one, other) => one - other)
-  const grouped = [...groups.values()].map((members) => [...members].sort((one, other) => one - other).join(':')).sort()
+  const ids = [...servers.keys()].sort((a, b) => a - b)
+  const grouped = [...groups.values()].map((members) => [...members].sort((a, b) => a - b).join(':')).sort()
   // Weights have no effect without groups.
   const weighted = groups.size === 0 ? [] : ids.map((id) => weights.get(id) ?? 1)
   return JSON.stringify([ids.map((id) => lineOf(membership, id)), grouped, weighted])

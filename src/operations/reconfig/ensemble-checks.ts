@@ -46,20 +46,20 @@ export function prechecks(seen: EnsembleObservation, change: PlannedChange, opti
   const downgrade = (check: PreCheck): PreCheck =>
     check.result === 'refused' && options.degraded ? { ...check, result: 'warned', code: 'reconfig.degraded' } : check
   return [
-    pre1(seen, change, options),
-    pre2(seen),
-    downgrade(pre3(seen, change)),
-    pre4(seen, change.committed),
+    checkMembersMatch(seen, change, options),
+    checkOneLeader(seen),
+    downgrade(checkVotersInSync(seen, change)),
+    checkSameConfig(seen, change.committed),
     checkAuthorization(seen),
-    applyStrict(pre6(seen), options.strict),
+    applyStrict(checkQuiet(seen), options.strict),
     change.disk ?? notChecked('PRE7', QUESTIONS.disk, SETUP_GAPS.noPlan),
     notChecked(
       'PRE8',
       'backup',
       'reconfig does not check backups: back up a synced follower first, for example with "zkops backup create"',
     ),
-    pre9(seen),
-    pre10(seen, change),
+    checkLockFree(seen),
+    checkQuorums(seen, change),
   ]
 }
 
@@ -69,19 +69,25 @@ export function applyStrict(check: PreCheck, strict: boolean): PreCheck {
 
 const nameOf = (member: ObservedMember): string => `server ${idOf(member) ?? member.address.host}`
 
-const list = (members: readonly ObservedMember[]): string => members.map(nameOf).join(', ')
+const namesOf = (members: readonly ObservedMember[]): string => members.map(nameOf).join(', ')
 
 const remainingMembers = ({ overview }: EnsembleObservation, { leaving }: Pick<PlannedChange, 'leaving'>) =>
   overview.members.filter((member) => !leaving.has(idOf(member)!))
 
-function pre1(seen: EnsembleObservation, change: PlannedChange, { degraded, mixed }: PreOptions): PreCheck {
+function checkMembersMatch(
+  seen: EnsembleObservation,
+  change: PlannedChange,
+  { degraded, mixed }: PreOptions,
+): PreCheck {
   const about = 'all members answer, same release, same settings'
   const members = remainingMembers(seen, change)
   const down = members.filter((member) => stateOf(member) === 'down')
-  const downMessages = down.length === 0 ? [] : [`${list(down)} ${down.length === 1 ? 'does' : 'do'} not answer`]
+  const verb = down.length === 1 ? 'does' : 'do'
+  const downMessages = down.length === 0 ? [] : [`${namesOf(down)} ${verb} not answer`]
   if (down.length > 0 && !degraded) return refused('PRE1', about, downMessages[0]!, 'refused.degraded')
-  const all = [...members, ...change.joiners.map(({ member }) => member)].filter(({ answer }) => answer !== null)
-  const versions = new Map(all.flatMap((member) => [[nameOf(member), member.answer!.version] as const]))
+
+  const responding = [...members, ...change.joiners.map(({ member }) => member)].filter(({ answer }) => answer !== null)
+  const versions = new Map(responding.flatMap((member) => [[nameOf(member), member.answer!.version] as const]))
   const releases = [...new Set([...versions.values()].filter((version) => version !== null))]
   const old = releases
     .map(releaseOf)
@@ -90,7 +96,8 @@ function pre1(seen: EnsembleObservation, change: PlannedChange, { degraded, mixe
     const why = `${old.name}: before 3.5.5, a membership change can hang servers or leave them with different configurations. Upgrade first (zkops roll upgrade)`
     return refused('PRE1', about, why, 'refused.release')
   }
-  const { differences, unseen, keys } = sharedDifferences(all)
+
+  const { differences, unseen, keys } = sharedDifferences(responding)
   const details = [...versions].map(([name, version]) => `${name} ${version}`).join(', ')
   const mismatches = [...(releases.length > 1 ? [`releases differ: ${details}`] : []), ...differences]
   if (mismatches.length > 0 && !mixed) {
@@ -99,17 +106,26 @@ function pre1(seen: EnsembleObservation, change: PlannedChange, { degraded, mixe
   }
   const accepted = [...downMessages, ...mismatches].join('; ')
   if (accepted !== '') return warned('PRE1', about, accepted, down.length > 0 ? 'reconfig.degraded' : 'reconfig.mixed')
-  const running = releases[0] === undefined ? 'release not reported' : `all run ${releases[0]}`
-  const settings = keys.length === 0 ? 'settings not reported' : `same ${keys.join(', ')}`
-  const unreportedText = unseen.length === 0 || keys.length === 0 ? '' : ` (not reported by ${list(unseen)})`
   return passed(
     'PRE1',
     about,
-    `${members.length} of ${members.length} answer, ${running}, ${settings}${unreportedText}`,
+    `${members.length} of ${members.length} answer, ${agreementText(releases[0], keys, unseen)}`,
   )
 }
 
-function pre2({ overview }: EnsembleObservation): PreCheck {
+/** `keys` are the settings that were compared, and `unseen` the members that report none. */
+function agreementText(
+  release: string | undefined,
+  keys: readonly string[],
+  unseen: readonly ObservedMember[],
+): string {
+  const running = release === undefined ? 'release not reported' : `all run ${release}`
+  if (keys.length === 0) return `${running}, settings not reported`
+  const unreported = unseen.length === 0 ? '' : ` (not reported by ${namesOf(unseen)})`
+  return `${running}, same ${keys.join(', ')}${unreported}`
+}
+
+function checkOneLeader({ overview }: EnsembleObservation): PreCheck {
   const about = 'one leader, one epoch'
   const leaders = overview.members.filter((member) => stateOf(member) === 'leading')
   const [leader] = leaders
@@ -118,26 +134,27 @@ function pre2({ overview }: EnsembleObservation): PreCheck {
     if (hidden) return notChecked('PRE2', about, SETUP_GAPS.noLeader)
     return refused('PRE2', about, 'no leader was found', 'refused.no-leader')
   }
-  if (leaders.length > 1) return refused('PRE2', about, `multiple leaders: ${list(leaders)}`, 'refused.two-leaders')
+  if (leaders.length > 1) return refused('PRE2', about, `multiple leaders: ${namesOf(leaders)}`, 'refused.two-leaders')
   const epoch = epochOf(leader.answer!.zxid ?? 0n)
   const newer = overview.members.filter(({ answer }) => epochOf(answer?.zxid ?? 0n) > epoch)
   if (newer.length > 0) {
-    return refused('PRE2', about, `newer epoch on ${list(newer)} than on ${nameOf(leader)}`, 'refused.two-leaders')
+    return refused('PRE2', about, `newer epoch on ${namesOf(newer)} than on ${nameOf(leader)}`, 'refused.two-leaders')
   }
   return passed('PRE2', about, `${nameOf(leader)} is the leader in epoch ${epoch}`)
 }
 
-function pre3(seen: EnsembleObservation, change: PlannedChange): PreCheck {
+function checkVotersInSync(seen: EnsembleObservation, change: PlannedChange): PreCheck {
   const about = 'all voters in sync'
   const voters = new Set(votersOf(change.committed.membership))
   const members = remainingMembers(seen, change).filter((member) => voters.has(idOf(member)!))
   const behind = members.filter((member) => stateOf(member) !== 'serving' && !isSynced(member))
   if (behind.length > 0) {
-    const why = `${list(behind)} ${behind.length === 1 ? 'is' : 'are'} not in sync`
+    const why = `${namesOf(behind)} ${behind.length === 1 ? 'is' : 'are'} not in sync`
     return refused('PRE3', about, why, 'refused.degraded')
   }
   const metrics = seen.overview.leader?.answer?.metrics
-  const [followers, nonVoting] = ['synced_followers', 'synced_non_voting_followers'].map((name) => metrics?.get(name))
+  const followers = metrics?.get('synced_followers')
+  const nonVoting = metrics?.get('synced_non_voting_followers')
   if (followers === undefined || nonVoting === undefined) {
     return passed('PRE3', about, `${members.length} of ${members.length} remaining voters are in sync`)
   }
@@ -149,21 +166,21 @@ function pre3(seen: EnsembleObservation, change: PlannedChange): PreCheck {
   return passed('PRE3', about, `the leader reports ${counted} voters and ${nonVoting} non-voting followers in sync`)
 }
 
-function pre4({ configs, target }: EnsembleObservation, committed: CommittedConfig): PreCheck {
+function checkSameConfig({ configs, target }: EnsembleObservation, committed: CommittedConfig): PreCheck {
   const about = 'same configuration on all members'
-  const list = { ...membershipOf(committed.text.split('\n'), 'config-znode')!, version: committed.version }
-  const others = configs.filter(({ membership }) => membership?.version != null && differencesOf(membership, list))
+  const reference = { ...membershipOf(committed.text.split('\n'), 'config-znode')!, version: committed.version }
+  const others = configs.filter(({ membership }) => membership?.version != null && differencesOf(membership, reference))
   const version = hex64(committed.version)
   if (others.length > 0) {
     const details = others
       .map(({ id, membership }) => `server ${id} has version ${hex64(membership!.version!)}`)
       .join(', ')
     const lines = others.flatMap(({ id, membership }) =>
-      differencesOf(membership!, list)!.map((line) => `; server ${id}, ${line}`),
+      differencesOf(membership!, reference)!.map((line) => `; server ${id}, ${line}`),
     )
     return refused('PRE4', about, `${details} instead of ${version}${lines.join('')}`, 'refused.members-differ')
   }
-  const [proposal] = proposalsOf(target).filter((one) => one.version > committed.version)
+  const [proposal] = proposalsOf(target).filter((proposed) => proposed.version > committed.version)
   if (proposal !== undefined) {
     const why = `${proposal.file} contains version ${hex64(proposal.version)}, which is not known to be committed`
     return refused('PRE4', about, why, 'refused.pending')
@@ -177,7 +194,7 @@ function pre4({ configs, target }: EnsembleObservation, committed: CommittedConf
 const QUIET_MS = 5 * 60_000
 const QUIET_REQUESTS = 10
 
-function pre6({ overview }: EnsembleObservation): PreCheck {
+function checkQuiet({ overview }: EnsembleObservation): PreCheck {
   const about = 'quiet'
   const leaderUptime = overview.leader?.answer?.metrics.get('leader_uptime')
   const waiting = overview.members.map(({ answer }) => answer?.metrics.get('outstanding_requests') ?? 0)
@@ -192,14 +209,14 @@ function pre6({ overview }: EnsembleObservation): PreCheck {
   return passed('PRE6', about, `leader uptime ${seconds} s, at most ${max} outstanding requests`)
 }
 
-function pre9({ access: { lock } }: EnsembleObservation): PreCheck {
+function checkLockFree({ access: { lock } }: EnsembleObservation): PreCheck {
   const about = 'no other change in progress'
   if (lock === null) return passed('PRE9', about, 'the lock is free')
   if (isStaleHolder(lock)) return passed('PRE9', about, `the lock was left by a killed process: ${holderText(lock)}`)
   return refused('PRE9', about, `the ensemble is locked by ${holderText(lock)}`, 'refused.locked')
 }
 
-function pre10({ overview }: EnsembleObservation, { committed, path }: PlannedChange): PreCheck {
+function checkQuorums({ overview }: EnsembleObservation, { committed, path }: PlannedChange): PreCheck {
   const about = 'version and quorums'
   const version = `conditional on version ${hex64(committed.version)}`
   if (path.length === 0) return passed('PRE10', about, version)

@@ -58,6 +58,10 @@ async function surveyOf(
   return surveyOrFailure(await surveyHost(executor, { ...hints, signal }))
 }
 
+/** A voter ranks above an observer, and an observer above a server that is not a member. */
+const rank = ({ servers }: ParsedMembership, id: number): number =>
+  [undefined, 'observer', 'participant'].indexOf(servers.get(id))
+
 /** Checks the last membership of `path`, if it has one. `last` is the final membership of the whole change. */
 export async function preflightChecks(
   { target, overview, sessions }: EnsembleObservation,
@@ -94,9 +98,8 @@ export async function preflightChecks(
       }
     }),
   )
+
   const ids = members.map(({ id }) => id)
-  const rank = ({ servers }: ParsedMembership, id: number): number =>
-    [undefined, 'observer', 'participant'].indexOf(servers.get(id))
   const { credentials } = sessions
   const { answers } = await preflight({
     target,
@@ -108,24 +111,11 @@ export async function preflightChecks(
     joiningOrPromoted: ids.filter((id) => rank(last, id) > rank(before, id)),
     auth: credentials === null ? null : { scheme: target.auth!.scheme, credentials },
   })
-  // The change restarts no member, so a fault in the zoo.cfg of a current member is only a warning.
-  const adjusted = answers.map((one): Answer => {
-    const harmless =
-      one.answer === 'no' && CHECKS['next start'].includes(one.question) && before.servers.has(one.server!)
-    return harmless ? { ...one, tolerated: true } : one
-  })
-  // A change can cause an election, in which a member may load its files again.
-  const unsaved = answers.flatMap((one) =>
-    one.answer === 'no' && one.stop ? [{ ...one, tolerated: !one.stop.isOnlyCopy }] : [],
-  )
-  const checks = Object.entries(CHECKS).flatMap(([check, questions]) => {
-    const own = adjusted.filter(({ question }) => questions.includes(question))
-    return own.length === 0 ? [] : [preCheck(check, questions, own, accept)]
-  })
-  const files = unsaved.length === 0 ? [] : [preCheck('data files', ['data-directory'], unsaved, accept)]
+  const checks = answerChecks(answers, before, accept)
+
   const running = members.filter(({ answer }) => answer !== null)
   const joining = running.filter(({ id }) => !before.servers.has(id) && last.servers.has(id))
-  if (joining.length === 0) return [...files, ...checks]
+  if (joining.length === 0) return checks
   // A member that leaves has not been surveyed, but it may be the only one to compare with.
   const peers = await Promise.all(
     running
@@ -135,7 +125,32 @@ export async function preflightChecks(
         survey: survey ?? (await surveyOf(observed, executorFor(observed, before.lines.get(id), target), signal)),
       })),
   )
-  return [...files, ...checks, ...joining.map((joiner) => launchCheck(joiner, peers, accept))]
+  return [...checks, ...joining.map((joiner) => launchCheck(joiner, peers, accept))]
+}
+
+/** Groups the answers of the preflight into checks. `before` is the current membership. */
+function answerChecks(
+  answers: readonly Answer[],
+  before: ParsedMembership,
+  accept: readonly string[],
+): readonly PreCheck[] {
+  // The change restarts no member, so a fault in the zoo.cfg of a current member is only a warning.
+  const adjusted = answers.map((result): Answer => {
+    const harmless =
+      result.answer === 'no' && CHECKS['next start'].includes(result.question) && before.servers.has(result.server!)
+    return harmless ? { ...result, tolerated: true } : result
+  })
+  // A change can cause an election, in which a member may load its files again.
+  const unsaved = answers.flatMap((result) =>
+    result.answer === 'no' && result.stop ? [{ ...result, tolerated: !result.stop.isOnlyCopy }] : [],
+  )
+
+  const checks = Object.entries(CHECKS).flatMap(([check, questions]) => {
+    const own = adjusted.filter(({ question }) => questions.includes(question))
+    return own.length === 0 ? [] : [preCheck(check, questions, own, accept)]
+  })
+  if (unsaved.length === 0) return checks
+  return [preCheck('data files', ['data-directory'], unsaved, accept), ...checks]
 }
 
 const CHECKS: Readonly<Record<'PRE7' | 'next start' | 'dynamic file' | 'quorum TLS' | 'data', readonly Question[]>> = {
@@ -170,7 +185,8 @@ function preCheck(
 function isStored({ config, dynamic, list }: NextStart, { version, text }: CommittedConfig): boolean | null {
   if (version === 0n) {
     const running = membershipOf(text.split('\n'), 'file')
-    return list === undefined || running === null ? null : list !== null && listChange(list, running) === undefined
+    if (list === undefined || running === null) return null
+    return list !== null && listChange(list, running) === undefined
   }
   const named = versionOfName(config.dynamic?.file ?? '')
   return named !== null && BigInt(`0x${named}`) >= version && dynamic !== 'missing'
@@ -196,6 +212,7 @@ export async function storedCheck(
       return { id, stored: isStored(next, committed) }
     }),
   )
+
   const names = (result: boolean | null): string[] =>
     all.flatMap(({ id, stored }) => (stored === result ? [`${id}`] : []))
   const check = 'POST6 files on disk'
@@ -209,7 +226,7 @@ export async function storedCheck(
     return { check, ok: false, detail }
   }
   const done = names(true).length === 0 ? [] : [`${stored} is stored by ${nameList(names(true))}`]
-  const failure = all.find((one) => one.failure !== undefined)?.failure
+  const failure = all.find((result) => result.failure !== undefined)?.failure
   const cause = failure === undefined ? '' : ` (${failure})`
   const open = names(null).length === 0 ? [] : [`${SETUP_GAPS.noFiles} ${nameList(names(null))}${cause}`]
   return { check, ok: open.length === 0 ? true : null, detail: [...done, ...open].join('; ') }

@@ -24,13 +24,13 @@ import { type InstallPaths, pathsOfInstaller } from '../config/generate/service.
 import { generateJoiners } from '../config/joiner/joiner.ts'
 import { listingOf } from '../config/joiner/listing.ts'
 import { runningMembers } from '../config/joiner/running.ts'
-import { inventorySource } from '../config/joiner/source.ts'
+import { inventorySource, type Source } from '../config/joiner/source.ts'
 import { releaseFor } from '../config/lint.ts'
+import { hostNotes } from '../install/host-notes.ts'
 import {
   configNameRefusal,
   examineHost,
   factsOf,
-  hostNotes,
   hostsRefusal,
   type InstallOptions,
   installEmpty,
@@ -75,22 +75,11 @@ export interface InstallRecord {
   readonly waitMs: number | undefined
 }
 
-/** `earlier` is the record of the change that is resumed. Throws `usage`, `input.*` and `server.*`. */
-export async function prepareJoining(
-  observed: EnsembleObservation,
-  requested: DesiredChange,
-  options: InstallOptions,
-  earlier?: InstallRecord,
-): Promise<Joining> {
-  const { target, overview } = observed
-  const { live, waitMs, signal, progress } = options
-  const committed = observed.access.committed!
-  requireInventory(target)
-  const listing = listingOf(target)!
-  const running = await runningMembers(live, signal)
+/** Reads the files of a responding member, which the joiners copy. Throws `refused.*`. */
+async function readMemberSource({ target, overview }: EnsembleObservation, signal: AbortSignal): Promise<Source> {
   const source = await inventorySource(
     target,
-    overview.members.flatMap((one) => (one.answer ? idOf(one)! : [])),
+    overview.members.flatMap((member) => (member.answer ? idOf(member)! : [])),
     signal,
   )
   throwIfRefused(platformRefusal(target.servers.filter(({ exec }) => exec !== null)))
@@ -99,7 +88,19 @@ export async function prepareJoining(
       hint: `In zkops.yaml, set "${SUDO_EXEC}".`,
     })
   }
+  return source
+}
+
+/** Generates the files of each joiner, from those of a member and the running configuration. */
+async function draftJoiners(observed: EnsembleObservation, requested: DesiredChange, { live, signal }: InstallOptions) {
+  const { target, overview } = observed
+  const committed = observed.access.committed!
+  requireInventory(target)
+  const listing = listingOf(target)!
+  const running = await runningMembers(live, signal)
+  const source = await readMemberSource(observed, signal)
   const [base] = source.members.map((member) => ({ ...member, ensemble: readEnsemble(running.lines) })) as [Member]
+
   const wanted = withCompleteEntries(requested, base, target.servers)
   const state = await currentStateOf(observed, committed, [])
   const lines = joinerLines(wanted, state)
@@ -107,16 +108,19 @@ export async function prepareJoining(
   // The replacement of a lost member may have its address.
   const isLost = (id: number): boolean =>
     !final.servers.has(id) &&
-    !overview.members.some((one) => one.answer !== null && idOf(one) === id && !isReplaced(one))
+    !overview.members.some((member) => member.answer !== null && idOf(member) === id && !isReplaced(member))
   const present = running.lines.filter(
     ({ key }) => !key.startsWith('server.') || !isLost(Number(key.slice('server.'.length))),
   )
+
   const release = releaseFor(running.zookeeper ?? undefined)
   const adminPort = Number(base.settings.get('admin.serverPort')?.value)
   // Each lists only the members and itself, so that the joiners cannot form a quorum of their own.
   const joiners = [...lines].map(([id, line]) => {
     const listed = listing.serverAt(id, line.addresses[0]!.host)
-    const sharesHost = target.servers.some((one) => one.id !== id && one.host === listed.host && !isLost(one.id))
+    const sharesHost = target.servers.some(
+      (server) => server.id !== id && server.host === listed.host && !isLost(server.id),
+    )
     const paths = {
       confDir: dirname(listed.config ?? base.file),
       dataDir: undefined,
@@ -126,12 +130,28 @@ export async function prepareJoining(
     const context = { source: { ...source, members: [base] }, release, present, live: running.settings, listing }
     return generateJoiners([{ id: BigInt(id), line, value: canonicalServer(line) }], { ...paths, output: '' }, context)
   })
+  return { wanted, lines, joiners, listing, source, base, release }
+}
+
+/** `earlier` is the record of the change that is resumed. Throws `usage`, `input.*` and `server.*`. */
+export async function prepareJoining(
+  observed: EnsembleObservation,
+  requested: DesiredChange,
+  options: InstallOptions,
+  earlier?: InstallRecord,
+): Promise<Joining> {
+  const { target, overview } = observed
+  const { waitMs, signal, progress } = options
+  const committed = observed.access.committed!
+  const { wanted, lines, joiners, listing, source, base, release } = await draftJoiners(observed, requested, options)
+
   const entries = earlier?.servers ?? listing.missing(joiners.flatMap(({ generated }) => generated))
   const seen = await withServers(observed, entries, signal)
   const now = await currentStateOf(seen, committed, await observeJoiners(lines, seen, signal))
   const needed = joiners.filter(({ generated }) => !isFollowing(now.seen.get(Number(generated[0]!.own.id))))
-  const installers = needed.flatMap((one) => one.installers)
+  const installers = needed.flatMap((joiner) => joiner.installers)
   const pending = needed.map(({ generated }) => Number(generated[0]!.own.id))
+
   const work = serverWork(seen.target, options, source.snapshotBytes)
   const unusable =
     needed.find(({ refused }) => refused)?.refused ??
@@ -140,6 +160,7 @@ export async function prepareJoining(
     unusable === null ? await onEach(installers, (installer) => examineHost(installer, release, true, work)) : []
   const releases = [...new Set(overview.members.flatMap(({ answer }) => releaseOf(answer?.version ?? '')?.name ?? []))]
   const expected = { releases: options.acceptsMixed ? [] : releases, snapshotBytes: source.snapshotBytes ?? 0 }
+
   return {
     seen,
     wanted,
@@ -235,9 +256,9 @@ export async function abortJoining(
   const work = serverWork(updatedInventory(target, { servers }).target, { ...options, waitMs })
   await inventoryChange(target, { servers: servers.filter(isMember) }).apply()
   return onEach(
-    paths.filter((one) => !isMember(one)),
-    async (one) => {
-      const site = await siteOf(one, work)
+    paths.filter((joiner) => !isMember(joiner)),
+    async (joiner) => {
+      const site = await siteOf(joiner, work)
       const check = `${siteName(site)} is stopped`
       try {
         await retire(site, site.unit, work)

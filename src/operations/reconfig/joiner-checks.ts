@@ -8,8 +8,10 @@ import { hostKind, unreachableLoopback } from '../../config/topology.ts'
 import type { Access } from '../../ensemble/access.ts'
 import { compareWithPeers, type SurveyedLaunch } from '../../ensemble/restart/launch.ts'
 import { queryAdmin } from '../../net/admin/admin-server.ts'
+import type { Membership } from '../../net/observe/membership.ts'
 import { GUESSED_ADMIN_PORT, stateOf } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
+import type { Refusal } from '../../support/change.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import type { PreflightMember } from '../ensemble/preflight.ts'
 import { notChecked, type PreCheck, passed, refused, warned } from './check-result.ts'
@@ -24,17 +26,17 @@ export async function joinerChecks(
   currentState: CurrentState,
 ): Promise<readonly PreCheck[]> {
   const check = `joiner ${joiner.id}`
-  const address = loopback(check, joiner.id, joiner.line, currentState)
+  const address = loopbackCheck(check, joiner.id, joiner.line, currentState)
   if (joiner.isPending) return [address]
-  const autocreate = await autocreateOff(check, joiner, seen.sessions.access)
-  return [identity(check, joiner, committed), inSync(check, joiner, currentState), address, autocreate]
+  const autocreate = await autocreateCheck(check, joiner, seen.sessions.access)
+  return [identityCheck(check, joiner, committed), syncCheck(check, joiner, currentState), address, autocreate]
 }
 
 /** Checks for a member whose addresses or ports change. */
 export function movedChecks(id: number, line: ServerLine, currentState: CurrentState): readonly PreCheck[] {
   const check = `member ${id}`
   return [
-    loopback(check, id, line, currentState),
+    loopbackCheck(check, id, line, currentState),
     notChecked(check, 'new ports reachable from the members', SETUP_GAPS.closedPorts),
   ]
 }
@@ -67,7 +69,7 @@ export function launchCheck(
   return notChecked(check, about, flags?.answer === 'unknown' ? flags.why : SETUP_GAPS.noProcess)
 }
 
-function identity(check: string, { id, line, member }: JoinerObservation, committed: CommittedConfig): PreCheck {
+function identityCheck(check: string, { id, line, member }: JoinerObservation, committed: CommittedConfig): PreCheck {
   const about = 'correct id and ensemble'
   const { answer } = member
   // The AdminServer port is often a guess, so its failure is the least informative.
@@ -82,20 +84,29 @@ function identity(check: string, { id, line, member }: JoinerObservation, commit
     return refused(check, about, `server ${id} ${what}`, 'refused.other-ensemble')
   }
   const own = answer.membership
-  if (own !== null && own.text !== committed.text) {
-    const lines = committed.text.split('\n')
-    const sharesEntries = own.text.split('\n').some((one) => lines.includes(one))
-    if (!sharesEntries) {
-      const why = `server ${id} has the configuration of another ensemble, version ${hex64(own.version ?? 0n)}`
-      return refused(check, about, why, 'refused.other-ensemble')
-    }
-    const why = `server ${id} has a different configuration, version ${hex64(own.version ?? 0n)}: it has not adopted the ensemble's yet`
-    return refused(check, about, why, 'refused.joiner-behind')
-  }
+  const mismatch = own === null ? undefined : configMismatch(id, own, committed)
+  if (mismatch !== undefined) return refused(check, about, mismatch.why, mismatch.code)
   const ports = differentPorts(line, answer.settings)
   if (ports !== null) return refused(check, about, `server ${id} has ${ports}`, 'refused.joiner-differs')
   if (own === null) return notChecked(check, about, `server ${id} does not report its configuration`)
   return passed(check, about, `server ${id} has adopted version ${hex64(own.version ?? committed.version)}`)
+}
+
+/** A configuration that shares an entry with the committed one is taken for an earlier version of it. */
+function configMismatch(
+  id: number,
+  own: Membership,
+  committed: CommittedConfig,
+): Pick<Refusal, 'code' | 'why'> | undefined {
+  if (own.text === committed.text) return undefined
+  const lines = committed.text.split('\n')
+  const sharesEntries = own.text.split('\n').some((entry) => lines.includes(entry))
+  if (!sharesEntries) {
+    const why = `server ${id} has the configuration of another ensemble, version ${hex64(own.version ?? 0n)}`
+    return { code: 'refused.other-ensemble', why }
+  }
+  const why = `server ${id} has a different configuration, version ${hex64(own.version ?? 0n)}: it has not adopted the ensemble's yet`
+  return { code: 'refused.joiner-behind', why }
 }
 
 /** Compares the ports that `conf` reports with the server's entry. Null if no reported port differs. */
@@ -110,24 +121,24 @@ function differentPorts({ addresses }: ServerLine, settings: ReadonlyMap<string,
   return null
 }
 
-function inSync(check: string, { id, member }: JoinerObservation, { seen }: CurrentState): PreCheck {
+function syncCheck(check: string, { id, member }: JoinerObservation, { seen }: CurrentState): PreCheck {
   const about = 'in sync as a non-voter'
   const { answer } = member
-  const one = seen.get(id)
-  if (answer === null || one === undefined) return refused(check, about, 'no response', 'refused.joiner-down')
+  const observed = seen.get(id)
+  if (answer === null || observed === undefined) return refused(check, about, 'no response', 'refused.joiner-down')
   const zab = answer.zabState === null ? stateOf(member) : `${stateOf(member)}, ${answer.zabState}`
   const zxid = answer.zxid === null ? '' : `, zxid ${hex64(answer.zxid)}`
-  if (one.connectedAs === null) {
+  if (observed.connectedAs === null) {
     const why = `server ${id} has not found the leader: it is ${zab}`
     return refused(check, about, why, 'refused.joiner-behind')
   }
-  if (!one.synced) {
+  if (!observed.synced) {
     return refused(check, about, `server ${id} is not in sync yet: ${zab}${zxid}`, 'refused.joiner-behind')
   }
   return passed(check, about, `${zab}${zxid}`)
 }
 
-function loopback(check: string, id: number, line: ServerLine, { membership }: CurrentState): PreCheck {
+function loopbackCheck(check: string, id: number, line: ServerLine, { membership }: CurrentState): PreCheck {
   const about = 'address'
   const hostsOf = ({ addresses }: ServerLine): readonly string[] => addresses.map(({ host }) => host)
   const entry = unreachableLoopback([...new Map(membership.lines).set(id, line).values()]) ?? line
@@ -137,7 +148,7 @@ function loopback(check: string, id: number, line: ServerLine, { membership }: C
 }
 
 /** Reads only this system property, because others may contain secrets. */
-async function autocreateOff(check: string, { member }: JoinerObservation, access: Access): Promise<PreCheck> {
+async function autocreateCheck(check: string, { member }: JoinerObservation, access: Access): Promise<PreCheck> {
   const about = 'db.autocreate=false'
   const { answer, address } = member
   if (answer?.version?.startsWith('3.5.') === true) return notChecked(check, about, SETUP_GAPS.oldRelease)

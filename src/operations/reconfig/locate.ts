@@ -104,15 +104,25 @@ export function addressesAfter(
     const old = known.get(id)
     if (old === undefined) return endpoint
     if (!isMoved(access.committed?.membership.lines.get(id), line)) return old
-    const admin = old.admin === null ? null : { host: endpoint.host, port: old.admin.port }
-    if (line.client !== null && (target.tls === null || old.clientPort !== null)) {
-      return old.host === endpoint.host && old.clientPort === endpoint.clientPort ? old : { ...endpoint, admin }
-    }
-    // The client ports come from zoo.cfg, so a running server stays where it answered.
+    const entryHasPort = line.client !== null && (target.tls === null || old.clientPort !== null)
     const isRunning = overview.members.some((member) => idOf(member) === id && member.answer !== null)
-    if (isRunning || old.host === endpoint.host) return old
-    return { ...endpoint, clientPort: old.clientPort, securePort: old.securePort, admin }
+    return movedAddress(old, endpoint, { entryHasPort, isRunning })
   })
+}
+
+/** The address of a member whose entry has changed. `endpoint` is the address that the new entry implies. */
+function movedAddress(
+  old: MemberAddress,
+  endpoint: MemberAddress,
+  { entryHasPort, isRunning }: { readonly entryHasPort: boolean; readonly isRunning: boolean },
+): MemberAddress {
+  const admin = old.admin === null ? null : { host: endpoint.host, port: old.admin.port }
+  if (entryHasPort) {
+    return old.host === endpoint.host && old.clientPort === endpoint.clientPort ? old : { ...endpoint, admin }
+  }
+  // The client ports come from zoo.cfg, so a running server stays where it answered.
+  if (isRunning || old.host === endpoint.host) return old
+  return { ...endpoint, clientPort: old.clientPort, securePort: old.securePort, admin }
 }
 
 /**

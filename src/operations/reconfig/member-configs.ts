@@ -13,14 +13,19 @@ export interface MemberConfig {
   readonly membership: Membership | null
 }
 
+function sessionPort({ clientPort, securePort }: ObservedMember['address'], { tls }: Access): number | null {
+  if (tls === null) return clientPort
+  // With TLS, the port of a member that was reached in plaintext is a guess and may lead to another server.
+  return clientPort === null ? securePort : null
+}
+
 /** Uses the observed configuration if it has a version, and otherwise opens a session with this member. */
 export async function configOf(member: ObservedMember, access: Access, signal: AbortSignal): Promise<MemberConfig> {
   const id = idOf(member) ?? -1
   const seen = member.answer?.membership ?? null
   if (seen?.version != null || member.answer === null) return { id, member, membership: seen }
   const { address } = member
-  // With TLS, the port of a member that was reached in plaintext is a guess and may lead to another server.
-  const port = access.tls === null ? address.clientPort : address.clientPort === null ? address.securePort : null
+  const port = sessionPort(address, access)
   if (port === null || member.answer.version?.startsWith('3.4.') === true) return { id, member, membership: null }
   const deadline = performance.now() + access.timeoutMs
   const read = await configZnode({ ...access, address, deadline, signal }).catch(() => null)
@@ -38,16 +43,18 @@ export function newestOf(configs: readonly MemberConfig[]): Membership | null {
 
 /** The entries that only one configuration has; null if they match. A static list may have only its own client address. */
 export function differencesOf(own: Membership, committed: Membership): readonly string[] | null {
+  const areStatic = own.version === 0n && committed.version === 0n
+  const entries = areStatic ? listDifferences(own, committed) : entryDifferences(own, committed)
+  return entries.length === 0 && own.version === committed.version ? null : entries
+}
+
+function entryDifferences(own: Membership, committed: Membership): readonly string[] {
   const ownEntries = own.text.split('\n')
   const committedEntries = committed.text.split('\n')
-  const entries =
-    own.version === 0n && committed.version === 0n
-      ? listDifferences(own, committed)
-      : [
-          ...committedEntries.filter((line) => !ownEntries.includes(line)).map((line) => `missing: ${line}`),
-          ...ownEntries.filter((line) => !committedEntries.includes(line)).map((line) => `extra: ${line}`),
-        ]
-  return entries.length === 0 && own.version === committed.version ? null : entries
+  return [
+    ...committedEntries.filter((line) => !ownEntries.includes(line)).map((line) => `missing: ${line}`),
+    ...ownEntries.filter((line) => !committedEntries.includes(line)).map((line) => `extra: ${line}`),
+  ]
 }
 
 export interface Proposal {

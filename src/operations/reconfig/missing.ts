@@ -88,9 +88,10 @@ function accessOf({ target, live, members, hasRoot }: Addition): { readonly step
 
 /** Pure. Empty for containers, whose platform creates the members, and for loopback addresses, which no other host can join. */
 export function additionSteps(addition: Addition): readonly string[] {
-  const { target, members, servers, isEnabled, hasWriteAccess, hasSuperuser, preparations } = addition
+  const { target, members, isEnabled, hasWriteAccess, hasSuperuser, preparations } = addition
   const isOnLoopback = members.every(({ host }) => hostKind(host) !== 'other')
   if (isOnLoopback || target.servers.some(({ exec }) => entersContainer(exec))) return []
+
   const { step, flags } = accessOf(addition)
   const needsLogin = !hasWriteAccess && target.auth === null
   const createsLogin = needsLogin && !hasSuperuser
@@ -99,12 +100,18 @@ export function additionSteps(addition: Addition): readonly string[] {
     ...preparations.map((command) => `Let the servers store the membership. On each member, run: sudo ${command}`),
   )
   if (!isEnabled || createsLogin) {
-    const goals = [...(isEnabled ? [] : ['enable reconfig']), ...(createsLogin ? ['create a superuser'] : [])]
+    const goals = isEnabled ? [] : ['enable reconfig']
+    if (createsLogin) goals.push('create a superuser')
     steps.push(`Restart the members to ${goals.join(' and ')}: zkops reconfig enable${flags}`)
   }
-  let login = ''
-  if (needsLogin && hasSuperuser) login = ' --auth-user super'
-  else if (createsLogin && step === undefined && inventoryFile(target) === undefined) login = loginFlags(target)
+
+  if (needsLogin && hasSuperuser) return [...steps, addStep(addition, `${flags} --auth-user super`)]
+  const isLoginUnrecorded = createsLogin && step === undefined && inventoryFile(target) === undefined
+  return [...steps, addStep(addition, isLoginUnrecorded ? flags + loginFlags(target) : flags)]
+}
+
+/** The `reconfig add` command, with a likely host for each id that the inventory lacks. */
+function addStep({ target, members, servers }: Addition, flags: string): string {
   const entries = servers.map((server) => {
     const id = Number(/^(?:server\.)?(\d+)$/.exec(server)?.[1])
     const isComplete = Number.isNaN(id) || target.servers.some((listed) => listed.id === id)
@@ -113,8 +120,5 @@ export function additionSteps(addition: Addition): readonly string[] {
   const naming = entries.some((entry, i) => entry !== servers[i])
     ? 'Name the new host, which needs'
     : 'Add the host, which needs'
-  return [
-    ...steps,
-    `${naming} only Java and ZooKeeper: zkops reconfig add ${entries.map(quoted).join(' ')} --install${flags}${login}`,
-  ]
+  return `${naming} only Java and ZooKeeper: zkops reconfig add ${entries.map(quoted).join(' ')} --install${flags}`
 }

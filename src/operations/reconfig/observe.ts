@@ -21,7 +21,14 @@ import type { Acl, Identity, Session } from '../../net/client/session.ts'
 import { type ObservedEnsemble, observeEnsemble } from '../../net/observe/ensemble.ts'
 import { observeMember } from '../../net/observe/member.ts'
 import { membershipOf } from '../../net/observe/membership.ts'
-import { idOf, isSynced, type ObservedMember, type ObserveOptions, stateOf } from '../../net/observe/model.ts'
+import {
+  idOf,
+  isSynced,
+  type MemberState,
+  type ObservedMember,
+  type ObserveOptions,
+  stateOf,
+} from '../../net/observe/model.ts'
 import { type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
 import { ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -173,7 +180,8 @@ async function identitiesOf(sessions: Sessions, members: readonly ObservedMember
   const first = await sessions.with(whoAmI)
   if (!sessions.hasLogin || first.some(isSuper)) return first
   const others = await Promise.allSettled(answering.map((member) => sessions.at(member, whoAmI)))
-  return others.flatMap((one) => (one.status === 'fulfilled' && one.value.some(isSuper) ? [one.value] : []))[0] ?? first
+  const reported = others.filter((result) => result.status === 'fulfilled').map(({ value }) => value)
+  return reported.find((identities) => identities.some(isSuper)) ?? first
 }
 
 export const isSuper = ({ scheme }: Identity): boolean => scheme === 'super'
@@ -205,15 +213,22 @@ export async function currentStateOf(
     seen: new Map([...members, ...joining]),
     ...(await historyOf(ensembleName(target, sessions.addresses), joiners)),
     tlsOnly:
-      sessions.access.tls !== null && [...membership.lines.values()].every((one) => !one.client && !one.secureClient),
+      sessions.access.tls !== null &&
+      [...membership.lines.values()].every((line) => !line.client && !line.secureClient),
     flags: target.flags,
   }
 }
 
+const CONNECTED_AS: Readonly<Partial<Record<MemberState, MemberObservation['connectedAs']>>> = {
+  leading: 'leader',
+  following: 'follower',
+  serving: 'follower',
+  observing: 'observer',
+}
+
 function toMemberObservation(member: ObservedMember): MemberObservation {
   const state = stateOf(member)
-  const follower = state === 'following' || state === 'serving'
-  const connectedAs = state === 'leading' ? 'leader' : follower ? 'follower' : state === 'observing' ? 'observer' : null
+  const connectedAs = CONNECTED_AS[state] ?? null
   return {
     runs: state !== 'down',
     synced: connectedAs !== null && (isSynced(member) || state === 'serving'),

@@ -45,8 +45,8 @@ export async function pathChecks(
   const unchecked = new Map<number, string>()
   const moved = (id: number): readonly PortKind[] => movedPorts(before.lines.get(id), after.lines.get(id)!)
   const members = [...after.lines].flatMap(([id, line]): PathMember | [] => {
-    const member = observed.find((one) => idOf(one) === id)
-    const isPending = joiners.some((one) => one.id === id && one.isPending)
+    const member = observed.find((candidate) => idOf(candidate) === id)
+    const isPending = joiners.some((joiner) => joiner.id === id && joiner.isPending)
     if (!isPending && member?.answer == null) {
       if (after.servers.get(id) === 'participant') unchecked.set(id, 'not responding')
       return []
@@ -65,25 +65,30 @@ export async function pathChecks(
       nextConfig: () => readConfig(executor, signal),
     }
   })
+
   const changes = ({ id }: PathMember): boolean =>
     before.servers.get(id) !== after.servers.get(id) || moved(id).length > 0
   // After a handover, observers have to connect to the new leader.
   const handover = overview.leader !== null && after.servers.get(idOf(overview.leader)!) !== 'participant'
-  const needs = (from: PathMember, to: PathMember): boolean =>
-    (from.votes && to.votes) || (from.votes && changes(to)) || (to.votes && (handover || changes(from)))
+  const needs = (from: PathMember, to: PathMember): boolean => {
+    if (from.votes && (to.votes || changes(to))) return true
+    return to.votes && (handover || changes(from))
+  }
   const report = await probePaths(members, { needs, timeoutMs: target.timeoutMs, signal })
+
   const fullReport = { ...report, unchecked: new Map([...report.unchecked, ...unchecked]) }
   const running = joiners.filter(({ id }) => members.some((member) => member.id === id))
   const checks = await Promise.all(running.map((joiner) => joinerCheck(joiner, fullReport, target, signal)))
-  return [...checks, memberCheck(fullReport, new Set(running.map(({ id }) => id))), ...nameChecks(report)].map(
-    (check) => {
-      if (check.result !== 'refused') return check
-      const risk = check.code === 'refused.membership' ? 'membership' : BLOCKED_PATH
-      return accept.includes(risk)
-        ? { ...check, result: 'warned', code: risk === BLOCKED_PATH ? 'reconfig.blocked-path' : 'reconfig.accepted' }
-        : { ...check, detail: `${check.detail} (to proceed anyway, pass --accept ${risk})` }
-    },
-  )
+  checks.push(memberCheck(fullReport, new Set(running.map(({ id }) => id))), ...nameChecks(report))
+  return checks.map((check) => applyAccepted(check, accept))
+}
+
+/** Turns a refusal into a warning if its risk is accepted, and otherwise names the flag that accepts it. */
+function applyAccepted(check: PreCheck, accept: readonly string[]): PreCheck {
+  if (check.result !== 'refused') return check
+  const risk = check.code === 'refused.membership' ? 'membership' : BLOCKED_PATH
+  if (!accept.includes(risk)) return { ...check, detail: `${check.detail} (to proceed anyway, pass --accept ${risk})` }
+  return { ...check, result: 'warned', code: risk === BLOCKED_PATH ? 'reconfig.blocked-path' : 'reconfig.accepted' }
 }
 
 function nameChecks({ misdirected }: PathReport): readonly PreCheck[] {
@@ -96,7 +101,7 @@ function movedPorts(old: ServerLine | undefined, line: ServerLine): readonly Por
   if (old === undefined) return []
   return (['election', 'quorum'] as const).filter((port) => {
     const text = ({ addresses }: ServerLine): string =>
-      addresses.map((one) => `${one.host}:${one[`${port}Port`]}`).join()
+      addresses.map((address) => `${address.host}:${address[`${port}Port`]}`).join()
     return text(old) !== text(line)
   })
 }
@@ -126,19 +131,20 @@ async function joinerCheck(
   const check = `joiner ${joiner.id}`
   const faults = report.faults.filter(({ from, to }) => from === joiner.id || to === joiner.id)
   if (faults.length > 0) return refused(check, JOINER_PORTS, faultsText(faults), 'refused.joiner-unreachable')
-  const [inbound, outbound] = (['to', 'from'] as const).map((end) =>
-    report.passed.filter((link) => link[end] === String(joiner.id) && link.port === 'election'),
-  )
-  const localProbe =
-    inbound!.length > 0 || joiner.isPending ? null : await joinerPortsFromHere(check, joiner, target.timeoutMs, signal)
+
+  const electionLinks = report.passed.filter(({ port }) => port === 'election')
+  const inbound = electionLinks.filter(({ to }) => to === String(joiner.id))
+  const outbound = electionLinks.filter(({ from }) => from === String(joiner.id))
+  const needsLocalProbe = inbound.length === 0 && !joiner.isPending
+  const localProbe = needsLocalProbe ? await joinerPortsFromHere(check, joiner, target.timeoutMs, signal) : null
   if (localProbe?.result === 'refused') return localProbe
-  const detail = [
-    localProbe?.detail ??
-      `${electionPorts(inbound!)} ${joiner.isPending ? 'is not filtered' : 'accepts connections'} from ${nameList(inbound!.map(({ from }) => from))}`,
-    ...(outbound!.length === 0 ? [] : [`server ${joiner.id} reaches ${nameList(outbound!.map(({ to }) => to))}`]),
-    ...(report.unchecked.size === 0 ? [] : [`not checked from ${uncheckedText(report.unchecked)}`]),
-  ].join('; ')
-  return (report.unchecked.size === 0 ? passed : notChecked)(check, JOINER_PORTS, detail)
+
+  const state = joiner.isPending ? 'is not filtered' : 'accepts connections'
+  let detail =
+    localProbe?.detail ?? `${electionPorts(inbound)} ${state} from ${nameList(inbound.map(({ from }) => from))}`
+  if (outbound.length > 0) detail += `; server ${joiner.id} reaches ${nameList(outbound.map(({ to }) => to))}`
+  if (report.unchecked.size === 0) return passed(check, JOINER_PORTS, detail)
+  return notChecked(check, JOINER_PORTS, `${detail}; not checked from ${uncheckedText(report.unchecked)}`)
 }
 
 function memberCheck({ passed: links, faults, unchecked }: PathReport, joiners: ReadonlySet<number>): PreCheck {

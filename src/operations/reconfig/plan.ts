@@ -105,7 +105,7 @@ function undoOf(undoRequest: UndoRequest, currentState: CurrentState, path: Path
   const accept = new Set<Acceptable>()
   for (;;) {
     const { refused } = choosePath(undoRequest, stateAfter, accept)
-    const reason = ACCEPTABLE_RISKS.find((one) => refused?.code === `refused.${one}`)
+    const reason = ACCEPTABLE_RISKS.find((risk) => refused?.code === `refused.${risk}`)
     if (reason === undefined || accept.has(reason)) break
     accept.add(reason)
   }

@@ -15,6 +15,9 @@ import { type DesiredChange, isMoved, joinerLines, linesIn, movedEntries, type P
 export type Acceptable = (typeof ACCEPTABLE_RISKS)[number]
 export type Accepted = ReadonlySet<Acceptable>
 
+/** A session id has one byte for the id of its server. */
+export const MAX_SERVER_ID = 255
+
 const LOOKING_ADVICE = 'check its log for a wrong server list, a blocked port, or a failed quorum TLS or SASL login'
 
 /** Checks the request itself, independently of the path. */
@@ -37,6 +40,10 @@ export function refusedRequest(
       )
     }
   }
+  return refusedNewEntries(wanted, currentState, accept) ?? refusedMovedEntries(wanted, currentState, accept)
+}
+
+function refusedNewEntries(wanted: DesiredChange, currentState: CurrentState, accept: Accepted): Refusal | undefined {
   // An add or a replace must not name a member, so all its entries are checked.
   const newLines = wanted.kind === 'add' || wanted.kind === 'replace' ? linesIn : joinerLines
   for (const [id, line] of newLines(wanted, currentState)) {
@@ -48,6 +55,11 @@ export function refusedRequest(
       refusedJoiner(id, line, currentState)
     if (entryRefusal !== undefined) return entryRefusal
   }
+  return undefined
+}
+
+function refusedMovedEntries(wanted: DesiredChange, currentState: CurrentState, accept: Accepted): Refusal | undefined {
+  const { membership } = currentState
   for (const [id, line] of movedEntries(wanted, currentState)) {
     const hasPort = accept.has('no-client-part') || membership.lines.get(id)?.client === null
     const entryRefusal = refusedEntry(id, line, hasPort)
@@ -90,7 +102,8 @@ function refusedId(
       `the id ${id} was used before: a backup or a disk of that server could vote under it. Choose a new id, or pass --accept reused-id`,
     )
   }
-  return id < 1 || id > 255 ? refuse('id', `invalid server id ${id}: expected 1 to 255`) : undefined
+  if (id < 1 || id > MAX_SERVER_ID) return refuse('id', `invalid server id ${id}: expected 1 to ${MAX_SERVER_ID}`)
+  return undefined
 }
 
 function refusedJoiner(id: number, line: ServerLine, { seen, membership }: CurrentState): Refusal | undefined {
@@ -148,6 +161,11 @@ function refusedAddress(before: ParsedMembership, { lines }: ParsedMembership): 
 const portsOf = ({ host, quorumPort, electionPort }: ServerLine['addresses'][number]): readonly string[] =>
   [quorumPort, electionPort].map((port) => `${normalizeHost(host)}:${port}`)
 
+function quorumAddresses({ lines }: ParsedMembership, id: number): string | undefined {
+  const addresses = lines.get(id)?.addresses.map((address) => portsOf(address)[0])
+  return addresses?.sort().join()
+}
+
 /** Checks each membership on the path. */
 export function refusedPath(path: Path, currentState: CurrentState, accept: Accepted): Refusal | undefined {
   const { membership } = currentState
@@ -156,12 +174,12 @@ export function refusedPath(path: Path, currentState: CurrentState, accept: Acce
     const previous = path[i - 1] ?? membership
     const refused = refusedAddress(previous, step) ?? refusedHandover(previous, step, currentState)
     if (refused !== undefined) return refused
-    const voters = votersOf(step).length
-    const last = i === path.length - 1
-    if (voters !== 2 || before === 2 || (last && before < 2) || accept.has('two-voters') || isHierarchical(step)) {
-      continue
-    }
-    const where = last ? 'there would be two voters' : 'an intermediate step would have two voters'
+
+    const isLast = i === path.length - 1
+    const reachesTwoVoters = votersOf(step).length === 2 && before !== 2 && !isHierarchical(step)
+    const growsToTwo = isLast && before < 2
+    if (!reachesTwoVoters || growsToTwo || accept.has('two-voters')) continue
+    const where = isLast ? 'there would be two voters' : 'an intermediate step would have two voters'
     return refuse(
       'two-voters',
       `${where}: the loss of either stops the ensemble. To allow that, pass --accept two-voters`,
@@ -181,13 +199,8 @@ export function refusedPath(path: Path, currentState: CurrentState, accept: Acce
 function refusedHandover(before: ParsedMembership, after: ParsedMembership, state: CurrentState): Refusal | undefined {
   const leader = leaderOf(state)
   if (leader === undefined) return undefined
-  const [from, to] = [before, after].map(({ lines }) =>
-    lines
-      .get(leader)
-      ?.addresses.map((one) => portsOf(one)[0])
-      .sort()
-      .join(),
-  )
+  const from = quorumAddresses(before, leader)
+  const to = quorumAddresses(after, leader)
   if (from === undefined || to === undefined || from === to) return undefined
   const universe = universeOf([after])
   if (!quorumSystem(after, universe).isQuorum(membersOf(universe, [leader]))) return undefined
@@ -202,20 +215,20 @@ function refusedHandover(before: ParsedMembership, after: ParsedMembership, stat
   return refuse('no-successor', `${why}. Move it during an outage instead: ${steps.join(' ')}`)
 }
 
+/** Describes a change to the leader's entry that makes it hand over. A new client address does not. */
+function handoverCause(leader: number, before: ParsedMembership, after: ParsedMembership): string | undefined {
+  const old = before.lines.get(leader)
+  const line = after.lines.get(leader)
+  if (line === undefined) return 'removed'
+  if (after.servers.get(leader) === 'observer') return 'demoted to observer'
+  return isMoved(old && { ...old, client: null }, { ...line, client: null }) ? 'moved' : undefined
+}
+
 function refusedLeader(path: Path, currentState: CurrentState): Refusal | undefined {
   const leader = leaderOf(currentState)
   const last = path.at(-1)
   if (leader === undefined || last === undefined) return undefined
-  const old = currentState.membership.lines.get(leader)
-  const line = last.lines.get(leader)
-  const what =
-    line === undefined
-      ? 'removed'
-      : last.servers.get(leader) === 'observer'
-        ? 'demoted to observer'
-        : isMoved(old && { ...old, client: null }, { ...line, client: null })
-          ? 'moved'
-          : undefined
+  const what = handoverCause(leader, currentState.membership, last)
   if (what === undefined) return undefined
   const why = `server ${leader} is the leader and would be ${what}: the leadership handover disconnects its clients and this request`
   return refuse(

@@ -26,9 +26,19 @@ const RETRY_MS = 200
 
 /** Errors after which the request may or may not have been applied. */
 const UNCERTAIN = [
-  ...['server.connection-loss', 'server.timeout', 'server.operation-timeout', 'server.session-expired'],
-  ...['server.session-moved', 'server.request-timeout', 'server.refused', 'server.closing', 'server.not-read-only'],
-  ...['server.unknown-session', 'server.throttled', 'server.invalid-state', 'server.outcome-unknown'],
+  'server.connection-loss',
+  'server.timeout',
+  'server.operation-timeout',
+  'server.session-expired',
+  'server.session-moved',
+  'server.request-timeout',
+  'server.refused',
+  'server.closing',
+  'server.not-read-only',
+  'server.unknown-session',
+  'server.throttled',
+  'server.invalid-state',
+  'server.outcome-unknown',
 ] as const
 
 export interface RequestContext {
@@ -46,7 +56,6 @@ export interface RequestContext {
  */
 export async function request(step: ReconfigStep, version: bigint, context: RequestContext): Promise<CommittedConfig> {
   const { sessions, flags, signal } = context
-  const { joining, leaving, members } = step
   const until = clock.now() + HANDOVER_MS
   const readBack = async (): Promise<CommittedConfig | null> => {
     signal.throwIfAborted()
@@ -56,27 +65,43 @@ export async function request(step: ReconfigStep, version: bigint, context: Requ
   let mayBeApplied = false
   for (;;) {
     signal.throwIfAborted()
-    try {
-      await sessions.withAuthorizedMember(
-        (session) => session.reconfig({ joining, leaving, members, version }),
-        RESPONSE_TIMEOUT_MS,
-      )
-      mayBeApplied = true
-    } catch (error) {
-      const pending = isCode(error, 'server.reconfig-in-progress')
-      const lost = isCode(error, ...UNCERTAIN)
-      if (!pending && !lost && !isCode(error, 'server.bad-version')) throw explainRejection(error, flags)
-      signal.throwIfAborted()
-      mayBeApplied ||= lost
-    }
+    const outcome = await send(step, version, context)
+    mayBeApplied ||= outcome !== 'not-applied'
+
     const now = await pollUntil(until, signal, readBack, (committed) => committed !== null)
     if (now !== null && sameMembership(now.membership, step.to)) return now
     if (now !== null && now.version !== version) {
       throw mayBeApplied ? concurrentChangeError(now, flags) : versionChangedError(now, version)
     }
-    if (clock.now() > until) throw now === null ? await unreadableConfigError(context) : undecidedError(version, flags)
+    if (clock.now() > until) throw await timeoutError(now, context)
     await clock.sleep(RETRY_MS, signal)
   }
+}
+
+/** Throws `refused.*` for a rejection that neither a retry nor the committed configuration can resolve. */
+async function send(
+  { joining, leaving, members }: ReconfigStep,
+  version: bigint,
+  { sessions, flags, signal }: RequestContext,
+): Promise<'applied' | 'not-applied' | 'unknown'> {
+  try {
+    await sessions.withAuthorizedMember(
+      (session) => session.reconfig({ joining, leaving, members, version }),
+      RESPONSE_TIMEOUT_MS,
+    )
+    return 'applied'
+  } catch (error) {
+    const isConflict = isCode(error, 'server.reconfig-in-progress', 'server.bad-version')
+    const isUncertain = isCode(error, ...UNCERTAIN)
+    if (!isConflict && !isUncertain) throw explainRejection(error, flags)
+    signal.throwIfAborted()
+    return isUncertain ? 'unknown' : 'not-applied'
+  }
+}
+
+/** `committed` is the configuration that was last read back, or null if it could not be read. */
+async function timeoutError(committed: CommittedConfig | null, context: RequestContext): Promise<ZkopsError> {
+  return committed === null ? unreadableConfigError(context) : undecidedError(committed.version, context.flags)
 }
 
 export function versionChangedError({ version, membership }: CommittedConfig, planned: bigint): ZkopsError {
@@ -98,14 +123,15 @@ async function unreadableConfigError({ observe, flags }: RequestContext): Promis
   const observed = await observe()
   const cutOff = isCutOff(observed)
   const what = cutOff ? CUT_OFF : 'the outcome is unknown: no member accepts a session'
-  const advice = cutOff
-    ? CUT_OFF_HINT
-    : observed.members.every(({ answer }) => answer !== null)
-      ? `Check the members (zkops ensemble status${flags}) and the network (zkops health network${flags}).`
-      : noQuorumHint(observed)
+  const advice = cutOff ? CUT_OFF_HINT : noSessionAdvice(observed, flags)
   return new ZkopsError('stopped.undecided', `the request may have been committed, but ${what}`, {
     hint: `${advice} Then run "zkops reconfig resume${flags}".`,
   })
+}
+
+function noSessionAdvice(observed: Pick<ObservedEnsemble, 'members' | 'membership'>, flags: string): string {
+  if (observed.members.some(({ answer }) => answer === null)) return noQuorumHint(observed)
+  return `Check the members (zkops ensemble status${flags}) and the network (zkops health network${flags}).`
 }
 
 function undecidedError(version: bigint, flags: string): ZkopsError {

@@ -8,6 +8,7 @@ import type { Role } from '../../quorum/quorum.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { parseServerId } from '../../support/id64.ts'
 import { linesOf } from './current-state.ts'
+import { MAX_SERVER_ID } from './refusals.ts'
 import type { DesiredChange } from './wanted.ts'
 
 /** `servers`, `by` and `joiners` take `4`, `server.4` or a complete entry. */
@@ -77,7 +78,7 @@ const normalizeEntry = (argument: string): string => argument.trim().replace(/\s
 
 /** An argument may hold several comma-separated values, as in a reconfig request. */
 const splitValues = (rawValues: readonly string[]): readonly string[] =>
-  rawValues.flatMap((one) => one.split(',').map(normalizeEntry)).filter((one) => one !== '')
+  rawValues.flatMap((value) => value.split(',').map(normalizeEntry)).filter((value) => value !== '')
 
 function entriesToAdd(
   request: Extract<Request, { kind: 'add' }>,
@@ -123,7 +124,8 @@ function entryOf(entry: string, membership: ParsedMembership, target: InventoryS
 function withClient(entry: string, { lines }: ParsedMembership): string {
   const [id, line] = [...linesOf([entry])][0]!
   const { client = null, secureClient = null } = lines.get(id) ?? {}
-  if (line.client || line.secureClient || !(client || secureClient)) return entry
+  if (line.client || line.secureClient) return entry
+  if (client === null && secureClient === null) return entry
   return `server.${id}=${canonicalServer({ ...line, client, secureClient })}`
 }
 
@@ -132,8 +134,8 @@ const ID_OF_ENTRY = /^(?:server\.)?(\d+)=/
 /** Throws `usage` for an invalid number of voters. */
 export function parseVoterCount(text: string): number {
   const voters = /^\d{1,3}$/.test(text) ? Number(text) : 0
-  if (voters >= 1 && voters <= 255) return voters
-  throw new ZkopsError('usage', `invalid number of voters "${text}": expected 1 to 255`)
+  if (voters >= 1 && voters <= MAX_SERVER_ID) return voters
+  throw new ZkopsError('usage', `invalid number of voters "${text}": expected 1 to ${MAX_SERVER_ID}`)
 }
 
 /** A member's id resolves to its current entry, so that it is reported as an existing member. */
@@ -173,7 +175,7 @@ function joinersOf(
   membership: ParsedMembership,
   target: InventoryServers,
 ): readonly string[] {
-  if (rawValues.length > 0) return rawValues.map((one) => lineOf(one, membership, target))
+  if (rawValues.length > 0) return rawValues.map((value) => lineOf(value, membership, target))
   return target.servers
     .filter(({ id, role }) => role === 'participant' && !membership.servers.has(id))
     .map((server) => `server.${server.id}=${serverLineOf(server, membership.lines.values())}`)

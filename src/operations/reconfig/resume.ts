@@ -70,6 +70,7 @@ export async function planResume(
   if (journal === undefined) {
     return unsavableReconfig(idleChange(emptyPlan(KIND, { ensemble, version }, NOTHING_TO_UNDO), findings))
   }
+
   const { undo } = journal.plan
   const origin = { ensemble, journal: journal.id, version }
   const refusedResume = (refused: Refusal) =>
@@ -77,11 +78,12 @@ export async function planResume(
   const running = runningRefusal(journal)
   if (running !== null) return refusedResume(running)
   const memberships = journal.plan.base.memberships.map(parseMembership)
-  const done = memberships.findLastIndex((one) => sameMembership(one, committed.membership))
+  const done = memberships.findLastIndex((membership) => sameMembership(membership, committed.membership))
   if (done < 0) {
     const why = `version ${hex64(committed.version)} matches no membership in ${journal.id}: another client changed the membership. Run "zkops reconfig abort${seen.target.flags}" and plan again`
     return refusedResume(refusal('moved', why))
   }
+
   const { accept: saved, stop = false, install: earlier } = journal.data
   const accept = [...new Set([...options.accept, ...saved])]
   const remaining = memberships.slice(Math.min(done + 1, memberships.length - 1))
@@ -90,6 +92,7 @@ export async function planResume(
   const joining = await joiningOf(seen, wanted, { ...options, accept, install }, context.signal, earlier)
   const leaving = withSuccessors(await leavingOf(memberships, seen, context.signal), joining)
   const stops = stop ? await stopsOf(leaving, seen, context.signal) : []
+
   const resumed = { journal, done }
   const base = { committed, seen, accept, leaving, stops, resumed, signal: context.signal }
   if (done === memberships.length - 1) {

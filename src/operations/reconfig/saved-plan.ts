@@ -77,13 +77,13 @@ function changesIn(before: ReconfigBase, after: ReconfigBase): readonly string[]
   const text = (base: ReconfigBase, key: string) => plainText(base[key])
   const differ = (key: string) => text(before, key) !== text(after, key)
   const ids = (base: ReconfigBase, key: 'down' | 'behind') => base[key].join(', ') || 'none'
-  return [
-    ...(differ('version') ? [`the version was ${plain(before.version)} and is now ${plain(after.version)}`] : []),
-    ...(differ('memberships') ? [membershipDiffText(before.memberships[0]!, after.memberships[0]!)] : []),
-    ...(['down', 'behind'] as const)
-      .filter(differ)
-      .map((key) => `${key}: was ${ids(before, key)}, now ${ids(after, key)}`),
-  ]
+  const changes: string[] = []
+  if (differ('version')) changes.push(`the version was ${plain(before.version)} and is now ${plain(after.version)}`)
+  if (differ('memberships')) changes.push(membershipDiffText(before.memberships[0]!, after.memberships[0]!))
+  for (const key of ['down', 'behind'] as const) {
+    if (differ(key)) changes.push(`${key}: was ${ids(before, key)}, now ${ids(after, key)}`)
+  }
+  return changes
 }
 
 const plain = (version: unknown): string => JSON.parse(plainText(version))

@@ -53,21 +53,9 @@ export async function sessionsFor(target: Target, prompt: SecretPrompt, signal: 
     credentials,
     addresses,
     with: (work, timeoutMs = target.timeoutMs) => open(usable.join(','), timeoutMs, work),
-    withAuthorizedMember: async (work, timeoutMs = target.timeoutMs) => {
-      const all = [usable.join(','), ...(!hasLogin || usable.length === 1 ? [] : usable)]
-      let denied: unknown
-      for (const connect of all) {
-        try {
-          return await open(connect, timeoutMs, work)
-        } catch (error) {
-          // A member that refused the connection did not receive the request either.
-          if (!isCode(error, 'server.no-auth') && !(denied !== undefined && isCode(error, 'server.refused'))) {
-            throw error
-          }
-          denied ??= error
-        }
-      }
-      throw denied
+    withAuthorizedMember: (work, timeoutMs = target.timeoutMs) => {
+      const fallbacks = hasLogin && usable.length > 1 ? usable : []
+      return firstAuthorized([usable.join(','), ...fallbacks], (connect) => open(connect, timeoutMs, work))
     },
     at: async ({ address }, work) => {
       const connect = clientAddress(address, tls !== null)
@@ -82,6 +70,22 @@ export async function sessionsFor(target: Target, prompt: SecretPrompt, signal: 
     },
   })
   return sessionsAt(target.connect.map(hostPort))
+}
+
+/** Tries each connect string in turn while access is denied. Throws the first denial if none succeeds. */
+async function firstAuthorized<T>(connects: readonly string[], attempt: (connect: string) => Promise<T>): Promise<T> {
+  let denied: unknown
+  for (const connect of connects) {
+    try {
+      return await attempt(connect)
+    } catch (error) {
+      // A member that refused the connection did not receive the request either.
+      const isFallbackDown = denied !== undefined && isCode(error, 'server.refused')
+      if (!isCode(error, 'server.no-auth') && !isFallbackDown) throw error
+      denied ??= error
+    }
+  }
+  throw denied
 }
 
 const IMPOSSIBLE_VERSION = 2 ** 31 - 2

@@ -75,6 +75,7 @@ export async function showReconfig(options: LiveOptions, signal: AbortSignal): P
   // Members report no membership during an election. If the election has ended, a second poll discovers the others.
   const needsSecondPoll = first.overview.membership === null && first.newest !== null
   const { name, overview, findings, configs, newest } = needsSecondPoll ? await poll() : first
+
   const version = newest?.version ?? null
   const byMember = configs.map(({ id, membership }) => ({
     id,
@@ -92,11 +93,11 @@ export async function showReconfig(options: LiveOptions, signal: AbortSignal): P
     quorumSystem: newest !== null && newest.groups.size > 0 ? 'hierarchical' : 'majority',
     servers: newest === null ? [] : serversOf(newest, overview.members),
     byMember,
-    pending: proposals.length === 0 ? null : proposals.map((one) => one.version).reduce(maxOf),
+    pending: proposals.length === 0 ? null : proposals.map((proposal) => proposal.version).reduce(maxOf),
     findings: [
       ...(version === null
         ? [noDynamicConfigFinding(overview)]
-        : configs.flatMap((one) => memberFindings(one, newest!))),
+        : configs.flatMap((config) => memberFindings(config, newest!))),
       ...unqueried.map((id) => notSeenFinding(String(id), 'no queried server has that id')),
       ...proposals.map((proposal) => pendingFinding(proposal, version)),
       ...findings,
@@ -115,6 +116,8 @@ function commonOf(configs: readonly MemberConfig[]): Membership | null {
   return listGroups(peers)[0]?.list ?? newest
 }
 
+const shownState = (member: ObservedMember): MemberState => (isUnreached(member) ? 'unknown' : stateOf(member))
+
 function serversOf(membership: Membership, members: readonly ObservedMember[]): readonly ServerRow[] {
   const groups = new Map(
     [...membership.groups].flatMap(([group, ids]) => ids.map((id) => [id, Number(group)] as const)),
@@ -123,7 +126,7 @@ function serversOf(membership: Membership, members: readonly ObservedMember[]): 
   return [...membership.servers.values()]
     .map((server): ServerRow => {
       const id = Number(server.id)
-      const member = members.find((one) => idOf(one) === id)
+      const member = members.find((observed) => idOf(observed) === id)
       const { host = '', quorumPort = 0, electionPort = null } = server.addresses[0] ?? {}
       return {
         id,
@@ -136,7 +139,7 @@ function serversOf(membership: Membership, members: readonly ObservedMember[]): 
         clientPort: server.client?.port ?? null,
         weight: hierarchical ? Number(membership.weights.get(server.id) ?? 1n) : null,
         group: groups.get(server.id) ?? null,
-        state: member === undefined ? 'down' : isUnreached(member) ? 'unknown' : stateOf(member),
+        state: member === undefined ? 'down' : shownState(member),
         synced: member !== undefined && isSynced(member),
       }
     })
@@ -184,7 +187,7 @@ const versionText = ({ version }: Membership): string => (version === null ? 'un
 /** The absence of a dynamic configuration can be confirmed only by a member that is serving. */
 function noDynamicConfigFinding(overview: Overview): Finding {
   const { members } = overview
-  const states = members.map((member) => `${memberKey(member)}: ${isUnreached(member) ? 'unknown' : stateOf(member)}`)
+  const states = members.map((member) => `${memberKey(member)}: ${shownState(member)}`)
   const finding = (message: string, remedy?: string): Finding =>
     reconfigFinding('reconfig.not-kept', 'error', message, { evidence: { states }, remedy })
   if (isCutOff(overview)) return finding(CUT_OFF, noQuorumHint(overview))

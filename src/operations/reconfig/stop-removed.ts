@@ -38,7 +38,9 @@ export function withSuccessors(
 ): readonly ObservedMember[] {
   const hostOf = (id: number | null) => joining?.seen.target.servers.find((server) => server.id === id)?.host
   const hosts = joining?.pending.map(hostOf) ?? []
-  return leaving.map((one) => (hosts.includes(hostOf(one.address.id)) ? { ...one, hasSuccessor: true } : one))
+  return leaving.map((member) =>
+    hosts.includes(hostOf(member.address.id)) ? { ...member, hasSuccessor: true } : member,
+  )
 }
 
 /**
@@ -107,8 +109,9 @@ export async function stopRemoved(
         throw new ZkopsError('stopped.command', error.message, { hint: error.hint, cause: error })
       })
     }
-    const after = async () =>
-      void checks.push(action.verb === 'stop' ? await verifyStopped(member, supervisor, context) : disabled(id))
+    const after = async (): Promise<void> => {
+      checks.push(action.verb === 'stop' ? await verifyStopped(member, supervisor, context) : disabled(id))
+    }
     return {
       // The membership is final, and the lock's session may be connected to the server that is being stopped.
       unlocked: true,
@@ -120,6 +123,7 @@ export async function stopRemoved(
       },
     }
   })
+
   const halt = await run.steps(steps)
   if (halt === null) return { open: 0, verified: checks }
   const { code, message, hint } = halt.error

@@ -60,14 +60,14 @@ export async function verifyReconfig(committed: CommittedConfig, context: Verify
     requireContact(observed, committed.version, context)
   }
   // A server reports the new version shortly before it has rewritten its files.
-  const post6 = () => storedCheck(settled.overview.members, committed, context.target, context.signal)
+  const checkStored = () => storedCheck(settled.overview.members, committed, context.target, context.signal)
   const checks = [
-    post1(settled, committed, context),
+    sameConfigCheck(settled, committed, context),
     write,
-    ...post3(settled, committed, context),
-    post4(settled, committed),
-    post5(settled),
-    await pollUntil(clock.now() + STORE_MS, context.signal, post6, ({ ok }) => ok !== false),
+    ...quorumChecks(settled, committed, context),
+    votesCheck(settled, committed),
+    epochCheck(settled),
+    await pollUntil(clock.now() + STORE_MS, context.signal, checkStored, ({ ok }) => ok !== false),
   ]
   return [
     ...checks,
@@ -100,19 +100,25 @@ async function settle(committed: CommittedConfig, context: VerifyContext): Promi
     return { overview, configs }
   }
   return pollUntil(clock.now() + SETTLE_MS, signal, poll, (settled) => {
-    const open = [post1(settled, committed, context), ...post3(settled, committed, context), post4(settled, committed)]
+    const open = [
+      sameConfigCheck(settled, committed, context),
+      ...quorumChecks(settled, committed, context),
+      votesCheck(settled, committed),
+    ]
     // A member whose role has changed reports no configuration until it has rejoined.
-    const rejoining = settled.overview.members.some((one) => stateOf(one) === 'looking' && !down.has(idOf(one)!))
+    const rejoining = settled.overview.members.some(
+      (member) => stateOf(member) === 'looking' && !down.has(idOf(member)!),
+    )
     return !rejoining && open.every(({ ok }) => ok !== false)
   })
 }
 
 const names = (ids: readonly number[]): string => ids.map((id) => `server ${id}`).join(', ')
 
-function post1({ configs }: Settled, committed: CommittedConfig, { down }: VerifyContext): Check {
+function sameConfigCheck({ configs }: Settled, committed: CommittedConfig, { down }: VerifyContext): Check {
   const check = 'POST1 the same configuration on each member'
   const version = hex64(committed.version)
-  const missing = [...committed.membership.servers.keys()].filter((id) => !configs.some((one) => one.id === id))
+  const missing = [...committed.membership.servers.keys()].filter((id) => !configs.some((config) => config.id === id))
   const wrong = configs.filter(
     ({ membership }) => membership?.version != null && membership.version < committed.version,
   )
@@ -120,9 +126,11 @@ function post1({ configs }: Settled, committed: CommittedConfig, { down }: Verif
     return { check, ok: false, detail: `version ${version} is missing on ${names(wrong.map(({ id }) => id))}` }
   }
   const unseen = [...missing, ...configs.filter(({ membership }) => membership?.version == null).map(({ id }) => id)]
-  const bad = unseen.filter((id) => !down.has(id) && !configs.some((one) => one.id === id && one.member.answer))
-  if (bad.length > 0) {
-    return { check, ok: false, detail: `${names(bad)} ${bad.length === 1 ? 'does' : 'do'} not answer` }
+  const silent = unseen.filter(
+    (id) => !down.has(id) && !configs.some((config) => config.id === id && config.member.answer),
+  )
+  if (silent.length > 0) {
+    return { check, ok: false, detail: `${names(silent)} ${silent.length === 1 ? 'does' : 'do'} not answer` }
   }
   const count = configs.length - unseen.length
   const detail = `version ${version} on ${count} of ${committed.membership.servers.size} members`
@@ -159,15 +167,17 @@ async function quorumWrite({ overview }: Settled, { sessions }: VerifyContext): 
   }
 }
 
-function post3({ overview }: Settled, committed: CommittedConfig, { down }: VerifyContext): readonly Check[] {
-  const voters = votersOf(committed.membership)
+function leaderCheck(overview: Overview): Check {
+  const check = 'POST3 one leader'
   const leaders = overview.members.filter((member) => stateOf(member) === 'leading')
-  const hidden = overview.members.some((member) => stateOf(member) === 'serving')
-  const one: Check = {
-    check: 'POST3 one leader',
-    ok: leaders.length === 1 ? true : hidden ? null : false,
-    detail: leaders.length === 0 ? 'no leader was found' : leaders.map((member) => `server ${idOf(member)}`).join(', '),
-  }
+  const detail = leaders.map((member) => `server ${idOf(member)}`).join(', ') || 'no leader was found'
+  if (leaders.length === 1) return { check, ok: true, detail }
+  const hasUnknownRoles = overview.members.some((member) => stateOf(member) === 'serving')
+  return { check, ok: hasUnknownRoles ? null : false, detail }
+}
+
+function quorumChecks({ overview }: Settled, committed: CommittedConfig, { down }: VerifyContext): readonly Check[] {
+  const voters = votersOf(committed.membership)
   const synced = voters.filter((id) => {
     const member = overview.members.find((seen) => idOf(seen) === id)
     return member !== undefined && (isSynced(member) || stateOf(member) === 'serving')
@@ -177,11 +187,11 @@ function post3({ overview }: Settled, committed: CommittedConfig, { down }: Veri
   const reportedSize = metrics?.get('quorum_size')
   const isSizeMismatch = behind.length === 0 && reportedSize !== undefined && reportedSize !== voters.length
   const detail = `${synced.length} of ${voters.length} voters${reportedSize === undefined ? '' : `, the leader reports ${reportedSize} voters`}`
-  return [one, { check: 'POST3 voters in sync', ok: behind.length === 0 && !isSizeMismatch, detail }]
+  return [leaderCheck(overview), { check: 'POST3 voters in sync', ok: behind.length === 0 && !isSizeMismatch, detail }]
 }
 
 /** Only the AdminServer reports this. A member whose host is spelled in two ways reports that it is not a voter. */
-function post4({ overview }: Settled, { membership }: CommittedConfig): Check {
+function votesCheck({ overview }: Settled, { membership }: CommittedConfig): Check {
   const check = 'POST4 votes as planned'
   const reporting = overview.members.filter(({ answer }) => answer?.voting != null)
   const wrong = reporting.filter(
@@ -196,7 +206,7 @@ function post4({ overview }: Settled, { membership }: CommittedConfig): Check {
   return { check, ok: true, detail: `confirmed by ${reporting.length} of ${membership.servers.size} members${rest}` }
 }
 
-function post5({ overview }: Settled): Check {
+function epochCheck({ overview }: Settled): Check {
   const check = 'POST5 one epoch'
   const zxids = overview.members.flatMap(({ answer }) => answer?.zxid ?? [])
   if (zxids.length === 0) return { check, ok: null, detail: 'no member reports its zxid' }
@@ -217,13 +227,16 @@ function staleEntries({ target: { source, servers }, removed, stopping, updatesI
 
 export const safeToStop = (id: number): string => `safe to stop server ${id}`
 
+/** The first checks (POST1, POST2 and both of POST3) must pass. For the others, it is enough that they do not fail. */
+const REQUIRED_CHECK_COUNT = 4
+
 /** A removed server is safe to stop only if the checks show that the ensemble works without it. */
 function removedChecks(checks: readonly Check[], { removed, stopping }: VerifyContext): readonly Check[] {
-  const unverified = checks.filter(({ ok }, i) => (i < 4 ? ok !== true : ok === false))
+  const unverified = checks.filter(({ ok }, i) => (i < REQUIRED_CHECK_COUNT ? ok !== true : ok === false))
   return removed.map((member) => {
     const check = safeToStop(idOf(member)!)
     if (unverified.length > 0) {
-      return { check, ok: null, detail: `not verified: ${unverified.map((one) => one.check).join(', ')}` }
+      return { check, ok: null, detail: `not verified: ${unverified.map((result) => result.check).join(', ')}` }
     }
     if (isReplaced(member)) {
       return { check, ok: null, detail: 'another server runs at its address: there is nothing to stop' }

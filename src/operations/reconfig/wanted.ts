@@ -48,7 +48,7 @@ export function pathsOf(wanted: DesiredChange, currentState: CurrentState): read
     case 'replace':
     case 'remove':
     case 'address': {
-      const leaving = wanted.kind === 'remove' ? wanted.ids : wanted.kind === 'replace' ? [wanted.id] : []
+      const leaving = leavingOf(wanted)
       const staying = [...membership.lines].filter(([id]) => !leaving.includes(id))
       return [[withEntries(membership, new Map([...staying, ...linesOf(joiningOf(wanted))]))]]
     }
@@ -61,6 +61,11 @@ export function pathsOf(wanted: DesiredChange, currentState: CurrentState): read
     case 'resume':
       return [wanted.memberships.map(parseMembership)]
   }
+}
+
+function leavingOf(wanted: DesiredChange): readonly number[] {
+  if (wanted.kind === 'remove') return wanted.ids
+  return wanted.kind === 'replace' ? [wanted.id] : []
 }
 
 function joiningOf(wanted: DesiredChange): readonly string[] {

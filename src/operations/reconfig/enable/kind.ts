@@ -148,18 +148,14 @@ async function verifyEnabled(env: RollEnv, sessions: Sessions): Promise<readonly
   )
   const files = await Promise.all(members.map(async (member) => keysOf(await readConfig(member, env))))
   const access = 'write access to /zookeeper/config'
-  return [
-    {
-      check: 'reconfigEnabled',
-      ok: enabled,
-      detail:
-        enabled === null
-          ? 'no session with the leader'
-          : `the leader ${enabled ? 'accepts' : 'rejects'} reconfig requests`,
-    },
-    sessions.credentials === null && sessions.access.sasl === null && writable.includes(false)
+  const lacksLogin = sessions.credentials === null && sessions.access.sasl === null
+  const accessCheck =
+    lacksLogin && writable.includes(false)
       ? { check: access, ok: null, detail: 'no password was given' }
-      : checkAllMembers(access, members, writable, 'the login was rejected'),
+      : checkAllMembers(access, members, writable, 'the login was rejected')
+  return [
+    enabledCheck(enabled),
+    accessCheck,
     checkAllMembers(
       'membership stored in a dynamic file',
       members,
@@ -168,6 +164,12 @@ async function verifyEnabled(env: RollEnv, sessions: Sessions): Promise<readonly
     ),
     { check: 'standaloneEnabled', ok: null, detail: `false in zoo.cfg; ${SETUP_GAPS.unreported}` },
   ]
+}
+
+function enabledCheck(ok: boolean | null): Check {
+  const check = 'reconfigEnabled'
+  if (ok === null) return { check, ok, detail: 'no session with the leader' }
+  return { check, ok, detail: `the leader ${ok ? 'accepts' : 'rejects'} reconfig requests` }
 }
 
 function checkAllMembers(

@@ -56,6 +56,7 @@ export async function prepareEnable(
   }
   const unsupported = releaseRefusal(view)
   if (unsupported !== null) return unchanged(found, unsupported)
+
   const sessions = await sessionsFor(target, withConfirmation(prompt), context.signal)
   const unchecked: Finding[] = []
   let created: NewSuperuser | undefined
@@ -74,6 +75,7 @@ export async function prepareEnable(
     if (restarts.length === 0) return unchanged(found, refused, unchecked)
     return { ...unchanged(found, NO_EXECUTOR, restartWarnings(restarts, view)), manual: manualSteps(restarts, target) }
   }
+
   if (!(await hasFiles(target, view, options.exec, context.signal))) {
     // Manual restarts are safe only on a healthy ensemble whose members are all known.
     const unhealthy = refusalOf(view, [], true)
@@ -91,7 +93,10 @@ export async function prepareEnable(
       return { kind: KIND, phases: [] }
     }
     const verifying = created === undefined ? sessions : await sessionsAs(created, target, context.signal)
-    return enableKind(planned.restarts, env, { sessions: verifying, show: (diffs) => (files = diffs) })
+    const show = (diffs: readonly ConfigDiff[]): void => {
+      files = diffs
+    }
+    return enableKind(planned.restarts, env, { sessions: verifying, show })
   })
   if (withoutRoll !== undefined && change.refused === null) return withoutRoll
   return { change: withRecordedLogin(change, target, created), files, manual: [] }
@@ -137,7 +142,7 @@ async function hasFiles(
   signal: AbortSignal,
 ): Promise<boolean> {
   const configs = members.map(async ({ id }) => {
-    const server = target.servers.find((one) => one.id === id)
+    const server = target.servers.find((listed) => listed.id === id)
     return server && configPathOf(server, signal)
   })
   if ((await Promise.all(configs)).every(Boolean)) return members.length > 0
@@ -192,13 +197,15 @@ function manualSteps(restarts: readonly Restart[], { servers, flags }: Target): 
     const unchecked = edits.has(SUPER_DIGEST_KEY) && (file === null || !propertiesSeen)
     const caution = unchecked ? ' (omit superDigest if the file or a JVM flag already sets one)' : ''
     const myid = `Write ${id} to the file myid in ${file?.get('dataDir') ?? 'the dataDir'} of ${name}.`
-    return [
-      ...(state === 'standalone' ? [step(id, myid)] : []),
-      ...(lines.length === 0
-        ? []
-        : [step(id, `On ${name} (${address.host}), set these lines in ${config}${caution}:`, lines)]),
-      step(id, `Restart ${name}${state === 'leading' ? ', the leader,' : ''} and wait until srvr reports a Mode.`),
-    ]
+    const leaderNote = state === 'leading' ? ', the leader,' : ''
+
+    const memberSteps: ManualStep[] = []
+    if (state === 'standalone') memberSteps.push(step(id, myid))
+    if (lines.length > 0) {
+      memberSteps.push(step(id, `On ${name} (${address.host}), set these lines in ${config}${caution}:`, lines))
+    }
+    memberSteps.push(step(id, `Restart ${name}${leaderNote} and wait until srvr reports a Mode.`))
+    return memberSteps
   })
   return [
     step(null, 'Check that each server can write to the directory of its zoo.cfg, where it will store the membership.'),

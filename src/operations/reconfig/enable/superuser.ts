@@ -84,11 +84,11 @@ export function withRecordedLogin(roll: Change, target: Target, created: NewSupe
   const source = exists ? `the password in ${file}` : `a new password in the private file ${file}`
   const notes = [
     `sets up the superuser "${user}" with ${source}; keep it out of version control`,
-    ...(recorded.length > 0
-      ? recorded.map(recordNote)
-      : [`no zkops.yaml records the login, so later changes need${loginFlags(target)}`]),
+    ...recorded.map(recordNote),
   ]
-  return withFiles(roll, [...(exists ? [] : [draftOf(file, `${password}\n`, PRIVATE_MODE)!]), ...recorded], notes)
+  if (recorded.length === 0) notes.push(`no zkops.yaml records the login, so later changes need${loginFlags(target)}`)
+  const passwordDrafts = exists ? [] : [draftOf(file, `${password}\n`, PRIVATE_MODE)!]
+  return withFiles(roll, [...passwordDrafts, ...recorded], notes)
 }
 
 /** A login without a password file is not recorded, because every later command would ask for the password. */
@@ -97,8 +97,9 @@ function withGivenLogin(roll: Change, target: Target): Change {
   if (auth?.scheme !== 'digest' || auth.password.kind !== 'file') return roll
   const { file } = auth.password
   const isLasting = statOf(file)?.isFile() === true && !/^\/(dev|proc)\//.test(file)
-  const drafts = (isLasting && attemptUnless(ZkopsError, () => inventoryDrafts(target, auth.user, file))) || []
-  return drafts.length === 0 || writeOf(drafts).refused !== null
-    ? roll
-    : withFiles(roll, drafts, drafts.map(recordNote))
+  if (!isLasting) return roll
+
+  const drafts = attemptUnless(ZkopsError, () => inventoryDrafts(target, auth.user, file)) ?? []
+  if (drafts.length === 0 || writeOf(drafts).refused !== null) return roll
+  return withFiles(roll, drafts, drafts.map(recordNote))
 }
