@@ -135,7 +135,7 @@ function checkSameEpoch(memberDirectories: readonly MemberDirectory[]): Check {
   const check = 'raised epoch'
   const [{ acceptedEpoch, currentEpoch }] = memberDirectories as [MemberDirectory]
   const same = memberDirectories.every(
-    (one) => one.acceptedEpoch === acceptedEpoch && one.currentEpoch === currentEpoch,
+    (member) => member.acceptedEpoch === acceptedEpoch && member.currentEpoch === currentEpoch,
   )
   const raised = acceptedEpoch !== null && currentEpoch !== null && acceptedEpoch > currentEpoch
   const detail = `acceptedEpoch ${acceptedEpoch}, currentEpoch ${currentEpoch}`

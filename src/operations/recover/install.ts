@@ -5,26 +5,10 @@
 
 import { join } from 'node:path'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
-import { UNDO_DIRECTORY } from '../../change/files/undo-bundle.ts'
-import {
-  type InventoryUpdate,
-  inventoryChange,
-  inventoryPhases,
-  requireInventory,
-  updatedInventory,
-} from '../../change/install/inventory.ts'
-import { CONTINUED, type Job, type JobData, jobChange, phase, unfinishedJob } from '../../change/install/job.ts'
+import { inventoryChange, requireInventory, updatedInventory } from '../../change/install/inventory.ts'
+import { type Job, jobChange, type Phase, phase } from '../../change/install/job.ts'
 import type { ServerWork } from '../../change/install/servers.ts'
-import {
-  holdsOnAll,
-  inTurn,
-  onEach,
-  runInstaller,
-  STAGE,
-  siteName,
-  sitesName,
-  stageFiles,
-} from '../../change/install/site.ts'
+import { onEach, siteName, sitesName, stageFiles } from '../../change/install/site.ts'
 import { runOnHost } from '../../change/member/host.ts'
 import type { Target } from '../../config/inventory/target.ts'
 import { epochTextFiles } from '../../datadir/write/member-texts.ts'
@@ -34,47 +18,41 @@ import { type Launch, launchOf } from '../../ensemble/restart/launch.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { temporaryDirectory } from '../../io/temporary-directory.ts'
 import { idOf, isInQuorum, type ObservedMember, stateOf } from '../../net/observe/model.ts'
-import { throughExec } from '../../net/remote/command.ts'
-import { type Change, LOSES_NOTHING, type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
+import { type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { call } from '../../support/shell-words.ts'
-import { type InstallPaths, pathsOfInstaller } from '../config/generate/service.ts'
-import { listingOf } from '../config/joiner/listing.ts'
+import { pathsOfInstaller } from '../config/generate/service.ts'
+import { type Listing, listingOf } from '../config/joiner/listing.ts'
 import { unitOf } from '../config/joiner/service.ts'
+import { hostNotes } from '../install/host-notes.ts'
 import {
   checkPaths,
   configNameRefusal,
   examineHost,
   factsOf,
-  hostNotes,
   hostsRefusal,
   type InstallOptions,
   type NewServer,
   platformRefusal,
   serverWork,
-  siteOf,
-  startPhase,
 } from '../install/hosts.ts'
 import { type MemberSite, onlyCopyRefusal, openSite, siteRefusal, stopPhase } from '../install/members.ts'
-import type { InstalledTree, Launches } from '../install/proof.ts'
 import { moveNotes, moveRefusal, tryMoves } from '../install/rehearse.ts'
 import { sampleOf } from '../install/served.ts'
-import { verifyInstalled } from '../install/verify.ts'
+import { continuedRecovery, deploymentOf, type RecoveryData } from './deployment.ts'
 import { CLIENT_STEP, fenceStep } from './next-steps.ts'
 import { type PlannedRecovery, planRecover, type RecoverRequest } from './recover.ts'
 
-interface RecoveryData extends JobData {
-  readonly update: InventoryUpdate
-  /** `isInPlace`: the host has a survivor's installation, whose service is left as it is. */
-  readonly paths: readonly (InstallPaths & { readonly isInPlace: boolean })[]
-  readonly tree: InstalledTree
-  readonly launches?: Launches
-  /** The command that restores zkops.yaml, if it changes. */
-  readonly inventoryUndo: readonly string[]
-}
+type Recovery = NonNullable<PlannedRecovery['recovery']>
 
-const KIND = 'recover apply'
+interface RecoveryHosts {
+  readonly servers: readonly NewServer[]
+  readonly survivors: readonly MemberSite[]
+  /** The survivors whose installation a new member takes over. */
+  readonly inPlace: readonly MemberSite[]
+  survivorOf(server: NewServer): MemberSite | undefined
+}
 
 /** Throws `usage` and `input.*`. */
 export async function planInstalledRecovery(
@@ -102,80 +80,38 @@ export async function planInstalledRecovery(
     onlyCopyRefusal(survivors, null, target) ??
       survivors.map((site) => siteRefusal(site, survivors, null)).find(Boolean),
   )
+
   const output = request.output ?? join((await temporaryDirectory('zkops-recover-')).directory, 'members')
   const { change, recovery } = await planRecover({ ...request, output, stopsSurvivors: true }, target)
   if (recovery === undefined || change.refused !== null) return { change, next: [] }
 
-  const { generated, members, tree, release, bundle, accepted, lost } = recovery
-  const renamed = generated.flatMap(({ survivor, installer }) =>
-    survivor === undefined ? [] : [[survivor, installer.id] as const],
-  )
-  const removed = target.servers
-    .map(({ id }) => id)
-    .filter((id) => !generated.some(({ installer }) => installer.id === id))
-  const update = { servers: listing.entries(generated), removed, renamed }
+  const { generated, tree, release, accepted, lost } = recovery
+  const update = inventoryUpdate(target, listing, generated)
   const snapshotBytes = serializedSize(tree.content.tree)
   const work = serverWork(updatedInventory(target, update).target, install, snapshotBytes)
   throwIfRefused(platformRefusal(work.target.servers))
   const servers = await onEach(generated, ({ installer }) => examineHost(installer, release, true, work))
   const survivorOf = ({ executor }: NewServer): MemberSite | undefined =>
-    survivors.find((site) => renamed.some(([from, to]) => from === site.executor.id && to === executor.id))
-  const releases = request.zookeeper
-    ? [release.name]
-    : servers.filter(survivorOf).flatMap((server) => factsOf(server)?.releases ?? [])
-  const renumbered = servers.find(
-    (server) => (survivorOf(server) ?? server).service?.start.text !== server.service?.start.text,
-  )
+    survivors.find((site) => update.renamed.some(([from, to]) => from === site.executor.id && to === executor.id))
   const inPlace = servers.flatMap((server) => survivorOf(server) ?? [])
+  const hosts: RecoveryHosts = { servers, survivors, inPlace, survivorOf }
+
   const inventory = inventoryChange(target, update)
   const unready =
-    (renumbered &&
-      refusal(
-        'id',
-        `the commands of ${siteName(survivorOf(renumbered)!)} depend on its id. Keep that id in --server`,
-      )) ??
-    hostsRefusal(servers, { releases, snapshotBytes }, (server) => (survivorOf(server) ? 'member' : 'empty')) ??
-    configNameRefusal(servers, survivors[0]?.survey.files.config?.path ?? 'zoo.cfg') ??
-    inPlace.map((site) => moveRefusal(site, snapshotBytes)).find(Boolean) ??
-    inventory.refused
+    recoveryHostsRefusal(hosts, request.zookeeper ? release.name : undefined, snapshotBytes) ?? inventory.refused
   const paths = unready === null ? await checkPaths(servers, work) : { refused: unready, notes: [] }
 
   const stage = async (): Promise<void> => {
     const failed = (await change.apply()).verified.find(({ ok }) => ok === false)
     if (failed !== undefined) throw new ZkopsError('stopped.verify', `${failed.check}: ${failed.detail}`)
-    const epochs = epochTextFiles(tree.content.zxid, accepted).map(({ name, text }) => ({
-      name,
-      bytes: Buffer.from(text),
-    }))
-    const snapshot = join(output, String(servers[0]!.executor.id), 'version-2', tree.name)
-    await onEach(servers, (server) => stageFiles(server, [...server.installer.files, ...epochs], snapshot, work.signal))
+    await stageMembers(servers, recovery, output, work)
     await requireFenced()
-  }
-  const stop = stopPhase(survivors, before, true)
-  const stopSurvivors = async (): Promise<void> => {
-    await tryMoves(inPlace, work.signal)
-    await stop.run()
-    await onEach(survivors, (site) => {
-      const unit = servers.some((server) => survivorOf(server) === site) ? undefined : unitOf(site.executor)
-      const lines = [call('unchanged', site.files.fingerprint), ...(unit ? [call('systemctl', 'disable', unit)] : [])]
-      return runOnHost(site, { lines }, work.signal)
-    })
   }
   const data: RecoveryData = {
     key,
-    bundle,
+    bundle: recovery.bundle,
     update,
-    paths: servers.map((server) => ({
-      ...pathsOfInstaller(server.installer),
-      isInPlace: survivorOf(server) !== undefined,
-    })),
-    tree: { acceptedEpoch: Number(accepted), sample: sampleOf(tree.content), members },
-    launches: Object.fromEntries(
-      servers.map((server) => [
-        server.executor.id,
-        expectedLaunch(survivorOf(server)?.survey, survivors[0]?.survey, request.from !== undefined),
-      ]),
-    ),
+    ...installationOf(hosts, recovery, request.from !== undefined),
     inventoryUndo: inventory.plan.steps.map(() => inventory.plan.undo),
   }
   const deployment = await deploymentOf(data, target, work, false)
@@ -184,7 +120,7 @@ export async function planInstalledRecovery(
     ...deployment,
     phases: [
       phase('stage', sitesName(servers), `${tree.detail}; acceptedEpoch ${accepted}`, stage),
-      ...(survivors.length === 0 ? [] : [{ ...stop, run: stopSurvivors }]),
+      ...stopSurvivorPhases(hosts, before),
       ...deployment.phases,
     ],
     notes: [
@@ -196,6 +132,96 @@ export async function planInstalledRecovery(
     findings: change.findings,
   }
   return { change: jobChange(job, paths.refused, work), next: paths.refused === null ? [CLIENT_STEP] : [] }
+}
+
+/** Lists only the new members. One that takes over a survivor's installation also takes over its entry. */
+function inventoryUpdate(target: Target, listing: Listing, generated: Recovery['generated']) {
+  const renamed = generated.flatMap(({ survivor, installer }) =>
+    survivor === undefined ? [] : [[survivor, installer.id] as const],
+  )
+  const removed = target.servers
+    .map(({ id }) => id)
+    .filter((id) => !generated.some(({ installer }) => installer.id === id))
+  return { servers: listing.entries(generated), removed, renamed }
+}
+
+/** Without a `requestedRelease`, the hosts must have a release that the survivors have. */
+function recoveryHostsRefusal(
+  { servers, survivors, inPlace, survivorOf }: RecoveryHosts,
+  requestedRelease: string | undefined,
+  snapshotBytes: number,
+): Refusal | null {
+  const renumbered = servers.find(
+    (server) => (survivorOf(server) ?? server).service?.start.text !== server.service?.start.text,
+  )
+  if (renumbered !== undefined) {
+    return refusal(
+      'id',
+      `the commands of ${siteName(survivorOf(renumbered)!)} depend on its id. Keep that id in --server`,
+    )
+  }
+
+  const installed = servers.filter(survivorOf).flatMap((server) => factsOf(server)?.releases ?? [])
+  const releases = requestedRelease === undefined ? installed : [requestedRelease]
+  return (
+    hostsRefusal(servers, { releases, snapshotBytes }, (server) => (survivorOf(server) ? 'member' : 'empty')) ??
+    configNameRefusal(servers, survivors[0]?.survey.files.config?.path ?? 'zoo.cfg') ??
+    inPlace.map((site) => moveRefusal(site, snapshotBytes)).find(Boolean) ??
+    null
+  )
+}
+
+/** Sends each host its files, the epoch files, and the snapshot that was written to `output`. */
+async function stageMembers(
+  servers: readonly NewServer[],
+  { tree, accepted }: Recovery,
+  output: string,
+  work: ServerWork,
+): Promise<void> {
+  const epochs = epochTextFiles(tree.content.zxid, accepted).map(({ name, text }) => ({
+    name,
+    bytes: Buffer.from(text),
+  }))
+  const snapshot = join(output, String(servers[0]!.executor.id), 'version-2', tree.name)
+  await onEach(servers, (server) => stageFiles(server, [...server.installer.files, ...epochs], snapshot, work.signal))
+}
+
+/** Stops the survivors, checks that their files have not changed, and disables those that no new member takes over. */
+function stopSurvivorPhases({ survivors, inPlace }: RecoveryHosts, work: ServerWork): readonly Phase[] {
+  if (survivors.length === 0) return []
+  const stop = stopPhase(survivors, work, true)
+  const run = async (): Promise<void> => {
+    await tryMoves(inPlace, work.signal)
+    await stop.run()
+    await onEach(survivors, (site) => {
+      const unit = inPlace.includes(site) ? undefined : unitOf(site.executor)
+      const lines = [call('unchanged', site.files.fingerprint)]
+      if (unit) lines.push(call('systemctl', 'disable', unit))
+      return runOnHost(site, { lines }, work.signal)
+    })
+  }
+  return [{ ...stop, run }]
+}
+
+/** What the journal records to install and verify the members without the survivors. */
+function installationOf(
+  { servers, survivors, survivorOf }: RecoveryHosts,
+  { tree, accepted, members }: Recovery,
+  hasOtherSettings: boolean,
+): Pick<RecoveryData, 'paths' | 'tree' | 'launches'> {
+  return {
+    paths: servers.map((server) => ({
+      ...pathsOfInstaller(server.installer),
+      isInPlace: survivorOf(server) !== undefined,
+    })),
+    tree: { acceptedEpoch: Number(accepted), sample: sampleOf(tree.content), members },
+    launches: Object.fromEntries(
+      servers.map((server) => [
+        server.executor.id,
+        expectedLaunch(survivorOf(server)?.survey, survivors[0]?.survey, hasOtherSettings),
+      ]),
+    ),
+  }
 }
 
 /**
@@ -219,69 +245,6 @@ export function fenceRefusal(members: readonly ObservedMember[], survivors: read
     )
   }
   const running = members.find((member) => member.answer !== null && !survivors.includes(idOf(member)!))
-  return running === undefined
-    ? null
-    : refusal('running-server', `${nameOf(running)} is running. Pass it in --member as a survivor, or fence it`)
-}
-
-async function continuedRecovery(target: Target, key: string, install: InstallOptions): Promise<Change | undefined> {
-  const earlier = await unfinishedJob<RecoveryData>(target)
-  if (earlier?.data.key !== key || !earlier.begun.includes('install')) return undefined
-  const { data } = earlier
-  const work = serverWork(updatedInventory(target, data.update).target, install)
-  const sites = await onEach(data.paths, (paths) => siteOf(paths, work))
-  const isPending = `[ ! -e "$kept-undo" ] && { [ -e "$kept/placed" ] || grep -q ${data.bundle} ${STAGE}/install.sh; }`
-  if (!(await holdsOnAll(sites, data.bundle, isPending, work.signal))) return undefined
-  const plan = { kind: KIND, base: { ensemble: target.ensemble, bundle: data.bundle }, loses: LOSES_NOTHING }
-  return jobChange(
-    { ...plan, ...(await deploymentOf(data, target, work, true)), notes: [CONTINUED], findings: [] },
-    null,
-    work,
-  )
-}
-
-/** The part of the job that needs only the staged files. `target` has the inventory as it is now. */
-async function deploymentOf(
-  data: RecoveryData,
-  target: Target,
-  work: ServerWork,
-  mayRun: boolean,
-): Promise<Pick<Job, 'data' | 'phases' | 'undo' | 'undoCommand' | 'verify'>> {
-  // Root runs this copy of install.sh for an undo, so it is not kept in the server's directories.
-  const sites = await onEach(data.paths, async (paths) => ({
-    ...paths,
-    ...(await siteOf(paths, work)),
-    script: `/var/backups/zkops-${data.bundle}-${paths.id}.sh`,
-  }))
-  const install = (site: (typeof sites)[number]) =>
-    runInstaller(
-      site,
-      site.isInPlace ? null : site.unit,
-      { before: `install -D -m 600 install.sh ${site.script}` },
-      work.signal,
-    )
-  // After an interruption, a host may have neither the script nor a service to stop.
-  const unlessInstalled = ({ executor, script }: (typeof sites)[number], rest = ''): string =>
-    throughExec(`test ! -e ${script}${rest}`, executor.exec, executor).text
-  const undo = [
-    ...sites.flatMap((site) => (site.service ? `{ ${site.service.stop.text} || ${unlessInstalled(site)}; }` : [])),
-    ...sites.map((site) => unlessInstalled(site, ` || sh ${site.script} --undo`)),
-  ]
-  const directories = new Set(data.paths.flatMap(({ confDir, dataDir, logDir }) => [confDir, dataDir, logDir]))
-  return {
-    data,
-    phases: [
-      phase(
-        'install',
-        sitesName(sites),
-        `runs install.sh: ${[...directories].join(', ')}; the old files go into ${UNDO_DIRECTORY}`,
-        () => inTurn(sites, install),
-      ),
-      ...inventoryPhases(target, data.update, 'list only the new members'),
-      startPhase(sites, work, mayRun),
-    ],
-    undo: "a printed command stops the new members, and puts back the survivors' files and zkops.yaml",
-    undoCommand: [...undo, ...data.inventoryUndo].join(' && '),
-    verify: () => verifyInstalled(sites, data, work),
-  }
+  if (running === undefined) return null
+  return refusal('running-server', `${nameOf(running)} is running. Pass it in --member as a survivor, or fence it`)
 }

@@ -9,6 +9,7 @@ import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import {
   completeJoiner,
   type Joiner,
+  type JoinerPaths,
   joinerFiles,
   listedEntry,
   plainPortFindings,
@@ -20,6 +21,7 @@ import type { MemberPaths } from '../../config/profiles/values.ts'
 import type { Release } from '../../config/release.ts'
 import { isAdminOptIn } from '../../config/topology.ts'
 import type { RequiredProperty } from '../../datadir/write/server-needs.ts'
+import { GUESSED_ADMIN_PORT } from '../../net/observe/model.ts'
 import type { Refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -98,7 +100,9 @@ export function wantedMembers(
     ? inventoryMembers(inventory, ensemble)
     : { members: entries.map(memberLine), settings: [], zookeeper: null, findings: [] }
   const members = newMembers(wanted.members)
-  const joiners = members.map((one) => joinerFor(one, isListed ? listedEntry(one.given, base) : one.given, base))
+  const joiners = members.map((member) =>
+    joinerFor(member, isListed ? listedEntry(member.given, base) : member.given, base),
+  )
   return {
     base,
     source,
@@ -138,6 +142,60 @@ function survivorAt({ line, onHost }: NewMember, survivors: readonly SurvivingSe
   return local.find(({ server }) => server.ports.quorum === quorumPort) ?? (onHost === null ? local[0] : undefined)
 }
 
+type Directories = { readonly [Key in keyof MemberPaths]?: string | null | undefined }
+
+/** Where the directories of a new member can come from, in order of precedence after its own entry. */
+interface DirectorySources {
+  readonly flags: Directories
+  /** The survivor whose installation the member takes over. If there is one, the sources below are not used. */
+  readonly survivor: SurvivingServer | undefined
+  readonly listed: InventoryServer | undefined
+  readonly inherited: Directories
+}
+
+function directoryOf(
+  key: keyof MemberPaths,
+  member: NewMember,
+  { flags, survivor, listed, inherited }: DirectorySources,
+): string | undefined {
+  // Members that share a host each get a subdirectory.
+  const perMember = (directory?: string | null): string | undefined => {
+    if (directory == null) return undefined
+    return member.onHost === null ? directory : `${directory}/${member.id}`
+  }
+  const requested = member.own[key] ?? perMember(flags[key])
+  if (requested !== undefined) return requested
+  if (survivor !== undefined) return survivor[key] ?? undefined
+
+  const inInventory = {
+    confDir: listed?.config && dirname(listed.config),
+    dataDir: listed?.dataDir,
+    logDir: listed?.dataLogDir,
+  }
+  return inInventory[key] ?? perMember(inherited[key])
+}
+
+/** Undefined leaves a port as it is in the copied zoo.cfg. Members that share a host get consecutive ports. */
+function portsOf(
+  member: NewMember,
+  isInPlace: boolean,
+  { base, plain }: WantedMembers,
+  release: Release,
+): Pick<JoinerPaths, 'adminPort' | 'securePort'> {
+  const offset = member.onHost ?? 0
+  const nextAdminPort = Number(settingOf(base, 'admin.serverPort')?.value ?? GUESSED_ADMIN_PORT) + offset
+  const nextSecurePort = Number(settingOf(base, 'secureClientPort')?.value) + offset
+
+  const needsOwnPort = member.onHost !== null && !isInPlace
+  // Setting the port enables the AdminServer in releases where it is off by default.
+  const enablesAdmin = plain && isAdminOptIn(release)
+  const adminPort = member.adminPort ?? (needsOwnPort || enablesAdmin ? nextAdminPort : undefined)
+  return {
+    adminPort: release.minor === 4 ? undefined : adminPort,
+    securePort: isInPlace ? undefined : (member.secure?.port ?? nextSecurePort),
+  }
+}
+
 /** Generates each member's files, and a refusal if the release would reject them. `bundle` is the undo id of install.sh. */
 export function generateMembers(
   wanted: WantedMembers,
@@ -157,41 +215,29 @@ export function generateMembers(
     dataDir: setting('dataDir') ?? PLAIN_DATA_DIR,
     logDir: setting('dataLogDir'),
   }
+
   let refused: Refusal | null = null
   const generated = members.map((member, i): GeneratedMember => {
     const { onHost, line } = member
     const own = joiners[i]!
     const survivor = survivorAt(member, survivors)
     const listed = survivor?.server ?? listing?.serverAt(Number(own.id), line.addresses[0]!.host)
-    const source = (given.from === undefined && survivor?.source) || wanted.source
+    const source = given.from === undefined && survivor !== undefined ? survivor.source : wanted.source
     const base = source.members[0]!
-    const perMember = (directory?: string | null) =>
-      directory == null ? undefined : onHost === null ? directory : `${directory}/${own.id}`
-    const inInventory = {
-      confDir: listed?.config && dirname(listed.config),
-      dataDir: listed?.dataDir,
-      logDir: listed?.dataLogDir,
-    }
-    const directory = (key: keyof MemberPaths): string | undefined =>
-      member.own[key] ??
-      perMember(flags[key]) ??
-      (survivor ? (survivor[key] ?? undefined) : (inInventory[key] ?? perMember(inherited[key])))
-    // Setting the port enables the AdminServer in releases where it is off by default.
-    const setsAdminPort = (onHost !== null && survivor === undefined) || (plain && isAdminOptIn(release))
-    const admin =
-      member.adminPort ?? (setsAdminPort ? Number(setting('admin.serverPort') ?? 8080) + (onHost ?? 0) : undefined)
+
+    const directory = (key: keyof MemberPaths) => directoryOf(key, member, { flags, survivor, listed, inherited })
     const peer = peerOf({ source, zookeeperHome })
     const paths = {
       confDir: directory('confDir')!,
       configName: peer && basename(peer.config),
       dataDir: directory('dataDir'),
       logDir: directory('logDir'),
-      adminPort: release.minor === 4 ? undefined : admin,
-      securePort: survivor ? undefined : (member.secure?.port ?? Number(setting('secureClientPort')) + (onHost ?? 0)),
+      ...portsOf(member, survivor !== undefined, wanted, release),
     }
     const inputs = { base, release, present: groups, joiners, companions: source.companions, layout, paths } as const
     const files = withRequired(joinerFiles(own, inputs), required, base)
     refused ??= parserRefusal(own.id, files, inputs) ?? null
+
     const newUnit = onHost === null ? unitLike(peer, own.id, paths.confDir) : undefined
     const unit = (listed && unitOf(listed)) ?? survivor?.source.peer?.unit ?? newUnit ?? unitName(member)
     const hasOwnSettings = source === survivor?.source

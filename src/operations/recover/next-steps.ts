@@ -37,7 +37,7 @@ export function nextSteps(
   { lost, majority }: OldMembers,
   { output }: { readonly output: string },
 ): readonly string[] {
-  const servers = generated.map((one) => entryOf(one, []))
+  const servers = generated.map((member) => entryOf(member, []))
   const plaintext = clientAddresses(servers, false)
   const clients = (plaintext.length > 0 ? plaintext : clientAddresses(servers, true)).map(hostPort)
   const tls = plaintext.length > 0 ? '' : ' (add your --client-config, or --tls-ca, --tls-cert and --tls-key)'

@@ -21,6 +21,7 @@ import type { Release } from '../../config/release.ts'
 import { directoryChange, removalOf } from '../../datadir/directory-change.ts'
 import { isConfigName } from '../../datadir/names.ts'
 import type { ReadOptions } from '../../datadir/read/read-logs.ts'
+import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { epochTextFiles, raisedEpoch } from '../../datadir/write/member-texts.ts'
 import { plannedRestore, writeRestored } from '../../datadir/write/restored.ts'
 import { requirementNotes } from '../../datadir/write/server-needs.ts'
@@ -36,12 +37,14 @@ import {
   emptyPlan,
   type Loss,
   makePlan,
+  type PlanBase,
   refusedChange,
   reversibleStep,
   throwIfRefused,
   withNotes,
 } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import type { Finding } from '../../support/finding.ts'
 import { distinctBy } from '../../support/group.ts'
 import { listingOf } from '../config/joiner/listing.ts'
 import { ownFiles } from '../config/joiner/member-files.ts'
@@ -50,7 +53,13 @@ import { releaseFor } from '../config/lint.ts'
 import type { InstallOptions } from '../install/hosts.ts'
 import { draftTree, type TreeDraft } from '../snapshot/build/draft.ts'
 import { checkFiles } from './check-files.ts'
-import { type GeneratedMember, generateMembers, type MembersOptions, wantedMembers } from './members.ts'
+import {
+  type GeneratedMember,
+  generateMembers,
+  type MembersOptions,
+  type WantedMembers,
+  wantedMembers,
+} from './members.ts'
 import { nextSteps } from './next-steps.ts'
 import { type OldMembers, oldMembers, plainSettings } from './old-members.ts'
 import { readSurvivors, remoteOf, runningSurvivorRefusal, type Survivors, survivingServer } from './survivors.ts'
@@ -90,28 +99,27 @@ export interface PlannedRecovery {
   }
 }
 
+/** The mode of a new file, before the umask. */
+const DEFAULT_FILE_MODE = 0o666
+
 /** Only `install` makes the output optional. Throws `usage` and `input.*`. */
 export async function prepareRecovery(
   request: RecoverRequest,
   install: InstallOptions | undefined,
 ): Promise<PlannedRecovery & { readonly typed: string }> {
   const { members, output = '' } = request
-  const target = (install ?? members) && (await findTarget(install?.live ?? members!)).target
+  const selection = install?.live ?? members
+  const target = selection && (await findTarget(selection)).target
   if (install === undefined) return { ...(await planRecover({ ...request, output }, target)), typed: output }
-  return { ...(await (await import('./install.ts')).planInstalledRecovery(request, install)), typed: target!.ensemble! }
+  const { planInstalledRecovery } = await import('./install.ts')
+  return { ...(await planInstalledRecovery(request, install)), typed: target!.ensemble! }
 }
 
 /** `target` is the survivors' ensemble. Throws `usage`, `input.*`. */
 export async function planRecover(options: RecoverOptions, target?: Target): Promise<PlannedRecovery> {
   const locations = await resolveAllServerDirectories(options.directories, { ...options, isChange: true })
   const dataPaths = locations.filter((location) => !(options.stopsSurvivors && remoteOf(location)))
-  const servers = await Promise.all(locations.map((location) => survivingServer(location, options.signal)))
-  const from = options.from ?? options.directories.find(isConfigName)
-  const listed = target && { inventory: inventoryFile(target), ensemble: target.selector.ensemble }
-  if (target?.source.kind === 'host' && options.servers.length === 0) {
-    throw new ZkopsError('usage', 'specify the new members with --server: an address leads only to the old ones')
-  }
-  const wanted = wantedMembers({ ...options, from, ...listed }, servers.flat(), target && listingOf(target))
+  const wanted = await requestedMembers(locations, options, target)
   const noPlan = emptyPlan('recover apply', { directories: options.directories }, 'No changes were made.')
   const running = await runningSurvivorRefusal(dataPaths)
   if (running !== null) return { change: refusedChange(noPlan, running), next: [] }
@@ -122,52 +130,33 @@ export async function planRecover(options: RecoverOptions, target?: Target): Pro
   }
 
   const zookeeper = options.zookeeper ?? wanted.zookeeper ?? undefined
-  const { snapshots, logs } = truth.location
-  const opened = remoteOf(truth.location) && (truth.location as MemberLocation)
-  const input = await openInput(
-    { ...options, opened, location: snapshots, logDir: logs, config: undefined, mayLackLogs: true },
-    'tree',
-  )
-  const tree = await draftTree({ ...options, ...input, zookeeper, until: {}, compression: 'none' })
+  const tree = await restoreTree(truth.location, { ...options, zookeeper })
   const old = await oldMembers(tree.content, wanted.base.ensemble, survivors, options.signal)
   // /zookeeper/config was added in 3.5, so a tree without it is from 3.4.
   const release = releaseFor(zookeeper ?? (tree.content.tree.lookup('/zookeeper/config') ? undefined : '3.4'))
   const bundle = bundleId('recover apply')
   const { generated, refused: rejected } = generateMembers(wanted, release, options, tree.required, bundle)
   const epoch = raisedEpoch(survivors.knownEpoch, options.epoch)
+
   const plan = makePlan({
     kind: 'recover apply',
-    base: {
-      truth: truth.location.directory,
-      why: survivors.why,
-      zxid: tree.content.zxid,
-      timeMs: tree.source.timeMs,
-      zookeeper: release.line,
-      survivors: survivors.directories.map(({ directory, myid, currentEpoch, acceptedEpoch, lastZxid }) => {
-        return { directory, myid, currentEpoch, acceptedEpoch, lastZxid }
-      }),
-      lost: old.lost,
-      snapshot: tree.source.snapshot,
-      logs: tree.source.logs,
-      proof: tree.proof,
-    },
+    base: baseOf(survivors, tree, release, old),
     steps: stepsOf(generated, tree, epoch.accepted, survivors.knownEpoch, options.output),
     loses: lossOf(tree, survivors, old),
     undo: `The surviving directories are not changed; ${removalOf(options.output)}.`,
   })
-  const copied = copiedTexts({ source: wanted.source, zookeeperHome: options.zookeeperHome })
   const findings = [
-    ...[...wanted.findings, ...survivors.findings, ...tree.findings],
+    ...wanted.findings,
+    ...survivors.findings,
+    ...tree.findings,
     ...old.findings(tree.content.zxid, generated),
-    ...(wanted.plain ? [plainSettings()] : ownFiles(wanted.base)),
-    ...generated.flatMap(({ own, survivor }) =>
-      survivor === undefined ? hostFindings(wanted.base, own.line, copied) : [],
-    ),
+    ...settingsFindings(wanted, generated, options),
   ]
   const refused = tree.refused ?? epoch.refused ?? rejected
   if (refused !== null) return { change: refusedChange(plan, refused, findings), next: [] }
-  const mode = wanted.source.mode ?? 0o666
+
   const epochs = epochTextFiles(tree.content.zxid, epoch.accepted)
+  const mode = wanted.source.mode ?? DEFAULT_FILE_MODE
   const directories = generated.map(({ own, installer: { files } }) => ({
     subdirectory: String(own.id),
     files: [...files.map((file) => (file.name === 'myid' ? file : { ...file, mode })), ...epochs],
@@ -187,10 +176,65 @@ export async function planRecover(options: RecoverOptions, target?: Target): Pro
     const { verified } = await checkFiles({ ...options, directory: options.output, zookeeper: release.name })
     return [tree.check, ...writeChecks, ...verified]
   }
+
   const planned = plannedRestore(tree.content, directories, options)
   const change = await directoryChange(withNotes(plan, requirementNotes(tree.required)), findings, planned, write)
   const recovery = { generated, members, tree, release, bundle, accepted: epoch.accepted, lost: old.lost }
   return { change, recovery, next: change.refused === null ? nextSteps(generated, old, options) : [] }
+}
+
+/** The new members that the flags or the inventory name, with the settings of the survivors at `locations`. */
+async function requestedMembers(
+  locations: readonly DataLocation[],
+  options: RecoverOptions,
+  target: Target | undefined,
+): Promise<WantedMembers> {
+  const servers = await Promise.all(locations.map((location) => survivingServer(location, options.signal)))
+  const from = options.from ?? options.directories.find(isConfigName)
+  const listed = target && { inventory: inventoryFile(target), ensemble: target.selector.ensemble }
+  if (target?.source.kind === 'host' && options.servers.length === 0) {
+    throw new ZkopsError('usage', 'specify the new members with --server: an address leads only to the old ones')
+  }
+  return wantedMembers({ ...options, from, ...listed }, servers.flat(), target && listingOf(target))
+}
+
+async function restoreTree(location: DataLocation, options: RecoverOptions): Promise<TreeDraft> {
+  const { snapshots, logs } = location
+  const opened = remoteOf(location) && (location as MemberLocation)
+  const input = await openInput(
+    { ...options, opened, location: snapshots, logDir: logs, config: undefined, mayLackLogs: true },
+    'tree',
+  )
+  return draftTree({ ...options, ...input, zookeeper: options.zookeeper, until: {}, compression: 'none' })
+}
+
+function baseOf(survivors: Survivors, tree: TreeDraft, release: Release, old: OldMembers): PlanBase {
+  return {
+    truth: survivors.truth!.location.directory,
+    why: survivors.why,
+    zxid: tree.content.zxid,
+    timeMs: tree.source.timeMs,
+    zookeeper: release.line,
+    survivors: survivors.directories.map(({ directory, myid, currentEpoch, acceptedEpoch, lastZxid }) => {
+      return { directory, myid, currentEpoch, acceptedEpoch, lastZxid }
+    }),
+    lost: old.lost,
+    snapshot: tree.source.snapshot,
+    logs: tree.source.logs,
+    proof: tree.proof,
+  }
+}
+
+/** Reports the copied settings that may not suit the new hosts. */
+function settingsFindings(
+  wanted: WantedMembers,
+  generated: readonly GeneratedMember[],
+  options: RecoverOptions,
+): readonly Finding[] {
+  const copied = copiedTexts({ source: wanted.source, zookeeperHome: options.zookeeperHome })
+  const general = wanted.plain ? [plainSettings()] : ownFiles(wanted.base)
+  const onNewHosts = generated.filter(({ survivor }) => survivor === undefined)
+  return [...general, ...onNewHosts.flatMap(({ own }) => hostFindings(wanted.base, own.line, copied))]
 }
 
 function stepsOf(

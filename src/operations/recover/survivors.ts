@@ -59,8 +59,7 @@ export async function readSurvivors(locations: readonly DataLocation[], options:
     why,
     droppedRanges,
     knownEpoch: members.map(highestEpochOf).reduce(maxOf),
-    refused:
-      authoritative === null ? noTruthRefusal(compared) : options.acceptLoss ? null : missingLogsRefusal(authoritative),
+    refused: authoritative === null ? noTruthRefusal(compared) : missingLogsRefusal(authoritative, options),
     findings: [
       ...compared.findings.filter(({ code }) => !ELECTION_FINDINGS.has(code)),
       ...droppedRanges.map((run) => droppedRangeFinding(run, compared)),
@@ -109,10 +108,9 @@ export async function survivingServer(
   const { root, server } = remote
   const read = await remoteSource(server, config.path, signal)
   const source = typeof read === 'string' ? sourceOf([loadMember(root + config.path).member]) : read
-  const [dataDir, logDir] = [location.snapshots, location.logs].map((path) => withoutVersion(path.slice(root.length)))
-  return [
-    { server, source, confDir: dirname(config.path), dataDir: dataDir!, logDir: logDir === dataDir ? null : logDir! },
-  ]
+  const dataDir = withoutVersion(location.snapshots.slice(root.length))
+  const logDir = withoutVersion(location.logs.slice(root.length))
+  return [{ server, source, confDir: dirname(config.path), dataDir, logDir: logDir === dataDir ? null : logDir }]
 }
 
 function requireMember(members: readonly MemberEpochs[], authoritative: string): MemberEpochs {
@@ -148,8 +146,8 @@ function noTruthRefusal({ why, directories }: CompareDataResult): Refusal {
 }
 
 /** Refuses a survivor without logs: omitting a separate log directory would lose all writes since the snapshot. */
-function missingLogsRefusal({ location, reach }: MemberEpochs): Refusal | null {
-  if (reach.logs.length > 0) return null
+function missingLogsRefusal({ location, reach }: MemberEpochs, { acceptLoss }: SurvivorOptions): Refusal | null {
+  if (acceptLoss || reach.logs.length > 0) return null
   const since = `everything since ${reach.snapshot?.file ?? 'the first transaction'} may be missing`
   const why = `${location.logs} has no transaction logs that continue from the snapshot, so ${since}. Pass their directory with --log-dir, or --accept-loss to proceed without them`
   return refusal('no-logs', why)

@@ -1,0 +1,93 @@
+/* Installs and starts the staged members of a recovery. A repeated command continues here, from the journal. */
+
+import { UNDO_DIRECTORY } from '../../change/files/undo-bundle.ts'
+import { type InventoryUpdate, inventoryPhases, updatedInventory } from '../../change/install/inventory.ts'
+import { CONTINUED, type Job, type JobData, jobChange, phase, unfinishedJob } from '../../change/install/job.ts'
+import type { ServerWork } from '../../change/install/servers.ts'
+import { holdsOnAll, inTurn, onEach, runInstaller, STAGE, sitesName } from '../../change/install/site.ts'
+import type { Target } from '../../config/inventory/target.ts'
+import { throughExec } from '../../net/remote/command.ts'
+import { type Change, LOSES_NOTHING } from '../../support/change.ts'
+import type { InstallPaths } from '../config/generate/service.ts'
+import { type InstallOptions, serverWork, siteOf, startPhase } from '../install/hosts.ts'
+import type { InstalledTree, Launches } from '../install/proof.ts'
+import { verifyInstalled } from '../install/verify.ts'
+
+export interface RecoveryData extends JobData {
+  readonly update: InventoryUpdate
+  /** `isInPlace`: the host has a survivor's installation, whose service is left as it is. */
+  readonly paths: readonly (InstallPaths & { readonly isInPlace: boolean })[]
+  readonly tree: InstalledTree
+  readonly launches?: Launches
+  /** The command that restores zkops.yaml, if it changes. */
+  readonly inventoryUndo: readonly string[]
+}
+
+const KIND = 'recover apply'
+
+/** Undefined unless the same recovery was interrupted after its installation began, and the hosts still have its files. */
+export async function continuedRecovery(
+  target: Target,
+  key: string,
+  install: InstallOptions,
+): Promise<Change | undefined> {
+  const earlier = await unfinishedJob<RecoveryData>(target)
+  if (earlier?.data.key !== key || !earlier.begun.includes('install')) return undefined
+  const { data } = earlier
+  const work = serverWork(updatedInventory(target, data.update).target, install)
+  const sites = await onEach(data.paths, (paths) => siteOf(paths, work))
+  const isPending = `[ ! -e "$kept-undo" ] && { [ -e "$kept/placed" ] || grep -q ${data.bundle} ${STAGE}/install.sh; }`
+  if (!(await holdsOnAll(sites, data.bundle, isPending, work.signal))) return undefined
+  const plan = { kind: KIND, base: { ensemble: target.ensemble, bundle: data.bundle }, loses: LOSES_NOTHING }
+  return jobChange(
+    { ...plan, ...(await deploymentOf(data, target, work, true)), notes: [CONTINUED], findings: [] },
+    null,
+    work,
+  )
+}
+
+/** The part of the job that needs only the staged files. `target` has the inventory as it is now. */
+export async function deploymentOf(
+  data: RecoveryData,
+  target: Target,
+  work: ServerWork,
+  mayRun: boolean,
+): Promise<Pick<Job, 'data' | 'phases' | 'undo' | 'undoCommand' | 'verify'>> {
+  // Root runs this copy of install.sh for an undo, so it is not kept in the server's directories.
+  const sites = await onEach(data.paths, async (paths) => ({
+    ...paths,
+    ...(await siteOf(paths, work)),
+    script: `/var/backups/zkops-${data.bundle}-${paths.id}.sh`,
+  }))
+  const install = (site: (typeof sites)[number]) =>
+    runInstaller(
+      site,
+      site.isInPlace ? null : site.unit,
+      { before: `install -D -m 600 install.sh ${site.script}` },
+      work.signal,
+    )
+  // After an interruption, a host may have neither the script nor a service to stop.
+  const unlessInstalled = ({ executor, script }: (typeof sites)[number], rest = ''): string =>
+    throughExec(`test ! -e ${script}${rest}`, executor.exec, executor).text
+  const undo = [
+    ...sites.flatMap((site) => (site.service ? `{ ${site.service.stop.text} || ${unlessInstalled(site)}; }` : [])),
+    ...sites.map((site) => unlessInstalled(site, ` || sh ${site.script} --undo`)),
+  ]
+  const directories = new Set(data.paths.flatMap(({ confDir, dataDir, logDir }) => [confDir, dataDir, logDir]))
+  return {
+    data,
+    phases: [
+      phase(
+        'install',
+        sitesName(sites),
+        `runs install.sh: ${[...directories].join(', ')}; the old files go into ${UNDO_DIRECTORY}`,
+        () => inTurn(sites, install),
+      ),
+      ...inventoryPhases(target, data.update, 'list only the new members'),
+      startPhase(sites, work, mayRun),
+    ],
+    undo: "a printed command stops the new members, and puts back the survivors' files and zkops.yaml",
+    undoCommand: [...undo, ...data.inventoryUndo].join(' && '),
+    verify: () => verifyInstalled(sites, data, work),
+  }
+}
