@@ -50,8 +50,12 @@ export async function readPlan(file: string, method: Method): Promise<ParsedPlan
   const text = await readTextInput(file, LIMITS.simulation)
   const parts = emptyParts()
   try {
-    if (/^\s*[[{]/.test(text)) addJson(parts, text, method)
-    else for (const [i, line] of text.split(/\r\n?|\n/).entries()) addLine(parts, line, i + 1, method)
+    const isJson = /^\s*[[{]/.test(text)
+    if (isJson) {
+      addJson(parts, text, method)
+    } else {
+      for (const [i, line] of text.split(/\r\n?|\n/).entries()) addLine(parts, line, i + 1, method)
+    }
     return toPlan(parts, file)
   } catch (error) {
     if (!(error instanceof ZkopsError)) throw error

@@ -103,7 +103,7 @@ export async function simulateQuorum(options: SimulateOptions): Promise<Simulate
     example: verdict.counterexample === null ? null : exampleOf(verdict.counterexample),
     failures: verdict.failures,
     names: Object.fromEntries(serverIds(plan.memberships).map((id) => [String(id), names(id)])),
-    steps: verdict.outcomes.map((rest, i) => stepOf(rest, i === 0 ? 'now' : plan.steps[i - 1]!.kind, plan)),
+    steps: verdict.outcomes.map((outcome, i) => stepOf(outcome, i === 0 ? 'now' : plan.steps[i - 1]!.kind, plan)),
     method: plan.open ? options.method : null,
     methods,
     instead: verdict.counterexample?.kind === 'two-leaders' ? stepwiseAlternative(plan) : null,
