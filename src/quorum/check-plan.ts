@@ -20,7 +20,15 @@ import {
   toleratedFailures,
   universeOf,
 } from './quorum.ts'
-import { type Phase, type State, type Step, type StepState, stableState, statesOfStep } from './step-states.ts'
+import {
+  type Context,
+  type Phase,
+  type State,
+  type Step,
+  type StepState,
+  stableState,
+  statesOfStep,
+} from './step-states.ts'
 
 export type { Phase, Step } from './step-states.ts'
 
@@ -106,35 +114,21 @@ export function checkPlan(plan: QuorumPlan): Verdict {
     down: idsOf(universe, all & ~state.running),
     survives: toleranceOf(state),
   })
+
+  const context: Context = { universe, failures, systemOf }
   const checkState = (step: number, stepState: StepState): Counterexample | undefined => {
-    const found = violationIn(stepState, systemOf, plan.emptyReturns)
-    if (found === undefined) return undefined
-    const { kind, lost, membership, quorums } = found
-    const { voters } = systemOf(membership)
-    const asIds = (members: Members) => idsOf(universe, members)
-    return {
-      kind,
-      step,
-      phase: stepState.phase,
-      membership,
-      away: asIds(stepState.unavailable),
-      lost: asIds(lost),
-      down: asIds(voters & ~stepState.running),
-      behind: asIds(voters & stepState.running & ~stepState.current & ~stepState.wipedMembers),
-      empty: asIds(voters & stepState.wipedMembers),
-      observing: asIds(voters & stepState.current & ~stepState.acting & ~stepState.unavailable),
-      quorums: quorums.map(asIds),
-      old: kind === 'two-leaders' ? stepState.electing[0]! : null,
-    }
+    const violation = violationIn(stepState, systemOf, plan.emptyReturns)
+    return violation && counterexampleOf(violation, step, stepState, context)
   }
   const worst = (step: number, states: readonly StepState[]): Counterexample | null => {
     const found = states.flatMap((stepState) => checkState(step, stepState) ?? [])
     return found.sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind))[0] ?? null
   }
+
   const outcomes = [outcomeAfter(0)]
   let counterexample = worst(0, [stableState('before', state, failures)])
   for (const [i, step] of steps.entries()) {
-    const { moments: states, next } = statesOfStep(step, state, { universe, failures, systemOf })
+    const { states, next } = statesOfStep(step, state, context)
     // Report a lasting problem in preference to a transient one.
     counterexample ??= worst(i + 1, [stableState('after', next, failures), ...states])
     state = next
@@ -150,32 +144,76 @@ interface Violation {
   readonly quorums: readonly Members[]
 }
 
-function violationIn(
+function counterexampleOf(
+  { kind, lost, membership, quorums }: Violation,
+  step: number,
   stepState: StepState,
-  systemOf: (membership: Membership) => QuorumSystem,
-  emptyReturns: boolean,
-): Violation | undefined {
-  const { electing, needed, acting, budget, phase } = stepState
-  const [old, other] = electing
-  if (other !== undefined) {
-    const quorums = disjointQuorums(systemOf(old!), systemOf(other))
-    if (quorums !== undefined) return { kind: 'two-leaders', lost: 0, membership: other, quorums }
+  { universe, systemOf }: Context,
+): Counterexample {
+  const { voters } = systemOf(membership)
+  const asIds = (members: Members) => idsOf(universe, members)
+  return {
+    kind,
+    step,
+    phase: stepState.phase,
+    membership,
+    away: asIds(stepState.unavailable),
+    lost: asIds(lost),
+    down: asIds(voters & ~stepState.running),
+    behind: asIds(voters & stepState.running & ~stepState.current & ~stepState.wipedMembers),
+    empty: asIds(voters & stepState.wipedMembers),
+    observing: asIds(voters & stepState.current & ~stepState.acting & ~stepState.unavailable),
+    quorums: quorums.map(asIds),
+    old: kind === 'two-leaders' ? stepState.electing[0]! : null,
   }
-  for (let size = 0; size <= (emptyReturns ? budget : 0); size++) {
-    for (const lost of subsetsOf(acting, size)) {
-      const wipedMembers = stepState.wipedMembers | lost
-      if (wipedMembers === 0) continue
-      for (const membership of electing) {
-        for (const before of electing) {
-          const quorums = disjointQuorums(systemOf(before), systemOf(membership), { certain: acting, wipedMembers })
-          if (quorums !== undefined) return { kind: 'lost-writes', lost, membership, quorums }
-        }
-      }
+}
+
+type SystemOf = Context['systemOf']
+
+function violationIn(stepState: StepState, systemOf: SystemOf, emptyReturns: boolean): Violation | undefined {
+  const maxWiped = emptyReturns ? stepState.budget : 0
+  return (
+    findTwoLeaders(stepState, systemOf) ??
+    findLostWrites(stepState, systemOf, maxWiped) ??
+    findOutage(stepState, systemOf)
+  )
+}
+
+function findTwoLeaders({ electing }: StepState, systemOf: SystemOf): Violation | undefined {
+  const [old, other] = electing
+  if (other === undefined) return undefined
+  const quorums = disjointQuorums(systemOf(old!), systemOf(other))
+  return quorums && { kind: 'two-leaders', lost: 0, membership: other, quorums }
+}
+
+/** Tries every set of up to `maxWiped` members that fail and return with an empty disk, smallest first. */
+function findLostWrites(stepState: StepState, systemOf: SystemOf, maxWiped: number): Violation | undefined {
+  for (let size = 0; size <= maxWiped; size++) {
+    for (const lost of subsetsOf(stepState.acting, size)) {
+      const violation = lostWritesAfterWipe(lost, stepState, systemOf)
+      if (violation !== undefined) return violation
     }
   }
+  return undefined
+}
+
+function lostWritesAfterWipe(lost: Members, stepState: StepState, systemOf: SystemOf): Violation | undefined {
+  const { electing, acting } = stepState
+  const wipedMembers = stepState.wipedMembers | lost
+  if (wipedMembers === 0) return undefined
+  for (const membership of electing) {
+    for (const before of electing) {
+      const quorums = disjointQuorums(systemOf(before), systemOf(membership), { certain: acting, wipedMembers })
+      if (quorums !== undefined) return { kind: 'lost-writes', lost, membership, quorums }
+    }
+  }
+  return undefined
+}
+
+function findOutage({ needed, acting, budget, phase }: StepState, systemOf: SystemOf): Violation | undefined {
   const lost = fatalLoss(needed.map(systemOf), acting, budget)
   if (lost === undefined) return undefined
-  const membership = needed.find((one) => !systemOf(one).isQuorum(acting & ~lost))!
+  const membership = needed.find((candidate) => !systemOf(candidate).isQuorum(acting & ~lost))!
   const undecided = phase === 'deciding' && lost === 0 && membership !== needed[0]
   return { kind: undecided ? 'undecided' : 'stopped', lost, membership, quorums: [] }
 }

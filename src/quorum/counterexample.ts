@@ -16,10 +16,9 @@ export function counterexampleText(example: Counterexample, names: Names): strin
   }
   if (kind === 'lost-writes') {
     const wiped = [...example.empty, ...lost]
-    const condition =
-      lost.length === 0 ? '' : `, if ${nameList(lost, names)} ${lost.length === 1 ? 'comes' : 'come'} back empty`
+    const condition = lost.length === 0 ? '' : `, if ${withVerb(lost, names, 'comes', 'come')} back empty`
     const writes = `writes that ${nameList(first!, names)} acknowledged`
-    return `${when}${condition}, ${nameList(second!, names)} (${sharesOf(second!, membership)}) can elect a leader without ${writes}: ${nameList(wiped, names)} ${wiped.length === 1 ? 'has' : 'have'} lost them`
+    return `${when}${condition}, ${nameList(second!, names)} (${sharesOf(second!, membership)}) can elect a leader without ${writes}: ${withVerb(wiped, names, 'has', 'have')} lost them`
   }
   const shortfall = [neededText(membership), ...absences(example, names)].join(', ')
   if (kind === 'undecided') {
@@ -59,9 +58,9 @@ function sharesOf(quorum: readonly number[], membership: Membership): string {
 }
 
 function absences({ down, behind, empty, observing, lost }: Counterexample, names: Names): string[] {
-  const phrase = (ids: readonly number[], one: string, several: string) => {
+  const phrase = (ids: readonly number[], singular: string, plural: string) => {
     const left = ids.filter((id) => !lost.includes(id))
-    return left.length === 0 ? [] : [`${nameList(left, names)} ${left.length === 1 ? one : several}`]
+    return left.length === 0 ? [] : [withVerb(left, names, singular, plural)]
   }
   return [
     ...phrase(down, 'is down', 'are down'),
@@ -69,6 +68,10 @@ function absences({ down, behind, empty, observing, lost }: Counterexample, name
     ...phrase(empty, 'is empty', 'are empty'),
     ...phrase(observing, 'is still an observer', 'are still observers'),
   ]
+}
+
+function withVerb(ids: readonly number[], names: Names, singular: string, plural: string): string {
+  return `${nameList(ids, names)} ${ids.length === 1 ? singular : plural}`
 }
 
 /** Formats a list such as `zk1, zk2 and zk3`. */

@@ -25,7 +25,9 @@ export const MAX_MEMBERS = 20
 
 /** The ids that vote or are in a group in any membership, ascending. Throws `usage` if there are too many. */
 export function universeOf(memberships: readonly Membership[]): readonly number[] {
-  const ids = new Set(memberships.flatMap((one) => [...votersOf(one), ...[...one.groups.values()].flat()]))
+  const ids = new Set(
+    memberships.flatMap((membership) => [...votersOf(membership), ...[...membership.groups.values()].flat()]),
+  )
   if (ids.size > MAX_MEMBERS) {
     throw new ZkopsError('usage', `cannot check ${ids.size} voters: the limit is ${MAX_MEMBERS}`)
   }
@@ -61,8 +63,11 @@ export function quorumSystem(membership: Membership, universe: readonly number[]
   const answers = new Int8Array(1 << universe.length)
   return {
     voters: membersOf(universe, voters),
-    isQuorum: (members) =>
-      (answers[members & (answers.length - 1)] ||= hasQuorum(voting, (bit) => (members & bit) !== 0) ? 1 : -1) > 0,
+    isQuorum(members) {
+      const index = members & (answers.length - 1)
+      if (answers[index] === 0) answers[index] = hasQuorum(voting, (bit) => (members & bit) !== 0) ? 1 : -1
+      return answers[index] === 1
+    },
   }
 }
 

@@ -62,6 +62,8 @@ export function findSplitBrain(from: Membership, to: Membership): Counterexample
   return fault?.kind === 'two-leaders' ? fault : null
 }
 
+const RANK = { outgoingLeader: 0, newVoter: 1, voter: 2, observer: 3, leader: 4, leaving: 5 }
+
 /**
  * A member follows only a leader that is a voter in its own list. The leader therefore restarts last, once all others
  * have the new list, or first if it loses its vote. Other departing members stop last, as the old list counts them.
@@ -74,10 +76,10 @@ function rolloutOrder({ from, to, leader }: RollingChange): RolloutStep[] {
   })
   const rank = ({ action, id }: RolloutStep): number => {
     const votes = to.servers.get(id) === 'participant'
-    if (id === leader) return votes ? 4 : 0
-    if (action === 'stop') return 5
-    if (votes && from.servers.get(id) !== 'participant') return 1
-    return votes ? 2 : 3
+    if (id === leader) return votes ? RANK.leader : RANK.outgoingLeader
+    if (action === 'stop') return RANK.leaving
+    if (votes && from.servers.get(id) !== 'participant') return RANK.newVoter
+    return votes ? RANK.voter : RANK.observer
   }
   return steps.sort((a, b) => rank(a) - rank(b))
 }

@@ -63,31 +63,63 @@ export interface Context {
   readonly systemOf: (membership: Membership) => QuorumSystem
 }
 
-/** Returns the intermediate states of a step, and the state after it. */
-export function statesOfStep(step: Step, state: State, context: Context): { moments: StepState[]; next: State } {
+/** The intermediate states of a step, and the state after it. */
+interface Transition {
+  readonly states: readonly StepState[]
+  readonly next: State
+}
+
+export function statesOfStep(step: Step, state: State, context: Context): Transition {
   const { universe, failures } = context
-  const { membership: old, running, current, wipedMembers } = state
-  const stable = stableState('after', state, failures)
-  if ('to' in step) {
-    const next = { ...state, membership: step.to }
-    const both = { ...stable, needed: [old, step.to] }
-    if (step.kind === 'reconfig') {
-      const observers = membersOf(universe, old.servers.keys()) & ~membersOf(universe, votersOf(old))
-      const deciding: StepState = { ...both, phase: 'deciding', electing: [old], acting: stable.acting & ~observers }
-      const promoted = observers & membersOf(universe, votersOf(step.to))
-      const reconnecting = withMembersDown(stableState('reconnecting', next, failures), promoted & running)
-      return { moments: promoted === 0 ? [deciding] : [deciding, reconnecting], next }
+  switch (step.kind) {
+    case 'reconfig':
+      return reconfigTransition(step.to, state, context)
+    case 'files':
+      return filesTransition(step.to, state, context)
+    case 'restart': {
+      const stable = stableState('after', state, failures)
+      return { states: restarts(stable, membersOf(universe, step.ids), context), next: state }
     }
-    const changing: StepState = { ...both, phase: 'changing', electing: [old, step.to] }
-    const staying = [...old.servers.keys()].filter((id) => step.to.servers.has(id))
-    return { moments: [changing, ...restarts(changing, membersOf(universe, staying), context)], next }
+    case 'stop':
+      return stopTransition(membersOf(universe, step.ids), state)
+    case 'start':
+      return startTransition(step, state, context)
   }
+}
+
+function reconfigTransition(to: Membership, state: State, { universe, failures }: Context): Transition {
+  const { membership: old, running, current } = state
+  const next = { ...state, membership: to }
+  const observers = membersOf(universe, old.servers.keys()) & ~membersOf(universe, votersOf(old))
+  const deciding = { ...stableState('deciding', state, failures), needed: [old, to], acting: current & ~observers }
+  const promoted = observers & membersOf(universe, votersOf(to))
+  if (promoted === 0) return { states: [deciding], next }
+
+  const reconnecting = withMembersDown(stableState('reconnecting', next, failures), promoted & running)
+  return { states: [deciding, reconnecting], next }
+}
+
+function filesTransition(to: Membership, state: State, context: Context): Transition {
+  const old = state.membership
+  const changing = { ...stableState('changing', state, context.failures), needed: [old, to], electing: [old, to] }
+  const staying = [...old.servers.keys()].filter((id) => to.servers.has(id))
+  const restarting = restarts(changing, membersOf(context.universe, staying), context)
+  return { states: [changing, ...restarting], next: { ...state, membership: to } }
+}
+
+function stopTransition(ids: Members, state: State): Transition {
+  const { running, current, wipedMembers } = state
+  const next = { ...state, running: running & ~ids, current: current & ~ids, wipedMembers: wipedMembers & ~ids }
+  return { states: [], next }
+}
+
+function startTransition(
+  step: Extract<Step, { kind: 'start' }>,
+  state: State,
+  { universe, failures }: Context,
+): Transition {
+  const { running, current, wipedMembers } = state
   const ids = membersOf(universe, step.ids)
-  if (step.kind === 'restart') return { moments: restarts(stable, ids, context), next: state }
-  if (step.kind === 'stop') {
-    const next = { ...state, running: running & ~ids, current: current & ~ids, wipedMembers: wipedMembers & ~ids }
-    return { moments: [], next }
-  }
   const started = step.empty ? ids : ids & ~running
   const returned = {
     ...state,
@@ -97,7 +129,7 @@ export function statesOfStep(step: Step, state: State, context: Context): { mome
   }
   const next = { ...returned, current: returned.current | ids, wipedMembers: wipedMembers & ~ids }
   const returning = stableState('returning', returned, failures)
-  return { moments: [withMembersDown(returning, current & started)], next }
+  return { states: [withMembersDown(returning, current & started)], next }
 }
 
 /** The members that the step itself takes down count against the failure budget. */
@@ -108,10 +140,12 @@ function withMembersDown(stepState: StepState, unavailable: Members): StepState 
 
 /** One state per restart of an acting voter. Memberships that tolerate no failure at full strength are exempt. */
 function restarts(stepState: StepState, members: Members, { systemOf }: Context): StepState[] {
-  const needed = stepState.needed.filter((one) => toleratedFailures([systemOf(one)], systemOf(one).voters) >= 1)
+  const needed = stepState.needed.filter(
+    (membership) => toleratedFailures([systemOf(membership)], systemOf(membership).voters) >= 1,
+  )
   if (needed.length === 0) return []
-  const voters = stepState.needed.reduce((all, one) => all | systemOf(one).voters, 0)
-  return [...subsetsOf(members & stepState.acting & voters, 1)].map((one) =>
-    withMembersDown({ ...stepState, needed, phase: 'restarting' }, one),
+  const voters = stepState.needed.reduce((all, membership) => all | systemOf(membership).voters, 0)
+  return [...subsetsOf(members & stepState.acting & voters, 1)].map((member) =>
+    withMembersDown({ ...stepState, needed, phase: 'restarting' }, member),
   )
 }
