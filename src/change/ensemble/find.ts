@@ -32,7 +32,7 @@ async function journalFiles(directory: string): Promise<readonly string[]> {
 /** The readable journals of this user, oldest first. */
 export async function listJournals(directory: string = journalsDirectory()): Promise<readonly Journal[]> {
   const read = await Promise.allSettled((await journalFiles(directory)).map(readJournal))
-  return read.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
+  return read.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
 }
 
 /** The journals of an ensemble, oldest first. */
@@ -52,7 +52,7 @@ export async function unfinishedJournals(ensemble: EnsembleName): Promise<readon
 /** Finds a journal by its file name, with or without the suffix. Throws `usage` if there is none. */
 export async function findJournal(id: string): Promise<Journal> {
   const name = basename(id, SUFFIX)
-  const found = (await listJournals()).find((one) => one.id === name)
+  const found = (await listJournals()).find((journal) => journal.id === name)
   if (found !== undefined) return found
   throw new ZkopsError('usage', `journal ${id} was not found in ${journalsDirectory()}`)
 }
@@ -75,10 +75,11 @@ export async function unfinishedChange<J extends Journal>(
   const open = filterByKind<J>(kind, await unfinishedJournals(ensemble))
   if (id === undefined) return open.at(-1)
   const requested = await findJournal(id)
-  const found = open.find((one) => one.id === requested.id)
+  const found = open.find((journal) => journal.id === requested.id)
   if (found !== undefined) return found
   throw new ZkopsError('usage', `${requested.id} is not an unfinished ${kind} of ${ensemble.ensemble}`, {
-    hint: open.length === 0 ? `No ${kind} is unfinished.` : `Unfinished: ${open.map((one) => one.id).join(', ')}.`,
+    hint:
+      open.length === 0 ? `No ${kind} is unfinished.` : `Unfinished: ${open.map((journal) => journal.id).join(', ')}.`,
   })
 }
 

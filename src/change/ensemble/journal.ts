@@ -148,7 +148,7 @@ export async function createJournal(head: NewJournal<Journal>, directory = journ
 /** Opens a journal for a resume, and truncates a torn last line. Throws `input.*`, `stopped.journal`. */
 export async function resumeJournal({ file }: Journal): Promise<OpenJournal> {
   const bytes = await readFile(file).catch(throwFileError(file))
-  const intactBytes = bytes.lastIndexOf(0x0a) + 1
+  const intactBytes = bytes.lastIndexOf('\n') + 1
   if (intactBytes < bytes.length) await truncate(file, intactBytes)
   await append(file, { at: now(), event: 'resume', by: journalAuthor() })
   return appender(file)
@@ -213,7 +213,7 @@ type Fields = Readonly<Record<string, unknown>>
 /** Returns an empty record for a value that is not an object. */
 const fieldsOf = (value: unknown): Fields => (typeof value === 'object' ? { ...value } : {})
 
-const areStrings = (values: readonly unknown[]): boolean => values.every((one) => typeof one === 'string')
+const areStrings = (values: readonly unknown[]): boolean => values.every((value) => typeof value === 'string')
 
 export function parseFields(line: string): Fields {
   return attempt(() => fieldsOf(JSON.parse(line))) ?? {}

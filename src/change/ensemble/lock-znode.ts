@@ -51,6 +51,16 @@ export function holderText(holder: LockHolder | 'unknown'): string {
 }
 
 const MAX_ATTEMPTS = 5
+const RETRY_MS = 100
+
+interface Retry {
+  readonly tries: number
+  readonly pauseMs: number
+}
+
+/** A change that needs its session waits five seconds for it to reconnect. */
+const PATIENT_RENEWAL: Retry = { tries: 26, pauseMs: 200 }
+const QUICK_RENEWAL: Retry = { tries: 3, pauseMs: 0 }
 
 /**
  * Takes the lock for this session. Throws `refused.locked` if it is held, and `server.no-auth` if an ACL forbids it.
@@ -67,13 +77,18 @@ export async function takeLock(session: Session, kind: string): Promise<void> {
       const error = underlyingError(thrown)
       if (!isCode(error, 'server.node-exists', 'server.no-node', 'server.connection-loss')) throw error
       if (await hasLock(session)) return
-      const holder = await lockHolder(session)
-      if (isStaleHolder(holder)) await session.delete(LOCK_PATH).catch(() => {})
-      else if (holder !== null) throw lockedError(holder)
+      await clearStaleLock(session)
       if (i >= MAX_ATTEMPTS) throw error
-      await clock.sleep(100)
+      await clock.sleep(RETRY_MS)
     }
   }
+}
+
+/** Deletes a lock that a killed process has left. Throws `refused.locked` if the lock has any other holder. */
+async function clearStaleLock(session: Session): Promise<void> {
+  const holder = await lockHolder(session)
+  if (isStaleHolder(holder)) await session.delete(LOCK_PATH).catch(() => {})
+  else if (holder !== null) throw lockedError(holder)
 }
 
 /** Whether the server of `session` shows the lock as belonging to `owner`. */
@@ -101,7 +116,7 @@ export interface HeldLock {
 export async function requireLock(session: Session, kind: string): Promise<HeldLock> {
   try {
     await takeLock(session, kind)
-    return { session, keep: () => renew(session, kind, { tries: 26, pauseMs: 200 }) }
+    return { session, keep: () => renew(session, kind, PATIENT_RENEWAL) }
   } catch (error) {
     if (!isCode(error, 'server.no-auth')) throw error
     return { session: null, problem: error.message, keep: async () => {} }
@@ -123,7 +138,7 @@ export async function withOptionalLock<T>(
   const lock = {
     session: null as Session | null,
     async keep(): Promise<void> {
-      if (lock.session !== null) await renew(lock.session, kind, { tries: 3, pauseMs: 0 }).catch(tolerate)
+      if (lock.session !== null) await renew(lock.session, kind, QUICK_RENEWAL).catch(tolerate)
     },
   }
   try {
@@ -137,7 +152,7 @@ export async function withOptionalLock<T>(
 }
 
 /** The previous step may have restarted or removed the server that the session was connected to. */
-async function renew(session: Session, kind: string, retry: { tries: number; pauseMs: number }): Promise<void> {
+async function renew(session: Session, kind: string, retry: Retry): Promise<void> {
   for (let tries = 1; ; tries++) {
     try {
       if (!(await hasLock(session))) await takeLock(session, kind)

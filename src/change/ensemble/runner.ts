@@ -118,18 +118,23 @@ function createRun({ resumed, signal }: OnlineChange<Journal>, lock: HeldLock, j
       await journal.step('begin', action.n, action.detail, action.evidence)
       await journal.step('done', action.n, action.detail, await action.run())
     } catch (error) {
-      if (open !== null) signal.throwIfAborted()
-      if (!(error instanceof ZkopsError) || ['interrupted', 'stopped.journal'].includes(error.code)) throw error
-      if (open?.atomic === true) {
-        if (!isKind(error, 'refused')) throw error
-        changed = changedBefore
-      }
-      const n = open?.n ?? step.n
-      if (n !== undefined) await journal.step('failed', n, error.message)
+      await recordFailure(error, step, changedBefore)
       throw error
     }
     open = null
     await action.after?.()
+  }
+
+  /** Records nothing after an interrupt, a failure of the journal, or an atomic action whose outcome is unknown. */
+  async function recordFailure(error: unknown, step: ChangeStep, changedBefore: boolean): Promise<void> {
+    if (open !== null) signal.throwIfAborted()
+    if (!(error instanceof ZkopsError) || ['interrupted', 'stopped.journal'].includes(error.code)) return
+    if (open?.atomic === true) {
+      if (!isKind(error, 'refused')) return
+      changed = changedBefore
+    }
+    const n = open?.n ?? step.n
+    if (n !== undefined) await journal.step('failed', n, error.message)
   }
 
   async function steps(all: readonly ChangeStep[]): Promise<Halt | null> {
@@ -161,15 +166,13 @@ export async function withEnsembleLock<T>(name: string, work: () => Promise<T>, 
   const directory = journalsDirectory()
   await createAppDirectory(directory)
   const lock = join(directory, `.lock-${sha256(name + inventory).slice(0, 16)}`)
-  const result = await withLock(lock, async () => ({ given: await work() }), LOCK_WAIT_MS)
-  if (result !== 'busy') return result.given
+  const result = await withLock(lock, async () => ({ value: await work() }), LOCK_WAIT_MS)
+  if (result !== 'busy') return result.value
+
   const [holder = ''] = await readdir(lock).catch(() => [])
   const holderPid = /^\d+/.exec(holder)?.[0]
-  throw new ZkopsError(
-    'refused.locked',
-    `${name} is being changed${holderPid === undefined ? '' : ` by process ${holderPid}`}`,
-    {
-      hint: 'Wait until that change has finished, then run the command again.',
-    },
-  )
+  const byProcess = holderPid === undefined ? '' : ` by process ${holderPid}`
+  throw new ZkopsError('refused.locked', `${name} is being changed${byProcess}`, {
+    hint: 'Wait until that change has finished, then run the command again.',
+  })
 }

@@ -73,11 +73,12 @@ export function changeStatus(journal: Journal, flags: string): ChangeStatus {
   const failures = journal.entries.flatMap((entry) =>
     entry.event === 'failed' && !done.has(entry.step) ? [entry] : [],
   )
-  const steps = plan.steps.map(({ n, target, detail }): StepStatus => {
-    const failed = failures.some(({ step }) => step === n)
-    const state = done.has(n) ? 'done' : open === n ? 'unknown' : failed ? 'failed' : 'open'
-    return { n, target, detail, state }
-  })
+  const stateOf = (n: number): StepStatus['state'] => {
+    if (done.has(n)) return 'done'
+    if (open === n) return 'unknown'
+    return failures.some(({ step }) => step === n) ? 'failed' : 'open'
+  }
+  const steps = plan.steps.map(({ n, target, detail }): StepStatus => ({ n, target, detail, state: stateOf(n) }))
   const running = outcome === null ? (isInProgress(journal) ?? null) : false
   const isOpen = outcome === null && running !== true
   return {
@@ -118,14 +119,17 @@ export async function abortChange<J extends Journal>(
   if (journal === undefined) return { ensemble, change: null, undo: null }
   const running = runningRefusal(journal)
   if (running !== null) throw new ZkopsError('refused.locked', running.why, { hint: 'Interrupt that process first.' })
+
   const { done, open: openStep } = progressOf(journal)
   const appender = await resumeJournal(journal)
   const verified = await cleanUp?.(journal)
   await appender.end('aborted', 'aborted by the user')
+
   const change = { ...changeStatus(journal, target.flags), outcome: 'aborted' as const, running: false, resume: null }
   const { undo } = journal.plan
   const isCleanedUp = (n: number): boolean => verified !== undefined && journal.plan.steps[n - 1]?.action !== 'reconfig'
-  const hasStarted = ![...done, openStep ?? []].flat().every(isCleanedUp)
+  const begun = openStep === null ? [...done] : [...done, openStep]
+  const hasStarted = !begun.every(isCleanedUp)
   return {
     ensemble,
     change,

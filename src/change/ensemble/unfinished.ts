@@ -48,17 +48,15 @@ const FILE_FLAG = /^--(inventory|config|jaas|(admin-)?(password-file|client-conf
 /** Makes file names absolute, so that the flags work in any directory. */
 export function portableFlags(flags: string): string {
   const { words } = shellWords(flags)
-  return words
-    .map((word, i) => ` ${quoted(i % 2 === 1 && FILE_FLAG.test(words[i - 1]!) ? resolve(word) : word)}`)
-    .join('')
+  const isFileName = (i: number): boolean => i % 2 === 1 && FILE_FLAG.test(words[i - 1]!)
+  return words.map((word, i) => ` ${quoted(isFileName(i) ? resolve(word) : word)}`).join('')
 }
 
 /** Journals of earlier releases have the flags only in the undo command of a reconfig. Otherwise `fallback` is used. */
 export function flagsOf({ flags, kind, plan }: Journal, fallback: string): string {
   if (typeof flags === 'string') return flags
-  return (
-    (kind === 'reconfig' ? / --(inventory|ensemble|connect|config) .*/.exec(plan.undo)?.[0] : undefined) ?? fallback
-  )
+  if (kind !== 'reconfig') return fallback
+  return / --(inventory|ensemble|connect|config) .*/.exec(plan.undo)?.[0] ?? fallback
 }
 
 /** In the journals of earlier releases, a command is recognized by the name of the program. */

@@ -21,13 +21,14 @@ export function checkCaller(change: OfflineChange): Change {
   const written = plan.steps.filter(({ action }) => action === 'write').map(fileOf)
   const bundle = { path: join(root, UNDO_DIRECTORY, BUNDLE_FILE), bytes: 0 }
   const owners = files.map(({ path }) => ({ path, uid: (statOf(path) ?? statOf(dirname(path)))?.uid }))
+
+  let refused = outputRefusal([...files, bundle], Number.POSITIVE_INFINITY, true)
   // Deleting files needs no space, and leaves no file with the wrong owner.
-  const refused =
-    outputRefusal([...files, bundle], Number.POSITIVE_INFINITY, true) ??
-    (onlyDeletes
-      ? null
-      : (outputRefusal([...written, bundle], 0, true) ?? ownerRefusal(owners, process.geteuid?.() ?? 0)))
+  if (refused === null && !onlyDeletes) {
+    refused = outputRefusal([...written, bundle], 0, true) ?? ownerRefusal(owners, process.geteuid?.() ?? 0)
+  }
   if (refused === null) return change
+
   const isFull = refused.counterexample?.neededBytes !== undefined
   const why = isFull ? `${refused.why}. ${purgeAdvice(root, snapshots, logs)}` : refused.why
   return refusedPreview(plan, { ...refused, why }, findings)

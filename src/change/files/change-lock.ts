@@ -40,6 +40,7 @@ export async function changeLockFor(
     const { why, directory: file, hint } = unreadable
     throw new ZkopsError('refused.undo-bundle', `an earlier change may be incomplete: ${why}`, { file, hint })
   }
+
   const directory = join(root, UNDO_DIRECTORY)
   const bundles = () => listBundles(root).then((all) => all.map(({ id }) => id).join())
   const before = await bundles().catch(() => '')
@@ -49,6 +50,7 @@ export async function changeLockFor(
     const other = [...new Map([...seen, ...now])].find(([file]) => seen.get(file) !== now.get(file))
     if (other !== undefined) throw changedSincePlanError(root, `${other[0]} was created, modified or removed`)
   }
+
   return async (work) => {
     let hasStarted = false
     const begin = async () => {

@@ -7,6 +7,7 @@
  *
  * After a crash at any point, the bundle shows what is left to apply or to undo (undo-files.ts).
  */
+
 import { constants, createReadStream, type Stats } from 'node:fs'
 import {
   copyFile,
@@ -44,7 +45,7 @@ import {
   UNWRITABLE_HINT,
   undoCommand,
 } from './undo-bundle.ts'
-import { contentOf, entryState, listOtherFiles, lstatOf, sameContent } from './undo-state.ts'
+import { contentOf, entryState, listOtherFiles, lstatOf, READ_BYTES, sameContent } from './undo-state.ts'
 
 export type FileChange =
   | { readonly kind: 'remove'; readonly target: string }
@@ -74,12 +75,14 @@ export async function prepareSwap(
       const { old, fresh } = entry
       if (old === null || fresh === null || !sameContent(fresh, old)) entries.push(entry)
     }
+
     const targets = new Set(changes.map(({ target }) => target))
     const directories: BundleDirectory[] = []
     for (const dir of new Set(changes.map(({ target }) => dirname(target)))) {
       const { mtimeMs } = await stat(dir)
       directories.push({ folder: dir, mtimeMs, others: await listOtherFiles(dir, targets) })
     }
+
     const bundle = { root: await resolveRealPath(root), kind, time, entries, folders: directories }
     await directory.write(BUNDLE_FILE, (write) => write(Buffer.from(bundleText(bundle, root))))
     // The owner of the data directory must be able to undo a change made by root.
@@ -108,6 +111,7 @@ async function prepare(change: FileChange, n: number, directory: NewDirectory, r
       },
     )
   }
+
   const stat = await lstatOf(target)
   const owner = await ownerAndModeOf(target, stat)
   const name = `old-${n}-${basename(target)}`
@@ -118,6 +122,7 @@ async function prepare(change: FileChange, n: number, directory: NewDirectory, r
     if (old === null) throw missingFileError(target)
     return { target, old, fresh: null }
   }
+
   const stagedName = `new-${n}-${basename(target)}`
   const staged = join(directory.temporary, stagedName)
   if (change.kind === 'put') {
@@ -163,7 +168,7 @@ async function linkOrCopy(file: string, from: Stats, name: string, directory: Ne
     if (!cannotLink(error)) throw error
     if (from.isSymbolicLink()) return symlink(await readlink(file), to)
     await directory.write(name, async (write) => {
-      for await (const piece of createReadStream(file, { highWaterMark: 1 << 20 })) await write(piece as Buffer)
+      for await (const piece of createReadStream(file, { highWaterMark: READ_BYTES })) await write(piece as Buffer)
     })
     await copyAttributes(to, from)
   }

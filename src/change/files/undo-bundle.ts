@@ -53,7 +53,7 @@ export function mapPaths<T extends Pick<Bundle, 'entries' | 'folders'>>(
   return {
     ...bundle,
     entries: bundle.entries.map((entry) => ({ ...entry, target: change(entry.target) })),
-    folders: bundle.folders.map((one) => ({ ...one, folder: change(one.folder) })),
+    folders: bundle.folders.map((directory) => ({ ...directory, folder: change(directory.folder) })),
   }
 }
 
@@ -138,12 +138,12 @@ export const isEnsembleBundle = (id: string): boolean => /Z-(backup-restore|data
 
 /** Lists the usable bundles of a data directory, oldest first. Throws `input.*`. */
 export async function listBundles(root: string): Promise<readonly Bundle[]> {
-  return (await scanBundles(root)).flatMap((one) => ('entries' in one ? [one] : []))
+  return (await scanBundles(root)).flatMap((bundle) => ('entries' in bundle ? [bundle] : []))
 }
 
 /** Lists the damaged bundles and those of another format version, oldest first. Throws `input.*`. */
 export async function unreadableBundles(root: string): Promise<readonly UnreadableBundle[]> {
-  return (await scanBundles(root)).flatMap((one) => ('entries' in one ? [] : [one]))
+  return (await scanBundles(root)).flatMap((bundle) => ('entries' in bundle ? [] : [bundle]))
 }
 
 async function scanBundles(root: string): Promise<readonly (Bundle | UnreadableBundle)[]> {
@@ -189,24 +189,22 @@ async function readBundle(directory: string, id: string): Promise<Bundle | Unrea
 async function isValidBundle({ kind, time, entries, folders }: Bundle, root: string): Promise<boolean> {
   const parents = new Set(entries.map(({ target }) => dirname(target)))
   if (![kind, time].every((text) => typeof text === 'string')) return false
-  if (
-    !folders.every((one) => parents.has(one.folder) && typeof one.mtimeMs === 'number' && one.others.every(hasName))
-  ) {
-    return false
-  }
+  const isValidDirectory = ({ folder, mtimeMs, others }: BundleDirectory): boolean =>
+    parents.has(folder) && typeof mtimeMs === 'number' && others.every(hasName)
+  if (!folders.every(isValidDirectory)) return false
   for (const { target, old, fresh } of entries) {
-    if ([old, fresh].some((one) => one !== null && !/^(old|new)-\d+-[^/]+$/.test(one.name))) return false
+    if ([old, fresh].some((file) => file !== null && !/^(old|new)-\d+-[^/]+$/.test(file.name))) return false
     if (!(await mayBeChanged(root, target))) return false
   }
   return true
 }
 
-const hasName = (one: { readonly name: unknown } | null): boolean => typeof one?.name === 'string'
+const hasName = (entry: { readonly name: unknown } | null): boolean => typeof entry?.name === 'string'
 
 /** The content of bundle.json. */
 export function bundleText(bundle: Omit<Bundle, 'directory' | 'id'>, root: string): string {
   const toBundlePath = (path: string): string =>
-    [resolve(root), bundle.root].map((one) => relative(one, path)).find(isWithin) ?? path
+    [resolve(root), bundle.root].map((base) => relative(base, path)).find(isWithin) ?? path
   return `${JSON.stringify({ zkopsUndo: FORMAT_VERSION, ...mapPaths(bundle, toBundlePath) }, null, 2)}\n`
 }
 

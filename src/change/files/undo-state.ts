@@ -13,6 +13,11 @@ import {
   listBundles,
 } from './undo-bundle.ts'
 
+export const READ_BYTES = 1 << 20
+
+/** Times that differ by less are equal, because they are floating-point numbers. */
+const TIME_EPSILON_MS = 0.001
+
 /** The progress of a change or its undo. `other` means that a file matches neither its old nor its new version. */
 export type BundleState = 'old' | 'half' | 'new' | 'other'
 
@@ -23,7 +28,8 @@ export async function bundleState({ entries, directory }: Bundle): Promise<{ sta
     if (state === 'other') return { state, other: entry.target }
     if (state === 'old') old++
   }
-  return { state: old === entries.length ? 'old' : old === 0 ? 'new' : 'half' }
+  if (old === entries.length) return { state: 'old' }
+  return { state: old === 0 ? 'new' : 'half' }
 }
 
 /** Lists the bundles in one of these states, oldest first. Omits a bundle if its directories have other changes. */
@@ -43,7 +49,10 @@ export async function entryState(
   directory: string,
 ): Promise<'old' | 'new' | 'other'> {
   const found = await lstatOf(target)
-  if (found === undefined) return fresh === null ? 'new' : old === null ? 'old' : 'other'
+  if (found === undefined) {
+    if (fresh === null) return 'new'
+    return old === null ? 'old' : 'other'
+  }
   if (old !== null && old.kind !== 'directory') {
     const saved = await lstatOf(join(directory, old.name))
     // The saved file is a hard link to the target.
@@ -51,7 +60,7 @@ export async function entryState(
   }
   // Hash the file only if its size matches.
   const sizeMatches = [old, fresh].some(
-    (one) => one !== null && kindOf(found) === one.kind && sizeOf(found) === one.bytes,
+    (version) => version !== null && kindOf(found) === version.kind && sizeOf(found) === version.bytes,
   )
   if (!sizeMatches) return 'other'
   const now = await contentOf(target)
@@ -76,10 +85,11 @@ export async function findChangedSibling({ entries, folders }: Bundle): Promise<
 
 /** The first name that differs between two listings of a directory. */
 export function changedName(recorded: BundleDirectory['others'], now: BundleDirectory['others']): string | undefined {
-  const known = new Map(recorded.map((one) => [one.name, one]))
+  const known = new Map(recorded.map((file) => [file.name, file]))
   for (const { name, bytes, mtimeMs } of now) {
-    const one = known.get(name)
-    if (one?.bytes !== bytes || !(isSameTime(mtimeMs, one.mtimeMs) || isSameTime(one.mtimeMs, mtimeMs))) return name
+    const before = known.get(name)
+    if (before?.bytes !== bytes) return name
+    if (!isSameTime(mtimeMs, before.mtimeMs) && !isSameTime(before.mtimeMs, mtimeMs)) return name
     known.delete(name)
   }
   return [...known.keys()][0]
@@ -88,8 +98,10 @@ export function changedName(recorded: BundleDirectory['others'], now: BundleDire
 /** Equal times, allowing for a copy or a tool that has reduced the precision of `time`, at most to seconds. */
 function isSameTime(time: number, exact: number): boolean {
   const delta = Math.abs(time - exact)
-  const isRoundedTo = (unit: number) => Math.abs(time - Math.round(time / unit) * unit) < 0.001
-  return delta < 0.001 || (delta < 1 && isRoundedTo(1)) || (delta < 1000 && time <= exact && isRoundedTo(1000))
+  const isMultipleOf = (unitMs: number) => Math.abs(time - Math.round(time / unitMs) * unitMs) < TIME_EPSILON_MS
+  const isRoundedToMs = delta < 1 && isMultipleOf(1)
+  const isTruncatedToSeconds = delta < 1000 && time <= exact && isMultipleOf(1000)
+  return delta < TIME_EPSILON_MS || isRoundedToMs || isTruncatedToSeconds
 }
 
 export async function listOtherFiles(dir: string, targets: ReadonlySet<string>): Promise<BundleDirectory['others']> {
@@ -111,8 +123,11 @@ export async function contentOf(file: string): Promise<Content> {
     const kind = kindOf(stat)
     if (kind === 'directory') return { kind, bytes: 0, sha256: '' }
     const hash = createHash('sha256')
-    if (kind === 'link') hash.update(await readlink(file))
-    else for await (const piece of createReadStream(file, { highWaterMark: 1 << 20 })) hash.update(piece as Buffer)
+    if (kind === 'link') {
+      hash.update(await readlink(file))
+    } else {
+      for await (const piece of createReadStream(file, { highWaterMark: READ_BYTES })) hash.update(piece as Buffer)
+    }
     return { kind, bytes: sizeOf(stat), sha256: hash.digest('hex') }
   } catch (error) {
     throw fileError(error, file)
@@ -125,7 +140,8 @@ export function lstatOf(file: string): Promise<Stats | undefined> {
 }
 
 function kindOf(stat: Stats): Content['kind'] {
-  return stat.isDirectory() ? 'directory' : stat.isSymbolicLink() ? 'link' : 'file'
+  if (stat.isDirectory()) return 'directory'
+  return stat.isSymbolicLink() ? 'link' : 'file'
 }
 
 function sizeOf(stat: Stats): number {

@@ -33,7 +33,7 @@ export async function guardLocalChange(change: OfflineChange, config: string | u
 async function checkHiddenServer(change: OfflineChange, config: string | undefined): Promise<OfflineChange> {
   const directories = [...new Set(change.directories)]
   if (directories.length === 0 || change.plan.steps.length === 0) return change
-  const hidden = (await Promise.all(directories.map(visibilityLimit))).find((one) => one !== undefined)
+  const hidden = (await Promise.all(directories.map(visibilityLimit))).find((reason) => reason !== undefined)
   const limit = hidden ?? (await embeddedLimit())
   if (limit === undefined) return change
   const roots = directories.map(rootOf)
@@ -66,17 +66,30 @@ async function busyPort(roots: readonly string[], config: string | undefined): P
     const realRoot = await realpath(root).catch(() => resolve(root))
     const nearby = CONFIGS_NEARBY.map((name) => resolve(root, name))
     for (const file of config === undefined ? nearby : [config, ...nearby]) {
-      const serverConfig = attempt(() => namedConfig(file))
-      if (serverConfig === undefined) continue
-      const dataDir = await realpath(serverConfig.dataDir).catch(() => undefined)
-      // A dataDir that does not exist here is the path of the same volume in the server's container.
-      const remounted = dataDir === undefined && (file === config || !file.startsWith('/etc/'))
-      if (dataDir !== realRoot && !remounted) continue
-      for (const port of await clientPorts(serverConfig.file, root)) {
-        if (await isInUse(port, root)) {
-          return { evidence: 'port', why: `client port ${port} of ${serverConfig.file} is in use` }
-        }
-      }
+      const activity = await busyPortIn(file, file === config, root, realRoot)
+      if (activity !== undefined) return activity
+    }
+  }
+  return undefined
+}
+
+/** Checks the client ports of a zoo.cfg, if it belongs to this data directory. `isNamed`: the user has named the file. */
+async function busyPortIn(
+  file: string,
+  isNamed: boolean,
+  root: string,
+  realRoot: string,
+): Promise<Activity | undefined> {
+  const serverConfig = attempt(() => namedConfig(file))
+  if (serverConfig === undefined) return undefined
+  const dataDir = await realpath(serverConfig.dataDir).catch(() => undefined)
+  // A dataDir that does not exist here is the path of the same volume in the server's container.
+  const remounted = dataDir === undefined && (isNamed || !file.startsWith('/etc/'))
+  if (dataDir !== realRoot && !remounted) return undefined
+
+  for (const port of await clientPorts(serverConfig.file, root)) {
+    if (await isInUse(port, root)) {
+      return { evidence: 'port', why: `client port ${port} of ${serverConfig.file} is in use` }
     }
   }
   return undefined

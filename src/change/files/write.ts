@@ -86,7 +86,7 @@ export async function writeDraft({ file, bytes, before, keep, mode, secret }: Dr
       return await replaceFile(file, bytes, keep)
     }
     await mkdir(dirname(file), { recursive: true })
-    await createFile(file, bytes, mode ?? (file.endsWith('.sh') ? 0o755 : 0o644) & (secret ? 0o700 : 0o777))
+    await createFile(file, bytes, mode ?? defaultMode(file, secret))
   } catch (error) {
     // A refusal would claim that nothing was written.
     if (done > 0 && isCode(error, 'refused.target-exists')) {
@@ -100,6 +100,11 @@ export async function writeDraft({ file, bytes, before, keep, mode, secret }: Dr
       hint: 'Fix the cause and run the command again. Files that were already written are kept.',
     })
   }
+}
+
+function defaultMode(file: string, secret: boolean | undefined): number {
+  if (file.endsWith('.sh')) return secret ? 0o700 : 0o755
+  return secret ? 0o600 : 0o644
 }
 
 /** The file gets its name only when it is complete, because a server would start from a truncated zoo.cfg. */

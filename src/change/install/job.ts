@@ -68,14 +68,20 @@ export function changeStepOf({ action, target, run }: Phase, n: number, progress
   return {
     async gate() {
       progress.step(`${action}: ${target}`)
-      return { n, detail: action, run: async () => void (await run()) }
+      return {
+        n,
+        detail: action,
+        async run() {
+          await run()
+        },
+      }
     },
   }
 }
 
 async function openJournals(target: Target): Promise<readonly Journal[]> {
   const all = await listJournals(directory())
-  return all.filter((one) => isSameEnsemble(one, ensembleName(target)) && progressOf(one).outcome === null)
+  return all.filter((journal) => isSameEnsemble(journal, ensembleName(target)) && progressOf(journal).outcome === null)
 }
 
 export interface UnfinishedJob<Data extends JobData = JobData> {
@@ -89,7 +95,7 @@ export interface UnfinishedJob<Data extends JobData = JobData> {
 export async function unfinishedJob<Data extends JobData>(target: Target): Promise<UnfinishedJob<Data> | undefined> {
   const journals = filterByKind<Journal<'install', PlanBase, Data>>('install', await openJournals(target))
   const last = journals.at(-1)
-  const entries = journals.filter(({ data }) => data.bundle === last?.data.bundle).flatMap((one) => one.entries)
+  const entries = journals.filter(({ data }) => data.bundle === last?.data.bundle).flatMap((journal) => journal.entries)
   const begun = entries.flatMap((entry) => (entry.event === 'begin' ? entry.detail : []))
   return last && { kind: last.plan.kind, data: last.data, begun }
 }
@@ -101,6 +107,7 @@ export function jobChange(job: Job, refused: Refusal | null, { target, signal, p
   const verification = reversibleStep('verify', targetName(target), 'every member serves, and has the same data')
   const plan = withNotes(makePlan({ ...job, steps: [...phases.map(planStepOf), verification] }), job.notes)
   if (refused !== null) return refusedChange(plan, refused, findings)
+
   const name = ensembleName(target)
   const change: OnlineChange<Journal> = {
     head: { kind: 'install', ...name, plan, data },
@@ -111,7 +118,7 @@ export function jobChange(job: Job, refused: Refusal | null, { target, signal, p
     withLock: (run) => run({ session: null, keep: async () => {} }),
   }
   const runPhases = async ({ steps, journal: { file: journal } }: Run): Promise<Applied> => {
-    const halt = await steps(phases.map((one, i) => changeStepOf(one, i + 1, progress)))
+    const halt = await steps(phases.map((jobPhase, i) => changeStepOf(jobPhase, i + 1, progress)))
     if (halt !== null) {
       const { error, index } = halt
       const hint = `${error.hint ?? ''} Fix the cause, and run the same command again.`.trim()
@@ -120,6 +127,7 @@ export function jobChange(job: Job, refused: Refusal | null, { target, signal, p
       const stopped = { code: error.code, why: error.message, hint, step: index + 1 }
       return { stepsDone: index, verified: [], journal, undo: hasEffect ? undo : null, stopped }
     }
+
     const verified = await job.verify()
     for (const open of job.staysOpen ? [] : await openJournals(target)) {
       await (await resumeJournal(open)).end('done', plan.kind)

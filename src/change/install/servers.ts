@@ -17,8 +17,8 @@ import type { Refusal } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode, nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
-import type { RestartWork } from '../restart/commands.ts'
-import { causeText, startWatch } from '../restart/failed-start.ts'
+import type { LoggedCause, RestartWork } from '../restart/commands.ts'
+import { causeText, type StartFailure, startWatch } from '../restart/failed-start.ts'
 import { onEach, type Site, siteName } from './site.ts'
 
 export interface ServerWork extends Pick<RestartWork, 'waitMs' | 'signal' | 'progress' | 'loggedCause'> {
@@ -118,8 +118,13 @@ export async function stopServer(site: ServiceSite, work: ServerWork): Promise<v
 /** Starts the servers that do not run, reports each change of their state, and waits until all serve. */
 export async function startServers(sites: readonly ServiceSite[], work: ServerWork, mayRun: boolean): Promise<void> {
   const sinceMs = Date.now()
-  await onEach(sites, async (site) => (mayRun && (await stillRuns(site, work))) || site.service?.start.run(work.signal))
+  await onEach(sites, async (site) => {
+    const isRunning = mayRun && (await stillRuns(site, work))
+    if (!isRunning) await site.service?.start.run(work.signal)
+  })
   await work.movePods?.('start', sites)
+
+  // The first failure ends the waits for the other servers.
   const failed = new AbortController()
   const signal = AbortSignal.any([work.signal, failed.signal])
   await Promise.all(sites.map((site) => waitUntilServing(site, sinceMs, { ...work, signal }))).finally(() =>
@@ -136,19 +141,22 @@ async function waitUntilServing(site: ServiceSite, sinceMs: number, work: Server
     cause: async () => (await work.loggedCause(executor, sinceMs, signal).catch(nullOnFailure)) ?? undefined,
   })
   const started = clock.now()
-  for (let reported = ''; ; await clock.sleep(POLL_MS, signal)) {
+  let reported = ''
+  for (;;) {
     const member = await queryServer(site, work)
     const state = progressText(member)
     if (state !== reported) progress.step(`${siteName(site)} ${state}`)
     if (serves(member)) return supervisor.settle(signal, waitMs)
     reported = state
+
     const waitedMs = clock.now() - started
     const exit = member.answer === null && waitedMs > QUIET_MS ? await watch.failure() : undefined
-    if (exit === undefined && waitedMs <= waitMs) continue
-    const cause = await watch.cause()
-    const what = exit === undefined ? `${state}, after ${Math.round(waitMs / 1000)} s` : 'exited during startup'
-    const hint = [cause && causeText(cause), exit?.reason].filter(Boolean).join('\n') || silenceHint(member)
-    throw new ZkopsError('stopped.not-back', `${siteName(site)} ${what}`, { hint })
+    if (exit !== undefined || waitedMs > waitMs) {
+      const what = exit === undefined ? `${state}, after ${Math.round(waitMs / 1000)} s` : 'exited during startup'
+      const hint = failureHint(member, await watch.cause(), exit)
+      throw new ZkopsError('stopped.not-back', `${siteName(site)} ${what}`, { hint })
+    }
+    await clock.sleep(POLL_MS, signal)
   }
 }
 
@@ -160,6 +168,11 @@ function progressText(member: ObservedMember): string {
   if (answer === null) return 'does not answer yet'
   if (serves(member)) return `is in sync${answer.zxid ? ` at zxid ${hex64(answer.zxid)}` : ''}`
   return `is looking for the leader or syncing${answer.zabState ? ` (${answer.zabState})` : ''}`
+}
+
+function failureHint(member: ObservedMember, cause: LoggedCause | undefined, exit: StartFailure | undefined): string {
+  const known = [cause && causeText(cause), exit?.reason].filter(Boolean)
+  return known.length > 0 ? known.join('\n') : silenceHint(member)
 }
 
 function silenceHint({ failures }: ObservedMember): string {

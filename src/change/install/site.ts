@@ -31,8 +31,11 @@ export const ENTER_STAGE = `cd ${STAGE}; [ -O . ]`
 
 export const siteName = ({ executor: { id, host } }: Pick<Site, 'executor'>): string => `server ${id} (${host})`
 
-export const sitesName = (sites: readonly Pick<Site, 'executor'>[]): string =>
-  `${nameList(sites.map(({ executor }) => String(executor.id)))} (${[...new Set(sites.map(({ executor }) => executor.host))].join(', ')})`
+export function sitesName(sites: readonly Pick<Site, 'executor'>[]): string {
+  const ids = sites.map(({ executor }) => String(executor.id))
+  const hosts = new Set(sites.map(({ executor }) => executor.host))
+  return `${nameList(ids)} (${[...hosts].join(', ')})`
+}
 
 /** Unlike `Promise.all`, lets the work on all hosts end before it throws. */
 export async function onEach<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<readonly R[]> {
@@ -80,13 +83,15 @@ export async function stageFiles(
   snapshot: string | undefined,
   signal: AbortSignal,
 ): Promise<void> {
-  const rest = Buffer.concat([...files.map(({ bytes }) => bytes), randomBytes(16)])
+  const salt = randomBytes(16)
+  const rest = Buffer.concat([...files.map(({ bytes }) => bytes), salt])
   async function* pieces(): AsyncGenerator<Buffer> {
     if (snapshot !== undefined) yield* createReadStream(snapshot, { highWaterMark: 1 << 20 })
     yield rest
   }
   const hash = createHash('sha256')
   for await (const piece of pieces()) hash.update(piece)
+
   const size = snapshot === undefined ? 0 : statSync(snapshot).size
   let remaining = rest.length
   const extract = files.map(({ name, bytes: { length } }) => {

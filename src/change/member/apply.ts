@@ -18,7 +18,14 @@ import { isCode, nullOnFailure } from '../../support/errors.ts'
 import { listJournals } from '../ensemble/find.ts'
 import { type Journal, journalsDirectory, progressOf, resumeJournal } from '../ensemble/journal.ts'
 import { withOptionalLock } from '../ensemble/lock-znode.ts'
-import { type ChangeStep, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
+import {
+  type ChangeStep,
+  type Halt,
+  type OnlineChange,
+  type Run,
+  runChange,
+  type StepAction,
+} from '../ensemble/runner.ts'
 import type { Bundle } from '../files/undo-bundle.ts'
 import { takeBaseline } from '../restart/baseline.ts'
 import { lockSession } from '../restart/sessions.ts'
@@ -106,112 +113,169 @@ export function applyToMember<R extends Rehearsal>(work: MemberWork<R>): Promise
 }
 
 async function runSteps<R extends Rehearsal>(work: MemberWork<R>, host: DataHost, run: Run): Promise<Applied> {
-  const { plan, steps, service, observer, progress, signal } = work
+  const { plan, steps, observer } = work
   const before = await observer.poll()
   const member = before.members.find(({ id }) => id === work.member.id) ?? work.member
-  let { rehearsal } = work
   const isToServe = steps.some(({ kind }) => kind === 'start')
   const baseline = isToServe
-    ? await takeBaseline(member, before, { survey: rehearsal.edits.survey, newConfig: undefined }, work)
+    ? await takeBaseline(member, before, { survey: work.rehearsal.edits.survey, newConfig: undefined }, work)
     : {}
-  let view: RollView | undefined
-  let isPut = false
 
-  const stop = (n: number, command: MemberAction): ChangeStep => ({
-    async gate() {
-      throwIfRefused(await work.stopRefusal(await observer.poll()))
-      progress.step(`stopping ${member.name}`)
-      const act = async () => void (await stopMember(member, before, work))
-      return { n, detail: command.text, run: act }
-    },
-  })
-  const put = (n: number): ChangeStep => ({
-    async gate() {
-      if (!hasEdits(rehearsal.edits)) return null
-      if (member.ready && hasQuorumWithout(before, member.id)) await waitForElection(work)
-      const files = await inspectHost(host, signal)
-      rehearsal = await work.replan(files.fingerprint)
-      if (rehearsal.edits.files.fingerprint !== files.fingerprint) throw restartedError(member)
-      const edits = { ...rehearsal.edits, host, files }
-      progress.step(`changing the files of ${member.name}`)
-      await stageEdits(edits, signal)
-      if (await mayRun(member, work)) throw restartedError(member)
-      return {
-        n,
-        detail: 'put the files',
-        evidence: { command: rehearsal.command, bundleIds: edits.bundleIds },
-        atomic: true,
-        run: async () => void (await commitEdits(edits, signal)),
-        async after() {
-          isPut = true
-          if (!(await mayRun(member, work))) return
-          // The server may have read some files before they were replaced.
-          await service?.stop.run(signal)
-          throw restartedError(member)
-        },
-      }
-    },
-  })
-  const start = (n: number, commands: readonly MemberAction[]): ChangeStep => ({
-    async gate() {
-      if (!rehearsal.startsAfter) return null
-      const now = await observer.poll()
-      if (commands.length > 0) throwIfRefused(await work.startRefusal(now, rehearsal))
-      // Another operator may have begun a change while this plan was waiting for its confirmation.
-      if (commands.length > 0 && host.lease === undefined) await requireNoChange(rehearsal.edits, signal)
-      return {
-        n,
-        detail: `start ${member.name}`,
-        async run() {
-          view = await startMember(member, now, commands, work)
-          return undefined
-        },
-      }
-    },
-  })
-  const changeStep = (step: MemberStep, i: number): ChangeStep => {
-    const n = shownSteps(steps.slice(0, i)).length + 1
+  const memberRun = new MemberRun(work, host, member, before)
+  const halt = await run.steps(memberRun.changeSteps())
+  if (halt !== null) return memberRun.handleHalt(halt)
+
+  const { rehearsal, viewAfterStart: view } = memberRun
+  const verified = await work.verify(rehearsal, view && { view, baseline })
+  for (const open of await openJournals(work.found.target, member.id)) {
+    await (await resumeJournal(open)).end('done', plan.kind)
+  }
+  return { stepsDone: plan.steps.length, verified, journal: bundleDirectoryOf(rehearsal), undo: null }
+}
+
+/** An undo removes its bundle. */
+function bundleDirectoryOf({ edits: { swap } }: Rehearsal): string | null {
+  return swap === undefined || swap.kind === 'undo' ? null : swap.bundle.directory
+}
+
+/** The steps of one run, and what they have done so far. */
+class MemberRun<R extends Rehearsal> {
+  /** The put replaces it with one that is based on the files of the stopped member. */
+  rehearsal: R
+  viewAfterStart: RollView | undefined
+  private isPut = false
+  private readonly work: MemberWork<R>
+  private readonly host: DataHost
+  /** The member and the ensemble before the first step. */
+  private readonly member: RollMember
+  private readonly before: RollView
+
+  constructor(work: MemberWork<R>, host: DataHost, member: RollMember, before: RollView) {
+    this.work = work
+    this.host = host
+    this.member = member
+    this.before = before
+    this.rehearsal = work.rehearsal
+  }
+
+  changeSteps(): readonly ChangeStep[] {
+    const { steps } = this.work
+    return steps.map((step, i) => this.changeStep(step, shownSteps(steps.slice(0, i)).length + 1))
+  }
+
+  private changeStep(step: MemberStep, n: number): ChangeStep {
     switch (step.kind) {
       case 'stop':
-        return stop(n, step.command)
+        return { gate: () => this.prepareStop(n, step.command) }
       case 'put':
-        return put(n)
+        return { gate: () => this.preparePut(n) }
       case 'start':
-        return start(n, step.commands)
+        return { gate: () => this.prepareStart(n, step.commands) }
       case 'verify':
         // The checks change nothing, so they follow the journaled steps.
         return { unlocked: true, gate: async () => null }
     }
   }
 
-  const halt = await run.steps(steps.map(changeStep))
-  const journal = rehearsal.edits.swap?.kind === 'undo' ? null : (rehearsal.edits.swap?.bundle.directory ?? null)
-  if (halt === null) {
-    const verified = await work.verify(rehearsal, view && { view, baseline })
-    for (const open of await openJournals(work.found.target, member.id)) {
-      await (await resumeJournal(open)).end('done', plan.kind)
+  private async prepareStop(n: number, command: MemberAction): Promise<StepAction> {
+    const { work, member, before } = this
+    const { observer, progress } = work
+    throwIfRefused(await work.stopRefusal(await observer.poll()))
+    progress.step(`stopping ${member.name}`)
+    return {
+      n,
+      detail: command.text,
+      run: async () => {
+        await stopMember(member, before, work)
+      },
     }
-    return { stepsDone: plan.steps.length, verified, journal, undo: null }
   }
-  const { error, index, step } = halt
-  // Only the commit can leave a mixture. If something else acts on the member, its state is unknown.
-  const isContended = isCode(error, 'stopped.not-gone', 'refused.busy', 'refused.moved')
-  const isBeforeCommit = steps[index]!.kind === 'put' && step === undefined && !isPut
-  const isUnchanged = isBeforeCommit && !isContended
-  const mayRestore = isUnchanged && member.answer !== null && rehearsal.startsBefore
-  const restored =
-    mayRestore && (await startMember(member, await observer.poll(), [service!.start], work).catch(nullOnFailure))
-  const state = isUnchanged ? `No file was changed, and ${member.name} ${restored ? 'runs again' : 'is stopped'}.` : []
-  const hint = [state, 'Fix the cause, and run the same command again.', error.hint ?? []].flat().join(' ')
-  const stepsDone = shownSteps(steps.filter(({ kind }, i) => (kind === 'put' ? isPut : i < index))).length
-  const stopped = { code: error.code, why: error.message, hint, ...(step && { step }) }
-  return { stepsDone, verified: [], journal: isPut ? journal : null, undo: null, stopped }
+
+  private async preparePut(n: number): Promise<StepAction | null> {
+    const { work, host, member, before } = this
+    const { service, progress, signal } = work
+    if (!hasEdits(this.rehearsal.edits)) return null
+    if (member.ready && hasQuorumWithout(before, member.id)) await waitForElection(work)
+
+    const files = await inspectHost(host, signal)
+    const rehearsal = await work.replan(files.fingerprint)
+    this.rehearsal = rehearsal
+    if (rehearsal.edits.files.fingerprint !== files.fingerprint) throw restartedError(member)
+
+    const edits = { ...rehearsal.edits, host, files }
+    progress.step(`changing the files of ${member.name}`)
+    await stageEdits(edits, signal)
+    if (await mayRun(member, work)) throw restartedError(member)
+    return {
+      n,
+      detail: 'put the files',
+      evidence: { command: rehearsal.command, bundleIds: edits.bundleIds },
+      atomic: true,
+      run: async () => {
+        await commitEdits(edits, signal)
+      },
+      after: async () => {
+        this.isPut = true
+        if (!(await mayRun(member, work))) return
+        // The server may have read some files before they were replaced.
+        await service?.stop.run(signal)
+        throw restartedError(member)
+      },
+    }
+  }
+
+  private async prepareStart(n: number, commands: readonly MemberAction[]): Promise<StepAction | null> {
+    const { work, host, member, rehearsal } = this
+    const { observer, signal } = work
+    if (!rehearsal.startsAfter) return null
+    const now = await observer.poll()
+    if (commands.length > 0) throwIfRefused(await work.startRefusal(now, rehearsal))
+    // Another operator may have begun a change while this plan was waiting for its confirmation.
+    if (commands.length > 0 && host.lease === undefined) await requireNoChange(rehearsal.edits, signal)
+    return {
+      n,
+      detail: `start ${member.name}`,
+      run: async () => {
+        this.viewAfterStart = await startMember(member, now, commands, work)
+      },
+    }
+  }
+
+  async handleHalt({ error, index, step }: Halt): Promise<Applied> {
+    const { isPut } = this
+    const { steps } = this.work
+    // Only the commit can leave a mixture. If something else acts on the member, its state is unknown.
+    const isContended = isCode(error, 'stopped.not-gone', 'refused.busy', 'refused.moved')
+    const isBeforeCommit = steps[index]!.kind === 'put' && step === undefined && !isPut
+
+    const sentences: string[] = []
+    if (isBeforeCommit && !isContended) {
+      const state = (await this.restartOnOldFiles()) ? 'runs again' : 'is stopped'
+      sentences.push(`No file was changed, and ${this.member.name} ${state}.`)
+    }
+    sentences.push('Fix the cause, and run the same command again.')
+    if (error.hint !== undefined) sentences.push(error.hint)
+
+    const stepsDone = shownSteps(steps.filter(({ kind }, i) => (kind === 'put' ? isPut : i < index))).length
+    const stopped = { code: error.code, why: error.message, hint: sentences.join(' '), ...(step && { step }) }
+    return { stepsDone, verified: [], journal: isPut ? bundleDirectoryOf(this.rehearsal) : null, undo: null, stopped }
+  }
+
+  /** Starts the member if it ran before, and if its old files allow that. Returns whether it runs. */
+  private async restartOnOldFiles(): Promise<boolean> {
+    const { work, member } = this
+    if (member.answer === null || !this.rehearsal.startsBefore) return false
+    const view = await startMember(member, await work.observer.poll(), [work.service!.start], work).catch(nullOnFailure)
+    return view !== null
+  }
 }
 
 /** The other members have to serve before they can be checked for the writes of a stopped leader. */
 async function waitForElection({ observer, member, waitMs, signal }: MemberWork<Rehearsal>): Promise<void> {
-  for (const deadline = clock.now() + waitMs; clock.now() < deadline; await clock.sleep(POLL_MS, signal)) {
+  const deadline = clock.now() + waitMs
+  while (clock.now() < deadline) {
     const view = await observer.poll()
     if (view.leaders.length === 1 && hasQuorumWithout(view, member.id)) return
+    await clock.sleep(POLL_MS, signal)
   }
 }

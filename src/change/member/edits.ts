@@ -47,9 +47,11 @@ export const hasEdits = ({ swap, directories, markers }: FileEdits): boolean =>
 export async function editsOf(copy: MemberCopy, before: readonly Bundle[], applied: string | null): Promise<FileEdits> {
   const { root, host, files } = copy
   const after = await listBundles(root + host.dataDir)
-  const undone = before.find(({ id }) => !after.some((one) => one.id === id))
+  const undone = before.find(({ id }) => !after.some((remaining) => remaining.id === id))
   const local = undone ?? after.find(({ id }) => id === basename(applied ?? ''))
-  const kind = undone ? 'undo' : before.some(({ id }) => id === local?.id) ? 'finish' : 'create'
+  const appliedKind = before.some(({ id }) => id === local?.id) ? 'finish' : 'create'
+  const kind = undone === undefined ? appliedKind : 'undo'
+
   const toMember = (path: string): string => path.slice(root.length)
   const bundle = local && { ...mapPaths(local, toMember), directory: toMember(local.directory) }
   const isNew = (path: string): boolean =>
@@ -79,7 +81,8 @@ export function newStore(
   const isForeign = files.uid === 0 && parent.uid === 0 && user !== undefined && user.uid !== 0
   const uid = isForeign ? user.uid : files.uid || parent.uid
   const gid = isForeign ? (user.groups[0] ?? parent.gid) : parent.gid
-  const paths = [...(existing === undefined || isForeign ? [directory] : []), join(directory, 'version-2')]
+  const store = join(directory, 'version-2')
+  const paths = existing === undefined || isForeign ? [directory, store] : [store]
   return paths.map((path) => ({ path, uid, gid, mode: (existing?.mode ?? 0o755) & 0o2777 }))
 }
 
@@ -101,15 +104,17 @@ export function editRefusal(edits: FileEdits): Refusal | null {
   const name = `server ${host.executor.id}`
   if (files.problem !== undefined) return refusal('executor', `${files.problem} on ${name}`)
   const targets = swap?.bundle.entries.map(({ target }) => target) ?? []
+  const isOutside = (path: string): boolean =>
+    ![host.dataDir, host.dataLogDir].includes(dirname(path).replace(/(\/version-2){1,2}$/, ''))
   // The copy has the content behind a link, so the bundle would not describe the member.
-  const isUnsupported = (path: string): boolean =>
-    ![host.dataDir, host.dataLogDir].includes(dirname(path).replace(/(\/version-2){1,2}$/, '')) ||
-    (files.links.has(path) && swap!.bundle.entries.some(({ target, old }) => target === path && old?.kind !== 'link'))
-  const unsupported = targets.find(isUnsupported)
+  const isFollowedLink = (path: string): boolean =>
+    files.links.has(path) && swap!.bundle.entries.some(({ target, old }) => target === path && old?.kind !== 'link')
+  const unsupported = targets.find((path) => isOutside(path) || isFollowedLink(path))
   if (unsupported !== undefined) {
     const why = `${unsupported} is a symbolic link, or outside the data directories: run zkops on ${name} to change it`
     return refusal('other-place', why)
   }
+
   const changed = [...targets, ...[...edits.directories, ...edits.markers].map(({ path }) => path)]
   const written = [host.dataDir, join(host.dataDir, UNDO_DIRECTORY), ...changed.map((path) => dirname(path))]
   const denied = files.denied.find((path) => written.includes(path))
@@ -133,12 +138,14 @@ function spaceRefusal(edits: FileEdits): Refusal | null {
   const isElsewhere = ({ target }: { readonly target: string }): boolean =>
     mountOf(target) !== mountOf(swap.bundle.directory)
   const sizeOf = (paths: readonly string[]): number => paths.reduce((sum, path) => sum + lengthOf(edits, path), 0)
+
   const { entries, directory } = swap.bundle
   const incoming = incomingFiles(swap)
   const staged = incoming
     .filter(({ sha256 }) => !entries.some(({ old }) => old?.sha256 === sha256))
     .map(({ target }) => target)
   const saved = entries.filter(isElsewhere).flatMap(({ old }) => (old === null ? [] : join(directory, old.name)))
+
   // The survey measures the disk of version-2, which may not be that of the bundle.
   const separate = files.separate.find(({ root }) => root === host.dataDir)
   const bundleDisk = separate === undefined ? survey.dataDir : { path: separate.root, disk: separate }

@@ -42,20 +42,26 @@ function mayServe({ member, survey, isPortOpen, isInCrashLoop }: StopRequest, vi
 }
 
 export function stopRefusal(view: RollView, request: StopRequest): Refusal | null {
-  const { member, files, accept, flags } = request
+  const { member, files, flags } = request
   const { id, name } = member
   const serves = member.isOutsider || mayServe(request, view)
   const isSpare = othersServe(view, id)
-  if (files.answer === 'no' && (!isSpare || member.isOutsider || (serves && files.isOnlyCopy))) {
-    return unsavedRefusal(name, files, flags)
-  }
+  const servesOnlyCopy = serves && files.answer === 'no' && files.isOnlyCopy
+  const othersHaveItsData = isSpare && !member.isOutsider && !servesOnlyCopy
+  if (files.answer === 'no' && !othersHaveItsData) return unsavedRefusal(name, files, flags)
   if (!serves || isSpare || member.role === 'observer') return null
+  return outageRefusal(view, request)
+}
+
+/** Judges the stop of a serving voter without which the others are not known to serve. */
+function outageRefusal(view: RollView, { member, files, accept }: StopRequest): Refusal | null {
+  const { id, name } = member
   if (view.leaders.length > 1) return refusal('two-leaders', `multiple leaders: servers ${view.leaders.join(' and ')}`)
   const mismatch = syncCountMismatch(view)
   if (mismatch !== undefined) return refusal('not-synced', mismatch)
-  const missing = votersIn(view).filter((one) => !one.ready && one.id !== id)
+  const missing = votersIn(view).filter((voter) => !voter.ready && voter.id !== id)
   if (missing.length > 0) {
-    const names = missing.map((one) => one.name).join(' and ')
+    const names = missing.map((voter) => voter.name).join(' and ')
     return refusal(
       'degraded',
       `the quorum needs ${name}, because ${names} cannot be seen to serve. Repair ${names} first`,
@@ -146,7 +152,7 @@ export function joinRefusal(view: RollView, { member, flags, keeper, list, confl
   if (member.isOutsider && keeper === undefined) {
     return refusal('other-command', `${name} serves outside the quorum. Run: ${repair} ${SET_ASIDE}`)
   }
-  const hasPeers = view.members.some((one) => one.id !== id && one.answer !== null)
+  const hasPeers = view.members.some((peer) => peer.id !== id && peer.answer !== null)
   if (hasPeers && list !== undefined && (list?.servers.size ?? 0) <= 1) {
     return refusal('membership', `${name} would serve on its own. Restore the server.N entries in its zoo.cfg`)
   }

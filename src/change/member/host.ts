@@ -70,7 +70,6 @@ const TIMEOUT_MS = 300_000
 const EXIT_CODES = { 3: 'refused.moved', 4: 'refused.busy', 5: 'stopped.purge' } as const
 const ENTRY = /^([0-9a-f]+) (\d+) (\d+) (\d+) (\d+) (\S+) ([\d:]+)(\.\d+)?[^|]*\|(.*)$/gm
 
-/** One shell command, in which every word stays text. */
 /** The arguments of the shell functions for an owner and a mode. */
 export const ownerAndMode = ({ uid, gid, mode }: Attributes): readonly string[] => [`${uid}:${gid}`, mode.toString(8)]
 

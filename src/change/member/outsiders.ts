@@ -7,15 +7,17 @@ import { type Observer, type RollView, viewOf } from '../restart/view.ts'
 
 export function withoutOutsiders(observer: Observer): Observer {
   const all = observer.first.overview.members
-  const ids = new Set(all.filter((one) => isOutsider(one, all)).map(idOf))
+  const ids = new Set(all.filter((member) => isOutsider(member, all)).map(idOf))
   if (ids.size === 0) return observer
-  const asLooking = (one: ObservedMember): ObservedMember =>
-    one.answer && ids.has(idOf(one)) ? { ...one, answer: { ...one.answer, state: 'looking', membership: null } } : one
+  const asLooking = (member: ObservedMember): ObservedMember =>
+    member.answer && ids.has(idOf(member))
+      ? { ...member, answer: { ...member.answer, state: 'looking', membership: null } }
+      : member
   const adjust = ({ overview }: RollView, first?: RollView): RollView => {
     const members = overview.members.map(asLooking)
     const view = viewOf(overviewOf({ ...overview, tookMs: 0, members, membership: newestMembership(members) }), first)
     const marked = view.members.map((member) => {
-      const { answer } = overview.members.find((one) => idOf(one) === member.id)!
+      const { answer } = overview.members.find((observed) => idOf(observed) === member.id)!
       return answer && ids.has(member.id) ? { ...member, answer, isOutsider: true } : member
     })
     return { ...view, members: marked }

@@ -6,6 +6,7 @@
  * 2. One script checks that nothing has changed, publishes the bundle and renames the files. It needs no space. If it is
  *    interrupted, each file is old or new, and the bundle shows what is left.
  */
+
 import { randomBytes } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
@@ -15,7 +16,7 @@ import { type Refusal, refusal } from '../../support/change.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { call, printfFormat } from '../../support/shell-words.ts'
 import { BUNDLE_FILE, type Bundle, bundleText, type Content } from '../files/undo-bundle.ts'
-import { deltaOf } from './delta.ts'
+import { type Delta, deltaOf } from './delta.ts'
 import { type FileEdits, incomingFiles, lengthOf, type Swap } from './edits.ts'
 import { type Attributes, type HostScript, nearestEntry, otherFiles, ownerAndMode, runOnHost } from './host.ts'
 
@@ -36,13 +37,14 @@ export async function stageEdits(edits: FileEdits, signal: AbortSignal): Promise
     ...parts.flatMap((part) => (part.input === undefined ? part.lines : [])),
     ...pendingFiles(edits).flatMap((file) => {
       const source = swap!.kind === 'create' ? join(partialOf(swap!.bundle), file.name) : file.source
-      return file.kind === 'directory'
-        ? []
-        : duplicate(source, temporaryOf(file.target), file, lengthOf(edits, file.target))
+      if (file.kind === 'directory') return []
+      return duplicate(source, temporaryOf(file.target), file, lengthOf(edits, file.target))
     }),
     ...markers.flatMap(({ path, content }) => writeText(temporaryOf(path), content, { ...owner, mode: 0o644 })),
   ]
-  const begin = ['staging', ...(parts.length === 0 ? [] : [call('mkdir', '-p', partialOf(swap!.bundle))])]
+
+  const begin = ['staging']
+  if (parts.length > 0) begin.push(call('mkdir', '-p', partialOf(swap!.bundle)))
   for (const script of [...parts.filter(({ input }) => input !== undefined), { lines }]) {
     await runOnHost(host, { ...script, lines: [...begin, ...script.lines], timeoutMs: TRANSFER_TIMEOUT_MS }, signal)
   }
@@ -71,9 +73,8 @@ export async function commitEdits(edits: FileEdits, signal: AbortSignal): Promis
 
 /** A file that has left an existing bundle is already in position. */
 function pendingFiles({ swap, files }: FileEdits): ReturnType<typeof incomingFiles> {
-  return swap === undefined
-    ? []
-    : incomingFiles(swap).filter(({ source }) => swap.kind === 'create' || files.entries.has(source))
+  if (swap === undefined) return []
+  return incomingFiles(swap).filter(({ source }) => swap.kind === 'create' || files.entries.has(source))
 }
 
 function swapLines({ kind, bundle }: Swap, edits: FileEdits): readonly string[] {
@@ -129,19 +130,16 @@ async function newFileScript(
   const staged = join(partialOf(bundle), file.name)
   const renamed = bundle.entries.find(({ old }) => old?.sha256 === file.sha256 && !target.endsWith('Epoch'))
   if (renamed !== undefined) return { lines: [duplicate(renamed.target, staged, file, lengthOf(edits, target))] }
-  const originals = bundle.entries.filter(({ old }) => old?.kind === 'file')
-  const namesake = originals.filter((original) => original.target === target)
-  const { from, head, sent, tail, tailFrom } = (namesake.length > 0 ? namesake : originals)
-    .map(({ target: from, old }) => ({ from, ...deltaOf(root + target, root + join(bundle.directory, old!.name)) }))
-    .reduce((best, delta) => (delta.sent < best.sent ? delta : best), { from: '', ...deltaOf(root + target) })
+
+  const { from, head, sent, tail, tailFrom } = smallestDelta(target, bundle, root)
   const read = () => createReadStream(root + target, { start: head, end: head + sent - 1 })
   const isInline = sent <= INLINE_BYTES
   const inline = isInline && sent > 0 ? printfFormat(await buffer(read())) : ''
-  const pieces = [
-    ...(head === 0 ? [] : [call('head', '-c', head, from)]),
-    isInline ? `printf '${inline}'` : call('head', '-c', sent),
-    ...(tail === 0 ? [] : [`${call('tail', '-c', `+${tailFrom + 1}`, from)} | head -c ${tail}`]),
-  ]
+  const pieces: string[] = []
+  if (head !== 0) pieces.push(call('head', '-c', head, from))
+  pieces.push(isInline ? `printf '${inline}'` : call('head', '-c', sent))
+  if (tail !== 0) pieces.push(`${call('tail', '-c', `+${tailFrom + 1}`, from)} | head -c ${tail}`)
+
   const attributes = files.entries.get(target) ?? { ...nearestEntry(files, target)!, mode: 0o644 }
   const lines = [
     `{ ${pieces.join('; ')}; } >${call(staged)}`,
@@ -150,6 +148,16 @@ async function newFileScript(
     call('flush', staged),
   ]
   return { lines, input: isInline ? undefined : read }
+}
+
+/** `from` is the old file that leaves the fewest bytes to send. One with the same path is preferred. */
+function smallestDelta(target: string, bundle: Bundle, root: string): Delta & { readonly from: string } {
+  const originals = bundle.entries.filter(({ old }) => old?.kind === 'file')
+  const namesake = originals.filter((original) => original.target === target)
+  const candidates = namesake.length > 0 ? namesake : originals
+  return candidates
+    .map(({ target: from, old }) => ({ from, ...deltaOf(root + target, root + join(bundle.directory, old!.name)) }))
+    .reduce((best, delta) => (delta.sent < best.sent ? delta : best), { from: '', ...deltaOf(root + target) })
 }
 
 /** The copy's manifest, with the owners, modes and times of the member. */

@@ -1,7 +1,9 @@
 /* What a plan checks before pods are held or released. It changes nothing. */
+
 import { evidenceOf } from '../../ensemble/stop/observe.ts'
 import { judgeStop } from '../../ensemble/stop/verdict.ts'
 import { locateMember } from '../../ensemble/survey/locate.ts'
+import type { MemberResponse } from '../../net/observe/model.ts'
 import { controllerRefusal } from '../../net/platform/pod-controllers.ts'
 import { blockersOf, type HoldGoal, holdSteps, podNamesOf } from '../../net/platform/pod-hold.ts'
 import { keepsData, objectsFrom, type PodSet, type SetPod } from '../../net/platform/pod-set.ts'
@@ -30,17 +32,30 @@ export async function withRestarts(
     if (executor === undefined) return { ...goal, refused: blockedRefusal(set, pod) }
     const member = await queryServer({ executor }, work)
     if (serves(member)) continue
-    const mayHaveTree = pod.object !== undefined && !pod.keepsCrashing
-    const located = mayHaveTree ? await locateMember(executor, work).catch(nullOnFailure) : undefined
-    const wouldLoseFiles = pod.object !== undefined && !keepsData(pod.object, set.container, located ?? executor)
-    if (located === null || wouldLoseFiles) return { ...goal, refused: blockedRefusal(set, pod) }
-    const { id } = executor
-    const verdict = located && judgeStop(evidenceOf(id, member.answer, located.survey))
-    const refused = verdict && unsavedRefusal(`server ${id}`, verdict, `${work.target.flags} --member ${id}`)
-    if (refused) return { ...goal, refused }
+    const refused = await restartRefusal(set, pod, member.answer, work)
+    if (refused !== null) return { ...goal, refused }
     restart.push(pod.name)
   }
   return { ...goal, restart, refused: null }
+}
+
+/** Refuses to restart a member's pod if that could lose its files, or a tree that exists only in memory. */
+async function restartRefusal(
+  set: MemberSet,
+  pod: SetPod,
+  answer: MemberResponse | null,
+  work: PodWork,
+): Promise<Refusal | null> {
+  const executor = set.servers.get(pod.name)!
+  const mayHaveTree = pod.object !== undefined && !pod.keepsCrashing
+  const located = mayHaveTree ? await locateMember(executor, work).catch(nullOnFailure) : undefined
+  const wouldLoseFiles = pod.object !== undefined && !keepsData(pod.object, set.container, located ?? executor)
+  if (located === null || wouldLoseFiles) return blockedRefusal(set, pod)
+  if (located === undefined) return null
+
+  const { id } = executor
+  const verdict = judgeStop(evidenceOf(id, answer, located.survey))
+  return unsavedRefusal(`server ${id}`, verdict, `${work.target.flags} --member ${id}`)
 }
 
 function blockedRefusal(set: PodSet, { name }: SetPod): Refusal {

@@ -11,6 +11,7 @@ import { type MemberSet, memberSets, type PodWork, podsOf, podsText } from './me
 
 /** A new pod may have to wait for a grace period, its volume and its image. */
 const POD_WAIT_MS = 300_000
+/** Each poll runs kubectl, so the interval is longer than that of `pollUntil`. */
 const POLL_MS = 500
 /** One round may restore the template, and one may release a pod that was evicted while the template slept. */
 const MAX_ROUNDS = 3
@@ -19,9 +20,11 @@ export const podWaitMs = ({ waitMs = 0 }: PodWork): number => Math.max(waitMs, P
 
 async function waitFor(set: PodSet, problem: string, isDone: (now: PodSet) => boolean, work: PodWork): Promise<PodSet> {
   const { signal } = work
-  for (const deadline = clock.now() + podWaitMs(work); clock.now() < deadline; await clock.sleep(POLL_MS, signal)) {
+  const deadline = clock.now() + podWaitMs(work)
+  while (clock.now() < deadline) {
     const now = await readAgain(set, signal).catch(nullOnFailure)
     if (now !== null && isDone(now)) return now
+    await clock.sleep(POLL_MS, signal)
   }
   throw new ZkopsError('stopped.not-back', `${problem} after ${Math.round(podWaitMs(work) / 1000)} s`, {
     hint: `Check the events with "${set.kubectl('get', 'events').text}".`,

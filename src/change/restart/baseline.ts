@@ -100,12 +100,13 @@ export async function takeBaseline(
   const next = nextStartFor({ id, survey, newConfig })
   const isKept = (kind: ClientPortKind): boolean =>
     typeof current === 'string' || typeof next === 'string' || keepsPort(kind, id, current.config, next)
-  const serving = member.ready ? member : view.members.find((one) => one.id === view.leaders[0])
+  const serving = member.ready ? member : view.members.find((peer) => peer.id === view.leaders[0])
   const canLogIn =
     serving !== undefined && !mustAvoidWrites(view.members) && (await loginFailure(serving, env)) === undefined
   const { exec, values } = env.actions.executor(actionMember(member), 'restart')
   const launch = launchOf(survey, containerOf({ ...values, exec }) !== undefined)
   if (!member.ready) return { login: canLogIn ? 'leader' : null, launch }
+
   const ports = await portsOf(member, view, survey, env)
   const loginPort = ports.find(({ kind }) => kind === (env.found.target.tls === null ? 'plain' : 'tls'))
   const parents = canLogIn && votersIn(view).length === 1 ? await parentsOf(member, env) : undefined
@@ -133,6 +134,7 @@ export async function compareWith(
   const launch = before.launch && (await launchComparison(before.launch, member, survey, view, env))
   // A leader with leaderServes=no closes its ports to clients.
   if (member.answer?.refusesClients) return { data, ...launch }
+
   const isNewLogin = (port: PortAnswer): boolean => port.probe.outcome === 'mismatch' && env.accept.includes('login')
   for (let attempt = 1; ; attempt++) {
     const now = (await portsOf(member, view, survey, env)).filter((port) => !isNewLogin(port))
@@ -198,7 +200,7 @@ function portsOf(
   survey: Survey | undefined,
   { found, signal }: RestartEnv,
 ): Promise<readonly PortAnswer[]> {
-  const observed = overview.members.find((one) => one.address === address)!
+  const observed = overview.members.find((member) => member.address === address)!
   return checkClientPorts(observed, found.target, { survey, membership, signal })
 }
 

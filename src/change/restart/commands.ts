@@ -38,7 +38,8 @@ export interface RestartWork extends RestartEnv {
   readonly lacksQuorum?: boolean
 }
 
-const PORT_MS = 100
+const PORT_POLL_MS = 100
+const PORT_TIMEOUT_MS = 1000
 
 /** Returns the error of a restart that only the member can judge. A stop may fail for a server that is already down. */
 export async function runAction(
@@ -76,7 +77,8 @@ export async function restartAgain(
         const mayNeedStart = commands === undefined && action.verb === 'restart' && isCode(error, 'stopped.command')
         const start = mayNeedStart ? actions.supervisor(target).start : undefined
         if (start === undefined) throw error
-        return void (await start.run(signal))
+        await start.run(signal)
+        return undefined
       })
       if (action.verb === 'stop') await waitForExit(member, work)
     }
@@ -95,8 +97,8 @@ export function watchPort({ address, answer }: RollMember, trace: Trace, { found
   const routes = routesOf(found.target)
   const port = address.clientPort ?? address.securePort
   const watch = { seenAway: false, over: port === null || answer === null || trace.process !== null }
-  void clock.repeat(PORT_MS, async () => {
-    if (!watch.over) watch.seenAway = (await isListening(address.host, port!, PORT_MS * 10, routes)) === false
+  void clock.repeat(PORT_POLL_MS, async () => {
+    if (!watch.over) watch.seenAway = (await isListening(address.host, port!, PORT_TIMEOUT_MS, routes)) === false
     return !watch.over && !watch.seenAway
   })
   return watch
@@ -104,7 +106,7 @@ export function watchPort({ address, answer }: RollMember, trace: Trace, { found
 
 export async function isPortOpen({ address }: RollMember, { found }: RestartEnv): Promise<boolean | null> {
   const port = address.clientPort ?? address.securePort
-  return port !== null && isListening(address.host, port, PORT_MS * 10, routesOf(found.target))
+  return port !== null && isListening(address.host, port, PORT_TIMEOUT_MS, routesOf(found.target))
 }
 
 /** A start follows, so a host that cannot be asked leaves the answer to the port. Throws `stopped.not-gone`. */

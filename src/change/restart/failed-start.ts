@@ -66,6 +66,13 @@ export function startWatch(oldPid: number | undefined, { state, survey, cause }:
   let nextMs = 0
   let failedMs = Number.POSITIVE_INFINITY
   const sinceMs = Date.now()
+
+  /** Whether the absence of a process means that a start was tried and has failed. */
+  const hasFailedStart = async (reboots: boolean): Promise<boolean> => {
+    if (hasStarted) return true
+    return !reboots && (await cause())?.severity === 'error'
+  }
+
   return {
     cause,
     async isNew() {
@@ -85,7 +92,7 @@ export function startWatch(oldPid: number | undefined, { state, survey, cause }:
       // If the member was down, a readable myid file shows that the survey runs where its process would be visible.
       isVisible ||= hasStarted || host?.files.myid?.status === 'read'
       const isAbsent = isVisible && host?.state === 'absent'
-      if (isAbsent && failedMs > clock.now() && (hasStarted || (!reboots && (await cause())?.severity === 'error'))) {
+      if (isAbsent && failedMs > clock.now() && (await hasFailedStart(reboots))) {
         failedMs = clock.now()
       }
       nextMs = clock.now() + SURVEY_MS

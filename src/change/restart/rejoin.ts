@@ -5,7 +5,7 @@ import { clock } from '../../support/clock.ts'
 import { AFTER_STANDALONE } from '../../support/codes/stopped.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { RestartWork } from './commands.ts'
-import { causeText, type StartWatch } from './failed-start.ts'
+import { causeText, type StartFailure, type StartWatch } from './failed-start.ts'
 import { lostSince, rejoinBlocker, UNREACHED } from './gates.ts'
 import { actionMember, type RollMember, type RollView } from './view.ts'
 
@@ -30,71 +30,147 @@ interface Commanded {
 
 /** `unverified` returns why a member that serves does not count as restarted. Throws `stopped.*`, `server.timeout`. */
 export async function waitForRejoin(
-  { id, name }: RollMember,
+  member: RollMember,
   before: RollView,
   work: RestartWork,
   start: StartWatch,
-  { cutShort, actions: commands }: Commanded,
+  commanded: Commanded,
   last: boolean,
   unverified: (now: RollMember) => Promise<string | undefined>,
 ): Promise<RollView> {
+  const { id, name } = member
+  const { cutShort } = commanded
   const { observer, waitMs, actions, signal, progress } = work
   const started = clock.now()
-  let reboots = cutShort !== undefined || commands.some((command) => command.reboots)
-  const patienceMs = cutShort === undefined ? waitMs : Math.min(waitMs, SHUTDOWN_MS)
-  let undecidedUntil = 0
+  const judge = new RejoinJudge({ member, before, start, unverified, ...commanded }, work)
   if (cutShort !== undefined) progress.step(`${cutShort.message}; checking whether ${name} restarts, as in a reboot`)
   progress.start(`waiting for ${name}`)
+
   for (;;) {
     const view = await observer.poll()
-    const now = view.members.find((member) => member.id === id)
-    const waited = clock.now() - started
+    const now = view.members.find((candidate) => candidate.id === id)
+    const poll: Poll = { view, now, waitedMs: clock.now() - started }
     if (now?.state === 'standalone' && !now.ready) throw standaloneError(now, work)
-    const isRejoinWaitOver = !last && waited > Math.min(work.lacksQuorum ? SURVIVAL_MS : REJOIN_MS, waitMs / 2)
-    const isSufficient = work.outage && now?.answer != null && (now.ready || isRejoinWaitOver)
-    const rejoinProblem = isSufficient ? undefined : rejoinBlocker(view, id, before)
+
+    const rejoinProblem = sufficesInOutage(poll, last, work) ? undefined : rejoinBlocker(view, id, before)
     const why = rejoinProblem ?? (await unverified(now!))
     if (why === undefined) {
       if (now?.ready) await actions.supervisor(actionMember(now)).settle(signal, waitMs)
       progress.finish()
       return view
     }
-    // A host that vanishes while the others answer is taken to be booting.
-    reboots ||= now?.unreached === true && now.relayFailed !== true && view.leaders.length > 0
-    const limitMs = reboots ? work.bootMs : waitMs
-    const isSilent = waited > PROCESS_VISIBLE_MS && now?.answer === null && !now.unreached
-    const ended = isSilent ? await start.failure(reboots) : undefined
-    // A member that has only just returned may not have been recognized as a new process yet.
-    if (rejoinProblem !== undefined) {
-      undecidedUntil = waited + PROCESS_VISIBLE_MS
-    } else if (waited > Math.max(patienceMs, Math.min(undecidedUntil, limitMs))) {
-      throw (
-        cutShort ??
-        new ZkopsError('stopped.not-restarted', `${name} was not restarted: ${why}`, { hint: CHECK_COMMAND })
-      )
-    }
-    const lost = lostSince(before, view, id)
-    if (waited > limitMs && now?.ready === true && lost.length > 0) {
-      throw otherMembersLostError(name, lost, (await unverified(now)) === undefined, work)
-    }
-    if (ended || waited > limitMs) {
-      const what = ended ? 'exited during startup' : `is not back after ${Math.round(limitMs / 1000)} s: ${why}`
-      const down = lost.filter(isDown)
-      const logs = actions.sandbox === null ? '' : ` (zkops sandbox logs ${actions.sandbox.name} ${id})`
-      const othersText = down.length === 0 ? '' : `; ${namesOf(down)} went down in the meantime`
-      const boot = reboots && now?.answer === null ? BOOT_HINT : ''
-      const check = `${boot}Check the log of ${name}${logs}${now?.state === 'looking' || now?.unreached ? `, and ${networkCheck(work)}` : ''}.`
-      // The log of a container can be read after it has exited.
-      const hasLog = !now?.unreached || now.relayFailed === true
-      const cause = down.length === 0 && !now?.ready && hasLog ? await start.cause() : undefined
-      const tlsHint = now?.tlsFailure && certificateCheck(work)
-      const advice = [tlsHint, cause && causeText(cause), now?.platform?.remedy].filter(Boolean).join(' ')
-      const hint = [advice || (ended?.reason ? [] : check), ended?.reason ?? []].flat().join('\n')
-      throw new ZkopsError('stopped.not-back', `${name} ${what}${othersText}`, {
-        hint: down.length === 0 ? hint : `Start ${namesOf(down)}. ${CHECK_COMMAND}`,
-      })
-    }
+    await judge.throwIfFailed(poll, why, rejoinProblem === undefined)
     await clock.sleep(POLL_MS, signal)
+  }
+}
+
+interface Poll {
+  readonly view: RollView
+  /** The restarted member in `view`. */
+  readonly now: RollMember | undefined
+  readonly waitedMs: number
+}
+
+/** In an accepted outage, only the last member has to serve. The others have to respond, and get some time to rejoin. */
+function sufficesInOutage({ now, waitedMs }: Poll, isLast: boolean, work: RestartWork): boolean {
+  if (!work.outage || now?.answer == null) return false
+  if (now.ready) return true
+  const rejoinMs = Math.min(work.lacksQuorum ? SURVIVAL_MS : REJOIN_MS, work.waitMs / 2)
+  return !isLast && waitedMs > rejoinMs
+}
+
+interface Restart extends Commanded {
+  readonly member: RollMember
+  readonly before: RollView
+  readonly start: StartWatch
+  readonly unverified: (now: RollMember) => Promise<string | undefined>
+}
+
+/** Decides after each unsuccessful poll whether the restart has failed. */
+class RejoinJudge {
+  private readonly restart: Restart
+  private readonly work: RestartWork
+  private reboots: boolean
+  /** A member that has only just returned may not have been recognized as a new process until then. */
+  private undecidedUntilMs = 0
+
+  constructor(restart: Restart, work: RestartWork) {
+    this.restart = restart
+    this.work = work
+    this.reboots = restart.cutShort !== undefined || restart.actions.some((action) => action.reboots)
+  }
+
+  private get limitMs(): number {
+    return this.reboots ? this.work.bootMs : this.work.waitMs
+  }
+
+  /** `why` says what is missing. If the member `hasRejoined`, that is only the evidence of a new process. */
+  async throwIfFailed(poll: Poll, why: string, hasRejoined: boolean): Promise<void> {
+    const { view, now, waitedMs } = poll
+    const { member, before, start, unverified } = this.restart
+    // A host that vanishes while the others answer is taken to be booting.
+    this.reboots ||= now?.unreached === true && now.relayFailed !== true && view.leaders.length > 0
+    const isSilent = waitedMs > PROCESS_VISIBLE_MS && now !== undefined && isDown(now)
+    const exit = isSilent ? await start.failure(this.reboots) : undefined
+
+    if (hasRejoined) this.throwIfNotRestarted(waitedMs, why)
+    else this.undecidedUntilMs = waitedMs + PROCESS_VISIBLE_MS
+
+    const isOverdue = waitedMs > this.limitMs
+    const lost = lostSince(before, view, member.id)
+    if (isOverdue && now?.ready === true && lost.length > 0) {
+      throw otherMembersLostError(member.name, lost, (await unverified(now)) === undefined, this.work)
+    }
+    if (exit !== undefined || isOverdue) throw await this.notBackError(now, why, exit, lost.filter(isDown))
+  }
+
+  private throwIfNotRestarted(waitedMs: number, why: string): void {
+    const { member, cutShort } = this.restart
+    const { waitMs } = this.work
+    const patienceMs = cutShort === undefined ? waitMs : Math.min(waitMs, SHUTDOWN_MS)
+    if (waitedMs <= Math.max(patienceMs, Math.min(this.undecidedUntilMs, this.limitMs))) return
+    if (cutShort !== undefined) throw cutShort
+    throw new ZkopsError('stopped.not-restarted', `${member.name} was not restarted: ${why}`, { hint: CHECK_COMMAND })
+  }
+
+  /** `down` are the other members that have gone down since the restart began. */
+  private async notBackError(
+    now: RollMember | undefined,
+    why: string,
+    exit: StartFailure | undefined,
+    down: readonly RollMember[],
+  ): Promise<ZkopsError> {
+    const what = exit ? 'exited during startup' : `is not back after ${Math.round(this.limitMs / 1000)} s: ${why}`
+    const message = `${this.restart.member.name} ${what}`
+    if (down.length > 0) {
+      const hint = `Start ${namesOf(down)}. ${CHECK_COMMAND}`
+      return new ZkopsError('stopped.not-back', `${message}; ${namesOf(down)} went down in the meantime`, { hint })
+    }
+
+    const lines: string[] = []
+    const advice = await this.knownCauseAdvice(now)
+    if (advice !== '') lines.push(advice)
+    else if (!exit?.reason) lines.push(this.generalAdvice(now))
+    if (exit?.reason !== undefined) lines.push(exit.reason)
+    return new ZkopsError('stopped.not-back', message, { hint: lines.join('\n') })
+  }
+
+  /** Empty if neither the handshake, the log nor the platform shows a cause. */
+  private async knownCauseAdvice(now: RollMember | undefined): Promise<string> {
+    // The log of a container can be read after it has exited.
+    const hasLog = !now?.unreached || now.relayFailed === true
+    const cause = !now?.ready && hasLog ? await this.restart.start.cause() : undefined
+    const tlsHint = now?.tlsFailure && certificateCheck(this.work)
+    return [tlsHint, cause && causeText(cause), now?.platform?.remedy].filter(Boolean).join(' ')
+  }
+
+  private generalAdvice(now: RollMember | undefined): string {
+    const { id, name } = this.restart.member
+    const { actions } = this.work
+    const boot = this.reboots && now?.answer === null ? BOOT_HINT : ''
+    const logs = actions.sandbox === null ? '' : ` (zkops sandbox logs ${actions.sandbox.name} ${id})`
+    const network = now?.state === 'looking' || now?.unreached ? `, and ${networkCheck(this.work)}` : ''
+    return `${boot}Check the log of ${name}${logs}${network}.`
   }
 }
 
@@ -120,16 +196,18 @@ function otherMembersLostError(
 ): ZkopsError {
   const down = lost.filter(isDown)
   const others = lost.filter((member) => !isDown(member))
-  const what = lost.every(({ unreached }) => unreached)
-    ? `${lost.length === 1 ? 'is' : 'are'} ${UNREACHED}`
-    : `${others.length === 0 ? 'went down' : 'stopped serving'} in the meantime`
-  const message = `${name} ${restarted ? 'is back' : 'was not restarted'}, but ${namesOf(lost)} ${what}`
-  const hint = [
-    ...(down.length === 0 ? [] : [`Start ${namesOf(down)}.`]),
-    ...(others.length === 0 ? [] : [`Check the log of ${namesOf(others)}, and ${networkCheck(work)}.`]),
-    ...(restarted ? [] : [CHECK_COMMAND]),
-  ].join(' ')
-  return new ZkopsError('stopped.not-back', message, { hint })
+  const message = `${name} ${restarted ? 'is back' : 'was not restarted'}, but ${namesOf(lost)} ${lossText(lost)}`
+
+  const advice: string[] = []
+  if (down.length > 0) advice.push(`Start ${namesOf(down)}.`)
+  if (others.length > 0) advice.push(`Check the log of ${namesOf(others)}, and ${networkCheck(work)}.`)
+  if (!restarted) advice.push(CHECK_COMMAND)
+  return new ZkopsError('stopped.not-back', message, { hint: advice.join(' ') })
+}
+
+function lossText(lost: readonly RollMember[]): string {
+  if (lost.every(({ unreached }) => unreached)) return `${lost.length === 1 ? 'is' : 'are'} ${UNREACHED}`
+  return lost.every(isDown) ? 'went down in the meantime' : 'stopped serving in the meantime'
 }
 
 /** Reported immediately, because waiting would give clients more time to write to the standalone server. */

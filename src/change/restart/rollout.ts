@@ -72,10 +72,10 @@ function problemOf(voters: readonly Voter[], leader: number | undefined, rollout
   )
   const withoutQuorum = lists.find((list) => !isQuorum(list, ids))
   if (withoutQuorum === undefined) return undefined
-  const absent = [...withoutQuorum.servers.keys()]
+  const otherVoters = [...withoutQuorum.servers.keys()]
     .map(Number)
-    .filter((one) => votesIn(withoutQuorum, one) && one !== id)
-  const down = absent.filter((one) => !ids.has(BigInt(one)))
+    .filter((serverId) => votesIn(withoutQuorum, serverId) && serverId !== id)
+  const down = otherVoters.filter((voter) => !ids.has(BigInt(voter)))
   const advice = down.length === 0 ? '' : `. Start server ${down.join(' and ')}, and keep it running during the roll`
   return `without server ${id}, the serving voters are not a quorum of the list ${textOf(withoutQuorum)}${advice}`
 }
@@ -89,7 +89,9 @@ export function rolloutRefusal(view: RollView, rollout: Rollout, ids: readonly n
     const why = `the deployed server list adds server ${unknown}, whose state is unknown: add it to zkops.yaml`
     return refusal('members-unknown', why, { server: unknown })
   }
-  let [voters, leader]: [readonly Voter[], number | undefined] = [servingVoters(view, rollout), view.leaders[0]]
+
+  let voters = servingVoters(view, rollout)
+  let leader = view.leaders[0]
   for (const id of ids) {
     const problem = problemOf(voters, leader, rollout, id)
     if (problem !== undefined) {

@@ -66,9 +66,9 @@ export async function withMemberSession<T>(
   work: (session: Session) => Promise<T>,
 ): Promise<T> {
   const access = await rollAccess(env)
-  const at = sessionEndpoint(member, access.tls)
-  if (at === null) throw noClientPort(member)
-  const connect = hostPort({ host: member.address.host, port: at.port })
+  const endpoint = sessionEndpoint(member, access.tls)
+  if (endpoint === null) throw noClientPort(member)
+  const connect = hostPort({ host: member.address.host, port: endpoint.port })
   return withSession({ connect, ...access, signal: env.signal }, work)
 }
 

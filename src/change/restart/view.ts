@@ -110,7 +110,8 @@ export async function observerOf(
 function withSoleServer(overview: Overview, soleId: number | undefined): Overview {
   const isDown = soleId !== undefined && overview.members.every(({ answer }) => answer === null)
   const [only, ...others] = overview.members.filter((member) => !isDown || (idOf(member) ?? soleId) === soleId)
-  if (only === undefined || others.length > 0 || !(isDown || stateOf(only) === 'standalone')) return overview
+  if (only === undefined || others.length > 0) return overview
+  if (!isDown && stateOf(only) !== 'standalone') return overview
   const id = only.address.id ?? soleId ?? (only.answer?.id || 1)
   return { ...overview, members: [{ ...only, address: { ...only.address, id } }] }
 }
@@ -129,7 +130,7 @@ export function viewOf(overview: Overview, first?: RollView): RollView {
       ? all.filter(isMemberOf(membership))
       : all
           .filter(({ id }) => id === standalone.id)
-          .map((one) => ({ ...one, ready: one.ready || one.state === 'standalone' }))
+          .map((member) => ({ ...member, ready: member.ready || member.state === 'standalone' }))
   const leaders = members.filter(({ state, ready }) => state === 'leading' || (ready && state === 'standalone'))
   // The voting view has no groups or weights, so the quorum is judged by the complete membership.
   const votes = membership === reported ? {} : overviewOf({ ...overview, tookMs: 0, membership })
@@ -247,7 +248,7 @@ export function syncCountMismatch(view: RollView): string | undefined {
     return `the leader reports ${counted} synced followers, but ${following} voters are following`
   }
   const observing = view.members.filter(
-    (one) => one.ready && one.state === 'observing' && isCountable(one, view),
+    (member) => member.ready && member.state === 'observing' && isCountable(member, view),
   ).length
   const observers = syncedObservers(view.overview.members)
   if (observers === null || observers >= observing) return undefined

@@ -42,13 +42,12 @@ export interface Access {
 /** A znode reaches this version only after four billion writes. */
 const WRONG_VERSION = -2
 
-export async function accessOf(connection: Connection, digestAlgorithm?: string): Promise<Access> {
-  const { login, real } = connection
-  const knownKeeper = connection.systemPath === KEEPER_ROOT
-  const reported = knownKeeper
-    ? undefined
-    : await connection.read((session) => session.whoAmI()).catch(ignoreCodes('server.unimplemented'))
-  let keeper: boolean | undefined = knownKeeper || (reported === undefined ? undefined : false)
+/** What follows from the caller's identities, without a request. */
+function knownAccess(
+  login: Connection['login'],
+  reported: readonly Identity[] | undefined,
+  digestAlgorithm: string | undefined,
+): Pick<Access, 'identified' | 'names' | 'ownEntry' | 'grants' | 'expand'> {
   const identities = [
     ...(reported ?? []).filter(({ scheme }) => scheme !== 'digest'),
     ...digestIdentity(login.auth, digestAlgorithm),
@@ -57,34 +56,13 @@ export async function accessOf(connection: Connection, digestAlgorithm?: string)
   const logins = identities.filter(({ scheme }) => scheme !== 'ip' && scheme !== 'super')
   const authenticated = logins.length > 0 || login.auth != null || login.sasl != null
   const matches = ({ scheme, id }: Acl): boolean => {
-    if (scheme === 'world' || scheme === 'auth') return scheme === 'world' || authenticated
-    return identities.some(
-      (one) => one.scheme === scheme && (one.user === id || (scheme === 'ip' && inSubnet(one.user, id))),
-    )
+    if (scheme === 'world') return true
+    if (scheme === 'auth') return authenticated
+    const isNamed = ({ user }: Identity): boolean => user === id || (scheme === 'ip' && inSubnet(user, id))
+    return identities.some((identity) => identity.scheme === scheme && isNamed(identity))
   }
   const grants: Access['grants'] = (acl, perms) =>
     superuser || (acl.reduce((all, entry) => (matches(entry) ? all | entry.perms : all), 0) & perms) === perms
-
-  const answers = new Map<string, boolean>()
-  const probe = async (key: string, denial: readonly string[], request: (session: Session) => Promise<unknown>) => {
-    const known = answers.get(key)
-    if (known !== undefined) return known
-    const code = await connection.read((session) => request(session).then(() => '', codeOf))
-    // The result for a znode that was deleted in the meantime does not apply to others with the same ACL.
-    if (code !== 'server.no-node' || !denial.includes('server.no-auth')) answers.set(key, !denial.includes(code))
-    return !denial.includes(code)
-  }
-  const createTwice = (session: Session, path: string, options: object = {}) => {
-    const op: MultiOp = { type: 'create', path: real(path), data: null, ...options }
-    return session.multi([op, op])
-  }
-  const probes: Record<Action, (session: Session, path: string, acl: readonly Acl[]) => Promise<unknown>> = {
-    read: (session, path) => session.get(real(path)),
-    write: (session, path) => session.set(real(path), null, WRONG_VERSION),
-    create: (session, path) => createTwice(session, path),
-    delete: (session, path) => session.delete(real(path), WRONG_VERSION),
-    admin: (session, path) => session.setAcl(real(path), [{ perms: 1, scheme: 'world', id: 'anyone' }], WRONG_VERSION),
-  }
 
   return {
     identified: reported !== undefined,
@@ -97,6 +75,54 @@ export async function accessOf(connection: Connection, digestAlgorithm?: string)
           ? logins.map(({ scheme, user }) => ({ perms: entry.perms, scheme, id: user }))
           : entry,
       ),
+  }
+}
+
+/** Returns whether a request fails with none of the codes in `denial`. The answer is cached under `key`. */
+type Probe = (
+  key: string,
+  denial: readonly string[],
+  request: (session: Session) => Promise<unknown>,
+) => Promise<boolean>
+
+function cachedProbe(connection: Connection): Probe {
+  const answers = new Map<string, boolean>()
+  return async (key, denial, request) => {
+    const known = answers.get(key)
+    if (known !== undefined) return known
+    const code = await connection.read((session) => request(session).then(() => '', codeOf))
+    // The result for a znode that was deleted in the meantime does not apply to others with the same ACL.
+    if (code !== 'server.no-node' || !denial.includes('server.no-auth')) answers.set(key, !denial.includes(code))
+    return !denial.includes(code)
+  }
+}
+
+export async function accessOf(connection: Connection, digestAlgorithm?: string): Promise<Access> {
+  const { login, real } = connection
+  const knownKeeper = connection.systemPath === KEEPER_ROOT
+  const reported = knownKeeper
+    ? undefined
+    : await connection.read((session) => session.whoAmI()).catch(ignoreCodes('server.unimplemented'))
+  let keeper: boolean | undefined = knownKeeper || (reported === undefined ? undefined : false)
+  const known = knownAccess(login, reported, digestAlgorithm)
+  const { grants } = known
+
+  const probe = cachedProbe(connection)
+  const createTwice = (session: Session, path: string, options: object = {}) => {
+    const op: MultiOp = { type: 'create', path: real(path), data: null, ...options }
+    return session.multi([op, op])
+  }
+  const probes: Record<Action, (session: Session, path: string, acl: readonly Acl[]) => Promise<unknown>> = {
+    read: (session, path) => session.get(real(path)),
+    write: (session, path) => session.set(real(path), null, WRONG_VERSION),
+    create: (session, path) => createTwice(session, path),
+    delete: (session, path) => session.delete(real(path), WRONG_VERSION),
+    admin: (session, path) =>
+      session.setAcl(real(path), [{ perms: PERM.read, scheme: 'world', id: 'anyone' }], WRONG_VERSION),
+  }
+
+  return {
+    ...known,
     allows: async (action, path, acl) =>
       grants(acl, PERM[action]) ||
       probe(`${action} ${JSON.stringify(acl)}`, ['server.no-auth'], (session) => probes[action](session, path, acl)),
@@ -149,7 +175,9 @@ function digestIdentity(auth: Connection['login']['auth'], algorithm: string | u
 
 function inSubnet(address: string, subnet: string): boolean {
   const [network = '', bits = ''] = subnet.split('/')
-  if (isIP(network) !== 4 || isIP(address) !== 4 || !/^\d+$/.test(bits) || Number(bits) > 32) return false
+  const isIpv4 = isIP(network) === 4 && isIP(address) === 4
+  const isPrefixLength = /^\d+$/.test(bits) && Number(bits) <= 32
+  if (!isIpv4 || !isPrefixLength) return false
   const list = new BlockList()
   list.addSubnet(network, Number(bits))
   return list.check(address)

@@ -63,11 +63,12 @@ export class AccessChanges {
   }
 
   private count(verb: 'gains' | 'loses', path: string, acl: readonly Acl[], other: readonly Acl[]): void {
+    const passwordNote = verb === 'gains' ? ' (added password)' : ' (removed password)'
     const texts = aclDifference(acl, other).map((entry) => {
       const name = identityText(entry)
       const isRotated =
-        permsIn(other, entry) === 0 && other.some((one) => one.id !== entry.id && identityText(one) === name)
-      const password = isRotated ? ` (${verb === 'gains' ? 'added' : 'removed'} password)` : ''
+        permsIn(other, entry) === 0 && other.some((known) => known.id !== entry.id && identityText(known) === name)
+      const password = isRotated ? passwordNote : ''
       return `${name}${password} ${verb} ${permsText(entry.perms)}`
     })
     for (const text of new Set(texts)) {

@@ -39,19 +39,22 @@ export const isHashless = ({ scheme, id }: AclPattern): boolean => scheme === 'd
 /** Parses `scheme:id[:perms],…`. An id may contain colons and commas. Throws `usage`. */
 export function parsePatterns(text: string): readonly AclPattern[] {
   const entries = text.trim().split(/(?<=:[a-z]*)\s*[,\n]\s*(?=[\w-]+:)|,(?=(?:world|auth|digest|sasl|ip|x509):)/i)
-  return entries.map((entry, index) => {
-    const [, scheme, id = '', letters] =
-      /^(auth):()([cdrwa]+)$/i.exec(entry) ?? /^([\w-]+):(.*?)(?::([cdrwa]*))?$/is.exec(entry) ?? []
-    const hasInvalidPerms = letters === undefined && /^(world|sasl):.*:/.test(entry)
-    if (scheme === undefined || (id === '' && scheme !== 'auth') || hasInvalidPerms) {
-      throw invalidEntry(index, ENTRY_FORM)
-    }
-    if (scheme === 'world' && id !== 'anyone') throw invalidEntry(index, 'the only id of the scheme world is "anyone"')
-    if (scheme === 'digest' && !/^[^:]+(:[A-Za-z0-9+/]{22,}={0,2})?$/.test(id)) {
-      throw invalidEntry(index, DIGEST_FORM, DIGEST_HINT)
-    }
-    return { perms: letters === undefined ? undefined : permsOf(letters), scheme, id: scheme === 'auth' ? '' : id }
-  })
+  return entries.map(parsePattern)
+}
+
+function parsePattern(entry: string, index: number): AclPattern {
+  const [, scheme, id = '', letters] =
+    /^(auth):()([cdrwa]+)$/i.exec(entry) ?? /^([\w-]+):(.*?)(?::([cdrwa]*))?$/is.exec(entry) ?? []
+  const hasInvalidPerms = letters === undefined && /^(world|sasl):.*:/.test(entry)
+  const lacksId = id === '' && scheme !== 'auth'
+  if (scheme === undefined || lacksId || hasInvalidPerms) {
+    throw invalidEntry(index, ENTRY_FORM)
+  }
+  if (scheme === 'world' && id !== 'anyone') throw invalidEntry(index, 'the only id of the scheme world is "anyone"')
+  if (scheme === 'digest' && !/^[^:]+(:[A-Za-z0-9+/]{22,}={0,2})?$/.test(id)) {
+    throw invalidEntry(index, DIGEST_FORM, DIGEST_HINT)
+  }
+  return { perms: letters === undefined ? undefined : permsOf(letters), scheme, id: scheme === 'auth' ? '' : id }
 }
 
 /** Like `parsePatterns`, for identities that gain access. One that no client can present may only be removed or copied. */
@@ -116,7 +119,8 @@ export function withoutMasked(acl: readonly Acl[]): readonly Acl[] {
 
 function sameEntry(a: Acl, b: Acl): boolean {
   if (a.perms !== b.perms || a.scheme !== b.scheme) return false
-  return a.id === b.id || ((isMaskedEntry(a) || isMaskedEntry(b)) && digestUser(a.id) === digestUser(b.id))
+  if (a.id === b.id) return true
+  return (isMaskedEntry(a) || isMaskedEntry(b)) && digestUser(a.id) === digestUser(b.id)
 }
 
 function sameSets(a: readonly Acl[], b: readonly Acl[], same: (a: Acl, b: Acl) => boolean): boolean {

@@ -3,21 +3,23 @@
  * multi therefore creates and deletes the same child many times: no read sees that child, and no failure leaves it
  * behind. A counter that ends too high is harmless, so after any failure the counters are simply read again.
  */
+
 import { randomBytes } from 'node:crypto'
 import { isTransient } from '../../net/client/errors.ts'
 import type { MultiOp } from '../../net/client/types.ts'
 import type { Check } from '../../support/change.ts'
-import { isCode, isKind, ZkopsError } from '../../support/errors.ts'
+import { isKind, ZkopsError } from '../../support/errors.ts'
 import { plural } from '../../support/plural.ts'
 import type { RateLimiter } from '../../support/rate-limit.ts'
 import { childPath } from '../../support/znode-path.ts'
 import { OPEN } from './acl.ts'
 import type { Connection } from './connection.ts'
 import type { Advance, CounterPlan } from './edits.ts'
-import { type Conflict, pathsOf, record, type Tally, tally, tallyCheck, tallyText } from './model.ts'
+import { type Conflict, type LiveZnode, pathsOf, record, type Tally, tally, tallyCheck, tallyText } from './model.ts'
 import { batchesOf, readStats } from './read.ts'
+import { MAX_CONNECTION_FAILURES } from './send-batch.ts'
 import { counterOf } from './sequence.ts'
-import { MAX_CONNECTION_FAILURES, PACKET_SHARE } from './writer.ts'
+import { PACKET_SHARE } from './writer.ts'
 
 /** The size of a pair in a request or a transaction, without the two copies of the parent's path. */
 export const PAIR_BYTES = 96
@@ -67,7 +69,8 @@ export class CounterAdvancer {
           unconfirmed = ops.length / 2
           this.written += unconfirmed
           await connection.session().multi(ops)
-          this.failures = unconfirmed = 0
+          this.failures = 0
+          unconfirmed = 0
           onProgress(this.written)
         }
         return
@@ -79,21 +82,29 @@ export class CounterAdvancer {
         }
         this.written -= unconfirmed
         if (!isKind(error, 'server')) throw error
-        if (group.length === 1) return this.reject(group[0]!, error)
-        for (const one of group) await this.advanceGroup([one], onProgress)
-        return
+        return this.isolateRejected(group, error, onProgress)
       }
     }
+  }
+
+  /** A multi fails as a whole, so each parent is tried alone to find those that the server rejects. */
+  private async isolateRejected(
+    group: readonly Advance[],
+    error: ZkopsError,
+    onProgress: (pairs: number) => void,
+  ): Promise<void> {
+    if (group.length === 1) return this.reject(group[0]!, error)
+    for (const advance of group) await this.advanceGroup([advance], onProgress)
   }
 
   /** The number of pairs that each parent still needs. */
   private async remaining(group: readonly Advance[]): Promise<{ path: string; pairs: number }[]> {
     const znodes = await readStats(this.options.connection, pathsOf(group))
-    return group.flatMap((one, index) => {
+    return group.flatMap((advance, index) => {
       const { state, stat } = znodes[index]!
-      if (stat !== undefined) return { path: one.path, pairs: one.wanted - counterOf(stat) }
-      if (state === 'denied') this.skip(one, 'permission denied')
-      else if (!one.expires) this.skip(one, 'deleted by another client')
+      if (stat !== undefined) return { path: advance.path, pairs: advance.wanted - counterOf(stat) }
+      if (state === 'denied') this.skip(advance, 'permission denied')
+      else if (!advance.expires) this.skip(advance, 'deleted by another client')
       return []
     })
   }
@@ -121,7 +132,8 @@ export class CounterAdvancer {
   }
 
   private async recover(cause: ZkopsError, { path }: Advance): Promise<void> {
-    if (++this.failures === MAX_CONNECTION_FAILURES) {
+    this.failures++
+    if (this.failures === MAX_CONNECTION_FAILURES) {
       const message = `the writes that advance the sequence counter of ${path} were not answered in ${this.failures} attempts`
       throw new ZkopsError(cause.code, message, { hint: 'Check that the ensemble is stable.', cause })
     }
@@ -131,12 +143,19 @@ export class CounterAdvancer {
   }
 
   private reject(advance: Advance, error: ZkopsError): void {
-    const hasCode = (name: string): boolean => isCode(error, `server.${name}`)
-    if (hasCode('quota-exceeded')) record(this.overQuota, advance.path)
-    else if (hasCode('no-auth')) this.skip(advance, 'permission denied')
-    else if (hasCode('no-children-for-ephemerals')) this.skip(advance, 'is now an ephemeral znode')
-    else if (!hasCode('no-node')) throw error
-    else if (!advance.expires) this.skip(advance, 'deleted by another client')
+    switch (error.code) {
+      case 'server.quota-exceeded':
+        return record(this.overQuota, advance.path)
+      case 'server.no-auth':
+        return this.skip(advance, 'permission denied')
+      case 'server.no-children-for-ephemerals':
+        return this.skip(advance, 'is now an ephemeral znode')
+      case 'server.no-node':
+        if (!advance.expires) this.skip(advance, 'deleted by another client')
+        return
+      default:
+        throw error
+    }
   }
 
   private skip({ path }: Advance, reason: string): void {
@@ -150,14 +169,16 @@ export class CounterAdvancer {
     const restored = tally<string>()
     const low = tally<string>()
     const expired = tally<string>()
+    const tallyFor = ({ wanted, expires }: Advance, { state, stat }: LiveZnode): Tally<string> => {
+      if (state === 'missing' && expires) return expired
+      return stat !== undefined && counterOf(stat) >= wanted ? restored : low
+    }
+
     await connection.recover()
     for await (const group of batchesOf(plan.read(), () => 0)) {
       const znodes = await readStats(connection, pathsOf(group))
-      for (const [index, { path, wanted, expires }] of group.entries()) {
-        const { state, stat } = znodes[index]!
-        if (this.skipped.has(path)) continue
-        if (state === 'missing' && expires) record(expired, path)
-        else record(stat !== undefined && counterOf(stat) >= wanted ? restored : low, path)
+      for (const [index, advance] of group.entries()) {
+        if (!this.skipped.has(advance.path)) record(tallyFor(advance, znodes[index]!), advance.path)
       }
     }
     const check = tallyCheck('sequence counters')

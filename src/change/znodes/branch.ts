@@ -123,9 +123,10 @@ export function createBranch(
 
   function planCounter(frame: Frame): Promise<void> | undefined {
     const { path, live, acl, saved, expires, highestSequence: highest, trustedSequence: trusted } = frame
-    if (!frame.exists || acl === undefined || (highest < 0 && (saved === undefined || saved.value === 0))) {
-      return undefined
-    }
+    if (!frame.exists || acl === undefined) return undefined
+    const hasSavedCounter = saved !== undefined && saved.value !== 0
+    if (highest < 0 && !hasSavedCounter) return undefined
+
     const counter = (live.stat === undefined ? 0 : counterOf(live.stat)) + frame.created
     const advance = edits.counters.examine({ path, counter, saved, highest, trusted, expires, isNew: !isFound(live) })
     if (advance === undefined) return undefined
@@ -168,9 +169,9 @@ export function createBranch(
       requestBytes(connection.real(path), data?.length ?? 0, list, type === 'ttl') <= packetBytes
     // A create request is longer than a set request, so the largest values can only be set afterwards.
     const split = !fits([...acl, access.ownEntry])
-    const needed =
-      (hasChildren ? PERM.create | PERM.read : 0) | (split || frame.isRewritten ? PERM.write | PERM.read : 0)
-    const first = access.grants(acl, needed) ? acl : provisionalAcl(frame, acl)
+    const forChildren = hasChildren ? PERM.create | PERM.read : 0
+    const forValue = split || frame.isRewritten ? PERM.write | PERM.read : 0
+    const first = access.grants(acl, forChildren | forValue) ? acl : provisionalAcl(frame, acl)
     const provisional = split || first !== acl
     frame.acl = first
     edits.add('create', {

@@ -102,81 +102,122 @@ function withNewConnection<T>(
   context: ConnectionContext,
   work: (connection: Connection) => Promise<T>,
 ): Promise<T> {
-  const { signal, readOnly = false, sync = true } = context
-  let stale = false
+  const { signal, sync = true } = context
+  let reconnectedReadOnly = false
   const onConnection = (event: ConnectionEvent): void => {
-    stale ||= event.type === 'restored' && event.readOnly
+    reconnectedReadOnly ||= event.type === 'restored' && event.readOnly
   }
   return withLiveSession(options, { ...context, onConnection }, async (live, login) => {
-    const { session: first, target } = live
-    /** Whether a server has answered. Until then, a timeout is final, as it is for connecting. */
-    let answered = false
-    let replacement: OpenSession | undefined
-    let recovering: Promise<void> | undefined
-    const lost = new WeakSet<Session>()
-    const session = (): Session => replacement?.session ?? first
-    const watch = (one: Session): void => {
-      stale ||= one.readOnly
-      void one.lost.then(() => lost.add(one))
-    }
-
-    async function reconnect(): Promise<void> {
-      const deadline = clock.now() + RECOVERY_TIMEOUTS * target.timeoutMs
-      for (;;) {
-        try {
-          if (lost.has(session())) {
-            await replacement?.close()
-            replacement = await holdSession(login)
-            watch(replacement.session)
-            announce(`opened a new session with ${login.connect}`)
-          }
-          await session()
-            .sync('/')
-            .catch((error) => (readOnly && isCode(error, 'server.not-read-only') ? undefined : Promise.reject(error)))
-          answered = true
-          return
-        } catch (error) {
-          if (!isTransient(error) || clock.now() >= deadline) throw error
-          await clock.sleep(RETRY_MS, signal)
-        }
-      }
-    }
-
-    const recover = () => (recovering ??= reconnect().finally(() => (recovering = undefined)))
-
-    async function read<R>(request: (session: Session) => Promise<R>): Promise<R> {
-      let failedAt: number | undefined
-      for (let attempt = 1; ; attempt++) {
-        try {
-          const result = await request(session())
-          answered = true
-          return result
-        } catch (error) {
-          if (!isTransient(error) || (!answered && error.code === 'server.timeout')) throw error
-          failedAt ??= clock.now()
-          if (attempt >= READ_ATTEMPTS) {
-            if (clock.now() - failedAt > target.timeoutMs) throw error
-            await clock.sleep(RETRY_MS, signal)
-          }
-          // Prefer the first error, because its message includes the znode's path.
-          await recover().catch((failure) => Promise.reject(isCode(failure, error.code) ? error : failure))
-        }
-      }
-    }
-
-    watch(first)
+    const recovering = new RecoveringSession(live, login, context)
+    const session = (): Session => recovering.current
+    const recover = (): Promise<void> => recovering.recover()
+    const read: Connection['read'] = (request) => recovering.read(request)
+    const isStale = (): boolean => reconnectedReadOnly || recovering.openedReadOnly
     try {
       if (sync) await recover()
-      const { chroot } = target
+      const { chroot } = live.target
       // Keeper is detected in advance, because a request that it does not support would end the session.
       const systemPath = sync && (await detectKeeper(read, login)) ? KEEPER_ROOT : SYSTEM_PATH
-      return await work({ ...live, login, systemPath, signal, chroot, session, isStale: () => stale, recover, read })
+      return await work({ ...live, login, systemPath, signal, chroot, session, isStale, recover, read })
     } catch (error) {
       throw isCode(error, 'input.not-readable') ? await withIdentities(error, session()) : error
     } finally {
-      await replacement?.close()
+      await recovering.closeReplacement()
     }
   })
+}
+
+/** A session that is replaced with a new one once it is lost. */
+class RecoveringSession {
+  /** Whether any of the sessions was opened on a server in read-only mode. */
+  openedReadOnly = false
+  private readonly live: LiveSession
+  private readonly login: SessionOptions
+  private readonly context: LiveContext
+  private readonly lost = new WeakSet<Session>()
+  private replacement: OpenSession | undefined
+  private recovery: Promise<void> | undefined
+  /** Whether a server has answered. Until then, a timeout is final, as it is for connecting. */
+  private answered = false
+
+  constructor(live: LiveSession, login: SessionOptions, context: LiveContext) {
+    this.live = live
+    this.login = login
+    this.context = context
+    this.watch(live.session)
+  }
+
+  get current(): Session {
+    return this.replacement?.session ?? this.live.session
+  }
+
+  /** Concurrent callers share one recovery. */
+  recover(): Promise<void> {
+    this.recovery ??= this.reconnect().finally(() => {
+      this.recovery = undefined
+    })
+    return this.recovery
+  }
+
+  async read<R>(request: (session: Session) => Promise<R>): Promise<R> {
+    let failedAt: number | undefined
+    for (let attempt = 1; ; attempt++) {
+      try {
+        const result = await request(this.current)
+        this.answered = true
+        return result
+      } catch (error) {
+        if (!isTransient(error) || (!this.answered && error.code === 'server.timeout')) throw error
+        failedAt ??= clock.now()
+        await this.prepareRetry(error, attempt, failedAt)
+      }
+    }
+  }
+
+  /** The first session is closed by its owner. */
+  async closeReplacement(): Promise<void> {
+    await this.replacement?.close()
+  }
+
+  /** Throws `error` if the read has been failing for too long. */
+  private async prepareRetry(error: ZkopsError, attempt: number, failedAt: number): Promise<void> {
+    if (attempt >= READ_ATTEMPTS) {
+      if (clock.now() - failedAt > this.live.target.timeoutMs) throw error
+      await clock.sleep(RETRY_MS, this.context.signal)
+    }
+    // Prefer the first error, because its message includes the znode's path.
+    await this.recover().catch((failure) => Promise.reject(isCode(failure, error.code) ? error : failure))
+  }
+
+  private async reconnect(): Promise<void> {
+    const { signal, readOnly = false } = this.context
+    const deadline = clock.now() + RECOVERY_TIMEOUTS * this.live.target.timeoutMs
+    for (;;) {
+      try {
+        if (this.lost.has(this.current)) await this.replace()
+        await this.current
+          .sync('/')
+          .catch((error) => (readOnly && isCode(error, 'server.not-read-only') ? undefined : Promise.reject(error)))
+        this.answered = true
+        return
+      } catch (error) {
+        if (!isTransient(error) || clock.now() >= deadline) throw error
+        await clock.sleep(RETRY_MS, signal)
+      }
+    }
+  }
+
+  private async replace(): Promise<void> {
+    await this.closeReplacement()
+    this.replacement = await holdSession(this.login)
+    this.watch(this.replacement.session)
+    announce(`opened a new session with ${this.login.connect}`)
+  }
+
+  private watch(session: Session): void {
+    this.openedReadOnly ||= session.readOnly
+    void session.lost.then(() => this.lost.add(session))
+  }
 }
 
 /** Adds the session's identities to the hint. Servers report them from 3.7 on. */

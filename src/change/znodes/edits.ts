@@ -64,8 +64,9 @@ export class CounterPlan {
     const { path, counter } = parent
     const known = saved?.value ?? undefined
     const wanted = known ?? trusted + 1
+    const isOutsideParent = saved === undefined && trusted >= 0
     // A parent outside the restored subtree has lost its counter if it is new or a child's name has a higher number.
-    const isLost = saved === undefined && trusted >= 0 && (parent.isNew || wanted > counter)
+    const isLost = isOutsideParent && (parent.isNew || wanted > counter)
     if (saved?.value === null || isLost) record(this.unknown, path)
     if (wanted > counter && !this.isAccepted) {
       if (highest >= wanted) record(this.collisions, { path, counter: wanted, highest })
@@ -210,7 +211,9 @@ export function createEditList(keepsCounters = true): EditList {
   return {
     phases,
     counters,
-    amend: (path, acl) => void amended.set(path, acl),
+    amend(path, acl) {
+      amended.set(path, acl)
+    },
     add(phase, edit) {
       const bytes = dataBytes(edit)
       const seen = edit.op === 'create' ? '' : `${edit.seen.czxid} ${edit.seen.version} ${edit.seen.aversion}`
@@ -224,7 +227,8 @@ export function createEditList(keepsCounters = true): EditList {
     *read(phase) {
       let full: Edit | undefined
       for (const item of jsonItems<Edit | ShortCreate>(spools[phase])) {
-        const edit: Edit = 'op' in item ? (full = item) : { ...(full as Create), path: item[0], data: item[1] }
+        if ('op' in item) full = item
+        const edit: Edit = 'op' in item ? item : { ...(full as Create), path: item[0], data: item[1] }
         const acl = amended.size === 0 ? undefined : amended.get(edit.path)
         yield acl !== undefined && edit.op === 'create' ? { ...edit, acl, provisional: true } : edit
       }
@@ -237,9 +241,18 @@ export function createEditList(keepsCounters = true): EditList {
   }
 }
 
+const INT_BYTES = 4
+const TTL_BYTES = 8
+/** The xid and the opcode. */
+const REQUEST_HEADER_BYTES = 2 * INT_BYTES
+/** The permissions, and the lengths of the scheme and the id. */
+const ACL_ENTRY_BYTES = 3 * INT_BYTES
+
 /** The size of a request for one write, which must not exceed jute.maxbuffer. `acl` is given for a create. */
 export function requestBytes(realPath: string, valueBytes: number, acl: readonly Acl[] = [], ttl = false): number {
-  const entries = acl.reduce((sum, { scheme, id }) => sum + 12 + Buffer.byteLength(scheme + id), 0)
-  const header = 8
-  return header + 4 + Buffer.byteLength(realPath) + 4 + valueBytes + (entries === 0 ? 4 : entries + 8) + (ttl ? 8 : 0)
+  const aclBytes = acl.reduce((sum, { scheme, id }) => sum + ACL_ENTRY_BYTES + Buffer.byteLength(scheme + id), 0)
+  const pathAndValueBytes = INT_BYTES + Buffer.byteLength(realPath) + INT_BYTES + valueBytes
+  // A create ends with the number of ACL entries, the entries and the flags. Other writes end with a version.
+  const tailBytes = aclBytes === 0 ? INT_BYTES : INT_BYTES + aclBytes + INT_BYTES
+  return REQUEST_HEADER_BYTES + pathAndValueBytes + tailBytes + (ttl ? TTL_BYTES : 0)
 }

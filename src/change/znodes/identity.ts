@@ -33,6 +33,7 @@ export async function identityOf(connection: Connection, realPath: string): Prom
       (await lookup(host, { all: true }).catch(() => [])).map(({ address }) => hostPort({ host: address, port })),
     ),
   )
+
   const [root] = await readStats(withChroot(connection, null), ['/'])
   const listable = (root!.stat?.numChildren ?? LISTED_CHILDREN) < LISTED_CHILDREN
   const listed = listable
@@ -40,6 +41,7 @@ export async function identityOf(connection: Connection, realPath: string): Prom
     : undefined
   const paths = [...new Set([`/${realPath.split('/')[1]}`, ...(listed?.names ?? []).map((name) => `/${name}`)])]
   const candidates = paths.filter((path) => path !== connection.systemPath && path !== '/' && !isWithin(path, realPath))
+
   const config = await connection.read((session) =>
     session.get(`${connection.systemPath}/config`).catch(ignoreCodes('server.no-node', 'server.no-auth')),
   )
@@ -73,6 +75,7 @@ export async function compareEnsemble(
   if (paths.some((path) => found[path] === recorded.witnesses[path])) return 'same'
   const { rootZxid: recordedZxid } = recorded
   const { rootZxid: now } = current
-  if (!sharesAddress || (recordedZxid !== null && now !== null && BigInt(now) < BigInt(recordedZxid))) return 'other'
+  const hasGoneBack = recordedZxid !== null && now !== null && BigInt(now) < BigInt(recordedZxid)
+  if (!sharesAddress || hasGoneBack) return 'other'
   return paths.length === 0 ? 'same' : 'doubtful'
 }

@@ -2,6 +2,9 @@ import { openSource } from '../../io/byte-source.ts'
 import { LIMITS, tooLarge } from '../../support/limits.ts'
 
 const PIECE_BYTES = 256 << 10
+const LINE_FEED = 0x0a
+
+export const isCompleteLine = (line: Buffer): boolean => line.at(-1) === LINE_FEED
 
 /**
  * The lines of a file, pipe or compressed file, in batches. Each line includes its line feed; only the last may lack
@@ -16,17 +19,14 @@ export async function* readLineBatches(file: string, signal?: AbortSignal): Asyn
       const buffer = Buffer.allocUnsafe(PIECE_BYTES)
       const piece = buffer.subarray(0, await source.read(buffer))
       if (piece.length === 0) break
-      const lines: Buffer[] = []
-      let start = 0
-      for (let end = piece.indexOf(0x0a); end !== -1; end = piece.indexOf(0x0a, start)) {
-        const line = piece.subarray(start, end + 1)
-        lines.push(partialBytes === 0 ? line : Buffer.concat([...partial, line]))
-        if (partialBytes > 0) partial = []
+      const { lines, restOffset } = splitLines(piece)
+      if (lines.length > 0 && partialBytes > 0) {
+        lines[0] = Buffer.concat([...partial, lines[0]!])
+        partial = []
         partialBytes = 0
-        start = end + 1
       }
-      if (start < piece.length) partial.push(Buffer.from(piece.subarray(start)))
-      partialBytes += piece.length - start
+      if (restOffset < piece.length) partial.push(Buffer.from(piece.subarray(restOffset)))
+      partialBytes += piece.length - restOffset
       if (partialBytes > LIMITS.znodeLine.bytes) throw tooLarge(file, LIMITS.znodeLine)
       yield lines
     }
@@ -34,4 +34,15 @@ export async function* readLineBatches(file: string, signal?: AbortSignal): Asyn
   } finally {
     await source.close()
   }
+}
+
+/** The complete lines of a piece, and the offset of what follows them. */
+function splitLines(piece: Buffer): { readonly lines: Buffer[]; readonly restOffset: number } {
+  const lines: Buffer[] = []
+  let start = 0
+  for (let end = piece.indexOf(LINE_FEED); end !== -1; end = piece.indexOf(LINE_FEED, start)) {
+    lines.push(piece.subarray(start, end + 1))
+    start = end + 1
+  }
+  return { lines, restOffset: start }
 }

@@ -41,9 +41,11 @@ export interface FoundZnode extends LiveZnode {
 
 export const isFound = (znode: LiveZnode): znode is FoundZnode => znode.state === 'found'
 
+const CONTAINER_OWNER = -(2n ** 63n)
+
 /** Servers before 3.5.4 report the raw owner of a container, which is not a session. */
 export function isEphemeral({ stat }: FoundZnode): boolean {
-  return stat.ephemeralOwner !== 0n && stat.ephemeralOwner !== -(2n ** 63n)
+  return stat.ephemeralOwner !== 0n && stat.ephemeralOwner !== CONTAINER_OWNER
 }
 
 export const pathsOf = (items: readonly { readonly path: string }[]): string[] => items.map(({ path }) => path)
@@ -56,7 +58,9 @@ export function comparePaths(a: string, b: string): number {
   for (let i = 0; i < length; i++) {
     const x = a.charCodeAt(i)
     const y = b.charCodeAt(i)
-    if (x !== y) return x === SLASH ? -1 : y === SLASH ? 1 : x - y
+    if (x === y) continue
+    if (x === SLASH) return -1
+    return y === SLASH ? 1 : x - y
   }
   return a.length - b.length
 }
@@ -71,7 +75,8 @@ export function rebase(path: string, from: string, to: string): string {
 export const SYSTEM_PATH = '/zookeeper'
 
 export function sameData(a: Uint8Array | null | undefined, b: Uint8Array | null | undefined): boolean {
-  return a == null || b == null ? a === null && b === null : Buffer.compare(a, b) === 0
+  if (a == null || b == null) return a === null && b === null
+  return Buffer.compare(a, b) === 0
 }
 
 /** A count, with the first few items. */

@@ -7,7 +7,7 @@ import { type BranchOptions, createBranch, type DesiredState, type Frame, noteSe
 import { NO_PARENT } from './conditions.ts'
 import { type Connection, withChroot } from './connection.ts'
 import { type EditList, expectedStateOf, expectedStateOfNew } from './edits.ts'
-import { type Content, type FoundZnode, isFound, type LiveZnode, record, sameData } from './model.ts'
+import { type Acl, type Content, type FoundZnode, isFound, type LiveZnode, record, sameData } from './model.ts'
 import { Observations } from './observations.ts'
 import { readStats } from './read.ts'
 import { sequenceOf } from './sequence.ts'
@@ -107,6 +107,45 @@ export function createPlanner(
     versions.add(live.path, { use, seen: expectedStateOf(live), current: live.data ?? null, data, saved })
   }
 
+  function noteNewChild(parent: Frame, path: string, content: Content): void {
+    if (parent.live.state !== 'missing') existingAncestor = parent.live
+    emitCreate(parent, true)
+    parent.created++
+    noteSequence(parent, path, content.counter !== undefined)
+  }
+
+  /** Keeps the create in its frame until it is known whether children follow. An unsupported type becomes persistent. */
+  function deferCreate(frame: Frame, content: Content, supported: boolean): void {
+    const { path } = frame
+    if (!supported) record(observed.unsupported, path)
+    if (isMasked(content.acl)) record(observed.masked, path)
+    const typed = supported ? content : { ...content, type: 'persistent' as const, ttlMs: undefined }
+    frame.pending = { ...typed, acl: withoutMasked(content.acl) }
+    frame.exists = true
+    observed.newAccess.add(path, access.expand(frame.pending.acl), existingAncestor)
+
+    const use = versionRequirementOf(path, content)
+    if (use === undefined) return
+    const { data, acl, version: saved } = content
+    frame.isRewritten = saved !== 0
+    versions.add(path, { use, seen: expectedStateOfNew(acl), current: data, data, saved })
+  }
+
+  /** An ACL that leaves the caller all permissions is set before the other writes, and any other ACL after them. */
+  function planAcl(frame: Frame, live: FoundZnode, acl: readonly Acl[]): void {
+    const { path } = live
+    if (isMasked(acl)) record(observed.masked, path)
+    const unmaskedAcl = withoutMasked(acl)
+    observed.accessChanges.add(path, live.acl, access.expand(unmaskedAcl))
+    const edit = { op: 'setacl', path, acl: unmaskedAcl, seen: expectedStateOf(live) } as const
+    if (access.grants(unmaskedAcl, PERM.all)) {
+      edits.add('grant', edit)
+      frame.acl = unmaskedAcl
+    } else {
+      frame.restrict = edit
+    }
+  }
+
   const planner: Planner = {
     observed,
     versions,
@@ -119,23 +158,10 @@ export function createPlanner(
       }
       if (parent !== undefined) {
         if (isFound(parent.live) && !(await allowed('create', path, parent))) return
-        if (parent.live.state !== 'missing') existingAncestor = parent.live
-        emitCreate(parent, true)
-        parent.created++
-        noteSequence(parent, path, content.counter !== undefined)
+        noteNewChild(parent, path, content)
       }
       const supported = content.type === 'persistent' || (await access.supports(path, content))
-      if (!supported) record(observed.unsupported, path)
-      if (isMasked(content.acl)) record(observed.masked, path)
-      const typed = supported ? content : { ...content, type: 'persistent' as const, ttlMs: undefined }
-      frame.pending = { ...typed, acl: withoutMasked(content.acl) }
-      frame.exists = true
-      observed.newAccess.add(path, access.expand(frame.pending.acl), existingAncestor)
-      const use = versionRequirementOf(path, content)
-      if (use === undefined) return
-      const { data, acl, version: saved } = content
-      frame.isRewritten = saved !== 0
-      versions.add(path, { use, seen: expectedStateOfNew(acl), current: data, data, saved })
+      deferCreate(frame, content, supported)
     },
     async update(live, wanted) {
       const { path } = live
@@ -143,16 +169,7 @@ export function createPlanner(
       await moveToExisting(path, wanted)
       const frame = push(live, wanted)
       if (acl !== undefined && !sameAcl(access.expand(acl), live.acl) && (await allowed('admin', path, frame))) {
-        if (isMasked(acl)) record(observed.masked, path)
-        const unmaskedAcl = withoutMasked(acl)
-        observed.accessChanges.add(path, live.acl, access.expand(unmaskedAcl))
-        const edit = { op: 'setacl', path, acl: unmaskedAcl, seen: expectedStateOf(live) } as const
-        if (access.grants(unmaskedAcl, PERM.all)) {
-          edits.add('grant', edit)
-          frame.acl = unmaskedAcl
-        } else {
-          frame.restrict = edit
-        }
+        planAcl(frame, live, acl)
       }
       const use = versionRequirementOf(path, wanted)
       if (use !== undefined) {

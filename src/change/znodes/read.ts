@@ -15,6 +15,8 @@ const WINDOW_NAMES = 20_000
 export const REPLY_BYTES = 2 << 20
 /** Limits one request for values, well below the default jute.maxbuffer. */
 const REQUEST_BYTES = 32 << 10
+/** An upper bound for the size of one read in a request, without its path. */
+const READ_OVERHEAD_BYTES = 16
 
 /** With this many paths in memory, the uncollected garbage that V8 allows becomes significant. */
 export const MANY_PATHS = 1 << 18
@@ -57,7 +59,7 @@ export function readValues(connection: Connection, paths: readonly string[]): Pr
       bytes = 0
     }
     requests.at(-1)!.push({ type: 'getData', path })
-    bytes += Buffer.byteLength(path) + 16
+    bytes += Buffer.byteLength(path) + READ_OVERHEAD_BYTES
   }
   const znodeOf = (result: ReadResult, index: number): LiveZnode => {
     const path = paths[index]!
@@ -112,7 +114,8 @@ export async function* batchesOf<T>(
   let bytes = 0
   for await (const item of items) {
     bytes += size(item)
-    if (batch.push(item) < WINDOW && bytes < REPLY_BYTES) continue
+    batch.push(item)
+    if (batch.length < WINDOW && bytes < REPLY_BYTES) continue
     yield batch
     batch = []
     bytes = 0
@@ -170,17 +173,10 @@ const NO_NAMES: readonly string[] = []
 
 const newLevel = (): Level => ({ lists: [], deferred: [], reading: undefined, ready: [], next: 0 })
 
-/**
- * Visits a subtree in tree order, without values. Each depth is read ahead separately, so that narrow and deep trees
- * also keep a full window of requests in flight. The walk is not atomic.
- */
-export async function* walk(
-  connection: Connection,
-  root: string,
-  options: WalkOptions = {},
-): AsyncGenerator<LiveZnode> {
-  const { skip, rate } = options
+/** Returns a function that begins to read the next window of a level, or returns undefined if no path is waiting. */
+function windowReader(connection: Connection, { skip, rate }: WalkOptions): (level: Level) => Level['reading'] {
   const window = Math.min(WINDOW, rate?.batchSize ?? WINDOW)
+
   const list = async (session: Session, znode: LiveZnode): Promise<ListedZnode> => {
     try {
       const { names, stat } = await session.children(connection.real(znode.path))
@@ -193,6 +189,7 @@ export async function* walk(
       return { znode: failed.unreadable ? { ...znode, unreadable: true } : failed, names: NO_NAMES }
     }
   }
+
   const read = async (paths: readonly string[], { deferred }: Level): Promise<readonly ListedZnode[]> => {
     await rate?.take(paths.length)
     const znodes: LiveZnode[] = []
@@ -206,7 +203,8 @@ export async function* walk(
       Promise.all(znodes.map((znode) => (znode.stat?.numChildren ? list(session, znode) : { znode, names: NO_NAMES }))),
     )
   }
-  const readAhead = (level: Level): Promise<readonly ListedZnode[]> | undefined => {
+
+  return (level) => {
     const { lists } = level
     const paths = level.deferred.splice(0)
     while (paths.length < window && lists.length > 0) {
@@ -220,24 +218,42 @@ export async function* walk(
     reading.catch(() => {})
     return reading
   }
+}
+
+function queueChildren(parents: readonly ListedZnode[], below: Level): void {
+  for (const { znode, names } of parents) {
+    if (names.length > 0) below.lists.push({ prefix: znode.path === '/' ? '/' : `${znode.path}/`, names, next: 0 })
+  }
+}
+
+/**
+ * Visits a subtree in tree order, without values. Each depth is read ahead separately, so that narrow and deep trees
+ * also keep a full window of requests in flight. The walk is not atomic.
+ */
+export async function* walk(
+  connection: Connection,
+  root: string,
+  options: WalkOptions = {},
+): AsyncGenerator<LiveZnode> {
+  const readAhead = windowReader(connection, options)
   const levels: Level[] = [{ ...newLevel(), deferred: [root] }]
   // The number of unvisited siblings at each depth of the current branch.
   const remaining = [1]
   while (remaining.length > 0) {
     const depth = remaining.length - 1
-    if (remaining[depth]!-- === 0) {
+    if (remaining[depth] === 0) {
       remaining.pop()
       continue
     }
+    remaining[depth]!--
+
     const level = levels[depth]!
     if (level.next === level.ready.length) {
       level.ready = await (level.reading ?? readAhead(level)!)
       level.next = 0
       level.reading = readAhead(level)
-      const below = (levels[depth + 1] ??= newLevel())
-      for (const { znode, names } of level.ready) {
-        if (names.length > 0) below.lists.push({ prefix: znode.path === '/' ? '/' : `${znode.path}/`, names, next: 0 })
-      }
+      levels[depth + 1] ??= newLevel()
+      queueChildren(level.ready, levels[depth + 1]!)
     }
     const { znode, names } = level.ready[level.next++]!
     yield znode

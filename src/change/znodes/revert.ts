@@ -19,57 +19,92 @@ type Write<Op extends LoggedWrite['op']> = Extract<LoggedWrite, { op: Op }>
 const writesOfType = <Op extends LoggedWrite['op']>(writes: readonly LoggedWrite[], op: Op) =>
   writes.filter((write): write is Write<Op> => write.op === op)
 
-export async function revert(planner: Planner, history: PathHistory, live: LiveZnode, earlier: EarlierRuns) {
+const VALUE_CHANGED = 'the value was changed by another client'
+const ACL_CHANGED = 'the ACL was changed by another client'
+
+export async function revert(
+  planner: Planner,
+  history: PathHistory,
+  live: LiveZnode,
+  earlier: EarlierRuns,
+): Promise<void> {
   const { path, writes } = history
-  const conflict = (reason: string): Promise<void> => {
-    record(planner.observed.conflicts, { path, reason })
-    return live.state === 'missing' ? Promise.resolve() : planner.keep(live)
-  }
-  const deletes = writesOfType(writes, 'delete')
-  if (writes.at(-1)!.op === 'delete' && writes[0]!.op !== 'create') {
-    // A resumed run may have logged the same znode again with a newer value, or a znode recreated at the same path.
-    const { before } = deletes.findLast((one) => one.before.czxid === deletes[0]!.before.czxid)!
-    if (live.stat !== undefined && hex64(live.stat.czxid) === before.czxid) return planner.keep(live)
-    if (before.ephemeral) return planner.skipEphemeral(path)
-    const counter = { value: before.counter ?? null }
-    const content = { data: decodeData(before.data)!, acl: decodeAcl(before.acl)!, counter, version: before.version }
-    if (live.state === 'missing') return planner.create(path, { ...content, type: 'persistent' })
-    if (!isFound(live) || live.unreadable) {
-      return earlier.hasRestrictiveAcl(path) ? planner.keep(live) : conflict('exists again, and may not be read')
-    }
-    if (earlier.isProvisional(live)) return planner.update(live, content)
-    const same = sameData(live.data, content.data) && sameAcl(withoutMasked(content.acl), live.acl)
-    if (!same || isEphemeral(live)) {
-      record(planner.observed.conflicts, { path, reason: 'created again by another client' })
-    }
-    return planner.keep(live, content)
-  }
+  const deletedExisting = writes.at(-1)!.op === 'delete' && writes[0]!.op !== 'create'
+  if (deletedExisting) return revertDelete(planner, history, live, earlier)
+
   const created = writes.some(({ op }) => op === 'create')
-  if (live.state === 'missing') return created ? undefined : conflict('deleted by another client')
+  if (live.state === 'missing') {
+    if (!created) record(planner.observed.conflicts, { path, reason: 'deleted by another client' })
+    return
+  }
   if (!isFound(live) || (live.unreadable && writes.some(({ op }) => op !== 'setacl'))) {
-    return earlier.hasRestrictiveAcl(path) ? planner.keep(live) : conflict('permission denied')
+    return earlier.hasRestrictiveAcl(path) ? planner.keep(live) : keepAsConflict(planner, live, 'permission denied')
   }
-  if (created) {
-    if (isEphemeral(live) || !hasOurValue(history, live)) return conflict('the value was changed by another client')
-    return hasOurAcl(history, live) ? planner.remove(live) : conflict('the ACL was changed by another client')
+  return created ? revertCreate(planner, history, live) : revertUpdate(planner, history, live)
+}
+
+function keepAsConflict(planner: Planner, live: LiveZnode, reason: string): Promise<void> {
+  record(planner.observed.conflicts, { path: live.path, reason })
+  return planner.keep(live)
+}
+
+function revertDelete(
+  planner: Planner,
+  { path, writes }: PathHistory,
+  live: LiveZnode,
+  earlier: EarlierRuns,
+): Promise<void> {
+  const deletes = writesOfType(writes, 'delete')
+  // A resumed run may have logged the same znode again with a newer value, or a znode recreated at the same path.
+  const { before } = deletes.findLast((write) => write.before.czxid === deletes[0]!.before.czxid)!
+  if (live.stat !== undefined && hex64(live.stat.czxid) === before.czxid) return planner.keep(live)
+  if (before.ephemeral) return planner.skipEphemeral(path)
+
+  const counter = { value: before.counter ?? null }
+  const content = { data: decodeData(before.data)!, acl: decodeAcl(before.acl)!, counter, version: before.version }
+  if (live.state === 'missing') return planner.create(path, { ...content, type: 'persistent' })
+  if (!isFound(live) || live.unreadable) {
+    if (earlier.hasRestrictiveAcl(path)) return planner.keep(live)
+    return keepAsConflict(planner, live, 'exists again, and may not be read')
   }
+  if (earlier.isProvisional(live)) return planner.update(live, content)
+
+  const same = sameData(live.data, content.data) && sameAcl(withoutMasked(content.acl), live.acl)
+  if (!same || isEphemeral(live)) {
+    record(planner.observed.conflicts, { path, reason: 'created again by another client' })
+  }
+  return planner.keep(live, content)
+}
+
+function revertCreate(planner: Planner, history: PathHistory, live: FoundZnode): Promise<void> {
+  if (isEphemeral(live) || !hasOurValue(history, live)) return keepAsConflict(planner, live, VALUE_CHANGED)
+  if (!hasOurAcl(history, live)) return keepAsConflict(planner, live, ACL_CHANGED)
+  return planner.remove(live)
+}
+
+/** The value and the ACL are reverted independently of each other. */
+function revertUpdate(planner: Planner, history: PathHistory, live: FoundZnode): Promise<void> {
+  const { path, writes } = history
   const wanted: { data?: Uint8Array | null; acl?: readonly Acl[]; version?: number } = {}
   const reasons: string[] = []
   const set = writesOfType(writes, 'set').at(-1)
   const data = set && decodeData(set.before.data)
   if (data !== undefined && !sameData(data, live.data)) {
     if (hasOurValue(history, live)) {
-      Object.assign(wanted, { data, version: writesOfType(writes, 'set')[0]!.before.version })
+      wanted.data = data
+      wanted.version = writesOfType(writes, 'set')[0]!.before.version
     } else {
-      reasons.push('the value was changed by another client')
+      reasons.push(VALUE_CHANGED)
     }
   }
+
   const setacl = writesOfType(writes, 'setacl').at(-1)
   const acl = setacl && decodeAcl(setacl.before.acl)
   if (acl !== undefined && !sameAcl(acl, live.acl)) {
     if (hasOurAcl(history, live)) wanted.acl = acl
-    else reasons.push('the ACL was changed by another client')
+    else reasons.push(ACL_CHANGED)
   }
+
   if (reasons.length > 0) record(planner.observed.conflicts, { path, reason: reasons.join('; ') })
   return planner.update(live, wanted)
 }
@@ -88,7 +123,7 @@ export async function revertEntries(planner: Planner, history: PathHistory, live
   const before = decodeAcl(write.before.acl)!
   const acl = isUntouched ? before : revertEdit(live.acl, before, decodeAcl(write.after.acl)!)
   if (!acl?.length || (!isUntouched && locksOut(access, live.acl, acl))) {
-    return conflict('the ACL was changed by another client')
+    return conflict(ACL_CHANGED)
   }
   return planner.update(live, { acl })
 }

@@ -19,10 +19,12 @@ export function counterOf({ cversion, numChildren }: Pick<ZnodeStat, 'cversion' 
 
 /** A longer run of digits, or a number of a billion or more, is far more likely a hash or a timestamp. */
 const SEQUENTIAL_NAME = /(?<!\d)0\d{9}$/
+const SEQUENCE_DIGITS = 10
 
 /** The sequence number at the end of a path, or -1. */
 export function sequenceOf(path: string): number {
-  return path.at(-10) === '0' ? Number(SEQUENTIAL_NAME.exec(path)?.[0] ?? -1) : -1
+  if (path.at(-SEQUENCE_DIGITS) !== '0') return -1
+  return Number(SEQUENTIAL_NAME.exec(path)?.[0] ?? -1)
 }
 
 /** The counter of a znode in an export that has its cversion but not its numChildren. */

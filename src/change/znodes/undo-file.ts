@@ -9,13 +9,14 @@
  * The entries of a batch are on disk before its request is sent. A batch without an outcome may or may not have been
  * applied. A last line without a line feed is torn, and its batch was never sent.
  */
+
 import { type FileHandle, open, stat } from 'node:fs/promises'
 import { putOwnFile } from '../../io/replace-file.ts'
 import { isCode, systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { type DataField, decodeAcl, decodeData, parseLine } from './json.ts'
-import { readLineBatches } from './lines.ts'
+import { isCompleteLine, readLineBatches } from './lines.ts'
 
 const VERSION = 1
 
@@ -71,7 +72,7 @@ export async function openUndoFile(file: string): Promise<UndoWriter> {
   if (!exists) await putOwnFile(file, Buffer.from(`{"zkopsZnodeUndo":${VERSION}}\n`), 0o600)
   let bytes = 0
   for await (const lines of readLineBatches(file)) {
-    for (const line of lines) if (line.at(-1) === 0x0a) bytes += line.length
+    for (const line of lines) if (isCompleteLine(line)) bytes += line.length
   }
   let handle: FileHandle
   const guarded = async (work: () => Promise<unknown>): Promise<void> => {
@@ -122,38 +123,73 @@ export interface LoggedBatch {
 
 /** A change that ended before its first batch has no file. Throws `input.undo-file` for a damaged one. */
 export async function* readUndoFile(file: string, minBytes: number, signal?: AbortSignal): AsyncGenerator<LoggedBatch> {
-  const damaged = (why: string) => new ZkopsError('input.undo-file', `the undo file ${file} ${why}`, { file })
-  let entries: LoggedBatch['entries'][number][] = []
-  let offset = 0
-  let number = 0
+  const parser = new UndoParser(file)
   try {
     for await (const lines of readLineBatches(file, signal)) {
-      for (const line of lines.filter((one) => one.at(-1) === 0x0a)) {
-        const fields = parseLine(line)
-        if (++number === 1) {
-          const version = fields?.zkopsZnodeUndo
-          if (typeof version !== 'number') throw damaged('has no valid header')
-          if (version !== VERSION) {
-            throw damaged(`has format ${version}, and this version of zkops reads format ${VERSION}`)
-          }
-        } else if (typeof fields?.outcome === 'string') {
-          const skipped = new Set(Array.isArray(fields.skipped) ? fields.skipped : [])
-          const zxid = typeof fields.zxid === 'string' ? fields.zxid : null
-          yield { entries: entries.filter((_, index) => !skipped.has(index)), zxid }
-          entries = []
-        } else if (isEntry(fields)) {
-          entries.push({ entry: fields, offset, length: line.length })
-        } else {
-          throw damaged(`is damaged in line ${number}`)
-        }
-        offset += line.length
+      for (const line of lines.filter(isCompleteLine)) {
+        const batch = parser.addLine(line)
+        if (batch !== undefined) yield batch
       }
     }
   } catch (error) {
     if (!isCode(error, 'input.missing') || minBytes > 0) throw error
   }
-  if (offset < minBytes) throw damaged(`is truncated: it has ${offset} bytes, and its journal records ${minBytes}`)
-  yield { entries, zxid: null }
+  yield parser.finish(minBytes)
+}
+
+class UndoParser {
+  private readonly file: string
+  private entries: LoggedBatch['entries'][number][] = []
+  private bytes = 0
+  private lineNumber = 0
+
+  constructor(file: string) {
+    this.file = file
+  }
+
+  /** Returns the batch that the line ends, if any. */
+  addLine(line: Buffer): LoggedBatch | undefined {
+    const offset = this.bytes
+    this.bytes += line.length
+    this.lineNumber++
+
+    const fields = parseLine(line)
+    if (this.lineNumber === 1) {
+      this.checkVersion(fields?.zkopsZnodeUndo)
+      return undefined
+    }
+    if (typeof fields?.outcome === 'string') return this.endBatch(fields)
+    if (!isEntry(fields)) throw this.damaged(`is damaged in line ${this.lineNumber}`)
+    this.entries.push({ entry: fields, offset, length: line.length })
+    return undefined
+  }
+
+  /** Returns the entries that have no outcome. `minBytes` is the size that the journal records. */
+  finish(minBytes: number): LoggedBatch {
+    if (this.bytes < minBytes) {
+      throw this.damaged(`is truncated: it has ${this.bytes} bytes, and its journal records ${minBytes}`)
+    }
+    return { entries: this.entries, zxid: null }
+  }
+
+  private checkVersion(version: unknown): void {
+    if (typeof version !== 'number') throw this.damaged('has no valid header')
+    if (version !== VERSION) {
+      throw this.damaged(`has format ${version}, and this version of zkops reads format ${VERSION}`)
+    }
+  }
+
+  private endBatch(fields: Readonly<Record<string, unknown>>): LoggedBatch {
+    const skipped = new Set(Array.isArray(fields.skipped) ? fields.skipped : [])
+    const zxid = typeof fields.zxid === 'string' ? fields.zxid : null
+    const entries = this.entries.filter((_, index) => !skipped.has(index))
+    this.entries = []
+    return { entries, zxid }
+  }
+
+  private damaged(why: string): ZkopsError {
+    return new ZkopsError('input.undo-file', `the undo file ${this.file} ${why}`, { file: this.file })
+  }
 }
 
 function isEntry(fields: unknown): fields is UndoEntry {

@@ -82,30 +82,43 @@ export class VersionPlan {
 
   /** The writes for the znodes that were added since the last call. */
   *takeEdits(): Generator<Edit> {
-    for (const [path, { use, seen, current, data, saved, replicas }] of this.pending) {
-      const version = seen.version + (sameData(current, data) ? 0 : 1)
-      const wanted = saved ?? replicas
-      let last = version
-      if (wanted === undefined) {
-        record(this.unknown, path)
-      } else if (wanted < version ? use.isExact : this.writes + wanted - version > MAX_VERSION_WRITES) {
-        record(this.wrong, { path, use, version, wanted })
-      } else if (wanted >= version && wanted > seen.version) {
-        this.restored.push({ path, use, version, wanted })
-        this.writes += wanted - seen.version
-        last = wanted
-      }
-      const bytes = Buffer.byteLength(path) + Math.max(current?.length ?? 0, data?.length ?? 0)
-      const maxWrites = Math.max(1, Math.min(MULTI_WRITES, Math.floor(MULTI_BYTES / bytes)))
-      for (let at = seen.version; at < last; at += maxWrites) {
-        const times = Math.min(maxWrites, last - at)
-        // Only the last edit changes the value, because an undo takes the old value from the last entry.
-        const isInterim = at + times < last
-        const value = dataToBase64(isInterim ? current : data)
-        yield { op: 'set', path, data: value, seen: { ...seen, version: at }, times, isInterim }
-      }
-    }
+    for (const [path, znode] of this.pending) yield* writesUpTo(this.planVersion(path, znode), path, znode)
     this.pending.clear()
+  }
+
+  /** Returns the version that the znode will have, and records whether that is the wanted one. */
+  private planVersion(path: string, { use, seen, current, data, saved, replicas }: VersionedZnode): number {
+    const version = seen.version + (sameData(current, data) ? 0 : 1)
+    const wanted = saved ?? replicas
+    if (wanted === undefined) {
+      record(this.unknown, path)
+      return version
+    }
+
+    const isTooHigh = wanted < version && use.isExact
+    const needsTooManyWrites = wanted >= version && this.writes + wanted - version > MAX_VERSION_WRITES
+    if (isTooHigh || needsTooManyWrites) {
+      record(this.wrong, { path, use, version, wanted })
+      return version
+    }
+    if (wanted < version || wanted <= seen.version) return version
+
+    this.restored.push({ path, use, version, wanted })
+    this.writes += wanted - seen.version
+    return wanted
+  }
+}
+
+/** The edits that raise a znode's version to `last`. Each fits into one multi. */
+function* writesUpTo(last: number, path: string, { seen, current, data }: VersionedZnode): Generator<Edit> {
+  const bytes = Buffer.byteLength(path) + Math.max(current?.length ?? 0, data?.length ?? 0)
+  const maxWrites = Math.max(1, Math.min(MULTI_WRITES, Math.floor(MULTI_BYTES / bytes)))
+  for (let from = seen.version; from < last; from += maxWrites) {
+    const times = Math.min(maxWrites, last - from)
+    // Only the last edit changes the value, because an undo takes the old value from the last entry.
+    const isInterim = from + times < last
+    const value = dataToBase64(isInterim ? current : data)
+    yield { op: 'set', path, data: value, seen: { ...seen, version: from }, times, isInterim }
   }
 }
 
@@ -123,7 +136,9 @@ export async function verifyVersions(
     for (const [index, { path, state, stat }] of (await readStats(connection, pathsOf(group))).entries()) {
       const { wanted, use } = group[index]!
       const isCorrect = stat !== undefined && (use.isExact ? stat.version === wanted : stat.version >= wanted)
-      record(isCorrect ? correct : state === 'denied' ? denied : wrong, path)
+      if (isCorrect) record(correct, path)
+      else if (state === 'denied') record(denied, path)
+      else record(wrong, path)
     }
   }
   const check = tallyCheck('data versions')

@@ -4,21 +4,17 @@
  * After a lost reply it reads the znodes to see what was applied, and never repeats a write blindly.
  */
 
-import { setImmediate as nextTurn } from 'node:timers/promises'
-import { isTransient } from '../../net/client/errors.ts'
-import { ZkopsError } from '../../support/errors.ts'
 import type { CounterAdvancerOptions } from './advance.ts'
-import { CREATED, conflictReason, DELETED, isApplied, NO_PARENT, readStates, undoEntryOf } from './conditions.ts'
+import { conflictReason, readStates, undoEntryOf } from './conditions.ts'
 import { dataBytes, type Edit, requestBytes, writeCountOf } from './edits.ts'
-import { type Conflict, record } from './model.ts'
+import { type Conflict, type LiveZnode, record } from './model.ts'
 import { REPLY_BYTES } from './read.ts'
-import { sendMulti, sendOne } from './requests.ts'
+import { sendBatch } from './send-batch.ts'
 import { counterOf } from './sequence.ts'
 import { type UndoEntry, type UndoWriter, undoLines } from './undo-file.ts'
 
 /** A client cannot read jute.maxbuffer, and the transaction is larger than the request, so a batch uses an eighth. */
 export const PACKET_SHARE = 8
-export const MAX_CONNECTION_FAILURES = 5
 
 const BATCH_EDITS = 1000
 /** The headers of an operation in a multi and in its transaction. */
@@ -51,10 +47,12 @@ function* writeBatches(edits: Iterable<Edit>, { real, maxEdits, maxBytes }: Batc
     // A second edit of the same znode depends on the version that results from the first.
     const isRepeated = edit.path === batch.at(-1)?.path
     const full = batch.length >= Math.min(BATCH_EDITS, maxEdits) || reply > REPLY_BYTES
-    if (batch.length > 0 && (full || isRepeated || request + size > maxBytes())) {
+    const mustStartNew = full || isRepeated || request + size > maxBytes()
+    if (batch.length > 0 && mustStartNew) {
       yield batchOf(batch, maxBytes())
       batch = []
-      request = reply = 0
+      request = 0
+      reply = 0
     }
     batch.push(edit)
     request += size
@@ -74,58 +72,84 @@ export interface WriterOptions extends CounterAdvancerOptions {
   readonly isHarmless?: ((conflict: Conflict) => boolean) | undefined
 }
 
-export interface Writer {
+export class Writer {
   /** The number of writes that were or may have been applied. */
-  readonly written: number
+  written = 0
   /** The paths that were left out because of a conflict. */
-  readonly skipped: ReadonlySet<string>
+  readonly skipped = new Set<string>()
+  private readonly options: WriterOptions
+  private batchBytes: number
+
+  constructor(options: WriterOptions) {
+    this.options = options
+    this.batchBytes = options.packetBytes / PACKET_SHARE
+  }
+
   /** All edits must have the same operation. Throws `server.*` and `stopped.journal`. */
-  write(edits: Iterable<Edit>, onProgress: (done: number) => void): Promise<void>
-}
+  async write(edits: Iterable<Edit>, onProgress: (done: number) => void): Promise<void> {
+    const { connection, rate } = this.options
+    const remaining = this.batches(edits)
+    let ahead: IteratorResult<Batch, undefined> | undefined
+    // The next batch is formed while the server applies the current one.
+    const peek = (): Batch | undefined => {
+      ahead ??= remaining.next()
+      return ahead.value
+    }
 
-const REASONS: Readonly<Record<string, string>> = {
-  'server.node-exists': CREATED,
-  'server.bad-version': 'changed by another client',
-  'server.not-empty': 'has children that the plan does not delete',
-  'server.no-children-for-ephemerals': 'the parent is ephemeral',
-  'server.no-auth': 'permission denied',
-}
+    let done = 0
+    for (let next = peek(); next !== undefined; next = peek()) {
+      ahead = undefined
+      const batches = next.maxBytes === this.batchBytes ? [next] : this.batches(next.edits)
+      for (const batch of batches) {
+        await rate.take(batch.edits.length)
+        connection.signal.throwIfAborted()
+        await this.writeBatch(batch, peek)
+        done += batch.edits.length
+        onProgress(done)
+      }
+    }
+  }
 
-interface Pending {
-  readonly edit: Edit
-  /** The position of its entry in the batch of the undo file. */
-  readonly index: number
-}
+  private batches(edits: Iterable<Edit>): Generator<Batch, undefined> {
+    const { connection, rate } = this.options
+    return writeBatches(edits, { real: connection.real, maxEdits: rate.batchSize, maxBytes: () => this.batchBytes })
+  }
 
-const editsOf = (pending: readonly Pending[]): Edit[] => pending.map(({ edit }) => edit)
+  private async writeBatch(batch: Batch, whileWaiting: () => void): Promise<void> {
+    const { connection, undo } = this.options
+    const { edits, entries } = batch.entries
+      ? { ...batch, entries: batch.entries }
+      : await this.filterUnchanged(batch.edits)
+    if (edits.length === 0) return
+    await undo.begin(entries)
+    this.written += edits.length
 
-export function createWriter({ connection, undo, rate, packetBytes, conflicts, isHarmless }: WriterOptions): Writer {
-  const skipped = new Set<string>()
-  let batchBytes = packetBytes / PACKET_SHARE
-  let written = 0
-
-  const batches = (edits: Iterable<Edit>): Generator<Batch, undefined> =>
-    writeBatches(edits, { real: connection.real, maxEdits: rate.batchSize, maxBytes: () => batchBytes })
-
-  function skip({ path }: Edit, reason: string): void {
-    if (!skipped.has(path) && !isHarmless?.({ path, reason })) record(conflicts, { path, reason })
-    skipped.add(path)
+    const { zxid, unapplied, fatal } = await sendBatch(edits, {
+      connection,
+      whileWaiting,
+      onConflict: (edit, reason) => this.skip(edit, reason),
+      onOversized: () => {
+        this.batchBytes /= PACKET_SHARE
+      },
+    })
+    this.written -= unapplied.length
+    await undo.end(zxid, unapplied)
+    if (fatal !== undefined) throw fatal
   }
 
   /** Returns the edits whose znodes still match the plan, with their undo entries. */
-  async function filterUnchanged(planned: readonly Edit[]): Promise<{ edits: Edit[]; entries: Buffer }> {
+  private async filterUnchanged(planned: readonly Edit[]): Promise<{ edits: Edit[]; entries: Buffer }> {
+    const { connection } = this.options
     await connection.recover()
     const states = await readStates(connection, planned)
     const edits: Edit[] = []
     const entries: UndoEntry[] = []
     for (const [index, edit] of planned.entries()) {
       const live = states[index]!
-      // Skip further edits of a znode that another client created first.
-      if (edit.op !== 'create' && edit.seen.czxid === null && skipped.has(edit.path)) continue
-      if (edit.op === 'delete' && live.state === 'missing') continue
+      if (this.isObsolete(edit, live)) continue
       const obstacle = conflictReason(edit, live)
       if (obstacle !== undefined) {
-        skip(edit, obstacle)
+        this.skip(edit, obstacle)
       } else {
         edits.push(edit.op === 'delete' ? { ...edit, savedCounter: counterOf(live.stat!) } : edit)
         entries.push(undoEntryOf(edit, live))
@@ -134,124 +158,16 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts, i
     return { edits, entries: undoLines(entries) }
   }
 
-  async function writeBatch(batch: Batch, whileWaiting: () => void): Promise<void> {
-    const { edits, entries } = batch.entries ? { ...batch, entries: batch.entries } : await filterUnchanged(batch.edits)
-    if (edits.length === 0) return
-    await undo.begin(entries)
-    written += edits.length
-    await send(edits, whileWaiting)
+  /** The znode to delete is already gone, or another client has created the znode that this change was to create. */
+  private isObsolete(edit: Edit, live: LiveZnode): boolean {
+    if (edit.op === 'delete' && live.state === 'missing') return true
+    return edit.op !== 'create' && edit.seen.czxid === null && this.skipped.has(edit.path)
   }
 
-  async function send(batch: readonly Edit[], whileWaiting: () => void): Promise<void> {
-    const all = batch.map((edit, index): Pending => ({ edit, index }))
-    const unapplied: number[] = []
-    let failures = 0
-    let useMulti = all.length > 1 && all[0]!.edit.op !== 'setacl'
-    let zxid: string | null = null
-    let fatal: unknown
-
-    /** After a lost reply, an edit that fails now may have been applied before. */
-    const abandon = ({ edit, index }: Pending, reason?: string): void => {
-      if (reason !== undefined) skip(edit, reason)
-      if (failures === 0) unapplied.push(index)
-    }
-    /** Servers delete empty containers automatically. The undo still has to recreate the container for its children. */
-    const handleMissing = (one: Pending): void => {
-      if (one.edit.op !== 'delete') {
-        abandon(one, one.edit.op === 'create' ? NO_PARENT : DELETED)
-      } else if (!one.edit.hadChildren) {
-        abandon(one)
-      }
-    }
-    const recheck = async (pending: readonly Pending[]): Promise<Pending[]> => {
-      if (failures === 0 && pending[0]!.edit.op === 'create') return [...pending]
-      if (failures > 0) await connection.recover()
-      const states = await readStates(connection, editsOf(pending))
-      return pending.filter((one, index) => {
-        const live = states[index]!
-        if (failures > 0 && isApplied(one.edit, live)) return false
-        const obstacle = conflictReason(one.edit, live)
-        if (obstacle === undefined) return true
-        if (live.state === 'missing') handleMissing(one)
-        else abandon(one, obstacle)
-        return false
-      })
-    }
-
-    // No request can be made conditional on the creation zxid, so it is compared again after the slow disk write.
-    let pendingEdits = await recheck(all)
-    while (pendingEdits.length > 0) {
-      const edits = editsOf(pendingEdits)
-      const replies = Promise.allSettled(
-        useMulti ? [sendMulti(connection, edits)] : edits.map((edit) => sendOne(connection, edit)),
-      )
-      // The request is sent at the end of this turn of the event loop.
-      await nextTurn()
-      whileWaiting()
-      const results = await replies
-      connection.signal.throwIfAborted()
-      const errors: unknown[] = results.map((result) => (result.status === 'rejected' ? result.reason : undefined))
-      if (errors.every((error) => error === undefined)) {
-        const [only] = results
-        if (results.length === 1 && pendingEdits.length === all.length && only?.status === 'fulfilled') {
-          zxid = only.value
-        }
-        break
-      }
-      const failed = useMulti ? pendingEdits : pendingEdits.filter((_, index) => errors[index] !== undefined)
-      const lost = errors.find(isTransient)
-      if (lost !== undefined) {
-        if (++failures === MAX_CONNECTION_FAILURES) throw droppedRequest(lost, failed[0]!.edit)
-        // A server also drops the connection when a request exceeds its jute.maxbuffer.
-        if (useMulti && failures > 1) batchBytes /= PACKET_SHARE
-        useMulti &&= failures === 1
-        pendingEdits = await recheck(failed)
-      } else if (useMulti) {
-        useMulti = false
-        pendingEdits = await recheck(failed)
-      } else {
-        const open = new Set(failures === 0 ? failed : await recheck(failed))
-        for (const [index, one] of pendingEdits.entries()) {
-          if (!open.has(one)) continue
-          const code = errors[index] instanceof ZkopsError ? errors[index].code : ''
-          if (code === 'server.no-node') handleMissing(one)
-          else abandon(one, REASONS[code])
-          if (code !== 'server.no-node' && REASONS[code] === undefined) fatal ??= errors[index]
-        }
-        break
-      }
-    }
-    written -= unapplied.length
-    await undo.end(zxid, unapplied)
-    if (fatal !== undefined) throw fatal
+  private skip({ path }: Edit, reason: string): void {
+    const { skipped } = this
+    const { conflicts, isHarmless } = this.options
+    if (!skipped.has(path) && !isHarmless?.({ path, reason })) record(conflicts, { path, reason })
+    skipped.add(path)
   }
-
-  return {
-    get written() {
-      return written
-    },
-    skipped,
-    async write(edits, onProgress) {
-      let done = 0
-      const remaining = batches(edits)
-      let ahead: IteratorResult<Batch, undefined> | undefined
-      // The next batch is formed while the server applies the current one.
-      const peek = (): Batch | undefined => (ahead ??= remaining.next()).value
-      for (let next = peek(); next !== undefined; next = peek()) {
-        ahead = undefined
-        for (const batch of next.maxBytes === batchBytes ? [next] : batches(next.edits)) {
-          await rate.take(batch.edits.length)
-          connection.signal.throwIfAborted()
-          await writeBatch(batch, peek)
-          onProgress((done += batch.edits.length))
-        }
-      }
-    },
-  }
-}
-
-function droppedRequest(cause: ZkopsError, edit: Edit): ZkopsError {
-  const message = `the write to ${edit.path} (${dataBytes(edit)} B) was not answered in ${MAX_CONNECTION_FAILURES} attempts`
-  const hint = 'Check that the ensemble is stable, and that the value is below the jute.maxbuffer of the servers.'
-  return new ZkopsError(cause.code, message, { hint, cause })
 }

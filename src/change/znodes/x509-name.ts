@@ -21,6 +21,8 @@ const KEYWORDS: ReadonlyMap<string, string> = new Map([
 
 const EMAIL_OID = '1.2.840.113549.1.9.1'
 const IA5_STRING = 0x16
+/** The longest value whose length DER encodes in one byte. */
+const MAX_SHORT_LENGTH = 127
 const OID = /^[0-2](\.(0|[1-9]\d*))+$/
 const HEX = /^#([0-9a-f]{2}){2,}$/
 /** The DER tags of the string types that Java prints as text. */
@@ -65,7 +67,7 @@ function otherTypeFault(type: string, value: string): string | undefined {
   if (OID.test(type) && HEX.test(value.toLowerCase())) return `write the value of ${type} in lower case`
   const text = Buffer.from(unescaped(value))
   const isEmail = type === EMAIL_OID || /^e(mail(address)?)?$/i.test(type)
-  if (!isEmail || text.length > 127) {
+  if (!isEmail || text.length > MAX_SHORT_LENGTH) {
     return `write ${type} as OID=#hex in lower case, which openssl prints with -nameopt RFC2253,oid,dump_all`
   }
   const encoded = Buffer.concat([Buffer.of(IA5_STRING, text.length), text])

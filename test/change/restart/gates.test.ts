@@ -1,12 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import {
-  blockedBy,
-  inRestartOrder,
-  nextToRestart,
-  refusalOf,
-  rejoinBlocker,
-} from '../../../src/change/restart/gates.ts'
+import { blockedBy, inRestartOrder, nextToRestart, rejoinBlocker } from '../../../src/change/restart/gates.ts'
+import { refusalOf } from '../../../src/change/restart/refusals.ts'
 import { hasRestarted, type Trace } from '../../../src/change/restart/trace.ts'
 import { configText, sameConfig, viewOf } from '../../../src/change/restart/view.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'

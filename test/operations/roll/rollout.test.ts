@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { inRestartOrder, refusalOf } from '../../../src/change/restart/gates.ts'
+import { inRestartOrder } from '../../../src/change/restart/gates.ts'
+import { refusalOf } from '../../../src/change/restart/refusals.ts'
 import { rolloutObserver, rolloutRefusal } from '../../../src/change/restart/rollout.ts'
 import { judgeRollout } from '../../../src/ensemble/preflight/rollout.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'

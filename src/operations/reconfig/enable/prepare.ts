@@ -1,7 +1,8 @@
 /* `reconfig enable`: surveys the members, then plans one rolling restart or, without an executor, the manual steps. */
 
 import { findTargetToChange } from '../../../change/ensemble/maintenance.ts'
-import { inRestartOrder, refusalOf } from '../../../change/restart/gates.ts'
+import { inRestartOrder } from '../../../change/restart/gates.ts'
+import { refusalOf } from '../../../change/restart/refusals.ts'
 import { DOWNTIME } from '../../../change/restart/rollout.ts'
 import { actionMember, observerOf, type RollView, votersIn } from '../../../change/restart/view.ts'
 import { formatEntry } from '../../../config/java/properties.ts'

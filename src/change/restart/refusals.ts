@@ -1,0 +1,141 @@
+/* Decides whether the state of the ensemble allows a rolling restart to begin. Pure. */
+
+import { memberName } from '../../ensemble/overview.ts'
+import { addressKey, idOf, stateOf } from '../../net/observe/model.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
+import type { CodeName } from '../../support/errors.ts'
+import { plural } from '../../support/plural.ts'
+import {
+  isOnlyMissingVoter,
+  namesWithStates,
+  noLeaderHint,
+  noLeaderText,
+  requiresSameList,
+  stateText,
+  syncCountProblem,
+} from './gates.ts'
+import { ACCEPT_DOWNTIME } from './rollout.ts'
+import { hasQuorumWithout, listsDiffer, type RollMember, type RollView, votersIn } from './view.ts'
+
+/** Returns why the roll may not begin, if anything prevents it. `ids` are the members to restart. */
+export function refusalOf(view: RollView, ids: readonly number[], downtime = false): Refusal | null {
+  const { members, overview } = view
+  if (downtime && isOnlyMissingVoter(view, ids[0]) && ids.length === 1) return null
+
+  const answering = overview.members.filter(({ answer }) => answer !== null)
+  const standalone = answering.find((member) => stateOf(member) === 'standalone')
+  if (standalone !== undefined && answering.length > 1) {
+    const why = `${memberName(standalone)} is standalone, and not in one ensemble with the others. Find the cause with "zkops health check"`
+    return refuse('standalone', why, members)
+  }
+  if (standalone !== undefined) {
+    if (downtime && members.length === 1) return null
+    return refuse('standalone', `a standalone server cannot be restarted without downtime. ${ACCEPT_DOWNTIME}`, members)
+  }
+  return (
+    leaderRefusal(view) ?? membershipRefusal(view) ?? votersRefusal(view, ids) ?? noSpareRefusal(view, ids, downtime)
+  )
+}
+
+/** The states of the `shown` members are the counterexample. */
+function refuse(code: CodeName<'refused'>, why: string, shown: readonly RollMember[]): Refusal {
+  return refusal(code, why, Object.fromEntries(shown.map((member) => [member.name, stateText(member)])))
+}
+
+function leaderRefusal(view: RollView): Refusal | null {
+  const { members, leaders, overview } = view
+  if (!overview.isEnsemble) return refuse('standalone', 'the server does not report that it is in an ensemble', members)
+  if (leaders.length === 0) return refuse('no-leader', `${noLeaderText(view)}. ${noLeaderHint(view)}`, members)
+  if (leaders.length > 1) return refuse('two-leaders', `multiple leaders: servers ${leaders.join(' and ')}`, members)
+  return null
+}
+
+/** All members must be known by id and role, and must have the same server list. */
+function membershipRefusal(view: RollView): Refusal | null {
+  const { members, overview } = view
+  const silent = members.filter(({ answer, state }) => answer !== null && ['serving', 'unknown'].includes(state))
+  if (silent.length > 0) {
+    return refuse('not-seen', `the role of ${namesWithStates(silent)} is unknown: whitelist srvr and mntr`, silent)
+  }
+  const unidentified = overview.members.filter((member) => idOf(member) === null)
+  if (unidentified.length > 0) {
+    const where = unidentified.map(({ address }) => addressKey(address)).join(', ')
+    return refuse(
+      'not-seen',
+      `the server id of ${where} is unknown: list the servers with --config or in zkops.yaml`,
+      members,
+    )
+  }
+  const alias = members.find(({ id, answer }) => Boolean(answer?.id) && answer!.id !== id)
+  if (alias !== undefined) {
+    const why = `the address of ${alias.name} leads to server ${alias.answer!.id}: correct zkops.yaml or the name resolution of this host`
+    return refuse('wrong-member', why, [alias])
+  }
+  const unknown = learnersUnknown(view)
+  if (unknown !== undefined) return refuse('members-unknown', unknown, members)
+
+  const differing = requiresSameList(view) ? listsDiffer(view) : undefined
+  if (differing === undefined) return null
+  const remedy = 'Deploy one list on all members. To proceed anyway, pass --accept membership'
+  return refuse('members-differ', `${differing}. ${remedy}`, members)
+}
+
+const missingVoters = (view: RollView): readonly RollMember[] => votersIn(view).filter(({ ready }) => !ready)
+
+/** All voters must be in sync, except for one that the roll restarts. */
+function votersRefusal(view: RollView, ids: readonly number[]): Refusal | null {
+  const missing = missingVoters(view)
+  const outside = missing.filter(({ id }) => !ids.includes(id))
+  if (outside.length > 0) {
+    return degraded(view, `${namesWithStates(outside)} is not serving and must be started first`, outside)
+  }
+  if (missing.length > 1) {
+    return degraded(view, `more than one voter is not serving: ${namesWithStates(missing)}`, missing)
+  }
+  const syncProblem = syncCountProblem(view)
+  return syncProblem === undefined ? null : refuse('not-synced', syncProblem, view.members)
+}
+
+/** The quorum must survive the restart of each member, unless the outage is accepted. */
+function noSpareRefusal(view: RollView, ids: readonly number[], downtime: boolean): Refusal | null {
+  // The quorums of a rollout change from step to step, and rolloutRefusal simulates them.
+  if (view.rollout !== undefined) return null
+  const { members, membership } = view
+  const missing = missingVoters(view)
+  const essential = members.find((member) => ids.includes(member.id) && !hasQuorumWithout(view, member.id))
+  if (essential === undefined || (downtime && missing.length === 0)) return null
+
+  const system = membership !== null && membership.groups.size > 0 ? 'quorum of the groups' : 'majority'
+  const others = votersIn(view).filter(({ ready, id }) => ready && id !== essential.id)
+  const why = `without ${essential.name}, ${plural(others.length, 'serving voter')} would remain, which is not a ${system}`
+  if (missing.length === 0) return refuse('no-spare', `${why}. ${ACCEPT_DOWNTIME}`, members)
+  const [{ name, platform }] = missing as [RollMember]
+  return degraded(
+    view,
+    `${platform ? namesWithStates(missing) : name} is not serving, and ${why}: start ${name} first`,
+    members,
+  )
+}
+
+/** An unreachable member may be serving, so the message then does not advise starting it. */
+function degraded(view: RollView, why: string, shown: readonly RollMember[]): Refusal {
+  const unreachable = missingVoters(view).filter(({ unreached }) => unreached)
+  if (unreachable.length === 0) return refuse('degraded', why, shown)
+  const advice = unreachable[0]?.platform ? `. ${unreachable[0].platform.remedy}` : ': check it from another host'
+  return refuse('degraded', `the state of ${namesWithStates(unreachable)} is unknown${advice}`, shown)
+}
+
+/** If no server reports the membership (3.4, or the queries are not allowed), the user has to list the members. */
+function learnersUnknown({ members, membership, overview }: RollView): string | undefined {
+  // Non-members may follow the leader, before they join or after they were removed.
+  if (membership !== null && membership.from !== 'voting-view') return undefined
+  const leader = members.find(({ state }) => state === 'leading')
+  const learners = leader?.answer?.metrics.get('learners')
+  const seen = overview.members.filter((member) => ['following', 'observing'].includes(stateOf(member))).length
+  if (learners !== undefined && learners > seen) {
+    return `the leader has ${learners} learners, but only ${seen} are known: list all members with --config or in zkops.yaml`
+  }
+  const named = overview.members.every(({ address }) => address.role !== null)
+  if (membership !== null || named) return undefined
+  return 'no member reports the membership, so the quorum size is unknown: list all members with --config or in zkops.yaml'
+}
