@@ -74,22 +74,29 @@ export class Catalog {
     this.#listedMs = Date.now()
     const packer = this.#condensed ? undefined : new LogPacker()
     for (let round = 0; round < MAX_LISTINGS; round++) {
-      const indexes: string[] = []
-      let unread = 0
-      for await (const keys of keysOf(this.repository.store, `manifests/${from.slice(0, shared)}`)) {
-        for (const key of keys) {
-          if (!MANIFEST_KEY.test(key) || this.#isKnownKey(key)) continue
-          if (++unread === MANY_MANIFESTS) limitHeapGrowth()
-          if (key.endsWith('.index.json')) indexes.push(key)
-          this.#keys.add(key)
-        }
-      }
+      const { unread, indexes } = await this.#listUnread(`manifests/${from.slice(0, shared)}`)
       if (unread === 0) break
       await mapConcurrent(indexes.sort(), PARALLEL_READS, (key) => this.#load(key, packer))
       await mapConcurrent(this.#keys.current(), PARALLEL_READS, (key) => this.#load(key))
     }
     await this.#loadTimelines()
     return this
+  }
+
+  /** Registers the keys of the manifests that have not been read. Returns their number, and the indexes among them. */
+  async #listUnread(prefix: string): Promise<{ unread: number; indexes: string[] }> {
+    const indexes: string[] = []
+    let unread = 0
+    for await (const keys of keysOf(this.repository.store, prefix)) {
+      for (const key of keys) {
+        if (!MANIFEST_KEY.test(key) || this.#isKnownKey(key)) continue
+        unread++
+        if (unread === MANY_MANIFESTS) limitHeapGrowth()
+        if (key.endsWith('.index.json')) indexes.push(key)
+        this.#keys.add(key)
+      }
+    }
+    return { unread, indexes }
   }
 
   /** Publishes the objects and facts in a manifest, and returns its key. */
@@ -99,7 +106,9 @@ export class Catalog {
     const { id, createdMs, recipients, isRootKnown } = this.repository
     // Each manifest includes a copy of repository.json, so that a lost one can be rebuilt.
     const repository = isRootKnown ? { id, createdMs, recipients } : undefined
-    const positions = manifest.positions?.map((one) => (one.source === source ? { ...one, source: undefined } : one))
+    const positions = manifest.positions?.map((position) =>
+      position.source === source ? { ...position, source: undefined } : position,
+    )
     const document = { createdMs: Date.now(), source, ...manifest, positions, repository }
     await this.repository.store.put(key, encodeDocument(document))
     this.#keys.add(key)
@@ -129,7 +138,8 @@ export class Catalog {
 
   /** The positions, successions and replay marks of all timelines. */
   get facts(): Facts {
-    return (this.#facts ??= mergeFacts(this.manifests.values()))
+    this.#facts ??= mergeFacts(this.manifests.values())
+    return this.#facts
   }
 
   /** The objects and facts of a timeline that are neither expired nor retired. `except` is the key of a manifest. */
@@ -163,7 +173,7 @@ export class Catalog {
   /** The branches of a timeline, with the current one last. Most timelines have only one. */
   branches(timeline: number): readonly Branch[] {
     if (!this.#branches.has(timeline)) {
-      const times = this.rollbacks().flatMap((one) => (one.timeline === timeline ? [one.timeMs] : []))
+      const times = this.rollbacks().flatMap((rollback) => (rollback.timeline === timeline ? [rollback.timeMs] : []))
       this.#branches.set(timeline, branchesOf(this.content(timeline), times))
     }
     return this.#branches.get(timeline)!
@@ -212,7 +222,10 @@ export class Catalog {
     if (this.#isKnownKey(key)) return
     const manifest = await this.#read<Manifest & { readonly source: string }>(key, packer?.decode.bind(packer))
     if (manifest === undefined || this.isReplaced(key)) return
-    const positions = manifest.positions?.map((one) => ({ ...one, source: one.source ?? manifest.source }))
+    const positions = manifest.positions?.map((position) => ({
+      ...position,
+      source: position.source ?? manifest.source,
+    }))
     const invalid = [...manifest.snapshots, ...manifest.logs].find(
       (entry) => !isPacked(entry) && !DATA_KEY.test(entry.key),
     )

@@ -14,6 +14,8 @@ import type { Repository } from './repository.ts'
 const release = createBufferReleaser()
 
 const CHUNK_BYTES = 1 << 20
+/** The length of a record follows its checksum. */
+const CHECKSUM_BYTES = 8
 
 /** Yields the stored bytes. Throws `input.damaged-object` at the end if their size or hash is wrong. */
 async function* storedBytes(
@@ -56,7 +58,8 @@ export async function* objectBytes(
   let size = 0
   try {
     for await (const chunk of pipeline(decrypt?.(stored) ?? releasedAfter(gunzip, stored), gunzip, () => {})) {
-      if ((size += chunk.length) > object.rawBytes) break
+      size += chunk.length
+      if (size > object.rawBytes) break
       yield chunk
       release(chunk)
     }
@@ -82,6 +85,7 @@ async function* releasedAfter(consumer: Writable, chunks: AsyncIterable<Uint8Arr
  * The records of a piece, without a file header. A chunk is valid until the next one is requested, and consists of
  * whole records if `aligned` is set.
  */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The inner loop runs for every record, and its position and counter carry over from one chunk to the next.
 export async function* pieceBytes(
   repository: Repository,
   { log, fromZxid, toZxid }: Piece,
@@ -104,12 +108,18 @@ export async function* pieceBytes(
     let start = 0
     let at = 0
     while (index <= last && at + FIELD.session <= bytes.length) {
-      const end = at + bytes.readUInt32BE(at + 8) + RECORD_OVERHEAD
+      const end = at + recordBytesAt(bytes, at)
       if (end > bytes.length) break
       at = end
-      if (index++ < first) start = at
+      if (index < first) start = at
+      index++
     }
     if (at > start) yield bytes.subarray(start, at)
     rest = Buffer.from(bytes.subarray(at))
   }
+}
+
+/** The size of the whole record that starts at a position. */
+export function recordBytesAt(bytes: Buffer, at: number): number {
+  return bytes.readUInt32BE(at + CHECKSUM_BYTES) + RECORD_OVERHEAD
 }

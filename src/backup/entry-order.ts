@@ -12,17 +12,22 @@ export function orderByZxid(count: number, zxidAt: (index: number) => bigint): U
     zxids[i] = zxidAt(i)
     order[i] = i
   }
-  // The built-in sort with a comparator would copy the numbers to the heap twice.
+
+  const mergeRuns = (start: number, middle: number, end: number): void => {
+    for (let i = start, left = start, right = middle; i < end; i++) {
+      const isLeft = right === end || (left < middle && zxids[order[left]!]! <= zxids[order[right]!]!)
+      merged[i] = order[isLeft ? left++ : right++]!
+    }
+    for (let i = start; i < end; i++) order[i] = merged[i]!
+  }
+
+  // This is a bottom-up merge sort. The built-in sort with a comparator would copy the numbers to the heap twice.
   for (let width = 1; width < count; width *= 2) {
     for (let start = 0; start + width < count; start += 2 * width) {
       const middle = start + width
       const end = Math.min(start + 2 * width, count)
       if (zxids[order[middle - 1]!]! <= zxids[order[middle]!]!) continue
-      for (let i = start, left = start, right = middle; i < end; i++) {
-        const isLeft = right === end || (left < middle && zxids[order[left]!]! <= zxids[order[right]!]!)
-        merged[i] = order[isLeft ? left++ : right++]!
-      }
-      for (let i = start; i < end; i++) order[i] = merged[i]!
+      mergeRuns(start, middle, end)
     }
   }
   return order
@@ -47,19 +52,30 @@ export function distinct<T extends LogEntry | SnapshotEntry>(
   const mask = slots.length - 1
   // Comparing hashes first avoids a cache miss for the entry in each occupied slot.
   const hashes = new Int32Array(maxEntries)
+
+  /** The slot of an equal entry, or else the free slot for this one. */
+  const slotOf = (entry: T, zxid: bigint, hash: number): number => {
+    let slot = hash >>> Math.clz32(mask)
+    for (; slots[slot] !== 0; slot = (slot + 1) & mask) {
+      if (hashes[slots[slot]! - 1] !== hash) continue
+      const other = entries[slots[slot]! - 1]!
+      if (other === entry || (lastZxidOf(other) === zxid && other.key === entry.key)) break
+    }
+    return slot
+  }
+
   let count = 0
   for (const list of lists) {
     for (const entry of list) {
       if (!test(entry)) continue
       const zxid = lastZxidOf(entry)
       const hash = hashOf(zxid)
-      let slot = hash >>> Math.clz32(mask)
-      for (; slots[slot] !== 0; slot = (slot + 1) & mask) {
-        if (hashes[slots[slot]! - 1] !== hash) continue
-        const other = entries[slots[slot]! - 1]!
-        if (other === entry || (lastZxidOf(other) === zxid && other.key === entry.key)) break
+      const slot = slotOf(entry, zxid, hash)
+      if (slots[slot] === 0) {
+        count++
+        slots[slot] = count
       }
-      const index = (slots[slot] ||= ++count) - 1
+      const index = slots[slot]! - 1
       entries[index] = entry
       hashes[index] = hash
     }
@@ -70,6 +86,7 @@ export function distinct<T extends LogEntry | SnapshotEntry>(
 
 const hashed = new DataView(new ArrayBuffer(8))
 
+/** Multiplies the epoch and the counter by large odd numbers, which spreads consecutive zxids over the high bits. */
 function hashOf(zxid: bigint): number {
   hashed.setBigUint64(0, zxid)
   return Math.imul(Math.imul(hashed.getInt32(0), 0x85ebca6b) ^ hashed.getInt32(4), 0x9e3779b1)

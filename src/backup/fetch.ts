@@ -85,38 +85,47 @@ async function fetchFromTimeline(
   const undecided = request.acceptLoss ?? false
   const branch = selectBranch(catalog, timeline, at, undecided)
   const history = historyOf(branch.content, { undecided })
-  return retryWithoutDamaged(
-    catalog,
-    branch,
-    { undecided, without: request.without ?? [] },
-    async (readable, damage) => {
-      const point = await selectPoint(repository, { history, readable, content: branch.content }, at, request)
-      const { zxid, text } = point
-      const isEnd =
-        zxid === history.ranges.at(-1)?.toZxid && (at.zxid ?? at.beforeZxid ?? at.beforeDelete) === undefined
-      if (isEnd) requireNewestManifest(catalog, history)
-      const fuzzy = undecided && readable.baseOf(zxid) === undefined ? fuzzyBase(readable, zxid) : undefined
-      if (fuzzy === undefined) requireRestorable(readable, zxid)
-      const base = fuzzy ?? readable.baseOf(zxid)!
-      const pieces = readable.between(base.afterZxid, zxid)
-      const snapshots = base.snapshot === null ? [] : [{ snapshot: base.snapshot, afterZxid: base.afterZxid }]
-      const files = await materialize(repository, { snapshots, pieces }, request, request.readEarly)
-      const last = pieces.at(-1)?.toZxid ?? base.afterZxid
-      const findings = [
-        ...damagedFindings(catalog, 'warning'),
-        ...damage,
-        ...(point.findings ?? []),
-        ...branchFindings(catalog.history(timeline), branch, last),
-        ...(counterOf(last) > 0n ? unconfirmedFinding(history, last) : []),
-        ...(isEnd ? unrestorableFinding(history, 'warning') : []),
-        ...(isEnd ? await endFindings(catalog, timeline, history, at.timeMs) : []),
-        ...(isEnd || at.timeMs === undefined || request.timeline !== undefined
-          ? []
-          : await skippedTimelineFindings(catalog, timeline, last, at.timeMs, request.signal)),
-      ]
-      return { ...files, timeline, history, base, zxid: last, text, findings }
-    },
-  )
+  const options = { undecided, without: request.without ?? [] }
+
+  const findingsAt = async (last: bigint, isEnd: boolean): Promise<Finding[]> => {
+    const findings = branchFindings(catalog.history(timeline), branch, last)
+    if (counterOf(last) > 0n) findings.push(...unconfirmedFinding(history, last))
+    if (isEnd) {
+      findings.push(...unrestorableFinding(history, 'warning'))
+      findings.push(...(await endFindings(catalog, timeline, history, at.timeMs)))
+    } else if (at.timeMs !== undefined && request.timeline === undefined) {
+      findings.push(...(await skippedTimelineFindings(catalog, timeline, last, at.timeMs, request.signal)))
+    }
+    return findings
+  }
+
+  return retryWithoutDamaged(catalog, branch, options, async (readable, damage) => {
+    const point = await selectPoint(repository, { history, readable, content: branch.content }, at, request)
+    const { zxid, text } = point
+    const isEnd = zxid === history.ranges.at(-1)?.toZxid && (at.zxid ?? at.beforeZxid ?? at.beforeDelete) === undefined
+    if (isEnd) requireNewestManifest(catalog, history)
+
+    const base = requireBase(readable, zxid, undecided)
+    const pieces = readable.between(base.afterZxid, zxid)
+    const snapshots = base.snapshot === null ? [] : [{ snapshot: base.snapshot, afterZxid: base.afterZxid }]
+    const files = await materialize(repository, { snapshots, pieces }, request, request.readEarly)
+    const last = pieces.at(-1)?.toZxid ?? base.afterZxid
+    const findings = [
+      ...damagedFindings(catalog, 'warning'),
+      ...damage,
+      ...(point.findings ?? []),
+      ...(await findingsAt(last, isEnd)),
+    ]
+    return { ...files, timeline, history, base, zxid: last, text, findings }
+  })
+}
+
+/** Throws as `requireRestorable` does, unless `acceptLoss` allows a fuzzy snapshot that ends at the zxid. */
+function requireBase(history: History, zxid: bigint, acceptLoss: boolean): Base {
+  const fuzzy = acceptLoss && history.baseOf(zxid) === undefined ? fuzzyBase(history, zxid) : undefined
+  if (fuzzy !== undefined) return fuzzy
+  requireRestorable(history, zxid)
+  return history.baseOf(zxid)!
 }
 
 /** All bounds are inclusive and optional. */
@@ -138,8 +147,7 @@ export interface FetchedRange extends Materialized {
  */
 export async function fetchRange(catalog: Catalog, request: RangeRequest): Promise<FetchedRange> {
   const { fromZxid = 0n, sinceMs = Number.NEGATIVE_INFINITY, untilMs = Number.POSITIVE_INFINITY } = request
-  const zxid = request.toZxid ?? request.fromZxid
-  const end = zxid !== undefined ? { zxid } : request.untilMs === undefined ? {} : { timeMs: untilMs }
+  const end = endOfRange(request)
   const timeline = selectTimeline(catalog, end, request.timeline)
   const branch = branchAt(catalog.branches(timeline), end, false)
   const history = historyOf(branch.content)
@@ -166,6 +174,13 @@ export async function fetchRange(catalog: Catalog, request: RangeRequest): Promi
   })
 }
 
+/** The point in time that selects the timeline and the branch of a range. */
+function endOfRange({ fromZxid, toZxid, untilMs }: RangeRequest): PointInTime {
+  const zxid = toZxid ?? fromZxid
+  if (zxid !== undefined) return { zxid }
+  return untilMs === undefined ? {} : { timeMs: untilMs }
+}
+
 /** After this many damaged objects, listing the store once is faster than retrying for each missing object. */
 const LIST_AFTER_ERRORS = 3
 
@@ -182,31 +197,41 @@ async function retryWithoutDamaged<T>(
   const warn = (message: string): void => {
     damage.push(backupFinding('backup.damaged-object', 'warning', `${message}; other objects were used`))
   }
+
+  const exclude = async (error: ZkopsError): Promise<void> => {
+    const key = error.file!.slice(catalog.repository.name('').length)
+    if (!key.startsWith('timelines/') || without.has(key)) throw error
+    without.add(key)
+    warn(error.message)
+    errors.push(error)
+    if (errors.length !== LIST_AFTER_ERRORS) return
+    const absent = (await absentKeys(catalog, content)).filter((other) => !without.has(other))
+    for (const other of absent) without.add(other)
+    if (absent.length > 0) warn(`the repository lacks ${plural(absent.length, 'more object')}`)
+  }
+
   for (;;) {
     const readable = historyOf(content, { ...options, without })
     try {
       return await work(readable, damage)
     } catch (error) {
-      const last = errors.at(-1)
-      if (last !== undefined && isCode(error, 'refused.not-restorable', 'refused.not-deleted')) {
-        throw new ZkopsError(last.code, last.message, { file: last.file, hint: rangesHint(readable) })
-      }
-      if (isMixed && isCode(error, 'refused.not-restorable')) {
-        throw new ZkopsError(error.code, `${error.message}; ${MIXED_TEXT}`, {
-          hint: 'Run "zkops backup create" on a member, or restore a point of the abandoned branch that "zkops backup ls" lists.',
-        })
-      }
-      if (!isCode(error, 'input.damaged-object')) throw error
-      const key = error.file!.slice(catalog.repository.name('').length)
-      if (!key.startsWith('timelines/') || without.has(key)) throw error
-      without.add(key)
-      warn(error.message)
-      if (errors.push(error) !== LIST_AFTER_ERRORS) continue
-      const absent = (await absentKeys(catalog, content)).filter((other) => !without.has(other))
-      for (const other of absent) without.add(other)
-      if (absent.length > 0) warn(`the repository lacks ${plural(absent.length, 'more object')}`)
+      if (!isCode(error, 'input.damaged-object')) throw explainRefusal(error, errors.at(-1), readable, isMixed)
+      await exclude(error)
     }
   }
+}
+
+/** Attributes a refusal to the last damaged object or to mixed branches. Any other error is returned unchanged. */
+function explainRefusal(error: unknown, last: ZkopsError | undefined, readable: History, isMixed: boolean): unknown {
+  if (last !== undefined && isCode(error, 'refused.not-restorable', 'refused.not-deleted')) {
+    return new ZkopsError(last.code, last.message, { file: last.file, hint: rangesHint(readable) })
+  }
+  if (isMixed && isCode(error, 'refused.not-restorable')) {
+    return new ZkopsError(error.code, `${error.message}; ${MIXED_TEXT}`, {
+      hint: 'Run "zkops backup create" on a member, or restore a point of the abandoned branch that "zkops backup ls" lists.',
+    })
+  }
+  return error
 }
 
 async function absentKeys({ repository }: Catalog, { snapshots, logs }: TimelineContent): Promise<string[]> {

@@ -197,6 +197,7 @@ export function decodeDocument<T>(bytes: Buffer, file: string, skipped = { start
     const message = `${file} has format version ${value.version}, but this release reads only version ${FORMAT_VERSION}`
     throw new ZkopsError('input.repository-version', message, { file, hint: 'Upgrade zkops.' })
   }
+
   const checksumSuffix = `,"sha256":"${value.sha256}"}\n`
   const checksum = createHash('sha256').update(bytes.subarray(0, -checksumSuffix.length)).update('}').digest('hex')
   if (!text.endsWith(checksumSuffix) || checksum !== value.sha256) {

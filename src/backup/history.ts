@@ -65,35 +65,58 @@ export class History {
     const logged = content.logs.reduce((highest, { last }) => maxOf(highest, last.zxid), 0n)
     const newestEpoch = epochOf([...this.links.map(({ start }) => start), ...proofs].reduce(maxOf, logged))
 
-    const [dropped, open]: [Span[], Span[]] = [[], []]
+    const proposals = this.#classifyProposals(content.logs, newestEpoch, { without, undecided })
+    this.discarded = proposals.discarded
+    this.undecided = proposals.undecided
+    this.pieces = proposals.pieces
+    this.snapshots = snapshots.filter(({ key }) => !without.has(key))
+    this.#runEnds = this.#findRunEnds()
+    this.bases = this.#bases(content)
+    this.ranges = union(this.bases, (zxid, next) => this.follows(zxid, next))
+    const ends = [...this.pieces.slice(-1).map(({ toZxid }) => toZxid), ...this.snapshots.map(({ endZxid }) => endZxid)]
+    this.headZxid = ends.length === 0 ? undefined : ends.reduce(maxOf)
+  }
+
+  /** Splits each log into the part that belongs to the history, an undecided part and a discarded part. */
+  #classifyProposals(
+    logs: readonly LogEntry[],
+    newestEpoch: bigint,
+    { without, undecided }: Required<HistoryOptions>,
+  ): Pick<History, 'discarded' | 'undecided' | 'pieces'> {
+    const dropped: Span[] = []
+    const open: Span[] = []
     const kept = new Cover()
-    for (const index of logOrder(content.logs)) {
-      const log = content.logs[index]!
+    for (const index of logOrder(logs)) {
+      const log = logs[index]!
       const fromZxid = log.first.zxid
       const last = log.last.zxid
-      let cut = last
-      for (const link of this.links) if (discardsZxid(link, last)) cut = minOf(cut, link.after)
-      const lastKeptZxid = maxOf(cut, fromZxid - 1n)
+      const lastKeptZxid = maxOf(this.#lastKept(last), fromZxid - 1n)
       const isSettled = undecided || epochOf(last) === newestEpoch
       const toZxid = isSettled ? lastKeptZxid : maxOf(minOf(lastKeptZxid, this.confirmedIn(last)), fromZxid - 1n)
       if (lastKeptZxid < last) dropped.push({ fromZxid: lastKeptZxid + 1n, toZxid: last })
       if (toZxid < lastKeptZxid) open.push({ fromZxid: toZxid + 1n, toZxid: lastKeptZxid })
       if (toZxid >= fromZxid && !(without.size > 0 && without.has(log.key))) kept.add(log, fromZxid, toZxid)
     }
-    this.discarded = union(dropped)
-    this.undecided = union(open)
-    this.pieces = kept.end()
-    this.snapshots = snapshots.filter(({ key }) => !without.has(key))
-    this.#runEnds = new Array(this.pieces.length)
+    return { discarded: union(dropped), undecided: union(open), pieces: kept.end() }
+  }
+
+  /** The zxid itself, unless a later leader continued from an earlier one. */
+  #lastKept(zxid: bigint): bigint {
+    let kept = zxid
+    for (const link of this.links) {
+      if (discardsZxid(link, zxid)) kept = minOf(kept, link.after)
+    }
+    return kept
+  }
+
+  #findRunEnds(): bigint[] {
+    const runEnds = new Array<bigint>(this.pieces.length)
     for (let i = this.pieces.length - 1; i >= 0; i--) {
       const { toZxid } = this.pieces[i]!
       const next = this.pieces[i + 1]
-      this.#runEnds[i] = next !== undefined && this.follows(toZxid, next.fromZxid) ? this.#runEnds[i + 1]! : toZxid
+      runEnds[i] = next !== undefined && this.follows(toZxid, next.fromZxid) ? runEnds[i + 1]! : toZxid
     }
-    this.bases = this.#bases(content)
-    this.ranges = union(this.bases, (zxid, next) => this.follows(zxid, next))
-    const ends = [...this.pieces.slice(-1).map(({ toZxid }) => toZxid), ...this.snapshots.map(({ endZxid }) => endZxid)]
-    this.headZxid = ends.length === 0 ? undefined : ends.reduce(maxOf)
+    return runEnds
   }
 
   isDiscarded(zxid: bigint): boolean {
@@ -108,9 +131,8 @@ export class History {
   /** The last point up to `zxid` that is known to be committed. */
   lastConfirmed(zxid: bigint): bigint {
     const confirmed = minOf(zxid, this.confirmedIn(zxid))
-    return confirmed === zxid
-      ? zxid
-      : (this.links.find(({ start, firm }) => firm && start === confirmed)?.after ?? confirmed)
+    if (confirmed === zxid) return zxid
+    return this.links.find(({ start, firm }) => firm && start === confirmed)?.after ?? confirmed
   }
 
   /** Whether no transaction is missing between `zxid` and `next`. */
@@ -181,7 +203,7 @@ export class History {
     const isStart = ({ zxid, endZxid }: SnapshotEntry): boolean =>
       zxid < firstZxid && (endZxid > 0n || this.follows(0n, firstZxid))
     return (
-      this.snapshots.some((one) => isStart(one) || one.marks.some(({ zxid }) => isEarlier(zxid))) ||
+      this.snapshots.some((snapshot) => isStart(snapshot) || snapshot.marks.some(({ zxid }) => isEarlier(zxid))) ||
       this.links.some(({ after }) => isEarlier(after))
     )
   }
@@ -197,15 +219,17 @@ export class History {
       this.pieces[this.#indexAfter(zxid)]?.fromZxid !== zxid + 1n &&
       !links.some(({ afterZxid, firm }) => firm && afterZxid === zxid)
     const isolatedSnapshots = this.snapshots.filter((snapshot) => snapshot.detached || isDeadEnd(snapshot))
-    for (const snapshot of this.snapshots.filter((one) => !isolatedSnapshots.includes(one))) {
+    for (const snapshot of this.snapshots.filter((candidate) => !isolatedSnapshots.includes(candidate))) {
       const { zxid, endZxid, exact } = snapshot
       // A fuzzy snapshot must be replayed up to its end zxid, unless its digest verifies that it is complete.
-      const afterZxid = this.reachFrom(zxid) >= endZxid ? zxid : exact ? endZxid : undefined
-      if (afterZxid !== undefined) {
-        bases.push({ snapshot, afterZxid, fromZxid: endZxid, toZxid: this.reachFrom(afterZxid) })
-      }
+      const hasLogs = this.reachFrom(zxid) >= endZxid
+      if (!hasLogs && !exact) continue
+      const afterZxid = hasLogs ? zxid : endZxid
+      bases.push({ snapshot, afterZxid, fromZxid: endZxid, toZxid: this.reachFrom(afterZxid) })
     }
-    if (first !== undefined && isInitialZxid(first) && floorZxid < first && !this.#hasPast(first)) {
+
+    const hasInitialLog = first !== undefined && isInitialZxid(first) && floorZxid < first
+    if (hasInitialLog && !this.#hasPast(first)) {
       const earlier = bases.filter(({ fromZxid }) => fromZxid < first).length
       bases.splice(earlier, 0, { snapshot: null, afterZxid: 0n, fromZxid: first, toZxid: this.#runEnds[0]! })
     }

@@ -71,7 +71,8 @@ export function loggedByMajority(positions: readonly Position[]): bigint[] {
     const peers = positions.filter((other) => epochOf(other.zxid) === epochOf(zxid))
     const known = peers.flatMap(({ voters }) => voters ?? [])
     const voters = Math.max(...(known.length > 0 ? known : [DEFAULT_VOTERS, new Set(peers.map(memberOf)).size]))
-    return 2 * new Set(peers.filter((other) => other.zxid >= zxid).map(memberOf)).size >= voters ? [zxid] : []
+    const loggedBy = new Set(peers.filter((other) => other.zxid >= zxid).map(memberOf)).size
+    return 2 * loggedBy >= voters ? [zxid] : []
   })
 }
 

@@ -29,6 +29,8 @@ export function liveTimelines(catalog: Catalog): number[] {
   return live.length > 0 ? live : stored
 }
 
+const MAX_NAMED_SOURCES = 3
+
 /**
  * Lists the members that have reached the end of each timeline, for example `1 (zk1:/data) and 2 (test:/data)`.
  * A clone can have the same member names as its original, in which case the last transactions are added.
@@ -40,7 +42,7 @@ export function timelinesText(catalog: Catalog, ids: readonly number[]): string 
     return positions
       .flatMap(({ zxid, source }) => (zxid === end ? [source] : []))
       .sort()
-      .slice(0, 3)
+      .slice(0, MAX_NAMED_SOURCES)
   })
   const isAmbiguous = new Set(sources.flat()).size < sources.flatMap((names) => [...new Set(names)]).length
   const labelOf = (id: number, i: number): string => {

@@ -6,6 +6,7 @@
 const ARCHIVE_KEY = /^manifests\/(\d{8})T(\d{9})Z-([0-9a-f]{8})([0-9a-f]{8})\.archive\.json$/
 const ARCHIVE_SUFFIX = '.archive.json'
 const WORDS = 4
+const MAX_LOAD_FACTOR = 0.8
 /** The flags share a word with the date. */
 const USED = 1 << 30
 const REPLACED = 1 << 29
@@ -24,11 +25,17 @@ export class ManifestKeys {
     if (key < this.#oldestArchiveKey && key.endsWith(ARCHIVE_SUFFIX)) this.#oldestArchiveKey = key
     if (!parse(key)) {
       this.#others.set(key, this.#others.get(key) ?? false)
-    } else if (insert(this.#slots, parsed, 0) && ++this.#count * WORDS > this.#slots.length * 0.8) {
-      const old = this.#slots
-      this.#slots = new Uint32Array(old.length * 2)
-      for (let at = 0; at < old.length; at += WORDS) if (old[at] !== 0) insert(this.#slots, old, at)
+      return
     }
+    if (!insert(this.#slots, parsed, 0)) return
+    this.#count++
+    if (this.#count * WORDS > this.#slots.length * MAX_LOAD_FACTOR) this.#grow()
+  }
+
+  #grow(): void {
+    const old = this.#slots
+    this.#slots = new Uint32Array(old.length * 2)
+    for (let at = 0; at < old.length; at += WORDS) if (old[at] !== 0) insert(this.#slots, old, at)
   }
 
   /** Ignores a key that was not added, and returns false for it. */
@@ -46,7 +53,8 @@ export class ManifestKeys {
   }
 
   isReplaced(key: string): boolean {
-    return parse(key) ? (this.#slots[find(this.#slots, parsed, 0)]! & REPLACED) !== 0 : this.#others.get(key) === true
+    if (!parse(key)) return this.#others.get(key) === true
+    return (this.#slots[find(this.#slots, parsed, 0)]! & REPLACED) !== 0
   }
 
   /** The keys that are not replaced, in ascending order. */

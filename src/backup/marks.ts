@@ -28,7 +28,7 @@ export class StoredMarks {
     positions = [],
   }: Pick<TimelineContent, 'logs' | 'snapshots'> & Partial<TimelineContent>) {
     this.#logs = logs
-    const recorded = positions.filter((one): one is Position & Mark => one.timeMs !== undefined)
+    const recorded = positions.filter((position): position is Position & Mark => position.timeMs !== undefined)
     this.#others = [...snapshots.flatMap(marksOf), ...recorded]
   }
 
@@ -38,7 +38,8 @@ export class StoredMarks {
 
   /** Both ends are inclusive. */
   between(fromZxid: bigint, toZxid: bigint): readonly Mark[] {
-    const ids = (this.#ids ??= this.#index())
+    this.#ids ??= this.#index()
+    const ids = this.#ids
     const before = (zxid: bigint): number => countWhile(ids.length, (index) => this.#markOf(ids[index]!).zxid < zxid)
     return Array.from(ids.subarray(before(fromZxid), before(toZxid + 1n)), (id) => this.#markOf(id))
   }
@@ -48,9 +49,10 @@ export class StoredMarks {
     const order = logOrder(this.#logs)
     const logAt = (index: number): LogEntry => this.#logs[order[index]!]!
     let highest = 0n
-    this.#reach ??= new BigUint64Array(order.length).map(
-      (_, index) => (highest = maxOf(highest, logAt(index).last.zxid)),
-    )
+    this.#reach ??= new BigUint64Array(order.length).map((_, index) => {
+      highest = maxOf(highest, logAt(index).last.zxid)
+      return highest
+    })
     const found: LogEntry[] = []
     const started = countWhile(order.length, (index) => logAt(index).first.zxid <= zxid)
     for (let i = started - 1; i >= 0 && this.#reach[i]! >= zxid; i--) {
@@ -62,7 +64,8 @@ export class StoredMarks {
   compare({ zxid, timeMs, tree, hash }: Mark): Verdict {
     const stored = this.at(zxid)
     if (stored !== undefined) {
-      const agree = (a: string | undefined, b: string | undefined): boolean => (a ?? b) === (b ?? a)
+      const agree = (a: string | undefined, b: string | undefined): boolean =>
+        a === undefined || b === undefined || a === b
       return stored.timeMs === timeMs && agree(stored.tree, tree) && agree(stored.hash, hash) ? 'same' : 'different'
     }
     const logs = this.logsAt(zxid)
@@ -70,9 +73,12 @@ export class StoredMarks {
     return logs.every(({ minMs, maxMs }) => minMs <= timeMs && timeMs <= maxMs) ? 'fits' : 'different'
   }
 
+  /** The ids count the marks of snapshots and positions, and then the two ends of each log. */
   #markOf(id: number): Mark {
     const end = id - this.#others.length
-    return end < 0 ? this.#others[id]! : this.#logs[end >> 1]![end % 2 === 0 ? 'first' : 'last']
+    if (end < 0) return this.#others[id]!
+    const log = this.#logs[end >> 1]!
+    return end % 2 === 0 ? log.first : log.last
   }
 
   #index(): Uint32Array {
@@ -82,7 +88,8 @@ export class StoredMarks {
     // If several marks have the same zxid, the last one is kept.
     for (const id of ids) {
       const { zxid } = this.#markOf(id)
-      ids[zxid === previous ? count - 1 : count++] = id
+      if (zxid !== previous) count++
+      ids[count - 1] = id
       previous = zxid
     }
     return ids.subarray(0, count)

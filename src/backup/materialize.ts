@@ -115,7 +115,10 @@ function phasesWhen(isShown: () => boolean, progress: Progress): Progress {
 async function transferAll(transfers: readonly Transfer[], progress: Progress): Promise<void> {
   let done = 0
   await mapConcurrent(transfers, PARALLEL_FILES, ({ file, chunks }) =>
-    file.fill(chunks, (bytes) => progress.update((done += bytes))),
+    file.fill(chunks, (bytes) => {
+      done += bytes
+      progress.update(done)
+    }),
   )
 }
 

@@ -24,6 +24,9 @@ const LAST_HASH = 60
 const ID = 64
 const SHA256 = 72
 const ROW_BYTES = 104
+const TAG_BYTES = 4
+const ID_BYTES = 8
+const SHA256_BYTES = 32
 const PAGE_BYTES = 2048 * ROW_BYTES
 const RECENT_ROWS = 8192
 const LOGS_FIELD = '],"logs":['
@@ -67,7 +70,7 @@ class PackedMark implements Record<keyof Mark, unknown> {
 
   #tag(flag: number, field: number): string | undefined {
     const at = this.#row + field
-    return hasFlag(this.#page, this.#row, flag) ? this.#page.bytes.toString('hex', at, at + 4) : undefined
+    return hasFlag(this.#page, this.#row, flag) ? this.#page.bytes.toString('hex', at, at + TAG_BYTES) : undefined
   }
 }
 
@@ -190,12 +193,14 @@ export class LogPacker {
     }
     readRow(cursor, this.#page, this.#at)
     if (!cursor.matches) return undefined
+
     const log = new PackedLog(this.#page, this.#at)
     const slot = this.#page.view.getUint32(this.#at + ID) % RECENT_ROWS
     const other = this.#recent[slot]
     if (other !== undefined && PackedLog.equal(other, log)) return other as LogEntry
     this.#at += ROW_BYTES
-    return (this.#recent[slot] = log) as LogEntry
+    this.#recent[slot] = log
+    return log as LogEntry
   }
 }
 
@@ -237,10 +242,10 @@ function readRow(cursor: JsonCursor, { bytes, view }: Page, at: number): void {
   cursor.expect(TEXT.name).hexNumber(halves)
   const epoch = halves[0]!
   const counter = halves[1]!
-  cursor.expect(TEXT.dot).hexBytes(bytes, at + ID, 8)
+  cursor.expect(TEXT.dot).hexBytes(bytes, at + ID, ID_BYTES)
   if (cursor.expect(TEXT.gz).skip(TEXT.age)) flags |= ENCRYPTED
   view.setUint32(at + SIZE, cursor.expect(TEXT.size).integer(MAX_UINT32))
-  cursor.expect(TEXT.sha256).hexBytes(bytes, at + SHA256, 32)
+  cursor.expect(TEXT.sha256).hexBytes(bytes, at + SHA256, SHA256_BYTES)
   view.setUint32(at + RAW_BYTES, cursor.expect(TEXT.rawBytes).integer(MAX_UINT32))
   if (cursor.skip(TEXT.compared)) flags |= COMPARED
   view.setUint32(at + LARGEST, cursor.expect(TEXT.largest).integer(MAX_UINT32))
@@ -273,10 +278,10 @@ function readRow(cursor: JsonCursor, { bytes, view }: Page, at: number): void {
 /** Reads an optional short hash. An absent one is stored as zeros, so that equal entries have equal rows. */
 function readTag(cursor: JsonCursor, name: Literal, bytes: Buffer, at: number): boolean {
   if (!cursor.skip(name)) {
-    for (let i = 0; i < 4; i++) bytes[at + i] = 0
+    for (let i = 0; i < TAG_BYTES; i++) bytes[at + i] = 0
     return false
   }
-  cursor.hexBytes(bytes, at, 4)
+  cursor.hexBytes(bytes, at, TAG_BYTES)
   cursor.expect(TEXT.quote)
   return true
 }

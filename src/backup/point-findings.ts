@@ -33,12 +33,13 @@ export function omittedFindings(catalog: Catalog, timeline: number, branch: Bran
     backupFinding('backup.rolled-back', 'warning', `the ensemble was rolled back, and ${what} are not shown`, {
       remedy: `Pass ${flag} to read them.`,
     })
-  const own = catalog.timelines[timeline - 1]!
+  const document = catalog.timelines[timeline - 1]!
   const isRecent =
-    isRollback(own, catalog.timelines) && catalog.history(own.parent!).pieces.some(({ log }) => log.maxMs >= sinceMs)
-  const lost = `the transactions after ${hex64(own.forkZxid ?? 0n)} on timeline ${own.parent}`
+    isRollback(document, catalog.timelines) &&
+    catalog.history(document.parent!).pieces.some(({ log }) => log.maxMs >= sinceMs)
+  const lost = `the transactions after ${hex64(document.forkZxid ?? 0n)} on timeline ${document.parent}`
   return [
-    ...(isRecent ? [omitted(lost, `--timeline ${own.parent}`)] : []),
+    ...(isRecent ? [omitted(lost, `--timeline ${document.parent}`)] : []),
     ...abandonedSince(catalog, timeline, branch, sinceMs).map((span) =>
       omitted(`the abandoned transactions ${spanText(span)}`, `--to-zxid ${hex64(span.toZxid)} to "zkops log dump"`),
     ),
@@ -56,15 +57,17 @@ export async function endFindings(
   const endMs = history.timeOf(history.headZxid!) ?? 0
   const [next] = catalog.timelines
     .filter(({ id }) => id > timeline && catalog.history(id).headZxid !== undefined)
-    .map((one) => ({ ...one, ...periodOf(catalog, one) }))
-    .filter((one) => one.endMs > endMs)
+    .map((document) => ({ ...document, ...periodOf(catalog, document) }))
+    .filter((period) => period.endMs > endMs)
   // A status does not narrow the interval, because a member that was rolled back also confirms the old timeline.
-  if (next !== undefined && isRollback(next, catalog.timelines) && endMs < timeMs && timeMs < next.startMs) {
+  const isBetweenTimelines = next !== undefined && endMs < timeMs && timeMs < next.startMs
+  if (isBetweenTimelines && isRollback(next, catalog.timelines)) {
     const message = `the members were rolled back at an unknown time between ${isoTime(endMs)} (timeline ${timeline}) and ${isoTime(next.startMs)} (timeline ${next.id}): the result is the state before the rollback, including the writes that it lost`
     const remedy = `Pass --timeline ${timeline} for the state before the rollback, or --timeline ${next.id} for the state after it.`
     return [backupFinding('backup.rolled-back', 'warning', message, { remedy })]
   }
-  const status = (await readStatuses(catalog.repository)).find((one) => one.timeline === timeline)
+
+  const status = (await readStatuses(catalog.repository)).find((candidate) => candidate.timeline === timeline)
   const currentMs = Math.max(status?.confirmedMs ?? 0, endMs)
   if (reachesPoint({ timeMs }, { zxid: history.headZxid!, timeMs: currentMs }).answer === 'yes') return []
   const current = `current as of ${isoTime(currentMs)}, before ${isoTime(timeMs)}`
@@ -90,7 +93,7 @@ export async function skippedTimelineFindings(
 ): Promise<Finding[]> {
   const ended = catalog.timelines
     .filter(({ id, parent }) => id !== timeline && parent !== null && catalog.history(id).headZxid !== undefined)
-    .map((one) => ({ id: one.id, ...periodOf(catalog, one) }))
+    .map((document) => ({ id: document.id, ...periodOf(catalog, document) }))
     .filter(({ startMs, endMs }) => startMs <= endMs && endMs <= timeMs)
   if (ended.length === 0) return []
   const lastMs = (await earliestTimeOf(catalog.history(timeline), zxid, catalog.repository, signal)) ?? 0

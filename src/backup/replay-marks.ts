@@ -13,7 +13,7 @@ export function replaysOf(catalog: Catalog, timeline: number): ReplayMark[] {
 /** The failed replays that no successful replay covers. A replay from another member's snapshot may succeed. */
 function failuresOf(marks: readonly ReplayMark[]): ReplayMark[] {
   const passes = (mark: ReplayMark, { toZxid }: ReplayMark): boolean => mark.fromZxid < toZxid && toZxid <= mark.toZxid
-  return marks.filter((one) => one.failed && !marks.some((other) => !other.failed && passes(other, one)))
+  return marks.filter((mark) => mark.failed && !marks.some((other) => !other.failed && passes(other, mark)))
 }
 
 /** The restorable ranges of a history, excluding the points between a failed replay and the next usable snapshot. */
@@ -22,8 +22,8 @@ export function rangesExcludingFailures(history: History, marks: readonly Replay
   if (failures.length === 0) return history.ranges
   const spans = history.bases.map(({ snapshot, fromZxid, toZxid }) => {
     const start = snapshot?.zxid ?? 0n
-    const ahead = failures.filter((one) => start < one.toZxid || start === one.fromZxid)
-    return { fromZxid, toZxid: ahead.map((one) => one.toZxid - 1n).reduce(minOf, toZxid) }
+    const ahead = failures.filter((failure) => start < failure.toZxid || start === failure.fromZxid)
+    return { fromZxid, toZxid: ahead.map((failure) => failure.toZxid - 1n).reduce(minOf, toZxid) }
   })
   return union(
     spans.filter(({ fromZxid, toZxid }) => fromZxid <= toZxid),

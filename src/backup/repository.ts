@@ -96,59 +96,20 @@ async function openRepository(
   create: boolean,
 ): Promise<Repository> {
   const name = (key: string): string => `${store.location}/${key}`
-  const read = () => readDocument<RepositoryDocument>(store, ROOT_KEY)
+
   const requestedRecipients = [...new Set(settings.recipients?.map((recipient) => recipient.trim()))].sort()
   if (write && requestedRecipients.length > 0) await encryptor(requestedRecipients)
-  const stored = await read()
+  const stored = await readRoot(store)
   const lost = stored === undefined ? await reconstructRoot(store, requestedRecipients, write) : undefined
-  let document = stored ?? lost
-  let isNew = false
-  if (stored === undefined && (create || (write && lost !== undefined))) {
-    if (lost !== undefined || !(await isOccupied(store))) {
-      if (lost === undefined) requireDecryptable(requestedRecipients)
-      const root = lost ?? { id: randomId(), createdMs: Date.now(), recipients: requestedRecipients }
-      isNew = (await store.putIfAbsent(ROOT_KEY, encodeDocument(root))) && lost === undefined
-    }
-    // Another writer may have created the repository in the meantime.
-    document = await read()
-    if (document === undefined) {
-      throw new ZkopsError('refused.not-empty', `${store.location} is not empty and has no ${ROOT_KEY}`, {
-        hint: 'Pass an existing repository, or a new or empty location, to --repo.',
-      })
-    }
-  }
-  if (document === undefined) {
-    const firstBackup = `create the first backup: zkops backup create DIR --repo ${quoted(settings.repo)}`
-    throw new FlagHintError(
-      'input.no-repository',
-      `${store.location} is not a backup repository: it has no ${ROOT_KEY}`,
-      {
-        hint: `Check --repo${write ? ' and that its volume is mounted' : ''}, or ${firstBackup}`,
-        hintWithoutFlags: `Check the path, or ${firstBackup}`,
-      },
-    )
-  }
-  if (lost !== undefined) {
-    warn(
-      `${name(ROOT_KEY)} ${write ? 'was missing, and has been rebuilt' : 'is missing. The next backup rebuilds it'}.`,
-    )
-  }
+  const isRebuilding = write && lost !== undefined
+  const mustWriteRoot = stored === undefined && (create || isRebuilding)
+  const written = mustWriteRoot ? await writeRoot(store, lost, requestedRecipients) : undefined
+  const document = written?.document ?? stored ?? lost
+  if (document === undefined) throw noRepository(store, settings, write)
+  if (lost !== undefined) warnOfLostRoot(name(ROOT_KEY), write)
+
   const { id, createdMs, recipients } = document
-  if (write && requestedRecipients.length > 0 && requestedRecipients.join() !== recipients.join()) {
-    const state = recipients.length === 0 ? 'is not encrypted' : `is encrypted to ${recipients.join(', ')}`
-    throw new ZkopsError('refused.encryption', `cannot change the recipients: ${store.location} ${state}`, {
-      hint: 'Omit the recipients, or pass a new location to --repo.',
-    })
-  }
-  let decrypting: Promise<Transform> | undefined
-  const decryption = async (): Promise<Transform | undefined> => {
-    if (recipients.length === 0) return undefined
-    if (settings.identity !== undefined) return (decrypting ??= decryptor(settings.identity, recipients))
-    throw new FlagHintError('input.identity', `${store.location} is encrypted, and no identity was passed`, {
-      hint: `Pass the identity file of ${recipientsText(recipients)} to --identity, or set ZKOPS_BACKUP_IDENTITY to it.`,
-      hintWithoutFlags: identityVariableHint(recipients),
-    })
-  }
+  if (write) requireSameRecipients(store, recipients, requestedRecipients)
   const readable = recipients.length === 0 || settings.identity !== undefined
   return {
     id,
@@ -158,9 +119,82 @@ async function openRepository(
     name,
     readable,
     isRootKnown: lost === undefined || write,
-    isNew,
-    decryption,
+    isNew: written?.isNew ?? false,
+    decryption: lazyDecryption(store, recipients, settings),
   }
+}
+
+function warnOfLostRoot(file: string, isRebuilt: boolean): void {
+  if (isRebuilt) warn(`${file} was missing, and has been rebuilt.`)
+  else warn(`${file} is missing. The next backup rebuilds it.`)
+}
+
+function requireSameRecipients(store: ObjectStore, recipients: readonly string[], requested: readonly string[]): void {
+  if (requested.length === 0 || requested.join() === recipients.join()) return
+  const state = recipients.length === 0 ? 'is not encrypted' : `is encrypted to ${recipients.join(', ')}`
+  throw new ZkopsError('refused.encryption', `cannot change the recipients: ${store.location} ${state}`, {
+    hint: 'Omit the recipients, or pass a new location to --repo.',
+  })
+}
+
+/** The identity file is read only once a data object is needed. */
+function lazyDecryption(
+  store: ObjectStore,
+  recipients: readonly string[],
+  settings: InventoryBackup,
+): Repository['decryption'] {
+  let decrypting: Promise<Transform> | undefined
+  return async () => {
+    if (recipients.length === 0) return undefined
+    if (settings.identity === undefined) {
+      throw new FlagHintError('input.identity', `${store.location} is encrypted, and no identity was passed`, {
+        hint: `Pass the identity file of ${recipientsText(recipients)} to --identity, or set ZKOPS_BACKUP_IDENTITY to it.`,
+        hintWithoutFlags: identityVariableHint(recipients),
+      })
+    }
+    decrypting ??= decryptor(settings.identity, recipients)
+    return decrypting
+  }
+}
+
+function readRoot(store: ObjectStore): Promise<RepositoryDocument | undefined> {
+  return readDocument<RepositoryDocument>(store, ROOT_KEY)
+}
+
+/** Rebuilds a lost repository.json, or creates one in an empty location. Throws `refused.not-empty`. */
+async function writeRoot(
+  store: ObjectStore,
+  lost: RepositoryDocument | undefined,
+  recipients: readonly string[],
+): Promise<{ document: RepositoryDocument; isNew: boolean }> {
+  let isNew = false
+  if (lost !== undefined) {
+    await store.putIfAbsent(ROOT_KEY, encodeDocument(lost))
+  } else if (!(await isOccupied(store))) {
+    requireDecryptable(recipients)
+    isNew = await store.putIfAbsent(ROOT_KEY, encodeDocument({ id: randomId(), createdMs: Date.now(), recipients }))
+  }
+
+  // Another writer may have created the repository in the meantime.
+  const document = await readRoot(store)
+  if (document === undefined) {
+    throw new ZkopsError('refused.not-empty', `${store.location} is not empty and has no ${ROOT_KEY}`, {
+      hint: 'Pass an existing repository, or a new or empty location, to --repo.',
+    })
+  }
+  return { document, isNew }
+}
+
+function noRepository(store: ObjectStore, settings: InventoryBackup, write: boolean): ZkopsError {
+  const firstBackup = `create the first backup: zkops backup create DIR --repo ${quoted(settings.repo)}`
+  return new FlagHintError(
+    'input.no-repository',
+    `${store.location} is not a backup repository: it has no ${ROOT_KEY}`,
+    {
+      hint: `Check --repo${write ? ' and that its volume is mounted' : ''}, or ${firstBackup}`,
+      hintWithoutFlags: `Check the path, or ${firstBackup}`,
+    },
+  )
 }
 
 /** Reconstructs a lost repository.json. Throws `refused.encryption` if a writer cannot determine the recipients. */
@@ -191,12 +225,12 @@ async function reconstructRoot(
  */
 export async function requirePresent(repository: Repository): Promise<void> {
   const { id, createdMs, recipients, store } = repository
-  const document = await readDocument<RepositoryDocument>(store, ROOT_KEY)
+  const document = await readRoot(store)
   if (document?.id === id) return
   const recovered = document === undefined ? await recoverRootDocument(store) : undefined
   if (recovered !== undefined && (recovered.id ?? id) === id && !(await isStray(store))) {
     await store.putIfAbsent(ROOT_KEY, encodeDocument({ id, createdMs, recipients }))
-    return warn(`${repository.name(ROOT_KEY)} was missing, and has been rebuilt.`)
+    return warnOfLostRoot(repository.name(ROOT_KEY), true)
   }
   const why = document === undefined ? `its ${ROOT_KEY} has disappeared` : 'it now contains another repository'
   throw new ZkopsError('stopped.output', `cannot write to ${store.location}: ${why}`, {

@@ -1,4 +1,5 @@
 /* Determines the oldest snapshot that a timeline must keep for the retention period to stay restorable. */
+import { DAY_MS } from '../support/duration.ts'
 import { isCode } from '../support/errors.ts'
 import { checkObject } from './download.ts'
 import type { SnapshotEntry } from './format.ts'
@@ -7,7 +8,7 @@ import type { Repository } from './repository.ts'
 import { positionAt } from './time-position.ts'
 
 /** An object without a manifest may belong to a running backup. It is deleted only once it is this old. */
-export const ORPHAN_GRACE_MS = 24 * 3_600_000
+export const ORPHAN_GRACE_MS = DAY_MS
 
 export interface RetentionResult {
   /** The oldest snapshot that is needed; undefined if nothing can expire. */
@@ -33,7 +34,8 @@ export async function oldestNeededSnapshot(
     return positionAt(history, cutoffMs, undefined, signal, Date.now())
   })
   for (const { snapshot, fromZxid } of history.bases.toReversed()) {
-    if (snapshot === null || zxid === undefined || fromZxid > zxid || snapshot.zxid > limitZxid) continue
+    const isAfterCutoff = zxid === undefined || fromZxid > zxid
+    if (snapshot === null || isAfterCutoff || snapshot.zxid > limitZxid) continue
     try {
       await checkObject(repository, snapshot, signal)
       return { snapshot, damage }

@@ -36,28 +36,49 @@ export async function beforeDeletion(
   /** Returns the start index of the batch of logs that ends before `end`. */
   function partStart(end: number): number {
     let start = end
-    for (let bytes = 0; bytes < searchBytes && start > 0; ) bytes += pieces[--start]!.log.rawBytes
+    let bytes = 0
+    while (bytes < searchBytes && start > 0) {
+      start--
+      bytes += pieces[start]!.log.rawBytes
+    }
     return start
   }
 
-  for (const path of paths) {
-    for (let [start, end] = [partStart(pieces.length), pieces.length]; end > 0; ) {
+  /** Returns the end index of a batch that is extended to the logs up to `toMs`. */
+  function extendedEnd(end: number, toMs: number): number {
+    const after = pieces.findIndex(({ log }, index) => index > end && log.minMs > toMs)
+    return after === -1 ? pieces.length : after
+  }
+
+  async function findDeletion(path: string): Promise<Point | undefined> {
+    let end = pieces.length
+    let start = partStart(end)
+    while (end > 0) {
       const { deletion, findings } = await search(path, pieces.slice(start, end))
       if (deletion === undefined) {
-        ;[start, end] = [partStart(start), start]
+        end = start
+        start = partStart(end)
+        continue
       }
+
       // A recursive delete may continue in the neighbouring logs.
-      else if (start > 0 && pieces[start - 1]!.log.maxMs >= deletion.period.fromMs) {
+      const { fromMs, toMs } = deletion.period
+      if (start > 0 && pieces[start - 1]!.log.maxMs >= fromMs) {
         start = partStart(start)
-      } else if (end < pieces.length && pieces[end]!.log.minMs <= deletion.period.toMs) {
-        const after = pieces.findIndex(({ log }, index) => index > end && log.minMs > deletion.period.toMs)
-        end = after === -1 ? pieces.length : after
+      } else if (end < pieces.length && pieces[end]!.log.minMs <= toMs) {
+        end = extendedEnd(end, toMs)
       } else {
         // A partial search does not see the sessions that started earlier, so that finding would be misleading.
         const relevant = findings.filter(({ code }) => code !== 'story.unlisted-ephemerals')
         return { zxid: deletion.zxid - 1n, text: deletion.text, findings: relevant }
       }
     }
+    return undefined
+  }
+
+  for (const path of paths) {
+    const point = await findDeletion(path)
+    if (point !== undefined) return point
   }
   throw new ZkopsError('refused.not-deleted', `no transaction in the backups deletes ${paths[0]}`, {
     hint: 'Check the path. If the deletion is newer than the backups, omit --at. For a deletion before a restore, pass the earlier timeline with --timeline.',
@@ -85,7 +106,7 @@ export function interpretPointInTime(catalog: Catalog, pointInTime: PointInTime)
   })
   const reading = disambiguate(pointInTime, {
     spans,
-    exists: (zxid) => histories.some((one) => one.baseOf(zxid) !== undefined),
+    exists: (zxid) => histories.some((history) => history.baseOf(zxid) !== undefined),
   })
   // A Unix time is in whole seconds, so the second in which the logs begin can precede their first transaction.
   const isFirstSecond =
@@ -100,20 +121,22 @@ export function resolveRestoreTime(catalog: Catalog, requested: PointInTime): Po
   return pointInTime
 }
 
-/**
- * `history` covers all objects in the manifests, and `readable` excludes those known to be damaged. Throws
- * `refused.*`, and the errors of reading an object.
- */
+interface BranchHistory {
+  readonly content: TimelineContent
+  /** Covers all objects in the manifests. */
+  readonly history: History
+  /** Excludes the objects that are known to be damaged. */
+  readonly readable: History
+}
+
+/** Throws `refused.*`, and the errors of reading an object. */
 export async function selectPoint(
   repository: Repository,
-  {
-    history,
-    readable,
-    content,
-  }: { readonly history: History; readonly readable: History; readonly content: TimelineContent },
+  branch: BranchHistory,
   pointInTime: PointInTime,
   context: TaskContext,
 ): Promise<Point> {
+  const { history, readable } = branch
   const { zxid, timeMs, beforeZxid, beforeDelete } = pointInTime
   if (beforeDelete !== undefined) return beforeDeletion(repository, readable, deletionPaths(pointInTime), context)
   if (beforeZxid !== undefined) return { zxid: beforeZxid - 1n, text: `just before ${hex64(beforeZxid)}` }
@@ -121,6 +144,15 @@ export async function selectPoint(
   if (timeMs === undefined) {
     return { zxid: history.ranges.at(-1)?.toZxid ?? history.headZxid!, text: 'the latest backup' }
   }
+  return selectByTime(repository, branch, timeMs, context)
+}
+
+async function selectByTime(
+  repository: Repository,
+  { history, readable, content }: BranchHistory,
+  timeMs: number,
+  context: TaskContext,
+): Promise<Point> {
   const position = await positionAt(readable, timeMs, repository, context.signal)
   const text = isoTime(timeMs)
   const alternativePosition = await ambiguousPosition(readable, position, timeMs, repository, context.signal)
@@ -132,6 +164,7 @@ export async function selectPoint(
       hint: `Pass ${earlier}--at ${hex64(alternativePosition)}.`,
     })
   }
+
   const lost =
     position.zxid === undefined
       ? undefined
@@ -145,12 +178,14 @@ export async function selectPoint(
   if (position.zxid === undefined || (counterOf(position.zxid) === 0n && history.timeOf(position.zxid) === null)) {
     throw notRestorable(history, `${text} is before the first restorable point`)
   }
+
   // The next proposal shows that nothing is missing before it, even if its own outcome is unknown.
   const isFollowed = async (): Promise<boolean> =>
     (await positionAt(historyOf(content, { undecided: true }), timeMs, repository, context.signal)).next?.zxid ===
     position.zxid! + 1n
   const isCertain = position.certain || (history.undecided.length > 0 && (await isFollowed()))
-  if (!isCertain || (position.zxid === readable.headZxid && position.zxid !== history.headZxid)) {
+  const endsAtDamage = position.zxid === readable.headZxid && position.zxid !== history.headZxid
+  if (!isCertain || endsAtDamage) {
     throw notRestorable(history, `${text} may be in the gap after ${hex64(position.zxid)}`)
   }
   return { zxid: position.zxid, text: `at ${text}` }
@@ -174,23 +209,28 @@ export function requireRestorable(history: History, zxid: bigint): void {
     })
   }
   if (history.baseOf(zxid) !== undefined) return
-  const fuzzy = history.snapshots.some((one) => one.zxid <= zxid && zxid <= one.endZxid && one.zxid < one.endZxid)
-  const why = history.isDiscarded(zxid)
-    ? 'its epoch ended earlier'
-    : zxid > history.headZxid!
-      ? `the backups end at ${hex64(history.headZxid!)}`
-      : fuzzy
-        ? 'the snapshot at that point is fuzzy, and the logs or the older snapshot that it needs are missing'
-        : 'no snapshot and unbroken sequence of logs lead to it'
-  throw notRestorable(history, `cannot restore ${hex64(zxid)}: ${why}`)
+  throw notRestorable(history, `cannot restore ${hex64(zxid)}: ${whyNoBase(history, zxid)}`)
+}
+
+function whyNoBase(history: History, zxid: bigint): string {
+  if (history.isDiscarded(zxid)) return 'its epoch ended earlier'
+  if (zxid > history.headZxid!) return `the backups end at ${hex64(history.headZxid!)}`
+  const fuzzy = history.snapshots.some(
+    (snapshot) => snapshot.zxid <= zxid && zxid <= snapshot.endZxid && snapshot.zxid < snapshot.endZxid,
+  )
+  if (fuzzy) return 'the snapshot at that point is fuzzy, and the logs or the older snapshot that it needs are missing'
+  return 'no snapshot and unbroken sequence of logs lead to it'
 }
 
 function notRestorable(history: History, message: string): ZkopsError {
   return new ZkopsError('refused.not-restorable', message, { hint: rangesHint(history) })
 }
 
+const MAX_HINTED_RANGES = 3
+
 export function rangesHint({ ranges }: History): string {
   if (ranges.length === 0) return "No point is restorable. Back up a member's data directory."
-  const shown = ranges.slice(-3).map(spanText).join(', ')
-  return `Choose a restorable zxid, for example with "zkops backup restore --at": ${shown}${ranges.length > 3 ? ', or one that "zkops backup ls" lists' : ''}.`
+  const shown = ranges.slice(-MAX_HINTED_RANGES).map(spanText).join(', ')
+  const more = ranges.length > MAX_HINTED_RANGES ? ', or one that "zkops backup ls" lists' : ''
+  return `Choose a restorable zxid, for example with "zkops backup restore --at": ${shown}${more}.`
 }

@@ -26,17 +26,19 @@ export function selectTimeline(catalog: Catalog, pointInTime: PointInTime, reque
     })
   }
   if (requested !== undefined || all.length === 1) return requested ?? all[0]!
-  const { zxid = pointInTime.beforeZxid, timeMs } = pointInTime
-  const ids =
-    zxid !== undefined
-      ? byZxid(catalog, all, zxid)
-      : timeMs !== undefined
-        ? byTime(catalog, all, timeMs)
-        : liveTimelines(catalog)
+
+  const ids = candidatesFor(catalog, all, pointInTime)
   if (ids.length === 1) return ids[0]!
   throw new ZkopsError('refused.timeline', `the point in time exists on timelines ${timelinesText(catalog, ids)}`, {
     hint: `Compare them with "zkops backup ls", then pass --timeline ${ids.join(' or --timeline ')}.`,
   })
+}
+
+function candidatesFor(catalog: Catalog, all: readonly number[], pointInTime: PointInTime): number[] {
+  const { zxid = pointInTime.beforeZxid, timeMs } = pointInTime
+  if (zxid !== undefined) return byZxid(catalog, all, zxid)
+  if (timeMs !== undefined) return byTime(catalog, all, timeMs)
+  return liveTimelines(catalog)
 }
 
 /** The other timelines that had the same history at `timeMs`, because they forked later. */
@@ -44,7 +46,7 @@ export function timelinesSharingHistory(catalog: Catalog, timeline: number, time
   const timeOf = (id: number, zxid: bigint): number =>
     new StoredMarks(catalog.content(id)).at(zxid)?.timeMs ?? catalog.history(id).timeOf(zxid) ?? 0
   const shares = (id: number): boolean =>
-    [id, timeline].some((one) => timeMs <= timeOf(one, sharedUpTo(catalog, id, timeline)))
+    [id, timeline].some((side) => timeMs <= timeOf(side, sharedUpTo(catalog, id, timeline)))
   return catalog.timelines
     .map(({ id }) => id)
     .filter((id) => id !== timeline && catalog.history(id).headZxid !== undefined && shares(id))
@@ -56,7 +58,9 @@ export function selectBranch(catalog: Catalog, timeline: number, pointInTime: Po
   const zxid = pointInTime.zxid ?? pointInTime.beforeZxid
   if (zxid === undefined || !discarded) return branch
   const history = historyOf(branch.content)
-  const link = contains(history.discarded, zxid) ? history.links.find((one) => discardsZxid(one, zxid)) : undefined
+  const link = contains(history.discarded, zxid)
+    ? history.links.find((candidate) => discardsZxid(candidate, zxid))
+    : undefined
   return link === undefined ? branch : { ...branch, content: beforeLink(branch.content, link), forkZxid: link.after }
 }
 
@@ -82,15 +86,17 @@ function withoutCopies(catalog: Catalog, ids: readonly number[]): number[] {
 }
 
 /** The last zxid that two timelines are known to have in common. */
-function sharedUpTo({ timelines }: Catalog, one: number, other: number): bigint {
+function sharedUpTo({ timelines }: Catalog, first: number, second: number): bigint {
   let shared = 1n << 63n
-  for (let [low, high] = [one, other]; low !== high; ) {
-    if (low > high) [low, high] = [high, low]
-    const { parent, forkZxid } = timelines[high - 1]!
-    if (parent === null) {
-      return 0n
-    }
-    ;[shared, high] = [minOf(shared, forkZxid ?? 0n), parent]
+  let older = Math.min(first, second)
+  let newer = Math.max(first, second)
+  // Replaces the newer timeline by its parent, until both are the common ancestor.
+  while (older !== newer) {
+    const { parent, forkZxid } = timelines[newer - 1]!
+    if (parent === null) return 0n
+    shared = minOf(shared, forkZxid ?? 0n)
+    newer = Math.max(older, parent)
+    older = Math.min(older, parent)
   }
   return shared
 }
@@ -108,7 +114,8 @@ function byTime(catalog: Catalog, all: readonly number[], timeMs: number): numbe
     kept.every((other) => periods.get(other)!.endMs < periods.get(id)!.startMs)
   const started = all.filter((id) => hasStarted(id) && (kept.includes(id) || beganAfterOthers(id)))
   const current = started.filter((id) => !superseded.some(({ timeline }) => timeline === id))
-  return [current, started, all.slice(0, 1)].find(({ length }) => length > 0)!
+  if (current.length > 0) return current
+  return started.length > 0 ? started : all.slice(0, 1)
 }
 
 /** The earliest and the latest time of the transactions that a timeline does not share with its parent. */
@@ -122,11 +129,13 @@ export function periodOf(catalog: Catalog, timeline: TimelineDocument): { startM
   let endMs = 0
   for (const entry of [...snapshots, ...logs]) {
     endMs = Math.max(endMs, 'last' in entry ? entry.maxMs : entry.timeMs)
-    const own = marksOf(entry).filter((mark) => parent !== null && mark.zxid > (forkZxid ?? 0n) && !isInherited(mark))
+    const ownMarks = marksOf(entry).filter(
+      (mark) => parent !== null && mark.zxid > (forkZxid ?? 0n) && !isInherited(mark),
+    )
     // If the fork is inside a log, the next transaction may follow it immediately.
-    const isForked = 'last' in entry && own.length === 1
+    const isForked = 'last' in entry && ownMarks.length === 1
     const forkMs = isForked ? Math.max(entry.minMs, inherited!.at(forkZxid ?? 0n)?.timeMs ?? 0) + 1 : Infinity
-    startMs = Math.min(startMs, forkMs, ...own.map(({ timeMs }) => timeMs))
+    startMs = Math.min(startMs, forkMs, ...ownMarks.map(({ timeMs }) => timeMs))
   }
   const isDated = startMs < Infinity && isRollback(timeline, catalog.timelines)
   return { startMs: isDated ? startMs : Math.min(startMs, createdMs), endMs }

@@ -119,8 +119,10 @@ function unreadTimelines(catalog: Catalog, timeline: number): Finding[] {
     .map(({ id }) => id)
     .filter((id) => id !== timeline && catalog.history(id).headZxid !== undefined)
   if (others.length === 0) return []
-  const message = `only timeline ${timeline} was read, and not ${others.length === 1 ? 'timeline' : 'timelines'} ${others.join(', ')}`
-  const remedy = `For changes on the other side of a restore or rollback, pass ${others.map((id) => `--timeline ${id}`).join(' or ')}.`
+  const noun = others.length === 1 ? 'timeline' : 'timelines'
+  const flags = others.map((id) => `--timeline ${id}`).join(' or ')
+  const message = `only timeline ${timeline} was read, and not ${noun} ${others.join(', ')}`
+  const remedy = `For changes on the other side of a restore or rollback, pass ${flags}.`
   return [backupFinding('backup.other-timelines', 'info', message, { evidence: { timeline, others }, remedy })]
 }
 

@@ -57,15 +57,16 @@ export async function backupStatus(settings: InventoryBackup, signal?: AbortSign
     createdMs: repository.createdMs,
   }))
   if (statuses.length === 0) return undefined
+
   // A member that missed a rollback keeps writing statuses for the abandoned timeline.
   const { live, timeline: newest } = statuses[0]!
   const current = statuses.find(({ timeline }) => live?.includes(timeline))?.timeline ?? newest
   // The status of a lagging member does not show that the repository is current.
-  const own = statuses.filter((status) => status.timeline === current)
-  const { timeline, zxid, timeMs, confirmedMs, source, serverSeen, servedMs } = own.reduce((a, b) =>
+  const currentStatuses = statuses.filter((status) => status.timeline === current)
+  const { timeline, zxid, timeMs, confirmedMs, source, serverSeen, servedMs } = currentStatuses.reduce((a, b) =>
     b.zxid > a.zxid ? b : a,
   )
-  const { failedZxid } = own[0]!
+  const { failedZxid } = currentStatuses[0]!
   // The empty tree has no timestamp, and counts as backed up since the repository was created.
   const since = servedMs ?? (timeMs === null ? createdMs : undefined)
   return {

@@ -1,9 +1,10 @@
 /* Finds the last transaction at or before a time. */
-import { FIELD, RECORD_OVERHEAD } from '../formats/txnlog/ops.ts'
+
+import { FIELD } from '../formats/txnlog/ops.ts'
 import { counterOf, epochOf } from '../formats/zxid.ts'
 import { ascending, maxOf } from '../support/bigint.ts'
 import { isKind } from '../support/errors.ts'
-import { pieceBytes } from './download.ts'
+import { pieceBytes, recordBytesAt } from './download.ts'
 import type { Mark, SnapshotEntry } from './format.ts'
 import { contains, type History, historyOf, type Piece } from './history.ts'
 import { beforeLink, type TimelineContent } from './links.ts'
@@ -32,6 +33,27 @@ export async function positionAt(
   signal: AbortSignal,
   nowMs = Infinity,
 ): Promise<TimePosition> {
+  const { logged, later } = await stampsAround(history, timeMs, repository, signal, nowMs)
+  const next = later?.zxid
+  const earlier = history.snapshots.filter(
+    (snapshot) => latestTimeOf(snapshot) <= timeMs && (next === undefined || snapshot.endZxid < next),
+  )
+  const points = [...(logged === undefined ? [] : [logged.zxid]), ...earlier.map(({ endZxid }) => endZxid)]
+  if (points.length === 0) return { zxid: undefined, certain: false, next: later }
+  const zxid = points.reduce(maxOf)
+  const head = history.headZxid!
+  const isLast = zxid === head || (counterOf(head) === 0n && history.follows(zxid, head))
+  return { zxid, certain: next === undefined ? isLast : history.follows(zxid, next), logged, next: later }
+}
+
+/** The last logged transaction at or before `timeMs`, and the first one after it. */
+async function stampsAround(
+  history: History,
+  timeMs: number,
+  repository: Repository | undefined,
+  signal: AbortSignal,
+  nowMs: number,
+): Promise<{ logged: Stamp | undefined; later: Stamp | undefined }> {
   let logged: Stamp | undefined
   let later: Stamp | undefined
   for (const piece of history.pieces) {
@@ -50,16 +72,7 @@ export async function positionAt(
     }
     if (later !== undefined) break
   }
-  const next = later?.zxid
-  const earlier = history.snapshots.filter(
-    (one) => latestTimeOf(one) <= timeMs && (next === undefined || one.endZxid < next),
-  )
-  const points = [...(logged === undefined ? [] : [logged.zxid]), ...earlier.map(({ endZxid }) => endZxid)]
-  if (points.length === 0) return { zxid: undefined, certain: false, next: later }
-  const zxid = points.reduce(maxOf)
-  const head = history.headZxid!
-  const isLast = zxid === head || (counterOf(head) === 0n && history.follows(zxid, head))
-  return { zxid, certain: next === undefined ? isLast : history.follows(zxid, next), logged, next: later }
+  return { logged, later }
 }
 
 /** If timestamps are out of order around the position, returns another candidate for the last point before `timeMs`. */
@@ -71,24 +84,29 @@ export async function ambiguousPosition(
   signal: AbortSignal,
 ): Promise<bigint | undefined> {
   // A snapshot beyond the logs that is older than their end may be from another branch.
-  const isOlder = (one: SnapshotEntry): boolean => one.endZxid === zxid && latestTimeOf(one) < logged!.timeMs
+  const isOlder = (snapshot: SnapshotEntry): boolean =>
+    snapshot.endZxid === zxid && latestTimeOf(snapshot) < logged!.timeMs
   if (logged !== undefined && logged.zxid < zxid! && history.snapshots.some(isOlder)) return logged.zxid
   if (next === undefined) return undefined
+
   const rest = history.between(next.zxid - 1n, history.headZxid!)
-  let [atOrBefore, beforeStep, previous]: (bigint | undefined)[] = []
+  let atOrBefore: bigint | undefined
+  // The last transaction before the clock stepped back.
+  let beforeStep: bigint | undefined
   for (const [i, piece] of rest.entries()) {
-    if (piece.log.minMs < next.timeMs && (beforeStep === undefined || piece.log.minMs <= timeMs)) {
-      if (piece.log.maxMs <= timeMs) {
-        atOrBefore = piece.toZxid
-      } else {
-        previous = rest[i - 1]?.toZxid
-        await forEachStamp(repository, piece, signal, (stamp) => {
-          if (stamp.timeMs <= timeMs) atOrBefore = stamp.zxid
-          else if (stamp.timeMs < next.timeMs) beforeStep ??= previous
-          previous = stamp.zxid
-        })
-      }
+    const { minMs, maxMs } = piece.log
+    const mayChangeResult = minMs < next.timeMs && (beforeStep === undefined || minMs <= timeMs)
+    if (!mayChangeResult) continue
+    if (maxMs <= timeMs) {
+      atOrBefore = piece.toZxid
+      continue
     }
+    let previous = rest[i - 1]?.toZxid
+    await forEachStamp(repository, piece, signal, (stamp) => {
+      if (stamp.timeMs <= timeMs) atOrBefore = stamp.zxid
+      else if (stamp.timeMs < next.timeMs) beforeStep ??= previous
+      previous = stamp.zxid
+    })
   }
   return atOrBefore ?? beforeStep
 }
@@ -138,12 +156,13 @@ export async function earliestTimeOf(
 ): Promise<number | null> {
   const [piece] = history.between(zxid - 1n, zxid)
   if (piece === undefined) {
-    const own = history.snapshots.filter(({ endZxid }) => endZxid === zxid).map(latestTimeOf)
+    const snapshotTimes = history.snapshots.filter(({ endZxid }) => endZxid === zxid).map(latestTimeOf)
     const next = history.between(zxid, history.reachFrom(zxid))[0]?.log.first.timeMs
     // The empty tree has no timestamp.
-    const bounds = [...own, next ?? 0].filter((bound) => bound > 0)
+    const bounds = [...snapshotTimes, next ?? 0].filter((bound) => bound > 0)
     return bounds.length === 0 ? null : Math.min(...bounds)
   }
+
   const marks = [piece.log.first, piece.log.last, ...history.snapshots.flatMap((snapshot) => snapshot.marks)]
   let timeMs = marks.find((mark) => mark.zxid === zxid)?.timeMs
   if (timeMs !== undefined || !repository.readable) return timeMs ?? piece.log.maxMs
@@ -166,7 +185,7 @@ async function forEachStamp(
   visit: (stamp: Stamp) => void,
 ): Promise<void> {
   for await (const bytes of pieceBytes(repository, piece, signal, true)) {
-    for (let at = 0; at < bytes.length; at += bytes.readUInt32BE(at + 8) + RECORD_OVERHEAD) {
+    for (let at = 0; at < bytes.length; at += recordBytesAt(bytes, at)) {
       visit({ zxid: bytes.readBigInt64BE(at + FIELD.zxid), timeMs: Number(bytes.readBigInt64BE(at + FIELD.timeMs)) })
     }
   }

@@ -29,9 +29,8 @@ export function abandonedBranches(catalog: Catalog, timeline: number): Abandoned
         .filter(({ toZxid }) => toZxid > forkZxid)
         .map((range) => {
           const isShared = forkZxid > 0n && range.fromZxid <= forkZxid
-          return isShared
-            ? { ...range, fromZxid: history.between(forkZxid, range.toZxid)[0]?.fromZxid ?? range.toZxid }
-            : range
+          if (!isShared) return range
+          return { ...range, fromZxid: history.between(forkZxid, range.toZxid)[0]?.fromZxid ?? range.toZxid }
         })
       return { history, untilMs, ranges }
     })
@@ -55,9 +54,8 @@ export function rollbackFindings(catalog: Catalog, timeline: number): Finding[] 
 /** Reports a restore point that is on an abandoned branch. */
 export function abandonedFindings({ untilMs, forkZxid }: Branch, zxid: bigint): Finding[] {
   const message = `${hex64(zxid)} is on a branch that the ensemble abandoned when it went back to older data`
-  return untilMs < Infinity && zxid > forkZxid
-    ? [backupFinding('backup.rolled-back', 'warning', message, { zxid })]
-    : []
+  const isAbandoned = untilMs < Infinity && zxid > forkZxid
+  return isAbandoned ? [backupFinding('backup.rolled-back', 'warning', message, { zxid })] : []
 }
 
 /** The ends of the branches that were abandoned before `branch`, and were still written to at `sinceMs`. */

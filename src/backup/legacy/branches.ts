@@ -102,7 +102,7 @@ export function branchAt(branches: readonly Branch[], pointInTime: PointInTime, 
 /** Uses a member's records to find where an earlier release mixed two branches. Readers cannot always detect that. */
 export function findMixedBranches(catalog: Catalog, timeline: number, marks: readonly Mark[]): Rollback | undefined {
   const logs = catalog.content(timeline).logs.filter(({ compared }) => !compared)
-  if (logs.length === 0 || catalog.rollbacks().some((one) => one.timeline === timeline)) return undefined
+  if (logs.length === 0 || catalog.rollbacks().some((rollback) => rollback.timeline === timeline)) return undefined
   const stored = new StoredMarks({ logs, snapshots: [] })
   const entireTimeline = new StoredMarks(catalog.content(timeline))
   const first = marks.find((mark) => entireTimeline.compare(mark) === 'different')

@@ -54,7 +54,8 @@ export async function getBytes(store: ObjectStore, key: string, limit: number): 
   let size = 0
   for await (const chunk of stream) {
     chunks.push(chunk)
-    if ((size += chunk.length) > limit) break
+    size += chunk.length
+    if (size > limit) break
   }
   return chunks.length === 1 && Buffer.isBuffer(chunks[0]) ? chunks[0] : Buffer.concat(chunks)
 }

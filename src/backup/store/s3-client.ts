@@ -23,10 +23,12 @@ export async function createS3Client(settings: S3Settings): Promise<S3Client> {
   env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true'
   const endpoint = settings.endpoint ?? (env.AWS_ENDPOINT_URL_S3 || env.AWS_ENDPOINT_URL || undefined)
   if (endpoint !== undefined) checkEndpoint(endpoint)
+
   const style = env.ZKOPS_S3_ADDRESSING_STYLE || 'path'
   if (style !== 'path' && style !== 'virtual') {
     throw new ZkopsError('usage', `invalid ZKOPS_S3_ADDRESSING_STYLE "${style}": expected path or virtual`)
   }
+
   const httpsAgent = endpoint?.startsWith('http:') ? {} : { httpsAgent: { secureContext: systemContext() } }
   const client = new S3Client({
     // Custom services rarely have a DNS name for each bucket, but some support only virtual-hosted addressing.

@@ -38,6 +38,7 @@ export function parseS3Url(repo: string): S3Location {
 /** Throws `usage` unless `endpoint` is an HTTP or HTTPS URL without credentials. */
 export function checkEndpoint(endpoint: string): void {
   const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined
-  if (url !== undefined && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '') return
+  const isHttp = url !== undefined && /^https?:$/.test(url.protocol)
+  if (isHttp && url.username === '' && url.password === '') return
   throw new ZkopsError('usage', 'invalid S3 endpoint: expected a URL without credentials, such as https://minio:9000')
 }

@@ -1,4 +1,5 @@
 /* An object store in an S3 bucket. */
+
 import { setMaxListeners } from 'node:events'
 import { Readable } from 'node:stream'
 import { ZkopsError } from '../../support/errors.ts'
@@ -16,12 +17,13 @@ import {
 } from './aws-sdk.ts'
 import { getBytes, type ObjectBody, type ObjectEntry, type ObjectStore } from './object-store.ts'
 import { createS3Client, type S3Settings } from './s3-client.ts'
-import { httpStatus, type S3Verb, s3Error } from './s3-errors.ts'
+import { HTTP_STATUS, httpStatus, type S3Verb, s3Error } from './s3-errors.ts'
 import type { S3Location } from './s3-location.ts'
 
 /** With S3's limit of 10,000 parts, the maximum object size is 78 GiB. */
 const PART_BYTES = 8 << 20
 const CONCURRENT_PARTS = 2
+const CLEANUP_UNAVAILABLE: readonly number[] = [HTTP_STATUS.forbidden, HTTP_STATUS.notFound, HTTP_STATUS.notImplemented]
 
 export async function openS3Store(
   s3Location: S3Location,
@@ -53,6 +55,7 @@ class S3Store implements ObjectStore {
       await this.#request('write', key, this.#client.send(command, this.#options))
       return
     }
+
     let sourceFailure: { readonly error: unknown } | undefined
     const { abortSignal } = this.#options
     // The upload keeps chunks until a part is full, and the source may reuse its buffers.
@@ -88,12 +91,13 @@ class S3Store implements ObjectStore {
       return true
     } catch (error) {
       const status = httpStatus(error)
-      if (status !== 409 && status !== 412 && status !== 501) throw this.#error(error, 'write', key)
+      const isConflict = status === HTTP_STATUS.conflict || status === HTTP_STATUS.preconditionFailed
+      if (!isConflict && status !== HTTP_STATUS.notImplemented) throw this.#error(error, 'write', key)
       const stored = await getBytes(this, key, body.length)
       // The SDK repeats a request whose reply was lost, and then finds the object that it wrote itself.
       const { attempts = 1 } = (error as { $metadata: { attempts?: number } }).$metadata
       if (stored !== undefined) return attempts > 1 && stored.equals(body)
-      if (status !== 501) return false
+      if (isConflict) return false
     }
     // The service has no conditional writes, so the check and the write are two steps.
     await this.put(key, body)
@@ -147,7 +151,7 @@ class S3Store implements ObjectStore {
       )
       for (const upload of Uploads) await this.#discard(upload, beforeMs)
     } catch (error) {
-      if (![403, 404, 501].includes(httpStatus(error) ?? 0)) throw this.#error(error, 'list', '')
+      if (!CLEANUP_UNAVAILABLE.includes(httpStatus(error) ?? 0)) throw this.#error(error, 'list', '')
     }
   }
 
