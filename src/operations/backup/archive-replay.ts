@@ -34,7 +34,8 @@ export class ArchiveReplay {
     isUrgent: boolean,
   ): Promise<VerificationResult | undefined> {
     const state = `${timeline} ${history.headZxid} ${history.snapshots.length} ${listing.snapshots.at(-1)?.name}`
-    if (this.#running === undefined && state !== this.#covered && (isUrgent || Date.now() >= this.#dueMs)) {
+    const isDue = isUrgent || Date.now() >= this.#dueMs
+    if (this.#running === undefined && state !== this.#covered && isDue) {
       const startedMs = Date.now()
       this.#running = new SourceReplay(this.#source, { signal: this.#stop.signal, progress: noProgress })
         .verify(listing, history, true)
@@ -42,16 +43,20 @@ export class ArchiveReplay {
           this.#finished = { ...verified, timeline }
           if (verified.mark !== undefined) this.#covered = state
         })
-        .catch((error) => void (this.#failure = { error }))
+        .catch((error) => {
+          this.#failure = { error }
+        })
         .finally(() => {
           this.#dueMs = Date.now() + Math.min(MAX_PAUSE_MS, PAUSE_FACTOR * (Date.now() - startedMs))
           this.#running = undefined
         })
     }
     if (this.#running !== undefined) await Promise.race([this.#running, sleep(waitMs, undefined, { ref: false })])
+
     const finished = this.#finished
     const failure = this.#failure
-    this.#finished = this.#failure = undefined
+    this.#finished = undefined
+    this.#failure = undefined
     if (failure !== undefined) throw failure.error
     if (finished?.mark !== undefined) this.mark = { timeline: finished.timeline, ...finished.mark }
     return finished

@@ -39,6 +39,7 @@ export async function archive(options: ArchiveOptions): Promise<boolean> {
     await opened.list()
     return opened
   }
+
   // An unattended archiver may start before the server creates its directories. In other cases, fail at once.
   const source = await (options.noCreate ? retryUntilAvailable(openSource, options) : openSource())
   let archiver: Archiver | undefined
@@ -62,6 +63,7 @@ export async function archive(options: ArchiveOptions): Promise<boolean> {
       await sleep(Math.max(0, rest), undefined, { signal: options.signal }).catch(() => {})
     }
   }
+
   const open = (): Promise<void> =>
     withRepository(settings, { signal: work.signal, write: true, create: !options.noCreate }, run)
   try {
@@ -80,16 +82,18 @@ export async function archive(options: ArchiveOptions): Promise<boolean> {
 
 async function unsavedFinding(source: Source, storedZxid: bigint | undefined, why: string): Promise<Finding> {
   const lastZxid = await lastLoggedZxid(source).catch(() => undefined)
-  const after = storedZxid === undefined ? '' : ` after ${hex64(storedZxid)}`
-  const unsaved =
-    lastZxid === undefined
-      ? `any transactions${after} are not backed up`
-      : lastZxid === storedZxid
-        ? `the transactions up to ${hex64(lastZxid)} were stored before`
-        : `the transactions${after} up to ${hex64(lastZxid)} ${storedZxid === undefined ? 'may not be' : 'are not'} backed up`
+  const unsaved = unsavedText(storedZxid, lastZxid)
   return backupFinding('backup.unsaved', 'error', `the last pass failed: ${why}; ${unsaved}`, {
     evidence: { storedZxid, lastZxid },
   })
+}
+
+function unsavedText(storedZxid: bigint | undefined, lastZxid: bigint | undefined): string {
+  const after = storedZxid === undefined ? '' : ` after ${hex64(storedZxid)}`
+  if (lastZxid === undefined) return `any transactions${after} are not backed up`
+  if (lastZxid === storedZxid) return `the transactions up to ${hex64(lastZxid)} were stored before`
+  const verb = storedZxid === undefined ? 'may not be' : 'are not'
+  return `the transactions${after} up to ${hex64(lastZxid)} ${verb} backed up`
 }
 
 /** Retries startup on the errors that a running archiver retries, because an exiting sidecar makes its pod unready. */

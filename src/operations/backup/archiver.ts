@@ -36,6 +36,9 @@ export interface ArchiveEvent {
 }
 
 export const LAST_PASS_MS = 20_000
+/** The last pass waits this long for background work, which leaves time to store the logs. */
+const LAST_SNAPSHOT_WAIT_MS = LAST_PASS_MS / 2
+const LAST_REPLAY_WAIT_MS = LAST_PASS_MS / 4
 const REFRESH_MS = 600_000
 /** An idle archiver writes a new status after this many intervals. */
 const IDLE_INTERVALS = 3
@@ -99,20 +102,23 @@ export class Archiver {
   async #store(attachment: Attachment, isLast: boolean): Promise<boolean | undefined> {
     const { shipper, snapshots } = attachment
     const startedMs = Date.now()
+    const usualWaitMs = this.#options.intervalMs / 5
     snapshots.start(await this.#source.list())
     // A small snapshot is published in the same pass. A large one continues in the background.
-    const stored = await snapshots.collect(isLast ? LAST_PASS_MS / 2 : this.#options.intervalMs / 5)
+    const stored = await snapshots.collect(isLast ? LAST_SNAPSHOT_WAIT_MS : usualWaitMs)
     const listing = await this.#source.list()
     const isSame = identityOf(listing) === attachment.identity && shipper.logs.isValid()
     const deadline = isLast ? Number.POSITIVE_INFINITY : performance.now() + this.#options.intervalMs
     if (!isSame) return undefined
+
     const logs = await shipper.logs.ship(listing, deadline)
     for (const entry of stored.entries) shipper.addSnapshot(entry)
     await shipper.commit(listing, logs.isAtEnd)
     const findings = [...listing.findings, ...stored.findings, ...logs.findings]
     const { id } = shipper.timeline
-    const waitMs = isLast ? LAST_PASS_MS / 4 : this.#options.intervalMs / 5
-    if ((await this.#replay.advance(id, this.#catalog.history(id), listing, waitMs, isLast))?.mark !== undefined) {
+    const waitMs = isLast ? LAST_REPLAY_WAIT_MS : usualWaitMs
+    const replayed = await this.#replay.advance(id, this.#catalog.history(id), listing, waitMs, isLast)
+    if (replayed?.mark !== undefined) {
       await recordReplay(this.#catalog, 'archive', this.#replay.mark!, true)
       this.#hasNewData = true
     }
@@ -121,6 +127,7 @@ export class Archiver {
     }
     findings.push(...multipleTimelineFindings(this.#catalog))
     for (const finding of findings) this.report(finding)
+
     const isComplete = logs.complete && !hasError(listing.findings)
     if (isComplete) await this.#confirm(shipper.timeline.id, startedMs)
     await writeIndex(this.#catalog, 'archive')
@@ -174,13 +181,8 @@ export class Archiver {
     this.#timeline = shipper.timeline.id
     for (const finding of shipper.findings) this.report(finding)
     const snapshots = new SnapshotQueue(shipper, stop.signal)
-    return (this.#attached = {
-      shipper,
-      snapshots,
-      identity,
-      sinceMs: Date.now(),
-      stop,
-    })
+    this.#attached = { shipper, snapshots, identity, sinceMs: Date.now(), stop }
+    return this.#attached
   }
 
   async #confirm(timeline: number, confirmedMs: number): Promise<void> {

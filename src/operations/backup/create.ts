@@ -64,6 +64,7 @@ export interface CreateResult extends Pick<TimelineSummary, 'timeline' | 'ranges
 
 /** A concurrent backup may still withdraw one of the newest manifests, so they are not indexed. */
 const UNSETTLED_MANIFESTS = 16
+const PARALLEL_CHECKS = 2
 
 /** Throws `usage`, `input.*`, `refused.*`, `server.*` and `stopped.*`. Earlier backups are never changed. */
 export async function createBackup(options: CreateOptions): Promise<CreateResult> {
@@ -118,27 +119,11 @@ async function backUp(
     onCommit: (objects) => added.push(...objects),
   })
   const timeline = shipper.timeline.id
-  const findings = [...shipper.findings]
   const oldGaps = gapsOf(catalog.history(timeline))
-  let listing = first
-  try {
-    // The logs are listed and read last, so that they reach the end of every fuzzy snapshot.
-    for (const file of shipper.newSnapshots(first)) {
-      const stored = await shipper.storeSnapshot(file)
-      if (stored !== undefined && 'code' in stored) findings.push(stored)
-      else if (stored !== undefined) shipper.addSnapshot(stored)
-    }
-    listing = await source.list()
-    findings.push(...listing.findings, ...(await shipper.logs.ship(listing)).findings)
-    if (!(await shipper.permit.holds())) return undefined
-    await shipper.commit(listing)
-  } catch (error) {
-    if (!(error instanceof SourceChanged)) throw error
-    return undefined
-  } finally {
-    await shipper.logs.close()
-    options.progress.finish()
-  }
+  const shipped = await shipFiles(shipper, source, first, options)
+  if (shipped === undefined) return undefined
+  const { listing, findings } = shipped
+
   await replaceTimelineDocument(catalog, shipper.timeline)
   findings.push(...(await retire(catalog, timeline, lost)), ...damagedFindings(catalog, 'warning'))
   const history = catalog.history(timeline)
@@ -147,10 +132,11 @@ async function backUp(
       hint: 'To find the cause, run "zkops data doctor" on the data directory.',
     })
   }
+
   const isReplayed =
     added.length === 0 && replayState(history, replaysOf(catalog, timeline)).replayedZxid === history.headZxid
   const [, replay] = await Promise.all([
-    mapConcurrent(added, 2, (object) => checkObject(repository, object, options.signal)),
+    mapConcurrent(added, PARALLEL_CHECKS, (object) => checkObject(repository, object, options.signal)),
     isReplayed ? undefined : options.replay.verify(listing, history),
   ])
   if (replay?.mark !== undefined) await recordReplay(catalog, 'create', { timeline, ...replay.mark })
@@ -165,6 +151,7 @@ async function backUp(
     await confirmCurrent(catalog, timeline, { name: timestampedName(), ...status, servedMs })
   }
   await writeIndex(catalog, 'create', UNSETTLED_MANIFESTS)
+
   const { ranges, gaps } = await summaryOf(catalog, timeline, history, options.signal)
   const readBack = {
     check: 'objects',
@@ -182,6 +169,36 @@ async function backUp(
     gaps,
     verified,
     findings,
+  }
+}
+
+/** Stores and publishes the new files. Returns undefined if the source has to be identified again. */
+async function shipFiles(
+  shipper: Shipper,
+  source: Source,
+  first: Listing,
+  options: TaskContext,
+): Promise<{ listing: Listing; findings: Finding[] } | undefined> {
+  const findings = [...shipper.findings]
+  try {
+    // The logs are listed and read last, so that they reach the end of every fuzzy snapshot.
+    for (const file of shipper.newSnapshots(first)) {
+      const stored = await shipper.storeSnapshot(file)
+      if (stored !== undefined && 'code' in stored) findings.push(stored)
+      else if (stored !== undefined) shipper.addSnapshot(stored)
+    }
+
+    const listing = await source.list()
+    findings.push(...listing.findings, ...(await shipper.logs.ship(listing)).findings)
+    if (!(await shipper.permit.holds())) return undefined
+    await shipper.commit(listing)
+    return { listing, findings }
+  } catch (error) {
+    if (!(error instanceof SourceChanged)) throw error
+    return undefined
+  } finally {
+    await shipper.logs.close()
+    options.progress.finish()
   }
 }
 
@@ -222,11 +239,12 @@ async function retire(
 ): Promise<Finding[]> {
   if (lost.length === 0) return []
   const rest = catalog.history(timeline, { undecided: true, without: new Set(lost.map(({ key }) => key)) })
-  const isReplaced = (object: LogEntry | SnapshotEntry): boolean =>
-    object.timeline === timeline &&
-    ('last' in object
-      ? rest.reachFrom(object.first.zxid - 1n) >= object.last.zxid
-      : rest.snapshots.some(({ zxid }) => zxid === object.zxid))
+  const isReplaced = (object: LogEntry | SnapshotEntry): boolean => {
+    if (object.timeline !== timeline) return false
+    if ('last' in object) return rest.reachFrom(object.first.zxid - 1n) >= object.last.zxid
+    return rest.snapshots.some(({ zxid }) => zxid === object.zxid)
+  }
+
   const retired = lost.filter(isReplaced).map(({ key }) => key)
   if (retired.length > 0) await catalog.commit('create', { retired })
   const remedy = 'Back up another member, and run "zkops backup verify" to see which points are restorable.'

@@ -3,6 +3,7 @@
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Catalog } from '../../backup/catalog.ts'
+import type { FetchedPointInTime } from '../../backup/fetch.ts'
 import { randomId } from '../../backup/repository.ts'
 import { heapFlag, treeSizeOf } from '../../datadir/startup/heap.ts'
 import { writeRestored } from '../../datadir/write/restored.ts'
@@ -12,9 +13,10 @@ import { temporaryDirectory } from '../../io/temporary-directory.ts'
 import { down, up } from '../../sandbox/ensemble.ts'
 import { passwordFile } from '../../sandbox/files.ts'
 import { locate } from '../../sandbox/locate.ts'
-import { findSandbox } from '../../sandbox/state.ts'
+import { findSandbox, type SandboxSpec } from '../../sandbox/state.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
+import { DAY_MS } from '../../support/duration.ts'
 import { pipelined } from '../../support/pipelined.ts'
 import { plural } from '../../support/plural.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
@@ -35,7 +37,8 @@ export interface DrillOptions extends TaskContext {
 }
 
 /** Sessions, containers and TTL znodes must not expire while the trees are compared. */
-const FROZEN_MS = 24 * 3_600_000
+const FROZEN_MS = DAY_MS
+const CLIENT_TIMEOUT_MS = 40_000
 const START_TIMEOUT_MS = 600_000
 
 /** The sandbox is removed afterwards. Throws `environment.*`, `server.*`, and as `restoredTree` does. */
@@ -76,19 +79,7 @@ export async function drill(catalog: Catalog, options: DrillOptions): Promise<Ch
     })
     const sandbox = await findSandbox(name)
     try {
-      // The expected tree comes from the stored objects, and not from the snapshot that the server has loaded.
-      const input = await openInput({ location: fetched.directory, juteMaxbuffer, signal, progress }, 'tree')
-      const expected = await openOfflineTree(input)
-      const live = {
-        connect: `127.0.0.1:${sandbox.servers[0]!.clientPort}`,
-        authUser: 'super',
-        passwordFile: passwordFile(sandbox),
-        timeoutMs: 40_000,
-      }
-      const context = { signal, prompt: async () => '' }
-      const { count, difference } = await withLiveTree(live, context, { path: '/', sync: false, progress }, (served) =>
-        compareServed(expected, served),
-      )
+      const { count, difference } = await compareWithBackup(sandbox, fetched, options)
       const settings = flags.length === 0 ? '' : ` with ${flags.join(' ')}`
       const server = `ZooKeeper ${installation.version} started from ${hex64(draft.content.zxid)}${settings}`
       const outcome =
@@ -102,6 +93,25 @@ export async function drill(catalog: Catalog, options: DrillOptions): Promise<Ch
   } finally {
     await Promise.all([fetched.remove(), scratch.remove()])
   }
+}
+
+async function compareWithBackup(
+  sandbox: SandboxSpec,
+  fetched: FetchedPointInTime,
+  { signal, progress }: TaskContext,
+): Promise<TreeComparison> {
+  const { juteMaxbuffer } = fetched
+  // The expected tree comes from the stored objects, and not from the snapshot that the server has loaded.
+  const input = await openInput({ location: fetched.directory, juteMaxbuffer, signal, progress }, 'tree')
+  const expected = await openOfflineTree(input)
+  const live = {
+    connect: `127.0.0.1:${sandbox.servers[0]!.clientPort}`,
+    authUser: 'super',
+    passwordFile: passwordFile(sandbox),
+    timeoutMs: CLIENT_TIMEOUT_MS,
+  }
+  const context = { signal, prompt: async () => '' }
+  return withLiveTree(live, context, { path: '/', sync: false, progress }, (served) => compareServed(expected, served))
 }
 
 interface TreeComparison {
@@ -120,6 +130,7 @@ async function compareServed(expected: TreeSource, served: TreeSource): Promise<
   const nodes = selected === 'missing' ? [] : selected
   const hashes: string[] = new Array(nodes.length)
   for await (const { index, bytes } of scan.values(nodes)) hashes[index] = hashOf(bytes)
+
   const compare = async (index: number): Promise<string | undefined> => {
     const znode = scan.znode(nodes[index])
     const { path } = znode
@@ -131,6 +142,7 @@ async function compareServed(expected: TreeSource, served: TreeSource): Promise<
     const field = Object.keys(expectedFields).find((name) => expectedFields[name] !== servedFields[name])
     return field === undefined ? undefined : `the ${field} of ${path} differs`
   }
+
   // Equal child counts mean that the server has no additional znode.
   for await (const [, difference] of pipelined([...nodes.keys()], compare)) {
     if (difference !== undefined) return { count: nodes.length, difference }

@@ -86,6 +86,10 @@ class LimitedReader {
 
   /** Also resolves when the limit is final. */
   async #until(condition: () => boolean): Promise<void> {
-    while (!this.#limit.isFinal && !condition()) await new Promise<void>((resolve) => (this.#wake = resolve))
+    while (!this.#limit.isFinal && !condition()) {
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve
+      })
+    }
   }
 }

@@ -42,20 +42,15 @@ export async function newStates(
   const live = liveTimelines(catalog).filter((id) => !retiring.some(({ timeline }) => timeline === id))
   const findings = live.length > 1 ? multipleTimelineFindings(catalog) : []
   // An old timeline is needed to restore any point in time before its successor began.
-  const hasSuccessor =
-    live.length === 1 &&
-    live.every(
-      (id) =>
-        catalog.timelines[id - 1]!.createdMs < cutoffMs &&
-        replayedUpTo(catalog, id) >= 0n &&
-        catalog.history(id).ranges.length > 0,
-    )
+  const hasSuccessor = live.length === 1 && coversWindow(catalog, live[0]!, cutoffMs)
+
   for (const { id, createdMs } of catalog.timelines) {
     const history = catalog.history(id)
     const state = { ...catalog.state(id), acceptedEpoch: catalog.highestEpoch(id) }
     const confirmedMs = statuses.find(({ timeline }) => timeline === id)?.confirmedMs ?? 0
     const activeMs = Math.max(createdMs, history.timeOf(history.headZxid ?? 0n) ?? 0, confirmedMs)
-    if (cutoffMs === Number.NEGATIVE_INFINITY || (live.length > 1 && live.includes(id))) {
+    const hasRival = live.length > 1 && live.includes(id)
+    if (cutoffMs === Number.NEGATIVE_INFINITY || hasRival) {
       states.push(state)
     } else if (!live.includes(id) && hasSuccessor && activeMs < cutoffMs) {
       states.push({ ...state, closed: true })
@@ -67,13 +62,23 @@ export async function newStates(
           backupFinding('backup.damaged-object', 'warning', `${message}; an older snapshot is kept`),
         ),
       )
-      // Later backups store nothing below the floor zxid, so it is raised only if that frees an object.
-      const floorZxid = snapshot?.zxid ?? 0n
-      const { snapshots, logs } = catalog.content(id)
-      states.push([...snapshots, ...logs].some((one) => lastZxidOf(one) < floorZxid) ? { ...state, floorZxid } : state)
+      states.push(withFloor(catalog, state, snapshot?.zxid ?? 0n))
     }
   }
   return { states, findings }
+}
+
+/** Whether a timeline began before the retention period, has been replayed and is restorable. */
+function coversWindow(catalog: Catalog, id: number, cutoffMs: number): boolean {
+  const isOldEnough = catalog.timelines[id - 1]!.createdMs < cutoffMs
+  return isOldEnough && replayedUpTo(catalog, id) >= 0n && catalog.history(id).ranges.length > 0
+}
+
+/** Later backups store nothing below the floor zxid, so it is raised only if that frees an object. */
+function withFloor(catalog: Catalog, state: TimelineState, floorZxid: bigint): TimelineState {
+  const { snapshots, logs } = catalog.content(state.timeline)
+  const freesObject = [...snapshots, ...logs].some((entry) => lastZxidOf(entry) < floorZxid)
+  return freesObject ? { ...state, floorZxid } : state
 }
 
 /** The newest snapshot from which a replay has succeeded, or -1. Earlier releases recorded no replays, and set no limit. */

@@ -2,15 +2,24 @@
  * backup expire: raises the floor zxid of each timeline in a manifest, then deletes the objects below it. Readers and
  * archivers ignore everything below the floor, so an interrupted or concurrent expiry leaves no dangling reference.
  */
+
 import { join } from 'node:path'
 import { Catalog } from '../../backup/catalog.ts'
-import { DATA_KEY, type LogEntry, lastZxidOf, type SnapshotEntry, type TimelineState } from '../../backup/format.ts'
+import {
+  DATA_KEY,
+  type LogEntry,
+  lastZxidOf,
+  type Manifest,
+  type SnapshotEntry,
+  type Succession,
+  type TimelineState,
+} from '../../backup/format.ts'
 import { countTransactions, spanOf, union } from '../../backup/history.ts'
 import { liveTimelines, timelinesText } from '../../backup/live-timelines.ts'
 import { timestampedName, withRepository } from '../../backup/repository.ts'
 import { ORPHAN_GRACE_MS } from '../../backup/retention.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
-import { readStatuses, writeStatus } from '../../backup/status.ts'
+import { type BackupStatus, readStatuses, writeStatus } from '../../backup/status.ts'
 import { listAll, type ObjectEntry } from '../../backup/store/object-store.ts'
 import { isS3Url } from '../../backup/store/s3-location.ts'
 import { isDiskFull } from '../../datadir/disk-full.ts'
@@ -21,8 +30,10 @@ import {
   type Check,
   emptyPlan,
   LOSES_NOTHING,
+  type Loss,
   makePlan,
   outputChange,
+  type PlanStep,
   refusal,
   refusedChange,
   refusedPreview,
@@ -50,6 +61,26 @@ export interface ExpireOptions extends TaskContext {
 }
 
 type Entry = LogEntry | SnapshotEntry
+type Step = Pick<PlanStep, 'action' | 'target' | 'detail' | 'reversible'>
+
+interface Policy {
+  readonly nowMs: number
+  readonly cutoffMs: number
+  /** The state of each timeline after the expiry. */
+  readonly states: readonly TimelineState[]
+  readonly statuses: readonly (BackupStatus & { readonly key: string })[]
+  readonly retiring: readonly Succession[]
+}
+
+interface Deletions {
+  readonly expired: readonly Entry[]
+  /** The stored objects that have expired, or that interrupted runs have left. */
+  readonly data: readonly ObjectEntry[]
+  /** The keys of superseded manifests and statuses. */
+  readonly metadata: readonly string[]
+}
+
+type Expiry = Policy & Deletions
 
 /** Plans the expiry, and passes it to `use`. Throws `usage`, `input.*` and the errors of the store. */
 export async function withExpiry<T>(options: ExpireOptions, use: (change: Change) => Promise<T>): Promise<T> {
@@ -73,23 +104,60 @@ async function planExpiry(catalog: Catalog, listed: readonly ObjectEntry[], opti
   const statuses = await readStatuses(catalog.repository, Number.POSITIVE_INFINITY)
   const retiring = retirement(catalog, options.retireTimeline)
   const { states, findings } = await newStates(catalog, { statuses, cutoffMs, retiring }, options.signal)
-  const stateOf = (id: number): TimelineState => states.find(({ timeline }) => timeline === id)!
+  const policy = { nowMs, cutoffMs, states, statuses, retiring }
+  const expiry = { ...policy, ...selectDeletions(catalog, listed, policy) }
+  const steps = stepsOf(catalog, expiry)
+  const plan = makePlan({
+    kind: KIND,
+    base: {
+      ...base,
+      timelines: states
+        .filter(({ timeline }) => timeline > 0)
+        .map(({ timeline, floorZxid, closed }) => ({ timeline, floorZxid, closed })),
+    },
+    steps,
+    loses: lossOf(expiry),
+    undo: undoText(steps, retiring),
+  })
+
+  const note =
+    options.keepForMs === undefined
+      ? 'every point stays restorable'
+      : `every restorable point from ${isoTime(Math.max(0, cutoffMs))} on stays restorable, and so does the latest backup`
+  // An expiry is the remedy for a full repository, so only the permission is checked.
+  const isLocal = steps.length > 0 && !isS3Url(store.location)
+  const files = isLocal ? [{ path: join(store.location, 'expiry'), bytes: 0 }] : []
+  const refused = outputRefusal(files, Number.POSITIVE_INFINITY, true)
+  if (refused !== null) return refusedPreview(plan, refused, findings)
+
+  const notes = isS3Url(store.location) && expiry.data.length > 0 ? [note, VERSIONS_NOTE] : [note]
+  return outputChange(withNotes(plan, notes), findings, () => applyExpiry(catalog, expiry, options))
+}
+
+function stateOf(states: readonly TimelineState[], id: number): TimelineState {
+  return states.find(({ timeline }) => timeline === id)!
+}
+
+function selectDeletions(catalog: Catalog, listed: readonly ObjectEntry[], policy: Policy): Deletions {
+  const { nowMs, cutoffMs, states, statuses } = policy
   const isExpired = (entry: Entry): boolean => {
-    const { closed, floorZxid } = stateOf(entry.timeline)
+    const { closed, floorZxid } = stateOf(states, entry.timeline)
     return closed || lastZxidOf(entry) < floorZxid
   }
   const objects = catalog.objects()
   const expired = objects.filter(isExpired)
   const kept = new Set(objects.filter((entry) => !isExpired(entry)).map(({ key }) => key))
+
   const entriesOf = (key: string): Entry[] => [
     ...catalog.manifests.get(key)!.snapshots,
     ...catalog.manifests.get(key)!.logs,
   ]
   const referenced = new Set([...catalog.manifests.keys()].flatMap(entriesOf).map(({ key }) => key))
-  const data = listed.filter(
-    ({ key, modifiedMs }) =>
-      DATA_KEY.test(key) && !kept.has(key) && (referenced.has(key) || modifiedMs < nowMs - ORPHAN_GRACE_MS),
-  )
+  const data = listed.filter(({ key, modifiedMs }) => {
+    if (!DATA_KEY.test(key) || kept.has(key)) return false
+    return referenced.has(key) || modifiedMs < nowMs - ORPHAN_GRACE_MS
+  })
+
   const isObsolete = (key: string): boolean =>
     catalog.manifests.has(key) && entriesOf(key).every((entry) => !kept.has(entry.key))
   const oldStatuses = statuses.filter(
@@ -101,15 +169,19 @@ async function planExpiry(catalog: Catalog, listed: readonly ObjectEntry[], opti
     ...(data.length + expired.length === 0 ? [] : listed.map(({ key }) => key).filter(isObsolete)),
     ...oldStatuses.map(({ key }) => key),
   ]
+  return { expired, data, metadata }
+}
+
+function stepsOf(catalog: Catalog, { states, retiring, expired, data, metadata }: Expiry): Step[] {
   const step = (action: string, target: string, detail: string) => ({ action, target, detail, reversible: false })
   const steps = states.flatMap(({ timeline, closed, floorZxid }) => {
-    const own = expired.filter((entry) => entry.timeline === timeline)
-    const logs = own.filter((entry) => 'last' in entry).length
-    const what = `${plural(own.length - logs, 'snapshot')} and ${plural(logs, 'log')}`
+    const entries = expired.filter((entry) => entry.timeline === timeline)
+    const logs = entries.filter((entry) => 'last' in entry).length
+    const counts = `${plural(entries.length - logs, 'snapshot')} and ${plural(logs, 'log')}`
     const scope = closed
       ? 'the whole timeline ended before the window'
       : `the points from snapshot ${hex64(floorZxid)} on remain`
-    return own.length === 0 ? [] : [step('delete', `timeline ${timeline}`, `${what}; ${scope}`)]
+    return entries.length === 0 ? [] : [step('delete', `timeline ${timeline}`, `${counts}; ${scope}`)]
   })
   for (const { timeline } of retiring) {
     steps.unshift(
@@ -120,105 +192,91 @@ async function planExpiry(catalog: Catalog, listed: readonly ObjectEntry[], opti
       ),
     )
   }
+
   const expiredKeys = new Set(expired.map(({ key }) => key))
   const leftovers = data.filter(({ key }) => !expiredKeys.has(key)).length
   if (leftovers > 0) steps.push(step('delete', 'unused objects', `${plural(leftovers, 'object')} of interrupted runs`))
   if (metadata.length > 0) steps.push(step('delete', 'metadata', `${plural(metadata.length, 'superseded document')}`))
+  return steps
+}
+
+function lossOf({ states, expired, data }: Expiry): Loss {
+  const bytes = data.reduce((sum, { size }) => sum + size, 0)
   const expiredLogs = expired.filter((entry) => 'last' in entry)
   const spans = states
     .flatMap(({ timeline }) => union(expiredLogs.filter((log) => log.timeline === timeline).map(spanOf)))
     .sort((a, b) => ascending(a.fromZxid, b.fromZxid))
-  const range =
-    spans.length === 0
-      ? {}
-      : {
-          txns: countTransactions(spans),
-          firstZxid: spans[0]!.fromZxid,
-          lastZxid: spans.map(({ toZxid }) => toZxid).reduce(maxOf),
-        }
-  const plan = makePlan({
-    kind: KIND,
-    base: {
-      ...base,
-      timelines: states
-        .filter(({ timeline }) => timeline > 0)
-        .map(({ timeline, floorZxid, closed }) => ({ timeline, floorZxid, closed })),
-    },
-    steps,
-    loses: { ...LOSES_NOTHING, ...range, bytes: data.reduce((sum, { size }) => sum + size, 0) },
-    undo: [
-      ...(retiring.length > 0 ? ['A retired timeline is live again once a backup extends it.'] : []),
-      steps.some(({ action }) => action === 'delete')
-        ? 'Deleted objects cannot be recovered.'
-        : 'No backup is deleted.',
-    ].join(' '),
+  if (spans.length === 0) return { ...LOSES_NOTHING, bytes }
+
+  const lastZxid = spans.map(({ toZxid }) => toZxid).reduce(maxOf)
+  return { ...LOSES_NOTHING, txns: countTransactions(spans), firstZxid: spans[0]!.fromZxid, lastZxid, bytes }
+}
+
+function undoText(steps: readonly Step[], retiring: readonly Succession[]): string {
+  const deletes = steps.some(({ action }) => action === 'delete')
+  const text = deletes ? 'Deleted objects cannot be recovered.' : 'No backup is deleted.'
+  return retiring.length > 0 ? `A retired timeline is live again once a backup extends it. ${text}` : text
+}
+
+async function applyExpiry(catalog: Catalog, expiry: Expiry, options: TaskContext): Promise<Check[]> {
+  const { store } = catalog.repository
+  const { nowMs, statuses, retiring, data, metadata } = expiry
+  const remove = (keys: readonly string[]) =>
+    mapConcurrent(keys, PARALLEL_DELETES, (key) => {
+      options.signal.throwIfAborted()
+      return store.delete(key)
+    })
+  const manifest = expiryManifest(catalog, expiry)
+  const publish = () => catalog.commit('expire', manifest)
+
+  const keys = data.map(({ key }) => key)
+  await store.discardIncomplete(nowMs - ORPHAN_GRACE_MS)
+  await publish().catch(async (error) => {
+    // On a full disk, space has to be freed first. The objects are missing until the manifest has been written.
+    if (!isDiskFull(error)) throw error
+    await remove(keys)
+    await publish()
   })
-  const note =
-    options.keepForMs === undefined
-      ? 'every point stays restorable'
-      : `every restorable point from ${isoTime(Math.max(0, cutoffMs))} on stays restorable, and so does the latest backup`
-  // An expiry is the remedy for a full repository, so only the permission is checked.
-  const isLocal = steps.length > 0 && !isS3Url(store.location)
-  const files = isLocal ? [{ path: join(store.location, 'expiry'), bytes: 0 }] : []
-  const refused = outputRefusal(files, Number.POSITIVE_INFINITY, true)
-  if (refused !== null) return refusedPreview(plan, refused, findings)
-  return outputChange(
-    withNotes(plan, isS3Url(store.location) && data.length > 0 ? [note, VERSIONS_NOTE] : [note]),
-    findings,
-    async () => {
-      const remove = (keys: readonly string[]) =>
-        mapConcurrent(keys, PARALLEL_DELETES, (key) => {
-          options.signal.throwIfAborted()
-          return store.delete(key)
-        })
-      const manifests = [...catalog.manifests.values()]
-      // The new manifest takes over the metadata of the deleted ones.
-      const links = catalog.timelines.flatMap(({ id }) => catalog.content(id).links)
-      const retired = [...new Set(manifests.flatMap((manifest) => manifest.retired))]
-      const { positions, successions, replays } = catalog.facts
-      const isClosed = (timeline: number): boolean => stateOf(timeline).closed
-      const publish = () =>
-        catalog.commit('expire', {
-          states,
-          links,
-          retired,
-          positions: positions
-            .filter(({ timeline }) => !isClosed(timeline))
-            .sort((a, b) => ascending(a.zxid, b.zxid))
-            .slice(-MAX_POSITIONS),
-          successions: [...successions, ...retiring],
-          replays: replays.filter(
-            ({ timeline, toZxid }) => !isClosed(timeline) && toZxid >= stateOf(timeline).floorZxid,
-          ),
-          rollbacks: [...new Map(catalog.rollbacks().map((one) => [JSON.stringify(one), one])).values()],
-        })
-      const keys = data.map(({ key }) => key)
-      await store.discardIncomplete(nowMs - ORPHAN_GRACE_MS)
-      await publish().catch(async (error) => {
-        // On a full disk, space has to be freed first. The objects are missing until the manifest has been written.
-        if (!isDiskFull(error)) throw error
-        await remove(keys)
-        await publish()
-      })
-      // Health checks read only the statuses.
-      if (retiring.length > 0 && statuses[0] !== undefined) {
-        const { key: _, confirmedMs, ...newest } = statuses[0]
-        await writeStatus(catalog.repository, timestampedName(), {
-          ...newest,
-          confirmedMs: confirmedMs + 1,
-          live: liveTimelines(catalog),
-        })
-      }
-      try {
-        await remove(keys)
-        await remove(metadata.filter((key) => catalog.isReplaced(key)))
-        await remove(metadata.filter((key) => !catalog.isReplaced(key)))
-      } catch (error) {
-        throw error instanceof ZkopsError && !options.signal.aborted ? partialExpiryError(error) : error
-      }
-      return [await checkKept(catalog)]
-    },
-  )
+  // Health checks read only the statuses.
+  if (retiring.length > 0 && statuses[0] !== undefined) {
+    const { key: _, confirmedMs, ...newest } = statuses[0]
+    await writeStatus(catalog.repository, timestampedName(), {
+      ...newest,
+      confirmedMs: confirmedMs + 1,
+      live: liveTimelines(catalog),
+    })
+  }
+  try {
+    await remove(keys)
+    await remove(metadata.filter((key) => catalog.isReplaced(key)))
+    await remove(metadata.filter((key) => !catalog.isReplaced(key)))
+  } catch (error) {
+    throw error instanceof ZkopsError && !options.signal.aborted ? partialExpiryError(error) : error
+  }
+  return [await checkKept(catalog)]
+}
+
+/** The new manifest takes over the metadata of the deleted ones. */
+function expiryManifest(catalog: Catalog, { states, retiring }: Policy): Partial<Manifest> {
+  const manifests = [...catalog.manifests.values()]
+  const links = catalog.timelines.flatMap(({ id }) => catalog.content(id).links)
+  const retired = [...new Set(manifests.flatMap((manifest) => manifest.retired))]
+  const { positions, successions, replays } = catalog.facts
+  const isClosed = (timeline: number): boolean => stateOf(states, timeline).closed
+  return {
+    states,
+    links,
+    retired,
+    positions: positions
+      .filter(({ timeline }) => !isClosed(timeline))
+      .sort((a, b) => ascending(a.zxid, b.zxid))
+      .slice(-MAX_POSITIONS),
+    successions: [...successions, ...retiring],
+    replays: replays.filter(
+      ({ timeline, toZxid }) => !isClosed(timeline) && toZxid >= stateOf(states, timeline).floorZxid,
+    ),
+    rollbacks: [...new Map(catalog.rollbacks().map((rollback) => [JSON.stringify(rollback), rollback])).values()],
+  }
 }
 
 function partialExpiryError(error: ZkopsError): ZkopsError {

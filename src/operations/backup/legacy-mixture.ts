@@ -2,12 +2,15 @@
  * Finds the point at which an earlier release appended the transactions of one branch to those of another. Without
  * digests, only the content reveals this: a server never logs a transaction that is inconsistent with its tree.
  */
-import type { Base, History } from '../../backup/history.ts'
+
+import type { Base, History, Piece } from '../../backup/history.ts'
 import { materialize } from '../../backup/materialize.ts'
 import type { Repository } from '../../backup/repository.ts'
 import { restoreVerified } from '../../datadir/read/proved-restore.ts'
 import { openLogs } from '../../datadir/read/read-logs.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
+import { OP } from '../../formats/txnlog/ops.ts'
+import type { RecordBatch } from '../../formats/txnlog/scan.ts'
 import type { Txn, TxnBody } from '../../formats/txnlog/types.ts'
 import { counterOf } from '../../formats/zxid.ts'
 import type { TaskContext } from '../../support/progress.ts'
@@ -35,11 +38,13 @@ export async function findMixture(
       log.first.timeMs - (history.timeOf(fromZxid - 1n) ?? 0) >= RESTART_MS,
   )
   if (boundaries.length === 0) return undefined
+
   // If the digests match up to a boundary between logs and not after it, the snapshot is not the cause.
   const broken = boundaries.find(({ fromZxid }) => fromZxid === proof.firstMismatch?.zxid)
   if (broken !== undefined && used.some(({ toZxid: end }) => base.fromZxid < end && end < broken.fromZxid)) {
     return broken.log.first.timeMs
   }
+
   // The first inconsistent transaction may come after the restore point.
   const pieces = history.between(base.afterZxid, used.at(-1)!.log.last.zxid)
   const snapshots = base.snapshot === null ? [] : [{ snapshot: base.snapshot, afterZxid: base.afterZxid }]
@@ -50,21 +55,34 @@ export async function findMixture(
     const { tree } = await restoreVerified({ ...options, ...directories, until: { zxid: base.fromZxid } })
     const replay = new StrictReplay(tree)
     for await (const batch of (await openLogs({ ...options, logPaths: [directory] })).read()) {
-      for (let row = 0; batch.kind === 'records' && row < batch.count; row++) {
-        const txn = txnAt(batch, row)
-        const { zxid } = txn.header
-        if (zxid <= base.fromZxid) continue
-        const conflict = replay.apply(txn)
-        if (conflict === undefined) continue
-        const boundary = boundaries.findLast(({ fromZxid }) => fromZxid <= zxid)
-        // In an ensemble, a local session can write without a createSession record in the logs.
-        if (conflict === 'tree' || boundary?.log.committed) return boundary?.log.first.timeMs
-      }
+      if (batch.kind !== 'records') continue
+      const conflict = findConflict(replay, batch, base.fromZxid, boundaries)
+      if (conflict !== undefined) return conflict.boundary?.log.first.timeMs
     }
     return undefined
   } finally {
     await remove()
   }
+}
+
+/** Applies the records after `afterZxid` up to the first inconsistent one, and returns the last boundary before it. */
+function findConflict(
+  replay: StrictReplay,
+  batch: RecordBatch,
+  afterZxid: bigint,
+  boundaries: readonly Piece[],
+): { boundary: Piece | undefined } | undefined {
+  for (let row = 0; row < batch.count; row++) {
+    const txn = txnAt(batch, row)
+    const { zxid } = txn.header
+    if (zxid <= afterZxid) continue
+    const conflict = replay.apply(txn)
+    if (conflict === undefined) continue
+    const boundary = boundaries.findLast(({ fromZxid }) => fromZxid <= zxid)
+    // In an ensemble, a local session can write without a createSession record in the logs.
+    if (conflict === 'tree' || boundary?.log.committed) return { boundary }
+  }
+  return undefined
 }
 
 interface Versions {
@@ -89,8 +107,8 @@ class StrictReplay {
   apply({ header: { session }, body }: Txn): 'tree' | 'sessions' | undefined {
     if (body.kind === 'createSession') this.#sessions.add(session)
     const bodies = body.kind === 'multi' ? (body.ops ?? []).map((op) => op.body) : [body]
-    if (body.kind === 'multi' && body.ops?.some(({ type }) => type === -1)) return undefined
-    if (!bodies.every((one) => this.#fits(one))) return 'tree'
+    if (body.kind === 'multi' && body.ops?.some(({ type }) => type === OP.error)) return undefined
+    if (!bodies.every((operation) => this.#fits(operation))) return 'tree'
     const isUnknownSession = 'path' in body && session !== 0n && this.#sessions.size > 0 && !this.#sessions.has(session)
     return isUnknownSession ? 'sessions' : undefined
   }
@@ -100,11 +118,20 @@ class StrictReplay {
     const path = Buffer.from(body.path).toString()
     // Servers change these znodes without transactions.
     if (/^\/zookeeper(\/|$)/.test(path)) return true
+
     const old = this.#get(path)
-    if (body.kind === 'delete') this.#changed.set(path, undefined)
-    else if (body.kind === 'setData') this.#changed.set(path, old && { ...old, version: body.version })
-    if (body.kind === 'setData') return old !== undefined && body.version === ((old.version + 1) | 0)
-    if (!('parentCversion' in body)) return old !== undefined || body.kind === 'delete'
+    if (body.kind === 'delete') {
+      this.#changed.set(path, undefined)
+      return true
+    }
+    if (body.kind === 'setData') {
+      this.#changed.set(path, old && { ...old, version: body.version })
+      return old !== undefined && body.version === ((old.version + 1) | 0)
+    }
+    return 'parentCversion' in body ? this.#fitsCreate(path, old, body) : old !== undefined
+  }
+
+  #fitsCreate(path: string, old: Versions | undefined, body: Extract<TxnBody, { parentCversion: unknown }>): boolean {
     const parentPath = path.slice(0, path.lastIndexOf('/')) || '/'
     const parent = this.#get(parentPath)
     if (parent === undefined || old?.isPersistent) return false

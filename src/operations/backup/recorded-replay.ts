@@ -12,10 +12,9 @@ export async function recordReplay(
   mark: ReplayMark,
   isFirstOnly = false,
 ): Promise<void> {
-  const isKnown = replaysOf(catalog, mark.timeline).some(
-    ({ fromZxid, toZxid, failed }) =>
-      fromZxid === mark.fromZxid && failed === mark.failed && (isFirstOnly || toZxid >= mark.toZxid),
-  )
+  const isKnown = replaysOf(catalog, mark.timeline)
+    .filter(({ fromZxid, failed }) => fromZxid === mark.fromZxid && failed === mark.failed)
+    .some(({ toZxid }) => isFirstOnly || toZxid >= mark.toZxid)
   if (!isKnown) await catalog.commit(kind, { replays: [mark] })
 }
 
@@ -37,6 +36,7 @@ export async function confirmCurrent(
   if (failedZxid === undefined && (replayedZxid === undefined || history.ranges.at(-1)?.toZxid !== history.headZxid)) {
     return
   }
+
   const zxid = replayedZxid ?? 0n
   const servedMs = failedZxid === undefined ? status.servedMs : undefined
   const live = liveTimelines(catalog)

@@ -44,10 +44,11 @@ interface Links {
 /** Returns undefined to defer the replay until the end. */
 type StartEarly = (replayDirectories: ReplayDirectories, bytes: number) => Promise<EarlyReplay | undefined>
 
-const inThread: StartEarly = async (replayDirectories, bytes) =>
-  bytes < MIN_THREAD_BYTES || coreCount() < 2
-    ? undefined
-    : (await import('./replay-thread.ts')).startReplayThread(replayDirectories)
+const inThread: StartEarly = async (replayDirectories, bytes) => {
+  if (bytes < MIN_THREAD_BYTES || coreCount() < 2) return undefined
+  const { startReplayThread } = await import('./replay-thread.ts')
+  return startReplayThread(replayDirectories)
+}
 
 export class SourceReplay {
   readonly #source: Source
@@ -77,14 +78,17 @@ export class SourceReplay {
     if (history.isDiscarded(listing.logs.at(-1)?.zxid ?? 0n)) {
       return skipped("a later leader discarded the member's last log")
     }
+
     const base = history.bases.findLast(
       ({ snapshot }) => snapshot === null || listing.snapshots.some(({ zxid }) => zxid === snapshot.zxid),
     )
     if (base === undefined) return skipped('no stored range starts at a snapshot of this member')
+
     const start = base.snapshot?.zxid ?? 0n
     const snapshots = base.snapshot === null ? [] : listing.snapshots.filter(({ zxid }) => zxid <= start)
     const early = await this.#finishEarly(snapshots.at(-1), base.toZxid).finally(() => this.close())
     if (early !== undefined) return toVerificationResult(early, start)
+
     const request = {
       ...this.#context,
       juteMaxbuffer: juteMaxbufferFor([...history.snapshots, ...history.pieces.map(({ log }) => log)]),

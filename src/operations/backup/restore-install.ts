@@ -42,6 +42,7 @@ export async function withInstalledRestore<T>(
   if (refused !== null) {
     return use(refusedChange(emptyPlan('backup restore', { ensemble: target.ensemble }), refused, findings))
   }
+
   const running = sites.flatMap(({ answer }) => releaseOf(answer?.version ?? '')?.name ?? [])[0]
   const zookeeper = options.zookeeper ?? running ?? target.zookeeper ?? undefined
   const temporary = await temporaryDirectory('zkops-restore-')
@@ -75,7 +76,7 @@ export async function withInstalledRestore<T>(
       notes: [
         originNote(catalog.facts.positions, fetched.timeline, stored),
         ...notes,
-        ...draft.required.map((one) => `every server needs ${flagOf(one)}: ${one.why}`),
+        ...draft.required.map((property) => `every server needs ${flagOf(property)}: ${property.why}`),
       ],
       findings: [...findings, ...fetched.findings, ...draft.findings, ...origin],
       refused:
@@ -114,11 +115,16 @@ export function originNote(positions: readonly Position[], timeline: number, sto
 /** A move to other hosts is legitimate, so a backup of other members is not refused. */
 export function originFindings(stored: Ensemble | null, present: Ensemble | null): readonly Finding[] {
   if (stored === null || present === null) return []
-  const [theirs, ours] = [stored, present].map(({ servers }) =>
-    [...servers.values()].flatMap(({ addresses }) => addresses.map(peerAddress)),
-  )
-  if (theirs!.some((address) => ours!.includes(address))) return []
-  return [backupFinding('backup.other-members', 'warning', `the backup is of other members: ${theirs!.join(', ')}`)]
+  const storedAddresses = addressesOf(stored)
+  const presentAddresses = addressesOf(present)
+  if (storedAddresses.some((address) => presentAddresses.includes(address))) return []
+  return [
+    backupFinding('backup.other-members', 'warning', `the backup is of other members: ${storedAddresses.join(', ')}`),
+  ]
+}
+
+function addressesOf({ servers }: Ensemble): string[] {
+  return [...servers.values()].flatMap(({ addresses }) => addresses.map(peerAddress))
 }
 
 function runsStandalone({ executor, survey }: MemberSite): boolean {
@@ -134,7 +140,7 @@ export function lossOnMembers(
   isForeign: boolean,
 ): Loss {
   const served = answers.flatMap((answer) => answer.zxid ?? [])
-  if (isForeign || served.every((one) => one < zxid)) {
+  if (isForeign || served.every((servedZxid) => servedZxid < zxid)) {
     const znodes = Math.max(0, ...answers.map((answer) => answer.metrics.get('znode_count') ?? 0))
     const size = znodes === 0 ? '' : ` of ${plural(znodes, 'znode')}`
     return { ...backedUp, uncounted: `the members' whole tree${size}, which stays in the undo bundles` }
@@ -158,17 +164,17 @@ export function restoreRefusal(site: MemberSite, bytes: number, required: readon
     const why = `${directory?.path} on ${siteName(site)} has no space for the restored tree. Enlarge the volume, or free space with zkops data purge`
     if (freeBytes < neededBytes) return refusal('disk', why, { neededBytes, freeBytes })
   }
+
   const next = nextStartOf(executor.id, survey)
   if (typeof next === 'string') {
-    return containerOf(executor) || survey.files.config?.status !== 'missing'
-      ? null
-      : refusal('config', `${siteName(site)} has no configuration: ${next}`)
+    if (containerOf(executor) || survey.files.config?.status !== 'missing') return null
+    return refusal('config', `${siteName(site)} has no configuration: ${next}`)
   }
+
   const properties = propertiesOf(next)
   const missing = required.find(
     ({ name, value }) => properties.get(name) !== value && !(Number(properties.get(name)) >= Number(value)),
   )
-  return missing && survey.flagsComplete
-    ? refusal('config', `${siteName(site)} must run with ${flagOf(missing)}: ${missing.why}`)
-    : null
+  if (missing === undefined || !survey.flagsComplete) return null
+  return refusal('config', `${siteName(site)} must run with ${flagOf(missing)}: ${missing.why}`)
 }

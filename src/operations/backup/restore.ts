@@ -74,6 +74,7 @@ export async function withRestoredTree<T>(
       )
     const blocked = await obstacle(options.output)
     if (blocked !== undefined) return refuse(blocked.code, blocked.why)
+
     const catalog = await new Catalog(repository).refresh()
     const tree = await restoredTree(catalog, options).catch((error) =>
       isKind(error, 'refused') ? error : Promise.reject(error),
@@ -186,21 +187,12 @@ async function planRestore(
   ]
   const refused = draft.refused ?? epoch?.refused ?? rejected
   if (refused !== null) return refusedChange(plan, refused, findings)
-  const deployment =
-    wanted === undefined
-      ? [
-          'the stored membership (/zookeeper/config) is cleared. For an ensemble, pass --server',
-          `the files get mode 0600 and belong to uid ${inheritedOwner(output)?.uid ?? process.geteuid?.()}: if the server runs as another user, make it their owner`,
-        ]
-      : [
-          'the stored membership (/zookeeper/config) is replaced, so the new members contact only each other',
-          ...deploySteps(generated, output),
-        ]
+
   const notes = [
     ...parts.notes,
     ...requirementNotes(draft.required),
     'later backups of this data start a new timeline. To restore onto the servers of an inventory, pass --ensemble and --install',
-    ...deployment,
+    ...deploymentNotes(wanted && generated, output),
   ]
   const directories = subdirectories.map(
     (subdirectory, i): DataDirectory => ({
@@ -210,6 +202,20 @@ async function planRestore(
   )
   const planned = plannedRestore(draft.content, directories, options)
   return directoryChange(withNotes(plan, notes), findings, planned, () => parts.write(serverEntries, directories))
+}
+
+/** `generated` is undefined for a standalone server. */
+function deploymentNotes(generated: Parameters<typeof deploySteps>[0] | undefined, output: string): string[] {
+  if (generated === undefined) {
+    return [
+      'the stored membership (/zookeeper/config) is cleared. For an ensemble, pass --server',
+      `the files get mode 0600 and belong to uid ${inheritedOwner(output)?.uid ?? process.geteuid?.()}: if the server runs as another user, make it their owner`,
+    ]
+  }
+  return [
+    'the stored membership (/zookeeper/config) is replaced, so the new members contact only each other',
+    ...deploySteps(generated, output),
+  ]
 }
 
 /** Makes the next restore choose a higher epoch, even if this ensemble is never backed up. */

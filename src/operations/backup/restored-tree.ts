@@ -26,9 +26,12 @@ export async function restoredTree(catalog: Catalog, options: RestoredTreeOption
   const first = await attempt(catalog, options)
   const { base, timeline, zxid, history } = first.fetched
   if (first.draft.refused?.code !== 'refused.digest') return first
-  const hasOwn = history.snapshots.some((one) => one.exact && one.endZxid === zxid && one !== base.snapshot)
-  const suspect = (hasOwn ? history.between(zxid - 1n, zxid)[0]?.log : undefined) ?? base.snapshot
+  const hasExactSnapshot = history.snapshots.some(
+    (snapshot) => snapshot.exact && snapshot.endZxid === zxid && snapshot !== base.snapshot,
+  )
+  const suspect = (hasExactSnapshot ? history.between(zxid - 1n, zxid)[0]?.log : undefined) ?? base.snapshot
   if (suspect === null) return first
+
   const second = await attempt(catalog, { ...options, timeline, at: { zxid }, without: [suspect.key] }).catch(
     (error) => (error instanceof ZkopsError && !options.signal.aborted ? undefined : Promise.reject(error)),
   )

@@ -17,11 +17,11 @@ export function sourceFindings(
   listing: Listing,
   oldGaps: readonly Gap[] = [],
 ): Finding[] {
-  const named = [...listing.logs, ...listing.snapshots].map(({ zxid }) => Number(epochOf(zxid)))
-  const epoch = Math.max(listing.currentEpoch ?? 0, ...named)
+  const fileEpochs = [...listing.logs, ...listing.snapshots].map(({ zxid }) => Number(epochOf(zxid)))
+  const epoch = Math.max(listing.currentEpoch ?? 0, ...fileEpochs)
   const position = catalog
     .content(timeline)
-    .positions.find((one) => one.source === source && Number(epochOf(one.zxid)) === epoch)
+    .positions.find((stored) => stored.source === source && Number(epochOf(stored.zxid)) === epoch)
   return timelineFindings(catalog, timeline).map((finding) => {
     const isOldGap = finding.code === 'backup.gap' && oldGaps.some(({ afterZxid }) => afterZxid === finding.zxid)
     if (isOldGap) return { ...finding, severity: 'info' }

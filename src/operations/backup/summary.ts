@@ -51,6 +51,8 @@ export interface TimelineSummary {
   readonly bytes: Count
 }
 
+const PARALLEL_READS = 4
+
 export async function summaryOf(
   catalog: Catalog,
   timeline: number,
@@ -60,7 +62,7 @@ export async function summaryOf(
 ): Promise<TimelineSummary> {
   const dateOf = (timeMs: number | null): Date | null => (timeMs === null ? null : new Date(timeMs))
   const rangesOf = (history: History, spans: readonly Span[]): Promise<RestorableRange[]> =>
-    mapConcurrent(spans, 4, async ({ fromZxid, toZxid }) => ({
+    mapConcurrent(spans, PARALLEL_READS, async ({ fromZxid, toZxid }) => ({
       fromZxid,
       toZxid,
       fromTime: dateOf(await earliestTimeOf(history, fromZxid, catalog.repository, signal)),
@@ -68,14 +70,14 @@ export async function summaryOf(
       confirmedZxid: history.lastConfirmed(toZxid),
     }))
   const abandoned = await Promise.all(
-    abandonedBranches(catalog, timeline).map((one) => rangesOf(one.history, one.ranges)),
+    abandonedBranches(catalog, timeline).map((branch) => rangesOf(branch.history, branch.ranges)),
   )
   const { parent, forkZxid } = catalog.timelines.find(({ id }) => id === timeline)!
   const { snapshots, logs } = catalog.content(timeline)
   const marks = replaysOf(catalog, timeline)
   // An archiver records its progress within one snapshot only in its status.
   const progress = statuses
-    .filter((one) => one.timeline === timeline && one.live !== undefined)
+    .filter((status) => status.timeline === timeline && status.live !== undefined)
     .map(({ zxid }) => ({ timeline, fromZxid: zxid, toZxid: zxid }))
   return {
     timeline,

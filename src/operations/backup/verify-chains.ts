@@ -1,5 +1,7 @@
 /* Replays every range of a repository from each snapshot to the next, and compares the digests. */
+
 import { Catalog } from '../../backup/catalog.ts'
+import type { ReplayMark } from '../../backup/format.ts'
 import { type Base, type History, historyOf } from '../../backup/history.ts'
 import { liveTimelines } from '../../backup/live-timelines.ts'
 import { materialize } from '../../backup/materialize.ts'
@@ -40,11 +42,10 @@ function replayRangesOf(catalog: Catalog, without: ReadonlySet<string>): ReplayR
 function isSettled(catalog: Catalog, { timeline, base, toZxid }: ReplayRange): boolean {
   const marks = replaysOf(catalog, timeline)
   const start = base.snapshot?.zxid ?? 0n
-  if (
-    !marks.some((mark) => mark.failed && (mark.fromZxid === start || (start < mark.toZxid && mark.toZxid <= toZxid)))
-  ) {
-    return false
-  }
+  const isInRange = (mark: ReplayMark): boolean =>
+    mark.fromZxid === start || (start < mark.toZxid && mark.toZxid <= toZxid)
+  if (!marks.some((mark) => mark.failed && isInRange(mark))) return false
+
   const isPassed = replayState(catalog.history(timeline), marks).failedZxid === undefined
   return isPassed || !liveTimelines(catalog).includes(timeline)
 }
@@ -55,13 +56,14 @@ function asWarnings({ proof, findings }: ReplayResult): ReplayResult {
   return { proof, findings: findings.map((finding) => ({ ...finding, severity: 'warning', remedy })) }
 }
 
+const check = (ok: boolean | null, detail: string): Check => ({ check: 'digest chain', ok, detail })
+
 /** Adds any rollbacks that it finds to the catalog. `without` holds the keys of unreadable objects. */
 export async function checkChains(
   catalog: Catalog,
   without: ReadonlySet<string>,
   context: TaskContext,
 ): Promise<{ check: Check; findings: Finding[] }> {
-  const check = (ok: boolean | null, detail: string): Check => ({ check: 'digest chain', ok, detail })
   if (!catalog.repository.readable) {
     return { check: check(null, 'the repository is encrypted; pass --identity to replay it'), findings: [] }
   }
@@ -81,14 +83,20 @@ export async function checkChains(
     context.progress.update(i + 1)
   }
   context.progress.finish()
+  return summarizeReplays(results)
+}
+
+function summarizeReplays(results: readonly ReplayResult[]): { check: Check; findings: Finding[] } {
   const findings = results.flatMap((result) => result.findings)
-  const sum = (field: 'txns' | 'checked', of = results): number => of.reduce((all, { proof }) => all + proof[field], 0)
+  const sum = (field: 'txns' | 'checked', subset = results): number =>
+    subset.reduce((total, { proof }) => total + proof[field], 0)
   const replayed = `${plural(sum('txns'), 'transaction')} replayed`
   if (hasError(findings)) return { check: check(false, `${replayed}; the digests do not match`), findings }
   if (findings.length > 0) {
     const detail = `${replayed}; the digests match, except in ${plural(findings.length, 'range')} with a recorded mismatch`
     return { check: check(true, detail), findings }
   }
+
   const unproved = results.filter(({ proof }) => proof.verdict !== 'proved' && proof.txns > 0 && proof.checked === 0)
   const hasDigests = results.some(({ proof }) => proof.verdict === 'proved' || proof.checked > 0)
   if (!hasDigests) return { check: check(null, `${replayed}, but the data has no digests`), findings }
@@ -112,10 +120,13 @@ async function replayFrom(
     const directories = { snapshots: [directory], logs: pieces.length === 0 ? [] : [directory] }
     return replay({ ...context, ...directories, juteMaxbuffer }).finally(remove)
   }
+
   try {
     const result = await attempt([base])
     // A restart can leave a stale digest in a snapshot. The tree is then verified from the previous snapshot and logs.
-    const previous = history.bases.findLast((one) => one.afterZxid < base.afterZxid && one.toZxid >= base.fromZxid)
+    const previous = history.bases.findLast(
+      (earlier) => earlier.afterZxid < base.afterZxid && earlier.toZxid >= base.fromZxid,
+    )
     const isStale = result.findings.length > 0 && result.proof.txns === 0 && previous !== undefined
     const { proof, findings } = isStale ? await attempt([previous, base]) : result
     const where = base.snapshot === null ? {} : { file: catalog.repository.name(base.snapshot.key) }

@@ -1,14 +1,14 @@
 /* backup verify: checks the hash of every object, and replays every range from each snapshot to the next. */
+
 import { Catalog } from '../../backup/catalog.ts'
 import { checkObject } from '../../backup/download.ts'
 import { backupFinding } from '../../backup/findings.ts'
-import { DATA_KEY, readDocument } from '../../backup/format.ts'
-import type { History } from '../../backup/history.ts'
+import { DATA_KEY, readDocument, type StoredObject } from '../../backup/format.ts'
 import { damagedFindings, timelineFindings } from '../../backup/history-findings.ts'
 import { liveTimelines, multipleTimelineFindings } from '../../backup/live-timelines.ts'
 import { withRepository } from '../../backup/repository.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
-import { listAll } from '../../backup/store/object-store.ts'
+import { listAll, type ObjectEntry } from '../../backup/store/object-store.ts'
 import type { Check } from '../../support/change.ts'
 import { isCode, isKind } from '../../support/errors.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
@@ -61,22 +61,7 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
   if (repository.readable || options.drill !== undefined) await repository.decryption()
   const objects = catalog.objects()
   const bytes = objects.reduce((sum, { size }) => sum + size, 0)
-  const damage = new Map([...catalog.damaged].map(([key, { message }]) => [key, message]))
-  const record = async (key: string, check: Promise<unknown>): Promise<void> => {
-    await check.catch((error) =>
-      isCode(error, 'input.damaged-object') ? damage.set(key, error.message) : Promise.reject(error),
-    )
-  }
-  let done = 0
-  options.progress.start('checking objects', bytes, 'bytes')
-  await mapConcurrent(objects, PARALLEL_CHECKS, async (object) => {
-    await record(object.key, checkObject(repository, object, options.signal))
-    options.progress.update((done += object.size))
-  })
-  options.progress.finish()
-  const listed = await listAll(repository.store, '')
-  const others = listed.filter(({ key }) => catalog.isReplaced(key) || /^status\/[\w-]+\.json$/.test(key))
-  await mapConcurrent(others, PARALLEL_CHECKS, ({ key }) => record(key, readDocument(repository.store, key)))
+  const { damage, listed } = await findDamage(catalog, objects, bytes, options)
 
   // In the meantime, objects may have expired and an archiver may have published new ones.
   const refreshedCatalog = await new Catalog(repository).refresh()
@@ -87,39 +72,18 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
   const histories = catalog.timelines
     .map(({ id }) => ({ id, history: catalog.history(id, { without }) }))
     .filter(({ id }) => catalog.history(id).headZxid !== undefined)
-  // The end of a timeline that the ensemble has left can never be completed, and must not fail every later check.
   const current = liveTimelines(catalog)
-  const findingsOf = (id: number, history: History): Finding[] =>
-    timelineFindings(catalog, id, history)
-      .filter(
-        ({ code }) =>
-          code !== 'backup.digest' || (current.includes(id) ? !hasError(chain.findings) : chain.findings.length === 0),
-      )
-      .map((finding) =>
-        !current.includes(id) && finding.severity === 'error' ? { ...finding, severity: 'warning' } : finding,
-      )
+
   const findings = [
     ...[...damage.values()].map((message) => backupFinding('backup.damaged-object', 'error', message)),
     ...damagedFindings(refreshedCatalog, 'error').filter(({ message }) => ![...damage.values()].includes(message)),
     ...chain.findings,
-    ...histories.flatMap(({ id, history }) => findingsOf(id, history)),
-    ...multipleTimelineFindings(catalog),
-  ]
-  const known = new Set(
-    [...refreshedCatalog.manifests.values()].flatMap(({ logs, snapshots }) =>
-      [...logs, ...snapshots].map(({ key }) => key),
+    ...histories.flatMap(({ id, history }) =>
+      adjustFindings(timelineFindings(catalog, id, history), current.includes(id), chain.findings),
     ),
-  )
-  const unreferenced = listed.filter(({ key }) => DATA_KEY.test(key) && !known.has(key) && !without.has(key))
-  if (unreferenced.length > 0) {
-    findings.push(
-      backupFinding(
-        'backup.unreferenced',
-        'info',
-        `no manifest lists ${plural(unreferenced.length, 'object')}, such as ${unreferenced[0]!.key}`,
-      ),
-    )
-  }
+    ...multipleTimelineFindings(catalog),
+    ...unreferencedFindings(refreshedCatalog, listed, without),
+  ]
   if (histories.length === 0) {
     findings.push(backupFinding('backup.not-restorable', 'error', 'the repository contains no completed backup'))
   }
@@ -129,8 +93,7 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
       : `${damage.size} damaged or missing`
   const verified = [{ check: 'objects', ok: damage.size === 0, detail }, chain.check]
   if (options.drill !== undefined) {
-    const { at, timeline } = options.drill
-    for (const id of (at ?? timeline) === undefined && current.length > 1 ? current : [timeline]) {
+    for (const id of timelinesToDrill(options.drill, current)) {
       verified.push(await runDrill(catalog, { ...options, drill: { ...options.drill, timeline: id } }))
     }
   }
@@ -146,15 +109,73 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
   }
 }
 
+/** Every live timeline, if there are several and the user has selected neither a timeline nor a point in time. */
+function timelinesToDrill(
+  { at, timeline }: Pick<DrillOptions, 'at' | 'timeline'>,
+  live: readonly number[],
+): readonly (number | undefined)[] {
+  return (at ?? timeline) === undefined && live.length > 1 ? live : [timeline]
+}
+
+function unreferencedFindings(
+  { manifests }: Catalog,
+  listed: readonly ObjectEntry[],
+  without: ReadonlySet<string>,
+): Finding[] {
+  const known = new Set(
+    [...manifests.values()].flatMap(({ logs, snapshots }) => [...logs, ...snapshots].map(({ key }) => key)),
+  )
+  const unreferenced = listed.filter(({ key }) => DATA_KEY.test(key) && !known.has(key) && !without.has(key))
+  if (unreferenced.length === 0) return []
+  const message = `no manifest lists ${plural(unreferenced.length, 'object')}, such as ${unreferenced[0]!.key}`
+  return [backupFinding('backup.unreferenced', 'info', message)]
+}
+
+/** Omits a recorded digest mismatch that the replay has reported again, and downgrades the errors of old timelines. */
+function adjustFindings(findings: readonly Finding[], isLive: boolean, replayFindings: readonly Finding[]): Finding[] {
+  const isMismatchReported = isLive ? hasError(replayFindings) : replayFindings.length > 0
+  const kept = findings.filter(({ code }) => code !== 'backup.digest' || !isMismatchReported)
+  if (isLive) return kept
+  // The end of a timeline that the ensemble has left can never be completed, and must not fail every later check.
+  return kept.map((finding) => (finding.severity === 'error' ? { ...finding, severity: 'warning' } : finding))
+}
+
+/** Checks every object and document. Returns the message for each damaged key, and the listing of the store. */
+async function findDamage(
+  catalog: Catalog,
+  objects: readonly StoredObject[],
+  bytes: number,
+  options: TaskContext,
+): Promise<{ damage: Map<string, string>; listed: ObjectEntry[] }> {
+  const { repository } = catalog
+  const damage = new Map([...catalog.damaged].map(([key, { message }]) => [key, message]))
+  const record = async (key: string, check: Promise<unknown>): Promise<void> => {
+    await check.catch((error) =>
+      isCode(error, 'input.damaged-object') ? damage.set(key, error.message) : Promise.reject(error),
+    )
+  }
+
+  let done = 0
+  options.progress.start('checking objects', bytes, 'bytes')
+  await mapConcurrent(objects, PARALLEL_CHECKS, async (object) => {
+    await record(object.key, checkObject(repository, object, options.signal))
+    done += object.size
+    options.progress.update(done)
+  })
+  options.progress.finish()
+  const listed = await listAll(repository.store, '')
+  const others = listed.filter(({ key }) => catalog.isReplaced(key) || /^status\/[\w-]+\.json$/.test(key))
+  await mapConcurrent(others, PARALLEL_CHECKS, ({ key }) => record(key, readDocument(repository.store, key)))
+  return { damage, listed }
+}
+
 async function runDrill(catalog: Catalog, { drill: settings, signal, progress }: VerifyOptions): Promise<Check> {
   const { drill } = await import('./drill.ts')
   return drill(catalog, { ...settings!, signal, progress }).catch((error) => {
-    if (
-      !isCode(error, 'input.damaged-object', 'server.start-failed') &&
-      !(isKind(error, 'refused') && settings!.at === undefined)
-    ) {
-      throw error
-    }
+    const isDrillFailure =
+      isCode(error, 'input.damaged-object', 'server.start-failed') ||
+      (isKind(error, 'refused') && settings!.at === undefined)
+    if (!isDrillFailure) throw error
     return { check: 'drill', ok: false, detail: [error.message, error.hint].filter(Boolean).join('. ') }
   })
 }

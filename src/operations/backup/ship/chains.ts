@@ -35,12 +35,14 @@ export function addRecords(chains: Chain[], records: Records, { snapshots }: Lis
     const start = snapshots.some(({ zxid }) => zxid === previous) ? previous : fromZxid
     chains.push(snapshotChain(start))
   }
+
   const chain = chains.at(-1)!
   const isNext = chain.runs.at(-1)?.toZxid === fromZxid - 1n
   chain.runs.push({ fromZxid: isNext ? chain.runs.pop()!.fromZxid : fromZxid, toZxid })
   chain.marks.push(...records.marks)
   if (link !== undefined) chain.links.push(link)
-  Object.assign(chain, { toZxid, logZxid: records.logZxid })
+  chain.toZxid = toZxid
+  chain.logZxid = records.logZxid
   return isNext
 }
 

@@ -23,11 +23,11 @@ export interface EpochStart {
  * Two adjacent records need not be adjacent in history: a snapshot sync in between may have skipped transactions or
  * replaced uncommitted ones. `listing` must be newer than the record, so that it shows the snapshot of such a sync.
  */
-export function linkAt({ previous, first, keepsTree }: EpochStart, { snapshots, logs }: Listing): Claim | undefined {
+export function linkAt({ previous, first, keepsTree }: EpochStart, listing: Listing): Claim | undefined {
   if (previous === 'unknown') return undefined
   const epoch = epochOf(first.zxid)
   const link = (afterZxid: bigint): Claim => ({ epoch: Number(epoch), afterZxid, firm: true })
-  const snapshot = snapshots.findLast(({ zxid }) => zxid < first.zxid)?.zxid
+  const snapshot = listing.snapshots.findLast(({ zxid }) => zxid < first.zxid)?.zxid
   if (snapshot !== undefined && (previous === 'none' || snapshot > previous.zxid)) {
     return epochOf(snapshot) < epoch ? link(snapshot) : undefined
   }
@@ -36,8 +36,11 @@ export function linkAt({ previous, first, keepsTree }: EpochStart, { snapshots, 
     return first.tree === previous.tree ? link(previous.zxid) : undefined
   }
   // A purge deletes the oldest snapshots first. If an older one remains, no snapshot of a sync has been deleted.
-  const isUnpurged = snapshots.length === 0 || (snapshots.length < MIN_RETAINED && isInitialZxid(logs[0]?.zxid ?? 0n))
-  return snapshot !== undefined || isUnpurged ? link(previous.zxid) : undefined
+  return snapshot !== undefined || isUnpurged(listing) ? link(previous.zxid) : undefined
+}
+
+function isUnpurged({ snapshots, logs }: Listing): boolean {
+  return snapshots.length === 0 || (snapshots.length < MIN_RETAINED && isInitialZxid(logs[0]?.zxid ?? 0n))
 }
 
 /** A member that has joined a later epoch has synced with that leader, even if it has logged nothing yet. */
@@ -45,7 +48,6 @@ export function idleLink(last: Mark, { currentEpoch, joinedMs = 0, snapshots }: 
   // A modification time before the member's last transaction cannot be the time at which it joined.
   const seenMs = Math.min(Date.now(), joinedMs < last.timeMs ? Infinity : joinedMs)
   const afterZxid = maxOf(snapshots.at(-1)?.zxid ?? 0n, last.zxid)
-  return currentEpoch !== null && currentEpoch > epochOf(afterZxid)
-    ? { epoch: currentEpoch, afterZxid, firm: false, seenMs }
-    : undefined
+  if (currentEpoch === null || currentEpoch <= epochOf(afterZxid)) return undefined
+  return { epoch: currentEpoch, afterZxid, firm: false, seenMs }
 }

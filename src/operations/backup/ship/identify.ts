@@ -53,7 +53,8 @@ export async function identify(
     if (!found.isNew) return found
     const head = found.outline?.subjects.at(-1)?.chain.toZxid
     const isLagging = found.successions.some(({ timeline }) => timeline === found.timeline.id)
-    if (isLagging && heads.at(-1) !== head && heads.push(head) <= CATCH_UP.rounds) {
+    if (isLagging && heads.at(-1) !== head && heads.length < CATCH_UP.rounds) {
+      heads.push(head)
       await sleep(CATCH_UP.ms)
       continue
     }
@@ -67,7 +68,11 @@ export async function identify(
       return {
         ...found,
         timeline: last,
-        successions: found.successions.map((one) => ({ ...one, timeline: remapId(one.timeline), by: remapId(one.by) })),
+        successions: found.successions.map((succession) => ({
+          ...succession,
+          timeline: remapId(succession.timeline),
+          by: remapId(succession.by),
+        })),
       }
     }
     const isOurs = await catalog.repository.store.putIfAbsent(timelineKey(wanted.id), encodeDocument(wanted))
@@ -131,22 +136,35 @@ class TimelineMatcher {
         successions: [],
       }
     }
-    // The usual case needs only the newest logs.
-    const only = used.find(({ id }) => id === (specified ?? this.#live[0]))
-    if (only !== undefined && this.#live.length === 1 && !options.lost?.size) {
-      const content = catalog.content(only.id)
-      const outline = await readOutline(
-        this.#source,
-        this.#listing,
-        [content],
-        options,
-        firstUnstored(content, this.#listing),
-      )
-      const proofs = outline.subjects.map((subject) => this.#candidate(only, subject))
-      const isProven = ({ verdict, agreed, isEligible }: Candidate): boolean =>
-        verdict === 'continues' && agreed > 0n && isEligible
-      if (proofs.length > 0 && proofs.every(isProven)) return { timeline: only, isNew: false, outline, successions: [] }
-    }
+
+    const usual = await this.#matchNewestLogs(used, options)
+    return usual ?? this.#matchAllFiles(used, options)
+  }
+
+  /** In the usual case, the newest logs prove that the source continues the only live timeline. */
+  async #matchNewestLogs(used: readonly TimelineDocument[], options: IdentifyOptions): Promise<Identified | undefined> {
+    const catalog = this.#catalog
+    const only = used.find(({ id }) => id === (options.timeline ?? this.#live[0]))
+    if (only === undefined || this.#live.length !== 1 || options.lost?.size) return undefined
+
+    const content = catalog.content(only.id)
+    const outline = await readOutline(
+      this.#source,
+      this.#listing,
+      [content],
+      options,
+      firstUnstored(content, this.#listing),
+    )
+    const proofs = outline.subjects.map((subject) => this.#candidate(only, subject))
+    const isProven = ({ verdict, agreed, isEligible }: Candidate): boolean =>
+      verdict === 'continues' && agreed > 0n && isEligible
+    if (proofs.length > 0 && proofs.every(isProven)) return { timeline: only, isNew: false, outline, successions: [] }
+    return undefined
+  }
+
+  async #matchAllFiles(used: readonly TimelineDocument[], options: IdentifyOptions): Promise<Identified> {
+    const catalog = this.#catalog
+    const specified = options.timeline
     const outline = await readOutline(
       this.#source,
       this.#listing,
@@ -155,6 +173,7 @@ class TimelineMatcher {
     )
     const subject = outline.subjects.at(-1)
     if (subject === undefined) throw this.#unrelated([], true)
+
     const candidates = used.map((timeline) =>
       this.#candidate(timeline, specified === undefined ? subject : { ...subject, position: undefined }),
     )
@@ -178,11 +197,7 @@ class TimelineMatcher {
     const marker = this.#marker
     const content = this.#catalog.content(id)
     const proof = prove(subject, content)
-    const isAfterMarker =
-      marker === undefined ||
-      restore === marker.id ||
-      (proof.agreed > marker.zxid && content.logs.some(({ last }) => last.zxid > marker.zxid)) ||
-      (restore === null && id > (marker.lastTimeline ?? id))
+    const isAfterMarker = this.#isAfterMarker(timeline, proof.agreed)
     const isEmpty = isBlank(content) && marker === undefined
     // An edit keeps the stats, so it is detected only by a later record or by the absence of earlier ones.
     const firstZxid = subject.chain.runs[0]?.fromZxid ?? subject.chain.toZxid + 1n
@@ -192,15 +207,31 @@ class TimelineMatcher {
     return { ...proof, timeline, isEligible: isAfterMarker && isAfterStart && isInEpochs }
   }
 
+  /** Whether the timeline includes the restore or edit that the source's marker records, if it has one. */
+  #isAfterMarker({ id, restore }: TimelineDocument, agreed: bigint): boolean {
+    const marker = this.#marker
+    if (marker === undefined || restore === marker.id) return true
+    const sharesLaterRecord =
+      agreed > marker.zxid && this.#catalog.content(id).logs.some(({ last }) => last.zxid > marker.zxid)
+    const beganLater = restore === null && id > (marker.lastTimeline ?? id)
+    return sharesLaterRecord || beganLater
+  }
+
   /** Prefers the timeline with the latest common record, then the live one. Extending others needs a common record. */
   #continued(candidates: readonly Candidate[]): Candidate | undefined {
     const isRelated = ({ common, timeline }: Candidate): boolean =>
       common > 0n || isBlank(this.#catalog.content(timeline.id)) || timeline.restore === this.#marker?.id
     const isLive = ({ timeline }: Candidate): number => Number(this.#live.includes(timeline.id))
-    const isCopy = (one: Candidate): number => Number(one.timeline.reason === 'unproven' && !isLive(one))
+    const isCopy = (candidate: Candidate): number =>
+      Number(candidate.timeline.reason === 'unproven' && !isLive(candidate))
+    const mayExtend = (candidate: Candidate): boolean =>
+      candidate.agreed > 0n ||
+      !candidate.isNew ||
+      this.#live.includes(candidate.timeline.id) ||
+      candidate.timeline.restore === this.#marker?.id
     return candidates
-      .filter((one) => one.verdict === 'continues' && one.isEligible && isRelated(one))
-      .filter((one) => one.agreed > 0n || !one.isNew || isLive(one) || one.timeline.restore === this.#marker?.id)
+      .filter((candidate) => candidate.verdict === 'continues' && candidate.isEligible && isRelated(candidate))
+      .filter(mayExtend)
       .sort((a, b) => isCopy(b) - isCopy(a) || Number(a.agreed - b.agreed) || isLive(a) - isLive(b))
       .at(-1)
   }
@@ -224,15 +255,18 @@ class TimelineMatcher {
         reason: 'restore',
       }
     }
+
     const rank = ({ verdict, isEligible }: Candidate): number => Number(verdict === 'unproven' && isEligible)
     const related = candidates
       .filter(({ common }) => common > 0n)
       .sort((a, b) => Number(a.common - b.common) || rank(a) - rank(b))
       .at(-1)
     if (related === undefined) throw this.#unrelated(candidates, chain.toZxid === 0n)
+
     const { timeline, common, verdict, isEligible } = related
     const hasJumped = this.#hasJumped(timeline)
-    const reason = isRestore || hasJumped ? 'restore' : verdict === 'unproven' && isEligible ? 'unproven' : 'diverged'
+    const forkReason = verdict === 'unproven' && isEligible ? 'unproven' : 'diverged'
+    const reason = isRestore || hasJumped ? 'restore' : forkReason
     const minEpoch = hasJumped ? this.#epoch() - EPOCH_JUMP / 2 : null
     // An epoch link gives the exact fork point.
     const forkZxid = chain.links.find(({ afterZxid }) => afterZxid + 1n === related.conflict)?.afterZxid ?? common
@@ -256,12 +290,13 @@ class TimelineMatcher {
   }
 
   #unrelated(candidates: readonly Candidate[], isEmpty: boolean): ZkopsError {
-    const conflict = candidates.findLast((one) => one.conflict !== undefined)?.conflict
+    const conflict = candidates.findLast((candidate) => candidate.conflict !== undefined)?.conflict
     if (conflict !== undefined) return this.#refusal(`its transaction ${hex64(conflict)} differs from the stored one`)
     const { repository, timelines } = this.#catalog
     const why = isEmpty ? 'it has no transactions' : 'they have no transaction or znode in common'
     const message = `cannot tell whether ${this.#source.label} belongs to the ensemble in ${repository.store.location}: ${why}`
-    return new (isEmpty ? EmptySourceError : ZkopsError)('refused.foreign-data', message, {
+    const Refusal = isEmpty ? EmptySourceError : ZkopsError
+    return new Refusal('refused.foreign-data', message, {
       hint: `Use a separate repository for each ensemble. If this is the same ensemble, pass --timeline ${this.#live.at(-1) ?? timelines.length}.`,
     })
   }

@@ -1,4 +1,5 @@
 /* Follows the logs of a source, and stores the records that the caller selects. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LogEntry } from '../../../backup/format.ts'
 import type { Span } from '../../../backup/history.ts'
@@ -11,7 +12,7 @@ import { ascending, maxOf, minOf } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { TaskContext } from '../../../support/progress.ts'
 import type { LiveLog } from '../../log/tail/live-log.ts'
-import { isStandalone, type Listing, type Source } from '../source/source.ts'
+import { isStandalone, type Listing, type Source, type SourceFile } from '../source/source.ts'
 import type { Records } from './chains.ts'
 import { type Claim, type EpochStart, idleLink, linkAt } from './epoch-link.ts'
 import { markAt, openLog, type Run, runsOf, Segment } from './records.ts'
@@ -95,14 +96,9 @@ export class LogShipper {
       const log = logs[index]!
       const next = logs[index + 1]
       findings.push(...(await this.#leave(log.zxid, listing)))
-      this.#position = log.zxid
-      const isNeeded = next === undefined || next.zxid >= this.#target.fromZxid
-      if (isNeeded) this.#context.progress.start(log.name, undefined, 'bytes')
-      this.#current = isNeeded
-        ? await openLog(this.#source, log, this.#context.kernel, this.#context.signal)
-        : undefined
-      if (this.#current === undefined) this.#previous = 'unknown'
+      await this.#enter(log, next)
     }
+
     const damage = await this.#tailDamage(listing, deadline)
     await this.#endSegment(listing)
     await this.#addEnded()
@@ -110,6 +106,15 @@ export class LogShipper {
     const claim = complete && typeof this.#previous === 'object' ? idleLink(this.#previous, listing) : undefined
     if (claim !== undefined) this.#target.store?.addIdleLink(claim)
     return { complete, isAtEnd: true, findings: [...findings, ...damage] }
+  }
+
+  /** Opens a log, or skips it if the next one starts before the records that are needed. */
+  async #enter(log: SourceFile, next: SourceFile | undefined): Promise<void> {
+    this.#position = log.zxid
+    const isNeeded = next === undefined || next.zxid >= this.#target.fromZxid
+    if (isNeeded) this.#context.progress.start(log.name, undefined, 'bytes')
+    this.#current = isNeeded ? await openLog(this.#source, log, this.#context.kernel, this.#context.signal) : undefined
+    if (this.#current === undefined) this.#previous = 'unknown'
   }
 
   async close(): Promise<void> {
@@ -138,6 +143,7 @@ export class LogShipper {
     const rowOf = (zxid: bigint): number => row + Number(zxid - fromZxid)
     // A server logs a request that it cannot parse under the previous zxid. Such a record changes nothing.
     if (toZxid <= this.#lastZxid || toZxid < fromZxid) return
+
     const { store, wanted, onRecords } = this.#target
     const from = maxOf(fromZxid, this.#lastZxid + 1n)
     const marks = [...new Set([from, ...wanted(from, toZxid), toZxid])]
@@ -194,6 +200,7 @@ export class LogShipper {
     const { offset } = log
     if (this.#tail?.log === log && this.#tail.offset === offset) return this.#tail.findings
     if (this.#tail !== undefined && this.#tail.findings.length === 0 && !log.isStuck) return []
+
     const end = await log.end(true)
     if (end.tail === 'damaged') {
       await sleep(WRITE_MS, undefined, { signal: this.#context.signal })

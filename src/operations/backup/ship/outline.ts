@@ -62,6 +62,7 @@ export async function readOutline(
     if (examined !== 'purged' && 'facts' in examined) facts.push(examined.facts)
     else damaged.add(file.zxid)
   }
+
   const intact = { ...listing, snapshots: listing.snapshots.filter(({ zxid }) => !damaged.has(zxid)) }
   const all = withSnapshots(chains, intact, fromZxid ?? 0n)
   const subjects = all.map((chain): Subject => {

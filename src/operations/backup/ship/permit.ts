@@ -13,6 +13,8 @@ import type { ReadContext } from './logs.ts'
 import { positionOf, readOutline } from './outline.ts'
 import { type Proof, progressOf, prove, type Subject } from './proof.ts'
 
+const NO_LIMIT = 1n << 64n
+
 /** The source has to be identified again. */
 export class SourceChanged extends Error {}
 
@@ -43,46 +45,29 @@ export class Permit {
   #marks: StoredMarks
   #wasRead = false
 
-  constructor(
-    catalog: Catalog,
-    source: Source,
-    listing: Listing,
-    { timeline, isNew, outline, successions }: Identified,
-    context: ReadContext,
-  ) {
+  constructor(catalog: Catalog, source: Source, listing: Listing, identified: Identified, context: ReadContext) {
+    const { timeline, outline } = identified
     const content = catalog.content(timeline.id)
     const subjects = outline?.subjects ?? []
     this.#catalog = catalog
     this.#source = source
     this.#context = context
     this.#timeline = timeline.id
-    const belongs = (subject: Subject): boolean => {
-      if (timeline.reason === 'restore' && subject.chain.toZxid < timeline.forkZxid!) return false
-      if (!isNew) return prove(subject, content).verdict === 'continues'
-      if (timeline.reason === 'restore') return true
-      const proof = prove(subject, catalog.content(timeline.parent!))
-      return proof.verdict !== 'continues' || proof.isNew
-    }
-    this.#excluded = subjects.slice(0, -1).flatMap((subject) => (belongs(subject) ? [] : [subject.chain]))
+    this.#excluded = subjects
+      .slice(0, -1)
+      .filter((subject) => !belongsToTimeline(subject, catalog, identified))
+      .map(({ chain }) => chain)
     this.#others = catalog.timelines
       .map(({ id }) => id)
       .filter((id) => id !== timeline.id && catalog.history(id).headZxid !== undefined)
     this.#proof = outline && prove(subjects.at(-1)!, content)
-    const live = liveTimelines(catalog)
-    const isCopy = timeline.reason === 'unproven' && !live.includes(timeline.id)
-    const mayLeave = catalog.facts.positions.some(
-      (one) => one.source === source.label && one.timeline !== timeline.id && live.includes(one.timeline),
-    )
-    this.#isFinal = isCopy || (mayLeave && successions.length === 0) || (this.#proof?.isBehind ?? false)
-    this.#peers = (isNew && timeline.reason === 'diverged' ? catalog.content(timeline.parent!).positions : [])
-      .filter(({ zxid }) => zxid > timeline.forkZxid!)
-      .filter((one) => subjects.at(-1)?.chain.marks.some(({ zxid, hash }) => zxid === one.zxid && hash === one.hash))
-      .map((one) => ({ ...one, timeline: timeline.id, behind: undefined }))
+    this.#isFinal = mayChangeTimeline(catalog, source, identified) || (this.#proof?.isBehind ?? false)
+    this.#peers = peersOnBranch(catalog, identified)
     this.#terms = new Set(this.#proof?.terms)
     this.#seen = new Set(catalog.manifests.keys())
     this.#snapshots = listing.snapshots.map(({ zxid }) => zxid)
     this.#fromZxid = outline?.fromZxid ?? 0n
-    this.#headZxid = subjects.at(-1)?.chain.toZxid ?? 1n << 64n
+    this.#headZxid = subjects.at(-1)?.chain.toZxid ?? NO_LIMIT
     this.#marks = new StoredMarks(content)
   }
 
@@ -130,18 +115,19 @@ export class Permit {
     const chain = withSnapshots(this.#chains, { ...listing, snapshots }, this.#fromZxid).at(-1)
     if (chain === undefined) return []
     if (this.#headZxid > chain.toZxid) this.#headZxid = chain.toZxid
+
     const position = positionOf(this.#source, listing, chain, this.#timeline)
     const isKnown = this.#catalog
       .content(this.#timeline)
       .positions.some(
-        (one) =>
-          one.source === position.source &&
-          epochOf(one.zxid) === epochOf(position.zxid) &&
-          one.zxid >= position.zxid &&
-          progressOf(one) >= progressOf(position),
+        (stored) =>
+          stored.source === position.source &&
+          epochOf(stored.zxid) === epochOf(position.zxid) &&
+          stored.zxid >= position.zxid &&
+          progressOf(stored) >= progressOf(position),
       )
-    const own = { ...position, behind: (this.#proof?.isBehind && this.#proof.isNew) || undefined }
-    return isKnown ? [] : [...this.#peers.splice(0), own]
+    const ownPosition = { ...position, behind: (this.#proof?.isBehind && this.#proof.isNew) || undefined }
+    return isKnown ? [] : [...this.#peers.splice(0), ownPosition]
   }
 
   /** Reads other writers' new manifests. Sets `isStale` unless they only extend a shared epoch or a known timeline. */
@@ -163,20 +149,50 @@ export class Permit {
     this.#marks = new StoredMarks(this.#catalog.content(this.#timeline))
   }
 
-  /** Whether the proof is still valid given what other writers have published. `own` is a manifest of this writer. */
-  async holds(own?: string): Promise<boolean> {
-    if (own !== undefined) this.#seen.add(own)
+  /** Whether the proof is still valid given what other writers have published. `ownKey` is a manifest of this writer. */
+  async holds(ownKey?: string): Promise<boolean> {
+    if (ownKey !== undefined) this.#seen.add(ownKey)
     await this.refresh()
     const listing = await (this.isStale ? this.#source.list() : undefined)
     if (listing !== undefined) {
-      const content = this.#catalog.content(this.#timeline, own)
+      const content = this.#catalog.content(this.#timeline, ownKey)
       const subject = (await readOutline(this.#source, listing, [content], this.#context)).subjects.at(-1)
       const proof = subject && prove({ ...subject, position: undefined }, content)
       const isUnrelated = this.#proof === undefined && proof?.common === 0n && !isBlank(content)
       return proof?.verdict === 'continues' && !isUnrelated && !this.#catalog.state(this.#timeline).closed
     }
-    const last = this.#catalog.manifests.get(own ?? '')?.logs.at(-1)
+    const last = this.#catalog.manifests.get(ownKey ?? '')?.logs.at(-1)
     if (last !== undefined && !last.committed) this.#terms.add(epochOf(last.last.zxid))
     return true
   }
+}
+
+/** Whether later records of the source can change which timeline is live. */
+function mayChangeTimeline(catalog: Catalog, source: Source, { timeline, successions }: Identified): boolean {
+  const live = liveTimelines(catalog)
+  const isCopy = timeline.reason === 'unproven' && !live.includes(timeline.id)
+  const mayLeave = catalog.facts.positions.some(
+    (position) =>
+      position.source === source.label && position.timeline !== timeline.id && live.includes(position.timeline),
+  )
+  return isCopy || (mayLeave && successions.length === 0)
+}
+
+function peersOnBranch(catalog: Catalog, { timeline, isNew, outline }: Identified): Position[] {
+  if (!isNew || timeline.reason !== 'diverged') return []
+  const subjects = outline?.subjects ?? []
+  return catalog
+    .content(timeline.parent!)
+    .positions.filter(({ zxid }) => zxid > timeline.forkZxid!)
+    .filter((peer) => subjects.at(-1)?.chain.marks.some(({ zxid, hash }) => zxid === peer.zxid && hash === peer.hash))
+    .map((peer) => ({ ...peer, timeline: timeline.id, behind: undefined }))
+}
+
+function belongsToTimeline(subject: Subject, catalog: Catalog, { timeline, isNew }: Identified): boolean {
+  const content = catalog.content(timeline.id)
+  if (timeline.reason === 'restore' && subject.chain.toZxid < timeline.forkZxid!) return false
+  if (!isNew) return prove(subject, content).verdict === 'continues'
+  if (timeline.reason === 'restore') return true
+  const proof = prove(subject, catalog.content(timeline.parent!))
+  return proof.verdict !== 'continues' || proof.isNew
 }

@@ -87,8 +87,10 @@ export class Segment {
 
   constructor(target: UploadTarget, first: Mark) {
     this.#upload = new Upload(target, 'log', first.zxid)
-    this.#first = this.#last = first
-    this.#minMs = this.#maxMs = first.timeMs
+    this.#first = first
+    this.#last = first
+    this.#minMs = first.timeMs
+    this.#maxMs = first.timeMs
   }
 
   accepts(zxid: bigint): boolean {
@@ -108,7 +110,9 @@ export class Segment {
       maxMs = Math.max(maxMs, timeMs)
       largest = Math.max(largest, table[2 * row + 1]!)
     }
-    ;[this.#minMs, this.#maxMs, this.#largest] = [minMs, maxMs, largest]
+    this.#minMs = minMs
+    this.#maxMs = maxMs
+    this.#largest = largest
     this.#last = markAt(batch, to)
     if (this.#upload.rawBytes === 0) await this.#upload.write(writeLogHeader())
     await this.#upload.write(bytes.subarray(table[2 * from], table[2 * to]! + table[2 * to + 1]! + RECORD_OVERHEAD))

@@ -1,9 +1,17 @@
 /* Stores the files of one source on one timeline, and publishes them in manifests. */
+
 import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Catalog } from '../../../backup/catalog.ts'
 import { backupFinding } from '../../../backup/findings.ts'
-import type { EpochLink, LogEntry, SnapshotEntry, Succession, TimelineDocument } from '../../../backup/format.ts'
+import type {
+  EpochLink,
+  LogEntry,
+  Manifest,
+  SnapshotEntry,
+  Succession,
+  TimelineDocument,
+} from '../../../backup/format.ts'
 import { spanOf, subtractSpans, union } from '../../../backup/history.ts'
 import { linkKey } from '../../../backup/links.ts'
 import { requirePresent } from '../../../backup/repository.ts'
@@ -80,6 +88,7 @@ export class Shipper {
       if (!this.#links.has(linkKey(claim))) this.#pending.links.push({ timeline: timeline.id, ...claim })
       this.#links.add(linkKey(claim))
     }
+
     this.logs = new LogShipper(source, options, {
       fromZxid: outline?.fromZxid ?? 0n,
       limit: () => this.permit.limitZxid,
@@ -108,17 +117,13 @@ export class Shipper {
    */
   newSnapshots({ snapshots }: Listing): SourceFile[] {
     const { floorZxid } = this.#catalog.content(this.timeline.id)
-    const isStored = ({ zxid }: SourceFile): boolean => this.#snapshots.some((one) => one.zxid === zxid)
+    const isStored = ({ zxid }: SourceFile): boolean => this.#snapshots.some((snapshot) => snapshot.zxid === zxid)
     const isDetached = ({ zxid }: SourceFile): boolean =>
-      this.#snapshots.some((one) => one.zxid === zxid && one.detached)
+      this.#snapshots.some((snapshot) => snapshot.zxid === zxid && snapshot.detached)
     const last = snapshots.findLast(isStored)
     return snapshots
-      .filter(
-        (file) =>
-          file.zxid >= floorZxid &&
-          this.permit.allows(file.zxid) &&
-          (!isStored(file) || file === last || isDetached(file)),
-      )
+      .filter((file) => file.zxid >= floorZxid && this.permit.allows(file.zxid))
+      .filter((file) => !isStored(file) || file === last || isDetached(file))
       .reverse()
   }
 
@@ -126,8 +131,12 @@ export class Shipper {
   async storeSnapshot(file: SourceFile, cancel?: AbortSignal): Promise<SnapshotEntry | Finding | undefined> {
     const contentHash = await contentHashOf(this.#source, file)
     const sameZxidSnapshots = this.#snapshots.filter(({ zxid }) => zxid === file.zxid)
-    const stored = sameZxidSnapshots.findLast((one) => one.seal === contentHash)
-    if (contentHash === undefined || stored !== undefined) return void (stored?.detached && this.#detached.add(stored))
+    const stored = sameZxidSnapshots.findLast((snapshot) => snapshot.seal === contentHash)
+    if (contentHash === undefined || stored !== undefined) {
+      if (stored?.detached) this.#detached.add(stored)
+      return undefined
+    }
+
     let upload: Upload | undefined
     try {
       const examined = await examine(this.#source, file, this.#options, (bytes) => {
@@ -139,7 +148,7 @@ export class Shipper {
       if ('problem' in examined) {
         return backupFinding('backup.skipped-file', 'warning', `${file.name} was not backed up: ${examined.problem}`)
       }
-      const revision = Math.max(0, ...sameZxidSnapshots.map((one) => (one.revision ?? 0) + 1))
+      const revision = Math.max(0, ...sameZxidSnapshots.map((snapshot) => (snapshot.revision ?? 0) + 1))
       const entry = {
         ...(await upload!.end()),
         ...examined.facts,
@@ -167,8 +176,8 @@ export class Shipper {
     const { logs, links } = this.#pending
     const waiting = this.#pending.snapshots.filter(({ zxid }) => !isAtEnd && !permit.isAttached(zxid))
     const added = this.#pending.snapshots
-      .filter((one) => !waiting.includes(one))
-      .map((one) => permit.admitSnapshot(one))
+      .filter((snapshot) => !waiting.includes(snapshot))
+      .map((snapshot) => permit.admitSnapshot(snapshot))
     const attached = [...this.#detached].filter(({ zxid }) => permit.isAttached(zxid))
     const positions = listing === undefined || !isAtEnd ? [] : permit.newPositions(listing)
     const known = catalog.state(timeline).acceptedEpoch
@@ -178,14 +187,33 @@ export class Shipper {
     // A timeline supersedes another only once it has data of its own.
     const successions = hasData || catalog.history(timeline).headZxid !== undefined ? this.#successions : []
     if ([logs, links, added, attached, positions, states, successions].every(({ length }) => length === 0)) return
+
+    await this.#requirePublishable()
+    const snapshots = [...added, ...attached.map((snapshot) => ({ ...snapshot, detached: false }))]
+    const manifest = { snapshots, logs, links, states, positions, ...(successions.length > 0 && { successions }) }
+    await this.#publish(manifest)
+
+    this.#trackDetached(added, attached)
+    if (successions.length > 0) this.#successions = []
+    this.#pending = { snapshots: waiting, logs: [], links: [] }
+    if (waiting.length === 0) this.#pendingSinceMs = undefined
+    if (hasData) this.#options.onCommit([...added, ...logs])
+  }
+
+  async #requirePublishable(): Promise<void> {
+    const catalog = this.#catalog
     if (Date.now() - (this.#pendingSinceMs ?? Date.now()) > ORPHAN_GRACE_MS / 2) {
       throw new ZkopsError('stopped', 'the backup was suspended for so long that its objects may have been deleted', {
         hint: 'Run the command again.',
       })
     }
     await requirePresent(catalog.repository)
-    const snapshots = [...added, ...attached.map((one) => ({ ...one, detached: false }))]
-    const manifest = { snapshots, logs, links, states, positions, ...(successions.length > 0 && { successions }) }
+  }
+
+  /** Withdraws the manifest and throws `SourceChanged` if it conflicts with that of another writer. */
+  async #publish(manifest: Partial<Manifest>): Promise<void> {
+    const catalog = this.#catalog
+    const { permit } = this
     const key = await catalog.commit(this.#options.kind, manifest, this.#source.label)
     // If two writers publish at the same time, at least one sees the other here.
     if (!(await permit.holds(key))) {
@@ -193,13 +221,14 @@ export class Shipper {
       await sleep(randomInt(...BACKOFF_MS))
       throw new SourceChanged()
     }
-    for (const one of attached) this.#detached.delete(one)
-    this.#snapshots = this.#snapshots.map((one) => (attached.includes(one) ? { ...one, detached: false } : one))
-    for (const one of added) if (one.detached) this.#detached.add(one)
-    if (successions.length > 0) this.#successions = []
-    this.#pending = { snapshots: waiting, logs: [], links: [] }
-    if (waiting.length === 0) this.#pendingSinceMs = undefined
-    if (hasData) this.#options.onCommit([...added, ...logs])
+  }
+
+  #trackDetached(added: readonly SnapshotEntry[], attached: readonly SnapshotEntry[]): void {
+    for (const snapshot of attached) this.#detached.delete(snapshot)
+    this.#snapshots = this.#snapshots.map((snapshot) =>
+      attached.includes(snapshot) ? { ...snapshot, detached: false } : snapshot,
+    )
+    for (const snapshot of added) if (snapshot.detached) this.#detached.add(snapshot)
   }
 }
 
@@ -212,7 +241,7 @@ function startFindings({ label }: Source, { timeline, successions }: Identified)
       ? `because nothing proves that it continues timeline ${parent}`
       : `which branches from timeline ${parent} after ${fork}`
   const started = backupFinding('backup.new-timeline', 'info', `${label} starts timeline ${id}, ${why}`)
-  if (reason !== 'diverged' || !successions.some((one) => one.source === label)) return [started]
+  if (reason !== 'diverged' || !successions.some(({ source }) => source === label)) return [started]
   const rollbackMessage = `${label} does not have the transactions after ${fork} of timeline ${parent}: the ensemble went back to older data. They stay restorable with --timeline ${parent}`
   return [started, backupFinding('backup.rolled-back', 'warning', rollbackMessage)]
 }

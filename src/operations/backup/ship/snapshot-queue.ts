@@ -34,8 +34,12 @@ export class SnapshotQueue {
     this.#waiting = this.#shipper.newSnapshots(listing).filter(({ name }) => !this.#abandoned.has(name))
     if (this.#waiting.length === 0) return
     this.#running ??= this.#run()
-      .catch((error) => void (this.#failure = { error }))
-      .finally(() => (this.#running = undefined))
+      .catch((error) => {
+        this.#failure = { error }
+      })
+      .finally(() => {
+        this.#running = undefined
+      })
   }
 
   /** Waits for the queue for at most `waitMs`, and returns what has been stored since the last call. */

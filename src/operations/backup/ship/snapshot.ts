@@ -12,7 +12,7 @@ import { NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kern
 import { type NodeRows, pathAt, STAT } from '../../../formats/snapshot/node.ts'
 import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { FIELD, OP } from '../../../formats/txnlog/ops.ts'
-import { ANY_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
+import { ANY_JUTE_MAXBUFFER, type RecordBatch } from '../../../formats/txnlog/scan.ts'
 import { counterOf } from '../../../formats/zxid.ts'
 import { openSource } from '../../../io/byte-source.ts'
 import { ascending, maxOf } from '../../../support/bigint.ts'
@@ -64,6 +64,7 @@ export async function examine(
   if (named.namedForm === 'none' && snapshotSkipReason(named)?.how === 'skips') {
     return { problem: 'the file is incomplete' }
   }
+
   const input = await openSource(file, context.signal).catch(ignoreCodes('input.missing'))
   if (input === undefined) return 'purged'
   const read = async (into: Uint8Array): Promise<number> => {
@@ -71,6 +72,7 @@ export async function examine(
     await copy?.(into.subarray(0, count))
     return count
   }
+
   const stats = new StatSummary()
   let done: SnapshotDone | undefined
   const options = { ...context, juteMaxbuffer: ANY_JUTE_MAXBUFFER, digest: true }
@@ -78,6 +80,7 @@ export async function examine(
     if (part.kind === 'nodes') stats.add(part, part.count)
     else if (part.kind === 'end') done = part
   }
+
   const { end, broken } = done!
   if (broken !== null || !isIntactSnapshot(end)) {
     const findings = snapshotEndFindings(end, {
@@ -89,14 +92,29 @@ export async function examine(
     return { problem: findings[0]?.message ?? 'the file is damaged' }
   }
   const { zxid } = snapshot
+  const lastZxid = end.trailer!.digest?.zxid ?? (await stats.acls.lastChange(source, zxid, context.signal))
+  return { facts: factsOf({ file, zxid, lastZxid }, end, stats) }
+}
+
+interface IntactSnapshot {
+  readonly file: string
+  readonly zxid: bigint
+  /** The zxid of its digest or, without one, of the last ACL change that it may contain. */
+  readonly lastZxid: bigint
+}
+
+function factsOf(
+  { file, zxid, lastZxid }: IntactSnapshot,
+  end: SnapshotDone['end'],
+  stats: StatSummary,
+): SnapshotFacts {
   const highest = [...stats.counters]
     .map(([epoch, counter]) => (BigInt(epoch) << 32n) + BigInt(counter))
     .sort(ascending)
   const stored = end.trailer!.digest
-  const last = stored?.zxid ?? (await stats.acls.lastChange(source, zxid, context.signal))
-  const endZxid = [last, ...highest].reduce(maxOf, zxid)
+  const endZxid = [lastZxid, ...highest].reduce(maxOf, zxid)
   const tree = [end.summary.digest, end.summary.asciiDigest].find((digest) => digest === stored?.value)
-  const facts: SnapshotFacts = {
+  return {
     zxid,
     endZxid,
     exact: endZxid === zxid || (stored?.zxid === endZxid && tree !== undefined),
@@ -106,12 +124,11 @@ export async function examine(
     largest: stats.largest,
     tree: treeTag(tree ?? end.summary.digest),
     applied: highest
-      .filter((one) => counterOf(one) > 0n)
+      .filter((applied) => counterOf(applied) > 0n)
       .slice(-LATEST_EPOCHS)
-      .map((one) => ({ zxid: one })),
+      .map((applied) => ({ zxid: applied })),
     marks: stats.marks(),
   }
-  return { facts }
 }
 
 /** Zxids are handled as pairs of 32-bit numbers here, because a BigInt per stat would dominate the run time. */
@@ -192,7 +209,6 @@ class AclVersions {
   /** The zxid of the last ACL change that the snapshot at `zxid` may contain, or `zxid` if there is no later change. */
   async lastChange(source: Source, zxid: bigint, signal: AbortSignal): Promise<bigint> {
     if (this.#versions.size === 0) return zxid
-    const unlisted = this.#versions.size < MAX_PATHS ? 0 : Number.POSITIVE_INFINITY
     const { logs, snapshots } = await source.list()
     // A server writes one snapshot at a time.
     const limit = snapshots.find((next) => next.zxid > zxid)?.zxid ?? NO_ZXID
@@ -203,16 +219,25 @@ class AclVersions {
       const log = await openLog(source, file, kernel, signal)
       try {
         for await (const batch of log?.read() ?? []) {
-          for (let row = 0; row < batch.count; row++) {
-            if (batch.view.getInt32(batch.table[2 * row]! + FIELD.type) !== OP.setACL) continue
-            const { header, body } = txnAt(batch, row)
-            if (body.kind !== 'setACL' || body.path === null || header.zxid <= last || header.zxid > limit) continue
-            if (body.version <= (this.#versions.get(keyOf(body.path)) ?? unlisted)) last = header.zxid
-          }
+          last = this.#lastChangeIn(batch, last, limit)
         }
       } finally {
         log?.close()
       }
+    }
+    return last
+  }
+
+  /** The last ACL change after `afterZxid` and up to `limit` that the snapshot may contain, or else `afterZxid`. */
+  #lastChangeIn(batch: RecordBatch, afterZxid: bigint, limit: bigint): bigint {
+    const unlisted = this.#versions.size < MAX_PATHS ? 0 : Number.POSITIVE_INFINITY
+    let last = afterZxid
+    for (let row = 0; row < batch.count; row++) {
+      if (batch.view.getInt32(batch.table[2 * row]! + FIELD.type) !== OP.setACL) continue
+      const { header, body } = txnAt(batch, row)
+      if (body.kind !== 'setACL' || body.path === null) continue
+      if (header.zxid <= last || header.zxid > limit) continue
+      if (body.version <= (this.#versions.get(keyOf(body.path)) ?? unlisted)) last = header.zxid
     }
     return last
   }

@@ -13,42 +13,86 @@ export interface Candidate extends Proof {
 /** The source is stored on the given timeline. `candidates` holds its comparison with each timeline that has data. */
 export function successionsOf(
   catalog: Catalog,
-  { id, reason, parent, forkZxid }: TimelineDocument,
+  timeline: TimelineDocument,
   isNew: boolean,
   candidates: readonly Candidate[],
   { position, chain }: Subject,
 ): Succession[] {
-  const { source, zxid: head } = position!
-  return candidates.flatMap(({ timeline: { id: other, createdMs }, conflict, agreed, isEligible }): Succession[] => {
-    const left = { timeline: other, zxid: endOf(catalog, other), by: id }
-    if (other === id) return []
-    if (isNew && reason === 'restore') return [left]
-    const own = catalog.content(other).positions.filter((one) => one.source === source)
-    const hasRegressed = own.some((one) => progressOf(one) > progressOf(position!))
-    // There is no conflict with the other timeline, so the one with the higher zxid is live.
-    if (isNew && reason === 'unproven' && other === parent) {
-      if (head > left.zxid) return [{ ...left, zxid: head }]
-      return hasRegressed ? [] : [{ timeline: id, zxid: head, by: other }]
-    }
-    if (conflict === undefined && agreed === left.zxid && head > agreed) return [left]
-    // A member that lost transactions of a timeline has left it. One that reappears may be a clone with the same name.
-    const isPastFork = (zxid: bigint): boolean =>
-      reason === 'diverged' && other === parent && zxid > forkZxid! && catalog.history(id).isDiscarded(zxid)
-    const isLost = ({ zxid, hash }: Position): boolean =>
-      (zxid >= (conflict ?? Infinity) || isPastFork(zxid)) &&
-      !chain.marks.some((mark) => mark.zxid === zxid && mark.hash === (hash ?? mark.hash))
-    // A single member can also be restarted from an old copy, but it logs nothing until it has synced.
-    const hasWritten = (position!.timeMs ?? 0) > createdMs
-    const hasLeft = (hasRegressed && (conflict !== undefined || (!isEligible && hasWritten))) || own.some(isLost)
-    const isRepeated = catalog.facts.successions.some(
-      (one) => one.source === source && [one.timeline, one.by].every((end) => end === id || end === other),
-    )
-    if (hasLeft && !isRepeated) return [{ ...left, source }]
-    // A succession based on the higher zxid is revoked once the two timelines are known to conflict.
-    const isSupersededByOther = (one: Succession): boolean =>
-      one.timeline === id && one.by === other && one.zxid >= head
-    const isRefuted =
-      conflict !== undefined && head > endOf(catalog, id) && catalog.facts.successions.some(isSupersededByOther)
-    return isRefuted ? [{ timeline: id, zxid: 0n, by: other }] : []
-  })
+  const placement = { timeline, isNew, position: position!, chain }
+  return candidates
+    .filter((candidate) => candidate.timeline.id !== timeline.id)
+    .flatMap((candidate) => successionWith(catalog, placement, candidate) ?? [])
+}
+
+/** A source, and the timeline on which it is stored. */
+interface Placement {
+  readonly timeline: TimelineDocument
+  readonly isNew: boolean
+  readonly position: Position
+  readonly chain: Subject['chain']
+}
+
+/** What the source shows about the order of its own timeline and another one. */
+function successionWith(catalog: Catalog, placement: Placement, candidate: Candidate): Succession | undefined {
+  const { timeline, isNew, position } = placement
+  const { id, reason, parent } = timeline
+  const { source, zxid: head } = position
+  const { conflict, agreed } = candidate
+  const other = candidate.timeline.id
+  const supersedesOther = { timeline: other, zxid: endOf(catalog, other), by: id }
+  if (isNew && reason === 'restore') return supersedesOther
+
+  // There is no conflict with the other timeline, so the one with the higher zxid is live.
+  if (isNew && reason === 'unproven' && other === parent) {
+    if (head > supersedesOther.zxid) return { ...supersedesOther, zxid: head }
+    return hasRegressed(catalog, other, position) ? undefined : { timeline: id, zxid: head, by: other }
+  }
+
+  const extendsOther = conflict === undefined && agreed === supersedesOther.zxid && head > agreed
+  if (extendsOther) return supersedesOther
+  if (hasLeft(catalog, placement, candidate) && !hasMovedBetween(catalog, source, [id, other])) {
+    return { ...supersedesOther, source }
+  }
+  return refutesSuccession(catalog, placement, candidate) ? { timeline: id, zxid: 0n, by: other } : undefined
+}
+
+function positionsOn(catalog: Catalog, timeline: number, source: string): Position[] {
+  return catalog.content(timeline).positions.filter((position) => position.source === source)
+}
+
+/** Whether the member was further ahead when it was backed up on this timeline. */
+function hasRegressed(catalog: Catalog, timeline: number, position: Position): boolean {
+  return positionsOn(catalog, timeline, position.source).some((earlier) => progressOf(earlier) > progressOf(position))
+}
+
+/** A member that lost transactions of a timeline has left it. */
+function hasLeft(catalog: Catalog, { timeline, position, chain }: Placement, candidate: Candidate): boolean {
+  const { timeline: other, conflict, isEligible } = candidate
+  // A single member can also be restarted from an old copy, but it logs nothing until it has synced.
+  const hasWritten = (position.timeMs ?? 0) > other.createdMs
+  const isSeparate = conflict !== undefined || (!isEligible && hasWritten)
+  if (isSeparate && hasRegressed(catalog, other.id, position)) return true
+
+  const divergedFromOther = timeline.reason === 'diverged' && timeline.parent === other.id
+  const isPastFork = (zxid: bigint): boolean =>
+    divergedFromOther && zxid > timeline.forkZxid! && catalog.history(timeline.id).isDiscarded(zxid)
+  const isLost = ({ zxid, hash }: Position): boolean =>
+    (zxid >= (conflict ?? Infinity) || isPastFork(zxid)) &&
+    !chain.marks.some((mark) => mark.zxid === zxid && mark.hash === (hash ?? mark.hash))
+  return positionsOn(catalog, other.id, position.source).some(isLost)
+}
+
+/** A member that moves between two timelines a second time may be a clone with the same name. */
+function hasMovedBetween(catalog: Catalog, member: string, timelines: readonly number[]): boolean {
+  return catalog.facts.successions.some(
+    ({ source, timeline, by }) => source === member && timelines.includes(timeline) && timelines.includes(by),
+  )
+}
+
+/** A succession based on the higher zxid is revoked once the two timelines are known to conflict. */
+function refutesSuccession(catalog: Catalog, { timeline: { id }, position }: Placement, candidate: Candidate): boolean {
+  if (candidate.conflict === undefined || position.zxid <= endOf(catalog, id)) return false
+  return catalog.facts.successions.some(
+    ({ timeline, by, zxid }) => timeline === id && by === candidate.timeline.id && zxid >= position.zxid,
+  )
 }

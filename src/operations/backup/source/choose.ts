@@ -59,12 +59,15 @@ export async function chooseSource({ servers, states, open }: Candidates, signal
       }
     }
     const { id, source } = compared.reduce((best, next) => (electionOrder(next, best) > 0 ? next : best))
-    if (!serves(id) && (states.get(id) ?? 'unknown') !== 'unknown' && compared.length < states.size) {
-      warn(`server ${id} is not serving, so its files may lack the newest writes.`)
-    }
+    if (compared.length < states.size) warnUnlessServing(id, states.get(id))
     chosen = source
     return source
   } finally {
     await Promise.all(opened.map((source) => source === chosen || source.close()))
   }
+}
+
+function warnUnlessServing(id: number, state: string | undefined): void {
+  if (servesInEnsemble(state) || (state ?? 'unknown') === 'unknown') return
+  warn(`server ${id} is not serving, so its files may lack the newest writes.`)
 }

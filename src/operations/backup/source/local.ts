@@ -6,7 +6,7 @@ import { hostname } from 'node:os'
 import { join, resolve } from 'node:path'
 import { backupFinding } from '../../../backup/findings.ts'
 import { MARKER_NAME, parseMarker } from '../../../backup/restore-marker.ts'
-import { readEnsemble, votersOf } from '../../../config/ensemble.ts'
+import { type Ensemble, readEnsemble, votersOf } from '../../../config/ensemble.ts'
 import { parseProperties } from '../../../config/java/properties.ts'
 import { type Setting, settingsOf } from '../../../config/member.ts'
 import { rootOf } from '../../../datadir/data-files.ts'
@@ -41,12 +41,15 @@ export async function localSource(options: LayoutOptions, signal: AbortSignal): 
       const { logs, snapshots, currentEpoch } = listing
       isSettled = logs.length > 0
       // A server that has run may have logs elsewhere. Only a restored directory that was never started has no logs.
-      const isUnstarted = (only: SourceFile): boolean => (currentEpoch ?? 0) <= epochOf(only.zxid)
+      const isUnstarted = (snapshot: SourceFile): boolean => (currentEpoch ?? 0) <= epochOf(snapshot.zxid)
       const hasRun = logs.length === 0 && (!snapshots.every(isUnstarted) || (await runningServer(root)) !== undefined)
       const { layout } = input
-      const unknown = hasRun ? (layout?.unknowns ?? []).map((one) => unknownFinding(one)) : layoutFindings(layout)
+      const unknown = hasRun ? (layout?.unknowns ?? []).map((fact) => unknownFinding(fact)) : layoutFindings(layout)
       // Without its logs, a backup lacks everything after the last snapshot.
-      const findings = unknown.map((one) => ({ ...one, severity: logs.length === 0 ? 'error' : one.severity }))
+      const findings = unknown.map((finding) => ({
+        ...finding,
+        severity: logs.length === 0 ? 'error' : finding.severity,
+      }))
       return { ...listing, findings: [...listing.findings, ...findings] }
     },
     open: async (file) =>
@@ -91,19 +94,25 @@ function memberSettings(
     const bytes = file ? attempt(() => readFileSync(file)) : undefined
     return bytes === undefined ? [] : settingsOf(file!, parseProperties(bytes))
   }
-  const own = settingsIn(config)
-  const settingOf = (name: string): string | undefined => own.findLast(({ key }) => key === name)?.value
+  const settings = settingsIn(config)
+  const settingOf = (name: string): string | undefined => settings.findLast(({ key }) => key === name)?.value
   const dynamic = settingOf('dynamicConfigFile')
-  const ensemble = readEnsemble([...own, ...settingsIn(root && dynamic ? root + resolve('/', dynamic) : dynamic)])
-  const isStandalone = own.length > 0 && ensemble.servers.size <= 1 && dynamic === undefined
-  // With hierarchical groups, a majority of the members need not be a quorum, so all members are required.
-  // A single voter with observers counts as two, because its members do not have the same logs.
-  const count = ensemble.servers.size > 1 ? Math.max(2, votersOf(ensemble).length) : 0
-  const voters = isStandalone ? 1 : ensemble.groups.size > 0 ? 2 * count - 1 : count || undefined
+  const ensemble = readEnsemble([...settings, ...settingsIn(root && dynamic ? root + resolve('/', dynamic) : dynamic)])
+  const isStandalone = settings.length > 0 && ensemble.servers.size <= 1 && dynamic === undefined
+  const voters = isStandalone ? 1 : effectiveVoters(ensemble)
+
   const role =
     (id === undefined ? undefined : ensemble.servers.get(BigInt(id))?.role) ?? settingOf('peerType')?.toLowerCase()
   const sync = settingOf('observer.syncEnabled') ?? settingOf('syncEnabled') ?? 'true'
   if (role !== 'observer' || sync.toLowerCase() === 'true') return { voters, findings: [] }
   const message = `the member is an observer with syncEnabled=${sync} in ${config}, so it does not log its transactions`
   return { voters, findings: [backupFinding('backup.not-logging', 'error', message)] }
+}
+
+function effectiveVoters(ensemble: Ensemble): number | undefined {
+  // With hierarchical groups, a majority of the members need not be a quorum, so all members are required.
+  // A single voter with observers counts as two, because its members do not have the same logs.
+  const count = ensemble.servers.size > 1 ? Math.max(2, votersOf(ensemble).length) : 0
+  if (ensemble.groups.size > 0) return 2 * count - 1
+  return count === 0 ? undefined : count
 }

@@ -84,7 +84,7 @@ async function memberSource(server: InventoryServer, signal: AbortSignal): Promi
     },
     isRunning: async () => false,
     async close() {
-      await Promise.all([scratch, ...copies.map(({ remote }) => remote)].map((one) => one.remove()))
+      await Promise.all([scratch, ...copies.map(({ remote }) => remote)].map((temporary) => temporary.remove()))
     },
   }
 }
@@ -114,31 +114,43 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
   }
   requireLocalPaths(live, [directory, config, logDir, admin])
   if (isLocal) return localSource({ directory, config, logDir }, context.signal)
-  if (admin !== undefined) {
-    const address = admin.replace(/^https?:\/\//, '').replace(/\/.*$/, '')
-    const connect = /:\d+$/.test(address) ? address : `${address}:${ADMIN_PORT}`
-    const isNamed = (live.ensemble ?? live.inventory) !== undefined
-    const { target } = await findTarget(isNamed ? live : { ...live, connect })
-    return fromAdmin(parseConnect(connect).addresses[0]!, target, options, context)
-  }
+  if (admin !== undefined) return fromAdminAddress(admin, options, context)
+  return fromEnsemble(options, context)
+}
+
+async function fromAdminAddress(admin: string, options: SourceOptions, context: LiveContext): Promise<Source> {
+  const { live } = options
+  const address = admin.replace(/^https?:\/\//, '').replace(/\/.*$/, '')
+  const connect = /:\d+$/.test(address) ? address : `${address}:${ADMIN_PORT}`
+  const isNamed = (live.ensemble ?? live.inventory) !== undefined
+  const { target } = await findTarget(isNamed ? live : { ...live, connect })
+  return fromAdmin(parseConnect(connect).addresses[0]!, target, options, context)
+}
+
+/** Prefers the files of a member to the snapshot of an AdminServer. */
+async function fromEnsemble(options: SourceOptions, context: LiveContext): Promise<Source> {
+  const { server, live } = options
   const target = await findServers(live).catch((error) => {
     throw isNoTarget(error) ? noSource('no member to back up was specified', 'argument') : error
   })
   const named = target.source.kind === 'host' && server === undefined ? target.source : undefined
   if (named?.address.scheme === 'local') {
-    const { config: own } = await defaultFiles(selectorOf(live))
-    if (own !== undefined) return localSource({ config: own }, context.signal)
+    const { config: localConfig } = await defaultFiles(selectorOf(live))
+    if (localConfig !== undefined) return localSource({ config: localConfig }, context.signal)
   }
+
   // A named server that is down has old data, so the best member is chosen in its place.
   const id = server ?? (named?.isRunning ? named.ownId : undefined)
   const wanted = id === undefined ? target.servers : [selectedServer(target, id)]
-  const reachable = wanted.filter(
-    (one) => one.exec !== null || (isLocalHost(one.host) && (one.dataDir ?? one.config) !== null),
-  )
+  const reachable = wanted.filter(hasReadableFiles)
   if (reachable.length > 0) {
     const states = target.servers.length < 2 ? new Map() : await statesOf(live, context.signal)
-    return chooseSource({ servers: reachable, states, open: (one) => sourceOf(one, context.signal) }, context.signal)
+    return chooseSource(
+      { servers: reachable, states, open: (member) => sourceOf(member, context.signal) },
+      context.signal,
+    )
   }
+
   const adminServer = wanted.find(({ ports }) => typeof ports.admin === 'number')
   if (adminServer === undefined) {
     throw noSource(
@@ -151,6 +163,10 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
     options,
     context,
   )
+}
+
+function hasReadableFiles({ exec, host, dataDir, config }: InventoryServer): boolean {
+  return exec !== null || (isLocalHost(host) && (dataDir ?? config) !== null)
 }
 
 function noSource(message: string, missing?: 'argument'): ZkopsError {

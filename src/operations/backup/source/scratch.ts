@@ -16,8 +16,10 @@ export class Scratch {
   /** Creates a file whose name ends with `name`, and returns its path. */
   async write(name: string, fill: (write: (bytes: Uint8Array) => void) => Promise<void>): Promise<string> {
     try {
-      const { directory } = await (this.#directory ??= temporaryDirectory('zkops-backup-'))
-      const file = join(directory, `${++this.#count}-${name}`)
+      this.#directory ??= temporaryDirectory('zkops-backup-')
+      const { directory } = await this.#directory
+      this.#count++
+      const file = join(directory, `${this.#count}-${name}`)
       const descriptor = openSync(file, 'wx', 0o600)
       await fill((bytes) => writeFileSync(descriptor, bytes)).finally(() => closeSync(descriptor))
       return file
@@ -39,6 +41,7 @@ export class Scratch {
   }
 
   async remove(): Promise<void> {
-    await (await this.#directory?.catch(() => undefined))?.remove()
+    const directory = await this.#directory?.catch(() => undefined)
+    await directory?.remove()
   }
 }

@@ -44,7 +44,8 @@ export interface Source {
 
 /** Whether the transaction was committed without a quorum, so that no leader can discard it. */
 export function isStandalone({ currentEpoch, marker, voters }: Listing, zxid: bigint): boolean {
-  return voters === 1 || epochOf(zxid) === 0n || (currentEpoch === null && marker?.acceptedEpoch === null)
+  const isStandaloneRestore = currentEpoch === null && marker?.acceptedEpoch === null
+  return voters === 1 || epochOf(zxid) === 0n || isStandaloneRestore
 }
 
 /** Selects the files that a server wrote, and compressed ones. Copies such as `log.5.bak` are left out. */
