@@ -58,24 +58,22 @@ export function compareMembers(a: Member, b: Member, release: Release): readonly
 
 /** The keys and JVM options that can differ. It does not matter which file holds the membership. */
 export function comparedKeys(members: readonly Member[]): readonly string[] {
-  const keys = members.flatMap((one) => [
-    ...configuredKeys(one),
-    ...(one.dynamic?.settings ?? []).map(({ key }) => key),
+  const keys = members.flatMap((member) => [
+    ...configuredKeys(member),
+    ...(member.dynamic?.settings ?? []).map(({ key }) => key),
   ])
   const options = members.filter(({ jvm }) => jvm !== null).length > 1 ? JVM_OPTIONS.keys() : []
   return [...new Set([...keys, ...options])].filter((key) => key !== 'dynamicConfigFile')
 }
 
 export function comparedValue(member: Member, key: string, release: Release): ComparedValue {
-  const { jvm, flags } = member
+  const { jvm } = member
   if (jvm !== null && JVM_OPTIONS.has(key)) {
     const value = JVM_OPTIONS.get(key)!(jvm)?.toString() ?? null
     return { side: { value, file: jvm.file, line: null }, meaning: value }
   }
-  // The parser reads multiAddress.enabled itself, but its flag works too.
-  const flag =
-    key === 'multiAddress.enabled' ? flags.get(`zookeeper.${key}`) : keySpec(key) ? undefined : flags.get(key)
-  const setting = dynamicEntry(member, key) ?? settingOf(member, key) ?? flag
+
+  const setting = dynamicEntry(member, key) ?? settingOf(member, key) ?? otherFlag(member, key)
   const value = setting?.value ?? effectiveOf(member, key, release)
   const isUnset = value === null || (value === '-1' && key.endsWith('SessionTimeout'))
   const inEffect = isUnset ? (deriveValue(key, member, release)?.value ?? null) : value
@@ -84,13 +82,20 @@ export function comparedValue(member: Member, key: string, release: Release): Co
   return { side: sideOf(value && displaySettingValue(key, value), setting), meaning, setting }
 }
 
+/** Finds the JVM flags that `settingOf` does not consider. */
+function otherFlag({ flags }: Member, key: string): Setting | undefined {
+  // The parser reads multiAddress.enabled itself, but its flag works too.
+  if (key === 'multiAddress.enabled') return flags.get(`zookeeper.${key}`)
+  return keySpec(key) ? undefined : flags.get(key)
+}
+
 function sideOf(value: string | null, setting: Setting | undefined): Side {
   return { value, file: setting?.file ?? null, line: setting?.line ?? null }
 }
 
 function dynamicEntry({ dynamic, ensemble }: Member, key: string): Setting | undefined {
   if (dynamic === null || !isEntryKey(key)) return undefined
-  return serverOf(key, ensemble)?.setting ?? dynamic.settings.find((one) => one.key === key)
+  return serverOf(key, ensemble)?.setting ?? dynamic.settings.find((setting) => setting.key === key)
 }
 
 function serverOf(key: string, { servers }: Ensemble): ServerLine | undefined {
@@ -116,8 +121,9 @@ export function compareRunning(member: Member, running: RunningValues, release: 
   const own = member.ensemble.servers.get(memberId(member) ?? BigInt(running.id ?? -1))
   const settings = [...running.settings].flatMap(([key, raw]): Difference[] => {
     const reported = runningValue(key, raw)
-    const configured = reported === undefined ? undefined : configuredValue(key, member, own, release)
-    if (reported === undefined || configured === undefined) return []
+    if (reported === undefined) return []
+    const configured = configuredValue(key, member, own, release)
+    if (configured === undefined) return []
     if (configured.value !== null && isInEffect(key, configured.value, reported, running.cwd)) return []
     return [{ key, a: configured, b: { value: reported, file: running.name, line: null } }]
   })
@@ -128,7 +134,9 @@ export function compareRunning(member: Member, running: RunningValues, release: 
 function isInEffect(key: string, configured: string, reported: string, cwd: string | undefined): boolean {
   const wanted = normalizeSettingValue(key, configured)
   const actual = normalizeSettingValue(key, reported)
-  if (wanted === actual || !isDirectory(key) || wanted.startsWith('/')) return wanted === actual
+  if (wanted === actual) return true
+  const isRelativeDirectory = isDirectory(key) && !wanted.startsWith('/')
+  if (!isRelativeDirectory) return false
   return cwd === undefined ? actual.endsWith(`/${wanted}`) : posix.resolve(cwd, wanted) === posix.resolve(cwd, actual)
 }
 
@@ -149,12 +157,21 @@ function configuredValue(key: string, member: Member, own: ServerLine | undefine
   const inEntry = new Map(Object.entries(entry)).get(key)
   if (inEntry != null) return sideOf(String(inEntry), own!.setting)
   const { meaning, setting } = comparedValue(member, key, release)
-  return REPORTED.includes(key) ? sideOf(meaning, setting) : undefined
+  return COMPARED_RUNNING_KEYS.includes(key) ? sideOf(meaning, setting) : undefined
 }
 
-const REPORTED = [
-  ...['tickTime', 'initLimit', 'syncLimit', 'minSessionTimeout', 'maxSessionTimeout', 'maxClientCnxns'],
-  ...['dataDir', 'dataLogDir', 'clientPort', 'secureClientPort', 'electionAlg'],
+const COMPARED_RUNNING_KEYS = [
+  'tickTime',
+  'initLimit',
+  'syncLimit',
+  'minSessionTimeout',
+  'maxSessionTimeout',
+  'maxClientCnxns',
+  'dataDir',
+  'dataLogDir',
+  'clientPort',
+  'secureClientPort',
+  'electionAlg',
 ]
 
 function membershipDifferences(member: Member, { name, membership }: RunningValues): readonly Difference[] {
@@ -164,11 +181,14 @@ function membershipDifferences(member: Member, { name, membership }: RunningValu
   return ids.flatMap((id): Difference[] => {
     const file = configuredServers.get(id)
     const live = runningServers.get(id)
-    const withClient = file?.client != null && live?.client != null
-    const text = (line: ServerLine | undefined) =>
-      line === undefined ? null : canonicalServer(withClient ? line : { ...line, client: null })
-    if (text(file) === text(live)) return []
+    if (file !== undefined && live !== undefined && isSameEntry(file, live)) return []
     const a = sideOf(file?.setting.value ?? null, file?.setting)
     return [{ key: `server.${id}`, a, b: { value: live?.setting.value ?? null, file: name, line: null } }]
   })
+}
+
+/** The client address is compared only if both entries have one. */
+function isSameEntry(a: ServerLine, b: ServerLine): boolean {
+  if (a.client != null && b.client != null) return canonicalServer(a) === canonicalServer(b)
+  return canonicalServer({ ...a, client: null }) === canonicalServer({ ...b, client: null })
 }

@@ -3,6 +3,7 @@
 import type { Int } from '../support/json-types.ts'
 import type { ServerLine } from './ensemble.ts'
 import { defaultOf, isReadBy, KEYS, keySpec } from './keys/table.ts'
+import type { KeySpec } from './keys/types.ts'
 import {
   configuredKeys,
   displaySettingValue,
@@ -43,28 +44,36 @@ function fromFile(setting: Setting, member: Member, release: Release): Effective
   const { key, value, file, line } = setting
   const spec = keySpec(key)
   const flag = member.flags.get(`zookeeper.${key}`)
-  const unknown = spec === undefined ? 'no server reads this key' : null
-  const unsupported = spec !== undefined && !isReadBy(spec, release) ? `not supported in ${release.name}` : null
-  const flagOnly = spec?.place === 'flag' ? 'works only as a JVM flag' : null
-  const reason = unknown ?? unsupported ?? flagOnly
-  const overrideNote =
-    flag === undefined || spec?.place !== 'passed'
-      ? null
-      : `overrides ${displaySettingValue(key, flag.value)} in ${flag.file}`
-  const common = { key, value: displaySettingValue(key, value), origin: 'file', file, line } as const
+  const reason = whyUnused(spec, release)
+  const overridesFlag = flag !== undefined && spec?.place === 'passed'
+  const overrideNote = overridesFlag ? `overrides ${displaySettingValue(key, flag.value)} in ${flag.file}` : null
   return {
-    ...common,
+    key,
+    value: displaySettingValue(key, value),
+    origin: 'file',
+    file,
+    line,
     default: spec === undefined ? null : defaultOf(spec, release),
     used: reason === null,
     note: reason ?? overrideNote,
   }
 }
 
+/** The reason why a key in zoo.cfg has no effect, or null if the release reads it. */
+function whyUnused(spec: KeySpec | undefined, release: Release): string | null {
+  if (spec === undefined) return 'no server reads this key'
+  if (!isReadBy(spec, release)) return `not supported in ${release.name}`
+  return spec.place === 'flag' ? 'works only as a JVM flag' : null
+}
+
 /** Undefined unless the server reads a flag for the key, and the file does not override it. */
 function fromFlag(key: string, member: Member, release: Release): EffectiveValue | undefined {
   const spec = keySpec(key)
   const flag = settingOf(member, key)
-  if (!spec || !flag || flag === member.settings.get(key) || !isReadBy(spec, release)) return undefined
+  if (!spec || !flag) return undefined
+  const isFromFile = flag === member.settings.get(key)
+  if (isFromFile || !isReadBy(spec, release)) return undefined
+
   const common = { key, value: displaySettingValue(key, flag.value), file: flag.file, line: flag.line }
   return { ...common, origin: 'flag', default: defaultOf(spec, release), used: true, note: null }
 }

@@ -35,7 +35,7 @@ export function readEnsemble(settings: Iterable<Setting>): Ensemble {
     try {
       const id = parseInt64(key.slice(key.indexOf('.') + 1))
       if (key.startsWith('server.')) servers.set(id, serverLine(id, setting))
-      else if (key.startsWith('group')) groups.set(id, value.match(/[^:]+/g)?.map((one) => parseInt64(one)) ?? [])
+      else if (key.startsWith('group')) groups.set(id, groupMembers(value))
       else weights.set(id, parseInt64(value))
     } catch (error) {
       if (!(error instanceof JavaError)) throw error
@@ -43,6 +43,10 @@ export function readEnsemble(settings: Iterable<Setting>): Ensemble {
     }
   }
   return { servers, groups, weights, unreadable }
+}
+
+function groupMembers(value: string): readonly bigint[] {
+  return value.match(/[^:]+/g)?.map((id) => parseInt64(id)) ?? []
 }
 
 const NEWEST = releaseOf(NEWEST_RELEASE_LINE)!
@@ -75,9 +79,10 @@ function groupsOf(ensemble: Ensemble): readonly VotingGroup<bigint>[] {
 
 /** Normalizes an entry for comparison: sorted addresses, an explicit role, and the client address if there is one. */
 export function canonicalServer({ addresses, role, client, secureClient }: Omit<ServerLine, 'setting'>): string {
-  const secure = secureClient == null ? '' : `${client === null ? ';' : ''};${addressText(secureClient)}`
-  const hosts = addresses.map(peerAddress)
-  return `${hosts.sort().join('|')}:${role}${client === null ? '' : `;${addressText(client)}`}${secure}`
+  const peers = `${addresses.map(peerAddress).sort().join('|')}:${role}`
+  const plain = client === null ? '' : addressText(client)
+  if (secureClient != null) return `${peers};${plain};${addressText(secureClient)}`
+  return client === null ? peers : `${peers};${plain}`
 }
 
 /** The servers, groups and weights in a sorted form that is equal for equivalent memberships. */
@@ -93,9 +98,9 @@ export function canonicalEntries({ servers, groups, weights }: Ensemble): readon
  * Scores how likely two memberships belong to the same ensemble. The score is positive if most of their common ids
  * share an address. Entries with a wildcard host are skipped, because a member uses that to refer to itself.
  */
-export function similarity(one: Ensemble, other: Ensemble): number {
+export function similarity(ensemble: Ensemble, other: Ensemble): number {
   let sum = 0
-  for (const [id, { addresses }] of one.servers) {
+  for (const [id, { addresses }] of ensemble.servers) {
     const otherAddresses = other.servers.get(id)?.addresses
     if (otherAddresses === undefined || [...addresses, ...otherAddresses].some(({ host }) => isWildcard(host))) continue
     const otherEndpoints = new Set(otherAddresses.map(peerAddress))

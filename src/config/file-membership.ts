@@ -26,9 +26,8 @@ export const isMovedByServer = (key: string): boolean =>
 /** A file's members, groups and weights in canonical form, or undefined if it has none or an invalid entry. */
 export function membershipText(bytes: Uint8Array): string | undefined {
   const ensemble = readEnsemble(settingsOf('', parseProperties(bytes)))
-  return ensemble.servers.size > 0 && ensemble.unreadable.length === 0
-    ? canonicalEntries(ensemble).join('\n')
-    : undefined
+  if (ensemble.servers.size === 0 || ensemble.unreadable.length > 0) return undefined
+  return canonicalEntries(ensemble).join('\n')
 }
 
 /** Replaces the membership in `bytes` with the dynamic file that `current` refers to, if it refers to one. */

@@ -22,6 +22,9 @@ export type Launcher = 'apache' | 'debian' | 'debian-script'
 
 export const DEBIAN_HOME = '/usr/share/zookeeper'
 
+/** The default heap of Apache's zkEnv.sh. */
+export const LAUNCHER_HEAP_MIB = 1000
+
 export interface JvmEnv extends JvmFlags {
   readonly launcher: Launcher
   /** The file that is sourced last, where new flags belong. */
@@ -47,31 +50,35 @@ export function parseLauncherEnv(sources: readonly ShellFile[], launcher: Launch
   const file = files.at(-1)!
   const values = commandLine(shell, launcher)
   const flags = interpretFlags(file, values.flatMap(splitFields))
-  const unknown = [
-    ...[...shell.unknown, ...shell.syntaxErrors].map((one) => ({ ...one, prefix: '' })),
-    ...flags.unknown,
-  ]
+  const unevaluated = [...shell.unknown, ...shell.syntaxErrors].map((diagnostic) => ({ ...diagnostic, prefix: '' }))
+  const unknown = [...unevaluated, ...flags.unknown]
+  const mayPassAnyFlag = unknown.some(({ prefix }) => prefix === '')
+
   const ignored = [
-    ...shell.syntaxErrors.map((one) => ({ ...one, message: `${one.message}: the rest of the file is ignored` })),
-    ...(unknown.some(({ prefix }) => prefix === '') ? [] : unusedFlags(shell, values.flat())),
-    ...[...flags.properties]
-      .filter(([, { value }]) => value.includes('\r'))
-      .map(([name, flag]) => ({
-        file: flag.file ?? file,
-        line: flag.line,
-        message: `the value of -D${name} includes a carriage return (CRLF line ending)`,
-        isLineEnding: true,
-      })),
+    ...shell.syntaxErrors.map((error) => ({ ...error, message: `${error.message}: the rest of the file is ignored` })),
+    ...(mayPassAnyFlag ? [] : unusedFlags(shell, values.flat())),
+    ...carriageReturns(flags, file),
   ]
   return { ...flags, launcher, file, files, unknown, ignored, java: selectedJava(shell, launcher) }
 }
 
+function carriageReturns({ properties }: JvmFlags, defaultFile: string): readonly Diagnostic[] {
+  return [...properties]
+    .filter(([, { value }]) => value.includes('\r'))
+    .map(([name, flag]) => ({
+      file: flag.file ?? defaultFile,
+      line: flag.line,
+      message: `the value of -D${name} includes a carriage return (CRLF line ending)`,
+      isLineEnding: true,
+    }))
+}
+
 function selectedJava({ variables }: Shell, launcher: Launcher): JvmEnv['java'] {
-  const [name, suffix] = launcher === 'apache' ? ['JAVA_HOME', '/bin/java'] : ['JAVA', '']
-  const value = variables.get(name)
+  const value = variables.get(launcher === 'apache' ? 'JAVA_HOME' : 'JAVA')
   if (value == null) return undefined
   const text = literalText(value)
-  return text === undefined ? null : `${text}${suffix}`
+  if (text === undefined) return null
+  return launcher === 'apache' ? `${text}/bin/java` : text
 }
 
 /** Interprets the JVM options of a command line. `source` names its origin in diagnostics. */
@@ -126,9 +133,10 @@ function unusedFlags({ assignments, variables }: Shell, passed: ShellValue): rea
   const key = ({ file, line }: SourceLine): string => `${file}:${line}`
   const used = new Set([...passed, ...(variables.get('CLIENT_JVMFLAGS') ?? [])].map(key))
   return assignments.flatMap(({ name, value, at }) => {
-    const hasFlags = value.some((one) => key(one) === key(at) && /(?:^|[\s=])-[XD]\w/.test(one.text))
-    if (!hasFlags || name === 'ZOOMAIN' || (name !== null && used.has(key(at)))) return []
+    const hasFlags = value.some((part) => key(part) === key(at) && /(?:^|[\s=])-[XD]\w/.test(part.text))
+    if (!hasFlags || name === 'ZOOMAIN') return []
     if (name === null) return [{ ...at, message: 'the flags on this line are not part of a valid shell assignment' }]
+    if (used.has(key(at))) return []
     const cause = variables.get(name) === value ? 'the launcher does not pass' : 'a later line reassigns'
     return [{ ...at, message: `the flags on this line do not reach the server: ${cause} ${name}` }]
   })

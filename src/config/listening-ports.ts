@@ -22,25 +22,31 @@ export function listeningPorts(
   release: Release,
 ): readonly ListeningPort[] {
   const isOn = (key: string): boolean => lookUp(key)?.toLowerCase() === 'true'
-  const at = (kind: PortKind, host: string | null, port: string | number | null | undefined): ListeningPort[] =>
-    Number(port) > 0 ? [{ kind, host: host ?? ALL_ADDRESSES, port: Number(port) }] : []
-  const forClients = (kind: PortKind, key: string, inEntry: HostPort | null | undefined): ListeningPort[] =>
-    inEntry ? at(kind, inEntry.host, inEntry.port) : at(kind, lookUp(`${key}Address`), lookUp(key))
-  const forPeers = (entry?.addresses ?? []).flatMap(({ host, quorumPort, electionPort }) => {
+  const ports: ListeningPort[] = []
+  const add = (kind: PortKind, host: string | null, port: string | number | null | undefined): void => {
+    if (Number(port) > 0) ports.push({ kind, host: host ?? ALL_ADDRESSES, port: Number(port) })
+  }
+  const addClientPort = (kind: PortKind, key: string, inEntry: HostPort | null | undefined): void => {
+    if (inEntry) add(kind, inEntry.host, inEntry.port)
+    else add(kind, lookUp(`${key}Address`), lookUp(key))
+  }
+
+  for (const { host, quorumPort, electionPort } of entry?.addresses ?? []) {
     const bound = isOn('quorumListenOnAllIPs') ? null : host
-    return [...at('quorum', bound, quorumPort), ...at('election', bound, electionPort)]
-  })
-  const isModern = isSince(release, '3.5.0')
-  const hasMetrics = isSince(release, '3.6.0') && lookUp('metricsProvider.className') === PROMETHEUS_PROVIDER
-  const metricsKeys = hasMetrics ? ['metricsProvider.httpPort', 'metricsProvider.httpsPort'] : []
-  const hasAdmin = isModern && isOn('admin.enableServer')
-  return [
-    ...forPeers,
-    ...forClients('client', 'clientPort', entry?.client),
-    ...(isModern ? forClients('secure client', 'secureClientPort', entry?.secureClient) : []),
-    ...metricsKeys.flatMap((key) => at('metrics', lookUp('metricsProvider.httpHost'), lookUp(key))),
-    ...(hasAdmin ? at('AdminServer', lookUp('admin.serverAddress'), lookUp('admin.serverPort')) : []),
-  ]
+    add('quorum', bound, quorumPort)
+    add('election', bound, electionPort)
+  }
+  addClientPort('client', 'clientPort', entry?.client)
+  if (!isSince(release, '3.5.0')) return ports
+
+  addClientPort('secure client', 'secureClientPort', entry?.secureClient)
+  if (isSince(release, '3.6.0') && lookUp('metricsProvider.className') === PROMETHEUS_PROVIDER) {
+    const host = lookUp('metricsProvider.httpHost')
+    add('metrics', host, lookUp('metricsProvider.httpPort'))
+    add('metrics', host, lookUp('metricsProvider.httpsPort'))
+  }
+  if (isOn('admin.enableServer')) add('AdminServer', lookUp('admin.serverAddress'), lookUp('admin.serverPort'))
+  return ports
 }
 
 /** Whether two sockets cannot both listen. Undefined if that depends on the address of a name. */

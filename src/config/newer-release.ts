@@ -51,7 +51,7 @@ export function patchFindings(members: readonly Member[], release: Release): rea
     .flatMap(({ key, file, line }): readonly Finding[] => {
       const spec = keySpec(key)
       if (spec === undefined || !isReadBy(spec, release)) return []
-      const unsupportedReleases = releasesIn(release).filter((one) => !isReadBy(spec, one))
+      const unsupportedReleases = releasesIn(release).filter((patchRelease) => !isReadBy(spec, patchRelease))
       if (unsupportedReleases.length === 0) return []
       const message = `${key} has no effect in ${releaseRanges(unsupportedReleases)}`
       const remedy = 'Pass the exact release of the servers with --zookeeper.'

@@ -1,9 +1,9 @@
 /* autopurge.purgeInterval as 3.10 parses it (QuorumPeerConfig.parseProperties, Time.parseTimeInterval). */
+import { DAY_MS, HOUR_MS } from '../support/duration.ts'
 import { attemptUnless } from '../support/errors.ts'
 import { JavaError, parseInt32 } from './java/values.ts'
 
-export const HOUR_MS = 3_600_000
-const UNIT_MS: Readonly<Record<string, number>> = { S: 1000, M: 60_000, H: HOUR_MS, D: 24 * HOUR_MS }
+const UNIT_MS: Readonly<Record<string, number>> = { S: 1000, M: 60_000, H: HOUR_MS, D: DAY_MS }
 
 export interface PurgeInterval {
   readonly writtenMs: number

@@ -47,7 +47,9 @@ export function hasQuorum<Id>(groups: readonly VotingGroup<Id>[], acknowledged: 
  * of all voters that do not acknowledge.
  */
 export function quorumMargin<Id>(groups: readonly VotingGroup<Id>[], acknowledged: (id: Id) => boolean): number {
-  const [failuresToLose, votesToWin]: [number[], number[]] = [[], []]
+  // A group with a majority has an entry in the first list, and any other group has one in the second.
+  const failuresToLose: number[] = []
+  const votesToWin: number[] = []
   let missing = 0
   for (const { half, votes } of groups) {
     const byWeight = votes.toSorted((a, b) => b.weight - a.weight)
@@ -64,10 +66,11 @@ export function quorumMargin<Id>(groups: readonly VotingGroup<Id>[], acknowledge
       votesToWin.push(sum > half ? count : Infinity)
     }
   }
+
   const surplusGroups = failuresToLose.length - Math.floor(groups.length / 2)
-  return surplusGroups > 0
-    ? sumOfSmallest(failuresToLose, surplusGroups) - 1
-    : -Math.max(1, Math.min(missing, sumOfSmallest(votesToWin, 1 - surplusGroups)))
+  if (surplusGroups > 0) return sumOfSmallest(failuresToLose, surplusGroups) - 1
+  const shortfall = Math.min(missing, sumOfSmallest(votesToWin, 1 - surplusGroups))
+  return -Math.max(1, shortfall)
 }
 
 const sumOfSmallest = (costs: readonly number[], count: number): number =>

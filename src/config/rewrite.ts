@@ -2,6 +2,8 @@ import { formatEntry, type PropertiesFile } from './java/properties.ts'
 import { javaTrim } from './java/values.ts'
 
 const DYNAMIC_FILE = 'dynamicConfigFile'
+const LF = 0x0a
+const CR = 0x0d
 
 /** An edit that changes the key as well as the value. */
 export interface Renamed {
@@ -21,36 +23,38 @@ export function rewriteProperties(
 ): Uint8Array {
   const changes = new Map<string, string | Renamed | null>([...trailingContinuation(file), ...edits])
   const parts: Uint8Array[] = []
-  const newline = file.bytes[file.bytes.indexOf(0x0a) - 1] === 0x0d ? '\r\n' : '\n'
-  const keep = (from: number, to: number) => parts.push(file.bytes.subarray(from, to))
-  const line = (key: string, value: string | Renamed) => {
+  const newline = file.bytes[file.bytes.indexOf(LF) - 1] === CR ? '\r\n' : '\n'
+  const copyBytes = (from: number, to: number) => parts.push(file.bytes.subarray(from, to))
+  const writeEntry = (key: string, value: string | Renamed) => {
     const text = typeof value === 'string' ? formatEntry(key, value) : formatEntry(value.key, value.value)
     parts.push(Buffer.from(text + newline, 'latin1'))
   }
-  const last = new Map(file.entries.map((entry) => [javaTrim(entry.key), entry]))
+
+  const lastByKey = new Map(file.entries.map((entry) => [javaTrim(entry.key), entry]))
   const added = [...changes]
-    .filter(([key, value]) => value !== null && !last.has(key))
+    .filter(([key, value]) => value !== null && !lastByKey.has(key))
     .sort(([a], [b]) => Number(a === DYNAMIC_FILE) - Number(b === DYNAMIC_FILE))
-  const add = () => {
+  const writeNewKeys = () => {
     if (added.length > 0 && !endsLine(parts)) parts.push(Buffer.from(newline))
-    for (const [key, value] of added.splice(0)) line(key, value!)
+    for (const [key, value] of added.splice(0)) writeEntry(key, value!)
   }
+
   let copiedUpTo = 0
   for (const entry of file.entries) {
     const key = javaTrim(entry.key)
     if (key === DYNAMIC_FILE && entry === file.entries.at(-1)) {
-      keep(copiedUpTo, entry.start)
+      copyBytes(copiedUpTo, entry.start)
       copiedUpTo = entry.start
-      add()
+      writeNewKeys()
     }
     const value = changes.get(key)
     if (value === undefined) continue
-    keep(copiedUpTo, entry.start)
+    copyBytes(copiedUpTo, entry.start)
     copiedUpTo = entry.end
-    if (value !== null && last.get(key) === entry) line(key, value)
+    if (value !== null && lastByKey.get(key) === entry) writeEntry(key, value)
   }
-  keep(copiedUpTo, file.bytes.length)
-  add()
+  copyBytes(copiedUpTo, file.bytes.length)
+  writeNewKeys()
   return Buffer.concat(parts)
 }
 
@@ -65,5 +69,5 @@ function trailingContinuation({ bytes, entries }: PropertiesFile): readonly (rea
 
 function endsLine(parts: readonly Uint8Array[]): boolean {
   const end = parts.findLast((part) => part.length > 0)?.at(-1)
-  return end === undefined || end === 0x0a || end === 0x0d
+  return end === undefined || end === LF || end === CR
 }

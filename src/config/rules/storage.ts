@@ -1,7 +1,8 @@
 /* Lint rules about where logs and snapshots are kept, and for how long. */
 
+import { HOUR_MS } from '../../support/duration.ts'
 import { effectiveOf, numberOf } from '../member.ts'
-import { HOUR_MS, purgeIntervalOf } from '../purge-interval.ts'
+import { purgeIntervalOf } from '../purge-interval.ts'
 import { type DirectoryFacts, type Level, memberRule, type Rule } from './rule.ts'
 
 type Device = Pick<DirectoryFacts, 'device' | 'disks'>
@@ -42,14 +43,14 @@ export const STORAGE_RULES: readonly Rule[] = [
         }
         return
       }
-      const a = facts.directories.get(data.value)
-      const b = facts.directories.get(log.value)
-      if (a === undefined || b === undefined || isDedicated(a, b) !== false) return
+      const dataFacts = facts.directories.get(data.value)
+      const logFacts = facts.directories.get(log.value)
+      if (dataFacts === undefined || logFacts === undefined || isDedicated(dataFacts, logFacts) !== false) return
       yield {
         setting: log,
-        level: levelOn(b),
-        message: `${log.value} and ${data.value} are on the same ${a.device === b.device ? 'file system' : 'disk'}`,
-        evidence: { device: b.device, disks: b.disks, rotational: b.rotational },
+        level: levelOn(logFacts),
+        message: `${log.value} and ${data.value} are on the same ${dataFacts.device === logFacts.device ? 'file system' : 'disk'}`,
+        evidence: { device: logFacts.device, disks: logFacts.disks, rotational: logFacts.rotational },
       }
     },
   }),

@@ -1,5 +1,6 @@
 import { type Member, settingOf } from '../../config/member.ts'
-import { HOUR_MS, purgeIntervalOf } from '../../config/purge-interval.ts'
+import { purgeIntervalOf } from '../../config/purge-interval.ts'
+import { HOUR_MS } from '../../support/duration.ts'
 
 /** Returns null if autopurge is off. A server keeps at least three snapshots. */
 export function autopurgeOf(member: Member): { readonly hours: number; readonly keep: number } | null {
