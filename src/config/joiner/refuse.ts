@@ -10,7 +10,8 @@ import { RULES } from '../rules/index.ts'
 import { CRITICAL_KEYS, findMismatches, SHARED_KEYS } from '../rules/mismatches.ts'
 import { NO_FACTS } from '../rules/rule.ts'
 import { unreachableLoopback, wildcardEntries } from '../topology.ts'
-import type { Joiner, JoinerInputs } from './joiner.ts'
+import type { Joiner } from './addresses.ts'
+import type { JoinerInputs } from './joiner.ts'
 
 /** A setting that a running member reports. */
 export interface LiveSetting {
@@ -135,9 +136,9 @@ function liveDiffers(base: Member, live: readonly LiveSetting[], release: Releas
     const same = file === null || normalizeSettingValue(key, file) === normalizeSettingValue(key, value)
     return same ? [] : [{ member, key, running: value, file }]
   })
-  const [one] = differences
-  if (one === undefined) return undefined
-  const reason = `${base.file} differs from the running configuration: ${one.key} is ${one.running} on ${one.member} and ${one.file} in the file`
+  const [first] = differences
+  if (first === undefined) return undefined
+  const reason = `${base.file} differs from the running configuration: ${first.key} is ${first.running} on ${first.member} and ${first.file} in the file`
   return refusal('static-differs', reason, { differences })
 }
 
@@ -151,12 +152,15 @@ function sharedDirectories(
   const hosts = new Set(line.addresses.map(({ host }) => host.toLowerCase()))
   const isOnSameHost = (other: ServerLine) =>
     other.id !== id && other.addresses.some(({ host }) => hosts.has(host.toLowerCase()))
-  const neighbour = [...present, ...joiners.map((one) => one.line)].find(isOnSameHost)
+  const neighbour = [...present, ...joiners.map((joiner) => joiner.line)].find(isOnSameHost)
   if (neighbour === undefined) return undefined
-  const joining = joiners.some((one) => one.id === neighbour.id)
+  const joining = joiners.some((joiner) => joiner.id === neighbour.id)
   // Only the directories of the base member are known.
   const baseId = memberId(base)
-  if (!joining && (paths.dataDir !== undefined || (baseId !== null && baseId !== neighbour.id))) return undefined
+  const isOtherThanBase = baseId !== null && baseId !== neighbour.id
+  const hasOwnDirectory = paths.dataDir !== undefined || isOtherThanBase
+  if (!joining && hasOwnDirectory) return undefined
+
   const reason = `server.${id} and server.${neighbour.id} are on the same host and would share dataDir`
   return refusal('shared-directory', `${reason}: pass --data-dir and --log-dir for the new member`, {
     present: `server.${neighbour.id}=${canonicalServer(neighbour)}`,

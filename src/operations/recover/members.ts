@@ -9,12 +9,11 @@ import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import {
   completeJoiner,
   type Joiner,
-  type JoinerPaths,
-  joinerFiles,
   listedEntry,
   plainPortFindings,
   withMembersPorts,
-} from '../../config/joiner/joiner.ts'
+} from '../../config/joiner/addresses.ts'
+import { type JoinerPaths, joinerFiles } from '../../config/joiner/joiner.ts'
 import { type Member, type Setting, settingOf } from '../../config/member.ts'
 import { memberLine, type NewMember, newMembers } from '../../config/profiles/members.ts'
 import type { MemberPaths } from '../../config/profiles/values.ts'

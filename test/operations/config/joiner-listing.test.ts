@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { loadMember } from '../../../src/config/files/load.ts'
-import { completeJoiner, withMembersPorts } from '../../../src/config/joiner/joiner.ts'
+import { completeJoiner, withMembersPorts } from '../../../src/config/joiner/addresses.ts'
 import { findTarget } from '../../../src/ensemble/inventory/target.ts'
 import { listingOf } from '../../../src/operations/config/joiner/listing.ts'
 

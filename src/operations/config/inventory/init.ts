@@ -25,7 +25,7 @@ import { type DiscoveredEnsemble, mergedInventory, newInventory } from '../../..
 import { normalizeInventory } from '../../../config/inventory/normalize.ts'
 import { baseOfEnsemble, targetFlags } from '../../../config/inventory/target.ts'
 import { readYaml, type YamlText } from '../../../config/inventory/yaml.ts'
-import { isTlsOnly } from '../../../config/joiner/joiner.ts'
+import { isTlsOnly } from '../../../config/joiner/addresses.ts'
 import { type Member, memberId } from '../../../config/member.ts'
 import { hostKind, withPeerHosts } from '../../../config/topology.ts'
 import { findInventory, INVENTORY_NAME } from '../../../ensemble/inventory/find.ts'

@@ -12,16 +12,9 @@ import { createWriteChange, diffOf, draftOf, type PlannedFiles } from '../../../
 import { readEnsemble } from '../../../config/ensemble.ts'
 import { memberDefaults, serversOf } from '../../../config/inventory/from-config.ts'
 import { clientAddresses } from '../../../config/inventory/target.ts'
+import { completeJoiner, hostFindings, type Joiner } from '../../../config/joiner/addresses.ts'
 import { joinerFinding } from '../../../config/joiner/findings.ts'
-import {
-  completeJoiner,
-  hostFindings,
-  type Joiner,
-  type JoinerInputs,
-  type JoinerPaths,
-  joinerFiles,
-  membershipLines,
-} from '../../../config/joiner/joiner.ts'
+import { type JoinerInputs, type JoinerPaths, joinerFiles, membershipLines } from '../../../config/joiner/joiner.ts'
 import { type LiveSetting, refuseJoiners } from '../../../config/joiner/refuse.ts'
 import { isOn, type Member, settingOf } from '../../../config/member.ts'
 import type { Release } from '../../../config/release.ts'

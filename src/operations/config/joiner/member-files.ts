@@ -3,11 +3,11 @@ import { dirname, join } from 'node:path'
 import type { SiteFile } from '../../../change/install/site.ts'
 import { readLauncherEnv } from '../../../config/files/launcher-env.ts'
 import { readBytes } from '../../../config/files/server-view.ts'
+import type { Joiner } from '../../../config/joiner/addresses.ts'
 import { joinerFinding } from '../../../config/joiner/findings.ts'
 import {
   COMPANION_NAMES,
   DYNAMIC_NAME,
-  type Joiner,
   type JoinerFile,
   type JoinerInputs,
   type JoinerPaths,
