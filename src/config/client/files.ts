@@ -26,8 +26,10 @@ export function resolveFrom(file: string, path: string): string {
 /** Throws `input.*`. */
 export function readClientConfig(file: string): ClientConfig {
   const bytes = readSettings(file)
-  const isUnicode = /^(efbbbf|fffe|feff)/.test(bytes.toString('hex', 0, 3)) || bytes.subarray(0, 2).includes(0)
-  return parseClientConfig(isUnicode ? Buffer.from(escapeNonAscii(decodeText(bytes, file))) : bytes, {
+  const hasByteOrderMark = /^(efbbbf|fffe|feff)/.test(bytes.toString('hex', 0, 3))
+  const isUtf16 = bytes.subarray(0, 2).includes(0)
+  const latin1 = hasByteOrderMark || isUtf16 ? Buffer.from(escapeNonAscii(decodeText(bytes, file))) : bytes
+  return parseClientConfig(latin1, {
     file,
     resolvePath: (path) => resolveFrom(file, path),
     readPassword: (path) => readTextFile(path, LIMITS.password).replace(/\r?\n$/, ''),

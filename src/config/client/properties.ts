@@ -108,7 +108,8 @@ function tlsOf(properties: Properties): JavaTls | null {
     properties.warnings.push(`${file} switches TLS off, so its key and trust stores are not used.`)
   }
   // TLS is often enabled by a JVM flag instead, so a configured store implies TLS.
-  if (!(switches.includes(true) || (hasStore && !switches.includes(false)))) return null
+  const isImplied = hasStore && !switches.includes(false)
+  if (!switches.includes(true) && !isImplied) return null
   if (revocation.length > 0) {
     properties.warnings.push(`zkops does not check certificate revocation (${SSL}${revocation[0]} in ${file}).`)
   }
