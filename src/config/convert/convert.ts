@@ -46,13 +46,15 @@ function keepAdminServer(member: Member, draft: Draft): void {
   const key = 'admin.enableServer'
   const before = settingOf(member, key)?.value ?? null
   if (draft.zooCfg.has(`zookeeper.${key}`)) return
-  if (before === null ? adminSettings(member).length === 0 : /^(true|false)$/i.test(before)) return
+  const isUnconfigured = before === null && adminSettings(member).length === 0
+  const isExplicit = before !== null && /^(true|false)$/i.test(before)
+  if (isUnconfigured || isExplicit) return
   setKey(draft, { key, before, after: 'true', why: '3.10 and later start the AdminServer only with this value' })
 }
 
 function convertKey(setting: Setting, member: Member, release: Release, draft: Draft): void {
   const { key } = setting
-  const intended = key.startsWith('zookeeper.') ? keySpec(key.slice(10)) : aliasOf(key)
+  const intended = key.startsWith('zookeeper.') ? keySpec(key.slice('zookeeper.'.length)) : aliasOf(key)
   const spec = keySpec(key)
   const renamed = release.minor > 5 && Object.hasOwn(RENAMED, key) ? RENAMED[key] : undefined
   if (intended !== undefined) {
@@ -87,16 +89,12 @@ function correctKeyName(setting: Setting, intended: KeySpec, draft: Draft): void
 }
 
 function rename({ key, value }: Setting, name: string, why: string, draft: Draft, takesEffect = false): void {
-  const existing = draft.member.settings.has(name)
-  draft.zooCfg.set(key, existing ? null : { key: name, value })
-  const reason = existing ? `${why}; ${name} is already set` : why
-  recordChange(draft, {
-    key,
-    before: value,
-    after: existing ? null : `${name}=${value}`,
-    why: reason,
-    takesEffect: takesEffect && !existing,
-  })
+  if (draft.member.settings.has(name)) {
+    setKey(draft, { key, before: value, after: null, why: `${why}; ${name} is already set` })
+    return
+  }
+  draft.zooCfg.set(key, { key: name, value })
+  recordChange(draft, { key, before: value, after: `${name}=${value}`, why, takesEffect })
 }
 
 function moveToFlags({ key, value }: Setting, property: string, why: string, takesEffect: boolean, draft: Draft): void {
@@ -106,15 +104,13 @@ function moveToFlags({ key, value }: Setting, property: string, why: string, tak
   }
   const existing = draft.member.flags.get(property)
   const envName = basename(existing?.file ?? draft.member.jvm?.file ?? 'java.env')
+  if (existing !== undefined) {
+    setKey(draft, { key, before: value, after: null, why: `${why}; ${envName} already sets ${existing.value}` })
+    return
+  }
   draft.zooCfg.set(key, null)
-  if (existing === undefined) draft.flags.set(`-D${property}=`, value)
-  recordChange(draft, {
-    key,
-    before: value,
-    after: existing === undefined ? `${envName}: -D${property}=${value}` : null,
-    why: existing === undefined ? why : `${why}; ${envName} already sets ${existing.value}`,
-    takesEffect: takesEffect && existing === undefined,
-  })
+  draft.flags.set(`-D${property}=`, value)
+  recordChange(draft, { key, before: value, after: `${envName}: -D${property}=${value}`, why, takesEffect })
 }
 
 function drop({ key, value }: Setting, why: string, draft: Draft): void {
@@ -162,7 +158,8 @@ export function convertMember(input: ConvertInput): ConvertedMember {
 /** Returns null if java.env needs no change. */
 function withFlags({ jvm }: Member, env: string | null, flags: ReadonlyMap<string, string>): string | null {
   if (flags.size === 0) return null
-  const before = env === null || env === '' || env.endsWith('\n') ? (env ?? '') : `${env}\n`
+  let before = env ?? ''
+  if (before !== '' && !before.endsWith('\n')) before += '\n'
   const lines = [...flags].map(([flag, value]) => `${flagAssignment(jvm, flag + value)}\n`)
   return `${before}# Moved from zoo.cfg, where they have no effect.\n${lines.join('')}`
 }

@@ -85,18 +85,16 @@ function addClientAddresses(
 ): { readonly values: ReadonlyMap<string, string>; readonly assumed: readonly bigint[] } {
   const values = new Map<string, string>()
   const assumed: bigint[] = []
-  const servers = [...member.ensemble.servers.values()]
   // 3.4 cannot parse client addresses in server entries.
-  if (release.minor === 4 || servers.every(({ client }) => client !== null)) return { values, assumed }
-  const ownId = memberId(member)
-  for (const server of servers) {
-    if (server.client !== null) continue
+  if (release.minor === 4) return { values, assumed }
+
+  const incomplete = [...member.ensemble.servers.values()].filter(({ client }) => client === null)
+  for (const server of incomplete) {
     const own = others.find((other) => memberId(other) === server.id)
     const port = (own ?? member).settings.get('clientPort')?.value
     if (port === undefined || !/^[1-9]\d*$/.test(port)) continue
     if (own === undefined) assumed.push(server.id)
-    const host = own?.settings.get('clientPortAddress')?.value
-    const client = host === undefined || hostKind(host) === 'wildcard' ? port : `${bracketed(host)}:${port}`
+    const client = clientAddress(own?.settings.get('clientPortAddress')?.value, port)
     const { key, value: before } = server.setting
     const after = `${before};${client}`
     values.set(key, after)
@@ -105,13 +103,21 @@ function addClientAddresses(
       recordChange(draft, { key, before, after, why: CLIENT_ADDRESS_REASON })
     }
   }
-  // The member's own entry now has the client address, and a second setting could only conflict with it.
-  if (ownId !== null && values.has(`server.${ownId}`)) {
-    for (const key of ['clientPort', 'clientPortAddress']) {
-      const before = member.settings.get(key)?.value
-      if (before === undefined) continue
-      setKey(draft, { key, before, after: null, why: 'the server entry already specifies this' })
-    }
-  }
+
+  const ownId = memberId(member)
+  if (ownId !== null && values.has(`server.${ownId}`)) dropClientKeys(member, draft)
   return { values, assumed }
+}
+
+function clientAddress(host: string | undefined, port: string): string {
+  return host === undefined || hostKind(host) === 'wildcard' ? port : `${bracketed(host)}:${port}`
+}
+
+/** Once the member's own entry has the client address, a second setting could only conflict with it. */
+function dropClientKeys({ settings }: Member, draft: Draft): void {
+  for (const key of ['clientPort', 'clientPortAddress']) {
+    const before = settings.get(key)?.value
+    if (before === undefined) continue
+    setKey(draft, { key, before, after: null, why: 'the server entry already specifies this' })
+  }
 }
