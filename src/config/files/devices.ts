@@ -48,7 +48,9 @@ export function nearestExisting(path: string): string {
   return directory
 }
 
-/** The kernel names a device `major:minor`. */
+/** The kernel names a device `major:minor`. The bits of a device number are laid out as in glibc's makedev. */
 function sysfsPath(device: number): string {
-  return `/sys/dev/block/${(device >> 8) & 0xfff}:${(device & 0xff) | ((device >> 12) & 0xfff00)}`
+  const major = (device >> 8) & 0xfff
+  const minor = (device & 0xff) | ((device >> 12) & 0xfff00)
+  return `/sys/dev/block/${major}:${minor}`
 }

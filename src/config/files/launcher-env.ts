@@ -17,21 +17,11 @@ export function readLauncherEnv(confDir: string, read: ReadFile = readShellFile)
   // If confDir is in a copy of another host's /etc, read the systemd unit from that copy.
   const [, root = '', installedDir = resolve(confDir)] = /^(.*)(\/etc\/.*)$/.exec(resolve(confDir)) ?? []
   const unit = read(root + UNIT)[0]?.text ?? ''
-  const sets = (name: string, value: string): boolean =>
-    unit.split('\n').some(
-      (line) =>
-        line.startsWith('Environment=') &&
-        line
-          .split(/[="\s]/)
-          .join(' ')
-          .includes(` ${name} ${value}`),
-    )
   const runsDebianScript = new RegExp(`^ExecStart=${DEBIAN_HOME}/bin/zkServer\\.sh `, 'm').test(unit)
 
-  if (runsDebianScript && (debian.length > 0 || sets('ZOOCFGDIR', installedDir))) {
-    const sourced = apache.filter(
-      ({ file }) => file.endsWith('java.env') && sets('BASH_ENV', `${installedDir}/java.env`),
-    )
+  if (runsDebianScript && (debian.length > 0 || unitSets(unit, 'ZOOCFGDIR', installedDir))) {
+    const sourcesJavaEnv = unitSets(unit, 'BASH_ENV', `${installedDir}/java.env`)
+    const sourced = apache.filter(({ file }) => sourcesJavaEnv && file.endsWith('java.env'))
     const unread = apache.filter((file) => !sourced.includes(file))
     const message = `${root + UNIT} runs Debian's zkServer.sh, which does not read this file`
     const sources = [...sourced, ...debian]
@@ -42,6 +32,14 @@ export function readLauncherEnv(confDir: string, read: ReadFile = readShellFile)
   const defaults = read(join(confDir, '../../default/zookeeper')).filter(assigns('JAVA_OPTS'))
   const env = parseLauncherEnv([...debian, ...defaults], 'debian')
   return withUnread(env, apache, `Debian's launcher reads ${debian[0]!.file} instead of this file`)
+}
+
+/** Whether an `Environment=` line of a systemd unit gives a variable this value, with or without quotes. */
+function unitSets(unit: string, name: string, value: string): boolean {
+  return unit
+    .split('\n')
+    .filter((line) => line.startsWith('Environment='))
+    .some((line) => line.replace(/[="\s]/g, ' ').includes(` ${name} ${value}`))
 }
 
 function withUnread(env: JvmEnv, unread: readonly ShellFile[], message: string): JvmEnv {

@@ -25,7 +25,7 @@ export interface LoadedMember {
 
 const EMPTY = parseProperties(new Uint8Array())
 
-/** `known` replaces the file's contents (standard input). `relocated` maps configured paths to actual ones. */
+/** `contents` is read instead of the file (standard input). `relocated` maps configured paths to actual ones. */
 export function loadMember(
   file: string,
   contents?: Uint8Array,
@@ -38,6 +38,7 @@ export function loadMember(
   const values = new Map(properties.entries.map(({ key, value }) => [key, javaTrim(value)]))
   const dataDir = values.get('dataDir')
   const dynamicFile = values.get('dynamicConfigFile')
+
   const adjacent = contents === undefined ? adjacentFiles(file, dataDir, dynamicFile) : NO_ADJACENT_FILES
   const pathOverrides = new Map([...adjacent.pathOverrides, ...(relocated ?? [])])
   const findings = adjacent.findings.filter(({ evidence }) => !relocated?.has(String(evidence?.wanted)))
@@ -46,6 +47,7 @@ export function loadMember(
     pathOverrides,
     known: typeof bytes === 'string' ? new Map() : new Map([[file, bytes]]),
   })
+
   const member: Member = {
     ...buildMember(file, properties, jvm, readDynamic(dynamicFile, view, pathOverrides)),
     myid: readMyId(dataDir, view),
@@ -71,20 +73,22 @@ export function buildMember(
   return { file, properties, settings, flags, jvm, dynamic, ensemble, myid, hasNextDynamicFile: false, writable: true }
 }
 
-const NO_ADJACENT_FILES = { pathOverrides: new Map<string, string>(), findings: [] as readonly Finding[] }
+interface AdjacentFiles {
+  readonly pathOverrides: ReadonlyMap<string, string>
+  readonly findings: readonly Finding[]
+}
+
+const NO_ADJACENT_FILES: AdjacentFiles = { pathOverrides: new Map(), findings: [] }
 
 /** Finds files next to zoo.cfg that stand in for paths on another machine, as in the output of `config generate`. */
-function adjacentFiles(
-  file: string,
-  dataDir: string | undefined,
-  dynamicFile: string | undefined,
-): typeof NO_ADJACENT_FILES {
+function adjacentFiles(file: string, dataDir: string | undefined, dynamicFile: string | undefined): AdjacentFiles {
   const pathOverrides = new Map<string, string>()
   const adjacent = (name: string) => join(dirname(file), name)
   const staged = isStaged(dirname(file), dynamicFile)
   if (dataDir !== undefined && (staged || !existsSync(dataDir))) {
     // A server resolves a relative path against its working directory.
-    const own = [...(isAbsolute(dataDir) ? [] : [adjacent(join(dataDir, 'myid'))]), adjacent('myid')].find(existsSync)
+    const candidates = isAbsolute(dataDir) ? ['myid'] : [join(dataDir, 'myid'), 'myid']
+    const own = candidates.map(adjacent).find(existsSync)
     if (own !== undefined) pathOverrides.set(`${dataDir}/myid`, own)
   }
   if (dynamicFile !== undefined && (staged || !existsSync(dynamicFile))) {

@@ -34,11 +34,8 @@ export function readLocalStore(member: Member, { name, role, location }: Configu
   const stored = path ? readBytes(path, LIMITS.password) : undefined
   if (typeof stored === 'string') return unread('password-file', `the file named by ${name}.passwordPath`, stored)
   // The server removes one line feed, and keeps a carriage return.
-  return examineStore(
-    bytes,
-    role,
-    stored?.toString().replace(/\n$/, '') ?? settingOf(member, `${name}.password`)?.value ?? '',
-  )
+  const password = stored?.toString().replace(/\n$/, '') ?? settingOf(member, `${name}.password`)?.value ?? ''
+  return examineStore(bytes, role, password)
 }
 
 /** The server's user may be able to read a file that zkops cannot. */
@@ -63,17 +60,17 @@ function examineContents(
   const text = kind === 'PEM' ? bytes.toString('latin1') : ''
   const pem = /-----BEGIN (\w*) ?PRIVATE KEY-----\s+(.{0,24})/.exec(text)
   const outcome = kind === 'PEM' ? pemCertificates(text, pem !== null) : openStore(bytes, password)
-  const gap =
-    kind !== 'JKS' && /[^ -~]/.test(password) && outcome.state === 'opened'
-      ? 'Java may reject a password that is not ASCII'
-      : undefined
+  const hasRiskyPassword = kind !== 'JKS' && /[^ -~]/.test(password) && outcome.state === 'opened'
+  const gap = hasRiskyPassword ? 'Java may reject a password that is not ASCII' : undefined
   if (role === 'trustStore' || outcome.state !== 'opened' || outcome.keyCount === 0) return { outcome, kind, gap }
+
   const pemKey = pem ? { label: pem[1]!, header: pem[2]!, hasPassword: password !== '' } : undefined
   const withKey = kind === 'PEM' ? openStore(bytes, password) : outcome
   if (withKey.state !== 'opened') return { outcome: withKey, kind, pemKey }
   const key = attempt((): StoreEvidence['key'] => {
     const [first] = privateKeys(withKey, bytes, password, [password])
-    return first === undefined ? 'locked' : outcome.own[0]?.checkPrivateKey(first) ? 'matches' : 'differs'
+    if (first === undefined) return 'locked'
+    return outcome.own[0]?.checkPrivateKey(first) ? 'matches' : 'differs'
   })
   return { outcome, kind, pemKey, key, gap }
 }

@@ -38,12 +38,12 @@ export async function lookUp(hosts: Iterable<string>): Promise<ReadonlyMap<strin
 /** Returns the first address of each name, which is the one that the server's parser uses. */
 export async function resolveForServer(hosts: Iterable<string>): Promise<ReadonlyMap<string, Resolved>> {
   const found = await lookUp(hosts)
-  return new Map(
-    [...found].map(([host, result]) => [
-      host,
-      typeof result === 'string' ? { error: result } : result.length === 0 ? { error: host } : { address: result[0]! },
-    ]),
-  )
+  return new Map([...found].map(([host, result]) => [host, firstAddress(host, result)]))
+}
+
+function firstAddress(host: string, result: readonly string[] | string): Resolved {
+  if (typeof result === 'string') return { error: result }
+  return result.length === 0 ? { error: host } : { address: result[0]! }
 }
 
 function javaLookupError(host: string, error: NodeJS.ErrnoException): string {

@@ -35,9 +35,12 @@ interface StoreFailure {
   readonly hint?: string
 }
 
+const DER_SEQUENCE_TAG = 0x30
+
 export function storeKind(bytes: Uint8Array): StoreKind | null {
-  // 0x30 is the DER tag of a SEQUENCE.
-  return isJks(bytes) ? 'JKS' : Buffer.from(bytes).includes('-----BEGIN ') ? 'PEM' : bytes[0] === 0x30 ? 'PKCS12' : null
+  if (isJks(bytes)) return 'JKS'
+  if (Buffer.from(bytes).includes('-----BEGIN ')) return 'PEM'
+  return bytes[0] === DER_SEQUENCE_TAG ? 'PKCS12' : null
 }
 
 /** `unchecked` skips the integrity check of a JKS store, whose certificates are not encrypted. */
@@ -80,21 +83,22 @@ function keyError(key: string, passphrase: string): string | undefined {
 
 function openPem(text: string, password: string): OpenedStore {
   const key = [...pemBlocks(text)].find(({ name }) => name.endsWith('PRIVATE KEY'))?.pem
-  const why = key === undefined ? undefined : keyError(key, password)
-  if (why !== undefined) {
-    const cipher = legacyCipherOf(key!)
-    if (cipher !== undefined) {
-      const why = `the private key is encrypted with the legacy cipher ${cipher}, which Node.js does not support`
-      return { state: 'unknown', why, hint: CONVERT_KEY }
-    }
-    // One in 256 wrong passwords gives the same error as a damaged key. A damaged key gives it for every password.
-    const isWrongPassword =
-      PASSWORD_ERROR.test(why) || PROBES.some((probe) => PASSWORD_ERROR.test(keyError(key!, probe) ?? ''))
-    return isWrongPassword
-      ? { state: 'password', why: 'incorrect password for the private key' }
-      : { state: 'damaged', why }
+  if (key === undefined) return pemCertificates(text, false)
+  const error = keyError(key, password)
+  return error === undefined ? pemCertificates(text, true) : keyFailure(key, error)
+}
+
+function keyFailure(key: string, error: string): StoreFailure {
+  const cipher = legacyCipherOf(key)
+  if (cipher !== undefined) {
+    const why = `the private key is encrypted with the legacy cipher ${cipher}, which Node.js does not support`
+    return { state: 'unknown', why, hint: CONVERT_KEY }
   }
-  return pemCertificates(text, key !== undefined)
+  // One in 256 wrong passwords gives the same error as a damaged key. A damaged key gives it for every password.
+  const isWrongPassword =
+    PASSWORD_ERROR.test(error) || PROBES.some((probe) => PASSWORD_ERROR.test(keyError(key, probe) ?? ''))
+  if (isWrongPassword) return { state: 'password', why: 'incorrect password for the private key' }
+  return { state: 'damaged', why: error }
 }
 
 const CERTIFICATE = /^(TRUSTED |X509 )?CERTIFICATE$/
@@ -135,10 +139,10 @@ function openPkcs12(bytes: Uint8Array, password: string): OpenedStore {
   const keyCertificates = certificates.filter(({ keyId }) => keyId !== null && keys.includes(keyId))
   // A store with a single key may not link the key to its certificate.
   const own = keyCertificates.length === 0 && keys.length > 0 ? certificates.slice(0, 1) : keyCertificates
-  const rest = certificates.filter((one) => !own.includes(one))
-  const encoded = (subset: typeof certificates) => subset.map((one) => one.encoded)
+  const rest = certificates.filter((certificate) => !own.includes(certificate))
+  const encoded = (subset: typeof certificates) => subset.map((certificate) => certificate.encoded)
   const opened = storeOf('PKCS12', {
-    chains: own.map((one) => encoded([one, ...rest.filter(({ trusted }) => !trusted)])),
+    chains: own.map((leaf) => encoded([leaf, ...rest.filter(({ trusted }) => !trusted)])),
     trusted: encoded([...rest.filter(({ trusted }) => trusted), ...own]),
     others: encoded(rest),
     keyCount: keys.length,

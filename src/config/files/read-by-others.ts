@@ -13,5 +13,5 @@ export function isWorldReadable(file: string): boolean {
 /** Returns the mode for copies of a member's files: 0600 if any is private, or undefined for the default mode. */
 export function modeForCopies({ file, jvm }: Member): number | undefined {
   const sources = [file, ...(jvm?.files ?? [])]
-  return sources.every((one) => !existsSync(one) || isWorldReadable(one)) ? undefined : 0o600
+  return sources.every((source) => !existsSync(source) || isWorldReadable(source)) ? undefined : 0o600
 }

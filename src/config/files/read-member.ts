@@ -28,10 +28,10 @@ export function configsAt(inputPath: string): readonly ConfigLocation[] {
   const all = [...walkConfigFiles(inputPath, '', MAX_DEPTH)]
   const preferred = CONFIG_NAMES.find((name) => all.some((file) => basename(file) === name))
   const found = all.filter((file) => basename(file) === preferred)
-  if (found.length > 1) found.sort(new Intl.Collator('en', { numeric: true }).compare)
-  return found.length === 0
-    ? [{ file: inputPath, name: '' }]
-    : found.map((name) => ({ file: join(inputPath, name), name: found.length === 1 ? '' : name }))
+  if (found.length === 0) return [{ file: inputPath, name: '' }]
+  if (found.length === 1) return [{ file: join(inputPath, found[0]!), name: '' }]
+  found.sort(new Intl.Collator('en', { numeric: true }).compare)
+  return found.map((name) => ({ file: join(inputPath, name), name }))
 }
 
 function* walkConfigFiles(root: string, directory: string, depth: number): Generator<string> {
