@@ -45,7 +45,10 @@ export function inventoryProblems(
     if (suggestedField === undefined) return createProblem(code, path, message)
     return createProblem(code, path, `${message}; did you mean ${suggestedField}?`, { didYouMean: suggestedField })
   }
-  return [...problems.map(fromSchemaProblem), ...[...semanticProblems(value)].map((one) => createProblem(...one))]
+  return [
+    ...problems.map(fromSchemaProblem),
+    ...[...semanticProblems(value)].map((problem) => createProblem(...problem)),
+  ]
 }
 
 type SemanticProblem = readonly [code: InventoryCode, path: YamlPath, message: string]
@@ -57,38 +60,45 @@ function* semanticProblems(value: unknown): Generator<SemanticProblem> {
   if (typeof defaultName === 'string' && !Object.hasOwn(all, defaultName)) {
     yield ['inventory.wrong-value', ['default'], `unknown ensemble ${defaultName}`]
   }
-  for (const [name, one] of Object.entries(all)) yield* ensembleProblems(['ensembles', name], recordOf(one))
+  for (const [name, ensemble] of Object.entries(all)) yield* ensembleProblems(['ensembles', name], recordOf(ensemble))
 }
 
-function* ensembleProblems(path: YamlPath, { servers, connect, timeout, via, exec }: Raw): Generator<SemanticProblem> {
+function* ensembleProblems(path: YamlPath, ensemble: Raw): Generator<SemanticProblem> {
+  const { servers, connect, timeout, via } = ensemble
   if (servers === undefined && connect === undefined) {
     yield ['inventory.missing-field', path, 'servers or connect is missing']
   }
   if (typeof connect === 'string' && failsToParse(() => parseConnect(connect))) {
     yield ['inventory.wrong-value', [...path, 'connect'], 'expected host:port,…']
   }
-  if (
-    typeof timeout === 'string' &&
-    /^[\d.]+(ms|s|m)$/.test(timeout) &&
-    (durationMs(timeout) ?? Infinity) > MAX_WAIT_MS
-  ) {
+  if (typeof timeout === 'string' && isTooLong(timeout)) {
     yield ['inventory.wrong-value', [...path, 'timeout'], `a timeout cannot exceed ${MAX_WAIT_DAYS} days`]
   }
   if (via === 'exec' && servers === undefined) yield ['inventory.missing-field', path, '"via: exec" requires servers']
-  if (!Array.isArray(servers)) return
+  if (Array.isArray(servers)) yield* serverProblems([...path, 'servers'], servers, ensemble)
+}
+
+function isTooLong(timeout: string): boolean {
+  return /^[\d.]+(ms|s|m)$/.test(timeout) && (durationMs(timeout) ?? Infinity) > MAX_WAIT_MS
+}
+
+function* serverProblems(path: YamlPath, servers: readonly unknown[], { via, exec }: Raw): Generator<SemanticProblem> {
   const seen = new Set<unknown>()
   for (const [i, server] of servers.entries()) {
     const { id, addresses, ...own } = recordOf(server)
     if ((own.via ?? via) === 'exec' && (own.exec ?? exec) === undefined) {
-      yield ['inventory.missing-field', [...path, 'servers', i], '"via: exec" requires exec']
+      yield ['inventory.missing-field', [...path, i], '"via: exec" requires exec']
     }
-    if (seen.has(id)) yield ['inventory.duplicate-server', [...path, 'servers', i], `duplicate server id ${id}`]
+    if (seen.has(id)) yield ['inventory.duplicate-server', [...path, i], `duplicate server id ${id}`]
     if (id !== undefined) seen.add(id)
-    if (!Array.isArray(addresses)) continue
-    for (const [j, address] of addresses.entries()) {
-      if (typeof address !== 'string' || isAddressPair(address)) continue
-      yield ['inventory.wrong-value', [...path, 'servers', i, 'addresses', j], 'expected host:quorumPort:electionPort']
-    }
+    if (Array.isArray(addresses)) yield* addressProblems([...path, i, 'addresses'], addresses)
+  }
+}
+
+function* addressProblems(path: YamlPath, addresses: readonly unknown[]): Generator<SemanticProblem> {
+  for (const [i, address] of addresses.entries()) {
+    if (typeof address !== 'string' || isAddressPair(address)) continue
+    yield ['inventory.wrong-value', [...path, i], 'expected host:quorumPort:electionPort']
   }
 }
 
@@ -107,5 +117,9 @@ function recordOf(value: unknown): Raw {
 
 /** Formats a path such as `ensembles.prod.servers[0].ports`. */
 function pathText(path: YamlPath): string {
-  return path.map((step, i) => (typeof step === 'number' ? `[${step}]` : `${i === 0 ? '' : '.'}${step}`)).join('')
+  const steps = path.map((step, i) => {
+    if (typeof step === 'number') return `[${step}]`
+    return i === 0 ? step : `.${step}`
+  })
+  return steps.join('')
 }

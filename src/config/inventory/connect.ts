@@ -25,6 +25,7 @@ export function parseConnect(input: string): Connect {
     })
   }
   if (scheme !== undefined && !/^(zk|zookeeper)$/i.test(scheme)) throw invalidAddress(input)
+
   const slash = text.indexOf('/')
   const chroot = slash === -1 ? '' : text.slice(slash).replace(/(?<!\/)\/+$/, '')
   if (/,[^/,]+:\d+(\/|,|$)/.test(chroot)) {
@@ -34,8 +35,9 @@ export function parseConnect(input: string): Connect {
     })
   }
   if (chroot !== '') checkPath(chroot)
+
   const hosts = (slash === -1 ? text : text.slice(0, slash)).trimEnd().replace(/,$/, '')
-  const addresses = hosts.split(',').map((one) => parseAddress(one.trim()))
+  const addresses = hosts.split(',').map((address) => parseAddress(address.trim()))
   return { addresses, chroot: chroot === '' ? null : chroot }
 }
 
@@ -44,7 +46,9 @@ export function parseAddress(text: string): Address {
   const match = /^(?:\[([0-9a-fA-F:.%]+)\]|([\w.-]+))(?::(\d{1,5}))?$/.exec(text)
   const host = match?.[1] ?? match?.[2]
   const port = Number(match?.[3] ?? DEFAULT_PORTS.client)
-  if (host !== undefined && !host.startsWith('-') && port >= 1 && port <= 65_535) return { host, port }
+  const isValidHost = host !== undefined && !host.startsWith('-')
+  const isValidPort = port >= 1 && port <= 65_535
+  if (isValidHost && isValidPort) return { host, port }
   throw invalidAddress(text)
 }
 

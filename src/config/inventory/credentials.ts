@@ -120,10 +120,11 @@ export const isImplicitScheme = (scheme: string): boolean => scheme === 'x509' |
 
 function authOf(
   stored: InventoryAuth | null,
-  { authUser, authScheme, passwordFile, enteredPassword }: PortOptions,
+  options: PortOptions,
   environment: Environment,
   { prefix, variable }: Port,
 ): TargetAuth | null {
+  const { authUser, authScheme, passwordFile } = options
   const user = authUser ?? (stored?.user || undefined)
   const scheme = authScheme ?? (authUser === undefined ? stored?.scheme : undefined)
   if (prefix === ADMIN_PORT.prefix && scheme !== undefined && isImplicitScheme(scheme)) {
@@ -136,20 +137,19 @@ function authOf(
   }
   // The inventory's password applies only if the user is the one in the inventory.
   const own = stored?.user === user ? stored : null
-  const password: PasswordSource =
-    enteredPassword === undefined
-      ? sourceOf(own, passwordFile, environment[variable] === undefined ? undefined : variable)
-      : { kind: 'entered', read: enteredPassword }
+  const password = passwordSource(own, options, environment, variable)
   return { scheme: authScheme ?? own?.scheme ?? 'digest', user, password }
 }
 
-function sourceOf(
+function passwordSource(
   stored: InventoryAuth | null,
-  file: string | undefined,
-  variable: string | undefined,
+  { enteredPassword, passwordFile }: PortOptions,
+  environment: Environment,
+  variable: string,
 ): PasswordSource {
-  if (file !== undefined) return { kind: 'file', file }
-  if (variable !== undefined) return { kind: 'environment', variable }
+  if (enteredPassword !== undefined) return { kind: 'entered', read: enteredPassword }
+  if (passwordFile !== undefined) return { kind: 'file', file: passwordFile }
+  if (environment[variable] !== undefined) return { kind: 'environment', variable }
   if (stored?.passwordEnv != null) return { kind: 'environment', variable: stored.passwordEnv }
   return stored?.passwordFile == null ? { kind: 'prompt' } : { kind: 'file', file: stored.passwordFile }
 }

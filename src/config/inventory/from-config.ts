@@ -1,6 +1,6 @@
 /* Derives the target of a live command from server entries or a zoo.cfg. */
 import { ZkopsError } from '../../support/errors.ts'
-import type { Ensemble } from '../ensemble.ts'
+import type { Ensemble, ServerLine } from '../ensemble.ts'
 import { type Member, memberId, settingOf } from '../member.ts'
 import { hostKind } from '../topology.ts'
 import type { Address } from './connect.ts'
@@ -22,35 +22,52 @@ export interface MemberDefaults {
   readonly ownId: bigint | null
 }
 
+const NO_DEFAULTS: MemberDefaults = {
+  clientPort: null,
+  secure: null,
+  admin: undefined,
+  dataDir: null,
+  dataLogDir: null,
+  clientHost: null,
+  ownId: null,
+}
+
+const firstHost = ({ addresses }: ServerLine): string => addresses[0]?.host ?? ''
+
 /** Assumes that all members have the same directories and ports, except for members that share a host. */
-export function serversOf({ servers, groups, weights }: Ensemble, defaults: MemberDefaults): readonly TargetServer[] {
-  const lines = [...servers.values()]
-  const hosts = lines.map(({ addresses }) => addresses[0]?.host ?? '')
-  return lines.map(({ id, addresses, role, client, secureClient }, i): TargetServer => {
-    const [first, ...others] = addresses
-    const host = hosts[i]!
-    const own = id === defaults.ownId
-    const usesDefaults = own || hosts.filter((one) => one === host).length === 1
-    const clientHost = client?.host ?? (own ? defaults.clientHost : null) ?? host
-    const group = [...groups].find(([, ids]) => ids.includes(id))?.[0]
-    const weight = weights.get(id)
-    return {
-      ...serverOf({ id: Number(id), host, role }, {}),
-      addresses: others.map((one) => `${one.host}:${one.quorumPort}:${one.electionPort}`),
-      clientHost: hostKind(clientHost) === 'wildcard' ? host : clientHost,
-      ports: {
-        quorum: first?.quorumPort ?? DEFAULT_PORTS.quorum,
-        election: first?.electionPort ?? DEFAULT_PORTS.election,
-        client: client?.port ?? (usesDefaults ? defaults.clientPort : null),
-        secure: secureClient?.port ?? (usesDefaults ? defaults.secure : null),
-        admin: usesDefaults ? defaults.admin : undefined,
-      },
-      group: group === undefined ? null : Number(group),
-      weight: weight === undefined ? null : Number(weight),
-      dataDir: usesDefaults ? defaults.dataDir : null,
-      dataLogDir: usesDefaults ? defaults.dataLogDir : null,
-    }
+export function serversOf(ensemble: Ensemble, defaults: MemberDefaults): readonly TargetServer[] {
+  const lines = [...ensemble.servers.values()]
+  const hosts = lines.map(firstHost)
+  return lines.map((line, i) => {
+    if (line.id === defaults.ownId) return targetServer(line, ensemble, defaults)
+    const sharesHost = hosts.filter((host) => host === hosts[i]).length > 1
+    return targetServer(line, ensemble, sharesHost ? NO_DEFAULTS : { ...defaults, clientHost: null })
   })
+}
+
+function targetServer(line: ServerLine, { groups, weights }: Ensemble, defaults: MemberDefaults): TargetServer {
+  const { id, addresses, role, client, secureClient } = line
+  const [first, ...others] = addresses
+  const host = firstHost(line)
+  const clientHost = client?.host ?? defaults.clientHost ?? host
+  const group = [...groups].find(([, ids]) => ids.includes(id))?.[0]
+  const weight = weights.get(id)
+  return {
+    ...serverOf({ id: Number(id), host, role }, {}),
+    addresses: others.map((address) => `${address.host}:${address.quorumPort}:${address.electionPort}`),
+    clientHost: hostKind(clientHost) === 'wildcard' ? host : clientHost,
+    ports: {
+      quorum: first?.quorumPort ?? DEFAULT_PORTS.quorum,
+      election: first?.electionPort ?? DEFAULT_PORTS.election,
+      client: client?.port ?? defaults.clientPort,
+      secure: secureClient?.port ?? defaults.secure,
+      admin: defaults.admin,
+    },
+    group: group === undefined ? null : Number(group),
+    weight: weight === undefined ? null : Number(weight),
+    dataDir: defaults.dataDir,
+    dataLogDir: defaults.dataLogDir,
+  }
 }
 
 export function memberDefaults(member: Member): MemberDefaults {
@@ -91,8 +108,9 @@ export function baseOfConfig(member: Member): TargetBase {
 export function standaloneAddress(member: Member, secure: boolean = false): readonly Address[] {
   const key = secure ? 'secureClientPort' : 'clientPort'
   const port = portOf(member, key)
+  if (port === null) return []
   const host = settingOf(member, `${key}Address`)?.value ?? '0.0.0.0'
-  return port === null ? [] : [{ host: hostKind(host) === 'wildcard' ? 'localhost' : host, port }]
+  return [{ host: hostKind(host) === 'wildcard' ? 'localhost' : host, port }]
 }
 
 function portOf(member: Member, key: string): number | null {

@@ -177,21 +177,23 @@ export function inventoryEnsemble(name: string, raw: RawEnsemble): InventoryEnse
 
 function portCredentials({ auth, tls, clientConfig }: RawCredentials): InventoryAdmin {
   return {
-    auth:
-      auth === undefined
-        ? null
-        : {
-            scheme: auth.scheme ?? 'digest',
-            user: auth.user ?? '',
-            passwordEnv: auth.passwordEnv ?? null,
-            passwordFile: auth.passwordFile ?? null,
-          },
-    tls:
-      tls === undefined
-        ? null
-        : { ca: tls.ca ?? null, cert: tls.cert ?? null, key: tls.key ?? null, servername: tls.servername ?? null },
+    auth: auth === undefined ? null : authOf(auth),
+    tls: tls === undefined ? null : tlsFilesOf(tls),
     clientConfig,
   }
+}
+
+function authOf({ scheme, user, passwordEnv, passwordFile }: Raw<InventoryAuth>): InventoryAuth {
+  return {
+    scheme: scheme ?? 'digest',
+    user: user ?? '',
+    passwordEnv: passwordEnv ?? null,
+    passwordFile: passwordFile ?? null,
+  }
+}
+
+function tlsFilesOf({ ca, cert, key, servername }: Raw<TlsFiles>): TlsFiles {
+  return { ca: ca ?? null, cert: cert ?? null, key: key ?? null, servername: servername ?? null }
 }
 
 export function serverOf(rawServer: RawServer, defaults: Raw<RawServerDefaults>): InventoryServer {

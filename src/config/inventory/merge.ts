@@ -55,7 +55,8 @@ export function mergedInventory(text: string, { document, value }: YamlText, dis
   const [only, ...others] = Object.keys(ensembles)
   putEnsemble(document, withoutRemoved(document, discovered) ?? ensembles[discovered.name], discovered)
   // Make the former sole ensemble the default, so that commands without --ensemble still select it.
-  if (defaultName === undefined && only !== undefined && others.length === 0 && only !== discovered.name) {
+  const addsSecondEnsemble = only !== undefined && others.length === 0 && only !== discovered.name
+  if (defaultName === undefined && addsSecondEnsemble) {
     document.set('default', only)
   }
   return textOf(document, style)
@@ -107,14 +108,14 @@ function commonFields({ servers }: DiscoveredEnsemble): Pick<RawEnsemble, 'ports
   const [first] = servers
   if (first === undefined || servers.length === 1) return {}
   const shared = <T>(select: (server: InventoryServer) => T) =>
-    servers.every((one) => select(one) === select(first)) ? select(first) : null
+    servers.every((server) => select(server) === select(first)) ? select(first) : null
   const ports: Record<string, number | null> = Object.fromEntries(
     PORT_NAMES.flatMap((name) => {
       const port = shared((server) => server.ports[name])
       return port == null || port === (DEFAULT_PORTS as Record<string, number>)[name] ? [] : [[name, port]]
     }),
   )
-  if (servers.every((one) => one.ports.client === null && one.ports.secure !== null)) ports.client = null
+  if (servers.every((server) => server.ports.client === null && server.ports.secure !== null)) ports.client = null
   const dataDir = shared((server) => server.dataDir)
   const dataLogDir = shared((server) => server.dataLogDir)
   return {
@@ -127,32 +128,39 @@ function commonFields({ servers }: DiscoveredEnsemble): Pick<RawEnsemble, 'ports
 function putServer(
   document: Document,
   list: YAMLSeq,
-  all: RawEnsemble,
+  ensemble: RawEnsemble,
   desired: InventoryServer,
   exact: boolean,
 ): YAMLMap {
   const { id, host } = desired
-  const at = list.items.findIndex((item) => isMap(item) && Number(item.get('id')) === id)
-  const raw = (all.servers ?? []).find((server) => Number(server.id) === id)
-  if (raw !== undefined && at === -1) throw aliasError(`servers: ${id}`)
-  const [current] = inventoryEnsemble('', { ...all, servers: [raw ?? { id, host }] }).servers
-  const missing = [...differences(current!, desired)]
-  const isKnown = exact || (desired.ports.secure !== null && current!.ports.client === DEFAULT_PORTS.client)
-  if (isKnown && desired.ports.client === null && current!.ports.client !== null) missing.push(['ports.client', null])
-  if (at === -1) list.add(document.createNode({ id, host }, { flow: true }))
-  const entry = list.items.at(at) as YAMLMap
-  for (const [key, value] of missing) {
-    const [field, port] = key.split('.') as [string, string?]
-    if (port === undefined) {
-      entry.set(field, document.createNode(value, { flow: true }))
-    } else {
-      const own = entry.get(field, true)
-      if (own === undefined) entry.set(field, document.createNode({}, { flow: true }))
-      else if (!isMap(own)) throw aliasError(`${field} of server ${id}`)
-      entry.setIn([field, port], value ?? document.createNode(null))
-    }
+  const index = list.items.findIndex((item) => isMap(item) && Number(item.get('id')) === id)
+  const raw = (ensemble.servers ?? []).find((server) => Number(server.id) === id)
+  if (raw !== undefined && index === -1) throw aliasError(`servers: ${id}`)
+
+  const [current] = inventoryEnsemble('', { ...ensemble, servers: [raw ?? { id, host }] }).servers
+  const updates = [...differences(current!, desired)]
+  const isClientPortKnown = exact || (desired.ports.secure !== null && current!.ports.client === DEFAULT_PORTS.client)
+  if (isClientPortKnown && desired.ports.client === null && current!.ports.client !== null) {
+    updates.push(['ports.client', null])
   }
+
+  if (index === -1) list.add(document.createNode({ id, host }, { flow: true }))
+  const entry = list.items.at(index) as YAMLMap
+  for (const field of updates) putServerField(document, entry, id, field)
   return entry
+}
+
+/** The key of a port has the form `ports.NAME`. */
+function putServerField(document: Document, entry: YAMLMap, id: number, [key, value]: Field): void {
+  const [field, port] = key.split('.') as [string, string?]
+  if (port === undefined) {
+    entry.set(field, document.createNode(value, { flow: true }))
+    return
+  }
+  const ports = entry.get(field, true)
+  if (ports === undefined) entry.set(field, document.createNode({}, { flow: true }))
+  else if (!isMap(ports)) throw aliasError(`${field} of server ${id}`)
+  entry.setIn([field, port], value ?? document.createNode(null))
 }
 
 type Field = readonly [key: string, value: unknown]

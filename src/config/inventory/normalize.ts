@@ -12,9 +12,9 @@ export function normalizeInventory(value: unknown, schema: FileSchema, field = '
   if (Array.isArray(value)) return items === undefined ? value : value.map((item) => normalizeInventory(item, items))
   if (!isRecord(value)) return value
   return Object.fromEntries(
-    Object.entries(value).map(([name, one]) => {
+    Object.entries(value).map(([name, child]) => {
       const propertySchema = Object.hasOwn(properties, name) ? properties[name] : additionalProperties
-      return [name, typeof propertySchema === 'object' ? normalizeInventory(one, propertySchema, name) : one]
+      return [name, typeof propertySchema === 'object' ? normalizeInventory(child, propertySchema, name) : child]
     }),
   )
 }

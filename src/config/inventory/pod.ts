@@ -16,17 +16,18 @@ export interface Pod {
 const POD_NAME = /^[^.]+-\d+(?=\.|$)/
 
 /** Extracts the pod name from a host such as `zk-0.zk-headless`. `zk-1`, `zk-2` and `zk-3` may be ordinary hosts. */
-export function podOfHost(host: string, all: readonly PodFields[]): string | undefined {
-  const inStatefulSet = /\.svc(\.|$)|headless/.test(host) || all.some((one) => /^[^.]+-0(\.|$)/.test(one.host))
+export function podOfHost(host: string, servers: readonly PodFields[]): string | undefined {
+  const inStatefulSet =
+    /\.svc(\.|$)|headless/.test(host) || servers.some((server) => /^[^.]+-0(\.|$)/.test(server.host))
   return inStatefulSet ? POD_NAME.exec(host)?.[0] : undefined
 }
 
 /** Uses explicit fields first, then the host name, then the naming convention of the generated manifests. */
-export function podOf(server: PodFields, all: readonly PodFields[], ensemble: string | null): Pod {
-  const fromHost = podOfHost(server.host, all)
+export function podOf(server: PodFields, servers: readonly PodFields[], ensemble: string | null): Pod {
+  const fromHost = podOfHost(server.host, servers)
   const configuredPod = server.pod?.replaceAll('{id}', String(server.id))
   const suffix = (/-(\d+)$/.exec(configuredPod ?? '') ?? /-(\d+)$/.exec(fromHost ?? ''))?.[1]
-  const position = new Set(all.map(({ id }) => id).filter((id) => id < server.id)).size
+  const position = new Set(servers.map(({ id }) => id).filter((id) => id < server.id)).size
   const ordinal = server.ordinal ?? (suffix === undefined ? position : Number(suffix))
   const generated = ensemble === null ? (POD_NAME.exec(server.host)?.[0] ?? null) : `${ensemble}-${ordinal}`
   return { ordinal, pod: configuredPod?.replaceAll('{ordinal}', String(ordinal)) ?? fromHost ?? generated }

@@ -39,7 +39,9 @@ export interface SchemaProblem {
 /** Returns the problems in document order. */
 export function schemaProblems(document: unknown): readonly SchemaProblem[] {
   if (validate(document)) return []
-  const mistyped = new Set(validate.errors!.filter((one) => one.keyword === 'type').map((one) => one.instancePath))
+  const mistyped = new Set(
+    validate.errors!.filter((error) => error.keyword === 'type').map((error) => error.instancePath),
+  )
   const errors = validate.errors!.filter(({ keyword, schemaPath, instancePath }) => {
     // propertyNames repeats the error of its subschema, and check.ts reports "servers or connect" (anyOf).
     if (keyword === 'propertyNames' || schemaPath.includes('/anyOf')) return false
@@ -95,8 +97,10 @@ function wrongValue(keyword: string, schema: FileSchema, found: string): string 
   return `invalid value ${found}${examples === undefined ? '' : `: expected a value such as ${examples[0]}`}`
 }
 
+const MAX_SHOWN_LENGTH = 60
+
 function formatValue(value: unknown): string {
   if (typeof value === 'object' && value !== null) return Array.isArray(value) ? 'a list' : 'a mapping'
   const text = typeof value === 'string' ? JSON.stringify(value) : String(value)
-  return text.length > 60 ? `${text.slice(0, 60)}…` : text
+  return text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}…` : text
 }

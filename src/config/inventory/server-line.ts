@@ -12,8 +12,9 @@ export function clientBindHost({ host, clientHost }: InventoryServer): string | 
 export function serverLineOf(server: InventoryServer, others: Iterable<ServerLine> = []): string {
   const { host, addresses, role, clientHost, clientAddress, ports } = server
   const peers = [`${bracketed(host)}:${ports.quorum}:${ports.election}`, ...addresses]
-  const clients = clientBindHost(server) === null ? '' : `${bracketed(clientHost)}:`
-  const plain = clientAddress ?? (ports.client === null ? '' : `${clients}${ports.client}`)
-  const secure = ports.secure !== null && [...others].some((one) => one.secureClient) ? `${clients}${ports.secure}` : ''
+  const hostPrefix = clientBindHost(server) === null ? '' : `${bracketed(clientHost)}:`
+  const plain = clientAddress ?? (ports.client === null ? '' : `${hostPrefix}${ports.client}`)
+  const listsTlsPort = ports.secure !== null && [...others].some((other) => other.secureClient)
+  const secure = listsTlsPort ? `${hostPrefix}${ports.secure}` : ''
   return [peers.map((peer) => `${peer}:${role}`).join('|'), plain, secure].join(';').replace(/;+$/, '')
 }

@@ -144,13 +144,24 @@ export function baseOfEnsemble(file: string, ensemble: InventoryEnsemble): Targe
   // `exec` is defined per member, so a relayed session cannot use the address of a service in front of the members.
   const usesMembers = parsedConnect === undefined || servers.some(({ via }) => via === 'exec')
   const addresses = usesMembers ? clientAddresses(servers, tls !== null) : parsedConnect.addresses
-  const chroot = parsedConnect?.chroot ?? null
-  const source = { kind: 'inventory', file } as const
-  const base = { ensemble: name, source, servers, connect: addresses, chroot, auth, tls, timeoutMs, thresholds }
   const secure = usesMembers ? clientAddresses(servers, true) : []
-  const { jaas, clientConfig, admin } = ensemble
-  const credentials = { jaas, clientConfig, admin, secureConnect: secure.length > 0 ? secure : undefined }
-  return { ...base, ...credentials, zookeeper, ...(ensemble.backup === undefined ? {} : { backup: ensemble.backup }) }
+  return {
+    ensemble: name,
+    source: { kind: 'inventory', file },
+    servers,
+    connect: addresses,
+    chroot: parsedConnect?.chroot ?? null,
+    auth,
+    tls,
+    timeoutMs,
+    thresholds,
+    jaas: ensemble.jaas,
+    clientConfig: ensemble.clientConfig,
+    admin: ensemble.admin,
+    secureConnect: secure.length > 0 ? secure : undefined,
+    zookeeper,
+    ...(ensemble.backup === undefined ? {} : { backup: ensemble.backup }),
+  }
 }
 
 /** Returns the plaintext or the TLS client addresses. */
@@ -181,13 +192,24 @@ export function withOptions(
 }
 
 function noClientPort(base: TargetBase, secure: boolean): ZkopsError {
-  const hint = secure
-    ? 'Specify the servers with --connect host:port, or set ports.secure in the inventory. If only the AdminServer uses TLS, pass --admin-tls-ca or set admin.tls instead.'
-    : base.secureConnect?.length
-      ? 'The servers accept only TLS: pass --client-config, or --tls-ca with --tls-cert and --tls-key.'
-      : 'Specify the servers with --connect host:port, or set ports.client or ports.secure in the inventory.'
-  const port = secure ? 'TLS client port' : base.secureConnect?.length ? 'plaintext client port' : 'client port'
-  return new ZkopsError('usage', `no server of ${nameOf(base)} has a ${port}`, { hint })
+  const missing = (port: string, hint: string): ZkopsError =>
+    new ZkopsError('usage', `no server of ${nameOf(base)} has a ${port}`, { hint })
+  if (secure) {
+    return missing(
+      'TLS client port',
+      'Specify the servers with --connect host:port, or set ports.secure in the inventory. If only the AdminServer uses TLS, pass --admin-tls-ca or set admin.tls instead.',
+    )
+  }
+  if (base.secureConnect?.length) {
+    return missing(
+      'plaintext client port',
+      'The servers accept only TLS: pass --client-config, or --tls-ca with --tls-cert and --tls-key.',
+    )
+  }
+  return missing(
+    'client port',
+    'Specify the servers with --connect host:port, or set ports.client or ports.secure in the inventory.',
+  )
 }
 
 export function targetFlags(live: LiveOptions): string {

@@ -83,6 +83,7 @@ function keepReleasesAsText(document: Document): void {
 function isTooDeep(text: string): boolean {
   const parser = new Parser()
   for (const lexeme of new Lexer().lex(text)) {
+    // The parser advances only while its tokens are consumed.
     for (const _ of parser.next(lexeme));
     if (parser.stack.length > MAX_DEPTH) return true
   }
