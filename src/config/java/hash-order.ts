@@ -7,6 +7,13 @@
  * HashMap preserves the order within a bin.
  */
 
+// The constants of ConcurrentHashMap, under their Java names.
+const DEFAULT_CAPACITY = 16
+const LOAD_FACTOR = 0.75
+const TREEIFY_THRESHOLD = 8
+const MIN_TREEIFY_CAPACITY = 64
+const HASH_BITS = 0x7fffffff
+
 interface Bin<K> {
   readonly hash: number
   readonly key: K
@@ -14,17 +21,17 @@ interface Bin<K> {
 
 /** Returns the entrySet order of a Properties object into which `keys` were inserted in the given order. */
 export function propertiesOrder(keys: Iterable<string>): string[] {
-  let table: Bin<string>[][] = emptyTable(16)
+  let table: Bin<string>[][] = emptyTable(DEFAULT_CAPACITY)
   const seen = new Set<string>()
   for (const key of keys) {
     if (seen.has(key)) continue
     seen.add(key)
-    const hash = spread(stringHash(key)) & 0x7fffffff
+    const hash = spread(stringHash(key)) & HASH_BITS
     const bin = table[hash & (table.length - 1)]!
     bin.push({ hash, key })
     // A bin of nine entries also resizes a small table (treeifyBin).
-    if (bin.length > 8 && table.length < 64) table = transfer(table)
-    while (seen.size >= table.length * 0.75) table = transfer(table)
+    if (bin.length > TREEIFY_THRESHOLD && table.length < MIN_TREEIFY_CAPACITY) table = transfer(table)
+    while (seen.size >= table.length * LOAD_FACTOR) table = transfer(table)
   }
   return table.flat().map(({ key }) => key)
 }
@@ -44,8 +51,8 @@ export function stringSetOrder(strings: Iterable<string>): string[] {
 
 function hashMapOrder<K>(keys: Iterable<K>, hashOf: (key: K) => number): K[] {
   const distinct = [...new Set(keys)]
-  let size = 16
-  while (distinct.length > size * 0.75) size *= 2
+  let size = DEFAULT_CAPACITY
+  while (distinct.length > size * LOAD_FACTOR) size *= 2
   const binOf = (key: K): number => spread(hashOf(key)) & (size - 1)
   return distinct.sort((a, b) => binOf(a) - binOf(b))
 }

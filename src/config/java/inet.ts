@@ -23,23 +23,33 @@ type Lookup = (host: string) => Resolved
 export function inetAddress(host: string, lookup: Lookup): { name: string | null; address: string } {
   if (host === '') return { name: 'localhost', address: '127.0.0.1' }
   const bracketed = host.startsWith('[')
-  const invalid = () => unknownHost(`${host}: invalid IPv6 address literal`)
-  if (bracketed && (host.length < 3 || !host.endsWith(']'))) throw invalid()
+  if (bracketed && (host.length < 3 || !host.endsWith(']'))) throw invalidLiteral(host)
   const text = bracketed ? host.slice(1, -1) : host
-  if (/^[0-9a-fA-F:]/.test(text)) {
-    const v4 = ipv4(text)
-    if (v4 !== undefined && bracketed) throw invalid()
-    if (v4 !== undefined) return { name: null, address: v4 }
-    if (isAmbiguous(text)) throw unknownHost(text)
-    const v6 = ipv6(text)
-    if (v6 !== undefined) return { name: null, address: v6 }
-    if (text.includes(':')) throw invalid()
-  } else if (bracketed) {
-    throw invalid()
-  }
+  const literal = parseLiteral(host, text)
+  if (literal !== undefined) return { name: null, address: literal }
+
   const found = lookup(text)
   if ('error' in found) throw unknownHost(found.error)
   return { name: text, address: ipv6(found.address) ?? found.address }
+}
+
+/** `text` is `host` without its brackets. Returns undefined for a name, which has to be looked up. */
+function parseLiteral(host: string, text: string): string | undefined {
+  const mayBeLiteral = /^[0-9a-fA-F:]/.test(text)
+  const v4 = ipv4(text)
+  const cannotBeIpv6 = !mayBeLiteral || v4 !== undefined
+  if (host.startsWith('[') && cannotBeIpv6) throw invalidLiteral(host)
+  if (!mayBeLiteral) return undefined
+  if (v4 !== undefined) return v4
+  if (isAmbiguous(text)) throw unknownHost(text)
+
+  const v6 = ipv6(text)
+  if (v6 === undefined && text.includes(':')) throw invalidLiteral(host)
+  return v6
+}
+
+function invalidLiteral(host: string): JavaError {
+  return unknownHost(`${host}: invalid IPv6 address literal`)
 }
 
 /** new InetSocketAddress(host, port): a name that is not found stays unresolved. */
@@ -89,19 +99,22 @@ export function ipv4(text: string): string | undefined {
   if (text.length > 15 || !/^\d+(\.\d+){0,3}$/.test(text)) return undefined
   const parts = text.split('.').map(Number)
   const last = parts.pop()!
-  const left = 4 - parts.length
-  if (parts.some((one) => one > 255) || last >= 256 ** left) return undefined
-  const bytes = Array.from({ length: left }, (_, i) => Math.floor(last / 256 ** (left - 1 - i)) % 256)
+  const remainingBytes = 4 - parts.length
+  if (parts.some((part) => part > 255) || last >= 256 ** remainingBytes) return undefined
+  const bytes = Array.from(
+    { length: remainingBytes },
+    (_, i) => Math.floor(last / 256 ** (remainingBytes - 1 - i)) % 256,
+  )
   return [...parts, ...bytes].join('.')
 }
 
 /** Detects octal and hexadecimal parts, which other programs accept but Java 17.0.5 and later reject. */
 function isAmbiguous(text: string): boolean {
   const parts = text.split('.')
-  if (parts.length > 4 || !parts.every((one) => /^(0[xX][0-9a-fA-F]+|0[0-7]*|[1-9]\d*)$/.test(one))) return false
-  const values = parts.map((one) => (/^0[0-7]/.test(one) ? Number.parseInt(one, 8) : Number(one)))
+  if (parts.length > 4 || !parts.every((part) => /^(0[xX][0-9a-fA-F]+|0[0-7]*|[1-9]\d*)$/.test(part))) return false
+  const values = parts.map((part) => (/^0[0-7]/.test(part) ? Number.parseInt(part, 8) : Number(part)))
   const last = values.pop()!
-  return values.every((one) => one <= 255) && last < 256 ** (4 - values.length)
+  return values.every((value) => value <= 255) && last < 256 ** (4 - values.length)
 }
 
 /** Expands an IPv6 literal to eight groups, or to IPv4 if it is IPv4-mapped. The zone is dropped. */
@@ -118,7 +131,8 @@ export function ipv6(text: string): string | undefined {
   const words = [...left, ...Array<string>(8 - left.length - right.length).fill('0'), ...right].map((word) =>
     Number.parseInt(word, 16),
   )
-  if (words.slice(0, 5).every((word) => word === 0) && words[5] === 0xffff) {
+  const isIpv4Mapped = words.slice(0, 5).every((word) => word === 0) && words[5] === 0xffff
+  if (isIpv4Mapped) {
     return [words[6]! >> 8, words[6]! & 255, words[7]! >> 8, words[7]! & 255].join('.')
   }
   return words.map((word) => word.toString(16)).join(':')

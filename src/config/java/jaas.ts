@@ -94,6 +94,9 @@ class Tokens {
   }
 }
 
+/** The tokens that Java itself accepts. */
+const STRICT_TOKEN = /^(?:\s|\/[/*]|[{};="]|(?![\d.])[\w$*.\xa0-\uffff-]+$)/
+
 function* tokenize(input: string, isStrict: boolean): Generator<Token, Token> {
   const text = input.replace(/\r\n?/g, '\n')
   const pattern = /(\s+|\/\/[^\n]*|#[^\n]*)|(\/\*)|([{};=])|(["'])|(?:[^\s{};="'/]|\/(?![/*]))+/y
@@ -101,22 +104,36 @@ function* tokenize(input: string, isStrict: boolean): Generator<Token, Token> {
   for (let at = 0; at < text.length; ) {
     pattern.lastIndex = at
     const [matched, blank, comment, mark, quote] = pattern.exec(text)!
-    if (isStrict && !/^(?:\s|\/[/*]|[{};="]|(?![\d.])[\w$*.\xa0-\uffff-]+$)/.test(matched)) {
+    if (isStrict && !STRICT_TOKEN.test(matched)) {
       throw new JaasSyntaxError('expected a word, a value in double quotes or a Java comment', line)
     }
     let end = at + matched.length
     if (comment !== undefined) {
-      end = text.indexOf('*/', end) + 2
-      if (end === 1) throw new JaasSyntaxError('the comment is not closed', line)
+      end = commentEnd(text, end, line)
     } else if (quote !== undefined) {
       end = stringEnd(text, at, line)
       yield { kind: 'string', text: unescapeString(text.slice(at + 1, end - 1)), line }
     } else if (blank === undefined) {
       yield { kind: (mark ?? 'word') as Token['kind'], text: matched, line }
     }
-    for (; at < end; at++) if (text[at] === '\n') line++
+    line += countNewlines(text, at, end)
+    at = end
   }
   return { kind: 'end', text: '', line }
+}
+
+function countNewlines(text: string, start: number, end: number): number {
+  let count = 0
+  for (let at = start; at < end; at++) {
+    if (text[at] === '\n') count++
+  }
+  return count
+}
+
+function commentEnd(text: string, start: number, line: number): number {
+  const close = text.indexOf('*/', start)
+  if (close === -1) throw new JaasSyntaxError('the comment is not closed', line)
+  return close + '*/'.length
 }
 
 function stringEnd(text: string, start: number, line: number): number {

@@ -63,6 +63,7 @@ export function lastEntries(file: PropertiesFile): Map<string, PropertyEntry> {
   return new Map(file.entries.map((entry) => [entry.key, entry]))
 }
 
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: This loop runs per character and follows Java's LineReader.readLine branch by branch.
 function* logicalLines(bytes: Uint8Array): Generator<LogicalLine> {
   const latin1 = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
   const end = bytes.length
@@ -70,12 +71,12 @@ function* logicalLines(bytes: Uint8Array): Generator<LogicalLine> {
   let pieces: string[] = []
   let size = 0
   let line = 1
-  let first = 1
+  let firstLine = 1
   let start = 0
   // The start position for the next logical line.
   let lineStart = { line: 1, start: 0 }
   let skipBlanks = true
-  let appended = false
+  let isContinuation = false
   let backslash = false
   for (let at = 0; at < end; ) {
     const from = at
@@ -83,22 +84,25 @@ function* logicalLines(bytes: Uint8Array): Generator<LogicalLine> {
     const lineEnd = code === LF || code === CR
     if (skipBlanks) {
       if (code === BLANK || code === TAB || code === FORM_FEED) continue
-      if (!appended && lineEnd) {
+      if (!isContinuation && lineEnd) {
         at = skipLineEnding(latin1, code, at)
-        lineStart = { line: ++line, start: at }
+        line++
+        lineStart = { line, start: at }
         continue
       }
       skipBlanks = false
-      appended = false
+      isContinuation = false
     }
     if (size === 0) {
       if (code === HASH || code === BANG) {
         at = skipLine(latin1, at)
-        lineStart = { line: ++line, start: at }
+        line++
+        lineStart = { line, start: at }
         skipBlanks = true
         continue
       }
-      ;({ line: first, start } = lineStart)
+      firstLine = lineStart.line
+      start = lineStart.start
     }
     if (!lineEnd) {
       // Copy everything up to the next line ending or backslash in one step.
@@ -120,18 +124,18 @@ function* logicalLines(bytes: Uint8Array): Generator<LogicalLine> {
       pieces.push(pieces.pop()!.slice(0, -1))
       size--
       skipBlanks = true
-      appended = true
+      isContinuation = true
       backslash = false
       continue
     }
-    yield { text: joinPieces(pieces, backslash), line: first, start, end: at }
+    yield { text: joinPieces(pieces, backslash), line: firstLine, start, end: at }
     pieces = []
     size = 0
     backslash = false
     skipBlanks = true
     lineStart = { line, start: at }
   }
-  if (size > 0) yield { text: joinPieces(pieces, backslash), line: first, start, end }
+  if (size > 0) yield { text: joinPieces(pieces, backslash), line: firstLine, start, end }
 }
 
 /** If `backslash` is set, the trailing backslash is dropped. */
@@ -188,11 +192,15 @@ const CONTROL: Readonly<Record<string, string>> = { '\t': '\\t', '\n': '\\n', '\
 
 function escapeText(text: string, special: RegExp): string {
   return text.replace(special, '\\$&').replace(/[\u0000-\u001f\u007f]|[^\u0000-\u00ff]/g, (char) => {
-    return CONTROL[char] ?? `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
+    return CONTROL[char] ?? unicodeEscape(char)
   })
 }
 
 /** Escapes non-ASCII characters, because servers read the file as Latin-1. */
 export function escapeNonAscii(text: string): string {
-  return text.replace(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)
+  return text.replace(/[\u0080-\uffff]/g, unicodeEscape)
+}
+
+function unicodeEscape(char: string): string {
+  return `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
 }

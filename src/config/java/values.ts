@@ -3,6 +3,11 @@
  * with the message of JDK 17.
  */
 
+const SPACE = 0x20
+const FULL_WIDTH_A = 0xff21
+/** The distance from a full-width letter to its ASCII form. */
+const FULL_WIDTH_OFFSET = 0xfee0
+
 /** An exception of the server's parser; `kind` is the class, without package. */
 export class JavaError extends Error {
   readonly kind: string
@@ -25,8 +30,8 @@ export function illegalArgument(message: string): JavaError {
 export function javaTrim(text: string): string {
   let start = 0
   let end = text.length
-  while (start < end && text.charCodeAt(start) <= 32) start++
-  while (end > start && text.charCodeAt(end - 1) <= 32) end--
+  while (start < end && text.charCodeAt(start) <= SPACE) start++
+  while (end > start && text.charCodeAt(end - 1) <= SPACE) end--
   return text.slice(start, end)
 }
 
@@ -77,9 +82,10 @@ export function parseInt64(text: string, radix: 10 | 16 = 10): bigint {
  */
 export function integerProperty(text: string | undefined): number | undefined {
   const [, sign, hex, octal, rest = ''] = /^([+-]?)(?:(0[xX]|#)|(0(?=.)))?(.*)$/s.exec(text ?? '')!
-  const digits = asciiDigits(rest, hex === undefined ? 10 : 16)
+  const radix = hex === undefined ? 10 : 16
+  const digits = asciiDigits(rest, radix)
   if (digits === undefined || (octal !== undefined && /[89]/.test(digits))) return undefined
-  const magnitude = Number.parseInt(digits, hex !== undefined ? 16 : octal !== undefined ? 8 : 10)
+  const magnitude = Number.parseInt(digits, octal === undefined ? radix : 8)
   const value = sign === '-' ? 0 - magnitude : magnitude
   return (value | 0) === value ? value : undefined
 }
@@ -103,7 +109,7 @@ function asciiDigits(text: string, radix: 10 | 16): string | undefined {
     // Java iterates over UTF-16 code units, so it rejects digits outside the Basic Multilingual Plane.
     if (char.length > 1) return '?'
     const code = char.charCodeAt(0)
-    return code >= 0xff21 ? String.fromCharCode(code - 0xfee0) : decimalDigit(code)
+    return code >= FULL_WIDTH_A ? String.fromCharCode(code - FULL_WIDTH_OFFSET) : decimalDigit(code)
   })
   return plain.test(digits) ? digits : undefined
 }
