@@ -4,7 +4,8 @@ import { keySpec } from './table.ts'
 /** Normalizes a value, so that values that the server treats as equal compare equal. */
 export function normalizeSettingValue(key: string, value: string): string {
   const type = keySpec(key)?.type
-  if ((type === 'int' || type === 'long' || type === 'port') && /^[+-]?\d+$/.test(value)) {
+  const isInteger = type === 'int' || type === 'long' || type === 'port'
+  if (isInteger && /^[+-]?\d+$/.test(value)) {
     return String(BigInt(value.replace('+', '')))
   }
   if (type === 'boolean') return value.toLowerCase()
