@@ -52,8 +52,18 @@ function expandParameter(part: ParameterExpansionPart, scope: Scope): ShellValue
   const value = scope.get(parameter)
   if (operation === undefined) return value === null ? [] : value
   if (operation.type !== 'Default') return undefined
-  if (value?.length && value.every(({ kind }) => kind !== 'literal')) return undefined
-  const { operator, operand } = operation
+  const mayBeEmpty = value?.length && value.every(({ kind }) => kind !== 'literal')
+  if (mayBeEmpty) return undefined
+  return applyDefault(parameter, value, operation, scope)
+}
+
+/** Evaluates `${name-word}` and the operators `=`, `+` and `?`. With a leading colon, an empty value counts as unset. */
+function applyDefault(
+  parameter: string,
+  value: ShellValue | null | undefined,
+  { operator, operand }: { readonly operator: string; readonly operand: Word },
+  scope: Scope,
+): ShellValue | undefined {
   const isSet = value != null && (value.length > 0 || !operator.startsWith(':'))
   if (operator.endsWith('+')) return isSet ? expand(operand, scope) : []
   if (isSet) return value

@@ -44,51 +44,79 @@ const UNITS: Readonly<Record<string, number>> = { '': 1, k: 2 ** 10, m: 2 ** 20,
 const MIN_HEAP_BYTES = 2 ** 21
 
 export function interpretFlags(mainFile: string, fields: readonly Field[]): JvmFlags {
-  const last = new Map<string, Field>()
-  const others: string[] = []
-  const unknown: UnknownFlag[] = []
-  const fatal: Diagnostic[] = []
-  for (const [i, field] of fields.entries()) {
-    const { text, file, line, certain, prefix } = field
-    const isArgument = TAKES_ARGUMENT.test(fields[i - 1]?.text ?? '')
-    const rejected = certain && !isArgument ? rejection(text) : undefined
-    if (rejected !== undefined) fatal.push({ file, line, ...rejected })
-    const name = nameOf(field)
-    if (name !== undefined) last.set(name, field)
-    else if (isArgument || (certain ? text.startsWith('-') : /^-(?!D|XX:$).{3}/.test(prefix))) others.push(text)
-    else if (rejected === undefined) unknown.push(unknownFlag(field, prefix.startsWith('-') ? prefix : ''))
-  }
+  const { named, others, unknown, fatal } = classifyFields(fields)
+
   const properties = new Map<string, JvmFlag>()
   const sizes = new Map<string, number | undefined>()
-  for (const [name, field] of last) {
-    const { text, file, line } = field
+  for (const [name, field] of named) {
+    const { text } = field
     if (!field.certain) {
       unknown.push(unknownFlag(field, name))
     } else if (name.startsWith('-D')) {
-      properties.set(name.slice(2, -1), {
-        value: text.slice(name.length),
-        line,
-        ...(file === mainFile ? {} : { file }),
-      })
+      properties.set(name.slice('-D'.length, -'='.length), propertyFlag(name, field, mainFile))
     } else if (/^-Xm[xs]|Direct/.test(name)) {
       sizes.set(name, javaSize(text))
     } else {
       others.push(text)
     }
   }
-  const size = (name: string): number | null => sizes.get(name) ?? null
-  const heapBytes = size('-Xmx')
-  const startHeapBytes = size('-Xms')
-  const directBytes = size('-XX:MaxDirectMemorySize=')
-  if (heapBytes !== null && unknown.every(({ prefix }) => prefix !== '')) {
-    const { file, line, text } = last.get('-Xmx')!
-    if (heapBytes < MIN_HEAP_BYTES) {
-      fatal.push({ file, line, message: `${text} is a heap of only ${heapBytes} bytes` })
-    } else if (heapBytes < (startHeapBytes ?? 0)) {
-      fatal.push({ file, line, message: `${last.get('-Xms')!.text} exceeds ${text}` })
-    }
-  }
+
+  const heapBytes = sizes.get('-Xmx') ?? null
+  const startHeapBytes = sizes.get('-Xms') ?? null
+  const directBytes = sizes.get('-XX:MaxDirectMemorySize=') ?? null
+  const mayBeOverridden = unknown.some(({ prefix }) => prefix === '')
+  if (heapBytes !== null && !mayBeOverridden) fatal.push(...heapErrors(named, heapBytes, startHeapBytes))
   return { properties, heapBytes, startHeapBytes, directBytes, others, unknown, fatal, removed: removedFlags(fields) }
+}
+
+function propertyFlag(name: string, { text, file, line }: Field, mainFile: string): JvmFlag {
+  const value = text.slice(name.length)
+  return file === mainFile ? { value, line } : { value, line, file }
+}
+
+interface ClassifiedFields {
+  /** The last property or size flag of each name. */
+  readonly named: ReadonlyMap<string, Field>
+  readonly others: string[]
+  readonly unknown: UnknownFlag[]
+  readonly fatal: Diagnostic[]
+}
+
+function classifyFields(fields: readonly Field[]): ClassifiedFields {
+  const named = new Map<string, Field>()
+  const others: string[] = []
+  const unknown: UnknownFlag[] = []
+  const fatal: Diagnostic[] = []
+  for (const [i, field] of fields.entries()) {
+    const { text, file, line, certain } = field
+    const isArgument = TAKES_ARGUMENT.test(fields[i - 1]?.text ?? '')
+    const rejected = certain && !isArgument ? rejection(text) : undefined
+    if (rejected !== undefined) fatal.push({ file, line, ...rejected })
+
+    const name = nameOf(field)
+    if (name !== undefined) named.set(name, field)
+    else if (isArgument || isOtherOption(field)) others.push(text)
+    else if (rejected === undefined) unknown.push(unknownFlag(field, optionPrefix(field)))
+  }
+  return { named, others, unknown, fatal }
+}
+
+/** An uncertain field counts only if its known start is long enough to identify an option. */
+function isOtherOption({ certain, text, prefix }: Field): boolean {
+  return certain ? text.startsWith('-') : /^-(?!D|XX:$).{3}/.test(prefix)
+}
+
+const optionPrefix = ({ prefix }: Field): string => (prefix.startsWith('-') ? prefix : '')
+
+function heapErrors(
+  named: ReadonlyMap<string, Field>,
+  heapBytes: number,
+  startHeapBytes: number | null,
+): readonly Diagnostic[] {
+  const { file, line, text } = named.get('-Xmx')!
+  if (heapBytes < MIN_HEAP_BYTES) return [{ file, line, message: `${text} is a heap of only ${heapBytes} bytes` }]
+  if (heapBytes < (startHeapBytes ?? 0)) return [{ file, line, message: `${named.get('-Xms')!.text} exceeds ${text}` }]
+  return []
 }
 
 function removedFlags(fields: readonly Field[]): readonly RemovedFlag[] {

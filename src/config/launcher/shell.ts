@@ -20,7 +20,6 @@ export interface Diagnostic extends SourceLine {
 
 /** Limits the total characters copied by expansions, because a variable can double in size on every line. */
 const EXPANSION_BUDGET = 2 ** 20
-const DECLARATIONS = ['export', 'declare', 'typeset', 'readonly', 'local']
 const OPAQUE_COMMANDS = ['.', 'source', 'eval', 'read', 'mapfile', 'let']
 
 export class Shell {
@@ -48,11 +47,12 @@ export class Shell {
     }
     this.#file = file
     this.#returned = 'no'
-    this.#lines = new Uint32Array(text.length + 1)
-    for (let i = 0, line = 1; i <= text.length; i++) this.#lines[i] = text[i] === '\n' ? line++ : line
+    this.#lines = lineNumbers(text)
     const { commands, errors: [error] = [] } = parseBash(text)
     // The shell stops reading a sourced file at the first syntax error.
-    for (const statement of commands) if (error === undefined || statement.end < error.pos) this.#run(statement, true)
+    for (const statement of commands) {
+      if (error === undefined || statement.end < error.pos) this.#run(statement, true)
+    }
     if (error !== undefined) this.syntaxErrors.push({ ...this.#at(error), message: 'shell syntax error' })
   }
 
@@ -60,22 +60,30 @@ export class Shell {
     return { file: this.#file, line: this.#lines[pos] ?? 1 }
   }
 
+  /** `always` is false for a statement that runs only under a condition. */
   #run(node: SyntaxNode | undefined, always: boolean): void {
     if (node === undefined || this.#returned === 'yes') return
-    if (node.type === 'Command') {
-      this.#command(node, always && this.#returned === 'no')
-    } else if (node.type === 'Statement') {
-      this.#run(node.background ? undefined : node.command, always)
-    } else if (node.type === 'Redirected') {
-      this.#run(node.command, always)
-    } else if (node.type === 'BraceGroup') {
-      this.#run(node.body, always)
-    } else if (node.type === 'CompoundList') {
-      for (const child of node.commands) this.#run(child, always)
-    } else if (node.type === 'AndOr') {
-      for (const [i, child] of node.commands.entries()) this.#run(child, always && i === 0)
-    } else {
-      for (const child of branchesOf(node)) this.#run(child, false)
+    switch (node.type) {
+      case 'Command':
+        this.#command(node, always && this.#returned === 'no')
+        break
+      case 'Statement':
+        if (!node.background) this.#run(node.command, always)
+        break
+      case 'Redirected':
+        this.#run(node.command, always)
+        break
+      case 'BraceGroup':
+        this.#run(node.body, always)
+        break
+      case 'CompoundList':
+        for (const child of node.commands) this.#run(child, always)
+        break
+      case 'AndOr':
+        for (const [i, child] of node.commands.entries()) this.#run(child, always && i === 0)
+        break
+      default:
+        for (const child of branchesOf(node)) this.#run(child, false)
     }
   }
 
@@ -83,23 +91,49 @@ export class Shell {
     const at = this.#at(command)
     const name = command.name?.value
     const words = command.args.filter((argument): argument is Word => argument.type === 'Word')
-    if (name === undefined) {
-      for (const one of command.prefix) if (one.type === 'Assignment') this.#assign(one, always)
-    } else if (DECLARATIONS.includes(name)) {
-      const exports = name === 'export' || words.some(({ value }) => value === '-x')
-      for (const one of command.args) {
-        const declared = one.type === 'Word' ? this.#declare(one, always) : this.#assign(one, always)
-        if (exports) this.exported.add(declared)
-      }
-    } else if (name === 'unset') {
-      for (const { value } of words) this.#set(value, null, at, always)
-    } else if (name === ':') {
-      for (const word of words) expand(word, this.#scope(at, always))
-    } else if (name === 'return' || name === 'exit') {
-      this.#returned = always ? 'yes' : 'maybe'
-    } else if (OPAQUE_COMMANDS.includes(name) || (name === 'printf' && words[0]?.value === '-v')) {
+    switch (name) {
+      case undefined:
+        for (const node of command.prefix) {
+          if (node.type === 'Assignment') this.#assign(node, always)
+        }
+        break
+      case 'export':
+      case 'declare':
+      case 'typeset':
+      case 'readonly':
+      case 'local':
+        this.#declaration(command, words, always)
+        break
+      case 'unset':
+        for (const { value } of words) this.#set(value, null, at, always)
+        break
+      case ':':
+        for (const word of words) expand(word, this.#scope(at, always))
+        break
+      case 'return':
+      case 'exit':
+        this.#returned = always ? 'yes' : 'maybe'
+        break
+      default:
+        this.#unevaluatedCommand(name, words, at)
+    }
+  }
+
+  #declaration({ name, args }: Command, words: readonly Word[], always: boolean): void {
+    const isExport = name?.value === 'export' || words.some(({ value }) => value === '-x')
+    for (const argument of args) {
+      const declared = argument.type === 'Word' ? this.#declare(argument, always) : this.#assign(argument, always)
+      if (isExport) this.exported.add(declared)
+    }
+  }
+
+  #unevaluatedCommand(name: string, words: readonly Word[], at: SourceLine): void {
+    const maySetVariables = OPAQUE_COMMANDS.includes(name) || (name === 'printf' && words[0]?.value === '-v')
+    // This matches a stray option, a byte order mark, the "set" of Windows, or a space before "=".
+    const isFailedAssignment = /^-|^\uFEFF[^#]|^set$/.test(name) || words[0]?.value.startsWith('=')
+    if (maySetVariables) {
       this.unknown.push({ ...at, message: `the "${name}" command is not evaluated` })
-    } else if (/^-|^\uFEFF[^#]|^set$/.test(name) || words[0]?.value.startsWith('=')) {
+    } else if (isFailedAssignment) {
       const text = [name, ...words.map(({ value }) => value)].join(' ')
       this.assignments.push({ name: null, value: [{ ...at, kind: 'literal', text }], at })
     }
@@ -148,6 +182,17 @@ export class Shell {
     if (value !== null) this.assignments.push({ name, value, at })
     this.variables.set(name, always ? value : mergeConditionalValue(this.#get(name, at) ?? [], value ?? [], at))
   }
+}
+
+/** Maps each offset in the text, including its end, to a 1-based line number. */
+function lineNumbers(text: string): Uint32Array<ArrayBuffer> {
+  const lines = new Uint32Array(text.length + 1)
+  let line = 1
+  for (let i = 0; i <= text.length; i++) {
+    lines[i] = line
+    if (text[i] === '\n') line++
+  }
+  return lines
 }
 
 /** Merges the values before and after a conditional assignment. Only fragments present in both remain certain. */
