@@ -145,6 +145,8 @@ export const GENERATE_FINDINGS = {
 /** Round-trip times up to this are negligible. */
 const NEAR_MS = 10
 const SMALL_PROFILE_BYTES = 4 * 2 ** 30
+/** The kernel reserves some of the nominal memory. */
+const USABLE_RAM_SHARE = 0.9
 
 /** `dedicated` is the result of --detect for the log device: null if inconclusive, undefined without --detect. */
 export function generateFindings(
@@ -152,7 +154,21 @@ export function generateFindings(
   paths: MemberPaths,
   dedicated?: boolean | null,
 ): readonly Finding[] {
-  return [...deviceFindings(inputs, paths, dedicated), ...machineFindings(inputs)]
+  return [...capacityFindings(inputs, paths), ...deviceFindings(inputs, paths, dedicated), ...machineFindings(inputs)]
+}
+
+function* capacityFindings(inputs: SpaceInputs, { logDir }: MemberPaths): Generator<Finding> {
+  if (logDir === null || !isLogDeviceSmall(inputs)) return
+  const { logDeviceBytes } = inputs.facts
+  const neededBytes = 2 * logSpaceOf(inputs)
+  const message = `the device of ${logDir} has a capacity of ${mib(logDeviceBytes!)}, but the logs need ${mib(neededBytes)}`
+  yield finding('generate.log-device-small', 'warning', message, {
+    evidence: { dataLogDir: logDir, logDeviceBytes, neededBytes },
+  })
+}
+
+function areNested(a: string, b: string): boolean {
+  return `${a}/`.startsWith(`${b}/`) || `${b}/`.startsWith(`${a}/`)
 }
 
 function* deviceFindings(
@@ -160,22 +176,14 @@ function* deviceFindings(
   { dataDir, logDir }: MemberPaths,
   dedicated: boolean | null | undefined,
 ): Generator<Finding> {
-  if (logDir === null) return
-  const { logDevice, logDeviceBytes } = inputs.facts
+  const { logDevice } = inputs.facts
   const wanted = inputs.profile.logDevice
-  if (isLogDeviceSmall(inputs)) {
-    const neededBytes = 2 * logSpaceOf(inputs)
-    const message = `the device of ${logDir} has a capacity of ${mib(logDeviceBytes!)}, but the logs need ${mib(neededBytes)}`
-    yield finding('generate.log-device-small', 'warning', message, {
-      evidence: { dataLogDir: logDir, logDeviceBytes, neededBytes },
-    })
-  }
-  if (wanted === 'any' || wanted === 'none') return
+  if (logDir === null || wanted === 'any' || wanted === 'none') return
+
   const evidence = { dataDir, dataLogDir: logDir, device: logDevice, wanted }
-  const isNested = `${logDir}/`.startsWith(`${dataDir}/`) || `${dataDir}/`.startsWith(`${logDir}/`)
   // A nested directory can be a mount point, but only --detect checks for that.
   const isMounted = dedicated === true || dedicated === null
-  if (logDevice === 'shared' || (isNested && !isMounted)) {
+  if (logDevice === 'shared' || (areNested(dataDir, logDir) && !isMounted)) {
     const message = `${logDir} shares its device, but the profile requires a dedicated one`
     yield finding('generate.log-device-shared', 'warning', message, { evidence })
   } else if (logDevice === 'hdd' || logDevice === 'network') {
@@ -201,14 +209,14 @@ function* machineFindings({ profile, facts, members }: ValueInputs): Generator<F
       evidence: { wantedBytes, heapBytes: value },
     })
   }
+
   const { ramBytes, cores } = facts
   // "small" is the smallest production profile, so no smaller one can be suggested.
   const advice =
     profile.ramBytes > SMALL_PROFILE_BYTES
       ? {}
       : { remedy: 'Use a larger machine for production. For tests, the files work as they are.' }
-  // The kernel reserves some of the nominal memory.
-  if (ramBytes !== null && ramBytes < 0.9 * profile.ramBytes) {
+  if (ramBytes !== null && ramBytes < USABLE_RAM_SHARE * profile.ramBytes) {
     const message = `the machine has ${mib(ramBytes)} of memory, but the profile requires ${mib(profile.ramBytes)}`
     const evidence = { ramBytes, wantedBytes: profile.ramBytes }
     yield finding('generate.small-machine', 'warning', message, { evidence, ...advice })
@@ -218,6 +226,7 @@ function* machineFindings({ profile, facts, members }: ValueInputs): Generator<F
     const evidence = { cores, wanted: profile.cores }
     yield finding('generate.small-machine', 'warning', message, { evidence, ...advice })
   }
+
   const { roundTripMs } = facts
   // A profile that sets this key is designed for links between sites.
   const isForMultipleSites = profile.settings['leader.maxTimeToWaitForEpoch'] !== undefined

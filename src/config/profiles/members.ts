@@ -2,8 +2,10 @@
  * Converts `--server ID=HOST…` to a server entry. Any valid server entry is accepted unchanged. The ports default to
  * 2888, 3888 and 2181, and the defaults increase by one for each additional member on the same host.
  */
+
 import { ZkopsError } from '../../support/errors.ts'
 import { canonicalServer, readEnsemble, type ServerLine } from '../ensemble.ts'
+import { DEFAULT_PORTS } from '../inventory/inventory.ts'
 
 /** A member as the user specified it. */
 export interface MemberSpec {
@@ -55,47 +57,66 @@ export interface NewMember extends Pick<MemberSpec, 'adminPort' | 'own' | 'zone'
 }
 
 const HOST = /^(?:\w[\w.-]*|[\da-f]*:[\da-f:.]+(?:%[\w.-]+)?)$/i
-const QUORUM_PORT = 2888
-const ELECTION_PORT = 3888
-const CLIENT_PORT = 2181
+
+/** A member whose `ID=HOST…` has been split but not yet validated. */
+interface GivenMember {
+  readonly text: string
+  readonly id: string
+  readonly value: string
+  readonly host: string
+  readonly options: Omit<MemberSpec, 'server'>
+}
 
 /** Throws `usage` for an entry that no server accepts. */
 export function newMembers(servers: readonly MemberSpec[]): readonly NewMember[] {
-  const given = servers.map(({ server: text, ...rest }) => {
-    const match = /^(\d+)=(.+)$/s.exec(text.trim())
-    if (match === null) throw invalidServer(text, 'expected ID=HOST')
-    return { text, id: match[1]!, value: match[2]!.trim(), host: hostOf(match[2]!.trim()), rest }
-  })
-  const sameHost = (host: string) => given.filter((one) => one.host === host)
-  const members = given.map((one) => {
-    const neighbours = sameHost(one.host)
-    const portOffset = neighbours.indexOf(one)
-    const value = fullLine(one.value, portOffset)
-    const setting = { key: `server.${one.id}`, value, file: '--server', line: 0 }
-    const line = readEnsemble([setting]).servers.get(BigInt(one.id))
-    if (line === undefined) throw invalidServer(one.text, 'ZooKeeper cannot parse this entry')
-    if (line.addresses.length === 0 || line.addresses.some(({ electionPort }) => electionPort === null)) {
-      throw invalidServer(one.text, 'both the quorum port and the election port are required')
-    }
-    // Hosts are inserted into YAML and shell text without escaping.
-    const invalid = [...line.addresses, line.client, line.secureClient, one.rest.secure]
-      .flatMap((address) => address?.host ?? [])
-      .find((host) => !HOST.test(host))
-    if (invalid !== undefined) {
-      const message = `invalid host "${invalid}" for server ${one.id}: expected a host name or IP address`
-      const hint = 'Give each member its own id, for example --server 1=zk1 2=zk2 3=zk3.'
-      throw new ZkopsError('usage', message, { hint })
-    }
-    const hostMembers = neighbours.length
-    const onHost = hostMembers > 1 ? portOffset : null
-    return { id: BigInt(one.id), line, value, given: one.value, onHost, hostMembers, ...one.rest }
-  })
+  const given = servers.map(splitMember)
+  const members = given.map((member) => completeMember(member, given))
+
   const duplicate = members.find(({ id }, i) => members.findIndex((other) => other.id === id) !== i)
   if (duplicate !== undefined) throw new ZkopsError('usage', `duplicate id ${duplicate.id} in --server`)
   if (!members.some(({ line }) => line.role === 'participant')) {
     throw new ZkopsError('usage', 'the members include no voter', { hint: 'Also pass the voters with --server.' })
   }
   return [...members].sort((a, b) => (a.id < b.id ? -1 : 1))
+}
+
+function splitMember({ server: text, ...options }: MemberSpec): GivenMember {
+  const match = /^(\d+)=(.+)$/s.exec(text.trim())
+  if (match === null) throw invalidServer(text, 'expected ID=HOST')
+  const value = match[2]!.trim()
+  return { text, id: match[1]!, value, host: hostOf(value), options }
+}
+
+function completeMember(member: GivenMember, members: readonly GivenMember[]): NewMember {
+  const neighbours = members.filter(({ host }) => host === member.host)
+  const portOffset = neighbours.indexOf(member)
+  const value = fullLine(member.value, portOffset)
+  const line = parseEntry(member, value)
+  checkHosts(member, line)
+
+  const hostMembers = neighbours.length
+  const onHost = hostMembers > 1 ? portOffset : null
+  return { id: BigInt(member.id), line, value, given: member.value, onHost, hostMembers, ...member.options }
+}
+
+function parseEntry({ id, text }: GivenMember, value: string): ServerLine {
+  const line = readEnsemble([{ key: `server.${id}`, value, file: '--server', line: 0 }]).servers.get(BigInt(id))
+  if (line === undefined) throw invalidServer(text, 'ZooKeeper cannot parse this entry')
+  if (line.addresses.length === 0 || line.addresses.some(({ electionPort }) => electionPort === null)) {
+    throw invalidServer(text, 'both the quorum port and the election port are required')
+  }
+  return line
+}
+
+/** Hosts are inserted into YAML and shell text without escaping. */
+function checkHosts({ id, options }: GivenMember, line: ServerLine): void {
+  const invalid = [...line.addresses, line.client, line.secureClient, options.secure]
+    .flatMap((address) => address?.host ?? [])
+    .find((host) => !HOST.test(host))
+  if (invalid === undefined) return
+  const message = `invalid host "${invalid}" for server ${id}: expected a host name or IP address`
+  const hint = 'Give each member its own id, for example --server 1=zk1 2=zk2 3=zk3.'
+  throw new ZkopsError('usage', message, { hint })
 }
 
 /** Returns a canonical form of the membership that does not depend on the input order. */
@@ -106,13 +127,13 @@ export function membership(members: readonly NewMember[]): string {
 /** Adds the default ports, role and client address. An empty client address stays omitted. */
 export function fullLine(value: string, portOffset: number = 0): string {
   const [peers, ...clients] = value.split(';')
+  const defaultPorts = `${DEFAULT_PORTS.quorum + portOffset}:${DEFAULT_PORTS.election + portOffset}`
   const full = peers!.split('|').map((peer) => {
-    const withPorts = /^(\[[^\]]*\]|[^:[\]]+)$/.test(peer)
-      ? `${peer}:${QUORUM_PORT + portOffset}:${ELECTION_PORT + portOffset}`
-      : peer
+    const isBareHost = /^(\[[^\]]*\]|[^:[\]]+)$/.test(peer)
+    const withPorts = isBareHost ? `${peer}:${defaultPorts}` : peer
     return /:(participant|observer)$/i.test(withPorts) ? withPorts : `${withPorts}:participant`
   })
-  const client = clients.length === 0 ? CLIENT_PORT + portOffset : clients.join(';')
+  const client = clients.length === 0 ? DEFAULT_PORTS.client + portOffset : clients.join(';')
   return `${full.join('|')};${client}`.replace(/;+$/, '')
 }
 

@@ -40,16 +40,17 @@ export interface Profile {
 /** The validated contents of a profile file, before they are merged with the profile that it extends. */
 export type ProfilePart = Readonly<Record<string, unknown>>
 
+/** Returns what is wrong with a value, or undefined if it is valid. */
 type Check = (value: unknown) => string | undefined
 
-const text: Check = (value) =>
+const checkText: Check = (value) =>
   typeof value === 'string' && /^[^\n\r]+$/.test(value) ? undefined : 'expected one line of text'
 const checkInteger: Check = (value) =>
   Number.isSafeInteger(value) && Number(value) > 0 ? undefined : 'expected a positive integer'
-const share: Check = (value) =>
+const checkShare: Check = (value) =>
   typeof value === 'number' && value > 0 && value <= 0.75 ? undefined : 'expected a number above 0, at most 0.75'
-const flag: Check = (value) => (typeof value === 'boolean' ? undefined : 'expected true or false')
-const bytes: Check = (value) =>
+const checkBoolean: Check = (value) => (typeof value === 'boolean' ? undefined : 'expected true or false')
+const checkSize: Check = (value) =>
   typeof value === 'string' && (sizeBytes(value) ?? 0) >= 2 ** 20 ? undefined : 'expected a size such as 4GiB'
 const orNull =
   (check: Check): Check =>
@@ -61,38 +62,42 @@ const oneOf =
   (...words: readonly string[]): Check =>
   (value) =>
     words.includes(value as string) ? undefined : `expected one of ${words.join(', ')}`
-const scalar: Check = (value) => (['number', 'boolean'].includes(typeof value) ? undefined : text(value))
+const checkScalar: Check = (value) => (['number', 'boolean'].includes(typeof value) ? undefined : checkText(value))
 
-const HEAP: Readonly<Record<string, Check>> = { share, most: bytes, start: orNull(bytes) }
-const SETTING: Readonly<Record<string, Check>> = { value: scalar, why: text }
-const ACCEPTED: Readonly<Record<string, Check>> = { code: text, why: text }
+const HEAP: Readonly<Record<string, Check>> = { share: checkShare, most: checkSize, start: orNull(checkSize) }
+const SETTING: Readonly<Record<string, Check>> = { value: checkScalar, why: checkText }
+const ACCEPTED: Readonly<Record<string, Check>> = { code: checkText, why: checkText }
 const FIELDS: Readonly<Record<string, Check>> = {
-  extends: text,
-  summary: text,
-  members: text,
+  extends: checkText,
+  summary: checkText,
+  members: checkText,
   cores: checkInteger,
-  ram: bytes,
+  ram: checkSize,
   heap: (value) => fieldProblem(value, HEAP, []),
-  directMemory: orNull(bytes),
+  directMemory: orNull(checkSize),
   pauseMs: checkInteger,
-  preTouch: flag,
+  preTouch: checkBoolean,
   logDevice: oneOf('ssd', 'nvme', 'any', 'none'),
   openFiles: checkInteger,
-  dataSpace: bytes,
-  logSpace: bytes,
+  dataSpace: checkSize,
+  logSpace: checkSize,
   initLimitAtLeast: checkInteger,
-  settings: (value) =>
-    isRecord(value)
-      ? firstProblem(Object.entries(value).map(([key, one]) => [key, one === null ? undefined : checkSetting(one)]))
-      : 'expected a mapping of zoo.cfg keys',
-  accepts: (value) =>
-    Array.isArray(value)
-      ? firstProblem(value.map((one, i) => [String(i), fieldProblem(one, ACCEPTED, ['code', 'why'])]))
-      : 'expected a list',
+  settings: checkSettings,
+  accepts: checkAccepts,
 }
 const REQUIRED_FIELDS = Object.keys(FIELDS).filter((field) => field !== 'extends')
 
-const checkSetting: Check = (value) => fieldProblem(value, SETTING, ['value', 'why'])
+function checkSettings(settings: unknown): string | undefined {
+  if (!isRecord(settings)) return 'expected a mapping of zoo.cfg keys'
+  // Null removes an inherited setting.
+  const present = Object.entries(settings).filter(([, setting]) => setting !== null)
+  return firstProblem(present.map(([key, setting]) => [key, fieldProblem(setting, SETTING, ['value', 'why'])]))
+}
+
+function checkAccepts(accepts: unknown): string | undefined {
+  if (!Array.isArray(accepts)) return 'expected a list'
+  return firstProblem(accepts.map((entry, i) => [String(i), fieldProblem(entry, ACCEPTED, ['code', 'why'])]))
+}
 
 function firstProblem(checked: readonly (readonly [string, string | undefined])[]): string | undefined {
   const found = checked.find(([, problem]) => problem !== undefined)
@@ -108,10 +113,10 @@ function fieldProblem(
   const missing = required.find((field) => !Object.hasOwn(value, field))
   if (missing !== undefined) return `the field ${missing} is missing`
   return firstProblem(
-    Object.entries(value).map(([field, one]) => {
+    Object.entries(value).map(([field, fieldValue]) => {
       const check = Object.hasOwn(fields, field) ? fields[field] : undefined
       if (check === undefined) return [field, `unknown field (expected ${Object.keys(fields).join(', ')})`]
-      return [field, check(one)]
+      return [field, check(fieldValue)]
     }),
   )
 }
@@ -163,8 +168,8 @@ export function profileOf(name: string, part: ProfilePart, file: string): Profil
     logSpaceBytes: bytesOf(part.logSpace),
     initLimitAtLeast: part.initLimitAtLeast as number,
     settings: Object.fromEntries(
-      Object.entries(settings).flatMap(([key, one]) =>
-        one === null ? [] : [[key, { value: String(one.value), why: one.why }] as const],
+      Object.entries(settings).flatMap(([key, setting]) =>
+        setting === null ? [] : [[key, { value: String(setting.value), why: setting.why }] as const],
       ),
     ),
     accepts: part.accepts as Profile['accepts'],

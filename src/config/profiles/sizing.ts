@@ -10,6 +10,7 @@
  *   snapshot    data + 76 B x znodes
  *   initLimit   3 x (snapshot over 1 Gb/s + snapshot to disk at 80 MB/s + 300000 znodes/s)
  */
+import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { SizingFacts } from './facts.ts'
 import type { Profile } from './profile.ts'
@@ -28,9 +29,15 @@ const SNAPSHOT_OVERHEAD = 76
 const BASE_LIVE_BYTES = 100 * MIB
 export const JVM_BYTES = 512 * MIB
 const NET_BYTES_PER_S = 125e6
-const DISK_BYTES_PER_S = 80e6
-const ZNODES_PER_S = 300_000
-const JUTE_MAXBUFFER = 1_048_575
+export const DISK_BYTES_PER_S = 80e6
+export const ZNODES_PER_S = 300_000
+const MIN_DATA_HEAP = 1024 * MIB
+const SPARE_FILE_DESCRIPTORS = 256
+/** With a limit above this many ticks, a member waits a long time for an unresponsive leader. */
+export const LONG_INIT_LIMIT_TICKS = 60
+export const MAX_HEAP_SHARE = 0.75
+/** A server takes a snapshot after a random number of transactions between half of snapCount and snapCount. */
+export const MEAN_SNAP_COUNT_SHARE = 0.75
 
 export interface SizedValue {
   readonly value: number
@@ -70,33 +77,42 @@ export function directMemory({ directBytes, ramBytes }: Profile, facts: SizingFa
 export function heapSize(profile: Profile, facts: SizingFacts): HeapSize {
   const { ramBytes, dataBytes } = facts
   const ram = ramBytes ?? profile.ramBytes
-  const free = Math.min(0.75 * ram, ram - (directMemory(profile, facts) ?? 0) - jvmOverhead(ram))
-  const availableHeapBytes = roundDown(free, free < HEAP_STEP ? SMALL_STEP : HEAP_STEP)
   // The heap exceeds the default cap only if the data size is known, or the profile is designed for a larger heap.
   const cap = dataBytes === null ? Math.max(MAX_DEFAULT_HEAP, profile.heap.share * profile.ramBytes) : Infinity
-  const maximum = Math.min(availableHeapBytes, Math.max(profile.heap.mostBytes, HEAP_STEP), cap)
+  const maximum = Math.min(availableHeap(profile, facts), Math.max(profile.heap.mostBytes, HEAP_STEP), cap)
   const shareBytes = Math.min(Math.max(roundDown(profile.heap.share * ram, HEAP_STEP), HEAP_STEP), maximum)
   const live = dataBytes === null ? 0 : liveBytes({ ...facts, dataBytes })
-  const wanted = dataBytes === null ? shareBytes : Math.max(roundUp(2 * live, HEAP_STEP), 1024 * MIB)
+  const wanted = dataBytes === null ? shareBytes : Math.max(roundUp(2 * live, HEAP_STEP), MIN_DATA_HEAP)
   const value = Math.min(wanted, maximum)
+
   const rule =
     dataBytes === null
       ? `${Math.round(profile.heap.share * 100)} % of ${mib(ram)} of memory`
       : `twice the in-memory size of ${loadText({ ...facts, dataBytes })} (${mib(live)}), at least 1024 MiB`
-  const limitNote =
-    value < profile.heap.share * ram || wanted > maximum
-      ? `; at most ${mib(maximum)} ${maximum === cap ? 'without --data-size' : 'here'}`
-      : ''
-  const znodeCapacity = Math.max(0, Math.floor((value / 2 - BASE_LIVE_BYTES) / (BYTES_PER_ZNODE + ZNODE_OVERHEAD)))
-  const capacityNote = `enough for about ${znodeCapacity} znodes of ${BYTES_PER_ZNODE} B`
+  const isLimited = value < profile.heap.share * ram || wanted > maximum
+  const limitScope = maximum === cap ? 'without --data-size' : 'here'
+  const limitNote = isLimited ? `; at most ${mib(maximum)} ${limitScope}` : ''
+
   const startBytes = Math.min(profile.heap.startBytes ?? value, value)
   return {
     value,
     startBytes,
     liveBytes: live,
     wantedBytes: wanted > value ? wanted : null,
-    why: `${rule}${limitNote}; ${capacityNote}`,
+    why: `${rule}${limitNote}; ${capacityText(value)}`,
   }
+}
+
+/** The largest heap that leaves space for direct memory and the JVM itself. */
+function availableHeap(profile: Profile, facts: SizingFacts): number {
+  const ram = facts.ramBytes ?? profile.ramBytes
+  const free = Math.min(MAX_HEAP_SHARE * ram, ram - (directMemory(profile, facts) ?? 0) - jvmOverhead(ram))
+  return roundDown(free, free < HEAP_STEP ? SMALL_STEP : HEAP_STEP)
+}
+
+function capacityText(heapBytes: number): string {
+  const znodes = Math.max(0, Math.floor((heapBytes / 2 - BASE_LIVE_BYTES) / (BYTES_PER_ZNODE + ZNODE_OVERHEAD)))
+  return `enough for about ${znodes} znodes of ${BYTES_PER_ZNODE} B`
 }
 
 type Load = SizingFacts & { readonly dataBytes: number }
@@ -108,12 +124,10 @@ function liveBytes(load: Load): number {
 }
 
 function loadText({ dataBytes, znodes, watches, sessions, from }: Load): string {
-  const parts = [
-    `${mib(dataBytes)} of data`,
-    ...(znodes === null ? [] : [`${znodes} znodes`]),
-    ...(sessions === null ? [] : [`${sessions} sessions`]),
-    ...(watches === null ? [] : [`${watches} watches`]),
-  ]
+  const parts = [`${mib(dataBytes)} of data`]
+  if (znodes !== null) parts.push(`${znodes} znodes`)
+  if (sessions !== null) parts.push(`${sessions} sessions`)
+  if (watches !== null) parts.push(`${watches} watches`)
   return `${parts.join(', ')}${from === null ? '' : ' (read from data)'}`
 }
 
@@ -144,7 +158,7 @@ export function snapshotBytes(load: Load): number {
 
 /** Returns how many items of jute.maxbuffer bytes fit in a quarter of the heap, or undefined if the default fits. */
 export function heapBoundLimit(heapBytes: number, defaultValue: number): SizedValue | undefined {
-  const maximum = Math.floor(heapBytes / 4 / JUTE_MAXBUFFER)
+  const maximum = Math.floor(heapBytes / 4 / DEFAULT_JUTE_MAXBUFFER)
   if (maximum >= defaultValue) return undefined
   return {
     value: maximum,
@@ -156,7 +170,7 @@ export function heapBoundLimit(heapBytes: number, defaultValue: number): SizedVa
 export function snapCount(base: string, { writesPerSecond }: SizingFacts): SizedValue | undefined {
   if (writesPerSecond === null) return undefined
   const value = writesPerSecond > 1000 ? Math.max(500_000, Number(base)) : Number(base)
-  const minutes = ((0.75 * value) / Math.max(writesPerSecond, 1e-9) / 60).toFixed(0)
+  const minutes = ((MEAN_SNAP_COUNT_SHARE * value) / Math.max(writesPerSecond, 1e-9) / 60).toFixed(0)
   return { value, why: `a snapshot about every ${minutes} minutes at ${writesPerSecond} writes/s; 500000 above 1000/s` }
 }
 
@@ -183,7 +197,7 @@ export function connectionLimit(base: string, { sessions }: SizingFacts): SizedV
 
 /** Returns the open file limit. Each connection uses one file descriptor. */
 export function openFiles(profile: Profile, { sessions }: SizingFacts): number {
-  return Math.max(profile.openFiles, 2 * (sessions ?? 0) + 256)
+  return Math.max(profile.openFiles, 2 * (sessions ?? 0) + SPARE_FILE_DESCRIPTORS)
 }
 
 export function mib(bytes: number): string {

@@ -6,7 +6,7 @@
  */
 import type { SizingFacts } from './facts.ts'
 import type { Profile } from './profile.ts'
-import { MIB, mib, roundUp, snapCount, snapshotBytes } from './sizing.ts'
+import { MEAN_SNAP_COUNT_SHARE, MIB, mib, roundUp, snapCount, snapshotBytes } from './sizing.ts'
 
 export interface SpaceInputs {
   readonly profile: Profile
@@ -23,7 +23,8 @@ interface Retention {
   readonly preAllocBytes: number
 }
 
-const DEFAULT_STEP_KIB = 65_536
+export const DEFAULT_PRE_ALLOC_KIB = 65_536
+const SECONDS_PER_HOUR = 3600
 const TXN_BYTES = 400
 
 /** The space that snapshots use between purges, or undefined if unknown. A volume should have twice as much. */
@@ -31,7 +32,7 @@ export function dataSpaceOf(inputs: SpaceInputs): number | undefined {
   const { dataBytes, writesPerSecond } = inputs.facts
   if (dataBytes === null || writesPerSecond === null) return undefined
   const { purgeHours, snapCount, retained } = retentionOf(inputs)
-  const created = Math.ceil((3600 * purgeHours * writesPerSecond) / (0.75 * snapCount))
+  const created = Math.ceil((SECONDS_PER_HOUR * purgeHours * writesPerSecond) / (MEAN_SNAP_COUNT_SHARE * snapCount))
   // One more snapshot is being written.
   return snapshotBytes({ ...inputs.facts, dataBytes }) * (retained + created + 1)
 }
@@ -40,8 +41,9 @@ export function dataSpaceOf(inputs: SpaceInputs): number | undefined {
 export function logSpaceOf(inputs: SpaceInputs): number {
   const { purgeHours, snapCount, retained, preAllocBytes } = retentionOf(inputs)
   const perTxn = inputs.facts.txnBytes ?? TXN_BYTES
-  const file = roundUp(0.75 * snapCount * perTxn, Math.max(1, preAllocBytes))
-  return 3600 * purgeHours * (inputs.facts.writesPerSecond ?? 0) * perTxn + (retained + 1) * file + preAllocBytes
+  const fileBytes = roundUp(MEAN_SNAP_COUNT_SHARE * snapCount * perTxn, Math.max(1, preAllocBytes))
+  const writtenBytes = SECONDS_PER_HOUR * purgeHours * (inputs.facts.writesPerSecond ?? 0) * perTxn
+  return writtenBytes + (retained + 1) * fileBytes + preAllocBytes
 }
 
 /** Returns the recommended volume sizes, which are never below the profile's minimum. */
@@ -63,7 +65,8 @@ export function logSpaceReason(inputs: SpaceInputs): string {
   const { logDeviceBytes } = inputs.facts
   const needed = `Logs use up to ${mib(logSpaceOf(inputs))} between purges: provide twice that.`
   if (logDeviceBytes === null) return needed
-  return `${needed} The device has a capacity of ${mib(logDeviceBytes)}${isLogDeviceSmall(inputs) ? ', which is too small' : ''}.`
+  const warning = isLogDeviceSmall(inputs) ? ', which is too small' : ''
+  return `${needed} The device has a capacity of ${mib(logDeviceBytes)}${warning}.`
 }
 
 function retentionOf({ profile, facts, set }: SpaceInputs): Retention {
@@ -81,6 +84,6 @@ function retentionOf({ profile, facts, set }: SpaceInputs): Retention {
     retained: Math.max(3, number('autopurge.snapRetainCount', 3)),
     // Without autopurge, assume a daily cleanup.
     purgeHours: number('autopurge.purgeInterval', 0) > 0 ? number('autopurge.purgeInterval', 0) : 24,
-    preAllocBytes: Math.max(0, number('preAllocSize', DEFAULT_STEP_KIB)) * 1024,
+    preAllocBytes: Math.max(0, number('preAllocSize', DEFAULT_PRE_ALLOC_KIB)) * 1024,
   }
 }

@@ -1,4 +1,5 @@
 /* The settings of a generated member, each with its reason, in file order. */
+
 import { ZkopsError } from '../../support/errors.ts'
 import { keySpec } from '../keys/table.ts'
 import { PROMETHEUS_PROVIDER } from '../prometheus.ts'
@@ -11,6 +12,7 @@ import {
   heapBoundLimit,
   heapSize,
   initLimit,
+  LONG_INIT_LIMIT_TICKS,
   MIB,
   memberFacts,
   mib,
@@ -42,8 +44,13 @@ export interface ValueInputs extends SpaceInputs {
   readonly metrics: boolean
 }
 
-/** With a limit above this many ticks, a member waits a long time for an unresponsive leader. */
-const LONG_INIT_LIMIT_TICKS = 60
+const DEFAULT_TICK_MS = 3000
+/** The defaults of the limits that have to be lowered for a small heap. */
+const HEAP_BOUND_DEFAULTS = {
+  globalOutstandingLimit: 1000,
+  maxResponseCacheSize: 400,
+  maxGetChildrenResponseCacheSize: 400,
+}
 const ADMIN_PORT = 8080
 const METRICS_PORT = 7000
 const NETTY = 'org.apache.zookeeper.server.NettyServerCnxnFactory'
@@ -60,13 +67,12 @@ export function valuesFor(member: NewMember, paths: MemberPaths, shared: ValueIn
     ...jvmValues(member, inputs),
   ]
   // The profile's explicit settings take precedence over computed ones.
-  const supported = values.filter(
-    ({ key, place }, i) =>
-      (place !== 'zoo.cfg' || isSupportedBy(release, key)) && values.findIndex((one) => one.key === key) === i,
-  )
+  const distinct = values.filter(({ key }, i) => values.findIndex((first) => first.key === key) === i)
+  const supported = distinct.filter(({ key, place }) => place !== 'zoo.cfg' || isSupportedBy(release, key))
+
   const overrides = [...set].map(([key, value]) => ({ ...targetOfKey(key), value, why: 'Set by --set.' }))
-  const rest = overrides.filter(({ key }) => !supported.some((one) => one.key === key))
-  return [...supported.map((one) => overrides.find(({ key }) => key === one.key) ?? one), ...rest]
+  const rest = overrides.filter(({ key }) => !supported.some((generated) => generated.key === key))
+  return [...supported.map((generated) => overrides.find(({ key }) => key === generated.key) ?? generated), ...rest]
 }
 
 /** Selects the file for a key that the profile or the user sets. */
@@ -82,10 +88,10 @@ function isSupportedBy(release: Release, key: string): boolean {
   return spec === undefined || (isSince(release, spec.since) && (spec.until ?? release.line) >= release.line)
 }
 
-function fileValues(member: NewMember, paths: MemberPaths, inputs: ValueInputs): readonly GeneratedValue[] {
+function* fileValues(member: NewMember, paths: MemberPaths, inputs: ValueInputs): Generator<GeneratedValue> {
   const { profile, facts, set } = inputs
   const { settings } = profile
-  const tickTime = Number(set.get('tickTime') ?? settings.tickTime?.value ?? 3000)
+  const tickTime = Number(set.get('tickTime') ?? settings.tickTime?.value ?? DEFAULT_TICK_MS)
   const init = initLimit(profile, tickTime, facts)
   const heap = heapSize(profile, facts).value
   const resized = [
@@ -94,26 +100,29 @@ function fileValues(member: NewMember, paths: MemberPaths, inputs: ValueInputs):
     ...sizedSetting('maxCnxns', settings.maxCnxns && connectionLimit(settings.maxCnxns.value, facts)),
   ]
   const given = Object.entries(settings).map(([key, { value, why }]) => ({ ...targetOfKey(key), value, why }))
-  return [
-    setting('dataDir', paths.dataDir, dataDirReason(inputs)),
-    ...(paths.logDir === null ? [] : [setting('dataLogDir', paths.logDir, logDirReason(inputs))]),
-    ...given.filter(({ key }) => key === 'tickTime'),
-    ...(settings.initLimit === undefined ? sizedSetting('initLimit', init) : []),
-    ...given.flatMap((one) => (one.key === 'tickTime' ? [] : (resized.find(({ key }) => key === one.key) ?? one))),
-    ...(init.value > LONG_INIT_LIMIT_TICKS
-      ? [setting('connectToLearnerMasterLimit', '10', 'Detects a dead leader quickly despite the long initLimit.')]
-      : []),
-    setting('admin.serverPort', String(member.adminPort ?? ADMIN_PORT + (member.onHost ?? 0)), adminReason(member)),
-    ...(inputs.metrics ? metricsValues(member) : []),
-    ...sizedSetting('globalOutstandingLimit', heapBoundLimit(heap, 1000)),
-    ...sizedSetting('maxResponseCacheSize', heapBoundLimit(heap, 400)),
-    ...sizedSetting('maxGetChildrenResponseCacheSize', heapBoundLimit(heap, 400)),
-  ]
+
+  yield setting('dataDir', paths.dataDir, dataDirReason(inputs))
+  if (paths.logDir !== null) yield setting('dataLogDir', paths.logDir, logDirReason(inputs))
+  yield* given.filter(({ key }) => key === 'tickTime')
+  if (settings.initLimit === undefined) yield* sizedSetting('initLimit', init)
+  for (const value of given) {
+    if (value.key !== 'tickTime') yield resized.find(({ key }) => key === value.key) ?? value
+  }
+  if (init.value > LONG_INIT_LIMIT_TICKS) {
+    yield setting('connectToLearnerMasterLimit', '10', 'Detects a dead leader quickly despite the long initLimit.')
+  }
+
+  yield setting('admin.serverPort', String(member.adminPort ?? ADMIN_PORT + (member.onHost ?? 0)), adminReason(member))
+  if (inputs.metrics) yield* metricsValues(member)
+  for (const [key, defaultValue] of Object.entries(HEAP_BOUND_DEFAULTS)) {
+    yield* sizedSetting(key, heapBoundLimit(heap, defaultValue))
+  }
 }
 
 /** A TLS port is useless without a key store, so the inventory's is left closed if the member has a plaintext port. */
 function tlsValues({ line, secure }: NewMember, { set, profile }: ValueInputs): readonly GeneratedValue[] {
-  const has = (key: string): boolean => [key, `zookeeper.${key}`].some((one) => set.has(one) || one in profile.settings)
+  const has = (key: string): boolean =>
+    [key, `zookeeper.${key}`].some((name) => set.has(name) || name in profile.settings)
   const netty = setting('serverCnxnFactory', NETTY, 'Only Netty supports TLS.')
   if (has('secureClientPort') || line.secureClient != null) return [netty]
   if (secure === undefined || (line.client !== null && !has('ssl.keyStore.location'))) return []
@@ -130,72 +139,70 @@ function adminReason({ adminPort, onHost }: NewMember): string {
 }
 
 /** The membership is in zoo.cfg for 3.4, and in the dynamic file for later releases. */
-function memberValues(member: NewMember, paths: MemberPaths, inputs: ValueInputs): readonly GeneratedValue[] {
+function* memberValues(member: NewMember, paths: MemberPaths, inputs: ValueInputs): Generator<GeneratedValue> {
   const { release, members } = inputs
-  const why = (one: NewMember) => `Member ${one.id}, ${one.line.role}.`
+  const why = (server: NewMember) => `Member ${server.id}, ${server.line.role}.`
   if (release.minor > 4) {
     const file = `${paths.confDir}/zoo.cfg.dynamic`
-    return [
-      setting('dynamicConfigFile', file, 'The membership file, which servers rewrite when the membership changes.'),
-      ...members.map((one): GeneratedValue => {
-        return { key: `server.${one.id}`, value: one.value, place: 'dynamic', why: why(one) }
-      }),
-    ]
+    yield setting('dynamicConfigFile', file, 'The membership file, which servers rewrite when the membership changes.')
+    for (const server of members) {
+      yield { key: `server.${server.id}`, value: server.value, place: 'dynamic', why: why(server) }
+    }
+    return
   }
+
   const { client, role } = member.line
   if (client === null) throw new ZkopsError('usage', `server ${member.id} needs a plaintext port: 3.4 has no TLS`)
-  return [
-    setting('clientPort', String(client.port), 'The client port.'),
-    ...(client.host === '0.0.0.0' ? [] : [setting('clientPortAddress', client.host, 'The client listen address.')]),
-    ...(role === 'observer' ? [setting('peerType', role, 'On 3.4, an observer must also set peerType.')] : []),
-    // 3.4 does not support client addresses in server entries.
-    ...members.map((one) => setting(`server.${one.id}`, one.value.split(';', 1)[0]!, why(one))),
-  ]
+  yield setting('clientPort', String(client.port), 'The client port.')
+  if (client.host !== '0.0.0.0') yield setting('clientPortAddress', client.host, 'The client listen address.')
+  if (role === 'observer') yield setting('peerType', role, 'On 3.4, an observer must also set peerType.')
+  // 3.4 does not support client addresses in server entries.
+  for (const server of members) yield setting(`server.${server.id}`, server.value.split(';', 1)[0]!, why(server))
 }
 
-function jvmValues(member: NewMember, { profile, release, members, facts }: ValueInputs): readonly GeneratedValue[] {
+function* jvmValues(member: NewMember, { profile, release, members, facts }: ValueInputs): Generator<GeneratedValue> {
   const heap = heapSize(profile, facts)
   const direct = directMemory(profile, facts)
   const suffix = member.onHost === null ? '' : `-${member.id}`
   const start = heap.startBytes < heap.value ? 'A small initial heap, to save memory.' : 'The full heap at startup.'
-  return [
-    flag('-Xms', size(heap.startBytes), start),
-    flag('-Xmx', size(heap.value), `Heap: ${heap.why}.`),
-    ...(direct === null
-      ? []
-      : [flag('-XX:MaxDirectMemorySize=', size(direct), 'Off-heap memory for connection buffers.')]),
-    flag('-XX:+UseG1GC', '', 'Keeps pauses short with a full heap; the default since Java 9.'),
-    flag(
-      '-XX:MaxGCPauseMillis=',
-      String(profile.pauseMs),
-      'A pause must stay far below syncLimit and session timeouts.',
-    ),
-    ...(profile.preTouch
-      ? [flag('-XX:+AlwaysPreTouch', '', 'Exposes a memory shortage at startup instead of under load.')]
-      : []),
-    flag('-XX:+PerfDisableSharedMem', '', 'The JVM does not stall on its statistics file when the disk is busy.'),
-    flag('-Xloggc:', `$ZOO_LOG_DIR/gc${suffix}.log`, 'The GC log, in the form that Java 8 and later versions accept.'),
-    flag(
-      '-XX:HeapDumpPath=',
-      `$ZOO_LOG_DIR/heap${suffix}.hprof`,
-      'The dump after an OutOfMemoryError. With a fixed name, repeated crashes cannot fill the disk.',
-    ),
-    ...(isSupportedBy(release, 'db.autocreate')
-      ? [
-          flag(
-            '-Dzookeeper.db.autocreate=',
-            'false',
-            'A member that lost its data does not vote until it has resynced. The initialize file allows the first start.',
-          ),
-        ]
-      : []),
-    ...(isSupportedBy(release, 'datadir.autocreate')
-      ? [flag('-Dzookeeper.datadir.autocreate=', 'false', 'Prevents an empty start if the disk is missing.')]
-      : []),
-    ...(release.minor > 5 && members.some(({ line }) => line.addresses.length > 1)
-      ? [flag('-Dzookeeper.multiAddress.enabled=', 'true', 'Members have multiple addresses; this needs a flag.')]
-      : []),
-  ]
+  yield flag('-Xms', size(heap.startBytes), start)
+  yield flag('-Xmx', size(heap.value), `Heap: ${heap.why}.`)
+  if (direct !== null) yield flag('-XX:MaxDirectMemorySize=', size(direct), 'Off-heap memory for connection buffers.')
+
+  yield flag('-XX:+UseG1GC', '', 'Keeps pauses short with a full heap; the default since Java 9.')
+  yield flag(
+    '-XX:MaxGCPauseMillis=',
+    String(profile.pauseMs),
+    'A pause must stay far below syncLimit and session timeouts.',
+  )
+  if (profile.preTouch) {
+    yield flag('-XX:+AlwaysPreTouch', '', 'Exposes a memory shortage at startup instead of under load.')
+  }
+  yield flag('-XX:+PerfDisableSharedMem', '', 'The JVM does not stall on its statistics file when the disk is busy.')
+  yield flag(
+    '-Xloggc:',
+    `$ZOO_LOG_DIR/gc${suffix}.log`,
+    'The GC log, in the form that Java 8 and later versions accept.',
+  )
+  yield flag(
+    '-XX:HeapDumpPath=',
+    `$ZOO_LOG_DIR/heap${suffix}.hprof`,
+    'The dump after an OutOfMemoryError. With a fixed name, repeated crashes cannot fill the disk.',
+  )
+
+  if (isSupportedBy(release, 'db.autocreate')) {
+    yield flag(
+      '-Dzookeeper.db.autocreate=',
+      'false',
+      'A member that lost its data does not vote until it has resynced. The initialize file allows the first start.',
+    )
+  }
+  if (isSupportedBy(release, 'datadir.autocreate')) {
+    yield flag('-Dzookeeper.datadir.autocreate=', 'false', 'Prevents an empty start if the disk is missing.')
+  }
+  if (release.minor > 5 && members.some(({ line }) => line.addresses.length > 1)) {
+    yield flag('-Dzookeeper.multiAddress.enabled=', 'true', 'Members have multiple addresses; this needs a flag.')
+  }
 }
 
 /** The bind address is set explicitly, because the metrics endpoint has no authentication. */
@@ -225,15 +232,13 @@ const DEVICE_NAMES: Readonly<Record<LogDevice, string>> = {
 
 function logDirReason(inputs: ValueInputs): string {
   const rule = 'Directory for transaction logs; every write waits for an fsync here'
-  const { logDevice: given } = inputs.facts
-  const { logDevice: wanted } = inputs.profile
-  const deviceNote =
-    given !== null
-      ? `. The directory is on ${DEVICE_NAMES[given]}`
-      : wanted === 'any' || wanted === 'none'
-        ? ''
-        : `. The directory should be on ${RECOMMENDED_DEVICES[wanted]} (not checked)`
-  return `${rule}${deviceNote}. ${logSpaceReason(inputs)}`
+  return `${rule}${logDeviceNote(inputs)}. ${logSpaceReason(inputs)}`
+}
+
+function logDeviceNote({ facts, profile }: ValueInputs): string {
+  if (facts.logDevice !== null) return `. The directory is on ${DEVICE_NAMES[facts.logDevice]}`
+  if (profile.logDevice === 'any' || profile.logDevice === 'none') return ''
+  return `. The directory should be on ${RECOMMENDED_DEVICES[profile.logDevice]} (not checked)`
 }
 
 function setting(key: string, value: string, why: string): GeneratedValue {
