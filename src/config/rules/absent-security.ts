@@ -9,18 +9,22 @@ import { isEnsembleMember, isMembershipUnknown, ownEntries } from '../topology.t
 import { lintFinding } from './rule.ts'
 
 export function absentSecurity(member: Member, release: Release): readonly Finding[] {
-  const on = (key: string): boolean => isReadBy(keySpec(key)!, release) && isOn(member, key, release)
+  const isEnabled = (key: string): boolean => isReadBy(keySpec(key)!, release) && isOn(member, key, release)
   const needsCertificate = (key: string): boolean => effectiveOf(member, key, release)?.toLowerCase() === 'need'
   const listens = (kind: 'client' | 'secureClient'): boolean =>
     Boolean(numberOf(member, `${kind}Port`, release)) || ownEntries(member).some((entry) => entry[kind] != null)
+
   const hasPeers = isEnsembleMember(member) || isMembershipUnknown(member)
-  const hasClientTls = release.minor > 4 && (listens('secureClient') || on('client.portUnification'))
-  const certifiesPeers = on('sslQuorum') && !on('portUnification') && needsCertificate('ssl.quorum.clientAuth')
+  const hasClientTls = release.minor > 4 && (listens('secureClient') || isEnabled('client.portUnification'))
+  const certifiesPeers =
+    isEnabled('sslQuorum') && !isEnabled('portUnification') && needsCertificate('ssl.quorum.clientAuth')
   const certifiesClients = hasClientTls && !listens('client') && needsCertificate('ssl.clientAuth')
-  const checksPeers = certifiesPeers || on('quorum.auth.serverRequireSasl')
-  const checksClients = certifiesClients || on('sessionRequireClientSASLAuth') || on('enforce.auth.enabled')
+  const checksPeers = certifiesPeers || isEnabled('quorum.auth.serverRequireSasl')
+  const checksClients =
+    certifiesClients || isEnabled('sessionRequireClientSASLAuth') || isEnabled('enforce.auth.enabled')
+
   const features = [
-    ['sslQuorum', !hasPeers || on('sslQuorum'), 'no quorum TLS: traffic between servers is not encrypted'],
+    ['sslQuorum', !hasPeers || isEnabled('sslQuorum'), 'no quorum TLS: traffic between servers is not encrypted'],
     ['quorum.auth.serverRequireSasl', !hasPeers || checksPeers, 'no quorum authentication: any host can act as a peer'],
     ['secureClientPort', hasClientTls, 'no client TLS: data and passwords of clients are not encrypted'],
     ['sessionRequireClientSASLAuth', checksClients, 'no client authentication is required: only ACLs limit access'],

@@ -16,11 +16,8 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
     source: 'QuorumPeer.initialize, SaslQuorumAuthServer',
     *check(member, { release }) {
       const principal = settingOf(member, 'quorum.auth.kerberos.servicePrincipal')
-      if (
-        principal !== undefined &&
-        isOn(member, 'quorum.auth.enableSasl', release) &&
-        isOn(member, 'reconfigEnabled', release)
-      ) {
+      if (principal === undefined) return
+      if (isOn(member, 'quorum.auth.enableSasl', release) && isOn(member, 'reconfigEnabled', release)) {
         yield {
           setting: principal,
           message: 'members added by reconfig are rejected until the others have restarted',
@@ -45,9 +42,13 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
         jaas: facts.jaas?.get(jaasPath(config) ?? ''),
         mayBeOfPeer: members.some((peer) => peer !== config && jaasPath(peer) === jaasPath(config)),
       })
-      for (const one of judgeLogins(evidence(member), members.filter((peer) => peer !== member).map(evidence))) {
-        if (one.answer === 'yes' || (one.answer === 'unknown' && one.remedy === undefined)) continue
-        yield { message: one.why, remedy: one.remedy && `${one.remedy}.`, level: one.answer === 'no' ? 'HIGH' : 'LOW' }
+      for (const verdict of judgeLogins(evidence(member), members.filter((peer) => peer !== member).map(evidence))) {
+        if (verdict.answer === 'yes' || (verdict.answer === 'unknown' && verdict.remedy === undefined)) continue
+        yield {
+          message: verdict.why,
+          remedy: verdict.remedy && `${verdict.remedy}.`,
+          level: verdict.answer === 'no' ? 'HIGH' : 'LOW',
+        }
       }
     },
   }),
@@ -77,13 +78,8 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
     *check(member, { release }) {
       const plain = settingOf(member, 'clientPort')
       const secure = settingOf(member, 'secureClientPort')
-      if (
-        release.minor >= 5 &&
-        plain !== undefined &&
-        secure !== undefined &&
-        plain.value !== '0' &&
-        secure.value !== '0'
-      ) {
+      if (release.minor < 5 || plain === undefined || secure === undefined) return
+      if (plain.value !== '0' && secure.value !== '0') {
         yield {
           setting: plain,
           message: `clients may use port ${plain.value} without TLS`,

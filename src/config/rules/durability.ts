@@ -109,10 +109,8 @@ export const DURABILITY_RULES: readonly Rule[] = [
     *check(member, { facts }) {
       for (const key of ['dataDir', 'dataLogDir']) {
         const path = member.settings.get(key)?.value ?? ''
-        const unsafe =
-          facts.directories
-            .get(path)
-            ?.mountOptions.filter((one) => /^(nobarrier|barrier=0|data=writeback)$/.test(one)) ?? []
+        const options = facts.directories.get(path)?.mountOptions ?? []
+        const unsafe = options.filter((option) => /^(nobarrier|barrier=0|data=writeback)$/.test(option))
         const level = unsafe.some((option) => option.includes('barrier')) ? undefined : 'LOW'
         if (unsafe.length > 0) {
           yield { key, level, message: `${path} is mounted with ${unsafe.join(', ')}`, evidence: { options: unsafe } }

@@ -104,10 +104,11 @@ export const EXPOSURE_RULES: readonly Rule[] = [
       const risky = words.filter((word) => RISKY.has(word))
       if (risky.length === 0) return
       const isExpensive = risky.some((word) => EXPENSIVE.has(word))
+      const effect = isExpensive ? ': any client can stall the server by listing all watches' : ''
       yield {
         setting,
         level: isExpensive ? undefined : 'LOW',
-        message: `the whitelist includes ${risky.join(', ')}${isExpensive ? ': any client can stall the server by listing all watches' : ''}`,
+        message: `the whitelist includes ${risky.join(', ')}${effect}`,
         evidence: { words: risky },
       }
     },
@@ -127,10 +128,11 @@ export const EXPOSURE_RULES: readonly Rule[] = [
       const words = listItems(setting?.value)
       if (words.includes('*') || words.includes('mntr') || adminAddress(member, release) !== null) return
       const isOffByDefault = isAdminOptIn(release) && settingOf(member, 'admin.enableServer') === undefined
+      const adminNote = isOffByDefault ? `, and the AdminServer of ${release.name} is off by default` : ''
       yield {
         setting,
         key: '4lw.commands.whitelist',
-        message: `the whitelist does not include mntr${isOffByDefault ? `, and the AdminServer of ${release.name} is off by default` : ''}`,
+        message: `the whitelist does not include mntr${adminNote}`,
         remedy: isOffByDefault ? 'Add mntr to 4lw.commands.whitelist, or set admin.enableServer=true.' : undefined,
         evidence: { missing: ['mntr'] },
       }
@@ -146,12 +148,8 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     remedy: 'Set metricsProvider.httpHost (3.8 and later) to an address that only monitoring reaches.',
     source: 'PrometheusMetricsProvider',
     *check(member, { release }) {
-      if (
-        release.minor < 6 ||
-        settingOf(member, 'metricsProvider.className')?.value.endsWith('PrometheusMetricsProvider') !== true
-      ) {
-        return
-      }
+      const usesPrometheus = settingOf(member, 'metricsProvider.className')?.value.endsWith('PrometheusMetricsProvider')
+      if (release.minor < 6 || !usesPrometheus) return
       const setting = settingOf(member, 'metricsProvider.httpHost')
       const host = release.minor < 8 ? '0.0.0.0' : (setting?.value ?? '0.0.0.0')
       if (hostKind(host) === 'wildcard') {

@@ -6,11 +6,11 @@ import { aliasOf, isReadBy, KEYS, keySpec, propertyOf } from '../keys/table.ts'
 import type { Diagnostic } from '../launcher/shell.ts'
 import { configuredKeys, type Member, settingOf } from '../member.ts'
 import { minimumJava, type Release } from '../release.ts'
-import { type Issue, type LintContext, memberRule, type Rule } from './rule.ts'
+import { type LintContext, type MemberIssue, memberRule, type Rule } from './rule.ts'
 
 const MAX_REPORTED = 20
 
-function issuesOf(diagnostics: readonly Diagnostic[] | undefined, prefix: string): readonly Omit<Issue, 'member'>[] {
+function issuesOf(diagnostics: readonly Diagnostic[] | undefined, prefix: string): readonly MemberIssue[] {
   return (diagnostics ?? []).slice(0, MAX_REPORTED).map(({ file, line, message, isLineEnding }) => ({
     file,
     message: `${prefix}${message}`,
@@ -20,10 +20,10 @@ function issuesOf(diagnostics: readonly Diagnostic[] | undefined, prefix: string
 }
 
 /** Finds the properties that resemble a key, but have the wrong case or prefix. */
-function unreadProperties(member: Member): readonly Omit<Issue, 'member'>[] {
+function unreadProperties(member: Member): readonly MemberIssue[] {
   return [...member.flags].flatMap(([name, flag]) => {
     const key = name.replace(/^zookeeper\./i, '')
-    const spec = KEYS.find((one) => one.name.toLowerCase() === key.toLowerCase()) ?? aliasOf(key)
+    const spec = KEYS.find((known) => known.name.toLowerCase() === key.toLowerCase()) ?? aliasOf(key)
     const intended = /^authProvider\./.test(key) ? `zookeeper.${key}` : spec && propertyOf(spec)
     // Launchers often pass both spellings.
     const isRedundant = settingOf(member, spec?.name ?? key)?.value === flag.value
@@ -36,7 +36,7 @@ function unreadProperties(member: Member): readonly Omit<Issue, 'member'>[] {
 }
 
 /** A removed option is an error if the Java version is known to reject it, and a warning if that is unknown. */
-function removedOptions(jvm: JvmEnv, { release, facts }: LintContext): readonly Omit<Issue, 'member'>[] {
+function removedOptions(jvm: JvmEnv, { release, facts }: LintContext): readonly MemberIssue[] {
   if (jvm.removed.length === 0) return []
   const detected = jvm.java === null ? undefined : facts.host?.javaVersion?.(jvm.java)
   const oldest = Math.max(detected ?? 0, minimumJava(release.name))
@@ -71,17 +71,38 @@ function bundledClasses(key: string, { minor }: Release): readonly string[] {
     case 'metricsProvider.className':
       return ['impl.Default', 'impl.Null', 'prometheus.Prometheus'].map((name) => `metrics.${name}MetricsProvider`)
     case 'authProvider.N': {
-      const names = [
-        'SASL',
-        'Digest',
-        'IP',
-        ...(minor >= 5 ? ['X509'] : []),
-        ...(minor >= 6 ? ['Key', 'Ensemble'] : []),
-      ]
+      const names = ['SASL', 'Digest', 'IP']
+      if (minor >= 5) names.push('X509')
+      if (minor >= 6) names.push('Key', 'Ensemble')
       return names.map((name) => `server.auth.${name}AuthenticationProvider`)
     }
     default:
       return []
+  }
+}
+
+function unknownClass(member: Member, key: string, release: Release): MemberIssue | undefined {
+  const classes = bundledClasses(key, release).map((name) => PACKAGE + name)
+  if (classes.length === 0) return undefined
+  const spec = keySpec(key)
+  const setting = settingOf(member, key)
+  if (setting === undefined || (spec !== undefined && !isReadBy(spec, release))) return undefined
+
+  const { value } = setting
+  // Classes of other vendors may be on the server's class path.
+  const isThirdParty = /^[\w$]+(\.[\w$]+)+$/.test(value) && !didYouMean(value.slice(0, PACKAGE.length), [PACKAGE])
+  if (classes.includes(value) || isThirdParty) return undefined
+
+  const nearest = classes.find((name) => name.endsWith(`.${value}`)) ?? didYouMean(value, classes)
+  const isPlugin = nearest === undefined && value.startsWith('org.apache.') && !value.startsWith(PACKAGE)
+  if (isPlugin) return undefined
+  return {
+    setting,
+    message: `ZooKeeper ${release.name} has no class "${value}" for ${key}`,
+    // A server starts without an authentication provider or audit logger that it does not use.
+    level: /^(authProvider|audit)\./.test(key) ? 'HIGH' : 'ERROR',
+    remedy: nearest === undefined ? undefined : `Set ${setting.key}=${nearest}`,
+    evidence: { value, didYouMean: nearest ?? null },
   }
 }
 
@@ -137,29 +158,6 @@ export const JVM_RULES: readonly Rule[] = [
     evidence: 'The class, and the most similar bundled class.',
     remedy: 'Correct the class name. If the class is your own, add it to the class path and ignore this finding.',
     source: 'ServerCnxnFactory.createFactory, WatchManagerFactory, ProviderRegistry',
-    *check(member, { release }) {
-      for (const key of configuredKeys(member)) {
-        const classes = bundledClasses(key, release).map((name) => PACKAGE + name)
-        if (classes.length === 0) continue
-        const spec = keySpec(key)
-        const setting = settingOf(member, key)
-        if (setting === undefined || (spec !== undefined && !isReadBy(spec, release))) continue
-        const { value } = setting
-        // Classes of other vendors may be on the server's class path.
-        const isThirdParty = /^[\w$]+(\.[\w$]+)+$/.test(value) && !didYouMean(value.slice(0, PACKAGE.length), [PACKAGE])
-        if (classes.includes(value) || isThirdParty) continue
-        const nearest = classes.find((name) => name.endsWith(`.${value}`)) ?? didYouMean(value, classes)
-        const isPlugin = nearest === undefined && value.startsWith('org.apache.') && !value.startsWith(PACKAGE)
-        if (isPlugin) continue
-        yield {
-          setting,
-          message: `ZooKeeper ${release.name} has no class "${value}" for ${key}`,
-          // A server starts without an authentication provider or audit logger that it does not use.
-          level: /^(authProvider|audit)\./.test(key) ? 'HIGH' : 'ERROR',
-          remedy: nearest === undefined ? undefined : `Set ${setting.key}=${nearest}`,
-          evidence: { value, didYouMean: nearest ?? null },
-        }
-      }
-    },
+    check: (member, { release }) => configuredKeys(member).flatMap((key) => unknownClass(member, key, release) ?? []),
   }),
 ]

@@ -1,10 +1,30 @@
 /* Lint rules about the memory of the JVM. */
 
-import { isFlagKnown } from '../jvm-env.ts'
+import { isFlagKnown, type JvmEnv, LAUNCHER_HEAP_MIB } from '../jvm-env.ts'
 import { isNetty } from '../member.ts'
-import { jvmOverhead } from '../profiles/sizing.ts'
+import { jvmOverhead, MAX_HEAP_SHARE, MIB } from '../profiles/sizing.ts'
+import type { Release } from '../release.ts'
 import { flagRemedy } from './flag-remedy.ts'
-import { filesRule, memberRule, type Rule } from './rule.ts'
+import { filesRule, type MemberIssue, memberRule, type Rule } from './rule.ts'
+
+const MIN_SUGGESTED_HEAP_MIB = 1024
+const DEFAULT_SWAPPINESS = 60
+
+const startHeapMib = ({ startHeapBytes }: JvmEnv): number => Math.ceil((startHeapBytes ?? 0) / MIB)
+
+/** Describes the heap that a server gets without -Xmx. */
+function defaultHeap(jvm: JvmEnv, release: Release): Pick<MemberIssue, 'message' | 'level'> {
+  const hasLauncherDefault = jvm.launcher === 'apache' && release.minor >= 5
+  if (!hasLauncherDefault) return { message: '-Xmx is not set: Java defaults to a quarter of the memory' }
+
+  const message = `-Xmx is not set: zkEnv.sh defaults to ${LAUNCHER_HEAP_MIB} MB`
+  if (startHeapMib(jvm) > LAUNCHER_HEAP_MIB) {
+    return { message: `${message}, which is below -Xms, so Java does not start`, level: 'ERROR' }
+  }
+  // The launcher's -Xmx takes precedence over flags that size the heap relative to the memory.
+  const relative = jvm.others.findLast((flag) => /^-XX:MaxRAM(?:Percentage|Fraction)=[\d.]+$/.test(flag))
+  return relative === undefined ? { message } : { message: `${message} and overrides ${relative}`, level: 'MEDIUM' }
+}
 
 export const MEMORY_RULES: readonly Rule[] = [
   memberRule({
@@ -21,8 +41,8 @@ export const MEMORY_RULES: readonly Rule[] = [
       const { jvm } = member
       const ram = facts.host?.ramBytes
       if (jvm?.heapBytes == null || ram === undefined) return
-      const all = jvm.heapBytes + (jvm.directBytes ?? 0) + jvmOverhead(ram)
-      if (jvm.heapBytes <= 0.75 * ram && all <= ram) return
+      const totalBytes = jvm.heapBytes + (jvm.directBytes ?? 0) + jvmOverhead(ram)
+      if (jvm.heapBytes <= MAX_HEAP_SHARE * ram && totalBytes <= ram) return
       yield {
         key: '-Xmx',
         message: `-Xmx is ${jvm.heapBytes} of ${ram} bytes of memory`,
@@ -41,19 +61,12 @@ export const MEMORY_RULES: readonly Rule[] = [
     source: 'zkEnv.sh',
     *check(member, { release }) {
       const { jvm } = member
-      if (jvm === null || jvm.heapBytes !== null || jvm.fatal.length > 0 || !isFlagKnown(jvm, '-Xmx')) return
-      const hasDefault = jvm.launcher === 'apache' && release.minor >= 5
-      const startMib = Math.ceil((jvm.startHeapBytes ?? 0) / 2 ** 20)
-      const fails = hasDefault && startMib > 1000
-      const fallback = hasDefault ? 'zkEnv.sh defaults to 1000 MB' : 'Java defaults to a quarter of the memory'
-      // The launcher's -Xmx takes precedence over flags that size the heap relative to the memory.
-      const relative = jvm.others.findLast((flag) => /^-XX:MaxRAM(?:Percentage|Fraction)=[\d.]+$/.test(flag))
-      const overridden = hasDefault && relative !== undefined ? ` and overrides ${relative}` : ''
-      const size = `${Math.max(startMib, 1024)}m`
+      if (jvm === null || jvm.fatal.length > 0) return
+      if (jvm.heapBytes !== null || !isFlagKnown(jvm, '-Xmx')) return
+      const size = `${Math.max(startHeapMib(jvm), MIN_SUGGESTED_HEAP_MIB)}m`
       yield {
         key: '-Xmx',
-        message: `-Xmx is not set: ${fallback}${fails ? ', which is below -Xms, so Java does not start' : overridden}`,
-        level: fails ? 'ERROR' : overridden === '' ? undefined : 'MEDIUM',
+        ...defaultHeap(jvm, release),
         remedy: `Choose a heap size, for example ${size}. ${flagRemedy(member, `-Xms${size} -Xmx${size}`)}`,
       }
     },
@@ -69,17 +82,11 @@ export const MEMORY_RULES: readonly Rule[] = [
     source: 'zkops config lint',
     *check(member) {
       const { jvm } = member
-      if (
-        jvm?.heapBytes == null ||
-        jvm.startHeapBytes === jvm.heapBytes ||
-        jvm.fatal.length > 0 ||
-        !isFlagKnown(jvm, '-Xms')
-      ) {
-        return
-      }
+      if (jvm?.heapBytes == null || jvm.fatal.length > 0) return
+      if (jvm.startHeapBytes === jvm.heapBytes || !isFlagKnown(jvm, '-Xms')) return
       yield {
         key: '-Xms',
-        remedy: flagRemedy(member, `-Xms${Math.floor(jvm.heapBytes / 2 ** 20)}m`),
+        remedy: flagRemedy(member, `-Xms${Math.floor(jvm.heapBytes / MIB)}m`),
         message: `-Xms is ${jvm.startHeapBytes ?? 'not set'} and -Xmx is ${jvm.heapBytes}`,
         evidence: { xms: jvm.startHeapBytes, xmx: jvm.heapBytes },
       }
@@ -116,7 +123,8 @@ export const MEMORY_RULES: readonly Rule[] = [
     *check({ members, facts }) {
       const host = facts.host
       const member = members[0]
-      if (host === null || member === undefined || host.swapBytes === 0 || (host.swappiness ?? 60) <= 1) return
+      if (host === null || member === undefined) return
+      if (host.swapBytes === 0 || (host.swappiness ?? DEFAULT_SWAPPINESS) <= 1) return
       yield {
         member,
         key: 'vm.swappiness',

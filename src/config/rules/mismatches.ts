@@ -4,21 +4,49 @@ import { groupBy } from '../../support/group.ts'
 import { exactSizeText } from '../../support/size.ts'
 import { comparedKeys, comparedValue } from '../compare.ts'
 import { isPublicSetting } from '../disclosure.ts'
-import { isFlagKnown } from '../jvm-env.ts'
+import { isFlagKnown, LAUNCHER_HEAP_MIB } from '../jvm-env.ts'
 import { aliasOf, isKnownKey, isReadBy, keySpec } from '../keys/table.ts'
 import { displaySettingValue, effectiveOf, type Member, memberId } from '../member.ts'
+import { MIB } from '../profiles/sizing.ts'
 import type { Release } from '../release.ts'
 import type { Issue, LintContext } from './rule.ts'
 
 /** Even an observer or a new member must have the same values for these keys. */
 export const SHARED_KEYS: readonly string[] = [
-  ...['initLimit', 'syncLimit', 'minSessionTimeout', 'maxSessionTimeout', 'maxClientCnxns', 'globalOutstandingLimit'],
-  ...['standaloneEnabled', 'sslQuorum', 'portUnification', 'quorum.auth.enableSasl', 'quorum.auth.learnerRequireSasl'],
-  ...['quorum.auth.serverRequireSasl', 'ssl.quorum.protocol', 'ssl.quorum.hostnameVerification', 'ssl.clientAuth'],
-  ...['skipACL', 'digest.enabled', 'forceSync', 'snapCount', 'preAllocSize', 'multiAddress.enabled', 'fips-mode'],
-  ...['extendedTypesEnabled', 'enforce.auth.enabled', 'enforce.auth.schemes', 'enforceQuota', 'electionAlg'],
-  ...['DigestAuthenticationProvider.superDigest', 'DigestAuthenticationProvider.digestAlg', 'ensembleAuthName'],
-  ...['serverCnxnFactory', 'localSessionsEnabled', 'jute.maxbuffer.extrasize', '4lw.commands.whitelist'],
+  'initLimit',
+  'syncLimit',
+  'minSessionTimeout',
+  'maxSessionTimeout',
+  'maxClientCnxns',
+  'globalOutstandingLimit',
+  'standaloneEnabled',
+  'sslQuorum',
+  'portUnification',
+  'quorum.auth.enableSasl',
+  'quorum.auth.learnerRequireSasl',
+  'quorum.auth.serverRequireSasl',
+  'ssl.quorum.protocol',
+  'ssl.quorum.hostnameVerification',
+  'ssl.clientAuth',
+  'skipACL',
+  'digest.enabled',
+  'forceSync',
+  'snapCount',
+  'preAllocSize',
+  'multiAddress.enabled',
+  'fips-mode',
+  'extendedTypesEnabled',
+  'enforce.auth.enabled',
+  'enforce.auth.schemes',
+  'enforceQuota',
+  'electionAlg',
+  'DigestAuthenticationProvider.superDigest',
+  'DigestAuthenticationProvider.digestAlg',
+  'ensembleAuthName',
+  'serverCnxnFactory',
+  'localSessionsEnabled',
+  'jute.maxbuffer.extrasize',
+  '4lw.commands.whitelist',
 ]
 /** The same holds for these, which have lint rules of their own. */
 export const CRITICAL_KEYS: readonly string[] = ['tickTime', 'reconfigEnabled', 'jute.maxbuffer']
@@ -27,15 +55,15 @@ const SECURITY_KEY = /auth|sasl|superUser|FromPrincipal/i
 const PER_MEMBER_KEY = /^(peerType|clientPort|dataDir|dataLogDir|(db|datadir)\.autocreate)$|Store\.password/
 /** A host or its launcher may need its own value for these, so a difference is only a note. */
 const PER_HOST_KEY = /^(quorumListenOnAllIPs|snapshot\.trust|jmx\.)|(Store\.type|Threads|\.principal|servicePrincipal)$/
-/** The default of zkEnv.sh. */
-const DEFAULT_HEAP_BYTES = 1000 * 2 ** 20
+const DEFAULT_HEAP_BYTES = LAUNCHER_HEAP_MIB * MIB
 
 const isLocalKey = (key: string): boolean => ['path', 'host', 'port'].includes(keySpec(key)?.type ?? '')
 const isSharedKey = (key: string): boolean => SHARED_KEYS.includes(key) || SECURITY_KEY.test(key)
 
 /** Whether a server reads the key, and needs the value that the other members have. */
 export function mustAgree(key: string, hasSameRole: boolean): boolean {
-  if (!isKnownKey(key) || PER_MEMBER_KEY.test(key) || PER_HOST_KEY.test(key) || isLocalKey(key)) return false
+  const mayDiffer = PER_MEMBER_KEY.test(key) || PER_HOST_KEY.test(key) || isLocalKey(key)
+  if (!isKnownKey(key) || mayDiffer) return false
   return hasSameRole || isSharedKey(key) || CRITICAL_KEYS.includes(key)
 }
 
@@ -47,8 +75,9 @@ export function outliers(members: readonly Member[], by: (member: Member) => str
 
 /** Observers are sized and tuned for their own load, so most keys are compared only within a role. */
 export function allMismatches({ members, release }: LintContext): readonly Issue[] {
-  const roleOf = (one: Member): string =>
-    one.ensemble.servers.get(memberId(one) ?? -1n)?.role ?? effectiveOf(one, 'peerType', release)!.toLowerCase()
+  const roleOf = (member: Member): string =>
+    member.ensemble.servers.get(memberId(member) ?? -1n)?.role ??
+    effectiveOf(member, 'peerType', release)!.toLowerCase()
   const roles = [...groupBy(members, roleOf).values()]
   return comparedKeys(members).flatMap((key) => {
     if (key === '-Xmx') return roles.flatMap(heapMismatches)
@@ -70,13 +99,14 @@ export function findMismatches(members: readonly Member[], key: string, release:
   const isLocal = isLocalKey(key)
   const textOf = (member: Member): string => {
     const { meaning } = values.get(member)!
-    return meaning === null ? 'not set' : isLocal ? 'set' : meaning
+    if (meaning === null) return 'not set'
+    return isLocal ? 'set' : meaning
   }
   // A member whose flags are unknown may have the flag that another one has.
   const flag = members.map(settingIn).find((setting, i) => setting && setting !== members[i]!.settings.get(key))
-  const known = members.filter((one) => !flag || settingIn(one) || isFlagKnown(one.jvm, `-D${flag.key}=`))
+  const known = members.filter((member) => !flag || settingIn(member) || isFlagKnown(member.jvm, `-D${flag.key}=`))
   return outliers(known, textOf).map((pair) => {
-    const [value, others] = pair.map((one) => displaySettingValue(key, textOf(one)))
+    const [value, others] = pair.map((member) => displaySettingValue(key, textOf(member)))
     const message =
       value === others ? `${key} differs from most members` : `${key} is ${value} here and ${others} on most members`
     return { member: pair[0], setting: settingIn(pair[0]), key, message, evidence: { value, others } }
@@ -86,7 +116,8 @@ export function findMismatches(members: readonly Member[], key: string, release:
 /** A heap is often a share of its host's memory, so a difference below a factor of two is only a note. */
 function heapMismatches(members: readonly Member[]): readonly Issue[] {
   const bytesOf = ({ jvm }: Member): number => jvm!.heapBytes ?? DEFAULT_HEAP_BYTES
-  const textOf = (one: Member): string => (one.jvm!.heapBytes === null ? 'not set' : exactSizeText(bytesOf(one)))
+  const textOf = (member: Member): string =>
+    member.jvm!.heapBytes === null ? 'not set' : exactSizeText(bytesOf(member))
   const known = members.filter(({ jvm }) => jvm?.heapBytes != null || isFlagKnown(jvm, '-Xmx'))
   return outliers(known, textOf).map(([member, usual]) => {
     const value = textOf(member)

@@ -1,5 +1,6 @@
 /* Lint rules about lines that the parser rejects, ignores or overrides. */
 
+import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { didYouMean } from '../../support/did-you-mean.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { isEntryKey } from '../ensemble.ts'
@@ -11,7 +12,7 @@ import { DEFAULT_PROMETHEUS_PORT, NO_PROMETHEUS_PORT } from '../prometheus.ts'
 import type { Release } from '../release.ts'
 import { consumedAs, readStatic } from '../verdict/static-keys.ts'
 import { flagRemedy } from './flag-remedy.ts'
-import { filesRule, memberRule, type Rule } from './rule.ts'
+import { filesRule, type MemberIssue, memberRule, type Rule } from './rule.ts'
 
 /** Returns a remedy for causes that are not obvious from the server's error message. */
 function remedyFor(member: Member, serverError: string): string | undefined {
@@ -54,6 +55,54 @@ const REQUIRE_SASL =
 
 const NAMES = KEYS.map(({ name }) => name)
 
+const PROPERTY_PREFIX = 'zookeeper.'
+const MISSPELLED_SERVER_KEY = /^servers?\.?\d+$/i
+
+function* unknownKeys({ settings }: Member): Generator<MemberIssue> {
+  let remainingSuggestions = MAX_SUGGESTIONS
+  for (const setting of settings.values()) {
+    const { key } = setting
+    if (!mayBeMisspelled(key)) continue
+    if (MISSPELLED_SERVER_KEY.test(key)) {
+      yield misspelledServer(setting)
+      continue
+    }
+    const suggestion = remainingSuggestions > 0 ? didYouMean(key, NAMES) : undefined
+    remainingSuggestions--
+    if (suggestion !== undefined || !isKnownKey(key)) yield unreadKey(setting, suggestion)
+  }
+}
+
+function mayBeMisspelled(key: string): boolean {
+  if (keySpec(key) !== undefined || isEntryKey(key)) return false
+  // config.ineffective-key reports these keys.
+  if (aliasOf(key) !== undefined || key.startsWith(PROPERTY_PREFIX)) return false
+  // Providers define their own keys, but TLS keys are still checked for typos.
+  return !isKnownKey(key) || key.startsWith('ssl.')
+}
+
+function misspelledServer(setting: Setting): MemberIssue {
+  const intended = `server.${setting.key.replace(/\D/g, '')}`
+  return {
+    setting,
+    message: `${setting.key} is not read as a member: expected ${intended}`,
+    level: 'HIGH',
+    remedy: `Rename the key to ${intended}.`,
+    evidence: { didYouMean: intended },
+  }
+}
+
+function unreadKey(setting: Setting, suggestion: string | undefined): MemberIssue {
+  const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`
+  const rename = suggestion && `Rename the key to ${suggestion}, or remove the line.`
+  return {
+    setting,
+    message: `no server reads ${setting.key}${hint}`,
+    remedy: setting.key === 'requireClientAuthScheme' ? REQUIRE_SASL : rename,
+    evidence: { didYouMean: suggestion ?? null },
+  }
+}
+
 export const PARSING_RULES: readonly Rule[] = [
   filesRule({
     id: 'L-S01',
@@ -93,39 +142,7 @@ export const PARSING_RULES: readonly Rule[] = [
     evidence: 'The key, and the nearest one that exists.',
     remedy: 'Correct or remove the key.',
     source: 'QuorumPeerConfig.parseProperties',
-    *check(member) {
-      let remainingSuggestions = MAX_SUGGESTIONS
-      for (const setting of member.settings.values()) {
-        const { key } = setting
-        if (keySpec(key) !== undefined || aliasOf(key) !== undefined || key.startsWith('zookeeper.')) continue
-        if (isEntryKey(key)) continue
-        if (/^servers?\.?\d+$/i.test(key)) {
-          const id = key.replace(/\D/g, '')
-          const message = `${key} is not read as a member: expected server.${id}`
-          yield {
-            setting,
-            message,
-            level: 'HIGH',
-            remedy: `Rename the key to server.${id}.`,
-            evidence: { didYouMean: `server.${id}` },
-          }
-          continue
-        }
-        // Providers define their own keys, but TLS keys are still checked for typos.
-        if (isKnownKey(key) && !key.startsWith('ssl.')) continue
-        const suggestion = remainingSuggestions-- > 0 ? didYouMean(key, NAMES) : undefined
-        if (suggestion === undefined && isKnownKey(key)) continue
-        const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`
-        const rename = suggestion && `Rename the key to ${suggestion}, or remove the line.`
-        const remedy = key === 'requireClientAuthScheme' ? REQUIRE_SASL : rename
-        yield {
-          setting,
-          message: `no server reads ${key}${hint}`,
-          remedy,
-          evidence: { didYouMean: suggestion ?? null },
-        }
-      }
-    },
+    check: unknownKeys,
   }),
   memberRule({
     id: 'L-S03',
@@ -141,7 +158,7 @@ export const PARSING_RULES: readonly Rule[] = [
       for (const setting of member.settings.values()) {
         const { key } = setting
         const value = displaySettingValue(key, setting.value)
-        const intended = key.startsWith('zookeeper.') ? keySpec(key.slice(10)) : aliasOf(key)
+        const intended = key.startsWith(PROPERTY_PREFIX) ? keySpec(key.slice(PROPERTY_PREFIX.length)) : aliasOf(key)
         if (intended !== undefined) {
           const write =
             intended.place === 'flag' ? `-D${intended.name}=${value} as a JVM flag` : `${intended.name}=${value}`
@@ -151,11 +168,11 @@ export const PARSING_RULES: readonly Rule[] = [
             remedy: `Use ${write} instead.`,
             evidence: { write, didYouMean: intended.name },
           }
-        } else if (key.startsWith('zookeeper.')) {
+        } else if (key.startsWith(PROPERTY_PREFIX)) {
           yield {
             setting,
             message: `${key} has no effect here: the server adds the "zookeeper." prefix again`,
-            remedy: `Use ${key.slice(10)} instead, if that key exists.`,
+            remedy: `Use ${key.slice(PROPERTY_PREFIX.length)} instead, if that key exists.`,
           }
         } else if (keySpec(key)?.place === 'flag' && key !== 'jute.maxbuffer') {
           const flag = `-D${key}=${value}`
@@ -182,7 +199,7 @@ export const PARSING_RULES: readonly Rule[] = [
     *check(member) {
       const setting = member.settings.get('jute.maxbuffer')
       if (setting === undefined) return
-      const limit = settingOf(member, 'jute.maxbuffer')?.value ?? 1_048_575
+      const limit = settingOf(member, 'jute.maxbuffer')?.value ?? DEFAULT_JUTE_MAXBUFFER
       const caveat = isFlagKnown(member.jvm, '-Djute.maxbuffer=') ? '' : ' unless a JVM flag sets it'
       const bytes = integerProperty(setting.value)
       yield {

@@ -25,14 +25,20 @@ export const QUORUM_RULES: readonly Rule[] = [
       if (release.minor < 5 || effectiveOf(member, 'standaloneEnabled', release)?.toLowerCase() === 'false') return
       const voters = votersOf(member.ensemble).length
       const isSingle = voters < 2 && !isMembershipUnknown(member)
-      yield {
-        setting: member.settings.get('standaloneEnabled'),
-        key: 'standaloneEnabled',
-        level: isSingle || voters === 2 ? undefined : 'LOW',
-        message: `standaloneEnabled is not false: ${isSingle ? 'a single server cannot grow into an ensemble' : 'reconfig cannot shrink the ensemble to one voter'}`,
-        remedy: isSingle
-          ? 'If the server is to stay single, change nothing and pass --ignore config.standalone-enabled. To grow it, set standaloneEnabled=false, initLimit, syncLimit, a server entry and myid, and then add two voters.'
-          : undefined,
+      const issue = { setting: member.settings.get('standaloneEnabled'), key: 'standaloneEnabled' }
+      if (isSingle) {
+        yield {
+          ...issue,
+          message: 'standaloneEnabled is not false: a single server cannot grow into an ensemble',
+          remedy:
+            'If the server is to stay single, change nothing and pass --ignore config.standalone-enabled. To grow it, set standaloneEnabled=false, initLimit, syncLimit, a server entry and myid, and then add two voters.',
+        }
+      } else {
+        yield {
+          ...issue,
+          level: voters === 2 ? undefined : 'LOW',
+          message: 'standaloneEnabled is not false: reconfig cannot shrink the ensemble to one voter',
+        }
       }
     },
   }),
@@ -59,15 +65,15 @@ export const QUORUM_RULES: readonly Rule[] = [
     source: 'QuorumPeerConfig; ZOOKEEPER-2014',
     *check(member, { release }) {
       if (release.minor < 5 || !isEnsembleMember(member) || isOn(member, 'reconfigEnabled', release)) return
-      const used = /\.dynamic\.[0-9a-f]+$/.test(member.settings.get('dynamicConfigFile')?.value ?? '')
-      const message = used
+      const wasReconfigured = /\.dynamic\.[0-9a-f]+$/.test(member.settings.get('dynamicConfigFile')?.value ?? '')
+      const message = wasReconfigured
         ? 'the dynamic file was written by a reconfiguration, but reconfigEnabled is off'
         : 'reconfigEnabled is off: membership changes require file edits and restarts'
       yield {
         setting: member.settings.get('reconfigEnabled'),
         key: 'reconfigEnabled',
         message,
-        level: used ? 'MEDIUM' : 'INFO',
+        level: wasReconfigured ? 'MEDIUM' : 'INFO',
       }
     },
   }),
@@ -116,13 +122,13 @@ export const QUORUM_RULES: readonly Rule[] = [
     source: 'QuorumHierarchical.containsQuorum',
     *check(member) {
       const { groups } = member.ensemble
-      const all = new Set([...groups.values()].flat())
-      if (groups.size === 0 || all.size > MAX_VOTERS) return
-      const without = (lost: readonly bigint[]) => new Set([...all].filter((id) => !lost.includes(id)))
+      const groupedIds = new Set([...groups.values()].flat())
+      if (groups.size === 0 || groupedIds.size > MAX_VOTERS) return
+      const without = (lost: readonly bigint[]) => new Set([...groupedIds].filter((id) => !lost.includes(id)))
       const blockingGroups = [...groups]
         .filter(([, ids]) => !isQuorum(member.ensemble, without(ids)))
         .map(([id]) => `group.${id}`)
-      const blockingServers = [...all]
+      const blockingServers = [...groupedIds]
         .filter((id) => !isQuorum(member.ensemble, without([id])))
         .map((id) => `server.${id}`)
       const blocking = [...blockingGroups, ...blockingServers]
@@ -142,14 +148,16 @@ export const QUORUM_RULES: readonly Rule[] = [
     source: 'QuorumOracleMaj',
     *check({ members, release }) {
       if (!isSince(release, '3.8.0')) return
-      const users = members.filter(({ settings }) => settings.has('oraclePath'))
-      for (const member of users) {
+      const withOracle = members.filter(({ settings }) => settings.has('oraclePath'))
+      for (const member of withOracle) {
         const setting = member.settings.get('oraclePath')!
         const voters = votersOf(member.ensemble).length
         if (voters !== 2) {
           yield { member, setting, message: `oraclePath requires two voters, not ${voters}`, evidence: { voters } }
         }
-        const other = users.find((one) => one !== member && one.settings.get('oraclePath')!.value === setting.value)
+        const other = withOracle.find(
+          (peer) => peer !== member && peer.settings.get('oraclePath')!.value === setting.value,
+        )
         if (other !== undefined) {
           yield {
             member,
@@ -172,8 +180,8 @@ export const QUORUM_RULES: readonly Rule[] = [
     source: 'QuorumCnxManager; ZOOKEEPER-3188',
     *check(member, { release }) {
       const setting = settingOf(member, 'multiAddress.enabled') ?? member.flags.get('zookeeper.multiAddress.enabled')
-      const on = setting?.value.toLowerCase() === 'true'
-      if (on && release.minor < 6) {
+      const isEnabled = setting?.value.toLowerCase() === 'true'
+      if (isEnabled && release.minor < 6) {
         yield { setting, message: 'multiAddress.enabled=true before all members run 3.6', evidence: { old: [] } }
       }
     },

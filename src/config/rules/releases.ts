@@ -78,13 +78,8 @@ export const RELEASE_RULES: readonly Rule[] = [
     remedy: 'Upgrade before changing members at run time.',
     source: 'ZOOKEEPER-2982 and others',
     *check(member, { release }) {
-      if (
-        release.minor < 5 ||
-        hasBehavior(release, 'reconfiguresSafely') ||
-        !isOn(member, 'reconfigEnabled', release)
-      ) {
-        return
-      }
+      const isAffected = release.minor >= 5 && !hasBehavior(release, 'reconfiguresSafely')
+      if (!isAffected || !isOn(member, 'reconfigEnabled', release)) return
       const setting = member.settings.get('reconfigEnabled')
       yield { setting, message: `${release.name} has deadlocks and crashes in reconfiguration` }
     },

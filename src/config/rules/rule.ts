@@ -104,6 +104,9 @@ export interface Issue {
   readonly level?: Level | undefined
 }
 
+/** An issue from the check of a single member, to which `memberRule` adds the member. */
+export type MemberIssue = Omit<Issue, 'member'>
+
 export interface Rule {
   /** The number in the catalogue of rules. */
   readonly id: string
@@ -114,7 +117,7 @@ export interface Rule {
 }
 
 type Definition<Check = Rule['check']> = Pick<Rule, 'id' | 'code' | 'level'> & FindingExplanation & { check: Check }
-type MemberCheck = (member: Member, context: LintContext) => Iterable<Omit<Issue, 'member'>>
+type MemberCheck = (member: Member, context: LintContext) => Iterable<MemberIssue>
 
 /** Creates a rule that checks all files together, even if there is only one. */
 export function filesRule({ id, code, level, check, ...explanation }: Definition): Rule {
@@ -141,8 +144,7 @@ export function whenSet(key: string, value: boolean | 'yes' | 'no', effect: stri
   return (member, { release }) => {
     const setting = settingOf(member, key)
     const written = typeof value === 'boolean' ? setting?.value.toLowerCase() : setting?.value
-    return release.minor >= minor && written === String(value)
-      ? [{ setting, message: `${key}=${value}: ${effect}` }]
-      : []
+    if (release.minor < minor || written !== String(value)) return []
+    return [{ setting, message: `${key}=${value}: ${effect}` }]
   }
 }

@@ -8,6 +8,13 @@ import { isAdminOptIn } from '../topology.ts'
 import { findMismatches } from './mismatches.ts'
 import { ensembleRule, filesRule, memberRule, type Rule } from './rule.ts'
 
+const LARGE_RECORD_BYTES = 4 * 2 ** 20
+const MIN_CONNECTIONS_PER_ADDRESS = 10
+const MIN_OPEN_FILES = 4096
+/** The response caches exist since 3.6. */
+const CACHE_KEYS = ['maxResponseCacheSize', 'maxGetChildrenResponseCacheSize']
+
+/** The switches that the server compares literally, and the effect of any other value. */
 const LITERALS: Readonly<Record<string, { readonly words: readonly string[]; readonly effect: string }>> = {
   leaderServes: { words: ['yes', 'no'], effect: 'the leader serves clients' },
   forceSync: { words: ['yes', 'no'], effect: 'writes are synced' },
@@ -32,12 +39,11 @@ export const RUNTIME_RULES: readonly Rule[] = [
       if (heap == null || buffer === null || (numberOf(member, 'largeRequestThreshold', release) ?? -1) > 0) return
       const isRaised = (key: string): boolean =>
         (numberOf(member, key, release) ?? 0) > Number(defaultOf(keySpec(key)!, release))
-      for (const key of ['globalOutstandingLimit', 'maxResponseCacheSize', 'maxGetChildrenResponseCacheSize']) {
+      const cacheKeys = release.minor < 6 ? [] : CACHE_KEYS
+      for (const key of ['globalOutstandingLimit', ...cacheKeys]) {
         if (!isRaised(key) && !isRaised('jute.maxbuffer')) continue
         const count = numberOf(member, key, release)
-        if (count === null || count * buffer <= heap / 4 || (key !== 'globalOutstandingLimit' && release.minor < 6)) {
-          continue
-        }
+        if (count === null || count * buffer <= heap / 4) continue
         yield {
           setting: settingOf(member, key),
           key,
@@ -74,7 +80,7 @@ export const RUNTIME_RULES: readonly Rule[] = [
       if (juteLimit(release, setting?.value, settingOf(member, 'jute.maxbuffer.extrasize')?.value).overflows) {
         const message = `jute.maxbuffer=${bytes} plus its extra size overflows in ZooKeeper ${release.name}: the server cannot load its data`
         yield { setting, message, level: 'ERROR', evidence: { bytes }, remedy: 'Set jute.maxbuffer below 1 GiB.' }
-      } else if (bytes !== null && bytes > 4 * 2 ** 20) {
+      } else if (bytes !== null && bytes > LARGE_RECORD_BYTES) {
         yield { setting, message: `jute.maxbuffer is ${bytes} bytes`, evidence: { bytes } }
       }
     },
@@ -91,7 +97,7 @@ export const RUNTIME_RULES: readonly Rule[] = [
     source: 'NIOServerCnxnFactory, "Too many connections"',
     *check(member, { release }) {
       const count = numberOf(member, 'maxClientCnxns', release)
-      if (count === null || count >= 10 || count < 0) return
+      if (count === null || count >= MIN_CONNECTIONS_PER_ADDRESS || count < 0) return
       const message =
         count === 0
           ? 'maxClientCnxns=0: one address can use up all connections'
@@ -112,7 +118,7 @@ export const RUNTIME_RULES: readonly Rule[] = [
     *check({ members, facts }) {
       const limit = facts.host?.openFiles
       const member = members[0]
-      if (limit == null || limit >= 4096 || member === undefined) return
+      if (limit == null || limit >= MIN_OPEN_FILES || member === undefined) return
       yield { member, key: 'nofile', message: `the open file limit is ${limit}`, evidence: { limit } }
     },
   }),

@@ -18,14 +18,17 @@ function withOwnHost(member: Member, hosts: ReadonlyMap<bigint, string>): Ensemb
   for (const [id, server] of servers) {
     const host = hosts.get(id)
     if (host === undefined || (memberId(member) ?? id) !== id) continue
-    const addresses = server.addresses.map((one) => (hostKind(one.host) === 'wildcard' ? { ...one, host } : one))
+    const addresses = server.addresses.map((address) =>
+      hostKind(address.host) === 'wildcard' ? { ...address, host } : address,
+    )
     servers.set(id, { ...server, addresses })
   }
   return { ...member.ensemble, servers }
 }
 
 /** Client addresses are omitted, because they may differ between the members' files. */
-const linesOf = (ensemble: Ensemble): readonly string[] => canonicalEntries(ensemble).map((one) => one.split(';')[0]!)
+const linesOf = (ensemble: Ensemble): readonly string[] =>
+  canonicalEntries(ensemble).map((entry) => entry.split(';')[0]!)
 
 /** The maximum number of differences that are listed individually. */
 const MAX_DIFFERENCES = 20
@@ -37,18 +40,24 @@ function differencesOf(majorityList: Ensemble, own: Ensemble): readonly string[]
     ...[...majorityEntries].filter((line) => !ownEntries.has(line)).map((line) => `missing here: ${line}`),
     ...[...ownEntries].filter((line) => !majorityEntries.has(line)).map((line) => `only here: ${line}`),
   ]
-  return all.length <= MAX_DIFFERENCES
-    ? all
-    : [...all.slice(0, MAX_DIFFERENCES), `and ${all.length - MAX_DIFFERENCES} more`]
+  if (all.length <= MAX_DIFFERENCES) return all
+  return [...all.slice(0, MAX_DIFFERENCES), `and ${all.length - MAX_DIFFERENCES} more`]
 }
 
 /** True if the two memberships can form quorums that have no member in common. */
-function disjoint(a: Ensemble, b: Ensemble): boolean {
-  const [x, y] = [votersOf(a), votersOf(b)].map((voters) => new Set(voters.map(({ id }) => id)))
-  if (x!.size === 0 || y!.size === 0) return false
-  const shared = [...x!].filter((id) => y!.has(id)).length
-  const needed = (size: number) => Math.max(0, Math.floor(size / 2) + 1 - (size - shared))
-  return needed(x!.size) + needed(y!.size) <= shared
+function haveDisjointQuorums(a: Ensemble, b: Ensemble): boolean {
+  const votersOfA = new Set(votersOf(a).map(({ id }) => id))
+  const votersOfB = new Set(votersOf(b).map(({ id }) => id))
+  if (votersOfA.size === 0 || votersOfB.size === 0) return false
+
+  // Each majority uses all voters that only its own list has, and takes the rest from the shared voters.
+  const shared = [...votersOfA].filter((id) => votersOfB.has(id)).length
+  const sharedNeeded = (size: number) => Math.max(0, Math.floor(size / 2) + 1 - (size - shared))
+  return sharedNeeded(votersOfA.size) + sharedNeeded(votersOfB.size) <= shared
+}
+
+function isHostName(host: string): boolean {
+  return ipv4(host) === undefined && ipv6(host) === undefined
 }
 
 function myidIssue(member: Member, message: string, evidence: Readonly<Record<string, unknown>>): Issue {
@@ -134,8 +143,8 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
       const hosts = advertisedHosts(members)
       // A dynamic file that could not be read is reported by another finding.
       const known = members.filter(({ dynamic }) => dynamic?.settings.length !== 0)
-      for (const [member, majorityList] of outliers(known, (one) => linesOf(withOwnHost(one, hosts)).join('\n'))) {
-        const split = disjoint(majorityList.ensemble, member.ensemble)
+      for (const [member, majorityList] of outliers(known, (peer) => linesOf(withOwnHost(peer, hosts)).join('\n'))) {
+        const split = haveDisjointQuorums(majorityList.ensemble, member.ensemble)
         const differences = differencesOf(withOwnHost(majorityList, hosts), withOwnHost(member, hosts))
         const message = `the server list differs from that of ${majorityList.file}: ${differences.join('; ')}`
         const riskNote = split ? '; two leaders at once are possible' : ''
@@ -189,16 +198,15 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
     remedy: 'Use the same form on every member. Prefer host names if DNS is reliable.',
     source: 'QuorumPeer.processReconfig; ZOOKEEPER-4708',
     *check({ members }) {
-      const forms = new Map<bigint, { kind: string; host: string; member: Member }>()
+      const forms = new Map<bigint, { host: string; member: Member }>()
       for (const member of members) {
         for (const { id, addresses, setting } of member.ensemble.servers.values()) {
           const host = addresses[0]?.host ?? ''
           if (hostKind(host) === 'wildcard') continue
-          const kind = ipv4(host) === undefined && ipv6(host) === undefined ? 'name' : 'address'
           const first = forms.get(id)
           if (first === undefined) {
-            forms.set(id, { kind, host, member })
-          } else if (first.kind !== kind) {
+            forms.set(id, { host, member })
+          } else if (isHostName(first.host) !== isHostName(host)) {
             const message = `server.${id} is ${host} here and ${first.host} in ${first.member.file}`
             yield { member, setting, message, evidence: { id: String(id), hosts: [first.host, host] } }
           }

@@ -7,48 +7,68 @@ import type { KeySpec } from '../keys/types.ts'
 import { configuredKeys, displaySettingValue, settingOf } from '../member.ts'
 import { isSince } from '../release.ts'
 import { allMismatches } from './mismatches.ts'
-import { ensembleRule, memberRule, type Rule } from './rule.ts'
+import { ensembleRule, type MemberIssue, memberRule, type Rule } from './rule.ts'
 
 /** Keys whose range is checked by a separate rule. */
 const CHECKED_BY_OTHER_RULES = new Set([
-  ...['tickTime', 'snapCount', 'preAllocSize', 'jute.maxbuffer', 'fsync.warningthresholdms'],
-  ...['autopurge.purgeInterval', 'autopurge.snapRetainCount'],
+  'tickTime',
+  'snapCount',
+  'preAllocSize',
+  'jute.maxbuffer',
+  'fsync.warningthresholdms',
+  'autopurge.purgeInterval',
+  'autopurge.snapRetainCount',
 ])
 
 /** The entries that FourLetterCommands knows. It ignores all others. */
 const WHITELIST_ENTRY = /^(\*|conf|cons|crst|dirs|dump|envi|gtmk|hash|isro|mntr|ruok|srst|srvr|stat|stmk|wch[cps])$/
 
-function problemWith({ name, type, place, min, max }: KeySpec, value: string) {
-  if (name === '4lw.commands.whitelist') {
-    const entries = listItems(value).filter((entry) => !WHITELIST_ENTRY.test(entry))
-    const message = `${name} has entries that are not commands and allow nothing: '${entries.join("', '")}'`
-    const remedy = 'List lower-case commands with commas and without quotes, such as srvr,mntr,ruok,conf.'
-    return entries.length === 0 ? undefined : { message, remedy, evidence: { value, entries } }
-  }
-  if (/ssl\.(quorum\.)?(protocol|enabledProtocols)$/.test(name)) {
-    const obsolete = listItems(value).filter((protocol) => /^(SSLv[23]|TLSv1(\.[01])?)$/.test(protocol))
-    const message = `${name} allows obsolete protocols, which current Java releases disable: ${obsolete.join(', ')}`
-    return obsolete.length === 0 ? undefined : { message, remedy: 'Use only TLSv1.2 or TLSv1.3.', evidence: { value } }
-  }
+function problemWith(spec: KeySpec, value: string): MemberIssue | undefined {
+  const { name, type } = spec
+  if (name === '4lw.commands.whitelist') return whitelistProblem(name, value)
+  if (/ssl\.(quorum\.)?(protocol|enabledProtocols)$/.test(name)) return protocolProblem(name, value)
   if (type === 'boolean') {
     if (/^(true|false)$/i.test(value)) return undefined
-    return { message: `${name}=${value} is neither true nor false`, evidence: { value }, level: 'HIGH' } as const
+    return { message: `${name}=${value} is neither true nor false`, evidence: { value }, level: 'HIGH' }
   }
   if (name.startsWith('jute.maxbuffer')) {
     if (integerProperty(value) !== undefined) return undefined
     const message = `${name}=${value} is not a 32-bit number of bytes, so the server uses the default`
-    return { message, evidence: { value }, level: 'HIGH' } as const
+    return { message, evidence: { value }, level: 'HIGH' }
   }
-  if (!['int', 'long', 'port', 'decimal'].includes(type)) return undefined
+  return ['int', 'long', 'port', 'decimal'].includes(type) ? numberProblem(spec, value) : undefined
+}
+
+function whitelistProblem(name: string, value: string): MemberIssue | undefined {
+  const entries = listItems(value).filter((entry) => !WHITELIST_ENTRY.test(entry))
+  if (entries.length === 0) return undefined
+  const message = `${name} has entries that are not commands and allow nothing: '${entries.join("', '")}'`
+  const remedy = 'List lower-case commands with commas and without quotes, such as srvr,mntr,ruok,conf.'
+  return { message, remedy, evidence: { value, entries } }
+}
+
+function protocolProblem(name: string, value: string): MemberIssue | undefined {
+  const obsolete = listItems(value).filter((protocol) => /^(SSLv[23]|TLSv1(\.[01])?)$/.test(protocol))
+  if (obsolete.length === 0) return undefined
+  const message = `${name} allows obsolete protocols, which current Java releases disable: ${obsolete.join(', ')}`
+  return { message, remedy: 'Use only TLSv1.2 or TLSv1.3.', evidence: { value } }
+}
+
+function numberProblem({ name, place, min, max }: KeySpec, value: string): MemberIssue | undefined {
   if (!/^[+-]?\d+(\.\d+)?$/.test(value)) {
     // The parser already rejects the file if one of its own keys is not a number.
     if (place === 'own') return undefined
-    return { message: `${name}=${value} is not a number`, evidence: { value }, level: 'HIGH' } as const
+    return { message: `${name}=${value} is not a number`, evidence: { value }, level: 'HIGH' }
   }
   const number = Number(value)
-  if (CHECKED_BY_OTHER_RULES.has(name) || (number >= (min ?? number) && number <= (max ?? number))) return undefined
-  const expectedRange = min === null ? `at most ${max}` : max === null ? `at least ${min}` : `${min} to ${max}`
-  return { message: `${name}=${value} is out of range: expected ${expectedRange}`, evidence: { value, min, max } }
+  const isInRange = number >= (min ?? number) && number <= (max ?? number)
+  if (CHECKED_BY_OTHER_RULES.has(name) || isInRange) return undefined
+  return { message: `${name}=${value} is out of range: expected ${rangeText(min, max)}`, evidence: { value, min, max } }
+}
+
+function rangeText(min: number | null, max: number | null): string {
+  if (min === null) return `at most ${max}`
+  return max === null ? `at least ${min}` : `${min} to ${max}`
 }
 
 export const SETTING_RULES: readonly Rule[] = [

@@ -1,9 +1,27 @@
 /* Lint rules about tickTime and the timeouts. */
 
 import { numberOf, settingOf } from '../member.ts'
+import { DISK_BYTES_PER_S, LONG_INIT_LIMIT_TICKS, ZNODES_PER_S } from '../profiles/sizing.ts'
 import { domainsOf, isEnsembleMember } from '../topology.ts'
 import { findMismatches } from './mismatches.ts'
 import { ensembleRule, memberRule, type Rule } from './rule.ts'
+
+const MIN_TICK_MS = 500
+const MAX_TICK_MS = 6000
+const MIN_SYNC_LIMIT_MS = 4000
+const MAX_SYNC_LIMIT_MS = 30_000
+/** A session timeout below this was probably meant in seconds. */
+const MIN_PLAUSIBLE_SESSION_MS = 1000
+
+const NETWORK_PAYLOAD_BYTES_PER_S = 110e6
+const SNAPSHOT_BYTES_PER_ZNODE = 336
+
+/** Estimates the time to send, write and load a snapshot. */
+function snapshotSyncMs(bytes: number): number {
+  const znodes = bytes / SNAPSHOT_BYTES_PER_ZNODE
+  const seconds = bytes / NETWORK_PAYLOAD_BYTES_PER_S + bytes / DISK_BYTES_PER_S + znodes / ZNODES_PER_S
+  return Math.round(seconds * 1000)
+}
 
 export const TIMEOUT_RULES: readonly Rule[] = [
   memberRule({
@@ -17,7 +35,7 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     source: "Administrator's Guide: tickTime",
     *check(member, { release }) {
       const tick = numberOf(member, 'tickTime', release)
-      if (tick !== null && (tick < 500 || tick > 6000)) {
+      if (tick !== null && (tick < MIN_TICK_MS || tick > MAX_TICK_MS)) {
         yield {
           setting: member.settings.get('tickTime'),
           key: 'tickTime',
@@ -39,11 +57,12 @@ export const TIMEOUT_RULES: readonly Rule[] = [
       'Raise initLimit on every member. Set connectToLearnerMasterLimit so that an unreachable leader is still detected quickly.',
     source: "Learner.syncWithLeader; Administrator's Guide: initLimit, connectToLearnerMasterLimit",
     *check(member, { release, facts }) {
+      if (!isEnsembleMember(member)) return
       const bytes = facts.directories.get(member.settings.get('dataDir')?.value ?? '')?.snapshotBytes
       const tick = numberOf(member, 'tickTime', release)
       const init = numberOf(member, 'initLimit', release)
-      if (bytes == null || tick === null || init === null || !isEnsembleMember(member)) return
-      const syncMs = Math.round((bytes / 110e6 + bytes / 80e6 + bytes / 336 / 300e3) * 1000)
+      if (bytes == null || tick === null || init === null) return
+      const syncMs = snapshotSyncMs(bytes)
       if (tick * init >= 3 * syncMs) return
       yield {
         setting: member.settings.get('initLimit'),
@@ -83,9 +102,10 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     remedy: 'Raise syncLimit to 5 or more.',
     source: "LearnerHandler; Administrator's Guide: tickTime, syncLimit",
     *check(member, { release }) {
+      if (!isEnsembleMember(member)) return
       const tick = numberOf(member, 'tickTime', release)
       const sync = numberOf(member, 'syncLimit', release)
-      if (tick === null || sync === null || !isEnsembleMember(member) || tick * sync >= 4000) return
+      if (tick === null || sync === null || tick * sync >= MIN_SYNC_LIMIT_MS) return
       yield {
         setting: member.settings.get('syncLimit'),
         message: `a follower is dropped after ${tick * sync} ms`,
@@ -105,7 +125,7 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     *check(member, { release }) {
       const tick = numberOf(member, 'tickTime', release)
       const sync = numberOf(member, 'syncLimit', release)
-      if (tick === null || sync === null || tick * sync <= 30_000) return
+      if (tick === null || sync === null || tick * sync <= MAX_SYNC_LIMIT_MS) return
       yield {
         setting: member.settings.get('syncLimit'),
         message: `detecting a dead leader takes up to ${tick * sync} ms`,
@@ -125,9 +145,10 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     source: 'SessionTrackerImpl',
     *check(member, { release }) {
       const tick = numberOf(member, 'tickTime', release)
+      if (tick === null) return
       const min = numberOf(member, 'minSessionTimeout', release)
       const max = numberOf(member, 'maxSessionTimeout', release)
-      if (tick !== null && max !== null && max >= 0 && max < Math.min(2 * tick, 1000)) {
+      if (max !== null && max >= 0 && max < Math.min(2 * tick, MIN_PLAUSIBLE_SESSION_MS)) {
         yield {
           setting: member.settings.get('maxSessionTimeout'),
           level: 'HIGH',
@@ -135,7 +156,7 @@ export const TIMEOUT_RULES: readonly Rule[] = [
           evidence: { maxMs: max, tickMs: tick },
           remedy: `Specify minSessionTimeout and maxSessionTimeout in milliseconds: ${max} seconds are ${max * 1000}.`,
         }
-      } else if (tick !== null && min !== null && min >= 0 && min < 2 * tick) {
+      } else if (min !== null && min >= 0 && min < 2 * tick) {
         yield {
           setting: member.settings.get('minSessionTimeout'),
           message: `minSessionTimeout=${min} is below two ticks (${2 * tick})`,
@@ -166,14 +187,9 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     source: 'Learner.connectToLeader',
     *check(member, { release }) {
       const init = numberOf(member, 'initLimit', release)
-      if (
-        release.minor < 6 ||
-        init === null ||
-        init <= 60 ||
-        (numberOf(member, 'connectToLearnerMasterLimit', release) ?? 0) > 0
-      ) {
-        return
-      }
+      const isLong = init !== null && init > LONG_INIT_LIMIT_TICKS
+      const hasConnectLimit = (numberOf(member, 'connectToLearnerMasterLimit', release) ?? 0) > 0
+      if (release.minor < 6 || !isLong || hasConnectLimit) return
       yield {
         setting: member.settings.get('initLimit'),
         message: `connecting to an unreachable leader takes up to ${init} ticks`,

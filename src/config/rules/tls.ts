@@ -2,22 +2,52 @@
 
 import { unbracketed } from '../../support/host-port.ts'
 import { ipv4, ipv6 } from '../java/inet.ts'
-import { isNetty, isOn, settingOf } from '../member.ts'
-import { isSince } from '../release.ts'
+import { isNetty, isOn, type Member, settingOf } from '../member.ts'
+import { isSince, type Release } from '../release.ts'
 import { fipsEffects } from '../security/fips.ts'
 import { ownEntries } from '../topology.ts'
-import { memberRule, type Rule } from './rule.ts'
+import { type MemberIssue, memberRule, type Rule } from './rule.ts'
+
+/** The private, loopback, carrier-grade NAT, link-local and documentation ranges. */
+const RESERVED_IPV4 =
+  /^(0|10|127|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])|169\.254|172\.(1[6-9]|2\d|3[01])|192\.168|192\.0\.2|198\.51\.100|203\.0\.113)\./
+const DOCUMENTATION_IPV6 = '2001:db8:'
 
 /** True for an IP literal outside the private ranges. */
 function isPublic(host: string): boolean {
   const v4 = ipv4(host)
-  if (v4 !== undefined) {
-    return !/^(0|10|127|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])|169\.254|172\.(1[6-9]|2\d|3[01])|192\.168|192\.0\.2|198\.51\.100|203\.0\.113)\./.test(
-      v4,
-    )
-  }
+  if (v4 !== undefined) return !RESERVED_IPV4.test(v4)
   const v6 = ipv6(unbracketed(host))
-  return v6 !== undefined && /^[23]/.test(v6) && v6.split(':')[0]!.length === 4 && !v6.startsWith('2001:db8:')
+  if (v6 === undefined) return false
+  const isGlobalUnicast = /^[23]/.test(v6) && v6.split(':')[0]!.length === 4
+  return isGlobalUnicast && !v6.startsWith(DOCUMENTATION_IPV6)
+}
+
+function incompleteClientTls(member: Member, release: Release): readonly MemberIssue[] {
+  if (release.minor < 5) return []
+  const port = settingOf(member, 'secureClientPort')
+  // Before 3.9, port 0 disables the listener.
+  const isPortOpen = port !== undefined && (port.value !== '0' || release.minor >= 9)
+  const entries = release.minor >= 10 ? ownEntries(member) : []
+  const entry = entries.every(({ secureClient }) => secureClient != null) ? entries[0]?.setting : undefined
+  if (!isPortOpen && entry === undefined) return []
+
+  const missing: string[] = []
+  if (!isNetty(member)) missing.push('serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory')
+  if (settingOf(member, 'ssl.keyStore.location') === undefined) missing.push('ssl.keyStore.location')
+  if (missing.length === 0) return []
+
+  const subject = port === undefined ? 'a TLS client address' : 'secureClientPort'
+  return [{ setting: port ?? entry, message: `${subject} needs ${missing.join(' and ')}`, evidence: { missing } }]
+}
+
+function incompleteQuorumTls(member: Member, release: Release): readonly MemberIssue[] {
+  if (!isSince(release, '3.5.5') || !isOn(member, 'sslQuorum', release)) return []
+  const required = ['ssl.quorum.keyStore.location', 'ssl.quorum.trustStore.location']
+  const missing = required.filter((key) => settingOf(member, key) === undefined)
+  if (missing.length === 0) return []
+  const message = `sslQuorum needs ${missing.join(' and ')}`
+  return [{ setting: settingOf(member, 'sslQuorum'), message, evidence: { missing } }]
 }
 
 export const TLS_RULES: readonly Rule[] = [
@@ -53,37 +83,7 @@ export const TLS_RULES: readonly Rule[] = [
     evidence: 'The missing settings.',
     remedy: 'Add the missing settings.',
     source: 'NettyServerCnxnFactory, X509Util',
-    *check(member, { release }) {
-      const has = (key: string) => settingOf(member, key) !== undefined
-      const port = settingOf(member, 'secureClientPort')
-      const entries = release.minor >= 10 ? ownEntries(member) : []
-      const entry = entries.every(({ secureClient }) => secureClient != null) ? entries[0]?.setting : undefined
-      if (
-        entry !== undefined ||
-        (port !== undefined && (port.value !== '0' || release.minor >= 9) && release.minor >= 5)
-      ) {
-        const missing = [
-          ...(isNetty(member) ? [] : ['serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory']),
-          ...(has('ssl.keyStore.location') ? [] : ['ssl.keyStore.location']),
-        ]
-        if (missing.length > 0) {
-          yield {
-            setting: port ?? entry,
-            message: `${port === undefined ? 'a TLS client address' : 'secureClientPort'} needs ${missing.join(' and ')}`,
-            evidence: { missing },
-          }
-        }
-      }
-      if (!isSince(release, '3.5.5') || !isOn(member, 'sslQuorum', release)) return
-      const missing = ['ssl.quorum.keyStore.location', 'ssl.quorum.trustStore.location'].filter((key) => !has(key))
-      if (missing.length > 0) {
-        yield {
-          setting: settingOf(member, 'sslQuorum'),
-          message: `sslQuorum needs ${missing.join(' and ')}`,
-          evidence: { missing },
-        }
-      }
-    },
+    check: (member, { release }) => [...incompleteClientTls(member, release), ...incompleteQuorumTls(member, release)],
   }),
   memberRule({
     id: 'L-X09',

@@ -1,7 +1,15 @@
 /* Lint rules about how transaction logs are synced, extended and rolled. */
 
 import { numberOf, settingOf } from '../member.ts'
+import { DEFAULT_PRE_ALLOC_KIB } from '../profiles/space.ts'
 import { memberRule, type Rule, whenSet } from './rule.ts'
+
+const MAX_FSYNC_THRESHOLD_MS = 1000
+const MIN_PRE_ALLOC_KIB = 1024
+const MIN_SNAP_COUNT = 10_000
+const DEFAULT_SNAP_COUNT = 100_000
+const MAX_SNAP_COUNT_ON_HDD = 1_000_000
+const MIN_RETAINED_SNAPSHOTS = 3
 
 export const TRANSACTION_LOG_RULES: readonly Rule[] = [
   memberRule({
@@ -30,8 +38,8 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
       if (threshold === null || setting === undefined) return
       const tick = numberOf(member, 'tickTime', release)
       const sync = numberOf(member, 'syncLimit', release)
-      const half = tick === null || sync === null ? Number.POSITIVE_INFINITY : (tick * sync) / 2
-      if (threshold > 1000 || threshold >= half) {
+      const halfSyncLimitMs = tick === null || sync === null ? Number.POSITIVE_INFINITY : (tick * sync) / 2
+      if (threshold > MAX_FSYNC_THRESHOLD_MS || threshold >= halfSyncLimitMs) {
         yield {
           setting,
           message: `only fsyncs of ${threshold} ms or more are logged`,
@@ -52,7 +60,9 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     *check(member, { release }) {
       const limit = numberOf(member, 'txnLogSizeLimitInKb', release)
       const step = numberOf(member, 'preAllocSize', release)
-      if (release.minor < 6 || limit === null || step === null || limit <= 0 || limit >= 2 * step) return
+      if (release.minor < 6 || limit === null || step === null) return
+      const isDisabled = limit <= 0
+      if (isDisabled || limit >= 2 * step) return
       yield {
         setting: settingOf(member, 'txnLogSizeLimitInKb'),
         message: `txnLogSizeLimitInKb=${limit} is less than twice preAllocSize=${step}`,
@@ -75,10 +85,10 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
       const step = numberOf(member, 'preAllocSize', release)
       const count = numberOf(member, 'snapCount', release)
       if (setting === undefined || step === null || step <= 0) return
-      const expectedKb = count ?? 100_000
-      if (step < 1024) {
+      const expectedKb = count ?? DEFAULT_SNAP_COUNT
+      if (step < MIN_PRE_ALLOC_KIB) {
         yield { setting, message: `preAllocSize=${step} KB: logs are extended too often`, evidence: { kb: step } }
-      } else if (step > Math.max(65_536, expectedKb)) {
+      } else if (step > Math.max(DEFAULT_PRE_ALLOC_KIB, expectedKb)) {
         yield {
           setting,
           message: `preAllocSize=${step} KB is more than a log of ${count} transactions of 1 KB`,
@@ -102,13 +112,13 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
       const count = numberOf(member, 'snapCount', release)
       if (setting === undefined || count === null) return
       const slow = facts.directories.get(member.settings.get('dataLogDir')?.value ?? '')?.rotational === true
-      if (count < 10_000) {
+      if (count < MIN_SNAP_COUNT) {
         yield {
           setting,
           message: `snapCount=${count}: a snapshot every ${Math.floor(count / 2)} to ${count} writes`,
           evidence: { count },
         }
-      } else if (count > 1_000_000 && slow) {
+      } else if (count > MAX_SNAP_COUNT_ON_HDD && slow) {
         yield {
           setting,
           message: `snapCount=${count} on a spinning disk: startup replays up to ${count} writes`,
@@ -130,11 +140,14 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     *check(member, { release, facts }) {
       const data = member.settings.get('dataDir')?.value
       const log = member.settings.get('dataLogDir')?.value ?? data
-      const step = (numberOf(member, 'preAllocSize', release) ?? 65_536) * 1024
-      const retain = Math.max(3, numberOf(member, 'autopurge.snapRetainCount', release) ?? 3)
+      const logBytes = (numberOf(member, 'preAllocSize', release) ?? DEFAULT_PRE_ALLOC_KIB) * 1024
+      const snapshotBytes = facts.directories.get(data ?? '')?.snapshotBytes ?? 0
+      const retained = Math.max(MIN_RETAINED_SNAPSHOTS, numberOf(member, 'autopurge.snapRetainCount', release) ?? 0)
+      // Allow for two more files of each kind before the next purge.
+      const files = retained + 2
       const needs = [
-        [data, ((facts.directories.get(data ?? '')?.snapshotBytes ?? 0) + 1) * (retain + 2)],
-        [log, (retain + 2) * step],
+        [data, files * (snapshotBytes + 1)],
+        [log, files * logBytes],
       ] as const
       for (const [directory, needed] of needs) {
         const free = facts.directories.get(directory ?? '')?.freeBytes

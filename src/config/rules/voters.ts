@@ -1,14 +1,15 @@
 /* Lint rules about the number and placement of voters. */
 
 import { groupBy } from '../../support/group.ts'
+import { plural } from '../../support/plural.ts'
 import { votersOf } from '../ensemble.ts'
 import type { Member } from '../member.ts'
 import { isSince } from '../release.ts'
 import { domainsOf, hostKind } from '../topology.ts'
-import { type Issue, memberRule, type Rule } from './rule.ts'
+import { type MemberIssue, memberRule, type Rule } from './rule.ts'
 
 /** A host is a failure domain too. Loopback addresses mark a test ensemble, and groups have their own quorum rule. */
-function* sharedHosts({ ensemble }: Member): Iterable<Omit<Issue, 'member'>> {
+function* sharedHosts({ ensemble }: Member): Iterable<MemberIssue> {
   const voters = votersOf(ensemble)
   if (voters.length < 3 || ensemble.groups.size > 0) return
   for (const [host, inside] of groupBy(voters, ({ addresses }) => addresses[0]?.host.toLowerCase())) {
@@ -57,7 +58,7 @@ export const VOTER_RULES: readonly Rule[] = [
       if (voters.length > 2 && voters.length % 2 === 0 && member.ensemble.groups.size === 0) {
         const toleratedFailures = voters.length / 2 - 1
         yield {
-          message: `${voters.length} voters tolerate ${toleratedFailures} ${toleratedFailures === 1 ? 'failure' : 'failures'}, the same as ${voters.length - 1} voters`,
+          message: `${voters.length} voters tolerate ${plural(toleratedFailures, 'failure')}, the same as ${voters.length - 1} voters`,
           evidence: { voters: voters.length, canLose: toleratedFailures },
         }
       }
