@@ -36,8 +36,11 @@ export function isTrusted(chain: Certificates, trusted: Certificates): boolean {
   return !judgeChain(chain, trusted, 0).some(({ fault }) => fault === 'untrusted')
 }
 
+/** Ranks a path with a certain failure below any path that has only undecided problems. */
+const FAILURE_WEIGHT = 100
+
 const weightOf = (problems: readonly Problem[]): number =>
-  problems.length + 100 * problems.filter(({ answer }) => answer === 'no').length
+  problems.length + FAILURE_WEIGHT * problems.filter(({ answer }) => answer === 'no').length
 
 function judgeWithoutAnchor(chain: Certificates, now: number): readonly Problem[] {
   const isOrdered = chain.slice(1).every((issuer, i) => namesIssuer(chain[i]!, issuer))
@@ -109,10 +112,9 @@ function pathProblems(path: Certificates, mayEndInRoot = false): readonly Proble
     const below = path.slice(0, i)
     const link = i === 0 ? [] : signatureProblems(below.at(-1)!, certificate)
     if (mayEndInRoot && namesIssuer(certificate, certificate)) return [...link, ...anchorProblems(certificate)]
-    const own = [
-      ...contentProblems(certificate, i === 0 ? 'has' : `has an issuer, ${oneLine(certificate.subject)}, with`),
-    ]
-    return i === 0 ? own : [...link, ...own, ...authorityProblems(certificate, below)]
+    if (i === 0) return [...contentProblems(certificate, 'has')]
+    const own = contentProblems(certificate, `has an issuer, ${oneLine(certificate.subject)}, with`)
+    return [...link, ...own, ...authorityProblems(certificate, below)]
   })
 }
 
@@ -124,7 +126,7 @@ function signatureProblems(certificate: X509Certificate, issuer: X509Certificate
 }
 
 const MD2_AND_MD5 = ['1.2.840.113549.1.1.2', '1.2.840.113549.1.1.4']
-const MIN_RSA_BITS = 1024
+export const MIN_RSA_BITS = 1024
 const POLICIES: readonly string[] = [
   EXTENSIONS.certificatePolicies,
   EXTENSIONS.policyMappings,

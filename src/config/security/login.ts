@@ -5,7 +5,7 @@ import { effectiveOf, isOn, type Member, memberId, settingOf } from '../member.t
 import type { Release } from '../release.ts'
 import { fipsEffects } from './fips.ts'
 import { judgeQuorumPrincipal } from './quorum-principal.ts'
-import { fails, undecided, type Verdict, WORKS, worstOf } from './verdict.ts'
+import { asLikely, fails, type Problem, undecided, type Verdict, WORKS, worstOf } from './verdict.ts'
 
 export interface LoginEvidence {
   readonly config: Member
@@ -38,6 +38,7 @@ export function judgeLogins(own: LoginEvidence, peers: readonly LoginEvidence[] 
       { ...fails('login', `Java rejects line ${jaas.line} of ${jaasPath(config)}: ${jaas.error}`), isRequired: true },
     ]
   }
+
   const isSet = (key: string): boolean => isOn(config, key, release)
   const isRequired =
     isSet('sessionRequireClientSASLAuth') ||
@@ -47,6 +48,7 @@ export function judgeLogins(own: LoginEvidence, peers: readonly LoginEvidence[] 
   )
   const verdicts = isRequired || hasProvider ? [{ ...judgeSection(own, 'sasl.serverconfig'), isRequired }] : []
   if (!isSet('quorum.auth.enableSasl')) return verdicts
+
   const lacksSection = jaas !== undefined && [LEARNER, SERVER].some((key) => modulesOf(own, key).length === 0)
   const quorum = worstOf([
     judgeSection(own, LEARNER),
@@ -58,45 +60,65 @@ export function judgeLogins(own: LoginEvidence, peers: readonly LoginEvidence[] 
 }
 
 function modulesOf({ config, release, jaas }: LoginEvidence, key: string): readonly JaasModule[] {
-  return (jaas && 'sections' in jaas && jaas.sections.get(effectiveOf(config, key, release)!)) || []
+  if (jaas === undefined || !('sections' in jaas)) return []
+  return jaas.sections.get(effectiveOf(config, key, release)!) ?? []
+}
+
+/** `key` is the setting that names a JAAS section. */
+const usersOf = (key: string): 'members' | 'clients' => (key === LEARNER || key === SERVER ? 'members' : 'clients')
+
+/** The failure of a DIGEST-MD5 login with this section, or undefined if fips-mode does not prevent one. */
+function digestRefusal({ config, release }: LoginEvidence, key: string): Problem | undefined {
+  const fips = fipsEffects(settingOf(config, 'fips-mode')?.value, release)
+  const refusesDigest = key === LEARNER ? fips.sendsNoDigest : fips.refusesDigest
+  if (!refusesDigest) return undefined
+  const why = `${usersOf(key)} cannot log in with DIGEST-MD5 unless fips-mode=false`
+  const remedy =
+    'Use Kerberos, or set fips-mode=false, on a running ensemble with "zkops roll config --set fips-mode=false"'
+  return { ...fails('login', why, remedy), cause: 'fips-digest' }
+}
+
+function judgeUnreadSection(own: LoginEvidence, key: string): Verdict {
+  const { config } = own
+  // The flag may have been added where the survey does not look, such as in a container's environment.
+  if (jaasPath(config) === undefined && config.hasUnknownFlags === false) {
+    return undecided(
+      'login',
+      `${usersOf(key)} cannot log in without a JAAS file`,
+      'Set -Djava.security.auth.login.config',
+    )
+  }
+  const refusal = digestRefusal(own, key)
+  const names = [...config.settings.keys(), ...config.flags.keys()]
+  const suggestsKerberos = names.some((name) => /kerberos|krb5/.test(name))
+  if (refusal !== undefined && !suggestsKerberos) return asLikely(refusal)
+  return undecided('login', 'no JAAS file was read')
 }
 
 function judgeSection(own: LoginEvidence, key: string): Verdict {
   const { config, release, jaas } = own
-  const who = key === LEARNER || key === SERVER ? 'members' : 'clients'
-  const fips = fipsEffects(settingOf(config, 'fips-mode')?.value, release)
-  const refusesDigest = key === LEARNER ? fips.sendsNoDigest : fips.refusesDigest
-  const refusal = `${who} cannot log in with DIGEST-MD5 unless fips-mode=false`
-  const remedy =
-    'Use Kerberos, or set fips-mode=false, on a running ensemble with "zkops roll config --set fips-mode=false"'
-  if (jaas === undefined) {
-    // The flag may have been added where the survey does not look, such as in a container's environment.
-    if (jaasPath(config) === undefined && config.hasUnknownFlags === false) {
-      return undecided('login', `${who} cannot log in without a JAAS file`, 'Set -Djava.security.auth.login.config')
-    }
-    const suggestsKerberos = [...config.settings.keys(), ...config.flags.keys()].some((one) =>
-      /kerberos|krb5/.test(one),
-    )
-    return refusesDigest && !suggestsKerberos
-      ? { ...undecided('login', refusal, remedy), cause: 'fips-digest' }
-      : undecided('login', 'no JAAS file was read')
-  }
+  if (jaas === undefined) return judgeUnreadSection(own, key)
+
+  const users = usersOf(key)
   const section = `the section ${effectiveOf(config, key, release)} of ${jaasPath(config)}`
   const modules = modulesOf(own, key)
-  if (modules.length === 0) return fails('login', `${who} cannot log in: ${section} is missing`)
+  if (modules.length === 0) return fails('login', `${users} cannot log in: ${section} is missing`)
   if (modules.some(({ className }) => className !== DIGEST_MODULE)) {
     return undecided('login', `only a login can test the module in ${section}`)
   }
-  if (refusesDigest) return { ...fails('login', refusal, remedy), cause: 'fips-digest' }
-  const options = modules.flatMap((one) => [...one.options.keys()])
-  const hasSuperuser = who === 'clients' && settingOf(config, 'SASLAuthenticationProvider.superPassword') !== undefined
-  const hasUser =
-    key === LEARNER
-      ? options.includes('username') && options.includes('password')
-      : options.some((one) => one.startsWith('user_'))
-  return hasUser || hasSuperuser
-    ? WORKS
-    : fails('login', `${who} cannot log in: ${section} has no user with a password`)
+  const refusal = digestRefusal(own, key)
+  if (refusal !== undefined) return refusal
+
+  const hasSuperuser =
+    users === 'clients' && settingOf(config, 'SASLAuthenticationProvider.superPassword') !== undefined
+  if (hasCredentials(modules, key) || hasSuperuser) return WORKS
+  return fails('login', `${users} cannot log in: ${section} has no user with a password`)
+}
+
+function hasCredentials(modules: readonly JaasModule[], key: string): boolean {
+  const names = modules.flatMap(({ options }) => [...options.keys()])
+  if (key === LEARNER) return names.includes('username') && names.includes('password')
+  return names.some((name) => name.startsWith('user_'))
 }
 
 function judgePassword(own: LoginEvidence, peer: LoginEvidence): Verdict {
@@ -109,9 +131,8 @@ function judgePassword(own: LoginEvidence, peer: LoginEvidence): Verdict {
   if (user === undefined || servers[0]?.className !== DIGEST_MODULE || /\$\{/.test(`${user}${password}${expected}`)) {
     return undecided('login', 'the passwords of the members were not compared')
   }
-  return password === expected
-    ? WORKS
-    : fails('login', `members cannot log in: the JAAS file of a peer has no matching password for ${user}`)
+  if (password === expected) return WORKS
+  return fails('login', `members cannot log in: the JAAS file of a peer has no matching password for ${user}`)
 }
 
 function judgePrincipal(own: LoginEvidence, server: LoginEvidence): readonly Verdict[] {

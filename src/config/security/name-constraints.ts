@@ -11,6 +11,7 @@ const isModelled = (name: GeneralName): boolean =>
 
 function isWithin(name: GeneralName, subtree: GeneralName): boolean {
   if (name.type === 'DNS') return `.${textOf(name)}`.endsWith(`.${textOf(subtree)}`)
+  // An IP subtree is an address followed by its mask.
   const { length } = name.bytes
   return name.bytes.every((byte, i) => (byte & subtree.bytes[length + i]!) === subtree.bytes[i])
 }

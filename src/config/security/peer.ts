@@ -64,11 +64,16 @@ export function tlsPolicy(config: Member, release: Release, prefix: StorePrefix 
     setting('context.supplier.class') !== undefined ||
     skipsHosts
   const skipsClients = isSince(release, '3.9.4') && setting('clientHostnameVerification') === 'false'
+  const verifiesNames: Side[] = []
+  if (!isExempt && setting('hostnameVerification') !== 'false') {
+    verifiesNames.push('server')
+    if (!skipsClients) verifiesNames.push('client')
+  }
+
   const reverseDns = isSince(release, '3.8.6 3.9.5') ? setting('allowReverseDnsLookup') : undefined
   return {
     clientAuth: setting('clientAuth') ?? 'need',
-    verifiesNames:
-      isExempt || setting('hostnameVerification') === 'false' ? [] : skipsClients ? ['server'] : ['server', 'client'],
+    verifiesNames,
     isFips,
     usesReverseDns: !isFips && (reverseDns === undefined ? release.minor < 10 : reverseDns === 'true'),
   }
@@ -87,7 +92,9 @@ export function judgePeer(
   // A Java client sends a certificate only if the server names one of its issuers.
   const isNamed = trusted?.some((anchor) => chain.some((certificate) => namesIssuer(certificate, anchor))) ?? true
   const isSent = side === 'server' || verifiesCaller || isNamed
-  if (side === 'client' && (policy.clientAuth === 'none' || (policy.clientAuth === 'want' && !isSent))) return []
+  const isOptionalAndUnsent = policy.clientAuth === 'want' && !isSent
+  if (side === 'client' && (policy.clientAuth === 'none' || isOptionalAndUnsent)) return []
+
   const problems = judgeChain(chain, trusted, now)
   const isUnsent = !isSent && problems.length === 0
   const unsent = fails('untrusted', `cannot be verified: ${oneLine(chain.at(-1)!.issuer)} is not trusted`)
@@ -110,24 +117,38 @@ function judgeName(leaf: X509Certificate, side: Side, { policy, peer }: Verifier
     return fails('host', why, remedy)
   }
   if (peer === undefined) return undecided('host', 'could not be compared with a server.N entry')
+
   // Connections to every loopback address come from the first one.
   const isLoopback = side === 'client' && (peer.address ?? addressOf(peer.host))?.startsWith('127.')
-  const { host, address, reverseName } = isLoopback
-    ? { ...peer, address: '127.0.0.1', reverseName: (peer.address === '127.0.0.1' && peer.reverseName) || 'localhost' }
-    : peer
-  const reverse = usesReverseDns && (side === 'client' || addressOf(host)) ? [reverseName] : []
-  const dialed = isFips ? [host] : [host, address]
-  const candidates = [...(side === 'server' ? dialed : [address ?? addressOf(host)]), ...reverse]
+  const seen = isLoopback ? asFirstLoopback(peer) : peer
+  const { host, address } = seen
+  const candidates = comparedNames(seen, side, policy)
   if (candidates.some((name) => name !== undefined && matchesHost(leaf, name, isFips))) return WORKS
   if (address === undefined && candidates.includes(undefined)) {
     return undecided('host', `could not be compared with ${host}, which was not resolved`)
   }
+
   const wanted = candidates[0]!
+  const why = `is not valid for ${wanted}${mistypedText(leaf)}`
   const remedy = `Add ${wanted} to the certificate as a subject alternative name`
   // A host with several addresses may connect from another one than that of its entry.
-  return (side === 'server' || isLoopback ? fails : undecided)(
-    'host',
-    `is not valid for ${wanted}${mistypedText(leaf)}`,
-    remedy,
-  )
+  const isCertain = side === 'server' || isLoopback
+  return isCertain ? fails('host', why, remedy) : undecided('host', why, remedy)
+}
+
+function asFirstLoopback({ host, address, reverseName }: PeerHost): PeerHost {
+  const knownName = address === '127.0.0.1' ? reverseName : undefined
+  return { host, address: '127.0.0.1', reverseName: knownName || 'localhost' }
+}
+
+/** The names and addresses that the verifier looks for in a certificate. An entry is undefined if it was not resolved. */
+function comparedNames(
+  { host, address, reverseName }: PeerHost,
+  side: Side,
+  { isFips, usesReverseDns }: TlsPolicy,
+): readonly (string | undefined)[] {
+  const reverse = usesReverseDns ? [reverseName] : []
+  if (side === 'client') return [address ?? addressOf(host), ...reverse]
+  const dialed = isFips ? [host] : [host, address]
+  return addressOf(host) ? [...dialed, ...reverse] : dialed
 }

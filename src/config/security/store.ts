@@ -1,4 +1,5 @@
 /* Decides whether a server can use a key store or trust store (X509Util, PemReader). Pure. */
+
 import type { X509Certificate } from 'node:crypto'
 import { groupBy } from '../../support/group.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -7,7 +8,8 @@ import { type Member, type Setting, settingOf } from '../member.ts'
 import { hasBehavior } from '../patch-releases.ts'
 import type { Release } from '../release.ts'
 import type { Side } from './certificate.ts'
-import { allOf, fails, undecided, type Verdict, WORKS, worstOf } from './verdict.ts'
+import { MIN_RSA_BITS } from './chain.ts'
+import { allOf, asLikely, fails, type Problem, undecided, type Verdict, WORKS, worstOf } from './verdict.ts'
 
 /** `ssl.` applies to client connections, and `ssl.quorum.` to quorum connections and the AdminServer. */
 export type StorePrefix = 'ssl.' | 'ssl.quorum.'
@@ -118,17 +120,15 @@ function judgeFile(member: Member, store: ConfiguredStore, evidence: StoreEviden
   const { outcome } = evidence
   const setting = (key: string): string | undefined => settingOf(member, key)?.value || undefined
   // A setting that zoo.cfg lacks may be in a JVM flag that is not visible.
-  const dependingOn = (keys: readonly string[], verdict: Verdict): Verdict =>
-    verdict.answer === 'no' && member.hasUnknownFlags && !keys.some((key) => setting(`${store.name}.${key}`))
-      ? { ...verdict, answer: 'unknown' }
-      : verdict
+  const dependingOn = (keys: readonly string[], verdict: Verdict): Verdict => {
+    const mayBeInFlag = member.hasUnknownFlags && !keys.some((key) => setting(`${store.name}.${key}`))
+    return verdict.answer === 'no' && mayBeInFlag ? asLikely(verdict) : verdict
+  }
+
   const type = setting(`${store.name}.type`)?.toUpperCase() ?? TYPES[store.location.value.replace(/.*\./, '.')]
   const hasProvider = (setting(`${store.prefix}authProvider`) ?? 'x509') !== 'x509'
-  if (
-    (type === 'BCFKS' && outcome.state !== 'missing') ||
-    hasProvider ||
-    setting(`${store.prefix}context.supplier.class`)
-  ) {
+  const isBouncyCastle = type === 'BCFKS' && outcome.state !== 'missing'
+  if (isBouncyCastle || hasProvider || setting(`${store.prefix}context.supplier.class`)) {
     return {
       ...store,
       outcome,
@@ -136,14 +136,14 @@ function judgeFile(member: Member, store: ConfiguredStore, evidence: StoreEviden
       verdict: undecided('format', `${store.location.value}: a third-party provider loads the store`),
     }
   }
-  const content = judgeContents(store, evidence)
-  const passwordKey = `${store.name}.${setting(`${store.name}.passwordPath`) ? 'passwordPath' : 'password'}`
-  const found = allOf([
-    dependingOn(['type'], judgeType(store, type, evidence)),
-    content.answer === 'no' && content.fault === 'password'
-      ? dependingOn(['password', 'passwordPath'], { ...content, remedy: content.remedy ?? `Correct ${passwordKey}` })
-      : content,
-  ])
+
+  let content = judgeContents(store, evidence)
+  if (content.answer === 'no' && content.fault === 'password') {
+    const passwordKey = setting(`${store.name}.passwordPath`) ? 'passwordPath' : 'password'
+    const remedy = content.remedy ?? `Correct ${store.name}.${passwordKey}`
+    content = dependingOn(['password', 'passwordPath'], { ...content, remedy })
+  }
+  const found = allOf([dependingOn(['type'], judgeType(store, type, evidence)), content])
   const verdict = found.answer === 'yes' ? found : { ...found, why: `${store.location.value}: ${found.why}` }
   return { ...store, outcome, verdict, certificates: certificatesOf(store, evidence, release) }
 }
@@ -157,14 +157,17 @@ function certificatesOf(
   if (role === 'keyStore') return outcome.keyCount === 1 && outcome.sent.length > 0 ? outcome.sent : null
   if (outcome.trusted.length === 0) return null
   const keepsAll = outcome.kind !== 'PEM' || release === undefined || hasBehavior(release, 'trustsEqualSubjects')
-  return keepsAll ? outcome.trusted : [...new Map(outcome.trusted.map((one) => [one.subject, one])).values()]
+  if (keepsAll) return outcome.trusted
+  const lastBySubject = new Map(outcome.trusted.map((certificate) => [certificate.subject, certificate]))
+  return [...lastBySubject.values()]
 }
 
 const TYPES: Readonly<Record<string, string>> = { '.jks': 'JKS', '.pem': 'PEM', '.p12': 'PKCS12', '.bcfks': 'BCFKS' }
 
 /** Java reads JKS and PKCS12 under either name. */
 function judgeType({ name }: ConfiguredStore, type: string | undefined, { kind }: StoreEvidence): Verdict {
-  if (kind == null || (kind === 'PEM' ? type === 'PEM' : type === 'JKS' || type === 'PKCS12')) return WORKS
+  const isReadable = kind === 'PEM' ? type === 'PEM' : type === 'JKS' || type === 'PKCS12'
+  if (kind == null || isReadable) return WORKS
   const why = type
     ? `the server would read this ${kind} store as ${type}`
     : 'the server does not know this file extension'
@@ -184,12 +187,14 @@ export function judgeContents(store: StoreUse, evidence: StoreEvidence): Verdict
   return fails(verdict.fault, `${why}, and ${verdict.why}`, remedies)
 }
 
+/** The object identifier 1.2.840.113549.1.5.13 in DER. */
 const PBES2 = Buffer.from('2a864886f70d01050d', 'hex')
 
 function judgePemKey({ name, role, location }: StoreUse, { pemKey }: StoreEvidence): Verdict {
   if (pemKey === undefined || role !== 'keyStore') return WORKS
   const { label, header, hasPassword } = pemKey
-  const convert = `Replace the key in the store with the output of "openssl pkcs8 -topk8 ${hasPassword ? '-v1 PBE-SHA1-3DES' : '-nocrypt'} -in ${quoted(location.value)}"`
+  const encryption = hasPassword ? '-v1 PBE-SHA1-3DES' : '-nocrypt'
+  const convert = `Replace the key in the store with the output of "openssl pkcs8 -topk8 ${encryption} -in ${quoted(location.value)}"`
   if (label === '' && hasPassword) {
     return fails('password', 'a password is set, but the key is not encrypted', `Remove the password of ${name}`)
   }
@@ -202,16 +207,31 @@ function judgePemKey({ name, role, location }: StoreUse, { pemKey }: StoreEviden
 
 const FAULTS = { missing: 'missing', 'password-file': 'password', password: 'password', damaged: 'format' } as const
 
-function judgeEntries({ role }: StoreUse, { outcome, kind, key, gap, timedOut }: StoreEvidence): Verdict {
-  if (outcome.state === 'unknown' && timedOut) return undecided('timeout', outcome.why, 'Retry with a longer --timeout')
-  if (outcome.state === 'unknown') return (kind === null ? fails : undecided)('format', outcome.why)
-  if (outcome.state !== 'opened') return (gap ? undecided : fails)(FAULTS[outcome.state], outcome.why)
-  const examined = gap ? undecided('format', gap) : WORKS
-  if (role === 'trustStore') {
-    return outcome.trusted.length > 0
-      ? examined
-      : fails('format', 'the store contains no certificate that Java treats as trusted')
-  }
+type Opened = Extract<OpenedStore, { state: 'opened' }>
+type Unopened = Exclude<StoreEvidence['outcome'], Opened>
+
+function judgeEntries({ role }: StoreUse, evidence: StoreEvidence): Verdict {
+  const { outcome, gap } = evidence
+  if (outcome.state !== 'opened') return openingProblem(outcome, evidence)
+  const problem = role === 'trustStore' ? trustProblem(outcome) : keyProblem(outcome, evidence)
+  if (problem !== undefined) return problem
+  return gap ? undecided('format', gap) : WORKS
+}
+
+function openingProblem({ state, why }: Unopened, { kind, gap, timedOut }: StoreEvidence): Problem {
+  if (state !== 'unknown') return gap ? undecided(FAULTS[state], why) : fails(FAULTS[state], why)
+  if (timedOut) return undecided('timeout', why, 'Retry with a longer --timeout')
+  return kind === null ? fails('format', why) : undecided('format', why)
+}
+
+function trustProblem({ trusted }: Opened): Problem | undefined {
+  if (trusted.length > 0) return undefined
+  return fails('format', 'the store contains no certificate that Java treats as trusted')
+}
+
+const COMMON_CURVE = /^(prime256v|secp(384|521)r)1$/
+
+function keyProblem(outcome: Opened, { kind, key, gap }: StoreEvidence): Problem | undefined {
   if (outcome.keyCount === 0) return fails('no-key', 'the store contains no private key')
   if (outcome.keyCount > 1) return undecided('format', 'the store has several keys')
   if (outcome.own.length === 0) return fails('no-key', 'the store contains no certificate for its key')
@@ -223,10 +243,11 @@ function judgeEntries({ role }: StoreUse, { outcome, kind, key, gap, timedOut }:
       'Store the key with its own certificate, followed by the issuers',
     )
   }
+
   const { asymmetricKeyType: type, asymmetricKeyDetails: details } = outcome.own[0]!.publicKey
   if (kind === 'PEM' && type?.startsWith('ed')) return fails('format', `the server cannot read ${type} keys from PEM`)
   const isCommon =
-    type === 'rsa' ? details!.modulusLength! >= 1024 : /^(prime256v|secp(384|521)r)1$/.test(details?.namedCurve ?? '')
+    type === 'rsa' ? details!.modulusLength! >= MIN_RSA_BITS : COMMON_CURVE.test(details?.namedCurve ?? '')
   if (!isCommon) return undecided('format', `support for this ${type} key depends on the Java version`)
-  return key === undefined ? undecided('format', gap ?? 'the private key was not examined') : examined
+  return key === undefined ? undecided('format', gap ?? 'the private key was not examined') : undefined
 }

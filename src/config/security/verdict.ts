@@ -26,8 +26,8 @@ export function undecided(fault: Problem['fault'], why: string, remedy?: string)
 
 /** Returns the first failure, or else the first warning, or else the first unknown answer. */
 export function worstOf(verdicts: readonly Verdict[]): Verdict {
-  const all = verdicts.filter((one) => one.answer !== 'yes')
-  return all.find(({ answer }) => answer === 'no') ?? all.find(({ remedy }) => remedy) ?? all[0] ?? WORKS
+  const problems = verdicts.filter((verdict) => verdict.answer !== 'yes')
+  return problems.find(({ answer }) => answer === 'no') ?? problems.find(({ remedy }) => remedy) ?? problems[0] ?? WORKS
 }
 
 /** Like `worstOf`, but names all failures, so that they can be corrected together. */
