@@ -27,16 +27,30 @@ export function changesBetween(from: Release, to: Release, lookUp: LookUp = () =
 
 /** In messages, `{to}` stands for the affected target releases. */
 function* knownProblems(from: Release, to: Release): Generator<Finding> {
-  const crosses = (minor: number): boolean => from.minor < minor !== to.minor < minor
-  const changes = (behavior: Behavior): boolean => hasBehavior(from, behavior) !== hasBehavior(to, behavior)
-  const bug = (message: string): Finding => upgradeFinding('roll.upgrade-bug', 'warning', message)
-  if (from.minor === 4 && (to.minor > 6 || from.patch < 6)) {
-    const message =
-      from.patch < 6
-        ? `${from.name} and {to} cannot run in the same ensemble: upgrade to 3.4.14 first`
-        : `a direct upgrade from ${from.name} to {to} is untested: upgrade to 3.5.10 or 3.6.4 first`
+  yield* unsupportedPath(from, to)
+  yield* knownBugs(to)
+  yield* behaviorChanges(from, to)
+  yield* releaseLineChanges(from, to)
+}
+
+/** Whether exactly one of the two releases is 3.`minor` or later. */
+function crosses(from: Release, to: Release, minor: number): boolean {
+  return Math.min(from.minor, to.minor) < minor && Math.max(from.minor, to.minor) >= minor
+}
+
+function* unsupportedPath(from: Release, to: Release): Generator<Finding> {
+  if (from.minor !== 4) return
+  if (from.patch < 6) {
+    const message = `${from.name} and {to} cannot run in the same ensemble: upgrade to 3.4.14 first`
+    yield upgradeFinding('roll.upgrade-path', 'error', message)
+  } else if (to.minor > 6) {
+    const message = `a direct upgrade from ${from.name} to {to} is untested: upgrade to 3.5.10 or 3.6.4 first`
     yield upgradeFinding('roll.upgrade-path', 'error', message)
   }
+}
+
+function* knownBugs(to: Release): Generator<Finding> {
+  const bug = (message: string): Finding => upgradeFinding('roll.upgrade-bug', 'warning', message)
   if (to.name === LOSES_DATA) {
     const message = `${to.name} can lose data in a snapshot that is written during transactions (ZOOKEEPER-4925): use 3.9.4 or later`
     yield upgradeFinding('roll.upgrade-release', 'error', message)
@@ -50,6 +64,10 @@ function* knownProblems(from: Release, to: Release): Generator<Finding> {
   if (!isSince(to, '3.5.7')) {
     yield bug('{to} can lose data if the transaction log disk is full (ZOOKEEPER-3701: fixed in 3.5.7, 3.6.0)')
   }
+}
+
+function* behaviorChanges(from: Release, to: Release): Generator<Finding> {
+  const changes = (behavior: Behavior): boolean => hasBehavior(from, behavior) !== hasBehavior(to, behavior)
   if (changes('requiresSnapshot') && hasBehavior(to, 'requiresSnapshot')) {
     const message = `since 3.5, a member with logs but no snapshot does not start ("No snapshot found, but there are log entries"): a ${from.line} member with few transactions has no snapshot`
     yield upgradeFinding('roll.upgrade-no-snapshot', 'warning', message)
@@ -60,15 +78,19 @@ function* knownProblems(from: Release, to: Release): Generator<Finding> {
       : `{to} applies only part of a multi that contains a create2, which ${from.name} accepts (ZOOKEEPER-4026). After the downgrade, compare the data with a backup`
     yield upgradeFinding('roll.upgrade-multi', 'warning', message)
   }
-  if (crosses(6)) {
+  if (crosses(from, to, 6)) {
     yield upgradeFinding('roll.upgrade-digests', 'info', 'mixed releases can report false digest mismatches')
   }
   if (changes('refusesGaps')) {
     const effect = hasBehavior(to, 'refusesGaps') ? 'does not start on' : 'ignores'
     yield upgradeFinding('roll.upgrade-gaps', 'info', `unlike ${from.name}, {to} ${effect} a gap in the logs`)
   }
-  if (crosses(8)) {
-    const [library, file] = to.minor < 8 ? ['log4j', 'logback.xml'] : ['logback', 'log4j.properties']
+}
+
+function* releaseLineChanges(from: Release, to: Release): Generator<Finding> {
+  if (crosses(from, to, 8)) {
+    const library = to.minor < 8 ? 'log4j' : 'logback'
+    const file = to.minor < 8 ? 'logback.xml' : 'log4j.properties'
     yield upgradeFinding('roll.upgrade-logging', 'info', `{to} logs with ${library}: a custom ${file} has no effect`)
   }
   if (from.minor < to.minor) {

@@ -29,7 +29,7 @@ export function downgradeRefusal(
   const wanted = versionOf(to)!
   const newer = members.filter(({ version }) => compareVersions(versionOf(version ?? '') ?? wanted, wanted) > 0)
   const refuse = (reasonOf: (member: RunningRelease, to: Release) => string | undefined): Refusal | undefined => {
-    const member = newer.find((one) => reasonOf(one, target) !== undefined)
+    const member = newer.find((candidate) => reasonOf(candidate, target) !== undefined)
     if (member === undefined) return undefined
     const { id, version } = member
     return refusal('downgrade', `server ${id} runs ${version}, and ${reasonOf(member, target)}`, {
@@ -37,7 +37,11 @@ export function downgradeRefusal(
       runs: version,
     })
   }
-  return refuse(unreadable) ?? (accept.includes(DOWNGRADE) ? null : (refuse(risk) ?? null))
+
+  const certainFailure = refuse(unreadable)
+  if (certainFailure !== undefined) return certainFailure
+  if (accept.includes(DOWNGRADE)) return null
+  return refuse(risk) ?? null
 }
 
 function unreadable({ version, compresses }: RunningRelease, to: Release): string | undefined {
@@ -55,7 +59,6 @@ function risk({ version }: RunningRelease, to: Release): string | undefined {
     return `${to.name} loses part of every multi that contains a create2 (ZOOKEEPER-4026). Make sure that no client sends one. ${proceed}`
   }
   if (isNewerLine(version!)) return `no test shows that an older release reads its files. ${proceed}`
-  return from.line === to.line
-    ? undefined
-    : `${to.name} reads its files, but lacks the features of ${from.line}. ${proceed}`
+  if (from.line === to.line) return undefined
+  return `${to.name} reads its files, but lacks the features of ${from.line}. ${proceed}`
 }

@@ -27,16 +27,7 @@ function keep(key: string, value: string): FindingDetails {
 
 /** In messages, `{to}` stands for the target release. */
 export function* settingChanges(from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
-  const [hadAdmin, hasAdmin] = [from, to].map((release) => runsAdminServer(lookUp(ADMIN), release))
-  if (hadAdmin !== hasAdmin) {
-    const address = lookUp('admin.serverAddress') ?? '0.0.0.0'
-    const message = hasAdmin
-      ? `{to} starts an AdminServer on ${address}, port ${lookUp('admin.serverPort') ?? 8080}, which by default needs no login`
-      : '{to} starts no AdminServer, so metrics, session lists and digests are available only through whitelisted four-letter commands'
-    const isIntended = hasAdmin && (hostKind(address) === 'loopback' || isTrue(lookUp(ADMIN)))
-    const details = to.minor > 4 ? keep(ADMIN, String(hadAdmin)) : { key: ADMIN, remedy: 'Monitor with mntr.' }
-    yield upgradeFinding('roll.upgrade-admin', isIntended ? 'info' : 'warning', message, details)
-  }
+  yield* adminChange(from, to, lookUp)
   if (lacksPrometheusPort(lookUp, to) && !lacksPrometheusPort(lookUp, from)) {
     const message = `{to} does not start with the Prometheus provider unless ${METRICS_PORT} or httpsPort is set`
     yield upgradeFinding('roll.upgrade-metrics', 'warning', message, keep(METRICS_PORT, DEFAULT_PROMETHEUS_PORT))
@@ -47,7 +38,26 @@ export function* settingChanges(from: Release, to: Release, lookUp: LookUp): Gen
     yield upgradeFinding('roll.upgrade-purge', 'warning', message, { key: PURGE })
   }
   yield* fipsChanges(from, to, lookUp)
-  for (const spec of KEYS) if (spec.name !== ADMIN) yield* keyChange(spec, from, to, lookUp)
+  for (const spec of KEYS) {
+    if (spec.name === ADMIN) continue
+    const value = lookUp(spec.name)
+    if (value === undefined) yield* defaultChange(spec, from, to, lookUp)
+    else yield* supportChange(spec, from, to, value)
+  }
+}
+
+function* adminChange(from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
+  const hadAdmin = runsAdminServer(lookUp(ADMIN), from)
+  const hasAdmin = runsAdminServer(lookUp(ADMIN), to)
+  if (hadAdmin === hasAdmin) return
+
+  const address = lookUp('admin.serverAddress') ?? '0.0.0.0'
+  const message = hasAdmin
+    ? `{to} starts an AdminServer on ${address}, port ${lookUp('admin.serverPort') ?? 8080}, which by default needs no login`
+    : '{to} starts no AdminServer, so metrics, session lists and digests are available only through whitelisted four-letter commands'
+  const isIntended = hasAdmin && (hostKind(address) === 'loopback' || isTrue(lookUp(ADMIN)))
+  const details = to.minor > 4 ? keep(ADMIN, String(hadAdmin)) : { key: ADMIN, remedy: 'Monitor with mntr.' }
+  yield upgradeFinding('roll.upgrade-admin', isIntended ? 'info' : 'warning', message, details)
 }
 
 function* fipsChanges(from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
@@ -65,19 +75,23 @@ function* fipsChanges(from: Release, to: Release, lookUp: LookUp): Generator<Fin
   yield upgradeFinding('roll.upgrade-defaults', severity, message, details)
 }
 
-function* keyChange(spec: KeySpec, from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
-  const { name: key, implied, place } = spec
-  const value = lookUp(key)
+/** Reports a key that the member sets, and that only one of the releases reads. */
+function* supportChange(spec: KeySpec, from: Release, to: Release, value: string): Generator<Finding> {
+  const { name: key, implied } = spec
   const isRead = isReadBy(spec, to)
-  if (value !== undefined) {
-    if (isRead === isReadBy(spec, from) || value === (implied ?? spec.default)) return
-    const message = `{to} ${isRead ? 'applies' : 'ignores'} ${key}, unlike ${from.name}`
-    yield upgradeFinding('roll.upgrade-defaults', isRead || spec.until !== null ? 'info' : 'warning', message, { key })
-    return
-  }
-  const [before, after] = [from, to].map((release) => (isReadBy(spec, release) ? defaultOf(spec, release) : implied))
+  if (isRead === isReadBy(spec, from) || value === (implied ?? spec.default)) return
+  const message = `{to} ${isRead ? 'applies' : 'ignores'} ${key}, unlike ${from.name}`
+  yield upgradeFinding('roll.upgrade-defaults', isRead || spec.until !== null ? 'info' : 'warning', message, { key })
+}
+
+function* defaultChange(spec: KeySpec, from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
+  const { name: key, implied } = spec
+  const before = isReadBy(spec, from) ? defaultOf(spec, from) : implied
+  const after = isReadBy(spec, to) ? defaultOf(spec, to) : implied
+  const hasChanged = before != null && after != null && before !== after
   const isUnused = key.startsWith('metricsProvider.') && lookUp('metricsProvider.className') === undefined
-  if (before == null || after == null || before === after || isUnused) return
+  if (!hasChanged || isUnused) return
+
   const message = `the default of ${key} changes from "${before}" in ${from.name} to "${after}" in {to}`
   if (key === '4lw.commands.whitelist' && after === 'srvr') {
     const effect = `${message}, which refuses other four-letter commands such as ruok and mntr`
@@ -85,8 +99,15 @@ function* keyChange(spec: KeySpec, from: Release, to: Release, lookUp: LookUp): 
     const remedy = `Allow the commands that your monitoring uses, as in ${set}.`
     yield upgradeFinding('roll.upgrade-words', 'warning', effect, { key, evidence: { set }, remedy })
   } else {
-    const flag = { key, remedy: `To keep the old behavior, pass the JVM flag -D${key}=${before}.` }
-    const details = !isRead ? { key } : place === 'flag' ? flag : keep(key, before)
-    yield upgradeFinding('roll.upgrade-defaults', 'info', message, details)
+    yield upgradeFinding('roll.upgrade-defaults', 'info', message, keepDefault(spec, before, to))
   }
+}
+
+function keepDefault(spec: KeySpec, oldDefault: string, to: Release): FindingDetails {
+  const key = spec.name
+  if (!isReadBy(spec, to)) return { key }
+  if (spec.place === 'flag') {
+    return { key, remedy: `To keep the old behavior, pass the JVM flag -D${key}=${oldDefault}.` }
+  }
+  return keep(key, oldDefault)
 }
