@@ -23,9 +23,10 @@ export function checkOwnClientAddress(
   staticAddress: SocketAddress,
   dynamic: SocketAddress,
 ): void {
-  if (isAnyLocal(staticAddress) ? staticAddress.port === dynamic.port : sameSocketAddress(staticAddress, dynamic)) {
-    return
-  }
+  const matches = isAnyLocal(staticAddress)
+    ? staticAddress.port === dynamic.port
+    : sameSocketAddress(staticAddress, dynamic)
+  if (matches) return
   throw configError(
     `${kind} address for this server (id = ${id}) in static config file is ${socketAddressText(staticAddress)} is different from ${kind} address found in dynamic file: ${socketAddressText(dynamic)}`,
   )

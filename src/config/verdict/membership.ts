@@ -123,6 +123,15 @@ function computeGroupWeights(groups: ReadonlyMap<bigint, bigint>, weights: Reado
   if ([...sums.values()].includes(undefined)) throw nullLong('java.util.Iterator.next()')
 }
 
+export function requireQuorumLimits(values: ReadonlyMap<string, unknown>): void {
+  for (const key of ['initLimit', 'syncLimit']) {
+    if ((values.get(key) ?? 0) === 0) throw illegalArgument(`${key} is not set`)
+  }
+}
+
+/** The only electionAlg that needs no election port. */
+const UDP_ELECTION = 0
+
 /** 3.4 reads servers, groups and weights with the other keys, checks them last, and reads myid only in an ensemble. */
 export class OldMembership {
   private readonly voters = new Map<bigint, ServerSpec>()
@@ -147,25 +156,31 @@ export class OldMembership {
       const subject = this.voters.size === 0 ? 'participants' : 'quorum'
       throw illegalArgument(`Observers w/o ${subject} is an invalid configuration`)
     }
-    for (const key of ['initLimit', 'syncLimit']) {
-      if ((values.get(key) ?? 0) === 0) throw illegalArgument(`${key} is not set`)
-    }
-    if ((values.get('electionAlg') ?? 3) !== 0) {
-      for (const id of longMapOrder(this.voters.keys())) {
-        if (this.voters.get(id)!.addresses[0]!.electionPort !== null) continue
-        throw illegalArgument(`Missing election port for server: ${id}`)
-      }
-    }
-    if (this.groups.size > 0) {
-      if (this.voters.size !== this.groups.size) throw configError('Every server must be in exactly one group')
-      for (const id of this.voters.keys()) if (!this.weights.has(id)) this.weights.set(id, 1n)
-      computeGroupWeights(this.groups, this.weights)
-    }
+
+    requireQuorumLimits(values)
+    if (values.get('electionAlg') !== UDP_ELECTION) this.checkElectionPorts()
+    if (this.groups.size > 0) this.checkGroups()
+
     const dataDir = values.get('dataDir') as string
     const state = myid(dataDir)
     if (state === 'missing' || state === 'hidden') {
       throw illegalArgument(`${javaPath(`${dataDir}/myid`)} file is missing`)
     }
     readMyId(state, dataDir)
+  }
+
+  private checkElectionPorts(): void {
+    for (const id of longMapOrder(this.voters.keys())) {
+      if (this.voters.get(id)!.addresses[0]!.electionPort !== null) continue
+      throw illegalArgument(`Missing election port for server: ${id}`)
+    }
+  }
+
+  private checkGroups(): void {
+    if (this.voters.size !== this.groups.size) throw configError('Every server must be in exactly one group')
+    for (const id of this.voters.keys()) {
+      if (!this.weights.has(id)) this.weights.set(id, 1n)
+    }
+    computeGroupWeights(this.groups, this.weights)
   }
 }

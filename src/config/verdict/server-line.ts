@@ -69,62 +69,91 @@ function parseOld(id: bigint, value: string): ServerSpec {
   return { id, addresses, role, roleGiven: parts.length > 3, client: null }
 }
 
+/** The order of the checks is the server's, because it decides which error is reported. */
 function parseNew(id: bigint, value: string, context: LineContext): ServerSpec {
   const { minor } = context.release
   const allowsMultiple = minor >= 6
-  const sections = javaSplit(value, ';')
-  const servers = part(sections, 0)
+  const servers = part(javaSplit(value, ';'), 0)
   const list = allowsMultiple ? javaSplit(servers, '|') : [servers]
-  const hasSecurePart = minor >= 10
-  const formatError = () =>
-    configError(value + (hasSecurePart ? WRONG_FORM_310 : allowsMultiple ? WRONG_FORM : WRONG_FORM_35))
-  const checkForm = (parts: readonly string[]) => {
-    if ((sections.length > 2 && !hasSecurePart) || parts.length < 3 || parts.length > 4) throw formatError()
-  }
-  if (!allowsMultiple) checkForm(hostAndPorts(servers, minor))
-  const hasClient = hasSecurePart ? Boolean(sections[1]) : sections.length === 2
-  const client = hasClient ? clientPart(sections[1]!, formatError, context) : null
-  const secure =
-    hasSecurePart && sections.length === 3 ? { secureClient: clientPart(sections[2]!, formatError, context) } : null
-  if (secure !== null) context.onSecureClient?.()
+  // 3.5 checks the form of the peer address before it reads the client address.
+  if (!allowsMultiple) peerParts(servers, value, minor)
+  const clients = clientAddresses(value, context)
   if (allowsMultiple && !context.multiAddress && list.length > 1) {
     throw configError(`Multiple address feature is disabled, but multiple addresses were specified for sid ${id}`)
   }
+
   const addresses: MemberAddress[] = []
   let role: Role | undefined
-  for (const one of list) {
-    const parts = hostAndPorts(one, minor)
-    checkForm(parts)
-    const host = parts[0]!
-    const quorumPort = portOf(parts[1]!, host)
-    checkPort(quorumPort)
-    const electionPort = portOf(parts[2]!, host)
-    checkPort(electionPort)
-    if (quorumPort === electionPort && !(minor === 5 && context.release.patch < 5)) {
-      throw configError(
-        `Client and election port must be different! Please update the configuration file on server.${id}`,
-      )
-    }
-    if (context.canonicalize && minor >= 7 && socketAddress(host, 0, context.lookup).address === null) {
-      throw configError(`Unable to canonicalize address ${host} because it's not resolvable`)
-    }
-    if (parts.length === 4) {
-      const text = parts[3]!
-      const addressRole = roleOf(allowsMultiple ? javaTrim(text) : text)
-      if (addressRole === undefined) throw configError(`Unrecognised peertype: ${text}`)
-      role ??= addressRole
-      if (role !== addressRole) {
-        throw configError(`Multiple addresses should have similar roles: PARTICIPANT vs ${addressRole.toUpperCase()}`)
-      }
-    }
-    addresses.push({ host, quorumPort, electionPort })
+  for (const address of list) {
+    const parts = peerParts(address, value, minor)
+    addresses.push(memberAddress(id, parts, context))
+    const [, , , roleText] = parts
+    if (roleText !== undefined) role = commonRole(role, roleText, minor)
   }
-  return { id, addresses, role: role ?? 'participant', roleGiven: role !== undefined, client, ...secure }
+  return { id, addresses, role: role ?? 'participant', roleGiven: role !== undefined, ...clients }
 }
 
-function clientPart(text: string, formatError: () => JavaError, { release }: LineContext): HostPort {
+function formatError(entry: string, minor: number): JavaError {
+  if (minor >= 10) return configError(entry + WRONG_FORM_310)
+  return configError(entry + (minor >= 6 ? WRONG_FORM : WRONG_FORM_35))
+}
+
+/** Splits one peer address of an entry into its host, its two ports and an optional role. */
+function peerParts(address: string, entry: string, minor: number): readonly string[] {
+  const parts = hostAndPorts(address, minor)
+  const hasExtraSection = minor < 10 && javaSplit(entry, ';').length > 2
+  if (hasExtraSection || parts.length < 3 || parts.length > 4) throw formatError(entry, minor)
+  return parts
+}
+
+function memberAddress(
+  id: bigint,
+  parts: readonly string[],
+  { release, canonicalize, lookup }: LineContext,
+): MemberAddress {
+  const host = parts[0]!
+  const quorumPort = portOf(parts[1]!, host)
+  checkPort(quorumPort)
+  const electionPort = portOf(parts[2]!, host)
+  checkPort(electionPort)
+
+  const allowsEqualPorts = release.minor === 5 && release.patch < 5
+  if (quorumPort === electionPort && !allowsEqualPorts) {
+    throw configError(
+      `Client and election port must be different! Please update the configuration file on server.${id}`,
+    )
+  }
+  if (canonicalize && release.minor >= 7 && socketAddress(host, 0, lookup).address === null) {
+    throw configError(`Unable to canonicalize address ${host} because it's not resolvable`)
+  }
+  return { host, quorumPort, electionPort }
+}
+
+/** Parses the role of an address, which must agree with that of the earlier addresses. */
+function commonRole(earlier: Role | undefined, text: string, minor: number): Role {
+  const role = roleOf(minor >= 6 ? javaTrim(text) : text)
+  if (role === undefined) throw configError(`Unrecognised peertype: ${text}`)
+  if (earlier !== undefined && earlier !== role) {
+    throw configError(`Multiple addresses should have similar roles: PARTICIPANT vs ${role.toUpperCase()}`)
+  }
+  return role
+}
+
+function clientAddresses(entry: string, context: LineContext): Pick<ServerSpec, 'client' | 'secureClient'> {
+  const sections = javaSplit(entry, ';')
+  const allowsSecure = context.release.minor >= 10
+  const hasClient = allowsSecure ? Boolean(sections[1]) : sections.length === 2
+  const client = hasClient ? clientPart(sections[1]!, entry, context) : null
+  if (!allowsSecure || sections.length !== 3) return { client }
+
+  const secureClient = clientPart(sections[2]!, entry, context)
+  context.onSecureClient?.()
+  return { client, secureClient }
+}
+
+function clientPart(text: string, entry: string, { release }: LineContext): HostPort {
   const parts = hostAndPorts(text, release.minor)
-  if (parts.length > 2) throw formatError()
+  if (parts.length > 2) throw formatError(entry, release.minor)
   const host = parts.length === 2 ? parts[0]! : '0.0.0.0'
   // In 3.7 to 3.9, the message prints a field that is still null.
   const port = portOf(part(parts, parts.length - 1), release.minor >= 7 && release.minor <= 9 ? 'null' : host)

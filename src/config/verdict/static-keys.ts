@@ -31,9 +31,9 @@ export function readStatic(
   kind: Kind,
   release: Release,
 ): string | number | bigint | boolean {
-  if (kind === 'int' || kind === 'port') return integer(key, value, release)
+  if (kind === 'int' || kind === 'port') return readInteger(key, value, release)
   if (kind === 'long') return parseInt64(value)
-  if (kind === 'boolean') return boolean(key, value, release)
+  if (kind === 'boolean') return readBoolean(key, value, release)
   if (kind === 'role') {
     const role = value.toLowerCase()
     if (role !== 'observer' && role !== 'participant') throw configError(`Unrecognised peertype: ${value}`)
@@ -42,10 +42,12 @@ export function readStatic(
   return value
 }
 
-function integer(key: string, value: string, release: Release): number {
+const FAST_LEADER_ELECTION = 3
+
+function readInteger(key: string, value: string, release: Release): number {
   if (key === 'autopurge.purgeInterval' && release.minor >= 10) return parsePurgeInterval(value).effectiveMs
   const number = parseInt32(value)
-  if (key === 'electionAlg' && release.minor >= 6 && number !== 3) {
+  if (key === 'electionAlg' && release.minor >= 6 && number !== FAST_LEADER_ELECTION) {
     throw configError('Invalid electionAlg value. Only 3 is supported.')
   }
   return number
@@ -57,7 +59,7 @@ export const EARLY_STRICT: Readonly<Record<string, string>> = {
   reconfigEnabled: 'reconfigEnabled flag',
 }
 
-function boolean(key: string, value: string, release: Release): boolean {
+function readBoolean(key: string, value: string, release: Release): boolean {
   const strictLabel = release.minor < 7 ? EARLY_STRICT[key] : undefined
   if (release.minor < 7 && strictLabel === undefined) return isTrue(value)
   // The old check uses toLowerCase, which matches fewer strings than equalsIgnoreCase.

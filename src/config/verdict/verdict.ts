@@ -6,13 +6,28 @@
 import { attemptUnless } from '../../support/errors.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { propertiesOrder } from '../java/hash-order.ts'
-import { anySocketAddress, inetAddress, type Resolved, type SocketAddress, socketAddress } from '../java/inet.ts'
+import {
+  anySocketAddress,
+  checkPort,
+  inetAddress,
+  type Resolved,
+  type SocketAddress,
+  socketAddress,
+} from '../java/inet.ts'
 import { lastEntries, type PropertiesFile } from '../java/properties.ts'
 import { configError, illegalArgument, isTrue, JavaError, javaPath, javaTrim, parseInt64 } from '../java/values.ts'
 import { lacksPrometheusPort, NO_PROMETHEUS_PORT } from '../prometheus.ts'
 import type { Release } from '../release.ts'
 import { checkOwnClientAddress, readMyId } from './identity.ts'
-import { isGrouping, isHierarchical, OldMembership, type Pairs, readMembership, readVerifier } from './membership.ts'
+import {
+  isGrouping,
+  isHierarchical,
+  OldMembership,
+  type Pairs,
+  readMembership,
+  readVerifier,
+  requireQuorumLimits,
+} from './membership.ts'
 import type { LineContext } from './server-line.ts'
 import { consumedAs, readStatic } from './static-keys.ts'
 
@@ -65,11 +80,12 @@ function parse(path: string, view: ServerView, release: Release): StaticSettings
   if (file === 'missing' || file === 'hidden') throw illegalArgument(`${javaPath(path)} file is missing`)
   const pairs = pairsOf(requireLoaded(file, path))
   const old = release.minor === 4 ? new OldMembership() : undefined
-  const staticSettings = readStaticPart(pairs, view, release, old)
+  const staticSettings = checkStaticKeys(readStaticKeys(pairs, view, release, old), view, release)
   if (old !== undefined) {
     old.check(staticSettings.values, (dataDir) => view.myid(dataDir))
     return staticSettings
   }
+
   const dynamicFile = staticSettings.values.get('dynamicConfigFile') as string | undefined
   if (dynamicFile === undefined) {
     const distributed = setupQuorumConfig(pairs, true, staticSettings, view, release)
@@ -78,6 +94,7 @@ function parse(path: string, view: ServerView, release: Release): StaticSettings
     }
     return staticSettings
   }
+
   setupQuorumConfig(dynamicPairs(dynamicFile, view), false, staticSettings, view, release)
   const next = view.properties(`${path}.dynamic.next`)
   if (typeof next === 'string') return staticSettings
@@ -128,12 +145,9 @@ export function versionOfName(path: string): string | null {
   return attemptUnless(JavaError, () => BigInt.asUintN(64, parseInt64(text, 16)).toString(16)) ?? null
 }
 
-function readStaticPart(
-  pairs: Pairs,
-  view: ServerView,
-  release: Release,
-  old: OldMembership | undefined,
-): StaticSettings {
+type StaticKeys = Pick<StaticSettings, 'values' | 'properties'>
+
+function readStaticKeys(pairs: Pairs, view: ServerView, release: Release, old: OldMembership | undefined): StaticKeys {
   const values = new Map<string, string | number | bigint | boolean>()
   const properties = new Map(view.flags)
   const hasDynamic = pairs.some(([key]) => key === 'dynamicConfigFile')
@@ -141,17 +155,22 @@ function readStaticPart(
     const key = javaTrim(rawKey)
     const value = javaTrim(rawValue)
     const kind = consumedAs(key, release)
+    const isEntry = key.startsWith('server.') || isGrouping(key)
     if (kind !== undefined) {
       if (kind === 'directory' && release.minor > 4) checkRelativePath(value)
       values.set(key, readStatic(key, value, kind, release))
-    } else if (key.startsWith('server.') || isGrouping(key)) {
-      if (old !== undefined) old.line(key, value, { release, lookup: view.lookup })
-      else if (hasDynamic) throw configError(`parameter: ${key} must be in a separate dynamic config file`)
-      else properties.set(`zookeeper.${key}`, value)
+    } else if (isEntry && old !== undefined) {
+      old.line(key, value, { release, lookup: view.lookup })
+    } else if (isEntry && hasDynamic) {
+      throw configError(`parameter: ${key} must be in a separate dynamic config file`)
     } else {
       properties.set(`zookeeper.${key}`, value)
     }
   }
+  return { values, properties }
+}
+
+function checkStaticKeys({ values, properties }: StaticKeys, view: ServerView, release: Release): StaticSettings {
   checkSasl(values)
   if (!values.has('dataDir')) throw illegalArgument('dataDir is not set')
   const clientAddress = listener('clientPort', values, view, release)
@@ -195,7 +214,7 @@ function listener(
   }
   if (host === undefined) return anySocketAddress(port)
   const found = inetAddress(host, view.lookup)
-  anySocketAddress(port)
+  checkPort(port)
   return { ...found, port }
 }
 
@@ -239,6 +258,9 @@ function lineContext({ properties }: StaticSettings, view: ServerView, release: 
   }
 }
 
+/** QuorumPeerConfig.UNSET_SERVERID. */
+const UNSET_ID = -1n
+
 /** setupQuorumPeerConfig. Returns whether the server is an ensemble member. */
 function setupQuorumConfig(
   pairs: Pairs,
@@ -255,11 +277,12 @@ function setupQuorumConfig(
     standaloneEnabled,
     oraclePath: values.has('oraclePath'),
   })
+
   const state = view.myid(values.get('dataDir') as string)
   // Anything that is not a file counts as missing.
   const absent = state === 'missing' || state === 'hidden' || state === 'directory'
-  const id = absent ? -1n : readMyId(state, values.get('dataDir') as string)
-  const own = id === -1n ? undefined : membership.servers.get(id)
+  const id = absent ? UNSET_ID : readMyId(state, values.get('dataDir') as string)
+  const own = id === UNSET_ID ? undefined : membership.servers.get(id)
   for (const [kind, address, part] of [
     ['client', staticSettings.clientAddress, own?.client],
     ['secure client', staticSettings.secureAddress, own?.secureClient],
@@ -267,12 +290,11 @@ function setupQuorumConfig(
     if (part == null || address === null) continue
     checkOwnClientAddress(kind, id, address, socketAddress(part.host, part.port, view.lookup))
   }
+
   const distributed = !standaloneEnabled || membership.voters > 1
   if (distributed) {
-    for (const key of ['initLimit', 'syncLimit']) {
-      if ((values.get(key) ?? 0) === 0) throw illegalArgument(`${key} is not set`)
-    }
-    if (id === -1n) throw illegalArgument('myid file is missing')
+    requireQuorumLimits(values)
+    if (id === UNSET_ID) throw illegalArgument('myid file is missing')
   }
   return distributed
 }
