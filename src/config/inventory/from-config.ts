@@ -22,7 +22,7 @@ export interface MemberDefaults {
   readonly ownId: bigint | null
 }
 
-const NO_DEFAULTS: MemberDefaults = {
+export const NO_DEFAULTS: MemberDefaults = {
   clientPort: null,
   secure: null,
   admin: undefined,

@@ -1,4 +1,4 @@
-/* Collects inventory data from this host or from one address. It records only what a host cannot say again. */
+/* Collects inventory data from this host or from one address. Facts that can be read from the hosts later are omitted. */
 
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { podOfHost } from '../../../config/inventory/pod.ts'

@@ -3,7 +3,7 @@
 import type { Ensemble } from '../../../config/ensemble.ts'
 import { parseConnect } from '../../../config/inventory/connect.ts'
 import { INVENTORY_FINDINGS } from '../../../config/inventory/findings.ts'
-import { serversOf } from '../../../config/inventory/from-config.ts'
+import { NO_DEFAULTS, serversOf } from '../../../config/inventory/from-config.ts'
 import { DEFAULT_PORTS, type InventoryServer, serverOf } from '../../../config/inventory/inventory.ts'
 import type { DiscoveredEnsemble } from '../../../config/inventory/merge.ts'
 import { podOf } from '../../../config/inventory/pod.ts'
@@ -73,8 +73,7 @@ async function directoriesOnHost(
 
 /** Combines the committed server entries with the settings that each member reports. */
 function serversFrom(membership: Ensemble, members: readonly RunningMember[]): readonly InventoryServer[] {
-  const noDefaults = { clientPort: null, secure: null, admin: undefined, dataDir: null, dataLogDir: null }
-  return serversOf(membership, { ...noDefaults, clientHost: null, ownId: null }).map((server) => {
+  return serversOf(membership, NO_DEFAULTS).map((server) => {
     const member = members.find(({ id }) => id === server.id)
     if (member !== undefined) return withReportedSettings(server, member)
     // An unreachable member on a separate host most likely uses the same port as all the others.
@@ -100,6 +99,7 @@ async function withReachableAddress(
   if ((member ?? members[0])?.isRelayed && hostKind(clientHost) === 'loopback') {
     return { ...server, clientHost: server.host }
   }
+
   const listens = (port: number): Promise<boolean | null> =>
     isListening(clientHost, port, target.timeoutMs, routesOf(target))
   // Without conf, a member that was queried over TLS does not report its plaintext port.
@@ -107,6 +107,7 @@ async function withReachableAddress(
   const isUnreported =
     ports.client === null && (ports.secure ?? client) !== client && !member?.settings.has('clientPort')
   if (isUnreported && (await listens(client))) return { ...server, ports: { ...ports, client } }
+
   const endpoint = member?.address
   if (endpoint?.clientPort == null || (endpoint.host === clientHost && endpoint.clientPort === ports.client)) {
     return server

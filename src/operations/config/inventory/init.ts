@@ -80,6 +80,7 @@ export async function planInit(
   const inventory = existsSync(file) ? readInventory(file) : undefined
   const listed = inventory?.names.includes(name) ? inventory.ensemble(name).servers : []
   const fields = executorFields(options.executor)
+
   const { known: found, findings } = await findEnsemble(options, name, listed, signal)
   const wildcard = found.servers.find(({ host }) => hostKind(host) === 'wildcard')
   if (wildcard !== undefined) {
@@ -91,6 +92,7 @@ export async function planInit(
       jobs: [],
     }
   }
+
   const known = withCredentials(withExecutor(found, fields), options.credentials ?? {})
   const text = existsSync(file)
     ? mergedInventory(readTextFile(file, LIMITS.inventory), readInventory(file).yaml, known)
@@ -105,7 +107,7 @@ export async function planInit(
   }
   return {
     change: createWriteChange('config inventory init', drafts, base, dirname(file), findings),
-    diffs: drafts.map((one) => diffOf(one)[0] ?? { file, before: [], after: text.trimEnd().split('\n') }),
+    diffs: drafts.map((written) => diffOf(written)[0] ?? { file, before: [], after: text.trimEnd().split('\n') }),
     jobs: live === undefined || known.servers.length === 0 ? [] : await tryEntry(text, file, name, options, signal),
   }
 }
@@ -118,9 +120,13 @@ async function findEnsemble(
 ): Promise<LiveInventory> {
   if (config !== undefined) return withoutRelativePaths(ensembleFromConfig(config, name, listed))
   if (!isHostAddress(live!.connect)) {
-    return (await import('./init-live.ts')).discoverLiveInventory(live!, name, executor?.config ?? null, signal)
+    const { discoverLiveInventory } = await import('./init-live.ts')
+    return discoverLiveInventory(live!, name, executor?.config ?? null, signal)
   }
-  if (executor?.exec === undefined) return (await import('./init-address.ts')).discoverInventory(live!, name)
+  if (executor?.exec === undefined) {
+    const { discoverInventory } = await import('./init-address.ts')
+    return discoverInventory(live!, name)
+  }
   throw new ZkopsError('usage', '--exec requires --config, or --connect with a client port', {
     hint: 'An address such as ssh://HOST already says how to reach the members.',
   })
@@ -138,11 +144,13 @@ async function tryEntry(
   }
   const base = withPaths(baseOfEnsemble(file, inventoryEnsemble(name, ensembles[name]!)), file, homeDirectory())
   const address = /^ssh:/i.test(live!.connect!) ? live!.connect! : `ssh://${base.servers[0]!.host}`
+  const hasOtherEnsembles = Object.keys(ensembles).length > 1
   const remedies = {
     access: `zkops init ${quoted(address)} --sudo${targetFlags({ inventory, ensemble: name })}`,
-    enable: `zkops reconfig enable${targetFlags({ inventory, ensemble: Object.keys(ensembles).length > 1 ? name : undefined })}`,
+    enable: `zkops reconfig enable${targetFlags({ inventory, ensemble: hasOtherEnsembles ? name : undefined })}`,
   }
-  return (await import('./readiness.ts')).tryJobs(base, live!, remedies, signal)
+  const { tryJobs } = await import('./readiness.ts')
+  return tryJobs(base, live!, remedies, signal)
 }
 
 function nameOf(name: string | undefined, file: string): string {
@@ -209,7 +217,7 @@ function ensembleFromConfig(config: string, name: string, listed: readonly Inven
   const members = loaded.map((member) => ({ ...member, ensemble: withPeerHosts(member.ensemble, lists, listed) }))
   const servers = members.reduce(withMember, [] as readonly InventoryServer[])
   const isSecure = members.every(isTlsOnly)
-  const connect = members.flatMap((one) => standaloneAddress(one, isSecure).map(hostPort)).join(',')
+  const connect = members.flatMap((member) => standaloneAddress(member, isSecure).map(hostPort)).join(',')
   if (servers.length === 0 && connect === '') {
     throw new ZkopsError('usage', `${config} specifies no members and no client port`)
   }
@@ -219,10 +227,14 @@ function ensembleFromConfig(config: string, name: string, listed: readonly Inven
 /** A relative directory depends on the server's working directory, so it is looked up on the member when needed. */
 function withoutRelativePaths(known: DiscoveredEnsemble): LiveInventory {
   const relative = known.servers
-    .flatMap((one) => [one.dataDir, one.dataLogDir])
+    .flatMap((server) => [server.dataDir, server.dataLogDir])
     .filter((path) => path && !isAbsolute(path))
   const kept = (path: string | null): string | null => (relative.includes(path) ? null : path)
-  const servers = known.servers.map((one) => ({ ...one, dataDir: kept(one.dataDir), dataLogDir: kept(one.dataLogDir) }))
+  const servers = known.servers.map((server) => ({
+    ...server,
+    dataDir: kept(server.dataDir),
+    dataLogDir: kept(server.dataLogDir),
+  }))
   const message = `the relative directory ${relative[0]} was not recorded`
   const remedy = 'Set its absolute path in zkops.yaml before you generate configuration files from that inventory.'
   const findings =
@@ -234,6 +246,8 @@ function withoutRelativePaths(known: DiscoveredEnsemble): LiveInventory {
 function withMember(known: readonly InventoryServer[], member: Member): readonly InventoryServer[] {
   const reported = serversOf(member.ensemble, memberDefaults(member))
   const own = memberId(member)
-  const rest = reported.filter(({ id }) => !known.some((one) => one.id === id))
-  return [...known, ...rest].map((one) => (BigInt(one.id) === own ? reported.find(({ id }) => id === one.id)! : one))
+  const rest = reported.filter(({ id }) => !known.some((server) => server.id === id))
+  return [...known, ...rest].map((server) =>
+    BigInt(server.id) === own ? reported.find(({ id }) => id === server.id)! : server,
+  )
 }

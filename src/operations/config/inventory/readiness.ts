@@ -53,6 +53,7 @@ export async function tryJobs(
     if (typeof silent === 'string') return silent
     return silent.includes(id) ? 'the client port does not answer' : undefined
   }
+
   const members = base.servers.map((server): ActionMember => {
     const { id, clientHost: host, ports } = server
     return {
@@ -91,7 +92,21 @@ async function surveyOf(server: TargetServer, { access }: Remedies, signal: Abor
   return locateMember({ ...server, reachesStopped: true }, { signal }).then(({ survey }) => survey, messageOf)
 }
 
-type Need = (member: TriedMember) => string | undefined
+interface JobContext {
+  readonly hasLogin: boolean
+  readonly remedies: Remedies
+}
+
+/** Returns what a member lacks, or undefined if the need is met. */
+type Need = (member: TriedMember, context: JobContext) => string | undefined
+
+const NEEDS: Readonly<Record<JobReadiness['job'], readonly Need[]>> = {
+  status: [needsPort],
+  backup: [needsFiles],
+  roll: [needsRestart, needsPort],
+  repair: [needsFiles, needsStopAndStart],
+  reconfig: [needsReconfig, needsPort],
+}
 
 /** Pure. Each job names the first thing that each member lacks. */
 export function judgeJobs(
@@ -99,58 +114,66 @@ export function judgeJobs(
   hasLogin: boolean,
   remedies: Remedies,
 ): readonly JobReadiness[] {
-  const onHost =
-    (judge: (survey: Survey, member: TriedMember) => string | undefined): Need =>
-    (member) =>
-      typeof member.host === 'string' ? member.host : judge(member.host, member)
-  const orAsRoot = (problem: string, { host, server }: TriedMember, remedy: string): string => {
-    const lacksRoot = typeof host !== 'string' && host.callerUid !== 0 && containerOf(server) === undefined
-    return `${problem}. ${lacksRoot ? `Run: ${remedies.access}` : remedy}`
-  }
-
-  const port: Need = ({ portProblem }) => portProblem
-  const files = onHost((survey, member) => {
-    if (survey.dataDir === undefined) return orAsRoot(whyUnknown(survey), member, 'Set config in zkops.yaml.')
-    const hidden = [survey.dataDir, survey.dataLogDir].find(
-      (directory) => directory && directory.dataFiles === undefined,
-    )
-    return hidden && orAsRoot(`${hidden.path} cannot be read`, member, 'Check its permissions.')
-  })
-  const supervised =
-    (isSupplied: (supervisor: Supervisor) => unknown, fields: string): Need =>
-    (member) => {
-      const { supervisor, host } = member
-      if (isSupplied(supervisor)) return supervisor.obstacle?.why
-      if (typeof host === 'string') return host
-      return orAsRoot(supervisor.doubt ?? 'its host shows no service', member, `Set ${fields} in zkops.yaml.`)
-    }
-  const service: Need = (member) =>
-    containerOf(member.server)?.platform === 'kubernetes'
-      ? member.supervisor.doubt
-      : (supervised(serviceOf, 'stop and start')(member) ?? member.supervisor.stopObstacle?.why)
-  const reconfig = onHost((survey, { server }) => {
-    const next = nextStartOf(server.id, survey)
-    if (typeof next === 'string') return next
-    const setting = (key: string): string | undefined => settingOf(next.config, key)?.value.toLowerCase()
-    const chown = configDirectoryCommand(survey)
-    const first = chown === undefined ? 'Run' : `As root on the host, run "${chown}". Then run`
-    if (setting('reconfigEnabled') !== 'true') return `reconfigEnabled is off. ${first}: ${remedies.enable}`
-    if (hasLogin || setting('skipACL') === 'yes') return undefined
-    return `no login is recorded. Set auth in zkops.yaml or, if there is no superuser yet, run: ${remedies.enable}`
-  })
-
-  const needs: Record<JobReadiness['job'], readonly Need[]> = {
-    status: [port],
-    backup: [files],
-    roll: [supervised(restartActions, 'restart'), port],
-    repair: [files, service],
-    reconfig: [reconfig, port],
-  }
-  return Object.entries(needs).map(([job, ofJob]) => {
-    const byProblem = groupBy(members, (member) => ofJob.map((need) => need(member)).find(Boolean))
-    const lacks = [...byProblem].map(
-      ([problem, same]) => `${nameList(same.map(({ server }) => String(server.id)))}: ${problem}`,
-    )
+  const context = { hasLogin, remedies }
+  return Object.entries(NEEDS).map(([job, needs]) => {
+    const byProblem = groupBy(members, (member) => needs.map((need) => need(member, context)).find(Boolean))
+    const lacks = [...byProblem].map(([problem, affected]) => {
+      const ids = affected.map(({ server }) => String(server.id))
+      return `${nameList(ids)}: ${problem}`
+    })
     return { job: job as JobReadiness['job'], lacks }
   })
+}
+
+function needsPort({ portProblem }: TriedMember): string | undefined {
+  return portProblem
+}
+
+function needsFiles(member: TriedMember, { remedies }: JobContext): string | undefined {
+  const { host } = member
+  if (typeof host === 'string') return host
+  if (host.dataDir === undefined) {
+    return `${whyUnknown(host)}. ${rootRemedy(member, remedies) ?? 'Set config in zkops.yaml.'}`
+  }
+  const hidden = [host.dataDir, host.dataLogDir].find((directory) => directory && directory.dataFiles === undefined)
+  return hidden && `${hidden.path} cannot be read. ${rootRemedy(member, remedies) ?? 'Check its permissions.'}`
+}
+
+function needsRestart(member: TriedMember, { remedies }: JobContext): string | undefined {
+  const { supervisor } = member
+  return restartActions(supervisor) ? supervisor.obstacle?.why : missingService(member, 'restart', remedies)
+}
+
+function needsStopAndStart(member: TriedMember, { remedies }: JobContext): string | undefined {
+  const { server, supervisor } = member
+  if (containerOf(server)?.platform === 'kubernetes') return supervisor.doubt
+  if (!serviceOf(supervisor)) return missingService(member, 'stop and start', remedies)
+  return supervisor.obstacle?.why ?? supervisor.stopObstacle?.why
+}
+
+function needsReconfig({ host, server }: TriedMember, { hasLogin, remedies }: JobContext): string | undefined {
+  if (typeof host === 'string') return host
+  const next = nextStartOf(server.id, host)
+  if (typeof next === 'string') return next
+
+  const setting = (key: string): string | undefined => settingOf(next.config, key)?.value.toLowerCase()
+  const chown = configDirectoryCommand(host)
+  const lead = chown === undefined ? 'Run' : `As root on the host, run "${chown}". Then run`
+  if (setting('reconfigEnabled') !== 'true') return `reconfigEnabled is off. ${lead}: ${remedies.enable}`
+  if (hasLogin || setting('skipACL') === 'yes') return undefined
+  return `no login is recorded. Set auth in zkops.yaml or, if there is no superuser yet, run: ${remedies.enable}`
+}
+
+/** `fields` are the inventory fields that would supply the commands. */
+function missingService(member: TriedMember, fields: string, remedies: Remedies): string {
+  const { supervisor, host } = member
+  if (typeof host === 'string') return host
+  const remedy = rootRemedy(member, remedies) ?? `Set ${fields} in zkops.yaml.`
+  return `${supervisor.doubt ?? 'its host shows no service'}. ${remedy}`
+}
+
+/** Without root on a host, getting it comes before any other remedy. */
+function rootRemedy({ host, server }: TriedMember, { access }: Remedies): string | undefined {
+  const lacksRoot = typeof host !== 'string' && host.callerUid !== 0 && containerOf(server) === undefined
+  return lacksRoot ? `Run: ${access}` : undefined
 }
