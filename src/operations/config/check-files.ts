@@ -16,8 +16,9 @@ import { isSecretName } from '../../support/secrets.ts'
 import { checkStores } from './check-stores.ts'
 
 function readJaas(path: string | undefined): readonly [string, JaasFile][] {
-  const bytes = path?.startsWith('/') && readBytes(path)
-  return Buffer.isBuffer(bytes) ? [[path!, parseJaas(bytes.toString(), true)]] : []
+  if (!path?.startsWith('/')) return []
+  const bytes = readBytes(path)
+  return typeof bytes === 'string' ? [] : [[path, parseJaas(bytes.toString(), true)]]
 }
 
 export interface CheckedFiles extends Required<Pick<Facts, 'directories' | 'jaas'>> {

@@ -21,24 +21,27 @@ export async function checkNames(members: readonly Member[]): Promise<CheckedNam
 
 function* findingsOf({ ensemble }: Member, found: ReadonlyMap<string, readonly string[] | string>): Generator<Finding> {
   const taken = new Map<string, bigint>()
-  for (const { id, addresses: own, setting } of ensemble.servers.values()) {
+  const endpoints = [...ensemble.servers.values()].flatMap(({ id, setting, addresses }) =>
+    addresses.map(({ host, quorumPort }) => ({ id, setting, host, quorumPort })),
+  )
+  for (const { id, setting, host, quorumPort } of endpoints) {
     const location = { file: setting.file, key: setting.key, evidence: { line: setting.line } }
-    for (const { host, quorumPort } of own) {
-      const result = found.get(host)
-      if (typeof result === 'string') {
-        const message = `server.${id}: ${result}`
-        yield lintFinding('config.unresolvable', 'HIGH', message, location)
-      }
-      const [address = host] = typeof result === 'object' ? result : []
-      if (hostKind(host) === 'other' && hostKind(address) === 'loopback' && ensemble.servers.size > 1) {
-        const message = `server.${id}: ${host} resolves to ${address} on this machine`
-        yield lintFinding('config.resolves-to-loopback', 'MEDIUM', message, location)
-      }
-      const other = taken.get(`${address}:${quorumPort}`)
-      taken.set(`${address}:${quorumPort}`, id)
-      if (other === undefined || other === id) continue
-      const message = `server.${other} and server.${id} both resolve to ${address}:${quorumPort}`
-      yield lintFinding('config.same-address', 'ERROR', message, location)
+    const result = found.get(host)
+    if (typeof result === 'string') {
+      const message = `server.${id}: ${result}`
+      yield lintFinding('config.unresolvable', 'HIGH', message, location)
     }
+
+    const [address = host] = typeof result === 'object' ? result : []
+    if (hostKind(host) === 'other' && hostKind(address) === 'loopback' && ensemble.servers.size > 1) {
+      const message = `server.${id}: ${host} resolves to ${address} on this machine`
+      yield lintFinding('config.resolves-to-loopback', 'MEDIUM', message, location)
+    }
+
+    const other = taken.get(`${address}:${quorumPort}`)
+    taken.set(`${address}:${quorumPort}`, id)
+    if (other === undefined || other === id) continue
+    const message = `server.${other} and server.${id} both resolve to ${address}:${quorumPort}`
+    yield lintFinding('config.same-address', 'ERROR', message, location)
   }
 }

@@ -55,15 +55,18 @@ function report(
   return lintFinding(code, level, message, { file, key, evidence, ...(remedy && { remedy: `${remedy}.` }) })
 }
 
+function unusableStore(store: MemberStore, { answer, fault, why, remedy }: Problem): Finding {
+  if (answer === 'no') return report(store, CODES[fault] ?? 'config.store-unreadable', 'ERROR', why, {}, remedy)
+  const level = remedy || fault !== 'format' ? 'HIGH' : 'INFO'
+  return report(store, 'config.store-not-checked', level, why, {}, remedy)
+}
+
 function* storeFindings(store: MemberStore, now: number): Generator<Finding> {
   const { role, outcome, verdict } = store
-  if (verdict.answer !== 'yes') {
-    const { answer, fault, why, remedy } = verdict
-    yield answer === 'no'
-      ? report(store, CODES[fault] ?? 'config.store-unreadable', 'ERROR', why, {}, remedy)
-      : report(store, 'config.store-not-checked', remedy || fault !== 'format' ? 'HIGH' : 'INFO', why, {}, remedy)
-  }
-  for (const certificate of outcome.state === 'opened' ? outcome.certificates : []) {
+  if (verdict.answer !== 'yes') yield unusableStore(store, verdict)
+  if (outcome.state !== 'opened') return
+
+  for (const certificate of outcome.certificates) {
     const { subject, validFrom, validTo, daysLeft } = certificateView(certificate, now)
     const problem = dateProblem(certificate, now)
     const message = `the certificate of ${subject} ${problem ?? `expires in ${Math.floor(daysLeft)} days`}`
@@ -92,11 +95,13 @@ function* certificateFindings(
   const host = ownHost(config)
   // The CA certificates of the clients, and of the AdminServer's clients, are not in the configuration.
   const isForPeers = prefix === 'ssl.quorum.' && store.isAdminOnly !== true
-  const problems = sides.flatMap((side) =>
-    (isForPeers ? quorumVerifiers({ id, host }, side, members, release) : [callerVerifier(NO_CALLER, null)]).flatMap(
-      (verifier) => judgePeer(certificates, side, verifier, now),
-    ),
-  )
+  const problems = sides.flatMap((side) => {
+    const verifiers = isForPeers
+      ? quorumVerifiers({ id, host }, side, members, release)
+      : [callerVerifier(NO_CALLER, null)]
+    return verifiers.flatMap((verifier) => judgePeer(certificates, side, verifier, now))
+  })
+
   const messageOf = ({ why }: Problem): string => `the certificate in ${location.value} ${why}`
   const chain = worstOf(problems.filter(isAboutChain))
   if (chain.answer !== 'yes') {
@@ -105,6 +110,7 @@ function* certificateFindings(
       ? report(store, CODES[chain.fault]!, 'HIGH', messageOf(chain), {}, chain.remedy)
       : report(store, 'config.store-not-checked', 'INFO', messageOf(chain))
   }
+
   const failure = problems.find(({ answer, fault }) => answer === 'no' && (fault === 'usage' || fault === 'host'))
   const isForOtherHost = host !== null && !matchesHost(leaf, host)
   const problem =

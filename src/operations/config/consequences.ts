@@ -29,7 +29,9 @@ const CAUSES: Readonly<Record<string, Explains>> = {
 export function mergeConsequences(findings: readonly Finding[]): readonly Finding[] {
   const causes = groupBy(findings, ({ code, file = '' }) => (code in CAUSES ? file : undefined))
   const rootCause = (effect: Finding): Finding | undefined => {
-    const cause = causes.get(effect.file ?? '')?.find((one) => one !== effect && CAUSES[one.code]!(one, effect))
+    const cause = causes
+      .get(effect.file ?? '')
+      ?.find((candidate) => candidate !== effect && CAUSES[candidate.code]!(candidate, effect))
     return cause && (rootCause(cause) ?? cause)
   }
   const effects = groupBy(findings, rootCause)

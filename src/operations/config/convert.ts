@@ -65,6 +65,7 @@ export function planConvert(options: ConvertOptions): PlannedConvert {
   const { path: inputPath, layout, output } = options
   const release = releaseFor(options.zookeeper)
   if (layout === 'dynamic' && release.minor === 4) throw new ZkopsError('usage', '3.4 has no dynamic file')
+
   const configs = configsAt(inputPath)
   const others = configs.map(({ file }) => readConfig(file))
   const converted = others.map((member, i): Converted => {
@@ -75,24 +76,29 @@ export function planConvert(options: ConvertOptions): PlannedConvert {
     const result = convertMember({ member, others, release, layout, dynamicFile, env })
     return { member, directory, dynamicFile, result }
   })
-  const drafts = converted.flatMap((one) => draftsOf(one, output !== undefined))
+
+  const drafts = converted.flatMap((conversion) => draftsOf(conversion, output !== undefined))
   const base = { from: inputPath, zookeeper: release.line, layout }
-  const findings = converted.flatMap((one) => [...releaseFindings(one, options, release), ...findingsOf(one)])
+  const findings = converted.flatMap((conversion) => [
+    ...releaseFindings(conversion, options, release),
+    ...findingsOf(conversion),
+  ])
   const change = createWriteChange('config convert', drafts, base, output ?? dirname(others[0]!.file), findings)
   const refused = refusal(converted, options, release)
   if (refused !== undefined) {
     return { change: refusedChange(change.plan, refused, change.findings), diffs: [], members: [], order: [] }
   }
-  const all = converted.flatMap(({ result }) => result.changes)
+
+  const changes = converted.flatMap(({ result }) => result.changes)
   const lacksClientAddresses = others.some(({ ensemble }) =>
     [...ensemble.servers.values()].some(({ client }) => client === null),
   )
-  const moved = layout !== 'as-is' && all.some(({ key }) => key === 'dynamicConfigFile') ? layout : null
+  const moved = layout !== 'as-is' && changes.some(({ key }) => key === 'dynamicConfigFile') ? layout : null
   return {
     change,
     diffs: drafts.flatMap(diffOf),
     members: converted.map(({ member, result }) => ({ file: member.file, changes: result.changes.map(redactChange) })),
-    order: [...rollingOrder({ release, lacksClientAddresses, moved, changes: all })],
+    order: [...rollingOrder({ release, lacksClientAddresses, moved, changes: changes })],
   }
 }
 
@@ -118,21 +124,28 @@ function textOf(file: string | undefined): string | null {
 function draftsOf({ member, directory, result }: Converted, copiesAll: boolean): Draft[] {
   const { zooCfg, dynamic, env } = result
   const mode = modeForCopies(member)
-  const one = (name: string, content: string | Uint8Array | null) =>
-    content === null ? [] : (draftOf(join(directory, name), Buffer.from(content as string), mode) ?? [])
-  const envFiles = member.jvm?.files ?? [join(dirname(member.file), 'java.env')]
+  const drafts: Draft[] = []
+  const write = (name: string, content: string | Uint8Array | null): void => {
+    if (content === null) return
+    const draft = draftOf(join(directory, name), Buffer.from(content as string), mode)
+    if (draft !== undefined) drafts.push(draft)
+  }
+
   const copied = copiesAll && dynamic === null ? copyOfDynamic(member, result) : []
+  write(basename(member.file), zooCfg)
+  write('zoo.cfg.dynamic', dynamic)
+  for (const [name, text] of copied) write(name, text)
+
+  const envFiles = member.jvm?.files ?? [join(dirname(member.file), 'java.env')]
+  for (const file of envFiles) {
+    const changed = file === envFiles.at(-1) ? env : null
+    if (copiesAll) write(basename(file), changed ?? textOf(file))
+    else write(relative(directory, file), changed)
+  }
+
   const id = memberId(member)
-  return [
-    one(basename(member.file), zooCfg),
-    one('zoo.cfg.dynamic', dynamic),
-    copied.flatMap(([name, text]) => one(name, text)),
-    envFiles.flatMap((file) => {
-      const changed = file === envFiles.at(-1) ? env : null
-      return copiesAll ? one(basename(file), changed ?? textOf(file)) : one(relative(directory, file), changed)
-    }),
-    copiesAll && id !== null ? one('myid', `${id}\n`) : [],
-  ].flat()
+  if (copiesAll && id !== null) write('myid', `${id}\n`)
+  return drafts
 }
 
 function copyOfDynamic({ dynamic, settings }: Member, { changes }: ConvertedMember): (readonly [string, string])[] {
@@ -193,9 +206,9 @@ function releaseFindings(
   const lookUp = (key: string): string | undefined => written.get(key) ?? settingOf(member, key)?.value
   const sources = from === undefined ? possibleSources(member, to) : [releaseFor(from)]
   const changes = sources.flatMap((source) => changesBetween(source, releasesIn(to).at(-1)!, lookUp))
-  return [
-    ...groupBy(changes, ({ code, key, message }) => (from === undefined ? key && `${code} ${key}` : message)).values(),
-  ].map((same) => {
+  const bySetting = ({ code, key }: Finding): string | undefined => key && `${code} ${key}`
+  const groups = groupBy(changes, from === undefined ? bySetting : ({ message }) => message)
+  return [...groups.values()].map((same) => {
     const finding = { ...same.toSorted(bySeverity)[0]!, file: member.file }
     return finding.evidence?.set === 'admin.enableServer=true' ? { ...finding, code: 'convert.admin-off' } : finding
   })

@@ -47,9 +47,10 @@ export function diffConfigs({ a, b, zookeeper }: DiffOptions): DiffResult {
   const pairs = left.flatMap((location): DiffedPair[] => {
     const other = counterpart(location, right)
     if (other === undefined) return []
-    const [x, y] = [location, other].map(({ file }) => readConfig(file))
-    requireSettings(x!, y!)
-    return [{ a: location.file, b: other.file, differences: compareMembers(x!, y!, release) }]
+    const memberA = readConfig(location.file)
+    const memberB = readConfig(other.file)
+    requireSettings(memberA, memberB)
+    return [{ a: location.file, b: other.file, differences: compareMembers(memberA, memberB, release) }]
   })
   const unmatched = (locations: readonly ConfigLocation[], others: readonly ConfigLocation[]) =>
     locations.filter((location) => counterpart(location, others) === undefined).map(({ file }) => file)

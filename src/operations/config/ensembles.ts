@@ -7,24 +7,32 @@ import type { Finding } from '../../support/finding.ts'
 /** Files whose server lists share a host belong together. The groups keep the order of their first files. */
 export function ensemblesOf(members: readonly Member[]): readonly (readonly Member[])[] {
   let groups: Member[][] = []
-  for (const member of members.filter((one) => hostsOf(one).length > 0)) {
+  for (const member of members.filter((config) => hostsOf(config).length > 0)) {
     const hosts = hostsOf(member)
     const related = groups.filter((group) => group.flatMap(hostsOf).some((host) => hosts.includes(host)))
     groups = [...groups.filter((group) => !related.includes(group)), [...related.flat(), member]]
   }
+
   const unlisted: Member[][] = []
-  for (const member of members.filter((one) => hostsOf(one).length === 0)) {
+  for (const member of members.filter((config) => hostsOf(config).length === 0)) {
     const isUnknown = isMembershipUnknown(member)
-    // A member that has lost its server list would run standalone, which must still be reported.
-    const isMissingFrom = ({ length, 0: first }: readonly Member[]): boolean =>
-      length < first!.ensemble.servers.size && (length > 1 || isUnknown || member.myid.state === 'id')
-    const group = groups.find(isMissingFrom) ?? unlisted.find(([first]) => isUnknown && isMembershipUnknown(first!))
+    const group =
+      groups.find((listed) => isMissingFrom(listed, member)) ??
+      unlisted.find(([first]) => isUnknown && isMembershipUnknown(first!))
     if (group === undefined) unlisted.push([member])
     else group.push(member)
   }
+
   return [...groups, ...unlisted]
     .map((group) => members.filter((member) => group.includes(member)))
     .sort(([a], [b]) => members.indexOf(a!) - members.indexOf(b!))
+}
+
+/** A member that has lost its server list would run standalone, which must still be reported. */
+function isMissingFrom(group: readonly Member[], member: Member): boolean {
+  const isIncomplete = group.length < group[0]!.ensemble.servers.size
+  const mayBeMember = group.length > 1 || isMembershipUnknown(member) || member.myid.state === 'id'
+  return isIncomplete && mayBeMember
 }
 
 export function separationFindings(ensembles: readonly (readonly Member[])[]): readonly Finding[] {

@@ -3,7 +3,7 @@ import { basename, resolve } from 'node:path'
 import { hostKind } from '../../config/topology.ts'
 import { quoted } from '../../support/shell-words.ts'
 
-interface Destination {
+export interface Destination {
   /** The directory with the script, on this machine. */
   readonly directory: string
   readonly host: string

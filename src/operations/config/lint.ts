@@ -33,7 +33,8 @@ import { ZkopsError } from '../../support/errors.ts'
 import type { Finding, FindingCatalogue } from '../../support/finding.ts'
 import { mergeConsequences } from './consequences.ts'
 import { ensemblesOf, separationFindings } from './ensembles.ts'
-import type { LiveQuery } from './live.ts'
+import type { LiveComparison, LiveQuery } from './live.ts'
+import type { MemberConfigs } from './member-configs.ts'
 import { isDenied, withUnknownFiles } from './off-host.ts'
 import { ignoredCodes, suppress } from './suppression.ts'
 
@@ -78,59 +79,56 @@ export interface LintResult {
 /** Throws `usage` for an unknown release or code, and `input.too-long`. All other problems are part of the result. */
 export async function lintConfigs(options: LintOptions): Promise<LintResult> {
   const given = assumeRelease(options.zookeeper)
+  const { signal } = options
   const releases =
     given.zookeeper === undefined ? RELEASE_LINES.map((line) => releaseOf(line)!) : [releaseFor(given.zookeeper)]
   const files = [...new Set(options.paths.flatMap((inputPath) => configsAt(inputPath).map(({ file }) => file)))]
   const ignore = ignoredCodes(options.ignore ?? [])
-  const remote =
-    options.members && (await (await import('./member-configs.ts')).memberConfigs(options.members, options.signal))
-  const read = [...(remote?.read ?? [])]
-  for (const file of files) {
-    options.signal.throwIfAborted()
-    read.push(loadMember(file, await readPipe(file, options.signal)))
-  }
+
+  const remote = await readRemote(options)
+  const read = [...(remote?.read ?? []), ...(await readLocal(files, signal))]
   const dynamic = read.filter(isDynamicFile).map(asDynamicFile)
   const unread = read.filter(({ problem }) => isDenied(problem))
-  const statics = read.filter((one) => !isDynamicFile(one) && !isDenied(one.problem))
-  const configs = remote
-    ? statics
-    : await forServerUser(options.checkFiles ? statics : withUnknownFiles(statics), options)
+  const statics = read.filter((config) => !isDynamicFile(config) && !isDenied(config.problem))
+  const configs = remote ? statics : await forServerUser(statics, options)
   const members = configs.flatMap(({ member, problem }) => (problem === null ? [member] : []))
-  const live =
-    options.live && members.length > 0
-      ? await (await import('./live.ts')).compareLive(members, options.live, options.signal)
-      : undefined
+
+  const live = await compareWithRunning(members, options)
   const deployed = nearestRelease(live?.zookeeper ?? remote?.zookeeper ?? '')?.line
   const inferred = deployed ? assumeRelease(deployed) : inferRelease(read.map(({ member }) => member))
   const assumed = given.zookeeper === undefined ? inferred : given
   const release = releaseFor(assumed.zookeeper)
+
   const loaded = [...configs, ...dynamic]
   const withDynamicFiles = releases.filter(({ minor, name }) => minor > 4 || name === release.name)
   const verdicts = new Map([
-    ...(await allVerdicts(configs, releases, options.signal)),
-    ...(await allVerdicts(dynamic, withDynamicFiles, options.signal)),
+    ...(await allVerdicts(configs, releases, signal)),
+    ...(await allVerdicts(dynamic, withDynamicFiles, signal)),
   ])
-  const own = (subset: readonly LoadedMember[]): ReadonlyMap<Member, Verdict> =>
+  const verdictsOf = (subset: readonly LoadedMember[]): ReadonlyMap<Member, Verdict> =>
     new Map(subset.map(({ member }) => [member, verdicts.get(member)!.get(release.name)!]))
+
   const extra = await runOptionalChecks(members, options, release)
   const facts = { ...extra.facts, zones: zonesOf(remote?.servers ?? []) }
   const ensembles = remote ? [members] : ensemblesOf(members)
-  const unloaded = own(configs.filter(({ problem }) => problem !== null))
-  const judged = (group: readonly Member[]) => own(configs.filter(({ member }) => group.includes(member)))
+  const unloaded = verdictsOf(configs.filter(({ problem }) => problem !== null))
+  const verdictsOfEnsemble = (group: readonly Member[]) =>
+    verdictsOf(configs.filter(({ member }) => group.includes(member)))
   const findings = [
     ...assumed.findings,
     ...unread.map(({ member }) => unreadableConfig(member.file)),
     ...(remote?.findings ?? []),
     ...separationFindings(ensembles),
-    ...loaded.flatMap((one) => one.findings).map((one) => (one.code === 'config.read-beside' ? one : withRemedy(one))),
+    ...loaded.flatMap(loadFindings),
     ...ruleFindings(unloaded, release, extra.facts, []),
-    ...ensembles.flatMap((group) => ruleFindings(judged(group), release, facts)),
-    ...dynamic.flatMap((one) => ruleFindings(own([one]), release).filter(isMembershipFinding)),
+    ...ensembles.flatMap((group) => ruleFindings(verdictsOfEnsemble(group), release, facts)),
+    ...dynamic.flatMap((config) => ruleFindings(verdictsOf([config]), release).filter(isMembershipFinding)),
     ...[...extra.findings, ...(live?.findings(release) ?? [])].map(withRemedy),
     ...patchFindings(members, release),
     ...members.flatMap((member) => absentSecurity(member, release)),
   ]
-  const rejected = [...own(loaded).values()].find(({ accepted }) => !accepted)
+
+  const rejected = [...verdictsOf(loaded).values()].find(({ accepted }) => !accepted)
   // Ignoring a cause does not ignore its consequences.
   const remaining = suppress(findings, [...loaded, ...unread], ignore)
   return {
@@ -144,6 +142,34 @@ export async function lintConfigs(options: LintOptions): Promise<LintResult> {
     findings: mergeConsequences(remaining.findings),
     ignored: remaining.ignored,
   }
+}
+
+async function readRemote({ members, signal }: LintOptions): Promise<MemberConfigs | undefined> {
+  if (members === undefined) return undefined
+  const { memberConfigs } = await import('./member-configs.ts')
+  return memberConfigs(members, signal)
+}
+
+async function readLocal(files: readonly string[], signal: AbortSignal): Promise<readonly LoadedMember[]> {
+  const loaded: LoadedMember[] = []
+  for (const file of files) {
+    signal.throwIfAborted()
+    loaded.push(loadMember(file, await readPipe(file, signal)))
+  }
+  return loaded
+}
+
+async function compareWithRunning(
+  members: readonly Member[],
+  { live, signal }: LintOptions,
+): Promise<LiveComparison | undefined> {
+  if (live === undefined || members.length === 0) return undefined
+  const { compareLive } = await import('./live.ts')
+  return compareLive(members, live, signal)
+}
+
+function loadFindings({ findings }: LoadedMember): readonly Finding[] {
+  return findings.map((finding) => (finding.code === 'config.read-beside' ? finding : withRemedy(finding)))
 }
 
 /** Runs every rule. `members` excludes those whose files could not be read. */
@@ -174,19 +200,19 @@ export async function allVerdicts(
 ): Promise<ReadonlyMap<Member, ReadonlyMap<string, Verdict>>> {
   const memberVerdicts = ({ member, view }: LoadedMember) =>
     new Map(releases.map((release) => [release.name, predictVerdict(member.file, view, release)]))
-  const verdicts = new Map(loaded.map((one) => [one.member, memberVerdicts(one)]))
+  const verdicts = new Map(loaded.map((config) => [config.member, memberVerdicts(config)]))
   const withUnresolvedHosts = loaded.filter(({ view }) => view.unresolved.size > 0)
   if (withUnresolvedHosts.length === 0) return verdicts
   const names = await resolveForServer(withUnresolvedHosts.flatMap(({ view }) => [...view.unresolved]))
   signal.throwIfAborted()
-  for (const one of withUnresolvedHosts) {
-    for (const host of [...one.view.unresolved]) one.view.addResolved(host, names.get(host)!)
-    verdicts.set(one.member, memberVerdicts(one))
+  for (const config of withUnresolvedHosts) {
+    for (const host of [...config.view.unresolved]) config.view.addResolved(host, names.get(host)!)
+    verdicts.set(config.member, memberVerdicts(config))
   }
   return verdicts
 }
 
-/** Runs the checks of --check-files, --resolve, --detect and --live. Their code is loaded on demand. */
+/** Runs the checks of --check-files, --resolve and --detect. Their code is loaded on demand. */
 async function runOptionalChecks(
   members: readonly Member[],
   { checkFiles, user, resolve, detect, signal }: LintOptions,
@@ -204,7 +230,8 @@ async function runOptionalChecks(
       findings.push(...(await checkDirectories(member, release, { user, signal })))
       const data = checked.directories.get(member.settings.get('dataDir')?.value ?? '')
       if (data === undefined || data.snapshots + data.logs === 0) continue
-      findings.push(...(await (await import('./check-heap.ts')).checkHeap(member, release, signal)))
+      const { checkHeap } = await import('./check-heap.ts')
+      findings.push(...(await checkHeap(member, release, signal)))
     }
   }
   if (resolve) {
@@ -245,10 +272,11 @@ function unreadableConfig(file: string): Finding {
 
 /** Without --check-files, only the write access that reconfigEnabled needs depends on the user. */
 async function forServerUser(
-  configs: readonly LoadedMember[],
+  loaded: readonly LoadedMember[],
   { checkFiles, user }: LintOptions,
 ): Promise<readonly LoadedMember[]> {
+  const configs = checkFiles ? loaded : withUnknownFiles(loaded)
   if (!checkFiles && !configs.some(({ member }) => member.settings.has('reconfigEnabled'))) return configs
   const { asServerUser } = await import('./server-view.ts')
-  return configs.map((one) => asServerUser(one, user))
+  return configs.map((config) => asServerUser(config, user))
 }

@@ -21,7 +21,7 @@ function resolveLiveOptions({ options, timeoutMs }: LiveQuery, members: readonly
   const addresses = members.flatMap((member) => {
     const { servers, connect } = baseOfConfig(member)
     const own = servers.find(({ id, ports }) => BigInt(id) === memberId(member) && ports.client !== null)
-    return [...(own === undefined ? [] : [{ host: own.clientHost, port: own.ports.client! }]), ...connect]
+    return own === undefined ? connect : [{ host: own.clientHost, port: own.ports.client! }, ...connect]
   })
   return { connect: [...new Set(addresses.map(hostPort))].join(','), timeoutMs }
 }
@@ -82,16 +82,16 @@ function findingsOf(member: Member, running: RunningConfig, release: Release): r
 function runningMember(member: Member, { members, silent }: RunningConfig): RunningMember | undefined {
   const id = memberId(member)
   if (id === null) return members.length === 1 && silent.length === 0 ? members[0] : undefined
-  return members.find((one) => one.id === Number(id) || (one.id === null && members.length === 1))
+  return members.find((candidate) => candidate.id === Number(id) || (candidate.id === null && members.length === 1))
 }
 
 function differencesOf(
   member: Member,
   own: RunningMember,
-  all: RunningConfig,
+  running: RunningConfig,
   release: Release,
 ): readonly Difference[] {
-  return compareRunning(member, { ...own, membership: all.votersOnly ? null : all.membership }, release)
+  return compareRunning(member, { ...own, membership: running.votersOnly ? null : running.membership }, release)
 }
 
 /** Compares a file with one running member, given as an id or `host:port`. Throws `usage`, `server.*`. */
@@ -112,7 +112,7 @@ export async function diffLive(
   }
   const options = byId ? resolveLiveOptions(query, [member]) : singleServer
   const running = await runningConfig(options, signal)
-  const own = running.members.find((one) => (byId ? one.id === Number(wanted) : isAt(one, wanted)))
+  const own = running.members.find((candidate) => (byId ? candidate.id === Number(wanted) : isAt(candidate, wanted)))
   if (own === undefined) {
     const known = running.members.map(({ name }) => name).join(', ')
     throw new ZkopsError('server.refused', `${byId ? `server ${wanted}` : wanted} does not respond`, {

@@ -18,18 +18,19 @@ import { containerOf } from '../../net/platform/container.ts'
 import { isKind, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 
+export interface MemberConfigs extends Pick<Target, 'servers' | 'zookeeper'> {
+  readonly read: readonly LoadedMember[]
+  readonly findings: readonly Finding[]
+}
+
 /** A member that cannot be read is a warning, unless none can. Throws `usage`, `input.*` and `server.*`. */
-export async function memberConfigs(
-  selection: MemberSelection,
-  signal: AbortSignal,
-): Promise<Pick<Target, 'servers' | 'zookeeper'> & { read: readonly LoadedMember[]; findings: readonly Finding[] }> {
+export async function memberConfigs(selection: MemberSelection, signal: AbortSignal): Promise<MemberConfigs> {
   const { servers, zookeeper } = await selectMembers(selection)
   const results = await Promise.all(servers.map((server) => memberConfig(server, signal).catch(asUnreachable)))
-  const failure = results.find(
-    (one) => one instanceof Error && (!(one instanceof ZkopsError) || isKind(one, 'interrupted')),
-  )
-  const read = results.filter((one) => !(one instanceof Error)) as LoadedMember[]
+  const failure = results.find(isFatal)
+  const read = results.filter((result) => !(result instanceof Error)) as LoadedMember[]
   if (failure !== undefined || read.length === 0) throw failure ?? results[0]
+
   const findings = results.flatMap((error, i): Finding[] => {
     if (!(error instanceof ZkopsError)) return []
     const { id, host } = servers[i]!
@@ -38,6 +39,17 @@ export async function memberConfigs(
     return [lintFinding('config.not-checked', 'MEDIUM', message, { file: host, member: String(id), remedy })]
   })
   return { read, findings, servers, zookeeper }
+}
+
+/** An interruption or an unexpected error ends the command. Any other error affects only its member. */
+function isFatal(result: unknown): boolean {
+  return result instanceof ZkopsError ? isKind(result, 'interrupted') : result instanceof Error
+}
+
+/** Null if the file is missing, and undefined if it could not be read. */
+function myidLine({ files: { myid } }: Survey): string | null | undefined {
+  if (myid?.status === 'missing') return null
+  return myid?.status === 'read' ? myid.content.split(/[\r\n]/)[0]! : undefined
 }
 
 async function memberConfig(server: InventoryServer, signal: AbortSignal): Promise<LoadedMember> {
@@ -68,11 +80,9 @@ function loadSurveyed({ id, host }: InventoryServer, survey: Survey, path: strin
   if (typeof next === 'string' || next.dynamic === undefined) {
     throw new ZkopsError('input.unreadable', `cannot read the dynamic file that ${file} names`)
   }
-  const { myid } = survey.files
-  const line =
-    myid?.status === 'missing' ? null : myid?.status === 'read' ? myid.content.split(/[\r\n]/)[0]! : undefined
+
   const view = {
-    ...viewOf(next, id, line),
+    ...viewOf(next, id, myidLine(survey)),
     writable: () => next.config.writable,
     unresolved: new Set<string>(),
     addResolved() {},
@@ -80,7 +90,7 @@ function loadSurveyed({ id, host }: InventoryServer, survey: Survey, path: strin
   const jvm = surveyedJvm(survey, path, `${host}:`)
   const dynamic = next.config.dynamic && {
     file: `${host}:${next.config.dynamic.file}`,
-    settings: next.config.dynamic.settings.map((one) => ({ ...one, file: `${host}:${one.file}` })),
+    settings: next.config.dynamic.settings.map((setting) => ({ ...setting, file: `${host}:${setting.file}` })),
   }
   const { properties, writable, hasNextDynamicFile } = next.config
   const myId = readMyId('', view)

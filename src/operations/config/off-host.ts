@@ -34,10 +34,13 @@ export function offHost(loaded: LoadedMember, dataDir: string): LoadedMember {
   const dynamicState = view.properties(dynamicFile)
   const noDynamic = isDenied(dynamicState) || (dynamicState === 'missing' && !existsSync(dirname(dynamicFile)))
   const noMyid = member.myid.state === 'missing' || isDenied(view.myid(dataDir))
-  const note = (key: string, path: string): Finding => {
-    const message = `${key} not checked: ${path} ${isDenied(key === 'myid' ? view.myid(path) : dynamicState) ? 'cannot be opened: permission denied' : 'is not available on this machine'}`
-    return lintFinding('config.not-checked', 'INFO', message, { file: member.file, key, evidence: { path } })
+
+  const findings = [...loaded.findings]
+  if (noMyid && (noDynamic || isEnsembleMember(member))) {
+    findings.push(notChecked(member, 'myid', dataDir, view.myid(dataDir)))
   }
+  if (noDynamic) findings.push(notChecked(member, 'dynamicConfigFile', dynamicFile, dynamicState))
+
   return {
     ...loaded,
     member: { ...member, writable: true, myid: noMyid ? { state: 'missing', unchecked: true } : member.myid },
@@ -47,12 +50,17 @@ export function offHost(loaded: LoadedMember, dataDir: string): LoadedMember {
       myid: noMyid ? () => ({ line: String(assumedId(member)) }) : view.myid,
       properties: (path) => (noDynamic && path === dynamicFile ? PLACEHOLDER_MEMBERSHIP : view.properties(path)),
     },
-    findings: [
-      ...loaded.findings,
-      ...(noMyid && (noDynamic || isEnsembleMember(member)) ? [note('myid', dataDir)] : []),
-      ...(noDynamic ? [note('dynamicConfigFile', dynamicFile)] : []),
-    ],
+    findings,
   }
+}
+
+function notChecked({ file }: Member, key: string, path: string, state: unknown): Finding {
+  const cause = isDenied(state) ? 'cannot be opened: permission denied' : 'is not available on this machine'
+  return lintFinding('config.not-checked', 'INFO', `${key} not checked: ${path} ${cause}`, {
+    file,
+    key,
+    evidence: { path },
+  })
 }
 
 /** Returns an id outside the membership, unless clientPort contradicts every entry and so fails for any id. */

@@ -12,10 +12,8 @@ import { isDenied, offHost } from './off-host.ts'
 export function accessFor({ settings }: Member, user: string | undefined): LocalAccess | undefined {
   const dataDir = settings.get('dataDir')?.value
   if (dataDir === undefined) return undefined
-  const [snapshots, logs] = [dataDir, settings.get('dataLogDir')?.value ?? dataDir].map((root) =>
-    join(root, 'version-2'),
-  )
-  return localAccess({ snapshots: snapshots!, logs: logs!, user, isInPlace: true })
+  const logDir = settings.get('dataLogDir')?.value ?? dataDir
+  return localAccess({ snapshots: join(dataDir, 'version-2'), logs: join(logDir, 'version-2'), user, isInPlace: true })
 }
 
 /** What the server may read on this machine. The evidence for its user is gathered at the first question. */

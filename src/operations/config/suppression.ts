@@ -7,6 +7,7 @@ import type { Member } from '../../config/member.ts'
 import { suggestionFor } from '../../support/did-you-mean.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import { getOrInsert } from '../../support/group.ts'
 
 export interface FilteredFindings {
   readonly findings: readonly Finding[]
@@ -37,12 +38,17 @@ export function suppress(
 ): FilteredFindings {
   const members = loaded.map(({ member }) => commentsOf(member))
   const owners = new Map<string | undefined, Comments[]>()
-  for (const one of members) for (const file of one.files) owners.set(file, [...(owners.get(file) ?? []), one])
+  for (const comments of members) {
+    for (const file of comments.files) getOrInsert(owners, file, () => []).push(comments)
+  }
+
   const unreadable = new Set(loaded.flatMap(({ member, problem }) => (problem === null ? [] : [member.file])))
-  const isIgnored = ({ code, file = '' }: Finding): boolean =>
-    !unreadable.has(file) && (codes.has(code) || (owners.get(file) ?? members).every((one) => one.codes.has(code)))
+  const isIgnored = ({ code, file = '' }: Finding): boolean => {
+    if (unreadable.has(file)) return false
+    return codes.has(code) || (owners.get(file) ?? members).every((comments) => comments.codes.has(code))
+  }
   const found = [...all, ...members.flatMap(({ invalid }) => invalid)]
-  return { findings: found.filter((one) => !isIgnored(one)), ignored: found.filter(isIgnored) }
+  return { findings: found.filter((finding) => !isIgnored(finding)), ignored: found.filter(isIgnored) }
 }
 
 interface Comments {
@@ -57,20 +63,26 @@ function commentsOf(member: Member): Comments {
   const invalid: Finding[] = []
   for (const file of files) {
     const bytes = file === member.file ? member.properties.bytes : readBytes(file)
-    const text = typeof bytes === 'string' ? '' : Buffer.from(bytes).toString('latin1')
-    if (!text.includes('zkops-ignore')) continue
-    for (const [i, line] of text.split(/\r\n|\r|\n/).entries()) {
-      const list = COMMENT.exec(line)?.[1]?.split('--', 1)[0]
-      if (list === undefined) continue
-      const names = list.match(/[^\s,]+/g) ?? ['']
+    if (typeof bytes === 'string') continue
+    for (const { names, line } of ignoreComments(bytes)) {
       for (const name of names) codes.add(fullCode(name))
       const unknown = names.find((name) => !(fullCode(name) in CONFIG_FINDINGS))
       if (unknown === undefined) continue
       const code = 'config.invalid-suppression'
       const message = `unknown finding code "${unknown}" in a zkops-ignore comment`
       const { remedy } = CONFIG_FINDINGS[code]!
-      invalid.push({ code, severity: 'warning', level: 'MEDIUM', message, file, evidence: { line: i + 1 }, remedy })
+      invalid.push({ code, severity: 'warning', level: 'MEDIUM', message, file, evidence: { line }, remedy })
     }
   }
   return { files, codes, invalid }
+}
+
+/** A comment without a code yields an empty name, so that it is reported as invalid. */
+function* ignoreComments(bytes: Uint8Array): Generator<{ readonly names: readonly string[]; readonly line: number }> {
+  const text = Buffer.from(bytes).toString('latin1')
+  if (!text.includes('zkops-ignore')) return
+  for (const [i, line] of text.split(/\r\n|\r|\n/).entries()) {
+    const list = COMMENT.exec(line)?.[1]?.split('--', 1)[0]
+    if (list !== undefined) yield { names: list.match(/[^\s,]+/g) ?? [''], line: i + 1 }
+  }
 }
