@@ -8,7 +8,7 @@ import { flagRemedy } from './flag-remedy.ts'
 import { filesRule, type MemberIssue, memberRule, type Rule } from './rule.ts'
 
 const MIN_SUGGESTED_HEAP_MIB = 1024
-const DEFAULT_SWAPPINESS = 60
+export const DEFAULT_SWAPPINESS = 60
 
 const startHeapMib = ({ startHeapBytes }: JvmEnv): number => Math.ceil((startHeapBytes ?? 0) / MIB)
 

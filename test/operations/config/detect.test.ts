@@ -3,7 +3,8 @@ import { tmpdir, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { NO_FACTS } from '../../../src/config/profiles/facts.ts'
-import { detect, detectedFacts, latencyOf, logDeviceOf } from '../../../src/operations/config/generate/detect.ts'
+import { detect, detectedFacts, logDeviceOf } from '../../../src/operations/config/generate/detect.ts'
+import { latencyOf } from '../../../src/operations/config/generate/fsync.ts'
 
 const stage = mkdtempSync(join(tmpdir(), 'zkops-detect-'))
 afterAll(() => rmSync(stage, { recursive: true }))

@@ -24,7 +24,7 @@ export function checkClientPorts(
   inventory: TargetBase | undefined,
 ): void {
   const tlsOnly = generated.filter(({ member }) => member.line.client === null)
-  const closed = tlsOnly.find((one) => secureAddress(one) === null)
+  const closed = tlsOnly.find((server) => secureAddress(server) === null)
   if (closed !== undefined) {
     const hint = 'Set ports.secure in the inventory, or pass --set secureClientPort=2281.'
     throw new ZkopsError('usage', `server ${closed.member.id} has neither a plaintext nor a TLS client port`, { hint })

@@ -1,7 +1,6 @@
 /* config detect: reads this machine's resources from /proc and /sys, without starting any program. */
 
 import { existsSync, readFileSync, realpathSync } from 'node:fs'
-import { open, rm } from 'node:fs/promises'
 import { availableParallelism, totalmem } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { cgroupLimits } from '../../../config/files/cgroup.ts'
@@ -11,75 +10,14 @@ import { hostFacts } from '../../../config/files/host-facts.ts'
 import type { LogDevice, SizingFacts } from '../../../config/profiles/facts.ts'
 import { finding } from '../../../config/profiles/findings.ts'
 import { NETWORK_KINDS } from '../../../config/rules/durability.ts'
+import { DEFAULT_SWAPPINESS } from '../../../config/rules/memory.ts'
 import { isDedicated } from '../../../config/rules/storage.ts'
-import { attempt, fileError } from '../../../support/errors.ts'
+import { attempt } from '../../../support/errors.ts'
 import { namesIn } from '../../../support/file-status.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { fileSystemOf } from '../../../support/free-space.ts'
-import type { Int } from '../../../support/json-types.ts'
 import { textOrEmptySync } from '../../../support/text-or-empty.ts'
-
-interface FsyncLatency {
-  readonly directory: string
-  readonly samples: Int
-  readonly p50Ms: number
-  readonly p90Ms: number
-  readonly p99Ms: number
-  readonly maxMs: number
-  /** Sample counts by latency. Each bucket's bound is twice the previous one. */
-  readonly histogram: readonly { readonly upToMs: number; readonly count: Int }[]
-}
-
-const APPEND_BYTES = 4096
-const MAX_SAMPLES = 5000
-const MAX_DURATION_MS = 5000
-const SMALLEST_BUCKET_MS = 0.125
-
-/** Appends to a temporary file and syncs it, as a server does with its log. Throws `input.*` if it cannot write. */
-async function probeFsync(directory: string, signal: AbortSignal): Promise<FsyncLatency> {
-  const file = join(directory, `.zkops-fsync-probe-${process.pid}`)
-  const durationsMs: number[] = []
-  try {
-    const handle = await open(file, 'wx', 0o600)
-    try {
-      const bytes = Buffer.alloc(APPEND_BYTES, 1)
-      const end = performance.now() + MAX_DURATION_MS
-      while (durationsMs.length < MAX_SAMPLES && performance.now() < end) {
-        signal.throwIfAborted()
-        await handle.write(bytes)
-        const from = performance.now()
-        await handle.datasync()
-        durationsMs.push(performance.now() - from)
-      }
-    } finally {
-      await handle.close()
-      await rm(file, { force: true })
-    }
-  } catch (error) {
-    throw fileError(error, directory)
-  }
-  return latencyOf(directory, durationsMs)
-}
-
-/** Requires at least one sample. */
-export function latencyOf(directory: string, durationsMs: readonly number[]): FsyncLatency {
-  const sorted = [...durationsMs].sort((a, b) => a - b)
-  const percentile = (share: number) =>
-    Math.round(sorted[Math.min(sorted.length - 1, Math.ceil(share * sorted.length) - 1)]! * 1000) / 1000
-  const steps = Math.max(0, Math.ceil(Math.log2(sorted.at(-1)! / SMALLEST_BUCKET_MS)))
-  const histogram = Array.from({ length: steps + 1 }, (_, i) => ({ upToMs: SMALLEST_BUCKET_MS * 2 ** i, count: 0 }))
-  for (const ms of durationsMs) histogram[Math.max(0, Math.ceil(Math.log2(ms / SMALLEST_BUCKET_MS)))]!.count++
-  const first = histogram.findIndex(({ count }) => count > 0)
-  return {
-    directory,
-    samples: sorted.length,
-    p50Ms: percentile(0.5),
-    p90Ms: percentile(0.9),
-    p99Ms: percentile(0.99),
-    maxMs: percentile(1),
-    histogram: histogram.slice(first),
-  }
-}
+import { type FsyncLatency, probeFsync } from './fsync.ts'
 
 export interface BlockDevice {
   readonly name: string
@@ -163,6 +101,9 @@ function usableCores(): number {
   return Math.max(1, Math.floor(Math.min(availableParallelism(), cgroupLimits().cores)))
 }
 
+/** sysfs counts in this unit, regardless of the sector size of the device. */
+const SECTOR_BYTES = 512
+
 function blockDevices(): readonly BlockDevice[] {
   const mounted = new Map<string, string[]>()
   for (const line of textOrEmptySync('/proc/self/mountinfo').split('\n')) {
@@ -179,7 +120,7 @@ function blockDevices(): readonly BlockDevice[] {
     const mounts = [...new Set(parts.flatMap((numbers) => mounted.get(numbers) ?? []))]
     // Skip unused devices, such as loop devices without a backing file.
     if (sectors === 0 && mounts.length === 0) return []
-    return [{ name, rotational: isRotational(sysfsPath), bytes: sectors * 512, mounts }]
+    return [{ name, rotational: isRotational(sysfsPath), bytes: sectors * SECTOR_BYTES, mounts }]
   })
 }
 
@@ -199,7 +140,7 @@ const MIN_OPEN_FILES = 8192
 
 function* detectFindings(detected: Omit<DetectResult, 'findings'>): Generator<Finding> {
   const { swapBytes, swappiness, hugePages, openFiles, fsync } = detected
-  if (swapBytes > 0 && (swappiness ?? 60) > 1) {
+  if (swapBytes > 0 && (swappiness ?? DEFAULT_SWAPPINESS) > 1) {
     yield finding('detect.swap', 'warning', `swap is enabled, and vm.swappiness is ${swappiness}`, {
       evidence: { swapBytes, swappiness },
     })

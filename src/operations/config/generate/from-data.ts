@@ -34,12 +34,14 @@ export async function factsFromData(options: FromDataOptions): Promise<DataFacts
   const opened = await openTree(input)
   const { nodes, ephemerals, sessions } = opened.tree.counts()
   const dataBytes = opened.tree.approximateDataSize()
-  const all = { filter: {}, top: 1, depth: 1, exact: false }
-  const stat = input.logs.length === 0 ? undefined : await statLogs({ ...input, ...all, logPaths: input.logs })
+
+  const statOptions = { filter: {}, top: 1, depth: 1, exact: false }
+  const stat = input.logs.length === 0 ? undefined : await statLogs({ ...input, ...statOptions, logPaths: input.logs })
   const { peakMinute: busiest = null, mean = null } = stat?.rates ?? {}
   // Logs that span only seconds contain no complete minute.
-  const writesPerSecond = busiest === null ? null : Math.max(Math.round(busiest.txns / 6) / 10, mean ?? 0)
+  const writesPerSecond = busiest === null ? null : Math.max(perSecond(busiest.txns), mean ?? 0)
   const txnBytes = stat === undefined || stat.txns === 0 ? null : Math.ceil(stat.bytes / stat.txns)
+
   const at = opened.zxid === null ? '' : ` at ${hex64(opened.zxid)}`
   const logs = plural(opened.logs.length, 'log')
   const files = opened.snapshot === null ? logs : `${basename(opened.snapshot.file)} and ${logs} after it`
@@ -61,3 +63,6 @@ export async function factsFromData(options: FromDataOptions): Promise<DataFacts
     findings: [...opened.findings, ...(stat?.findings ?? [])].filter(({ severity }) => severity !== 'info'),
   }
 }
+
+/** Converts a rate per minute, rounded to one decimal. */
+const perSecond = (perMinute: number): number => Math.round(perMinute / 6) / 10

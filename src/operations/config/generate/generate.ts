@@ -13,37 +13,36 @@
  */
 
 import { join } from 'node:path'
-import { createWriteChange, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
+import { createWriteChange, type Draft, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
 import type { TargetBase } from '../../../config/inventory/target.ts'
-import { DEBIAN_HOME } from '../../../config/jvm-env.ts'
 import { displaySettingValue, type Member } from '../../../config/member.ts'
-import { NO_FACTS, type SizingFacts } from '../../../config/profiles/facts.ts'
+import type { SizingFacts } from '../../../config/profiles/facts.ts'
 import { finding, generateFindings } from '../../../config/profiles/findings.ts'
-import { membership, newMembers, parseServerFlags } from '../../../config/profiles/members.ts'
+import { membership, type NewMember } from '../../../config/profiles/members.ts'
 import { openFiles } from '../../../config/profiles/sizing.ts'
 import { type GeneratedValue, valuesFor } from '../../../config/profiles/values.ts'
 import type { Release } from '../../../config/release.ts'
 import { redactConfigLines } from '../../../config/shown-lines.ts'
 import { type ChangeResult, type PlanResult, refusedChange } from '../../../support/change.ts'
-import { releaseFor } from '../lint.ts'
+import type { Finding } from '../../../support/finding.ts'
 import { adoptedMembers, adoptedPaths, adoptedValues } from './adopted.ts'
-import { checkClientPorts, withClientPorts } from './client-ports.ts'
+import { checkClientPorts } from './client-ports.ts'
 import { planDeployment } from './deployment/plan.ts'
-import { detectDedicated, detectedFacts } from './detect.ts'
-import { type Extra, rejectExtra } from './extras/extra.ts'
+import type { BackupTarget } from './extras/backup-jobs.ts'
+import type { Extra, GeneratedMember } from './extras/extra.ts'
 import { extraFiles } from './extras/index.ts'
-import { type BackupTarget, withJobInstallers } from './extras/jobs.ts'
+import { withJobInstallers } from './extras/jobs.ts'
 import { withImmutableFields } from './extras/statefulset.ts'
-import { memberInstaller } from './files.ts'
+import { memberInstaller, type NewFile } from './files.ts'
 import type { FromDataOptions } from './from-data.ts'
-import { foundMembers, type InventoryMembers, inventoryMembers } from './from-inventory.ts'
+import type { InventoryMembers } from './from-inventory.ts'
 import { lintOutput, startRefusal } from './lint-output.ts'
-import { CONFIG_MAP } from './membership/check.ts'
-import { checkCapacities, checkedMemberPaths, checkedName, checkedPath, memberPathsOf, settingsOf } from './options.ts'
+import { CONFIG_MAP } from './membership/lists.ts'
+import { checkedName, memberPathsOf } from './options.ts'
 import { filesIn, type Output, type ReadFile } from './output.ts'
-import { loadProfile } from './profiles.ts'
+import { definedFacts, type ResolvedOptions, resolveOptions } from './resolve.ts'
 import type { Installer } from './service.ts'
-import { type Superuser, withReconfig } from './superuser.ts'
+import type { Superuser } from './superuser.ts'
 
 export { LOG_DEVICES } from '../../../config/profiles/facts.ts'
 export { EXTRAS } from './templates.ts'
@@ -117,14 +116,12 @@ export interface Generated extends PlannedFiles {
 /** The change, the next steps, and what --explain adds. */
 export type ExplainedResult = (PlanResult | ChangeResult) & Partial<Pick<Generated, 'members' | 'evidence' | 'next'>>
 
-const DEFAULT_LOG_DIR = '/var/lib/zookeeper-log'
-
 /** Reads any facts not set by flags from the data directory, if one is given. Throws `usage`, `input.*`. */
 export async function generateConfig(
   options: GenerateOptions,
   { location, ...reading }: Omit<FromDataOptions, 'location'> & { readonly location: string | undefined },
-  plan = async (all: GenerateOptions): Promise<Generated> =>
-    planGenerate({ ...all, adopted: await adoptedMembers(all, reading.signal) }),
+  plan = async (completed: GenerateOptions): Promise<Generated> =>
+    planGenerate({ ...completed, adopted: await adoptedMembers(completed, reading.signal) }),
 ): Promise<Generated> {
   if (location === undefined) return plan(options)
   // Load the tree code only if there is a data directory to read.
@@ -134,80 +131,25 @@ export async function generateConfig(
   return { ...planned, change: { ...planned.change, findings: [...findings, ...planned.change.findings] } }
 }
 
-/** Omits the facts that are null or undefined. */
-function definedFacts(facts: GivenFacts): Partial<SizingFacts> {
-  return Object.fromEntries(Object.entries(facts).filter(([, value]) => value != null))
-}
-
 /** Throws `usage`, `input.*`. */
 export function planGenerate(options: GenerateOptions): Generated {
-  const named = loadProfile(options.profile)
-  const wanted = givenMembers(options)
-  const release = releaseFor(options.zookeeper ?? wanted.zookeeper ?? undefined)
-  const set = settingsOf([...wanted.settings, ...options.set])
-  const isTlsOnly = set.get('clientPort') === ''
-  if (isTlsOnly) set.delete('clientPort')
-  const profile = options.superuser === undefined ? named : withReconfig(named, options.superuser, release, set)
-  const members = newMembers(wanted.members.map((one) => withClientPorts(one, isTlsOnly, options.adopted)))
-  const logDir = options.logDir ?? (profile.logDevice === 'none' ? null : DEFAULT_LOG_DIR)
-  const paths = checkedMemberPaths({ confDir: options.confDir, dataDir: options.dataDir, logDir }, profile)
-  const known = { ...NO_FACTS, ...definedFacts(options.facts) }
-  checkCapacities(known)
-  const facts = options.detect ? detectedFacts(known, paths.dataDir, paths.logDir) : known
-  const dedicated = options.detect ? detectDedicated(paths.dataDir, paths.logDir ?? paths.dataDir) : undefined
-  const metrics = options.extras.includes('prometheus')
-  const inputs = { profile, release, members, facts, metrics, set }
-  const zookeeperHome = checkedPath('--zookeeper-home', options.zookeeperHome)
-  if (metrics && zookeeperHome === DEBIAN_HOME) {
-    const hint = "Use Apache's archive, or the metrics of zkops health check --format prometheus."
-    rejectExtra('prometheus', "Debian's package does not include the Prometheus metrics provider", hint)
-  }
+  const resolved = resolveOptions(options)
+  const { inputs, wanted, paths, dedicated, zookeeperHome } = resolved
+  const { profile, release, members, facts } = inputs
   const { output: directory = '', units, adopted } = options
   // An installation goes onto empty hosts, so earlier files do not describe a deployment.
   const before: ReadFile = units === undefined ? filesIn(directory) : () => undefined
-  const chosen = [...set.keys(), ...(options.superuser === undefined ? [] : ['reconfigEnabled', 'standaloneEnabled'])]
-  const generated = members.map((member) => {
-    // An inventory names a dataLogDir only if it is separate. Files that already have one keep it.
-    const hasOneDirectory =
-      member.own.dataDir !== undefined &&
-      options.logDir === undefined &&
-      !/^dataLogDir=/m.test(before(`${member.id}/zoo.cfg`) ?? '')
-    const running = adopted?.get(member.id)
-    const own = running
-      ? adoptedPaths(running, paths)
-      : memberPathsOf(member, hasOneDirectory ? { ...paths, logDir: null } : paths)
-    const values = valuesFor(member, own, inputs)
-    const confName = running?.file.match(/(?<=\/)[\w.@+-]+$/)?.[0]
-    return { member, confName, paths: own, values: running ? adoptedValues(running, values, chosen) : values }
-  })
+
+  const generated = members.map((member) => generateMember(member, resolved, options, before))
   checkClientPorts(generated, options.extras, wanted.inventory)
-  const shared = { release, profile: profile.name, openFiles: openFiles(profile, facts), zookeeperHome }
-  const installers = generated.map((one) =>
-    memberInstaller({
-      ...shared,
-      ...one,
-      unit: units?.get(Number(one.member.id)),
-      kafkaLauncher: options.kafkaLauncher,
-      javaHome: options.javaHomes?.get(Number(one.member.id)),
-    }),
-  )
+  const installers = generated.map((server) => installerFor(server, resolved, options))
+
   const name = checkedName(options.name)
-  const kept = withImmutableFields(
-    extraFiles(
-      options.extras,
-      { ...inputs, name, paths, generated, before, inventory: wanted.inventory },
-      options.backup,
-    ),
-    before,
-  )
-  const files = [
-    ...installers.flatMap(({ id, files: own }) =>
-      own.map((file) => ({ name: `${id}/${file.name}`, text: String(file.bytes) })),
-    ),
-    ...withJobInstallers(kept.files, options.mailTo),
-  ]
+  const extraInputs = { ...inputs, name, paths, generated, before, inventory: wanted.inventory }
+  const extras = withImmutableFields(extraFiles(options.extras, extraInputs, options.backup), before)
+  const files = [...installers.flatMap(outputFiles), ...withJobInstallers(extras.files, options.mailTo)]
   const output: Output = { directory, before, after: (path) => files.find((file) => file.name === path)?.text }
-  const base = { profile: profile.name, zookeeper: release.line, members: membership(members), facts }
+
   const linted = [
     ...wanted.findings,
     ...generateFindings(inputs, paths, dedicated),
@@ -217,27 +159,20 @@ export function planGenerate(options: GenerateOptions): Generated {
   // If a server would reject the files, they may not contain a server list to deploy.
   const deployed =
     fatal === undefined
-      ? planDeployment({ output, generated, release, zookeeperHome, extras: kept.files }, options)
+      ? planDeployment({ output, generated, release, zookeeperHome, extras: extras.files }, options)
       : { refusal: fatal, files: [], findings: [], next: [], isUpdate: false }
   const { refusal, next, isUpdate } = deployed
-  const findings = [...linted, ...kept.findings, ...deployed.findings]
-  if (
-    wanted.hasOtherEnsembles &&
-    name === 'zookeeper' &&
-    kept.files.some(({ text }) => text.includes('health check'))
-  ) {
-    const message = `the jobs have the default name, which those of the other ensembles in ${options.inventory} get too`
-    findings.push(finding('generate.default-name', 'warning', message, { evidence: {} }))
-  }
-  const secret = new Set(files.filter(({ text }) => hasSecret(text)).map(({ name }) => name))
-  if (secret.has(CONFIG_MAP)) {
-    const message = `${CONFIG_MAP} contains a password or digest`
-    findings.push(finding('generate.secret-in-configmap', 'warning', message, { evidence: {} }))
-  }
-  const drafts = (options.output === undefined ? [] : [...files, ...deployed.files]).flatMap(({ name, text }) => {
-    const draft = draftOf(join(directory, name), text)
-    return draft === undefined ? [] : { ...draft, secret: secret.has(name) }
-  })
+
+  const secretNames = new Set(files.filter(({ text }) => hasSecret(text)).map((file) => file.name))
+  const findings = [
+    ...linted,
+    ...extras.findings,
+    ...deployed.findings,
+    ...defaultNameFindings(extras.files, wanted, options),
+    ...secretFindings(secretNames),
+  ]
+  const drafts = options.output === undefined ? [] : draftsOf([...files, ...deployed.files], directory, secretNames)
+  const base = { profile: profile.name, zookeeper: release.line, members: membership(members), facts }
   const change = createWriteChange('config generate', drafts, base, directory, findings)
   return {
     change: refusal === undefined ? change : refusedChange(change.plan, refusal, findings),
@@ -251,16 +186,82 @@ export function planGenerate(options: GenerateOptions): Generated {
   }
 }
 
+function generateMember(
+  member: NewMember,
+  { inputs, paths }: ResolvedOptions,
+  options: GenerateOptions,
+  before: ReadFile,
+): GeneratedMember {
+  // An inventory names a dataLogDir only if it is separate. Files that already have one keep it.
+  const hasOneDirectory =
+    member.own.dataDir !== undefined &&
+    options.logDir === undefined &&
+    !/^dataLogDir=/m.test(before(`${member.id}/zoo.cfg`) ?? '')
+  const running = options.adopted?.get(member.id)
+  if (running === undefined) {
+    const ownPaths = memberPathsOf(member, hasOneDirectory ? { ...paths, logDir: null } : paths)
+    return { member, paths: ownPaths, values: valuesFor(member, ownPaths, inputs) }
+  }
+
+  const chosenKeys = [...inputs.set.keys()]
+  if (options.superuser !== undefined) chosenKeys.push('reconfigEnabled', 'standaloneEnabled')
+  const ownPaths = adoptedPaths(running, paths)
+  const values = adoptedValues(running, valuesFor(member, ownPaths, inputs), chosenKeys)
+  const confName = running.file.match(/(?<=\/)[\w.@+-]+$/)?.[0]
+  return { member, confName, paths: ownPaths, values }
+}
+
+function installerFor(
+  server: GeneratedMember,
+  { inputs, zookeeperHome }: ResolvedOptions,
+  { units, kafkaLauncher, javaHomes }: GenerateOptions,
+): Installer {
+  const { release, profile, facts } = inputs
+  const id = Number(server.member.id)
+  return memberInstaller({
+    ...server,
+    release,
+    profile: profile.name,
+    openFiles: openFiles(profile, facts),
+    zookeeperHome,
+    unit: units?.get(id),
+    kafkaLauncher,
+    javaHome: javaHomes?.get(id),
+  })
+}
+
+function outputFiles({ id, files }: Installer): readonly NewFile[] {
+  return files.map(({ name, bytes }) => ({ name: `${id}/${name}`, text: String(bytes) }))
+}
+
+function defaultNameFindings(
+  extras: readonly NewFile[],
+  { hasOtherEnsembles }: InventoryMembers,
+  { name, inventory }: GenerateOptions,
+): readonly Finding[] {
+  const hasJobs = extras.some(({ text }) => text.includes('health check'))
+  if (!hasOtherEnsembles || name !== 'zookeeper' || !hasJobs) return []
+  const message = `the jobs have the default name, which those of the other ensembles in ${inventory} get too`
+  return [finding('generate.default-name', 'warning', message, { evidence: {} })]
+}
+
+function secretFindings(secretNames: ReadonlySet<string>): readonly Finding[] {
+  if (!secretNames.has(CONFIG_MAP)) return []
+  const message = `${CONFIG_MAP} contains a password or digest`
+  return [finding('generate.secret-in-configmap', 'warning', message, { evidence: {} })]
+}
+
+function draftsOf(files: readonly NewFile[], directory: string, secretNames: ReadonlySet<string>): readonly Draft[] {
+  return files.flatMap(({ name, text }) => {
+    const draft = draftOf(join(directory, name), text)
+    return draft === undefined ? [] : { ...draft, secret: secretNames.has(name) }
+  })
+}
+
 function hasSecret(text: string): boolean {
   return redactConfigLines(text.split('\n')).join('\n') !== text
 }
 
-function redacted(one: GeneratedValue): GeneratedValue {
-  return { ...one, value: displaySettingValue(one.key.replace(/=$/, ''), one.value) }
-}
-
-function givenMembers({ servers, inventory, ensemble, found }: GenerateOptions): InventoryMembers {
-  if (found !== undefined) return foundMembers(found)
-  if (inventory !== undefined) return inventoryMembers(inventory, ensemble)
-  return { members: parseServerFlags(servers), settings: [], zookeeper: null, findings: [] }
+function redacted(generated: GeneratedValue): GeneratedValue {
+  return { ...generated, value: displaySettingValue(generated.key.replace(/=$/, ''), generated.value) }
 }

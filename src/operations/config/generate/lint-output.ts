@@ -39,7 +39,10 @@ export function lintOutput(
   const accepted = new Set(profile.accepts.map(({ code }) => code))
   const findings = ruleFindings(verdicts, release, { ...NO_FACTS, zones: zonesOf(members) })
     // No login has been tried on a new ensemble, so a likely failure is a warning.
-    .map((one): Finding => (one.code === 'config.sasl-login' ? { ...one, severity: 'warning', level: 'MEDIUM' } : one))
+    .map(
+      (finding): Finding =>
+        finding.code === 'config.sasl-login' ? { ...finding, severity: 'warning', level: 'MEDIUM' } : finding,
+    )
     .filter(({ code, severity }) => severity !== 'info' && !accepted.has(code))
   return groupCommonFindings(findings, members.length).map((group) => {
     const { file: _file, member: _member, ...common } = group[0]!
@@ -48,11 +51,10 @@ export function lintOutput(
 }
 
 export function startRefusal(findings: readonly Finding[], needsTls: boolean): Refusal | undefined {
-  const fatal = findings.find(
-    ({ code, severity, evidence }) =>
-      (needsTls && code === 'config.tls-incomplete') ||
-      (severity === 'error' && FATAL.includes(code) && evidence?.serverError !== CUSTOM_PROVIDER),
-  )
+  const fatal = findings.find(({ code, severity, evidence }) => {
+    if (code === 'config.tls-incomplete') return needsTls
+    return severity === 'error' && FATAL.includes(code) && evidence?.serverError !== CUSTOM_PROVIDER
+  })
   return fatal && { code: fatal.code, why: fatal.message, counterexample: fatal.evidence ?? null }
 }
 

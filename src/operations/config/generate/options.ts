@@ -6,10 +6,12 @@ import { MIB, MIN_RAM } from '../../../config/profiles/sizing.ts'
 import { type MemberPaths, targetOfKey } from '../../../config/profiles/values.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 
+const MAX_RAM = 64 * 2 ** 40
+
 /** Rejects implausible capacities, which usually mean that the unit was omitted. */
 export function checkCapacities({ ramBytes, logDeviceBytes }: SizingFacts): void {
   const hint = 'A number without a unit means bytes. Add a unit, for example 8GiB or 8192MiB.'
-  if (ramBytes !== null && (ramBytes < MIN_RAM || ramBytes > 2 ** 46)) {
+  if (ramBytes !== null && (ramBytes < MIN_RAM || ramBytes > MAX_RAM)) {
     throw new ZkopsError('usage', `invalid --ram of ${ramBytes} bytes: expected 256 MiB to 64 TiB`, { hint })
   }
   if (logDeviceBytes !== null && logDeviceBytes < 16 * MIB) {

@@ -3,7 +3,8 @@ import type { Release } from '../../../../config/release.ts'
 import { MAX_MEMBERS, votersOf } from '../../../../quorum/quorum.ts'
 import { quoted } from '../../../../support/shell-words.ts'
 import type { GeneratedMember } from '../extras/extra.ts'
-import { canJoin, type Rollout, type ServerList, USE_RECONFIG } from '../membership/check.ts'
+import { canJoin, type Rollout, USE_RECONFIG } from '../membership/check.ts'
+import type { ServerList } from '../membership/lists.ts'
 import type { Output } from '../output.ts'
 
 export interface DeploymentInputs {
@@ -85,10 +86,17 @@ function removalBeforeReconfig(from: ServerList, to: ServerList): string | undef
 
 /** The steps that prepare the volumes of stopped containers for a start with the new files. */
 export function volumeSteps({ from, to, joining }: ListChange): string[] {
-  const logs = `Move the transaction logs of each member to its ${to.hasLogDir ? 'log' : 'data'} volume.`
-  const data = `Copy the snapshots and transaction logs of the most recent member to ${serverNames(joining)}, which cannot vote without data.`
+  const steps: string[] = []
+  if (from.hasLogDir !== to.hasLogDir) {
+    steps.push(`Move the transaction logs of each member to its ${to.hasLogDir ? 'log' : 'data'} volume.`)
+  }
   const needsData = new Set([from, to].flatMap(votersOf)).size <= MAX_MEMBERS && !canJoin(from, to)
-  return [...(from.hasLogDir === to.hasLogDir ? [] : [logs]), ...stepIf(needsData ? joining : [], data)]
+  if (needsData && joining.length > 0) {
+    steps.push(
+      `Copy the snapshots and transaction logs of the most recent member to ${serverNames(joining)}, which cannot vote without data.`,
+    )
+  }
+  return steps
 }
 
 /** The variable that makes start.sh accept this list unchecked. Its value must equal that script's `voters` output. */

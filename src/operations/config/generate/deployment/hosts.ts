@@ -1,12 +1,15 @@
 /* The steps for members that run as systemd services on dedicated hosts. */
+
 import { join } from 'node:path'
 import { DEBIAN_HOME } from '../../../../config/jvm-env.ts'
 import { votersOf } from '../../../../quorum/quorum.ts'
-import { commandOn, copyAndRun, installCommand, scriptCommand } from '../../install-command.ts'
+import { commandOn, copyAndRun, type Destination, installCommand, scriptCommand } from '../../install-command.ts'
 import type { GeneratedMember } from '../extras/extra.ts'
 import { confFileNames, unitName } from '../files.ts'
-import { hostOf, movedIds, renumbering, type ServerList, serverFlags, serverLists } from '../membership/check.ts'
+import { serverFlags } from '../membership/check.ts'
+import { hostOf, movedIds, renumbering, type ServerList, serverLists } from '../membership/lists.ts'
 import { isChanged } from '../output.ts'
+import { UNIT_DIRECTORY } from '../service.ts'
 import {
   type Deployment,
   type DeploymentInputs,
@@ -21,77 +24,104 @@ import {
 
 const INVENTORY = 'your zkops.yaml'
 
-export function hostDeployment(inputs: DeploymentInputs, zookeeperHome: string): Deployment {
-  const { output, generated, release, target } = inputs
-  const membersWith = (ids: readonly number[]): GeneratedMember[] =>
-    generated.filter(({ member }) => ids.includes(Number(member.id)))
-  const destination = ({ member }: GeneratedMember) => ({
-    directory: join(output.directory, String(member.id)),
-    host: member.line.addresses[0]!.host,
-  })
-  const start = (one: GeneratedMember): string =>
-    `Install and start member ${one.member.id}: ${installCommand({ ...destination(one), unit: unitName(one.member) })}`
-  const software =
-    zookeeperHome === DEBIAN_HOME
-      ? "Debian's package zookeeper"
-      : `Java and unpack ZooKeeper ${release.line} into ${zookeeperHome}`
+export class HostDeployment implements Deployment {
+  readonly from: ServerList | undefined
+  readonly to: ServerList
+  readonly target: readonly string[]
+  readonly #inputs: DeploymentInputs
+  readonly #zookeeperHome: string
 
-  const fileNames = ({ member }: GeneratedMember): string[] => [
-    ...confFileNames(release, zookeeperHome),
-    unitName(member),
-  ]
-  const changedFiles = (one: GeneratedMember): string[] =>
-    fileNames(one).filter((name) => isChanged(output, `${one.member.id}/${name}`))
-  /** Neither install.sh nor "roll config" replaces these files of a member that has data. */
-  const copyStep = (one: GeneratedMember, names: readonly string[]): string[] => {
-    const unit = unitName(one.member)
-    const install = (directory: string): string => {
-      const files = names.flatMap((name) => (name === unit ? [] : `${directory}/${name}`))
-      const owned = ['install', '-o', 'zookeeper', '-g', 'zookeeper', '-m', 640, ...files, one.paths.confDir]
-      const service = shell('install', '-m', 644, `${directory}/${unit}`, '/etc/systemd/system')
-      return [...stepIf(files, shell(...owned)), ...(names.includes(unit) ? [service, 'systemctl daemon-reload'] : [])]
-        .map((command) => `sudo ${command}`)
-        .join(' && ')
-    }
-    return stepIf(
-      names,
-      `Copy ${names.join(', ')} to member ${one.member.id}: ${copyAndRun(destination(one), install)}`,
-    )
+  constructor(inputs: DeploymentInputs, zookeeperHome: string) {
+    const { from, to } = serverLists(inputs.output, inputs.generated)
+    this.from = from
+    this.to = to
+    this.target = inputs.target
+    this.#inputs = inputs
+    this.#zookeeperHome = zookeeperHome
   }
-  const upgradeSteps = (change: ListChange): string[] =>
-    isUpgrade(inputs, change)
-      ? [
-          `On each host, switch ${zookeeperHome} to ZooKeeper ${release.name} without restarting the server.`,
-          rollStep('Upgrade the ensemble', change.to, ['upgrade', '--to', release.name, ...target]),
-        ]
-      : []
-  const restartStep = (list: ServerList): string => rollStep('Restart the ensemble', list, ['restart', ...target])
 
-  const update = (change: ListChange): string[] => {
-    // With reconfig, the servers own the dynamic file.
-    const isCopied = (name: string): boolean =>
-      name !== 'zoo.cfg' && !(name === 'zoo.cfg.dynamic' && change.from.reconfig)
-    const members = membersWith(change.staying).map((one) => ({ one, names: changedFiles(one) }))
-    const configured = members.filter(({ names }) => names.includes('zoo.cfg'))
-    const needsRestart = members.some(({ names }) => names.some(isCopied) && !names.includes('zoo.cfg'))
-    const upgrade = upgradeSteps(change)
+  /** Directories are not compared, because the preflight of each roll checks them. */
+  obstacle(): string | undefined {
+    return this.from && idChange(this.from, this.to, this.target)
+  }
+
+  install(): string[] {
     return [
-      ...members.flatMap(({ one, names }) => copyStep(one, names.filter(isCopied))),
-      ...(upgrade.length === 0 && needsRestart ? [restartStep(change.to)] : upgrade),
-      ...stepIf(configured, rollStep('Deploy zoo.cfg', change.to, ['config', output.directory, ...target])),
+      `${this.#softwareStep()} With --inventory and --install, zkops installs and starts the members.`,
+      ...this.#inputs.generated.map((server) => this.#installStep(server)),
     ]
   }
 
-  /** A new host for an existing id is treated like a member that lost its data: it must not vote before it has synced. */
-  const takeOver = (one: GeneratedMember, ...after: readonly string[]): string => {
-    const revoke = shell('sudo', 'rm', '-f', `${one.paths.logDir ?? one.paths.dataDir}/initialize`)
-    return scriptCommand({ ...destination(one), script: 'install.sh', followUp: [revoke, ...after].join(' && ') })
+  /** The members that have data start first, so that the new ones cannot elect a leader among themselves. */
+  redeploy(change: ListChange): string[] {
+    const { from, to } = change
+    const staying = this.#members(change.staying)
+    const moved = this.#members(movedIds(from, to))
+    return [
+      ...stopSteps(from, [...from.servers.keys()]),
+      ...(isUpgrade(this.#inputs, change) ? [this.#softwareStep()] : []),
+      ...moved.map((server) => `Install member ${server.member.id}: ${this.#takeOverCommand(server)}`),
+      ...staying.flatMap((server) => this.#copySteps(server, this.#fileNames(server))),
+      ...staying.map(
+        (server) => `Start member ${server.member.id}: ${commandOn(this.#destination(server).host, enable(server))}`,
+      ),
+      ...this.#joinSteps(change),
+      ...this.#inventorySteps([...addSteps(change), ...hostSteps(change), ...retireStep(change, INVENTORY)]),
+    ]
   }
+
+  update(change: ListChange): string[] {
+    return movedIds(change.from, change.to).length > 0 ? this.replaceList(change) : this.#settingSteps(change)
+  }
+
+  replaceList(change: ListChange): string[] {
+    return [
+      ...this.#moveSteps(change),
+      ...this.#joinSteps(change),
+      ...this.#members(change.staying).flatMap((server) => this.#copySteps(server, this.#changedFiles(server))),
+      ...this.#inventorySteps([...addSteps(change), ...hostSteps(change)]),
+      this.#restartStep(votersOf(change.from).length < 3 ? change.from : change.to),
+      ...stopSteps(change.from, change.leaving),
+      ...this.#inventorySteps(retireStep(change, INVENTORY)),
+      ...this.#upgradeSteps(change),
+    ]
+  }
+
+  reconfigure(change: ListChange, commands: readonly string[]): string[] {
+    return [
+      ...this.#moveSteps(change),
+      ...(change.from.reconfig ? [] : ['Enable reconfig on the present members with "zkops reconfig enable".']),
+      ...this.#joinSteps(change),
+      ...commands,
+      ...this.#inventorySteps(hostSteps(change)),
+      ...stopSteps(change.from, change.leaving),
+      ...this.#inventorySteps(retireStep(change, INVENTORY)),
+      ...this.#settingSteps({ ...change, from: change.to }),
+    ]
+  }
+
+  #settingSteps(change: ListChange): string[] {
+    // With reconfig, the servers own the dynamic file.
+    const isCopied = (name: string): boolean =>
+      name !== 'zoo.cfg' && !(name === 'zoo.cfg.dynamic' && change.from.reconfig)
+    const members = this.#members(change.staying).map((server) => ({ server, names: this.#changedFiles(server) }))
+    const configured = members.filter(({ names }) => names.includes('zoo.cfg'))
+    const needsRestart = members.some(({ names }) => names.some(isCopied) && !names.includes('zoo.cfg'))
+    const upgrade = this.#upgradeSteps(change)
+    const { directory } = this.#inputs.output
+    return [
+      ...members.flatMap(({ server, names }) => this.#copySteps(server, names.filter(isCopied))),
+      ...(upgrade.length === 0 && needsRestart ? [this.#restartStep(change.to)] : upgrade),
+      ...stepIf(configured, rollStep('Deploy zoo.cfg', change.to, ['config', directory, ...this.target])),
+    ]
+  }
+
   /** Another machine can take over an id only while all other members stay as they are, and form a quorum. */
-  const moveSteps = ({ from, to, joining, leaving }: ListChange): string[] => {
-    const moved = membersWith(movedIds(from, to))
-    const [one] = moved
-    if (one === undefined) return []
+  #moveSteps({ from, to, joining, leaving }: ListChange): string[] {
+    const moved = this.#members(movedIds(from, to))
+    const [server] = moved
+    if (server === undefined) return []
+
     const renames = movedIds(from, to).map((id) => `${hostOf(to, id)} is another name for ${hostOf(from, id)}`)
     const onlyRename = (advice: string): string[] => [
       `Check that ${renames.join(', ')}. For another machine, undo this change and ${advice}.`,
@@ -100,75 +130,99 @@ export function hostDeployment(inputs: DeploymentInputs, zookeeperHome: string):
     if (moved.length + joining.length + leaving.length > 1) {
       return onlyRename('replace one host per run, without changing other members')
     }
-    const id = Number(one.member.id)
+
+    const id = Number(server.member.id)
     return [
       `Unless ${renames[0]}, stop the old member ${id} if its host is up: ${stopCommand(from, id)}`,
-      `Unless ${renames[0]}, install and start the new member ${id}: ${takeOver(one, enable(one))}`,
+      `Unless ${renames[0]}, install and start the new member ${id}: ${this.#takeOverCommand(server, enable(server))}`,
     ]
   }
-  // An inventory that was passed to this command already has the new members.
-  const inventorySteps = (steps: string[]): string[] => (target.length > 0 ? [] : steps)
-  const addSteps = ({ joining }: ListChange): string[] =>
-    inventorySteps(stepIf(joining, `Add ${serverNames(joining)} to ${INVENTORY}.`))
-  const hostSteps = ({ from, to }: ListChange): string[] =>
-    inventorySteps(movedIds(from, to).map((id) => `Change the host of server.${id} in ${INVENTORY}.`))
-  const stopSteps = (from: ServerList, ids: readonly number[]): string[] =>
-    ids.map((id) => `Stop member ${id}: ${stopCommand(from, id)}`)
-  const retire = (change: ListChange): string[] => inventorySteps(retireStep(change, INVENTORY))
 
-  const replaceList = (change: ListChange): string[] => [
-    ...moveSteps(change),
-    ...membersWith(change.joining).map(start),
-    ...membersWith(change.staying).flatMap((one) => copyStep(one, changedFiles(one))),
-    ...addSteps(change),
-    ...hostSteps(change),
-    restartStep(votersOf(change.from).length < 3 ? change.from : change.to),
-    ...stopSteps(change.from, change.leaving),
-    ...retire(change),
-    ...upgradeSteps(change),
-  ]
+  #softwareStep(): string {
+    if (this.#zookeeperHome === DEBIAN_HOME) return "On each host, install Debian's package zookeeper."
+    return `On each host, install Java and unpack ZooKeeper ${this.#inputs.release.line} into ${this.#zookeeperHome}.`
+  }
 
-  /** The members that have data start first, so that the new ones cannot elect a leader among themselves. */
-  const redeploy = (change: ListChange): string[] => {
-    const { from, to } = change
-    const staying = membersWith(change.staying)
+  #joinSteps({ joining }: ListChange): string[] {
+    return this.#members(joining).map((server) => this.#installStep(server))
+  }
+
+  #installStep(server: GeneratedMember): string {
+    const command = installCommand({ ...this.#destination(server), unit: unitName(server.member) })
+    return `Install and start member ${server.member.id}: ${command}`
+  }
+
+  /** Neither install.sh nor "roll config" replaces these files of a member that has data. */
+  #copySteps(server: GeneratedMember, names: readonly string[]): string[] {
+    const command = copyAndRun(this.#destination(server), (directory) => installFilesCommand(server, names, directory))
+    return stepIf(names, `Copy ${names.join(', ')} to member ${server.member.id}: ${command}`)
+  }
+
+  #upgradeSteps(change: ListChange): string[] {
+    if (!isUpgrade(this.#inputs, change)) return []
+    const { release } = this.#inputs
     return [
-      ...stopSteps(from, [...from.servers.keys()]),
-      ...(isUpgrade(inputs, change) ? [`On each host, install ${software}.`] : []),
-      ...membersWith(movedIds(from, to)).map((one) => `Install member ${one.member.id}: ${takeOver(one)}`),
-      ...staying.flatMap((one) => copyStep(one, fileNames(one))),
-      ...staying.map((one) => `Start member ${one.member.id}: ${commandOn(destination(one).host, enable(one))}`),
-      ...membersWith(change.joining).map(start),
-      ...addSteps(change),
-      ...hostSteps(change),
-      ...retire(change),
+      `On each host, switch ${this.#zookeeperHome} to ZooKeeper ${release.name} without restarting the server.`,
+      rollStep('Upgrade the ensemble', change.to, ['upgrade', '--to', release.name, ...this.target]),
     ]
   }
 
-  const lists = serverLists(output, generated)
-  return {
-    ...lists,
-    target,
-    // The preflight of each roll checks the directories.
-    obstacle: () => lists.from && idChange(lists.from, lists.to, target),
-    install: () => [
-      `On each host, install ${software}. With --inventory and --install, zkops installs and starts the members.`,
-      ...generated.map(start),
-    ],
-    redeploy,
-    update: (change) => (movedIds(change.from, change.to).length > 0 ? replaceList(change) : update(change)),
-    replaceList,
-    reconfigure: (change, commands) => [
-      ...moveSteps(change),
-      ...(change.from.reconfig ? [] : ['Enable reconfig on the present members with "zkops reconfig enable".']),
-      ...membersWith(change.joining).map(start),
-      ...commands,
-      ...hostSteps(change),
-      ...stopSteps(change.from, change.leaving),
-      ...retire(change),
-      ...update({ ...change, from: change.to }),
-    ],
+  #restartStep(list: ServerList): string {
+    return rollStep('Restart the ensemble', list, ['restart', ...this.target])
   }
+
+  /** An inventory that was passed to this command already has the new members. */
+  #inventorySteps(steps: string[]): string[] {
+    return this.target.length > 0 ? [] : steps
+  }
+
+  /** A new host for an existing id is treated like a member that lost its data: it must not vote before it has synced. */
+  #takeOverCommand(server: GeneratedMember, ...after: readonly string[]): string {
+    const revoke = shell('sudo', 'rm', '-f', `${server.paths.logDir ?? server.paths.dataDir}/initialize`)
+    const followUp = [revoke, ...after].join(' && ')
+    return scriptCommand({ ...this.#destination(server), script: 'install.sh', followUp })
+  }
+
+  #members(ids: readonly number[]): GeneratedMember[] {
+    return this.#inputs.generated.filter(({ member }) => ids.includes(Number(member.id)))
+  }
+
+  #destination({ member }: GeneratedMember): Destination {
+    return { directory: join(this.#inputs.output.directory, String(member.id)), host: member.line.addresses[0]!.host }
+  }
+
+  #fileNames({ member }: GeneratedMember): string[] {
+    return [...confFileNames(this.#inputs.release, this.#zookeeperHome), unitName(member)]
+  }
+
+  #changedFiles(server: GeneratedMember): string[] {
+    return this.#fileNames(server).filter((name) => isChanged(this.#inputs.output, `${server.member.id}/${name}`))
+  }
+}
+
+function installFilesCommand({ member, paths }: GeneratedMember, names: readonly string[], directory: string): string {
+  const unit = unitName(member)
+  const files = names.filter((name) => name !== unit).map((name) => `${directory}/${name}`)
+  const commands: string[] = []
+  if (files.length > 0) {
+    commands.push(shell('install', '-o', 'zookeeper', '-g', 'zookeeper', '-m', '640', ...files, paths.confDir))
+  }
+  if (names.includes(unit)) {
+    commands.push(shell('install', '-m', '644', `${directory}/${unit}`, UNIT_DIRECTORY), 'systemctl daemon-reload')
+  }
+  return commands.map((command) => `sudo ${command}`).join(' && ')
+}
+
+function addSteps({ joining }: ListChange): string[] {
+  return stepIf(joining, `Add ${serverNames(joining)} to ${INVENTORY}.`)
+}
+
+function hostSteps({ from, to }: ListChange): string[] {
+  return movedIds(from, to).map((id) => `Change the host of server.${id} in ${INVENTORY}.`)
+}
+
+function stopSteps(from: ServerList, ids: readonly number[]): string[] {
+  return ids.map((id) => `Stop member ${id}: ${stopCommand(from, id)}`)
 }
 
 function idChange(from: ServerList, to: ServerList, target: readonly string[]): string | undefined {

@@ -18,7 +18,7 @@ import { servicesIn } from '../extras/compose.ts'
 import { type Extra, type GeneratedMember, valueFor } from '../extras/extra.ts'
 import { kubectlFor, statefulSetIn } from '../extras/statefulset.ts'
 import type { NewFile } from '../files.ts'
-import { podLists, type ServerList, serverLists } from '../membership/check.ts'
+import { podLists, type ServerList, serverLists } from '../membership/lists.ts'
 import type { Output } from '../output.ts'
 
 export interface ContainerTarget {
@@ -48,11 +48,11 @@ export function containerInventory(
   generated: readonly GeneratedMember[],
   output: Output,
 ): ContainerInventory {
-  const entries = [
-    ...(extras.includes('kubernetes') ? [kubernetesEntry(name, generated, output)] : []),
-    ...(extras.includes('compose') ? [composeEntry(generated, output)] : []),
-  ]
+  const entries: Entry[] = []
+  if (extras.includes('kubernetes')) entries.push(kubernetesEntry(name, generated, output))
+  if (extras.includes('compose')) entries.push(composeEntry(generated, output))
   if (entries.length === 0) return { files: [], containers: [], findings: [] }
+
   const file = join(output.directory, INVENTORY_NAME)
   const targets = (names: readonly string[]): ContainerTarget[] =>
     entries.map(({ kind }, i) => ({
@@ -61,12 +61,14 @@ export function containerInventory(
     }))
   try {
     let text = output.before(INVENTORY_NAME)
+    // This throws if the existing file is invalid.
     if (text !== undefined) readInventory(file)
-    const names = entries.map((entry) => {
+    const names: string[] = []
+    for (const entry of entries) {
       const updated = withEntry(text, entry, name, generated)
       text = updated.text
-      return updated.name
-    })
+      names.push(updated.name)
+    }
     const isOnly = Object.keys(ensemblesIn(text)).length === 1
     return { files: [{ name: INVENTORY_NAME, text: text! }], containers: targets(isOnly ? [] : names), findings: [] }
   } catch (error) {
@@ -125,19 +127,19 @@ function withEntry(
 
 function serversIn(list: ServerList, generated: readonly GeneratedMember[], kind: Entry['kind']): InventoryServer[] {
   const ensemble = readEnsemble([...list.lines.values()].map(({ setting }) => setting))
-  return generated.map((own) => {
+  return generated.map((server) => {
     // All pods have the settings of the first member.
-    const one = kind === 'kubernetes' ? generated[0]! : own
-    const port = (key: string): number | null => Number(valueFor(one, key)) || null
+    const source = kind === 'kubernetes' ? generated[0]! : server
+    const port = (key: string): number | null => Number(valueFor(source, key)) || null
     const defaults = {
       clientPort: port('clientPort'),
       secure: port('secureClientPort'),
       clientHost: null,
-      ownId: own.member.id,
-      admin: valueFor(one, 'admin.enableServer') === 'false' ? null : port('admin.serverPort'),
-      dataDir: one.paths.dataDir,
-      dataLogDir: one.paths.logDir,
+      ownId: server.member.id,
+      admin: valueFor(source, 'admin.enableServer') === 'false' ? null : port('admin.serverPort'),
+      dataDir: source.paths.dataDir,
+      dataLogDir: source.paths.logDir,
     }
-    return serversOf(ensemble, defaults).find(({ id }) => BigInt(id) === own.member.id)!
+    return serversOf(ensemble, defaults).find(({ id }) => BigInt(id) === server.member.id)!
   })
 }

@@ -13,13 +13,15 @@ import { firstStartFindings } from '../extras/kubernetes.ts'
 import { nagiosSteps } from '../extras/monitoring.ts'
 import type { NewFile } from '../files.ts'
 import type { GenerateOptions } from '../generate.ts'
-import { checkMembership, OVERRIDE, REINSTALL, type Rollout, type ServerList } from '../membership/check.ts'
+import { checkMembership, OVERRIDE, REINSTALL, type Rollout } from '../membership/check.ts'
+import type { ServerList } from '../membership/lists.ts'
 import { isChanged } from '../output.ts'
 import type { Superuser } from '../superuser.ts'
-import { composeDeployment, kubernetesDeployment } from './containers.ts'
+import { ComposeDeployment } from './compose.ts'
 import { type Deployment, type DeploymentInputs, type ListChange, shell, stepIf } from './deployment.ts'
-import { hostDeployment } from './hosts.ts'
-import { containerInventory } from './inventory.ts'
+import { HostDeployment } from './hosts.ts'
+import { type ContainerTarget, containerInventory } from './inventory.ts'
+import { KubernetesDeployment } from './kubernetes.ts'
 
 const ALERTS = 'prometheus/alerts.yml'
 const ALERTS_STEP = `Load ${ALERTS} only once the members run with these files and the job reaches their client ports. For other ensembles, see "Prometheus" in zkops help monitoring.`
@@ -43,17 +45,9 @@ export interface DeploymentPlan {
 export function planDeployment(inputs: PlanInputs, options: GenerateOptions): DeploymentPlan {
   const { output, generated } = inputs
   const inventory = containerInventory(options.extras, options.name, generated, output)
-  const containers = inventory.containers.map(({ kind, target }) =>
-    kind === 'compose'
-      ? composeDeployment({ ...inputs, target })
-      : kubernetesDeployment({ ...inputs, target }, options.name),
-  )
-  const onHosts = containers.length === 0
-  // --install and a rolled profile need none of the steps on the hosts.
-  const deployments =
-    onHosts && (options.units ?? options.adopted) === undefined
-      ? [hostDeployment({ ...inputs, target: inventoryFlags(options) }, inputs.zookeeperHome)]
-      : containers
+  const onHosts = inventory.containers.length === 0
+  const deployments = deploymentsOf(inventory.containers, inputs, options)
+
   const statefulSet = options.extras.includes('kubernetes') ? options.name : null
   const acceptUnsafe = options.acceptUnsafe === true
   const membership = checkMembership({
@@ -62,11 +56,14 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
     statefulSet,
     acceptUnsafe,
   })
-  const obstacle = deployments.map((one) => one.obstacle(membership?.rollout)).find((reason) => reason !== undefined)
+  const obstacle = deployments
+    .map((deployment) => deployment.obstacle(membership?.rollout))
+    .find((reason) => reason !== undefined)
   // An obstacle takes precedence, because it would also block the alternative steps from the membership check.
   const refused =
     obstacle === undefined || acceptUnsafe ? membership?.refusal : refusal('unsafe', `${obstacle}. ${OVERRIDE}`)
   const rollout = obstacle === undefined ? membership?.rollout : REINSTALL
+
   const isNew = ({ from }: Deployment): boolean => from === undefined
   const findings = [
     ...(membership?.findings ?? []),
@@ -80,6 +77,7 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
     const detour = obstacle === undefined ? membership?.detour : undefined
     return { files, findings, refusal: refused, next: detour ?? [], isUpdate: false }
   }
+
   const isUpdate = !deployments.every(isNew)
   const next = [
     ...(options.adopted === undefined ? [] : profileSteps(inputs, options)),
@@ -87,6 +85,22 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
     ...pendingJobSteps(inputs, options, onHosts, (name) => !isUpdate || isChanged(output, name)),
   ]
   return { files, findings, refusal: undefined, next, isUpdate }
+}
+
+function deploymentsOf(
+  containers: readonly ContainerTarget[],
+  inputs: PlanInputs,
+  options: GenerateOptions,
+): readonly Deployment[] {
+  if (containers.length > 0) {
+    return containers.map(({ kind, target }) => {
+      if (kind === 'compose') return new ComposeDeployment({ ...inputs, target })
+      return new KubernetesDeployment({ ...inputs, target }, options.name)
+    })
+  }
+  // --install and a rolled profile need none of the steps on the hosts.
+  if (options.units !== undefined || options.adopted !== undefined) return []
+  return [new HostDeployment({ ...inputs, target: inventoryFlags(options) }, inputs.zookeeperHome)]
 }
 
 /** The files do not record the flags of their run, so a later run without them returns to the default directories. */
@@ -97,7 +111,8 @@ function movedDataFindings({ output, generated }: PlanInputs): Finding[] {
       ?.sort()
       .join(', ')
   for (const { member } of generated) {
-    const [from, to] = [output.before, output.after].map((read) => directories(read(`${member.id}/zoo.cfg`)))
+    const from = directories(output.before(`${member.id}/zoo.cfg`))
+    const to = directories(output.after(`${member.id}/zoo.cfg`))
     if (from === undefined || to === undefined || from === to) continue
     const message = `member ${member.id} had ${from}, and gets ${to}`
     return [finding('generate.moved-data', 'warning', message, { evidence: { from, to } })]
@@ -126,17 +141,15 @@ function pendingJobSteps(
   onHosts: boolean,
   isPending: (name: string) => boolean,
 ): string[] {
-  const hasNewRepository = extras.some(({ name }) => name.includes('/zkops-backup-expire') && isPending(name))
-  return [
-    ...(onHosts && backup !== undefined && hasNewRepository ? [repositoryStep(generated[0]!, backup)] : []),
-    ...jobSteps(extras, onHosts ? generated.map(({ member }) => member) : [], output.directory, isPending),
-    ...(extras.some(({ name }) => name === ALERTS && isPending(name)) ? [ALERTS_STEP] : []),
-    ...nagiosSteps(
-      extras.filter(({ name }) => isPending(name)),
-      output.directory,
-      ensemble,
-    ),
-  ]
+  const pending = extras.filter(({ name }) => isPending(name))
+  const hasNewRepository = pending.some(({ name }) => name.includes('/zkops-backup-expire'))
+  const hostMembers = onHosts ? generated.map(({ member }) => member) : []
+
+  const steps: string[] = []
+  if (onHosts && backup !== undefined && hasNewRepository) steps.push(repositoryStep(generated[0]!, backup))
+  steps.push(...jobSteps(extras, hostMembers, output.directory, isPending))
+  if (pending.some(({ name }) => name === ALERTS)) steps.push(ALERTS_STEP)
+  return [...steps, ...nagiosSteps(pending, output.directory, ensemble)]
 }
 
 /**
@@ -180,6 +193,7 @@ function reconfigSteps(
   const password = superuser?.file === undefined ? [] : ['--password-file', superuser.file]
   const flags = [...(target.length > 0 ? target : connect), '--auth-user', superuser?.user ?? 'super', ...password]
   const reconfig = (...words: readonly (string | number)[]): string => shell('zkops', 'reconfig', ...words, ...flags)
+
   const value = (id: number): string => to.lines.get(id)!.setting.value
   // With an inventory, the id is enough, because the inventory has the entries of the new members.
   const entries = joining.map((id) => (target.length > 0 ? `server.${id}` : `server.${id}=${value(id)}`))

@@ -20,32 +20,41 @@ const TIMEOUTS_PER_RUN = 6
 export function withCheckFlags(file: NewFile, { inventory, name, members }: ExtraInputs): NewFile {
   const [command, source] = CHECK.exec(file.text) ?? []
   if (inventory === undefined || command === undefined || file.name.endsWith('alerts.yml')) return file
+
   // The credential files are on this machine. A member needs a copy only if it has no plaintext port.
   const isElsewhere = file.name.startsWith('kubernetes/') || (source === 'config' && members[0]!.line.client !== null)
   const credentials = isElsewhere ? [] : credentialArgs(inventory, `/etc/zkops/${name}`)
-  const { timeoutMs, thresholds } = inventory
-  const args = [...credentials, ...(timeoutMs === null ? [] : ['--timeout', `${timeoutMs}ms`]), ...limitArgs(inventory)]
+  const timeout = inventory.timeoutMs === null ? [] : ['--timeout', `${inventory.timeoutMs}ms`]
+  const args = [...credentials, ...timeout, ...limitArgs(inventory)]
   // The client ports may be reachable only through the address, and that also finds later members.
   const address = source === 'connect' && inventory.source.kind === 'host' ? addressFlags(inventory.source) : []
-  const unsafe = [...address, ...args].find((arg) => !PLAIN_WORD.test(arg))
-  if (unsafe !== undefined) {
-    const expected = 'letters, digits and . / : _ @ + = , -'
-    throw new ZkopsError('usage', `cannot use "${unsafe}" of zkops.yaml in a job: expected ${expected}`)
-  }
-  const added = args.map((arg) => (source === undefined ? `, "${arg}"` : ` ${arg}`)).join('')
-  const seconds = Math.ceil((TIMEOUTS_PER_RUN * (timeoutMs ?? 0)) / 1000)
-  const text = file.text
-    .replace(/ --warn backup-age=\S+/, (flag) => (thresholds['backup-age']?.warn === undefined ? flag : ''))
-    .replace(
-      new RegExp(CHECK, 'g'),
-      `${address.length === 0 ? '$&' : `zkops health check ${address.join(' ')}`}${added}`,
-    )
-    .replace(/(?<=TimeoutStartSec=)\d+$|(?<=timeout = )\d+(?=s$)/m, (limit) => String(Math.max(Number(limit), seconds)))
+  requirePlainWords([...address, ...args])
+
+  let { text } = file
+  if (inventory.thresholds['backup-age']?.warn !== undefined) text = text.replace(/ --warn backup-age=\S+/, '')
+
+  const isArgumentList = source === undefined
+  const added = args.map((arg) => (isArgumentList ? `, "${arg}"` : ` ${arg}`)).join('')
+  const check = address.length === 0 ? '$&' : `zkops health check ${address.join(' ')}`
+  text = withTimeLimit(text.replace(new RegExp(CHECK, 'g'), check + added), inventory.timeoutMs ?? 0)
+
   // A dynamic user cannot be given access to a file.
-  return {
-    ...file,
-    text: credentials.length + address.length === 0 ? text : text.replace(/^DynamicUser=yes$/m, 'User=zkops'),
-  }
+  if (credentials.length + address.length > 0) text = text.replace(/^DynamicUser=yes$/m, 'User=zkops')
+  return { ...file, text }
+}
+
+function requirePlainWords(args: readonly string[]): void {
+  const unsafe = args.find((arg) => !PLAIN_WORD.test(arg))
+  if (unsafe === undefined) return
+  const expected = 'letters, digits and . / : _ @ + = , -'
+  throw new ZkopsError('usage', `cannot use "${unsafe}" of zkops.yaml in a job: expected ${expected}`)
+}
+
+/** Raises the time limit of a systemd service or an Icinga command, so that a check with this timeout can finish. */
+function withTimeLimit(text: string, timeoutMs: number): string {
+  const seconds = Math.ceil((TIMEOUTS_PER_RUN * timeoutMs) / 1000)
+  const timeLimit = /(?<=TimeoutStartSec=)\d+$|(?<=timeout = )\d+(?=s$)/m
+  return text.replace(timeLimit, (limit) => String(Math.max(Number(limit), seconds)))
 }
 
 /** cron and systemd interpret a percent sign, and a threshold means the same without it. */
@@ -65,9 +74,10 @@ function credentialArgs(inventory: TargetBase, stem: string): readonly string[] 
   const flags = credentialFlags({ ...portOptions(inventory, `${stem}.password`), jaas: inventory.jaas, admin })
   // The job formats have no common quoting, so a job reads a copy of a file whose path needs it.
   const needsCopy = (value: string): boolean => value.startsWith('/') && !PLAIN_WORD.test(value)
-  return Object.entries(flags).flatMap(([flag, value]) =>
-    value ? [`--${flag}`, needsCopy(value) ? `${stem}.${flag}` : value] : [],
-  )
+  return Object.entries(flags).flatMap(([flag, value]) => {
+    if (!value) return []
+    return [`--${flag}`, needsCopy(value) ? `${stem}.${flag}` : value]
+  })
 }
 
 /** A job does not have the operator's variables, so it reads such a password from `passwordFile`. */

@@ -36,15 +36,15 @@ export const compose: MakeExtra = (inputs) => {
     )
   }
   const ports = publishedPorts(inputs)
-  const services = generated.map((one, i) => service(one, ports[i]!, inputs))
+  const services = generated.map((server, i) => service(server, ports[i]!, inputs))
   const volumes = generated.flatMap(({ member, paths }) =>
     volumesIn(paths).map(({ volume }) => `  ${volume}-${member.id}:`),
   )
   return [
     file(COMPOSE_FILE, rendered('compose/compose.yaml', { name, services: block(services), volumes: block(volumes) })),
-    ...generated.flatMap((one) => [
-      file(`compose/start-${one.member.id}.sh`, startScript(one.paths, inputs)),
-      file(`compose/probe-${one.member.id}.sh`, probeScript(one)),
+    ...generated.flatMap((server) => [
+      file(`compose/start-${server.member.id}.sh`, startScript(server.paths, inputs)),
+      file(`compose/probe-${server.member.id}.sh`, probeScript(server)),
     ]),
   ]
 }
@@ -73,23 +73,23 @@ export function persistentInitializeFindings(after: ReadFile): Finding[] {
   return [finding('generate.first-start', 'warning', message, { evidence: { manifest: template }, remedy })]
 }
 
-function service(one: GeneratedMember, publishedPort: number, inputs: ExtraInputs): string {
-  const { confDir, dataDir, logDir } = one.paths
-  const id = String(one.member.id)
+function service(server: GeneratedMember, publishedPort: number, inputs: ExtraInputs): string {
+  const { confDir, dataDir, logDir } = server.paths
+  const id = String(server.member.id)
   return rendered('compose/service.yaml', {
     name: inputs.name,
     id,
     image: imageOf(inputs),
-    host: hostOf(one.member),
+    host: hostOf(server.member),
     confDir,
     dataDir,
     logDir: logDir ?? dataDir,
-    mounts: block(volumesIn(one.paths).map(({ volume, path }) => `      - ${volume}-${id}:${path}`)),
+    mounts: block(volumesIn(server.paths).map(({ volume, path }) => `      - ${volume}-${id}:${path}`)),
     publishedPort,
-    clientPort: one.member.line.client!.port,
+    clientPort: server.member.line.client!.port,
     openFiles: openFiles(inputs.profile, inputs.facts),
-    memoryMib: memoryMib(one, inputs),
-    startSeconds: startSeconds(one),
+    memoryMib: memoryMib(server, inputs),
+    startSeconds: startSeconds(server),
   })
 }
 
@@ -129,12 +129,13 @@ export function servicesIn(read: ReadFile): ReadonlyMap<number, Service> {
     const definition = JSON.stringify(service)
     const id = /"MEMBER_ID\W+(\d+)/.exec(definition)?.[1]
     if (id === undefined) return []
+
     const pattern = (text: string): string =>
       text === service.hostname ? '{host}' : text.replace(new RegExp(`${id}(?=\\D*$)`), '{id}')
-    const containerOf = (formatName: (text: string) => string): string =>
-      service.container_name === undefined
-        ? `${project}-${formatName(name)}-1`
-        : formatName(String(service.container_name))
+    const containerOf = (formatName: (text: string) => string): string => {
+      if (service.container_name === undefined) return `${project}-${formatName(name)}-1`
+      return formatName(String(service.container_name))
+    }
     const port = /"ports":\["(?:[^"]*:)?(\d+):\d+"/.exec(definition)?.[1]
     const names = {
       name,

@@ -35,7 +35,7 @@ export interface ExtraInputs extends ValueInputs {
 export type MakeExtra = (inputs: ExtraInputs) => readonly NewFile[]
 
 export function valueFor({ values }: Pick<GeneratedMember, 'values'>, key: string): string | undefined {
-  return values.find((one) => one.key === key)?.value
+  return values.find((setting) => setting.key === key)?.value
 }
 
 /** Members that share a host need jobs with different names. */
@@ -47,10 +47,10 @@ export function metricsPort(generated: GeneratedMember): number {
   return Number(valueFor(generated, 'metricsProvider.httpPort'))
 }
 
-export function secureAddress(one: GeneratedMember): Address | null {
-  const port = Number(valueFor(one, 'secureClientPort'))
-  const host = valueFor(one, 'secureClientPortAddress') ?? '0.0.0.0'
-  return one.member.line.secureClient ?? (port > 0 ? { host, port } : null)
+export function secureAddress(server: GeneratedMember): Address | null {
+  const port = Number(valueFor(server, 'secureClientPort'))
+  const host = valueFor(server, 'secureClientPortAddress') ?? '0.0.0.0'
+  return server.member.line.secureClient ?? (port > 0 ? { host, port } : null)
 }
 
 /** Lists the TLS ports if the inventory uses TLS or a member has no other. A wildcard stands for the quorum host. */
@@ -62,9 +62,9 @@ export function connectString({ generated, inventory }: ExtraInputs): string {
     }
   }
   const usesTls = generated.some(({ member }) => member.line.client === null)
-  const addresses = generated.map((one) => {
-    const { host, port } = (usesTls ? secureAddress(one) : one.member.line.client)!
-    return hostPort({ host: hostKind(host) === 'wildcard' ? one.member.line.addresses[0]!.host : host, port })
+  const addresses = generated.map((server) => {
+    const { host, port } = (usesTls ? secureAddress(server) : server.member.line.client)!
+    return hostPort({ host: hostKind(host) === 'wildcard' ? server.member.line.addresses[0]!.host : host, port })
   })
   return addresses.join(',')
 }
@@ -96,10 +96,8 @@ const LOAD_SECONDS = 600
 
 /** The time that a member may need before it serves clients. initLimit grows with the data size. */
 export function startSeconds(generated: GeneratedMember): number {
-  return (
-    LOAD_SECONDS +
-    Math.ceil((Number(valueFor(generated, 'initLimit')) * Number(valueFor(generated, 'tickTime'))) / 1000)
-  )
+  const initMs = Number(valueFor(generated, 'initLimit')) * Number(valueFor(generated, 'tickTime'))
+  return LOAD_SECONDS + Math.ceil(initMs / 1000)
 }
 
 export function startScript({ confDir, dataDir, logDir }: MemberPaths, { release }: ExtraInputs): string {

@@ -1,106 +1,14 @@
-/* The generated jobs: those for backups, and the script that installs cron jobs and timers. */
+/* The script and the steps that install the generated cron jobs and timers. */
 
 import { join, posix } from 'node:path'
-import { checkEndpoint, isS3Url, parseS3Url } from '../../../../backup/store/s3-location.ts'
 import type { NewMember } from '../../../../config/profiles/members.ts'
 import { ZkopsError } from '../../../../support/errors.ts'
 import { groupBy } from '../../../../support/group.ts'
 import { commandOn, scriptCommand } from '../../install-command.ts'
 import type { NewFile } from '../files.ts'
-import { checkedPath } from '../options.ts'
 import { rendered } from '../templates.ts'
-import { configOf, connectString, type Extra, type ExtraInputs, file, type GeneratedMember, jobName } from './extra.ts'
-import { podHost } from './kubernetes.ts'
-import { ensembleCronJob, ensembleTimer, memberCronJob } from './schedules.ts'
-
-export interface BackupTarget {
-  readonly repo: string
-  readonly endpoint?: string | undefined
-}
-
-interface Repository {
-  /** The flags that select the repository. None of them needs quoting. */
-  readonly args: readonly string[]
-  /** Null for S3. */
-  readonly directory: string | null
-}
-
-type MakeJobs = (inputs: ExtraInputs, repository: Repository) => readonly NewFile[]
-
-const JOBS: Readonly<Partial<Record<Extra, MakeJobs>>> = { cron, timer, kubernetes }
-const CRON_PERIOD_MINUTES = 15
-const CRON_STAGGER_MINUTES = 5
-
-/** Throws `usage` if no extra can run a backup, or if the repository cannot be written into job files. */
-export function backupFiles(extras: readonly Extra[], inputs: ExtraInputs, target: BackupTarget): readonly NewFile[] {
-  const jobs = [...new Set(extras)].flatMap((extra) => JOBS[extra] ?? [])
-  if (jobs.length === 0) throw new ZkopsError('usage', '--repo requires --with cron, timer or kubernetes')
-  const repository = repositoryOf(target)
-  return jobs.flatMap((make) => make(inputs, repository))
-}
-
-function repositoryOf({ repo, endpoint }: BackupTarget): Repository {
-  if (!isS3Url(repo)) {
-    const directory = checkedPath('--repo', repo)
-    return { args: ['--repo', directory], directory }
-  }
-  if (endpoint !== undefined) checkEndpoint(endpoint)
-  const args = ['--repo', parseS3Url(repo).url, ...(endpoint === undefined ? [] : ['--s3-endpoint', endpoint])]
-  if (args.every((arg) => /^[\w./:@+-]+$/.test(arg))) return { args, directory: null }
-  throw new ZkopsError('usage', 'in generated files, --repo and --s3-endpoint allow letters, digits and . / : _ @ + -')
-}
-
-function cron(inputs: ExtraInputs, { args }: Repository): readonly NewFile[] {
-  const { name, generated } = inputs
-  const repository = args.join(' ')
-  return [
-    ensembleCronJob('zkops-backup-age', name, { repository, connect: connectString(inputs) }),
-    ensembleCronJob('zkops-backup-expire', name, { repository }),
-    ...generated.map((one, index) => {
-      const minute = (index * CRON_STAGGER_MINUTES) % CRON_PERIOD_MINUTES
-      return memberCronJob('zkops-backup', one, { minute, repository })
-    }),
-  ]
-}
-
-function timer(inputs: ExtraInputs, { args, directory }: Repository): readonly NewFile[] {
-  const { name, generated } = inputs
-  const repository = args.join(' ')
-  return [
-    ...ensembleTimer('zkops-backup-age', name, { repository, connect: connectString(inputs) }),
-    ...ensembleTimer('zkops-backup-expire', name, { repository }),
-    ...generated.map((one) => {
-      const { dataDir, logDir } = one.paths
-      const mounts = [dataDir, logDir, directory].filter((path) => path !== null).join(' ')
-      const values = { id: String(one.member.id), ...configOf(one), mounts, repository }
-      const unit = `${values.id}/${jobName('zkops-archive', one)}.service`
-      return file(unit, rendered('timer/zkops-archive.service', values))
-    }),
-  ]
-}
-
-/** A directory repository is the claim NAME-backup, which the user provides and all pods share. */
-function kubernetes({ name, paths, members }: ExtraInputs, { args, directory }: Repository): readonly NewFile[] {
-  const { dataDir, logDir } = paths
-  const repoMounts = directory === null ? [] : [{ name: 'backup', mountPath: directory }]
-  const claims = directory === null ? [] : [{ name: 'backup', persistentVolumeClaim: { claimName: `${name}-backup` } }]
-  const dataMounts = Object.entries({ data: dataDir, log: logDir })
-    .filter(([, mountPath]) => mountPath !== null)
-    .map(([volume, mountPath]) => ({ name: volume, mountPath, subPath: volume, readOnly: true }))
-  const source = [dataDir, ...(logDir === null ? [] : ['--log-dir', logDir]), ...args]
-  const commands = { createArgs: source.join(' '), archiveArgs: JSON.stringify([...source, '--no-create']) }
-  const sidecar = { name, mounts: JSON.stringify([...dataMounts, ...repoMounts]), volumes: JSON.stringify(claims) }
-  const mounts = JSON.stringify([...repoMounts, { name: 'tmp', mountPath: '/tmp' }])
-  const volumes = JSON.stringify([...claims, { name: 'tmp', emptyDir: {} }])
-  const cronJob = { name, repository: args.join(' '), mounts, volumes }
-  const connect = members.map((_, ordinal) => `${podHost(name, ordinal)}:${members[0]!.line.client!.port}`).join(',')
-  return [
-    // kubectl apply skips this extension, so the directory can be applied as a whole.
-    file('kubernetes/backup/sidecar.patch', rendered('kubernetes/backup-sidecar.yaml', { ...sidecar, ...commands })),
-    file('kubernetes/backup/cronjob.yaml', rendered('kubernetes/backup-cronjob.yaml', cronJob)),
-    file('kubernetes/backup/age-cronjob.yaml', rendered('kubernetes/backup-age-cronjob.yaml', { ...cronJob, connect })),
-  ]
-}
+import type { BackupTarget } from './backup-jobs.ts'
+import { configOf, type GeneratedMember } from './extra.ts'
 
 const SCRIPT = 'install-job.sh'
 const DEFAULT_RECIPIENT = 'root'
@@ -150,11 +58,11 @@ function withRecipient(text: string, mailTo: string | undefined): string {
 }
 
 /** The jobs do not create the repository, because an unmounted volume looks like a first use. */
-export function repositoryStep(one: GeneratedMember, { repo, endpoint }: BackupTarget): string {
+export function repositoryStep(server: GeneratedMember, { repo, endpoint }: BackupTarget): string {
   const flags = ['--repo', repo, ...(endpoint === undefined ? [] : ['--s3-endpoint', endpoint])].join(' ')
-  const command = `sudo -H -u zookeeper zkops backup create ${one.paths.confDir}/${configOf(one).confName} ${flags}`
+  const command = `sudo -H -u zookeeper zkops backup create ${server.paths.confDir}/${configOf(server).confName} ${flags}`
   const lead = 'Give the user zookeeper write access to the repository, and create it (add --recipient to encrypt it)'
-  return `${lead}: ${commandOn(one.member.line.addresses[0]!.host, command)}`
+  return `${lead}: ${commandOn(server.member.line.addresses[0]!.host, command)}`
 }
 
 /** Returns one step for each member's jobs, then one for each ensemble-wide job. Only pending files are included. */
@@ -172,6 +80,7 @@ export function jobSteps(
     const args = jobs.map(({ name }) => posix.basename(name))
     return `${lead} ${purpose}: ${scriptCommand({ directory, host, script: SCRIPT, args })}`
   }
+
   const onMembers = members.flatMap(({ id, line }) => {
     const jobs = byDirectory.get(String(id)) ?? []
     // cron and systemd would do the same work twice.

@@ -56,6 +56,7 @@ export const kubernetes: MakeExtra = (inputs) => {
       'Use --zookeeper 3.5 or newer.',
     )
   }
+
   const [address] = members[0]!.line.addresses
   const ports = { client: members[0]!.line.client!.port, quorum: address!.quorumPort, election: address!.electionPort! }
   const pods = newMembers(
@@ -65,14 +66,16 @@ export const kubernetes: MakeExtra = (inputs) => {
   )
   const podProfile = { ...profile, settings: { ...POD_SETTINGS, ...profile.settings } }
   const values = valuesFor(pods[0]!, paths, { ...inputs, profile: podProfile, members: pods }).map(forAnyPod)
-  const one = { member: pods[0]!, paths, values }
+  const pod = { member: pods[0]!, paths, values }
+
   const ids = pods.map(({ id }) => String(id))
   const configFiles = confFiles({ release, profile: profile.name, label: ids.join(', '), values })
-  const scripts = [file('start.sh', startScript(paths, inputs)), file('probe.sh', probeScript(one))]
+  const scripts = [file('start.sh', startScript(paths, inputs)), file('probe.sh', probeScript(pod))]
   const files = block([...configFiles, ...scripts].map(entry))
+
   const peerPorts = { quorumPort: ports.quorum, electionPort: ports.election }
-  const named = [...Object.entries(ports), ...(inputs.metrics ? [['metrics', metricsPort(one)] as const] : [])]
-  const publicPorts = named.flatMap(([port, number]) => (['client', 'metrics'].includes(port) ? [number] : []))
+  const namedPorts = [...Object.entries(ports), ...(inputs.metrics ? [['metrics', metricsPort(pod)] as const] : [])]
+  const publicPorts = namedPorts.flatMap(([port, number]) => (['client', 'metrics'].includes(port) ? [number] : []))
   const manifests: Readonly<Record<Manifest, Readonly<Record<string, string | number>>>> = {
     configmap: { name, files },
     'first-start': { name },
@@ -93,10 +96,10 @@ export const kubernetes: MakeExtra = (inputs) => {
       dataDir: paths.dataDir,
       logDir: paths.logDir ?? paths.dataDir,
       sum: sha256(files).slice(0, 16),
-      startChecks: Math.ceil(startSeconds(one) / PROBE_SECONDS),
-      memoryMib: memoryMib(one, inputs),
+      startChecks: Math.ceil(startSeconds(pod) / PROBE_SECONDS),
+      memoryMib: memoryMib(pod, inputs),
       ports: block(
-        named.map(([port, number]) => `            - name: ${port}\n              containerPort: ${number}`),
+        namedPorts.map(([port, number]) => `            - name: ${port}\n              containerPort: ${number}`),
       ),
       mounts: mountsOf(inputs),
       claims: claimsOf(inputs),

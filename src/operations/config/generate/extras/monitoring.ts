@@ -17,12 +17,12 @@ export const prometheus: MakeExtra = (inputs) => {
       'For older releases, use zkops health check --format prometheus.',
     )
   }
-  const targets = generated.map((one) =>
+  const targets = generated.map((server) =>
     rendered('prometheus/target.yaml', {
       name,
-      id: String(one.member.id),
-      role: one.member.line.role,
-      address: hostPort({ host: one.member.line.addresses[0]!.host, port: metricsPort(one) }),
+      id: String(server.member.id),
+      role: server.member.line.role,
+      address: hostPort({ host: server.member.line.addresses[0]!.host, port: metricsPort(server) }),
     }),
   )
   const voters = members.filter(({ line }) => line.role === 'participant').length
@@ -39,7 +39,9 @@ export const prometheus: MakeExtra = (inputs) => {
 export const nagios: MakeExtra = (inputs) => {
   const { name, members } = inputs
   const templateValues = { name, connect: connectString(inputs), address: members[0]!.line.addresses[0]!.host }
-  return ['zkops.cfg', 'icinga2.conf'].map((one) => file(`nagios/${one}`, rendered(`nagios/${one}`, templateValues)))
+  return ['zkops.cfg', 'icinga2.conf'].map((template) =>
+    file(`nagios/${template}`, rendered(`nagios/${template}`, templateValues)),
+  )
 }
 
 /** The directories and service names are those of Debian's packages. */
@@ -51,7 +53,7 @@ const MONITORS = [
 /** Returns a step for each of the pending files that is for Nagios or Icinga. */
 export function nagiosSteps(pending: readonly NewFile[], output: string, name: string): readonly string[] {
   return MONITORS.flatMap(({ lead, source, service, extension }) => {
-    const text = pending.find((one) => one.name === source)?.text
+    const text = pending.find((candidate) => candidate.name === source)?.text
     if (text === undefined) return []
     const installed = `/etc/${service}/conf.d/zkops-${name}.${extension}`
     const servers = (text.match(/[^\s!",]+:\d+/g) ?? ['']).map((address) => `-e ${quoted(address)}`).join(' ')

@@ -10,19 +10,19 @@ type Values = Readonly<Record<string, string | number>>
 
 export const cron: MakeExtra = (inputs) => [
   ensembleCronJob('zkops-health', inputs.name, { connect: connectString(inputs) }),
-  ...inputs.generated.flatMap((one, i) => [
-    memberCronJob('zkops-purge', one, { keep: keptSnapshots(one), minute: (i * STEP_MINUTES) % 60 }),
-    memberCronJob('zkops-disk', one, {}),
+  ...inputs.generated.flatMap((server, i) => [
+    memberCronJob('zkops-purge', server, { keep: keptSnapshots(server), minute: (i * STEP_MINUTES) % 60 }),
+    memberCronJob('zkops-disk', server, {}),
   ]),
 ]
 
 export const timer: MakeExtra = (inputs) => [
   ...ensembleTimer('zkops-health', inputs.name, { connect: connectString(inputs) }),
-  ...inputs.generated.flatMap((one) => {
-    const { dataDir, logDir } = one.paths
+  ...inputs.generated.flatMap((server) => {
+    const { dataDir, logDir } = server.paths
     return [
-      ...memberTimer('zkops-purge', one, { dataDir, logDir: logDir ?? dataDir, keep: keptSnapshots(one) }),
-      ...memberTimer('zkops-disk', one, {}),
+      ...memberTimer('zkops-purge', server, { dataDir, logDir: logDir ?? dataDir, keep: keptSnapshots(server) }),
+      ...memberTimer('zkops-disk', server, {}),
     ]
   }),
 ]
@@ -38,21 +38,21 @@ export function ensembleTimer(template: string, name: string, values: Values): r
   ]
 }
 
-export function memberCronJob(template: string, one: GeneratedMember, values: Values): NewFile {
-  const id = String(one.member.id)
-  const job = jobName(template, one)
-  return file(`${id}/${job}`, rendered(`cron/${template}`, { ...values, id, job, ...configOf(one) }))
+export function memberCronJob(template: string, server: GeneratedMember, values: Values): NewFile {
+  const id = String(server.member.id)
+  const job = jobName(template, server)
+  return file(`${id}/${job}`, rendered(`cron/${template}`, { ...values, id, job, ...configOf(server) }))
 }
 
-function memberTimer(template: string, one: GeneratedMember, values: Values): readonly NewFile[] {
-  const id = String(one.member.id)
-  const job = jobName(template, one)
+function memberTimer(template: string, server: GeneratedMember, values: Values): readonly NewFile[] {
+  const id = String(server.member.id)
+  const job = jobName(template, server)
   return [
-    file(`${id}/${job}.service`, rendered(`timer/${template}.service`, { ...values, id, ...configOf(one) })),
+    file(`${id}/${job}.service`, rendered(`timer/${template}.service`, { ...values, id, ...configOf(server) })),
     file(`${id}/${job}.timer`, rendered(`timer/${template}.timer`, { id })),
   ]
 }
 
-function keptSnapshots(one: GeneratedMember): number {
-  return Math.max(1, Number(valueFor(one, 'autopurge.snapRetainCount') ?? 3))
+function keptSnapshots(server: GeneratedMember): number {
+  return Math.max(1, Number(valueFor(server, 'autopurge.snapRetainCount') ?? 3))
 }

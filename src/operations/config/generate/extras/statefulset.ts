@@ -52,13 +52,7 @@ export function withImmutableFields(files: readonly NewFile[], before: ReadFile)
   const updated = parseDocument(file.text)
   const oldSizes = claimSizes(old)
   const sizes = claimSizes(updated)
-  // The pods can mount only the claims of their template.
-  const identity = (manifest: Document): string =>
-    [manifest.getIn(['metadata', 'name']), ...claimSizes(manifest).keys()].join()
-  if (old.errors.length + updated.errors.length > 0 || identity(old) !== identity(updated)) {
-    return { files, findings: [] }
-  }
-  const fields = IMMUTABLE.filter((field) => !isDeepStrictEqual(old.toJS().spec?.[field], updated.toJS().spec?.[field]))
+  const fields = changedImmutableFields(old, updated)
   if (fields.length === 0) return { files, findings: [] }
 
   for (const field of fields) {
@@ -72,28 +66,44 @@ export function withImmutableFields(files: readonly NewFile[], before: ReadFile)
   const claims = updated.getIn(['spec', CLAIMS], true)
   if (isNode(claims)) claims.commentBefore = larger.length > 0 ? comment : null
   const text = updated.toString({ lineWidth: 0, flowCollectionPadding: false })
+  const keptFiles = files.map((other) => (other === file ? { ...file, text } : other))
+
   const evidence = { fields, claims: Object.fromEntries(oldSizes), wanted: Object.fromEntries(sizes) }
   const kept = `the StatefulSet keeps its ${fields.join(', ')}, which an update cannot change`
-  const statefulSet = statefulSetIn(() => text, '')
-  const pods = Array.from({ length: Number(updated.getIn(['spec', 'replicas'])) }, (_, i) => `${statefulSet.name}-${i}`)
-  const expand = larger.map(([claim, storage]) => {
-    const patch = quoted(JSON.stringify({ spec: { resources: { requests: { storage } } } }))
-    return `${kubectlFor(statefulSet)} patch pvc ${pods.map((pod) => `${claim}-${pod}`).join(' ')} -p ${patch}`
-  })
+  if (larger.length === 0) {
+    return { files: keptFiles, findings: [finding('generate.immutable-fields', 'info', kept, { evidence })] }
+  }
+
   // The comment records that the warning was given, because the files cannot show that the claims were expanded.
   const severity = oldText.includes(comment) ? 'info' : 'warning'
-  const remedy = `If the storage class allows volume expansion, run: ${expand.join(' && ')}`
-  return {
-    files: files.map((one) => (one === file ? { ...file, text } : one)),
-    findings: [
-      larger.length === 0
-        ? finding('generate.immutable-fields', 'info', kept, { evidence })
-        : finding('generate.immutable-fields', severity, `${kept}, but the claims should grow to ${wanted}`, {
-            evidence,
-            remedy,
-          }),
-    ],
-  }
+  const message = `${kept}, but the claims should grow to ${wanted}`
+  const statefulSet = statefulSetIn(() => text, '')
+  const replicas = Number(updated.getIn(['spec', 'replicas']))
+  const remedy = `If the storage class allows volume expansion, run: ${expandCommand(statefulSet, replicas, larger)}`
+  return { files: keptFiles, findings: [finding('generate.immutable-fields', severity, message, { evidence, remedy })] }
+}
+
+/** Empty unless both manifests are valid and describe the same StatefulSet. */
+function changedImmutableFields(old: Document, updated: Document): readonly string[] {
+  // The pods can mount only the claims of their template.
+  const identity = (manifest: Document): string =>
+    [manifest.getIn(['metadata', 'name']), ...claimSizes(manifest).keys()].join()
+  if (old.errors.length + updated.errors.length > 0 || identity(old) !== identity(updated)) return []
+  return IMMUTABLE.filter((field) => !isDeepStrictEqual(old.toJS().spec?.[field], updated.toJS().spec?.[field]))
+}
+
+function expandCommand(
+  statefulSet: StatefulSet,
+  replicas: number,
+  sizes: readonly (readonly [claim: string, storage: string])[],
+): string {
+  const pods = Array.from({ length: replicas }, (_, i) => `${statefulSet.name}-${i}`)
+  const commands = sizes.map(([claim, storage]) => {
+    const names = pods.map((pod) => `${claim}-${pod}`)
+    const patch = quoted(JSON.stringify({ spec: { resources: { requests: { storage } } } }))
+    return `${kubectlFor(statefulSet)} patch pvc ${names.join(' ')} -p ${patch}`
+  })
+  return commands.join(' && ')
 }
 
 function claimSizes(manifest: Document): ReadonlyMap<string, string> {

@@ -1,0 +1,181 @@
+/* The deployment steps for Compose. */
+
+import { join } from 'node:path'
+import { INVENTORY_NAME } from '../../../../ensemble/inventory/find.ts'
+import { COMPOSE_FILE, type Service, servicesIn } from '../extras/compose.ts'
+import { confFileNames } from '../files.ts'
+import { canJoin } from '../membership/check.ts'
+import { type ServerList, serverLists } from '../membership/lists.ts'
+import { isChanged } from '../output.ts'
+import {
+  acceptVoters,
+  containerObstacle,
+  type Deployment,
+  type DeploymentInputs,
+  isUpgrade,
+  type ListChange,
+  losingVote,
+  retireStep,
+  rollStep,
+  shell,
+  stepIf,
+  volumeSteps,
+} from './deployment.ts'
+
+/** A plain "up" recreates all changed services at once, so each later step names one service. */
+export class ComposeDeployment implements Deployment {
+  readonly from: ServerList | undefined
+  readonly to: ServerList
+  readonly target: readonly string[]
+  readonly #inputs: DeploymentInputs
+  readonly #old: ReadonlyMap<number, Service>
+  readonly #current: ReadonlyMap<number, Service>
+  readonly #compose: string
+
+  constructor(inputs: DeploymentInputs) {
+    const { output, generated, target } = inputs
+    this.#inputs = inputs
+    this.#old = servicesIn(output.before)
+    this.#current = servicesIn(output.after)
+    this.#compose = shell('docker', 'compose', '-f', join(output.directory, COMPOSE_FILE))
+
+    const lists = serverLists(output, generated)
+    const [first] = this.#current.values()
+    const isDeployed = [...this.#old.values()].some(({ project }) => project === first?.project)
+    this.from = isDeployed ? lists.from : undefined
+    this.to = lists.to
+    this.target = target
+  }
+
+  obstacle(): string | undefined {
+    return containerObstacle(this.from, this.to)
+  }
+
+  install(): string[] {
+    return [
+      `Allow the first start, for a new ensemble only: ${this.#firstStartCommand([...this.#current.keys()])}`,
+      `Start the ensemble: ${this.#compose} up --detach --wait --no-recreate`,
+      this.#checkStep(),
+    ]
+  }
+
+  redeploy(change: ListChange): string[] {
+    return [
+      `Remove all containers, whose volumes stay: ${this.#compose} down --remove-orphans`,
+      ...volumeSteps(change),
+      `Install the new server list: ${this.#prepareCommand([...this.#current.keys()], acceptVoters(this.to))}`,
+      `Start the ensemble: ${this.#compose} up --detach --wait`,
+      ...this.#retireSteps(change),
+      this.#checkStep(),
+    ]
+  }
+
+  update(change: ListChange): string[] {
+    if (this.#isRenamed(change)) return this.#recreateSteps(change.staying)
+
+    const changed = change.staying.filter((id) => this.#hasChanged(id, change))
+    const kind = isUpgrade(this.#inputs, change) ? ['upgrade', '--to', this.#inputs.release.name] : ['restart']
+    const [first] = this.#current.values()
+    const exec = this.#recreateCommand(first?.namePattern ?? '', { wait: false })
+    return stepIf(changed, rollStep('Recreate the containers', this.to, [...kind, ...this.target, '--exec', exec]))
+  }
+
+  replaceList(change: ListChange): string[] {
+    const handover = this.#containers(losingVote(change))
+    const staying = this.#services(change.staying).join(', ')
+    return [
+      ...this.#joinSteps(change),
+      ...stepIf(
+        handover,
+        `If the leader is among ${handover.join(', ')}, restart it, and wait until it is healthy: docker restart CONTAINER`,
+      ),
+      `Recreate ${staying} one at a time, the leader last: ${this.#recreateCommand('SERVICE')}`,
+      ...this.#removeSteps(change.leaving),
+      ...this.#retireSteps(change),
+    ]
+  }
+
+  reconfigure(change: ListChange, commands: readonly string[]): string[] {
+    const steps = [
+      ...this.#startSteps(change.joining),
+      ...commands,
+      ...this.#removeSteps(change.leaving),
+      ...this.#retireSteps(change),
+    ]
+    const isReady = change.from.reconfig && !this.#isRenamed(change)
+    return isReady ? [...steps, ...this.update(change)] : [...this.#recreateSteps(change.staying), ...steps]
+  }
+
+  #hasChanged(id: number, { from }: ListChange): boolean {
+    if (this.#old.get(id)?.definition !== this.#current.get(id)?.definition) return true
+    const { output, release } = this.#inputs
+    // With reconfig, the servers own the dynamic file.
+    const confFiles = confFileNames(release).filter((name) => name !== 'zoo.cfg.dynamic' || !from.reconfig)
+    const files = [...confFiles.map((name) => `${id}/${name}`), `compose/start-${id}.sh`, `compose/probe-${id}.sh`]
+    return files.some((name) => isChanged(output, name))
+  }
+
+  /** After a rename, zkops.yaml has the new names, so "zkops roll" cannot run commands in the old containers. */
+  #isRenamed({ staying }: ListChange): boolean {
+    return staying.some((id) => this.#old.get(id)?.container !== this.#current.get(id)?.container)
+  }
+
+  #joinSteps({ from, joining }: ListChange): string[] {
+    if (canJoin(from, this.to)) return this.#startSteps(joining)
+    // The old voters are not a quorum of the new list, so a new member has to vote before it has data.
+    return [
+      ...stepIf(joining, `Allow the new members to vote: ${this.#firstStartCommand(joining)}`),
+      ...this.#startSteps(joining, { wait: false }),
+    ]
+  }
+
+  #startSteps(ids: readonly number[], { wait = true } = {}): string[] {
+    return this.#services(ids).map((name) => `Start ${name}: ${this.#upCommand(wait)} ${name}`)
+  }
+
+  #recreateSteps(ids: readonly number[]): string[] {
+    return this.#services(ids).map(
+      (name) => `While all other members are healthy, recreate ${name}: ${this.#recreateCommand(name)}`,
+    )
+  }
+
+  #removeSteps(ids: readonly number[]): string[] {
+    return this.#containers(ids).map(
+      (name) => `Remove ${name}, whose volumes stay: docker stop ${name} && docker rm ${name}`,
+    )
+  }
+
+  #retireSteps(change: ListChange): string[] {
+    return retireStep(change, join(this.#inputs.output.directory, INVENTORY_NAME))
+  }
+
+  #checkStep(): string {
+    return `Check it: ${shell('zkops', 'health', 'check', ...this.target)}`
+  }
+
+  #upCommand(wait: boolean): string {
+    return `${this.#compose} up --detach${wait ? ' --wait' : ''} --no-deps`
+  }
+
+  #recreateCommand(service: string, { wait = true } = {}): string {
+    return `${this.#upCommand(wait)} --force-recreate ${service}`
+  }
+
+  #firstStartCommand(ids: readonly number[]): string {
+    return this.#prepareCommand(ids, 'INITIALIZE=yes')
+  }
+
+  /** The command "true" replaces the server, so start.sh only prepares the volumes. */
+  #prepareCommand(ids: readonly number[], variable: string): string {
+    const services = shell(...this.#services(ids))
+    return `for s in ${services}; do ${this.#compose} run --rm --no-deps -e ${shell(variable)} "$s" true; done`
+  }
+
+  #services(ids: readonly number[]): string[] {
+    return ids.flatMap((id) => (this.#current.get(id) ?? this.#old.get(id))?.name ?? [])
+  }
+
+  #containers(ids: readonly number[]): string[] {
+    return ids.flatMap((id) => this.#old.get(id)?.container ?? [])
+  }
+}

@@ -1,0 +1,160 @@
+/* The deployment steps for Kubernetes. */
+
+import { join } from 'node:path'
+import { INVENTORY_NAME } from '../../../../ensemble/inventory/find.ts'
+import { votersOf } from '../../../../quorum/quorum.ts'
+import { firstStartPath, MANIFESTS } from '../extras/kubernetes.ts'
+import { kubectlFor, statefulSetIn } from '../extras/statefulset.ts'
+import type { Rollout } from '../membership/check.ts'
+import { CONFIG_MAP, podLists, type ServerList } from '../membership/lists.ts'
+import { isChanged } from '../output.ts'
+import {
+  acceptVoters,
+  containerObstacle,
+  type Deployment,
+  type DeploymentInputs,
+  isUpgrade,
+  type ListChange,
+  losingVote,
+  retireStep,
+  shell,
+  stepIf,
+  volumeSteps,
+} from './deployment.ts'
+
+/** The rolling update of a StatefulSet replaces one pod at a time. */
+export class KubernetesDeployment implements Deployment {
+  readonly from: ServerList | undefined
+  readonly to: ServerList
+  readonly target: readonly string[]
+  readonly #inputs: DeploymentInputs
+  readonly #name: string
+  readonly #needsMoreMemory: boolean
+  readonly #changedManifests: readonly string[]
+  readonly #kubectl: string
+  readonly #awaitRollout: string
+
+  constructor(inputs: DeploymentInputs, ensemble: string) {
+    const { output, generated, target } = inputs
+    const old = statefulSetIn(output.before, ensemble)
+    const current = statefulSetIn(output.after, ensemble)
+    const lists = podLists(output, generated)
+    this.from = old.name === current.name ? lists.from : undefined
+    this.to = lists.to
+    this.target = target
+
+    this.#inputs = inputs
+    this.#name = current.name
+    this.#needsMoreMemory = current.memoryBytes > old.memoryBytes
+    this.#changedManifests = MANIFESTS.filter((manifest) => isChanged(output, `kubernetes/${manifest}.yaml`))
+    this.#kubectl = kubectlFor(current)
+    this.#awaitRollout = `${this.#kubectl} rollout status statefulset ${current.name}`
+  }
+
+  obstacle(rollout: Rollout | undefined): string | undefined {
+    const obstacle = containerObstacle(this.from, this.to)
+    if (obstacle !== undefined) return obstacle
+    if (rollout?.by !== 'restarts' || !this.#needsMoreMemory) return undefined
+    return 'the pods would restart with the larger heap before they get the larger memory limit. Change the members and the size in separate runs'
+  }
+
+  install(): string[] {
+    const firstStart = this.#path(firstStartPath())
+    return [
+      `Start a new ensemble: ${this.#kubectl} apply -f ${firstStart} -f ${this.#path('kubernetes')} && ${this.#awaitRollout}`,
+      `End the first-start permission: ${this.#kubectl} delete -f ${firstStart}`,
+      this.#checkStep(),
+    ]
+  }
+
+  /** Deleting the StatefulSet also allows other claim templates. The last apply removes the variable again. */
+  redeploy(change: ListChange): string[] {
+    const oldIds = [...change.from.servers.keys()]
+    const moved = [...this.to.servers.keys()].flatMap((id, i) => ((oldIds[i] ?? id) === id ? [] : `${this.#name}-${i}`))
+    return [
+      `Stop all pods, whose claims stay: ${this.#kubectl} delete statefulset ${this.#name} --cascade=foreground --ignore-not-found`,
+      ...stepIf(
+        moved,
+        `The ids of ${moved.join(', ')} change, so move each member's data to the claims of its new pod.`,
+      ),
+      ...volumeSteps(change),
+      `Start the pods with the new server list: ${this.#acceptListCommand()} && ${this.#awaitRollout}`,
+      this.#applyStep(),
+      ...this.#retireSteps(change),
+      this.#checkStep(),
+    ]
+  }
+
+  update(change: ListChange): string[] {
+    return [...this.#upgradeSteps(change), ...stepIf(this.#changedManifests, this.#applyStep())]
+  }
+
+  replaceList(change: ListChange): string[] {
+    return [...this.#upgradeSteps(change), ...this.#restartSteps(change), ...this.#retireSteps(change)]
+  }
+
+  reconfigure(change: ListChange, commands: readonly string[]): string[] {
+    const canReconfigureFirst = change.joining.length === 0 && change.from.reconfig
+    const steps = canReconfigureFirst ? [...commands, this.#applyStep()] : [this.#applyStep(), ...commands]
+    return [...this.#upgradeSteps(change), ...steps, ...this.#retireSteps(change)]
+  }
+
+  /**
+   * A rolling update restarts pods by ordinal. If the leader restarts first, too few members may have the new list to
+   * rejoin, and the update stalls. The pods therefore load the list from the ConfigMap before the StatefulSet changes.
+   */
+  #restartSteps(change: ListChange): string[] {
+    const { from, joining, staying, leaving } = change
+    // An ejected start.sh may be unable to start a pod whose id is not in the StatefulSet yet.
+    const podsReadList = this.#inputs.output.after(CONFIG_MAP)!.includes('ACCEPT_VOTERS')
+    // With fewer than three voters, a restarted pod cannot become ready while the old ensemble is complete.
+    if (!podsReadList || [from, this.to].some((list) => votersOf(list).length < 3)) {
+      return [this.#applyStep(), 'If the rollout stalls at an unready pod, delete the lower pods one at a time.']
+    }
+
+    const oldIds = [...from.servers.keys()]
+    const pods = (ids: readonly number[]): string => ids.map((id) => `${this.#name}-${oldIds.indexOf(id)}`).join(', ')
+    const restart = `${this.#kubectl} delete pod POD && ${this.#awaitRollout}`
+    const scale = `${this.#kubectl} scale statefulset ${this.#name} --replicas=${this.to.servers.size} && ${this.#awaitRollout}`
+    return [
+      `Apply only the ConfigMap: ${this.#kubectl} apply -f ${this.#path(CONFIG_MAP)}`,
+      ...stepIf(joining, `Start the new pods: ${scale}`),
+      ...stepIf(losingVote(change), `If the leader is among ${pods(losingVote(change))}, restart it: ${restart}`),
+      `Restart ${pods(staying)} one at a time, the leader last: ${restart}`,
+      ...stepIf(leaving, `Stop ${pods(leaving)}: ${scale}`),
+      this.#applyStep(),
+    ]
+  }
+
+  /** Applies all manifests, with the variable that makes the pods accept the new list. */
+  #acceptListCommand(): string {
+    const fileFlag = (manifest: string): string => `-f ${this.#path(`kubernetes/${manifest}.yaml`)}`
+    const others = MANIFESTS.filter((manifest) => manifest !== 'statefulset').map(fileFlag)
+    const accepting = `${this.#kubectl} set env --local -o yaml ${fileFlag('statefulset')} ${shell(acceptVoters(this.to))}`
+    return `${this.#kubectl} apply ${others.join(' ')} && ${accepting} | ${this.#kubectl} apply -f -`
+  }
+
+  #upgradeSteps(change: ListChange): string[] {
+    if (!isUpgrade(this.#inputs, change)) return []
+    const { release } = this.#inputs
+    return [
+      `Check the upgrade: ${shell('zkops', 'roll', 'upgrade', '--to', release.name, ...this.target, '--dry-run')}`,
+    ]
+  }
+
+  #applyStep(): string {
+    return `Apply all manifests: ${this.#kubectl} apply -f ${this.#path('kubernetes')} && ${this.#awaitRollout}`
+  }
+
+  #retireSteps(change: ListChange): string[] {
+    return retireStep(change, join(this.#inputs.output.directory, INVENTORY_NAME))
+  }
+
+  #checkStep(): string {
+    return `Check the ensemble: ${shell('zkops', 'health', 'check', ...this.target)}`
+  }
+
+  #path(file: string): string {
+    return shell(join(this.#inputs.output.directory, file))
+  }
+}

@@ -1,0 +1,101 @@
+/* The generated backup jobs for cron, systemd and Kubernetes. */
+
+import { checkEndpoint, isS3Url, parseS3Url } from '../../../../backup/store/s3-location.ts'
+import { ZkopsError } from '../../../../support/errors.ts'
+import type { NewFile } from '../files.ts'
+import { checkedPath } from '../options.ts'
+import { rendered } from '../templates.ts'
+import { configOf, connectString, type Extra, type ExtraInputs, file, jobName } from './extra.ts'
+import { podHost } from './kubernetes.ts'
+import { ensembleCronJob, ensembleTimer, memberCronJob } from './schedules.ts'
+
+export interface BackupTarget {
+  readonly repo: string
+  readonly endpoint?: string | undefined
+}
+
+interface Repository {
+  /** The flags that select the repository. None of them needs quoting. */
+  readonly args: readonly string[]
+  /** Null for S3. */
+  readonly directory: string | null
+}
+
+type MakeJobs = (inputs: ExtraInputs, repository: Repository) => readonly NewFile[]
+
+const JOBS: Readonly<Partial<Record<Extra, MakeJobs>>> = { cron, timer, kubernetes }
+const CRON_PERIOD_MINUTES = 15
+const CRON_STAGGER_MINUTES = 5
+
+/** Throws `usage` if no extra can run a backup, or if the repository cannot be written into job files. */
+export function backupFiles(extras: readonly Extra[], inputs: ExtraInputs, target: BackupTarget): readonly NewFile[] {
+  const jobs = [...new Set(extras)].flatMap((extra) => JOBS[extra] ?? [])
+  if (jobs.length === 0) throw new ZkopsError('usage', '--repo requires --with cron, timer or kubernetes')
+  const repository = repositoryOf(target)
+  return jobs.flatMap((make) => make(inputs, repository))
+}
+
+function repositoryOf({ repo, endpoint }: BackupTarget): Repository {
+  if (!isS3Url(repo)) {
+    const directory = checkedPath('--repo', repo)
+    return { args: ['--repo', directory], directory }
+  }
+  if (endpoint !== undefined) checkEndpoint(endpoint)
+  const args = ['--repo', parseS3Url(repo).url, ...(endpoint === undefined ? [] : ['--s3-endpoint', endpoint])]
+  if (args.every((arg) => /^[\w./:@+-]+$/.test(arg))) return { args, directory: null }
+  throw new ZkopsError('usage', 'in generated files, --repo and --s3-endpoint allow letters, digits and . / : _ @ + -')
+}
+
+function cron(inputs: ExtraInputs, { args }: Repository): readonly NewFile[] {
+  const { name, generated } = inputs
+  const repository = args.join(' ')
+  return [
+    ensembleCronJob('zkops-backup-age', name, { repository, connect: connectString(inputs) }),
+    ensembleCronJob('zkops-backup-expire', name, { repository }),
+    ...generated.map((server, index) => {
+      const minute = (index * CRON_STAGGER_MINUTES) % CRON_PERIOD_MINUTES
+      return memberCronJob('zkops-backup', server, { minute, repository })
+    }),
+  ]
+}
+
+function timer(inputs: ExtraInputs, { args, directory }: Repository): readonly NewFile[] {
+  const { name, generated } = inputs
+  const repository = args.join(' ')
+  return [
+    ...ensembleTimer('zkops-backup-age', name, { repository, connect: connectString(inputs) }),
+    ...ensembleTimer('zkops-backup-expire', name, { repository }),
+    ...generated.map((server) => {
+      const { dataDir, logDir } = server.paths
+      const mounts = [dataDir, logDir, directory].filter((path) => path !== null).join(' ')
+      const values = { id: String(server.member.id), ...configOf(server), mounts, repository }
+      const unit = `${values.id}/${jobName('zkops-archive', server)}.service`
+      return file(unit, rendered('timer/zkops-archive.service', values))
+    }),
+  ]
+}
+
+/** A directory repository is the claim NAME-backup, which the user provides and all pods share. */
+function kubernetes({ name, paths, members }: ExtraInputs, { args, directory }: Repository): readonly NewFile[] {
+  const { dataDir, logDir } = paths
+  const repoMounts = directory === null ? [] : [{ name: 'backup', mountPath: directory }]
+  const claims = directory === null ? [] : [{ name: 'backup', persistentVolumeClaim: { claimName: `${name}-backup` } }]
+
+  const dataMounts = Object.entries({ data: dataDir, log: logDir })
+    .filter(([, mountPath]) => mountPath !== null)
+    .map(([volume, mountPath]) => ({ name: volume, mountPath, subPath: volume, readOnly: true }))
+  const source = [dataDir, ...(logDir === null ? [] : ['--log-dir', logDir]), ...args]
+  const commands = { createArgs: source.join(' '), archiveArgs: JSON.stringify([...source, '--no-create']) }
+  const sidecar = { name, mounts: JSON.stringify([...dataMounts, ...repoMounts]), volumes: JSON.stringify(claims) }
+
+  const mounts = JSON.stringify([...repoMounts, { name: 'tmp', mountPath: '/tmp' }])
+  const volumes = JSON.stringify([...claims, { name: 'tmp', emptyDir: {} }])
+  const cronJob = { name, repository: args.join(' '), mounts, volumes }
+  const connect = members.map((_, ordinal) => `${podHost(name, ordinal)}:${members[0]!.line.client!.port}`).join(',')
+  return [
+    // kubectl apply skips this extension, so the directory can be applied as a whole.
+    file('kubernetes/backup/sidecar.patch', rendered('kubernetes/backup-sidecar.yaml', { ...sidecar, ...commands })),
+    file('kubernetes/backup/cronjob.yaml', rendered('kubernetes/backup-cronjob.yaml', cronJob)),
+    file('kubernetes/backup/age-cronjob.yaml', rendered('kubernetes/backup-age-cronjob.yaml', { ...cronJob, connect })),
+  ]
+}

@@ -1,0 +1,132 @@
+/* Reads the server lists in the old and the new files, and finds the members whose host or id differs. */
+
+import { parseDocument } from 'yaml'
+import { readEnsemble, type ServerLine } from '../../../../config/ensemble.ts'
+import { parseProperties } from '../../../../config/java/properties.ts'
+import { type Setting, settingsOf } from '../../../../config/member.ts'
+import type { ParsedMembership } from '../../../../quorum/membership.ts'
+import { votersOf } from '../../../../quorum/quorum.ts'
+import { listText } from '../../../../quorum/rolling-change.ts'
+import type { GeneratedMember } from '../extras/extra.ts'
+import type { Output, ReadFile } from '../output.ts'
+
+export const CONFIG_MAP = 'kubernetes/configmap.yaml'
+
+export interface ServerList extends ParsedMembership {
+  readonly reconfig: boolean
+  /** The same zoo.cfg has a dataLogDir. */
+  readonly hasLogDir: boolean
+}
+
+export function podList(read: ReadFile): ServerList | undefined {
+  const manifest = parseDocument(read(CONFIG_MAP) ?? '')
+  return listIn((name) => {
+    const text = manifest.getIn(['data', name])
+    return typeof text === 'string' ? text : undefined
+  })
+}
+
+/** The lists in the directories of these members. A directory that a removed member has left behind does not count. */
+export function memberLists(read: ReadFile, ids: readonly number[]): ServerList[] {
+  const found = ids.flatMap((id) => {
+    const list = listIn((name) => read(`${id}/${name}`))
+    return list === undefined ? [] : [{ id, list }]
+  })
+  const current = found.filter(({ id }) => found.every(({ list }) => list.servers.has(id)))
+  return (current.length > 0 ? current : found).map(({ list }) => list)
+}
+
+/** Reads the lists in the members' directories. If the old lists disagree, `from` is one that differs from `to`. */
+export function serverLists(
+  { before, after }: Output,
+  generated: readonly GeneratedMember[],
+): { readonly from: ServerList | undefined; readonly to: ServerList } {
+  const ids = generated.map(({ member }) => Number(member.id))
+  const existing = memberLists(before, ids)
+  const to = memberLists(after, ids)[0]!
+  return { from: existing.find((list) => listText(list) !== listText(to)) ?? existing[0], to }
+}
+
+/** An ejected ConfigMap may hold the files in another form. The members' directories have the same ids and roles. */
+export function podLists(output: Output, generated: readonly GeneratedMember[]): ReturnType<typeof serverLists> {
+  const to = podList(output.after)
+  if (to !== undefined) return { from: podList(output.before), to }
+  const lists = serverLists(output, generated)
+  return output.before(CONFIG_MAP) === undefined ? { ...lists, from: undefined } : lists
+}
+
+function listIn(read: ReadFile): ServerList | undefined {
+  const settings = (name: string): readonly Setting[] =>
+    settingsOf(name, parseProperties(Buffer.from(read(name) ?? '')))
+  const config = settings('zoo.cfg')
+  const value = (key: string): string | undefined => config.findLast((setting) => setting.key === key)?.value
+  const isDynamic = value('dynamicConfigFile') !== undefined
+  const { servers, groups, weights } = readEnsemble(isDynamic ? settings('zoo.cfg.dynamic') : config)
+  const lines = new Map([...servers].map(([id, line]) => [Number(id), line]))
+  const list = {
+    lines,
+    servers: new Map([...lines].map(([id, { role }]) => [id, role])),
+    groups: new Map([...groups].map(([group, ids]) => [Number(group), ids.map(Number)])),
+    weights: new Map([...weights].map(([id, weight]) => [Number(id), Number(weight)])),
+    reconfig: value('reconfigEnabled')?.toLowerCase() === 'true',
+    hasLogDir: value('dataLogDir') !== undefined,
+  }
+  return votersOf(list).length > 0 ? list : undefined
+}
+
+export interface Renumbering {
+  readonly host: string
+  readonly oldId: number
+  readonly newId: number
+  /** The new entries under the ids that their hosts already have. */
+  readonly lines: ServerList['lines']
+}
+
+export function hostOf({ lines }: ServerList, id: number): string {
+  return lines.get(id)!.addresses[0]!.host
+}
+
+function sharesHost(line: ServerLine, other: ServerLine): boolean {
+  return line.addresses.some(({ host }) =>
+    other.addresses.some((otherAddress) => otherAddress.host.toLowerCase() === host.toLowerCase()),
+  )
+}
+
+/** The ids whose host changes. The files do not show whether that is another machine or only another name. */
+export function movedIds(from: ServerList, to: ServerList): number[] {
+  return [...to.lines].flatMap(([id, line]) => (from.lines.has(id) && !sharesHost(from.lines.get(id)!, line) ? id : []))
+}
+
+/** Finds the first host that has a different id in the new list, although it keeps its myid and its data. */
+export function renumbering(from: ServerList, to: ServerList): Renumbering | undefined {
+  const idsOn = ({ lines }: ServerList, line: ServerLine): number[] =>
+    [...lines].flatMap(([id, other]) => (sharesHost(other, line) ? id : []))
+  const entries = [...to.lines].map(([newId, line]) => {
+    const before = idsOn(from, line)
+    const after = idsOn(to, line)
+    // Members that share a host differ in their ports.
+    const isSame = (id: number): boolean =>
+      (before.length === 1 && after.length === 1) ||
+      from.lines.get(id)!.addresses[0]!.quorumPort === line.addresses[0]!.quorumPort
+    const isKept = after.every((id) => before.includes(id))
+    return { newId, line, oldId: isKept ? newId : before.find(isSame) }
+  })
+  const first = entries.find(({ oldId, newId }) => oldId !== undefined && oldId !== newId)
+  if (first === undefined) return undefined
+
+  const taken = new Set(entries.map(({ oldId }) => oldId))
+  let highest = Math.max(
+    ...from.lines.keys(),
+    ...entries.flatMap(({ oldId, newId }) => oldId ?? (taken.has(newId) ? [] : newId)),
+  )
+  const lines = new Map<number, ServerLine>()
+  for (const { oldId, newId, line } of entries) {
+    if (oldId === undefined && taken.has(newId)) {
+      highest++
+      lines.set(highest, line)
+    } else {
+      lines.set(oldId ?? newId, line)
+    }
+  }
+  return { host: hostOf(to, first.newId), oldId: first.oldId!, newId: first.newId, lines }
+}

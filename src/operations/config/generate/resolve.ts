@@ -1,0 +1,66 @@
+/* Resolves the options of config generate to a profile, a release, members and facts. */
+
+import { DEBIAN_HOME } from '../../../config/jvm-env.ts'
+import { NO_FACTS, type SizingFacts } from '../../../config/profiles/facts.ts'
+import { newMembers, parseServerFlags } from '../../../config/profiles/members.ts'
+import type { MemberPaths, ValueInputs } from '../../../config/profiles/values.ts'
+import { releaseFor } from '../lint.ts'
+import { withClientPorts } from './client-ports.ts'
+import { detectDedicated, detectedFacts } from './detect.ts'
+import { rejectExtra } from './extras/extra.ts'
+import { foundMembers, type InventoryMembers, inventoryMembers } from './from-inventory.ts'
+import type { GenerateOptions, GivenFacts } from './generate.ts'
+import { checkCapacities, checkedMemberPaths, checkedPath, settingsOf } from './options.ts'
+import { loadProfile } from './profiles.ts'
+import { withReconfig } from './superuser.ts'
+
+export interface ResolvedOptions {
+  readonly inputs: ValueInputs
+  readonly wanted: InventoryMembers
+  /** The directories of a member that has none of its own. */
+  readonly paths: MemberPaths
+  /** The result of --detect for the log device: null if inconclusive, undefined without --detect. */
+  readonly dedicated: boolean | null | undefined
+  readonly zookeeperHome: string
+}
+
+const DEFAULT_LOG_DIR = '/var/lib/zookeeper-log'
+
+/** Throws `usage`, `input.*`. */
+export function resolveOptions(options: GenerateOptions): ResolvedOptions {
+  const named = loadProfile(options.profile)
+  const wanted = givenMembers(options)
+  const release = releaseFor(options.zookeeper ?? wanted.zookeeper ?? undefined)
+  const set = settingsOf([...wanted.settings, ...options.set])
+  const isTlsOnly = set.get('clientPort') === ''
+  if (isTlsOnly) set.delete('clientPort')
+  const profile = options.superuser === undefined ? named : withReconfig(named, options.superuser, release, set)
+  const members = newMembers(wanted.members.map((member) => withClientPorts(member, isTlsOnly, options.adopted)))
+
+  const logDir = options.logDir ?? (profile.logDevice === 'none' ? null : DEFAULT_LOG_DIR)
+  const paths = checkedMemberPaths({ confDir: options.confDir, dataDir: options.dataDir, logDir }, profile)
+
+  const known = { ...NO_FACTS, ...definedFacts(options.facts) }
+  checkCapacities(known)
+  const facts = options.detect ? detectedFacts(known, paths.dataDir, paths.logDir) : known
+  const dedicated = options.detect ? detectDedicated(paths.dataDir, paths.logDir ?? paths.dataDir) : undefined
+
+  const metrics = options.extras.includes('prometheus')
+  const zookeeperHome = checkedPath('--zookeeper-home', options.zookeeperHome)
+  if (metrics && zookeeperHome === DEBIAN_HOME) {
+    const hint = "Use Apache's archive, or the metrics of zkops health check --format prometheus."
+    rejectExtra('prometheus', "Debian's package does not include the Prometheus metrics provider", hint)
+  }
+  return { inputs: { profile, release, members, facts, metrics, set }, wanted, paths, dedicated, zookeeperHome }
+}
+
+/** Omits the facts that are null or undefined. */
+export function definedFacts(facts: GivenFacts): Partial<SizingFacts> {
+  return Object.fromEntries(Object.entries(facts).filter(([, value]) => value != null))
+}
+
+function givenMembers({ servers, inventory, ensemble, found }: GenerateOptions): InventoryMembers {
+  if (found !== undefined) return foundMembers(found)
+  if (inventory !== undefined) return inventoryMembers(inventory, ensemble)
+  return { members: parseServerFlags(servers), settings: [], zookeeper: null, findings: [] }
+}
