@@ -35,6 +35,7 @@ function callerVariables(peer: Peer): ReadonlyMap<string, string> {
   const classPath = (variables.get('CLASSPATH') ?? '').split(':').filter((entry) => entry !== '' && !isAdded(entry))
   if (classPath.length === 0) variables.delete('CLASSPATH')
   else variables.set('CLASSPATH', classPath.join(':'))
+
   const { java = '' } = peer
   const isOutsidePath = java.endsWith('/bin/java') && !SERVICE_PATH.includes(posix.dirname(java))
   if (isOutsidePath && !variables.has('JAVA_HOME')) variables.set('JAVA_HOME', posix.join(java, '../..'))
@@ -52,6 +53,7 @@ export function withCallerEnvironment(
   const flags = callerFlags(peer.command, peer.byHand.plainCommand)
   const exports = [...callerVariables(peer)].map(([variable, value]) => `export ${variable}=${quoted(value)}\n`)
   if (flags.length + exports.length === 0) return companions
+
   const origin = `server ${peer.id} had from the shell that started it.\n`
   const before = exports.length === 0 ? '' : `# The variables that ${origin}${exports.join('')}`
   const after =
@@ -81,11 +83,10 @@ export function byHandFiles(peer: Peer, { openFiles }: ByHand, target: Target): 
   const file = (role: PeerFile['role'], path: string, mode: string, content: string): PeerFile => {
     return { role, path, mode, owner: 'root', group: 'root', text: Buffer.from(content).toString('latin1') }
   }
+  const unitFile = file('unit', `${UNIT_DIRECTORY}/${unit}`, '644', text)
+  if (isApache(peer)) return [unitFile]
   const variables = [...callerVariables(peer)].map(([name, value]) => `${name}="${escapeInQuotes(value)}"\n`)
-  return [
-    file('unit', `${UNIT_DIRECTORY}/${unit}`, '644', text),
-    ...(isApache(peer) ? [] : [file('variable-file', variableFile, '640', variables.join(''))]),
-  ]
+  return [unitFile, file('variable-file', variableFile, '640', variables.join(''))]
 }
 
 /** The commands that stop and start the server without its unit. Undefined if the launcher cannot stop one server. */

@@ -1,6 +1,9 @@
 /* Plans the copy of a member's service for a new server, and renders it as the functions of its install script. */
+
+import { constants } from 'node:fs'
 import { posix } from 'node:path'
 import type { SiteFile } from '../../../change/install/site.ts'
+import { distinctBy } from '../../../support/group.ts'
 import { call, quoted } from '../../../support/shell-words.ts'
 import { quoteForUnit, UNIT_DIRECTORY } from '../generate/service.ts'
 import { rendered } from '../generate/templates.ts'
@@ -48,6 +51,7 @@ export interface ServiceCopy {
 
 const PACKAGED = /^\/(usr\/)?lib\//
 
+/** Applies the move with the longest matching prefix. Of equally long ones, the last wins. */
 export function movedPath(path: string, moves: Moves, quote: (path: string) => string = String): string {
   const applying = moves.filter(([from]) => from?.startsWith('/') && `${path}/`.startsWith(`${from}/`))
   const [from, to] = applying.toReversed().toSorted(([a], [b]) => b!.length - a!.length)[0] ?? []
@@ -90,9 +94,27 @@ function attributesOf({ mode, owner, group }: Attributes, { user }: Peer): Attri
 
 function directoryOf(entry: PeerEntry, peer: Peer, moves: Moves): CopiedDirectory {
   const isInGroup = [...peer.memberOf, ...peer.groups].includes(entry.group)
-  const writeBits = (entry.owner === peer.user ? 0o200 : 0) | (isInGroup ? 0o020 : 0) | 0o002
+  let writeBits = constants.S_IWOTH
+  if (isInGroup) writeBits |= constants.S_IWGRP
+  if (entry.owner === peer.user) writeBits |= constants.S_IWUSR
   const access = Number.parseInt(entry.mode, 8) & writeBits ? 'w' : 'r'
   return { ...attributesOf(entry, peer), path: movedPath(entry.path, moves), access }
+}
+
+function copiedFile(file: PeerFile, peer: Peer, target: CopyTarget, isGenerated: boolean): CopiedFile {
+  const { id, unit, moves, keepsFiles } = target
+  const path = destinationOf(file, peer, target)
+  const text = isGenerated ? file.text : adaptedText(file.text, id, moves)
+  const isPackaged = PACKAGED.test(file.path) && text === file.text && unit === peer.unit
+  const isShared = keepsFiles && peer.files.some((other) => other.path === path)
+  return {
+    ...attributesOf(file, peer),
+    path,
+    name: file.role === 'unit' ? unit : path.slice(1).replaceAll('/', '-'),
+    bytes: Buffer.from(text, 'latin1'),
+    unless: isPackaged || isShared ? file.path : undefined,
+    hasVariables: file.role === 'variable-file' && !isGenerated,
+  }
 }
 
 /** `confPaths` has the path of each file of the configuration on the new host, by name. `generated` needs no changes. */
@@ -102,27 +124,18 @@ export function copyOf(
   confPaths: ReadonlyMap<string, string>,
   generated: readonly PeerFile[],
 ): ServiceCopy {
-  const { id, unit, moves, keepsFiles, privateFile } = target
-  const copies = [...peer.files, ...generated].map((file): CopiedFile => {
-    const path = destinationOf(file, peer, target)
-    const text = generated.includes(file) ? file.text : adaptedText(file.text, id, moves)
-    const isPackaged = PACKAGED.test(file.path) && text === file.text && unit === peer.unit
-    const isShared = keepsFiles && peer.files.some((other) => other.path === path)
-    const name = file.role === 'unit' ? unit : path.slice(1).replaceAll('/', '-')
-    const unless = isPackaged || isShared ? file.path : undefined
-    const hasVariables = file.role === 'variable-file' && !generated.includes(file)
-    return { ...attributesOf(file, peer), path, name, bytes: Buffer.from(text, 'latin1'), unless, hasVariables }
-  })
+  const { moves, privateFile } = target
+  const copies = [...peer.files, ...generated].map((file) => copiedFile(file, peer, target, generated.includes(file)))
   const installed = new Set(confPaths.values())
-  const files = [...new Map(copies.map((file) => [file.path, file])).values()].filter(
-    ({ path }) => !installed.has(path),
-  )
+  const files = distinctBy(copies, ({ path }) => path).filter(({ path }) => !installed.has(path))
+
   const hasConfDir = movedPath(peer.confDir.path, moves) === peer.confDir.path
   const confDir = hasConfDir ? directoryOf(peer.confDir, peer, moves) : undefined
   const confFiles = [...(hasConfDir ? peer.confFiles : [])]
     .filter(([name]) => name !== privateFile)
     .map(([name, attributes]) => ({ ...attributesOf(attributes, peer), path: confPaths.get(name)! }))
   const directories = peer.directories.map((entry) => directoryOf(entry, peer, moves))
+
   const owning = [...files, ...directories, ...confFiles, ...(confDir ? [confDir] : [])].map(({ group }) => group)
   const groups = [...new Set([...peer.groups, ...owning])].filter((name) => !['root', ...peer.memberOf].includes(name))
   const initScript = peer.files.find(({ role }) => role === 'init-script')?.path
@@ -156,17 +169,18 @@ export function serviceFunctions(
   const makeDirectory = (directory: CopiedDirectory): string => apply('make_directory', directory, directory.access)
   const belongsToUnit = ({ path }: CopiedFile): boolean => path.startsWith(`${UNIT_DIRECTORY}/`)
   const body = (lines: readonly string[]): string => lines.join('\n  ') || ':'
+
+  const accounts = [...memberOf, ...groups].map((name) => call('add_group', name))
+  if (memberOf.length > 0) accounts.push(call('add_user', ...memberOf))
+  if (confDir !== undefined) accounts.push(makeDirectory(confDir))
+
   return rendered('config/install-service.sh', {
     isCopied: String(isCopied),
     hasPeersConfDir: String(confDir !== undefined),
     configName: quoted(configName),
     privateFile: quoted(privateFile),
     serverGroups: serverGroups.map(quoted).join(' '),
-    accounts: body([
-      ...[...memberOf, ...groups].map((name) => call('add_group', name)),
-      ...(memberOf.length === 0 ? [] : [call('add_user', ...memberOf)]),
-      ...(confDir === undefined ? [] : [makeDirectory(confDir)]),
-    ]),
+    accounts: body(accounts),
     files: body([
       ...confFiles.map((file) => apply('set_attributes', file)),
       ...directories.map(makeDirectory),

@@ -7,10 +7,13 @@
  * 3. The new files are derived from a member's files (config/joiner/joiner.ts) and checked with the parser model.
  * 4. The plan writes the files and lists the next steps.
  */
+
 import { basename, dirname, join } from 'node:path'
-import { createWriteChange, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
+import { createWriteChange, type Draft, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
+import type { SiteFile } from '../../../change/install/site.ts'
 import { readEnsemble } from '../../../config/ensemble.ts'
 import { memberDefaults, serversOf } from '../../../config/inventory/from-config.ts'
+import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { clientAddresses } from '../../../config/inventory/target.ts'
 import { completeJoiner, hostFindings, type Joiner } from '../../../config/joiner/addresses.ts'
 import { joinerFinding } from '../../../config/joiner/findings.ts'
@@ -30,12 +33,13 @@ import type { Installer } from '../generate/service.ts'
 import { releaseFor } from '../lint.ts'
 import type { Listing } from './listing.ts'
 import { type GeneratedJoiner, ownFiles, parserRefusal } from './member-files.ts'
+import { nextSteps } from './next-steps.ts'
+import type { Peer } from './peer.ts'
 import {
   copiedTexts,
   DEFAULT_UNIT,
   homeText,
   installerOf,
-  nextSteps,
   peerOf,
   serviceFindings,
   unitLike,
@@ -88,14 +92,10 @@ export async function planJoiner(options: JoinerOptions, signal: AbortSignal): P
   }
   const joiners = joinersOf(options, base)
   const { generated, installers, refused, findings } = generateJoiners(joiners, { ...options, zookeeperHome }, context)
+
   const inventory = refused === undefined ? listing?.update(generated, options.keepInventory !== true) : undefined
   const drafts = [
-    ...generated.flatMap(({ files, directory }, i) =>
-      (installers[i]?.files ?? files).flatMap(
-        ({ name, bytes }) =>
-          draftOf(join(directory, name), Buffer.from(bytes), name === 'install.sh' ? undefined : source.mode) ?? [],
-      ),
-    ),
+    ...generated.flatMap(({ files, directory }, i) => draftsOf(installers[i]?.files ?? files, directory, source)),
     ...(inventory?.drafts ?? []),
   ]
   const origin = {
@@ -109,13 +109,23 @@ export async function planJoiner(options: JoinerOptions, signal: AbortSignal): P
   if (refused !== undefined) {
     return { change: refusedChange(change.plan, refused, change.findings), diffs: [], next: [] }
   }
+
   const steps = {
     flags: addFlags(base, running?.target),
     listed: inventory?.ids ?? [],
     home: homeText({ source, zookeeperHome }),
   }
-  return { change, diffs: drafts.flatMap(diffOf), next: generated.flatMap((one) => nextSteps(one, steps)) }
+  return { change, diffs: drafts.flatMap(diffOf), next: generated.flatMap((joiner) => nextSteps(joiner, steps)) }
 }
+
+function draftsOf(files: readonly SiteFile[], directory: string, source: Source): readonly Draft[] {
+  return files.flatMap(({ name, bytes }) => {
+    const mode = name === 'install.sh' ? undefined : source.mode
+    return draftOf(join(directory, name), Buffer.from(bytes), mode) ?? []
+  })
+}
+
+type PathOptions = Pick<JoinerOptions, 'confDir' | 'dataDir' | 'logDir' | 'adminPort'>
 
 interface JoinerContext extends Pick<JoinerInputs, 'release' | 'present'> {
   readonly source: Source
@@ -134,7 +144,7 @@ interface GeneratedJoiners {
 /** Generates the files of servers that join together. */
 export function generateJoiners(
   joiners: readonly Joiner[],
-  options: Pick<JoinerOptions, Exclude<keyof JoinerPaths, 'securePort' | 'configName'> | 'output' | 'zookeeperHome'>,
+  options: PathOptions & Pick<JoinerOptions, 'output' | 'zookeeperHome'>,
   { source, release, present, live, listing }: JoinerContext,
 ): GeneratedJoiners {
   const { members, companions } = source
@@ -143,33 +153,25 @@ export function generateJoiners(
   const service = { source, zookeeperHome }
   const peer = peerOf(service)
   const shared = { base, release, present, joiners, companions, hasOtherLauncher: peer !== undefined }
+
   const generated = joiners.map((own): GeneratedJoiner => {
     const { host } = own.line.addresses[0]!
     const listed = listing?.serverAt(Number(own.id), host)
-    const config = listed?.config ?? peer?.config ?? '/etc/zookeeper/zoo.cfg'
-    const paths = {
-      confDir: options.confDir ?? dirname(config),
-      configName: peer && basename(config),
-      dataDir: options.dataDir ?? listed?.dataDir ?? undefined,
-      logDir: options.logDir ?? listed?.dataLogDir ?? undefined,
-      adminPort: options.adminPort,
-      securePort: (listed?.clientHost === host && listed.ports.secure) || undefined,
-    }
+    const paths = pathsOf(host, options, listed, peer)
     const directory = joiners.length === 1 ? output : join(output, String(own.id))
     const lines = [...readEnsemble(present).servers.values(), ...joiners.map(({ line }) => line)]
     const sharesHost = lines.some((line) => line !== own.line && line.addresses[0]?.host === host)
-    const copied = unitLike(peer, own.id, paths.confDir) ?? DEFAULT_UNIT
-    const isTaken = sharesHost && copied === (peer?.unit ?? DEFAULT_UNIT)
-    const unit = (listed && unitOf(listed)) ?? (isTaken ? `zookeeper-${own.id}.service` : copied)
+    const unit = (listed && unitOf(listed)) ?? freeUnitName(peer, own.id, paths.confDir, sharesHost)
     return { own, paths, directory, unit, sharesHost, files: joinerFiles(own, { ...shared, paths }) }
   })
+
   const { paths } = generated[0]!
   const inherited = options.dataDir === undefined && paths.dataDir === settingOf(base, 'dataDir')?.value
   const inputs: JoinerInputs = { ...shared, paths: inherited ? { ...paths, dataDir: undefined } : paths }
   const refused =
     refuseJoiners(inputs, members, live) ??
-    generated.flatMap((one) => parserRefusal(one.own.id, one.files, { paths: one.paths, release }) ?? [])[0]
-  const installers = refused === undefined ? generated.map((one) => installerOf(one, service)) : []
+    generated.flatMap((joiner) => parserRefusal(joiner.own.id, joiner.files, { paths: joiner.paths, release }) ?? [])[0]
+  const installers = refused === undefined ? generated.map((joiner) => installerOf(joiner, service)) : []
   const findings = [
     ...(source.findings ?? []),
     ...ownFiles(base),
@@ -180,6 +182,30 @@ export function generateJoiners(
   return { generated, installers, refused, findings }
 }
 
+/** Flags take precedence over the inventory, and the inventory over the member that is copied. */
+function pathsOf(
+  host: string,
+  options: PathOptions,
+  listed: InventoryServer | undefined,
+  peer: Peer | undefined,
+): JoinerPaths {
+  const config = listed?.config ?? peer?.config ?? '/etc/zookeeper/zoo.cfg'
+  return {
+    confDir: options.confDir ?? dirname(config),
+    configName: peer && basename(config),
+    dataDir: options.dataDir ?? listed?.dataDir ?? undefined,
+    logDir: options.logDir ?? listed?.dataLogDir ?? undefined,
+    adminPort: options.adminPort,
+    securePort: (listed?.clientHost === host && listed.ports.secure) || undefined,
+  }
+}
+
+function freeUnitName(peer: Peer | undefined, id: bigint, confDir: string, sharesHost: boolean): string {
+  const copied = unitLike(peer, id, confDir) ?? DEFAULT_UNIT
+  const isTaken = sharesHost && copied === (peer?.unit ?? DEFAULT_UNIT)
+  return isTaken ? `zookeeper-${id}.service` : copied
+}
+
 /** The flags with which `reconfig add` reaches the ensemble and logs in as its superuser. */
 function addFlags(base: Member, target: Target | undefined): string {
   const hasLogin = (target?.auth ?? target?.sasl) != null
@@ -187,7 +213,8 @@ function addFlags(base: Member, target: Target | undefined): string {
   const login = user === undefined ? '' : ` --auth-user ${quoted(user)}`
   if (target !== undefined) return `${target.flags}${login}`
   const addresses = clientAddresses(serversOf(base.ensemble, memberDefaults(base)), false).map(hostPort)
-  return `${addresses.length === 0 ? '' : ` --connect ${quoted([...new Set(addresses)].join(','))}`}${login}`
+  if (addresses.length === 0) return login
+  return ` --connect ${quoted([...new Set(addresses)].join(','))}${login}`
 }
 
 function joinersOf({ ids, servers }: JoinerOptions, base: Member): readonly Joiner[] {

@@ -41,7 +41,7 @@ export function listingOf(target: Target): Listing | undefined {
     joiners.flatMap(({ own }) => (listed.some((server) => matchesServerLine(server, own.line)) ? [own.id] : []))
   const entries: Listing['entries'] = (joiners) => joiners.map((joiner) => entryOf(joiner, servers))
   const missing: Listing['missing'] = (joiners) =>
-    entries(joiners.filter((one) => matching(servers, [one]).length === 0))
+    entries(joiners.filter((joiner) => matching(servers, [joiner]).length === 0))
   return {
     serverAt: (id, host) =>
       servers.find((server) => server.id === id) ??
@@ -65,7 +65,7 @@ export function entryOf(
   const derived = serversOf(readEnsemble([line.setting]), { ...memberDefaults(member), ownId: id })[0]!
   // Another host's loopback address is not reachable from this machine.
   const remoteLoopback = hostKind(derived.clientHost) === 'loopback' && hostKind(derived.host) !== 'loopback'
-  const old = listed.find((one) => one.id === derived.id)
+  const old = listed.find((entry) => entry.id === derived.id)
   // Keep a forwarded client address that the operator has configured.
   const forwarded = old?.host === derived.host && old.clientHost !== old.host ? old : undefined
   const server = {
@@ -74,9 +74,9 @@ export function entryOf(
     ports: { ...derived.ports, client: (forwarded ?? derived).ports.client },
     config: listed.some(({ config }) => config !== null) ? configPathOf(paths) : null,
   }
-  return line.client === null || (matchesServerLine(server, line) && old?.clientAddress === undefined)
-    ? server
-    : { ...server, clientAddress: hostPort(line.client) }
+  if (line.client === null) return server
+  if (matchesServerLine(server, line) && old?.clientAddress === undefined) return server
+  return { ...server, clientAddress: hostPort(line.client) }
 }
 
 function matchesServerLine(server: InventoryServer, line: ServerLine): boolean {

@@ -87,20 +87,22 @@ export function parsePeer(
   sections: readonly Received[],
   { id, config, confNames }: Pick<Peer, 'id' | 'config'> & { readonly confNames: readonly string[] },
 ): Peer | undefined {
-  const all = (kind: string): readonly Received[] => sections.filter((section) => section.kind === kind)
-  const details = (kind: string): readonly string[] => [...new Set(all(kind).map(({ detail }) => detail))]
+  const sectionsOf = (kind: string): readonly Received[] => sections.filter((section) => section.kind === kind)
+  const details = (kind: string): readonly string[] => [...new Set(sectionsOf(kind).map(({ detail }) => detail))]
   const detail = (kind: string): string | undefined => details(kind)[0] || undefined
   const lines = (kind: string): readonly string[] =>
-    utf8(all(kind)[0]?.body ?? '')
+    utf8(sectionsOf(kind)[0]?.body ?? '')
       .split('\n')
       .filter(Boolean)
+
   const files = FILE_ROLES.flatMap((role) =>
-    all(role).map((section): PeerFile => ({ ...entryOf(section.detail), role, text: section.body })),
+    sectionsOf(role).map((section): PeerFile => ({ ...entryOf(section.detail), role, text: section.body })),
   )
   const hasService = files.some(({ role }) => role === 'unit' || role === 'init-script')
-  const isByHand = all('by-hand').length > 0
+  const isByHand = sectionsOf('by-hand').length > 0
   const [primary, ...others] = lines('account')
   if (primary === undefined || !(hasService || isByHand)) return undefined
+
   const launcher = detail('launcher')
   const plainCommand = shellWords(lines('by-hand').at(-1) ?? '').words
   return {

@@ -1,5 +1,6 @@
 /* Reads the membership and settings that a joiner must match from the running members. */
 
+import type { Ensemble } from '../../../config/ensemble.ts'
 import { loadMember } from '../../../config/files/load.ts'
 import { formatEntry } from '../../../config/java/properties.ts'
 import { joinerFinding } from '../../../config/joiner/findings.ts'
@@ -9,7 +10,7 @@ import { releaseOf } from '../../../config/release.ts'
 import { isAdminOptIn } from '../../../config/topology.ts'
 import { findTarget, type LiveOptions, type Target } from '../../../ensemble/inventory/target.ts'
 import { enableCommand } from '../../../ensemble/member-command.ts'
-import { runningConfig } from '../../../ensemble/running-config.ts'
+import { type RunningConfig, runningConfig } from '../../../ensemble/running-config.ts'
 import { SHARED_SETTINGS } from '../../../ensemble/shared-settings.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -42,54 +43,60 @@ export async function runningMembers(live: LiveOptions, signal: AbortSignal): Pr
       hint: `For a standalone server, first run "${enableCommand(target)}". Otherwise pass --from with a member's zoo.cfg, without --ensemble and --connect.`,
     })
   }
-  const { servers, groups, weights } = membership
+
+  const settings = members.flatMap(({ name: member, settings: own }) =>
+    SHARED_SETTINGS.flatMap((key) => (own.has(key) ? [{ member, key, value: own.get(key)! }] : [])),
+  )
+  const warnings: Finding[] = []
+  if (votersOnly) {
+    const message = 'the observers of the ensemble are unknown'
+    warnings.push(joinerFinding('joiner.observers-unknown', 'warning', message, { evidence: {} }))
+  }
+
+  return {
+    zookeeper,
+    lines: entriesOf(membership),
+    settings,
+    target,
+    findings: [...findings, ...warnings],
+    async source() {
+      const ids = members.flatMap(({ id }) => (id !== null && membership.servers.has(BigInt(id)) ? [id] : []))
+      const read = await inventorySource(target, ids, signal)
+      if (typeof read === 'string') return reportedSource(running, zookeeper, settings, read)
+      return { ...read, members: read.members.map((member) => ({ ...member, ensemble: membership })) }
+    },
+  }
+}
+
+function entriesOf({ servers, groups, weights }: Ensemble): readonly Setting[] {
   const line = (key: string, value: string): Setting => ({ key, value, file: SOURCE, line: 0 })
-  const lines = [
+  return [
     ...[...servers.values()].map(({ setting }) => line(setting.key, setting.value)),
     ...[...groups].map(([id, ids]) => line(`group.${id}`, ids.join(':'))),
     ...[...weights].map(([id, weight]) => line(`weight.${id}`, String(weight))),
   ]
-  const settings = members.flatMap(({ name: member, settings: own }) =>
-    SHARED_SETTINGS.flatMap((key) => (own.has(key) ? [{ member, key, value: own.get(key)! }] : [])),
-  )
-  const keys = [...new Set(settings.map(({ key }) => key))]
-  return {
-    zookeeper,
-    lines,
-    settings,
-    target,
-    findings: votersOnly
-      ? [
-          ...findings,
-          joinerFinding('joiner.observers-unknown', 'warning', 'the observers of the ensemble are unknown', {
-            evidence: {},
-          }),
-        ]
-      : findings,
-    async source() {
-      const ids = members.flatMap(({ id }) => (id !== null && servers.has(BigInt(id)) ? [id] : []))
-      const read = await inventorySource(target, ids, signal)
-      if (typeof read !== 'string') {
-        return { ...read, members: read.members.map((member) => ({ ...member, ensemble: membership })) }
-      }
-      const reported = members.find(({ settings: own }) => own.has('initLimit'))?.settings
-      if (reported === undefined) {
-        throw new ZkopsError(
-          'server.not-allowed',
-          `cannot read the settings of ${name}: conf is not whitelisted, and ${read}`,
-          {
-            hint: "Pass --from with a copy of a member's zoo.cfg.",
-          },
-        )
-      }
-      const release = releaseOf(zookeeper ?? '')
-      const needsAdminKey =
-        release !== undefined && isAdminOptIn(release) && members.some(({ adminPort }) => adminPort !== null)
-      const message = `the files have only the settings that servers report, and no superuser: ${read}`
-      const partial = joinerFinding('joiner.partial', 'warning', message, { evidence: { keys } })
-      return { members: [memberFrom(reported, needsAdminKey)], companions: [], mode: undefined, findings: [partial] }
-    },
+}
+
+/** Falls back to the settings that the members report. `reason` says why no member's files could be read. */
+function reportedSource(
+  { name, members }: RunningConfig,
+  zookeeper: string | null,
+  shared: readonly LiveSetting[],
+  reason: string,
+): Source {
+  const reported = members.find(({ settings }) => settings.has('initLimit'))?.settings
+  if (reported === undefined) {
+    const problem = `cannot read the settings of ${name}: conf is not whitelisted, and ${reason}`
+    throw new ZkopsError('server.not-allowed', problem, { hint: "Pass --from with a copy of a member's zoo.cfg." })
   }
+
+  const release = releaseOf(zookeeper ?? '')
+  const needsAdminKey =
+    release !== undefined && isAdminOptIn(release) && members.some(({ adminPort }) => adminPort !== null)
+  const keys = [...new Set(shared.map(({ key }) => key))]
+  const message = `the files have only the settings that servers report, and no superuser: ${reason}`
+  const partial = joinerFinding('joiner.partial', 'warning', message, { evidence: { keys } })
+  return { members: [memberFrom(reported, needsAdminKey)], companions: [], mode: undefined, findings: [partial] }
 }
 
 /** Builds a zoo.cfg from the settings that a member reports. */

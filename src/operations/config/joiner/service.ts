@@ -9,6 +9,7 @@ import { settingOf } from '../../../config/member.ts'
 import { startedUnit } from '../../../ensemble/supervisor/systemctl.ts'
 import { packagedScript } from '../../../net/remote/script.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { distinctBy } from '../../../support/group.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import {
   APACHE_LAUNCHER,
@@ -21,10 +22,10 @@ import {
   installScript,
   plainRequirements,
   quoteForUnit,
+  type Requirements,
   SERVICE_PATH,
   serviceUnit,
 } from '../generate/service.ts'
-import { installCommand } from '../install-command.ts'
 import { byHandCommands, byHandFiles } from './by-hand.ts'
 import {
   adaptedText,
@@ -105,24 +106,19 @@ export function installerOf(
   inputs: ServiceInputs,
   bundle?: string,
 ): Installer {
-  const { own, paths, unit } = joiner
-  const base = inputs.source.members[0]!
+  const { own, unit } = joiner
   const model = peerOf(inputs)
   // An init script can start only the server that it was written for.
   const peer = model && hasInitScript(model) && model.unit !== unit ? undefined : model
-  // The server resolves relative paths against its working directory.
-  const cwd = model?.cwd ?? directives(copiedUnit(inputs), 'WorkingDirectory').at(-1)?.replace(/^-/, '') ?? ''
-  const absolute = (path: string): string => posix.resolve('/', cwd, path)
-  const confDir = absolute(paths.confDir)
-  const dataDir = absolute(paths.dataDir ?? settingOf(base, 'dataDir')!.value)
-  const logDir = absolute(paths.logDir ?? settingOf(base, 'dataLogDir')?.value ?? dataDir)
-  const target = { id: Number(own.id), confDir, configName: paths.configName ?? CONFIG_NAME, dataDir, logDir, unit }
+  const target = targetOf(joiner, inputs)
+  const { confDir, dataDir, logDir } = target
   const names = joiner.files.flatMap(({ name }) => (name === 'myid' ? [] : [name]))
   const confPaths = new Map(
     names.map((name) => [name, name === CONFIG_NAME ? configPathOf(target) : `${confDir}/${name}`]),
   )
   const { copy, files, ...service } =
     peer === undefined ? unitService(target, inputs, bundle) : peerService(peer, joiner, target, inputs, confPaths)
+
   const hasOwnSettings = String(inputs.hasOwnSettings ?? false)
   const script = installScript(`config/install-${bundle === undefined ? 'joiner' : 'restored'}.sh`, {
     ...(bundle === undefined ? {} : { bundle, hasOwnSettings, swap: packagedScript('swap').trimEnd() }),
@@ -135,12 +131,24 @@ export function installerOf(
     confFiles: names.join(' '),
     service: serviceFunctions(copy, target.configName, service.requires.groups, privateFileOf(inputs)),
   })
+
   const destinations = new Map([
     ...[...confPaths].map(([name, path]) => [path, name] as const),
     ...copy.files.filter(({ unless }) => unless === undefined).map(({ path, name }) => [path, name] as const),
   ])
   const staged = [...joiner.files, ...files, { name: 'install.sh', bytes: Buffer.from(script) }]
   return { ...target, ...service, line: own.line, files: staged, destinations }
+}
+
+/** The server resolves relative paths against its working directory. */
+function targetOf({ own, paths, unit }: Omit<GeneratedJoiner, 'directory'>, inputs: ServiceInputs): Target {
+  const base = inputs.source.members[0]!
+  const cwd = peerOf(inputs)?.cwd ?? directives(copiedUnit(inputs), 'WorkingDirectory').at(-1)?.replace(/^-/, '') ?? ''
+  const absolute = (path: string): string => posix.resolve('/', cwd, path)
+  const confDir = absolute(paths.confDir)
+  const dataDir = absolute(paths.dataDir ?? settingOf(base, 'dataDir')!.value)
+  const logDir = absolute(paths.logDir ?? settingOf(base, 'dataLogDir')?.value ?? dataDir)
+  return { id: Number(own.id), confDir, configName: paths.configName ?? CONFIG_NAME, dataDir, logDir, unit }
 }
 
 function movesOf({ source }: ServiceInputs, config: string, target: Target): Moves {
@@ -192,12 +200,10 @@ function peerService(
     confPaths,
     generated,
   )
+
   const installed = [...confPaths.values(), ...copy.files.map(({ path }) => path)]
-  const initScript = copy.initScript && quoted(copy.initScript)
   const fallbackCommands =
-    initScript === undefined
-      ? byHandCommands(peer, target)
-      : { start: `${initScript} start`, stop: `${initScript} stop` }
+    copy.initScript === undefined ? byHandCommands(peer, target) : initScriptCommands(copy.initScript)
   const texts = [...copiedTexts(inputs), ...generated].map(({ text }) => text)
   const provided = [launcher, peer.config, ...peer.files.map(({ path }) => path)]
   const programs = peer.programs.filter((path) => !provided.includes(path))
@@ -219,12 +225,16 @@ function peerService(
       variableFiles: copy.files
         .filter((file) => file.hasVariables && file.unless === undefined)
         .map(({ path }) => path),
-      directories: [...new Map(directories.map((directory) => [directory.path, directory])).values()],
+      directories: distinctBy(directories, ({ path }) => path),
     },
     fallbackCommands,
     // A member that is replaced in place gets no unit.
     commands: inputs.hasOwnSettings && byHand !== undefined ? fallbackCommands : undefined,
   }
+}
+
+function initScriptCommands(path: string): InstallPaths['commands'] {
+  return { start: `${quoted(path)} start`, stop: `${quoted(path)} stop` }
 }
 
 /** A service from the text of a member's unit, or from the template. */
@@ -233,28 +243,33 @@ function unitService(target: Target, inputs: ServiceInputs, bundle: string | und
   const copied = copiedUnit(inputs)
   const zookeeperHome = inputs.zookeeperHome ?? source.home ?? DEFAULT_HOME
   const text = copied === undefined ? templateUnit(target, zookeeperHome) : adaptedUnit(copied, inputs, target)
-  const groups = ['Group', 'SupplementaryGroups'].flatMap((key) =>
-    directives(copied, key).flatMap((value) => value.split(/\s+/)),
-  )
-  const requires = {
-    ...plainRequirements(/^[-@+!"]*(\/[^\s"]+)/.exec(directives(copied, 'ExecStart').at(-1) ?? '')?.[1], undefined),
-    groups,
-    serviceFiles: directives(copied, 'EnvironmentFile').filter((path) => path.startsWith('/')),
-  }
-  const selectedJava = source.members[0]!.jvm?.java
+  const requires = copied === undefined ? templateRequirements(source, zookeeperHome) : unitRequirements(copied)
+  const { groups } = requires
   // The install script recognizes its own unit by the first line.
   const header = `# Generated by zkops${bundle === undefined ? ' config joiner' : ''}.\n`
   return {
     user: directives(copied, 'User').at(-1) ?? source.user ?? DEFAULT_USER,
     files: [{ name: target.unit, bytes: Buffer.from(header + text) }],
     copy: { isCopied: false, memberOf: [], groups, files: [], directories: [], confDir: undefined, confFiles: [] },
-    requires: copied
-      ? requires
-      : plainRequirements(
-          zookeeperHome + APACHE_LAUNCHER,
-          selectedJava === null ? undefined : (selectedJava ?? 'java'),
-        ),
+    requires,
   }
+}
+
+function unitRequirements(unit: MemberUnit): Requirements {
+  const launcher = /^[-@+!"]*(\/[^\s"]+)/.exec(directives(unit, 'ExecStart').at(-1) ?? '')?.[1]
+  const groupLists = [...directives(unit, 'Group'), ...directives(unit, 'SupplementaryGroups')]
+  return {
+    ...plainRequirements(launcher, undefined),
+    groups: groupLists.flatMap((list) => list.split(/\s+/)),
+    serviceFiles: directives(unit, 'EnvironmentFile').filter((path) => path.startsWith('/')),
+  }
+}
+
+function templateRequirements({ members }: Source, zookeeperHome: string): Requirements {
+  const selectedJava = members[0]!.jvm?.java
+  // Null means that a launcher file computes the path, which therefore cannot be checked.
+  const java = selectedJava === null ? undefined : (selectedJava ?? 'java')
+  return plainRequirements(zookeeperHome + APACHE_LAUNCHER, java)
 }
 
 function templateUnit({ id, confDir, dataDir, logDir }: Target, zookeeperHome: string): string {
@@ -274,7 +289,8 @@ function adaptedUnit({ text, config }: MemberUnit, inputs: ServiceInputs, target
 /** Where the unit expects ZooKeeper, as part of an instruction. */
 export function homeText(inputs: ServiceInputs): string {
   if ((peerOf(inputs) ?? copiedUnit(inputs)) !== undefined) return 'at the same path as on the members'
-  return `in ${inputs.zookeeperHome ?? `${inputs.source.home ?? DEFAULT_HOME} (or pass --zookeeper-home)`}`
+  if (inputs.zookeeperHome !== undefined) return `in ${inputs.zookeeperHome}`
+  return `in ${inputs.source.home ?? DEFAULT_HOME} (or pass --zookeeper-home)`
 }
 
 /** Reports the files that the service reads, and that are not copied. */
@@ -291,40 +307,12 @@ export function serviceFindings(inputs: ServiceInputs): readonly Finding[] {
 /** A unit that systemd generated from an init script is of no use without that script. */
 function copiedUnit({ source: { unit: memberUnit }, zookeeperHome }: ServiceInputs): MemberUnit | undefined {
   const text = memberUnit?.text ?? ''
-  return zookeeperHome === undefined && /^ExecStart=./m.test(text) && !/^SourcePath=/m.test(text)
-    ? memberUnit
-    : undefined
+  const isSelfContained = /^ExecStart=./m.test(text) && !/^SourcePath=/m.test(text)
+  return zookeeperHome === undefined && isSelfContained ? memberUnit : undefined
 }
 
 function directives(unit: MemberUnit | undefined, key: string): readonly string[] {
   return [...(unit?.text.matchAll(new RegExp(`^${key}=(.*)$`, 'gm')) ?? [])]
     .map(([, value]) => value!.trim())
     .filter(Boolean)
-}
-
-interface StepContext {
-  /** The target and login flags of `reconfig add`. */
-  readonly flags: string
-  /** The joiners that the inventory lists. */
-  readonly listed: readonly bigint[]
-  /** Where the unit expects ZooKeeper, such as "in /opt/zookeeper". */
-  readonly home: string
-}
-
-/** Returns the steps that deploy a joiner's files, in order. */
-export function nextSteps(
-  { own, directory, unit }: GeneratedJoiner,
-  { flags, listed, home }: StepContext,
-): readonly string[] {
-  const { id, line, value } = own
-  const { host, quorumPort, electionPort } = line.addresses[0]!
-  // An observer that adopts a configuration without itself becomes a non-voting follower.
-  const mode = line.role === 'observer' ? 'follower or observer' : 'follower'
-  const server = listed.includes(id) ? `server.${id}` : `'server.${id}=${value}'`
-  return [
-    `On ${host}, install Java and the members' ZooKeeper release ${home}. Open the quorum and election ports (${quorumPort} and ${electionPort}) between ${host} and every member, in both directions. With exec in zkops.yaml, the last command with --install does all further steps.`,
-    `Install and start server.${id}: ${installCommand({ directory, host, unit })}`,
-    `Wait until srvr reports Mode: ${mode}. Do not restart the server before it is added: it adopts the ensemble's configuration, which does not list it yet. If you must, stop it and run install.sh again.`,
-    `Add it: zkops reconfig add ${server}${line.client === null ? ' --accept no-client-part' : ''}${flags}`,
-  ]
 }

@@ -62,7 +62,7 @@ export function sourceOf(members: readonly Member[]): Source {
 /** `config generate` puts the unit next to zoo.cfg. */
 function unitBeside(member: Member): MemberUnit | undefined {
   const directory = dirname(member.file)
-  const name = namesIn(directory).find((one) => /^zookeeper(-\d+)?\.service$/.test(one))
+  const name = namesIn(directory).find((file) => /^zookeeper(-\d+)?\.service$/.test(file))
   const bytes = name === undefined ? 'missing' : readBytes(join(directory, name))
   if (typeof bytes === 'string') return undefined
   const text = Buffer.from(bytes).toString()
@@ -109,6 +109,7 @@ export async function remoteSource(
   if (failure !== undefined) return failure.message
   if (find('denied')) return `cannot read ${find('denied')!.detail} of server ${id}: permission denied`
   if (!find(CONFIG_NAME)) return `${config} does not exist on server ${id}`
+
   const peer = parsePeer(sections, { id, config, confNames: [CONFIG_NAME, ...COMPANION_NAMES] })
   const read = COMPANION_NAMES.filter(find).map((name) => ({ name, bytes: bytesOf(name) }))
   const companions = withCallerEnvironment(read, peer, launcherOf(read))
