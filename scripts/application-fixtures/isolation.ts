@@ -1,6 +1,6 @@
 /* Repeats the recorder in Linux namespaces, for applications that listen on every address or store this machine's names. */
 import { spawnSync } from 'node:child_process'
-import { installRelease } from '../../src/sandbox/locate.ts'
+import { installRelease } from '../../src/sandbox/install.ts'
 import { noProgress } from '../../src/support/progress.ts'
 
 /** The driver's directory. Dubbo stores the location of its classes in the tree. */

@@ -5,9 +5,8 @@ import { homeDirectory } from '../support/user.ts'
 /** The directory of installed releases: ZKOPS_CACHE, or else `zkops` in the user's XDG cache directory. */
 export function cacheDirectory(env = process.env): string {
   // Make the path absolute, because servers and Maven have other working directories.
-  return env.ZKOPS_CACHE
-    ? resolve(env.ZKOPS_CACHE)
-    : join(env.XDG_CACHE_HOME || join(homeDirectory(), '.cache'), 'zkops')
+  if (env.ZKOPS_CACHE) return resolve(env.ZKOPS_CACHE)
+  return join(env.XDG_CACHE_HOME || join(homeDirectory(), '.cache'), 'zkops')
 }
 
 /** The directory of the state files, and of sandboxes without --dir: `zkops/sandboxes` in XDG_STATE_HOME. */

@@ -10,6 +10,7 @@
  * Guarantees: a server runs only while its sandbox is recorded. Only processes with a known pid and start time are
  * signalled. Only files that the sandbox created are removed.
  */
+
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { cp, readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
@@ -22,7 +23,7 @@ import { removeFiles, restoreMembership, serverFiles, writeFiles } from './files
 import { ownJvmFlags, sharedJvmFlags } from './jvm-flags.ts'
 import type { Installation } from './locate.ts'
 import { newServers } from './new-servers.ts'
-import { identityOf, isServing, isTlsPortPending, observe, type SandboxStatus } from './observe.ts'
+import { identityOf, isServing, isTlsPortPending, observe, type SandboxServer, type SandboxStatus } from './observe.ts'
 import {
   forbidStart,
   isPaused,
@@ -56,6 +57,9 @@ export type WaitOptions = Pick<UpOptions, 'timeoutMs' | 'progress' | 'signal'>
 
 const POLL_MS = 100
 const STOP_TIMEOUT_MS = 15_000
+const PAUSE_POLLS = 100
+const PAUSE_POLL_MS = 20
+const SHOWN_LOG_LINES = 4
 
 /** Throws `refused.*` if the name or directory is in use, `server.start-failed`, and `environment.*`. */
 export async function up(options: UpOptions): Promise<SandboxStatus> {
@@ -76,7 +80,7 @@ export async function up(options: UpOptions): Promise<SandboxStatus> {
 }
 
 async function reserve(options: UpOptions): Promise<SandboxSpec> {
-  const { installation, standalone } = options
+  const { installation } = options
   return withLock(async () => {
     const others = await listSandboxes()
     const name = options.name ?? freeName(others.map((other) => other.name))
@@ -89,6 +93,7 @@ async function reserve(options: UpOptions): Promise<SandboxSpec> {
         hint: `Choose another name, or remove the sandbox: zkops sandbox down ${name}`,
       })
     }
+
     const dir = resolve(options.dir ?? join(sandboxesDirectory(), name))
     // The directory is created only after the state is written, so that `down` can find all files.
     if ((await readdir(dir).catch(() => [])).length > 0) {
@@ -97,10 +102,8 @@ async function reserve(options: UpOptions): Promise<SandboxSpec> {
         hint: 'Specify a new or empty directory.',
       })
     }
-    const roles = Array.from({ length: standalone ? 1 : options.members + options.observers }, (_, i) =>
-      standalone ? 'standalone' : i < options.members ? 'participant' : 'observer',
-    )
-    const servers = await newServers(roles, 1, installation.version, others)
+
+    const servers = await newServers(rolesOf(options), 1, installation.version, others)
     const spec: SandboxSpec = {
       name,
       dir,
@@ -116,6 +119,11 @@ async function reserve(options: UpOptions): Promise<SandboxSpec> {
     await writeState(spec)
     return spec
   })
+}
+
+function rolesOf({ standalone, members, observers }: UpOptions): readonly ServerSpec['role'][] {
+  if (standalone) return ['standalone']
+  return Array.from({ length: members + observers }, (_, i) => (i < members ? 'participant' : 'observer'))
 }
 
 function freeName(taken: readonly string[]): string {
@@ -139,25 +147,29 @@ export async function waitUntilServing(
       progress.finish()
       return status
     }
+
     const timedOut = performance.now() > deadline
     // A missing pid file does not mean that the server has exited, because it may not be written yet.
     const hasExited = (id: number): boolean => !processesOf(spec, [id]).every(isRunning)
     const exitedServer = status.servers.find(({ id, state }) => state === 'down' && hasExited(id))
-    const failedServer =
-      exitedServer ??
-      (timedOut ? status.servers.find(({ state }) => state === 'starting' || state === 'looking') : undefined)
-    if (failedServer !== undefined || timedOut) {
-      const server = failedServer ?? status.servers[0]!
-      const failureText = exitedServer
-        ? 'exited during startup'
-        : `is not serving after ${timeoutMs / 1000} s (${server.state})`
-      throw new ZkopsError('server.start-failed', `server ${server.id} of ${spec.name} ${failureText}`, {
-        hint: await logReason(server.logFile),
-      })
+    if (exitedServer !== undefined) throw await startFailure(spec, exitedServer, 'exited during startup')
+    if (timedOut) {
+      const server =
+        status.servers.find(({ state }) => state === 'starting' || state === 'looking') ?? status.servers[0]!
+      throw await startFailure(spec, server, `is not serving after ${timeoutMs / 1000} s (${server.state})`)
     }
+
     progress.update(status.servers.filter(({ state }) => state !== 'starting' && state !== 'down').length)
     await sleep(POLL_MS)
   }
+}
+
+async function startFailure(
+  { name }: SandboxSpec,
+  { id, logFile }: SandboxServer,
+  problem: string,
+): Promise<ZkopsError> {
+  return new ZkopsError('server.start-failed', `server ${id} of ${name} ${problem}`, { hint: await logReason(logFile) })
 }
 
 /** Returns the last error lines of a server's log, or its last lines if there are no errors. */
@@ -166,7 +178,7 @@ async function logReason(logFile: string): Promise<string> {
   const errorLines = lines.filter((line) =>
     / (ERROR|FATAL) |Exception|Caused by|Error:|Unrecognized|Invalid/.test(line),
   )
-  return (errorLines.length > 0 ? errorLines.slice(-4) : lines.slice(-4)).join('\n')
+  return (errorLines.length > 0 ? errorLines : lines).slice(-SHOWN_LOG_LINES).join('\n')
 }
 
 /** Starts a server without waiting for it. Does nothing if it is already running. */
@@ -200,7 +212,7 @@ export async function start(spec: SandboxSpec, ids: readonly number[], options: 
 /** Returns the servers to wait for: those in `ids`, and those that were neither down nor paused. */
 export function serversToAwait(spec: SandboxSpec, ids: readonly number[], before: SandboxStatus): SandboxSpec {
   const isIdle = (id: number) =>
-    before.servers.some((one) => one.id === id && (one.state === 'down' || one.state === 'paused'))
+    before.servers.some((server) => server.id === id && (server.state === 'down' || server.state === 'paused'))
   return { ...spec, servers: spec.servers.filter(({ id }) => ids.includes(id) || !isIdle(id)) }
 }
 
@@ -226,10 +238,13 @@ async function killProcess(identity: ProcessIdentity): Promise<void> {
 }
 
 /** Sends SIGSTOP or SIGCONT and waits until it has taken effect. */
-export async function pause(spec: SandboxSpec, ids: readonly number[], on: boolean): Promise<void> {
+export async function pause(spec: SandboxSpec, ids: readonly number[], paused: boolean): Promise<void> {
   for (const identity of processesOf(spec, ids)) {
-    if (!signalProcess(identity, on ? 'SIGSTOP' : 'SIGCONT')) continue
-    for (let tries = 0; tries < 100 && isRunning(identity) && isPaused(identity) !== on; tries++) await sleep(20)
+    if (!signalProcess(identity, paused ? 'SIGSTOP' : 'SIGCONT')) continue
+    for (let polls = 0; polls < PAUSE_POLLS; polls++) {
+      if (!isRunning(identity) || isPaused(identity) === paused) break
+      await sleep(PAUSE_POLL_MS)
+    }
   }
 }
 
@@ -238,10 +253,11 @@ export async function down(spec: SandboxSpec, { keepData }: { readonly keepData:
   const ids = spec.servers.map(({ id }) => id)
   const pidFiles = spec.servers.map((server) => serverFiles(spec, server).pidFile)
   await Promise.all(pidFiles.map(forbidStart))
-  await (keepData ? stop(spec, ids) : kill(spec, ids))
   if (keepData) {
+    await stop(spec, ids)
     await Promise.all(pidFiles.flatMap((file) => [file, `${file}.stop`]).map((file) => rm(file, { force: true })))
   } else {
+    await kill(spec, ids)
     await removeFiles(spec)
   }
   await removeState(spec.name)

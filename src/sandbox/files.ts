@@ -119,7 +119,6 @@ function isDynamic(spec: SandboxSpec, server: ServerSpec): boolean {
 /** The user's properties come last, because the last line for a key wins. */
 function configText(spec: SandboxSpec, server: ServerSpec, digest: string): string {
   const files = serverFiles(spec, server)
-  const modern = isAtLeast(spec.zookeeper, '3.5')
   const dynamic = isDynamic(spec, server)
   const lines = [
     'tickTime=2000',
@@ -127,15 +126,20 @@ function configText(spec: SandboxSpec, server: ServerSpec, digest: string): stri
     'syncLimit=5',
     `dataDir=${files.dataDir}`,
     `dataLogDir=${files.logDir}`,
-    ...(isStatic(spec, server) ? [] : ['4lw.commands.whitelist=*', `${SUPER_DIGEST_KEY}=${digest}`]),
-    ...(isAtLeast(spec.zookeeper, '3.10') ? ['admin.enableServer=true'] : []),
-    ...(modern ? ['admin.serverAddress=127.0.0.1', `admin.serverPort=${server.adminPort}`] : []),
-    ...(dynamic
-      ? ['standaloneEnabled=false', 'reconfigEnabled=true', `dynamicConfigFile=${files.config}.dynamic`]
-      : [`clientPort=${server.clientPort}`, `clientPortAddress=${HOST}`]),
-    ...(server.role === 'observer' && !dynamic ? ['peerType=observer'] : []),
-    ...spec.properties,
   ]
+  if (!isStatic(spec, server)) lines.push('4lw.commands.whitelist=*', `${SUPER_DIGEST_KEY}=${digest}`)
+  if (isAtLeast(spec.zookeeper, '3.10')) lines.push('admin.enableServer=true')
+  if (isAtLeast(spec.zookeeper, '3.5')) {
+    lines.push(`admin.serverAddress=${HOST}`, `admin.serverPort=${server.adminPort}`)
+  }
+  if (dynamic) {
+    lines.push('standaloneEnabled=false', 'reconfigEnabled=true', `dynamicConfigFile=${files.config}.dynamic`)
+  } else {
+    lines.push(`clientPort=${server.clientPort}`, `clientPortAddress=${HOST}`)
+    if (server.role === 'observer') lines.push('peerType=observer')
+  }
+  lines.push(...spec.properties)
+
   const members = server.role === 'standalone' || dynamic ? '' : memberLines(spec)
   return escapeNonAscii(`${lines.join('\n')}\n${members}`)
 }
@@ -145,9 +149,8 @@ function memberLines(spec: SandboxSpec): string {
     .map((server) => {
       const { id, role, quorumPort, electionPort, clientPort } = server
       const peer = `server.${id}=${HOST}:${quorumPort}:${electionPort}`
-      return isDynamic(spec, server)
-        ? `${peer}:${role};${HOST}:${clientPort}\n`
-        : `${peer}${role === 'observer' ? ':observer' : ''}\n`
+      if (isDynamic(spec, server)) return `${peer}:${role};${HOST}:${clientPort}\n`
+      return role === 'observer' ? `${peer}:observer\n` : `${peer}\n`
     })
     .join('')
 }

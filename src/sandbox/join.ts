@@ -34,7 +34,7 @@ export async function join({ name }: SandboxSpec, role: Role, options: WaitOptio
 async function reserve(name: string, role: Role) {
   return withLock(async () => {
     const spec = await findSandbox(name)
-    if (spec.servers.some((one) => one.role === 'standalone') || !isAtLeast(spec.zookeeper, '3.5')) {
+    if (spec.servers.some((existing) => existing.role === 'standalone') || !isAtLeast(spec.zookeeper, '3.5')) {
       throw new ZkopsError('usage', `cannot add a server to ${name}: it does not support dynamic reconfiguration`, {
         hint: 'Create an ensemble of 3.5 or later: zkops sandbox up --members 3.',
       })
@@ -44,7 +44,7 @@ async function reserve(name: string, role: Role) {
         hint: `Enable it first: zkops reconfig enable --ensemble ${name}`,
       })
     }
-    const id = Math.max(...spec.servers.map((one) => one.id)) + 1
+    const id = Math.max(...spec.servers.map((existing) => existing.id)) + 1
     const [server] = await newServers([role], id, spec.zookeeper, await listSandboxes())
     const updatedSpec = { ...spec, servers: [...spec.servers, server!] }
     await writeState(updatedSpec)

@@ -4,6 +4,8 @@ import { textOrEmptySync } from '../support/text-or-empty.ts'
 import { isAtLeast } from './releases.ts'
 import type { SandboxSpec, ServerSpec } from './state.ts'
 
+const PORTS_PER_SERVER = 4
+
 /** Creates one server per role, with ids from `firstId` and ports that no sandbox uses. Requires the lock. */
 export async function newServers(
   roles: readonly ServerSpec['role'][],
@@ -12,9 +14,10 @@ export async function newServers(
   sandboxes: readonly SandboxSpec[],
 ): Promise<readonly ServerSpec[]> {
   const taken = new Set(sandboxes.flatMap(({ servers }) => servers.flatMap(portsOf)))
-  const ports = await freePorts(roles.length * 4, taken)
+  const ports = await freePorts(roles.length * PORTS_PER_SERVER, taken)
   return roles.map((role, i) => {
-    const [clientPort, adminPort, quorumPort, electionPort] = ports.slice(i * 4) as [number, number, number, number]
+    const ownPorts = ports.slice(i * PORTS_PER_SERVER)
+    const [clientPort, adminPort, quorumPort, electionPort] = ownPorts as [number, number, number, number]
     const isStandalone = role === 'standalone'
     return {
       id: firstId + i,
@@ -32,6 +35,8 @@ function portsOf({ clientPort, adminPort, quorumPort, electionPort }: ServerSpec
 }
 
 const MIN_PORT = 10_000
+const MIN_RANGE_SIZE = 2000
+const MAX_TRIES = 5000
 
 /**
  * Returns `count` free loopback ports that are not in `taken`. They are chosen at random, so that concurrent programs
@@ -40,10 +45,10 @@ const MIN_PORT = 10_000
 export async function freePorts(count: number, taken: ReadonlySet<number>): Promise<readonly number[]> {
   // The ports are below the system's ephemeral range.
   const ephemeralStart = Number.parseInt(textOrEmptySync('/proc/sys/net/ipv4/ip_local_port_range') || '32768', 10)
-  const highest = Math.max(ephemeralStart, MIN_PORT + 2000)
+  const highest = Math.max(ephemeralStart, MIN_PORT + MIN_RANGE_SIZE)
   const ports: number[] = []
   for (let tries = 0; ports.length < count; tries++) {
-    if (tries > 5000) throw new ZkopsError('environment.ports', `cannot find ${count} free ports below ${highest}`)
+    if (tries > MAX_TRIES) throw new ZkopsError('environment.ports', `cannot find ${count} free ports below ${highest}`)
     const port = MIN_PORT + Math.floor(Math.random() * (highest - MIN_PORT))
     if (!taken.has(port) && !ports.includes(port) && (await isFree(port))) ports.push(port)
   }

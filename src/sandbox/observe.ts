@@ -55,9 +55,10 @@ export async function observe(spec: SandboxSpec, signal?: AbortSignal): Promise<
 async function observeServer(spec: SandboxSpec, server: ServerSpec, signal?: AbortSignal): Promise<SandboxServer> {
   const { dataDir, logDir, config, logFile } = serverFiles(spec, server)
   const identity = identityOf(spec, server)
-  const running = identity !== undefined && isRunning(identity)
-  const state = !running ? 'down' : isPaused(identity) ? 'paused' : await queryState(server, signal)
-  return { ...server, pid: running ? identity.pid : null, state, dataDir, logDir, config, logFile }
+  const paths = { dataDir, logDir, config, logFile }
+  if (identity === undefined || !isRunning(identity)) return { ...server, pid: null, state: 'down', ...paths }
+  const state = isPaused(identity) ? 'paused' : await queryState(server, signal)
+  return { ...server, pid: identity.pid, state, ...paths }
 }
 
 async function queryState({ clientPort }: ServerSpec, signal?: AbortSignal): Promise<ServerState> {
@@ -66,7 +67,7 @@ async function queryState({ clientPort }: ServerSpec, signal?: AbortSignal): Pro
   if (response === undefined) return 'starting'
   // A server that is not serving requests reports no mode.
   const state = stateFrom(/^Mode: (\w+)/m.exec(response)?.[1])
-  return SERVING.find((one) => one === state) ?? 'looking'
+  return SERVING.find((serving) => serving === state) ?? 'looking'
 }
 
 /** True for a standalone server, or for one leader that all other servers follow or observe. */

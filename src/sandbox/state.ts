@@ -52,19 +52,19 @@ export async function listSandboxes(): Promise<readonly SandboxSpec[]> {
 
 /** Returns the named sandbox, or else the only one. Throws `input.no-sandbox`, or `usage` if that is ambiguous. */
 export async function findSandbox(name: string | undefined): Promise<SandboxSpec> {
-  const all = await listSandboxes()
+  const sandboxes = await listSandboxes()
+  const known = sandboxes.map((sandbox) => sandbox.name)
   if (name === undefined) {
-    if (all.length === 1) return all[0]!
-    if (all.length === 0) {
+    if (sandboxes.length === 1) return sandboxes[0]!
+    if (sandboxes.length === 0) {
       throw new ZkopsError('input.no-sandbox', 'no sandbox exists', { hint: 'Create one with "zkops sandbox up".' })
     }
-    throw new ZkopsError('usage', `there are ${all.length} sandboxes: ${all.map((one) => one.name).join(', ')}`, {
+    throw new ZkopsError('usage', `there are ${sandboxes.length} sandboxes: ${known.join(', ')}`, {
       hint: 'Specify one by name.',
     })
   }
-  const spec = all.find((one) => one.name === name)
+  const spec = sandboxes.find((sandbox) => sandbox.name === name)
   if (spec !== undefined) return spec
-  const known = all.map((one) => one.name)
   throw new ZkopsError('input.no-sandbox', `sandbox ${name} does not exist`, {
     hint: suggestionFor(name, known) ?? 'Run "zkops sandbox ls" to list the sandboxes.',
   })

@@ -1,7 +1,7 @@
 import { readdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
-import { installRelease } from '../../src/sandbox/locate.ts'
+import { installRelease } from '../../src/sandbox/install.ts'
 import { findMaven } from '../../src/sandbox/programs.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import { scratchDirectory } from '../helpers/fixtures/volumes.ts'

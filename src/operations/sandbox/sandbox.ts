@@ -3,8 +3,9 @@ import { open } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Role } from '../../config/verdict/server-line.ts'
 import { down, kill, pause, start, stop, type UpOptions, up, type WaitOptions } from '../../sandbox/ensemble.ts'
+import { installRelease } from '../../sandbox/install.ts'
 import { join } from '../../sandbox/join.ts'
-import { type Installation, installRelease, listInstallations, locate } from '../../sandbox/locate.ts'
+import { type Installation, listInstallations, locate } from '../../sandbox/locate.ts'
 import { observe, type SandboxStatus } from '../../sandbox/observe.ts'
 import { DEFAULT_RELEASE, resolveRelease } from '../../sandbox/releases.ts'
 import { findSandbox, listSandboxes, type SandboxSpec, stateFile, upgradeServer } from '../../sandbox/state.ts'
@@ -130,9 +131,9 @@ export async function* sandboxLogs(
   const handle = await open(logFile, 'r')
   try {
     for (;;) {
-      const piece = new Uint8Array(CHUNK_BYTES)
-      const { bytesRead } = await handle.read(piece, 0, CHUNK_BYTES, null)
-      if (bytesRead > 0) yield piece.subarray(0, bytesRead)
+      const chunk = new Uint8Array(CHUNK_BYTES)
+      const { bytesRead } = await handle.read(chunk, 0, CHUNK_BYTES, null)
+      if (bytesRead > 0) yield chunk.subarray(0, bytesRead)
       else if (!follow || signal.aborted) return
       else await sleep(FOLLOW_MS, undefined, { signal }).catch(() => {})
     }
@@ -144,9 +145,9 @@ export async function* sandboxLogs(
 async function resolveServers(words: readonly string[]): Promise<{ spec: SandboxSpec; ids: readonly number[] }> {
   const serverPattern = /^(?:server\.)?(\d+)$/
   const names = (await listSandboxes()).map(({ name }) => name)
-  const named = words[0] !== undefined && (names.includes(words[0]) || !serverPattern.test(words[0]))
-  const spec = await findSandbox(named ? words[0] : undefined)
-  const ids = words.slice(named ? 1 : 0).map((word) => {
+  const hasName = words[0] !== undefined && (names.includes(words[0]) || !serverPattern.test(words[0]))
+  const spec = await findSandbox(hasName ? words[0] : undefined)
+  const ids = words.slice(hasName ? 1 : 0).map((word) => {
     const id = Number(serverPattern.exec(word)?.[1] ?? Number.NaN)
     if (spec.servers.some((server) => server.id === id)) return id
     const known = spec.servers.map((server) => server.id).join(', ')

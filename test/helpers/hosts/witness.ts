@@ -1,7 +1,7 @@
 /* ZooKeeper's Java client on a host of its own. It writes through every server, and shares no code with zkops. */
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
-import { installRelease } from '../../../src/sandbox/locate.ts'
+import { installRelease } from '../../../src/sandbox/install.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import type { OpensslCa } from '../certificates/quorum-tls.ts'
 import { ROOT } from '../cli/run.ts'

@@ -1,7 +1,7 @@
 /* An ensemble in one of the layouts, and an operator whose zkops.yaml has only the hosts and `exec`. */
 import { posix } from 'node:path'
 import { stringify } from 'yaml'
-import { installRelease } from '../../../../src/sandbox/locate.ts'
+import { installRelease } from '../../../../src/sandbox/install.ts'
 import { resolveRelease } from '../../../../src/sandbox/releases.ts'
 import { noProgress } from '../../../../src/support/progress.ts'
 import { controlsOf, SSH_EXEC } from '../controls.ts'
