@@ -11,6 +11,8 @@ import { showFiles } from './samples.ts'
 import { type Guide, runZkops, zkopsOutput } from './steps.ts'
 
 const TIMEOUT_MS = 15_000
+/** The distance of the corrupted bytes from the end of their record. */
+const DAMAGE_FROM_END = 30
 const CONFIG = '/demo/config'
 const WRITES: readonly (readonly [path: string, first: string, second: string])[] = [
   ['/demo', 'made by zkops demo', 'changed by zkops demo'],
@@ -35,21 +37,23 @@ export async function showEnsemble(guide: Guide): Promise<void> {
 async function runScenario(guide: Guide, name: string): Promise<void> {
   const { zkops, exiting } = guide
   const ensemble = ['--ensemble', name]
-  await write(guide, await statusOf(guide, name))
+  await writeSampleData(guide, await statusOf(guide, name))
   const roll = ['roll', 'restart', ...ensemble, '--settle', '200ms', '--execute']
   await zkops('Perform a rolling restart, leader last', ...roll)
   await zkops('Start a fourth server as a non-voter', 'sandbox', 'join', name)
   await zkops('Add it to the ensemble', 'reconfig', 'add', 'server.4', ...ensemble, '--execute')
   await showFiles(guide)
+
   const { servers } = await statusOf(guide, name)
   const [broken, peer] = servers.filter(({ state }) => state === 'following') as [SandboxServer, SandboxServer]
   const id = String(broken.id)
   await zkops('Stop one follower', 'sandbox', 'stop', name, id)
-  await damage(guide, broken.logDir)
+  await corruptLog(guide, broken.logDir)
   const copy = ['--peer', peer.logDir]
   await exiting([1], 'Find the damage, and a peer with a copy', 'data', 'doctor', '--config', broken.config, ...copy)
   const patch = ['data', 'repair', broken.config, '--remedy', 'log.patch', ...copy]
   await zkops('Apply the first remedy, which loses no data', ...patch, '--execute')
+
   await zkops('Show the history of a znode from the repaired log', 'log', 'history', CONFIG, broken.logDir)
   // Several elections without a write, as on a slow machine, cause a warning.
   await exiting([0, 1], 'Check the epoch files', 'epoch', 'check', broken.config)
@@ -63,20 +67,20 @@ async function statusOf({ root, signal }: Guide, name: string): Promise<SandboxS
 }
 
 /** Corrupts a few bytes of the record that set the value, so that its checksum no longer matches. */
-async function damage({ root, signal, step }: Guide, logDir: string): Promise<void> {
+async function corruptLog({ root, signal, step }: Guide, logDir: string): Promise<void> {
   const records = ['log', 'dump', '--type', 'setData', '--path', CONFIG, '--format', 'jsonl', logDir]
   const [line] = (await zkopsOutput(root, records, signal)).split('\n', 1)
   const { file, offset, bytes }: { file: string; offset: number; bytes: number } = JSON.parse(line!)
-  const at = offset + bytes - 30
+  const position = offset + bytes - DAMAGE_FROM_END
   const title = 'Corrupt a few bytes of its log, as a failing disk would'
-  await step(title, `printf OOPS | dd of=${file} bs=1 seek=${at} conv=notrunc`, async () => {
+  await step(title, `printf OOPS | dd of=${file} bs=1 seek=${position} conv=notrunc`, async () => {
     const handle = await open(file, 'r+')
-    await handle.write(Buffer.from('OOPS'), 0, 4, at).finally(() => handle.close())
+    await handle.write(Buffer.from('OOPS'), 0, 4, position).finally(() => handle.close())
     return 0
   })
 }
 
-async function write(guide: Guide, { connect }: SandboxStatus): Promise<void> {
+async function writeSampleData(guide: Guide, { connect }: SandboxStatus): Promise<void> {
   const { signal } = guide
   await guide.step('Write some data', `(a client of ${connect}) create and set ${PATHS}`, () =>
     withSession({ connect, timeoutMs: TIMEOUT_MS, routes: null, signal }, async (session) => {
