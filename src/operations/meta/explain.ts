@@ -61,7 +61,7 @@ export async function explain(code: string): Promise<Explanation> {
   if (Object.hasOwn(catalogue, code)) return { code, ...catalogue[code]! }
   const stopped = code.startsWith('stopped.') ? await explainStopped(code) : undefined
   if (stopped !== undefined) return stopped
-  const known = (await listExplanations()).map((one) => one.code)
+  const known = (await listExplanations()).map((explanation) => explanation.code)
   throw new ZkopsError('usage.unknown-code', `unknown code "${code}"`, {
     hint: suggestionFor(code, known) ?? 'Run "zkops explain" to list the codes.',
   })
