@@ -38,9 +38,10 @@ const keys: Source = async () =>
 
 /** The prefix of these codes is optional, so it is offered only once something has been typed. */
 function shortCodes(prefix: string, typed: string, entries: readonly [string, { summary: string }][]): Candidate[] {
-  return entries.flatMap(([code, { summary }]) =>
-    [code.replace(prefix, ''), ...(typed === '' ? [] : [code])].map((value) => ({ value, summary })),
-  )
+  return entries.flatMap(([code, { summary }]) => {
+    const short = { value: code.replace(prefix, ''), summary }
+    return typed === '' ? [short] : [short, { value: code, summary }]
+  })
 }
 
 export const SOURCES: Readonly<Record<ValueKind, Source>> = {
@@ -67,8 +68,11 @@ export const SOURCES: Readonly<Record<ValueKind, Source>> = {
   },
   znode: async ({ given, typed }) =>
     given[0] === undefined ? [] : (await import('./znodes.ts')).znodeCandidates(given[0], typed),
-  finding: async () =>
-    (await (await import('../explain.ts')).listExplanations()).map(({ code, summary }) => ({ value: code, summary })),
+  finding: async () => {
+    const { listExplanations } = await import('../explain.ts')
+    const explanations = await listExplanations()
+    return explanations.map(({ code, summary }) => ({ value: code, summary }))
+  },
   'health-rule': async ({ typed }) => {
     const { RULES } = await import('../../health/rules/index.ts')
     return shortCodes(
@@ -77,8 +81,10 @@ export const SOURCES: Readonly<Record<ValueKind, Source>> = {
       RULES.map(({ code, explanation }) => [code, explanation]),
     )
   },
-  'lint-code': async ({ typed }) =>
-    shortCodes('config.', typed, Object.entries((await import('../../../config/findings.ts')).CONFIG_FINDINGS)),
+  'lint-code': async ({ typed }) => {
+    const { CONFIG_FINDINGS } = await import('../../../config/findings.ts')
+    return shortCodes('config.', typed, Object.entries(CONFIG_FINDINGS))
+  },
   schema: async () => values((await import('../schema.ts')).listSchemas()),
   'key-or-config': async (request, ensemble) => [
     ...(await keys(request, ensemble)),

@@ -62,7 +62,12 @@ async function candidatesFor(request: Request, ensemble: string | null): Promise
 
 /** The ensemble whose server ids are completed. */
 function ensembleIn(words: readonly string[]): string | null {
+  return ensembleFlag(words) || process.env.ZKOPS_ENSEMBLE || null
+}
+
+function ensembleFlag(words: readonly string[]): string | undefined {
   const at = words.findIndex((word) => /^--ensemble(=|$)/.test(word))
-  const named = at === -1 ? undefined : words[at]!.includes('=') ? words[at]!.split('=')[1] : words[at + 1]
-  return named || process.env.ZKOPS_ENSEMBLE || null
+  if (at === -1) return undefined
+  const [, inlineValue] = words[at]!.split('=')
+  return inlineValue ?? words[at + 1]
 }

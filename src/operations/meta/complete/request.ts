@@ -70,12 +70,15 @@ export function completionRequest({ commands }: Manifest, words: readonly string
   const flagAt = before.findIndex((word) => word.startsWith('-'))
   const leading = flagAt === -1 ? before : before.slice(0, flagAt)
   const request = { candidates: [], wanted: NO_VALUE, before: '', typed, given: [] } satisfies Request
+
   // `help` takes a command or the name of a manual page.
   const isHelp = leading[0] === 'help'
-  const next = flagAt === -1 && !typed.startsWith('-') ? nextWords(commands, leading.slice(isHelp ? 1 : 0)) : []
+  const commandWords = isHelp ? leading.slice(1) : leading
+  const next = flagAt === -1 && !typed.startsWith('-') ? nextWords(commands, commandWords) : []
   if (isHelp && !typed.startsWith('-')) {
     return { ...request, candidates: next, wanted: leading.length === 1 ? { kind: 'topic' } : NO_VALUE }
   }
+
   const command = commands[found.id]
   // After a short form such as "get", an argument is more likely than a longer short form such as "get members".
   const takesArguments = command !== undefined && !found.id.startsWith(`${leading[0]}`)
@@ -106,37 +109,59 @@ function nextWords(commands: Manifest['commands'], leading: readonly string[]): 
   return [...found.values()]
 }
 
-function completeArguments(command: CommandEntry, words: readonly string[], typed: string): Partial<Request> {
-  const flags = Object.values(command.flags)
-  const used = new Set<string>()
+/** The state of the parser after the words before the cursor. */
+interface ScannedWords {
+  readonly usedFlags: ReadonlySet<string>
+  readonly given: readonly string[]
+  /** The last flag, if it takes values and no argument has followed it. */
+  readonly openFlag: FlagEntry | undefined
+  /** The open flag already has a value. */
+  readonly hasValue: boolean
+}
+
+function scanWords(flags: readonly FlagEntry[], words: readonly string[]): ScannedWords {
+  const usedFlags = new Set<string>()
   const given: string[] = []
-  let open: FlagEntry | undefined
-  let filled = false
-  let onlyArguments = false
+  let openFlag: FlagEntry | undefined
+  let hasValue = false
   for (const word of words) {
-    if (!onlyArguments && word === '--') {
-      ;[onlyArguments, open] = [true, undefined]
-    } else if (!onlyArguments && /^-./.test(word)) {
+    if (/^-./.test(word)) {
       const flag = flagOf(flags, word)
-      if (flag !== undefined) used.add(flag.name)
-      open = flag?.type === 'option' && !word.includes('=') ? flag : undefined
-      filled = false
-    } else if (open !== undefined && (!filled || isGreedy(open))) {
-      filled = true
+      if (flag !== undefined) usedFlags.add(flag.name)
+      openFlag = flag?.type === 'option' && !word.includes('=') ? flag : undefined
+      hasValue = false
+    } else if (openFlag !== undefined && (!hasValue || isGreedy(openFlag))) {
+      hasValue = true
     } else {
-      open = undefined
+      openFlag = undefined
       given.push(word)
     }
   }
+  return { usedFlags, given, openFlag, hasValue }
+}
+
+function completeArguments(command: CommandEntry, words: readonly string[], typed: string): Partial<Request> {
+  const flags = Object.values(command.flags)
+  const endOfFlags = words.indexOf('--')
+  if (endOfFlags !== -1) {
+    const { given } = scanWords(flags, words.slice(0, endOfFlags))
+    return argumentValue(command, [...given, ...words.slice(endOfFlags + 1)])
+  }
+
+  const { usedFlags, given, openFlag, hasValue } = scanWords(flags, words)
   const equals = /^(--[^=]+=)(.*)$/s.exec(typed)
-  if (!onlyArguments && equals !== null) return flagValue(command, flagOf(flags, typed), equals[2]!, equals[1]!)
-  if (open !== undefined && !filled) return flagValue(command, open, typed, '')
-  if (!onlyArguments && typed.startsWith('-')) return { candidates: flagNames(flags, used) }
-  if (open !== undefined && isGreedy(open)) return flagValue(command, open, typed, '')
+  if (equals !== null) return flagValue(command, flagOf(flags, typed), equals[2]!, equals[1]!)
+  if (openFlag !== undefined && !hasValue) return flagValue(command, openFlag, typed, '')
+  if (typed.startsWith('-')) return { candidates: flagNames(flags, usedFlags) }
+  if (openFlag !== undefined && isGreedy(openFlag)) return flagValue(command, openFlag, typed, '')
+  return argumentValue(command, given)
+}
+
+function argumentValue(command: CommandEntry, given: readonly string[]): Partial<Request> {
   const args = Object.values(command.args)
   const arg = args[given.length] ?? (command.strict === false ? args.at(-1) : undefined)
-  const kind = arg && (command.completion[arg.name] ?? ARGUMENT_NAMES[arg.name])
-  return { wanted: arg === undefined ? NO_VALUE : wantedValue(arg, kind), given }
+  if (arg === undefined) return { wanted: NO_VALUE, given }
+  return { wanted: wantedValue(arg, command.completion[arg.name] ?? ARGUMENT_NAMES[arg.name]), given }
 }
 
 function flagOf(flags: readonly FlagEntry[], word: string): FlagEntry | undefined {

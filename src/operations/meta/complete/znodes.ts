@@ -13,6 +13,8 @@ import type { Candidate } from './request.ts'
 const READ_MS = 80
 const MAX_CANDIDATES = 1000
 const SLASH = 0x2f
+/** The length field that precedes a path. */
+const LENGTH_BYTES = 4
 
 /** The children of the path before the last slash of `typed`. A znode that has children ends with a slash. */
 export async function znodeCandidates(input: string, typed: string): Promise<readonly Candidate[]> {
@@ -24,21 +26,31 @@ export async function znodeCandidates(input: string, typed: string): Promise<rea
   const options = { juteMaxbuffer: 1 << 20, signal: new AbortController().signal, progress: noProgress }
   for await (const part of readSnapshot(snapshot!, options)) {
     if (part.kind !== 'nodes') continue
-    for (let row = 0; row < part.count; row++) {
-      if (!beginsWith(part, row, prefix)) continue
-      const path = pathAt(part, row)
-      const end = path.indexOf(SLASH, parentPrefix.length)
-      const name = Buffer.from(end === -1 ? path : path.subarray(0, end)).toString()
-      if (name !== '/') isParent.set(name, end !== -1 || isParent.get(name) === true)
-    }
+    collectChildren(part, prefix, parentPrefix.length, isParent)
     if (performance.now() > until || isParent.size >= MAX_CANDIDATES) break
   }
   return [...isParent].map(([path, parent]) => ({ value: parent ? `${path}/` : path }))
 }
 
+/** Records each matching child, whose name starts at `nameStart`, and whether it has children itself. */
+function collectChildren(
+  rows: NodeRows & { readonly count: number },
+  prefix: Uint8Array,
+  nameStart: number,
+  isParent: Map<string, boolean>,
+): void {
+  for (let row = 0; row < rows.count; row++) {
+    if (!beginsWith(rows, row, prefix)) continue
+    const path = pathAt(rows, row)
+    const end = path.indexOf(SLASH, nameStart)
+    const name = Buffer.from(end === -1 ? path : path.subarray(0, end)).toString()
+    if (name !== '/') isParent.set(name, end !== -1 || isParent.get(name) === true)
+  }
+}
+
 /** Compares in place, to avoid an allocation for each of the many paths that do not match. */
 function beginsWith({ bytes, table }: NodeRows, row: number, prefix: Uint8Array): boolean {
-  const at = table[row * ROW_WORDS + ROW.at]! + 4
+  const at = table[row * ROW_WORDS + ROW.at]! + LENGTH_BYTES
   if (table[row * ROW_WORDS + ROW.dataAt]! - at < prefix.length) return false
   for (let i = prefix.length - 1; i >= 0; i--) if (bytes[at + i] !== prefix[i]) return false
   return true
