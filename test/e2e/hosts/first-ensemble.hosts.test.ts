@@ -1,10 +1,13 @@
 /* From empty hosts to four members and a repair, with the packed tarball and only the commands that zkops or its guides print. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ROOT } from '../../helpers/cli/run.ts'
+import { commandsOfGuide } from '../../helpers/documents/examples.ts'
+import { RecordedPage } from '../../helpers/documents/recorded-page.ts'
 import { installSendmail, runCron } from '../../helpers/hosts/cron.ts'
-import { LAYOUTS } from '../../helpers/hosts/empty-hosts.ts'
+import { LAYOUTS, operatorShell } from '../../helpers/hosts/empty-hosts.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { startNetwork } from '../../helpers/hosts/network.ts'
 import { installCommands, jobCommand } from '../../helpers/hosts/printed.ts'
@@ -12,7 +15,7 @@ import { modeOf, serving } from '../../helpers/hosts/server.ts'
 import { describeInFull } from '../../helpers/hosts/suite.ts'
 import { installTarball } from '../../helpers/hosts/tarball.ts'
 import { until } from '../../helpers/hosts/until.ts'
-import { commandsOfGuide, GUIDE_COMMANDS } from '../../helpers/servers/add-member-guide.ts'
+import { GUIDE_COMMANDS } from '../../helpers/servers/add-member-guide.ts'
 
 const LOG_DIR = '/ssd/zookeeper'
 
@@ -22,7 +25,7 @@ const FIRST_COMMANDS = commandsOfGuide('first-ensemble')
 const INVENTORY = /```yaml\n([^`]+)/.exec(readFileSync(join(ROOT, 'docs/guides/first-ensemble.md'), 'utf8'))![1]
 const HEALTH_JOB = 'zkops-health-zookeeper'
 
-describeInFull.each(Object.entries(LAYOUTS))('a new user of %s', (_, install) => {
+describeInFull.each(Object.entries(LAYOUTS))('a new user of %s', (layout, install) => {
   test('generates three members, gets an alert, adds a fourth, reads a log and repairs', {
     timeout: 1_200_000,
   }, async () => {
@@ -51,12 +54,18 @@ describeInFull.each(Object.entries(LAYOUTS))('a new user of %s', (_, install) =>
     }
 
     await operator.write('zkops.yaml', INVENTORY, 'admin')
-    const generated = await type(`${first('zkops config generate')[0]} --execute`)
+    // The guide shows the paths of one layout.
+    const page = layout === "Apache's archive" ? new RecordedPage('docs/guides/first-ensemble.md') : undefined
+    const [generate, generateAgain] = first('zkops config generate')
+    const generated = await type(`${generate} --execute`)
+    page?.expectOutput(generate, generated)
+    const refusal = await operatorShell(operator).type(`${generateAgain} --execute 2>&1`, 5)
+    page?.expectOutput(generateAgain, refusal)
     expect(await zk1.must('systemctl is-enabled zookeeper; ps -o user:20= -C java')).toBe('enabled\nzookeeper\n')
     expect(zk1.has(`${LOG_DIR}/initialize`)).toBe(false)
 
     // A loaded machine can cause a latency warning.
-    for (const command of [...first('zkops health check'), ...first('zkops diagnose')]) {
+    for (const command of [...first('zkops status'), ...first('zkops health'), ...first('zkops doctor')]) {
       let output = ''
       await until(
         async () => `${command} succeeds: ${output}`,
@@ -66,7 +75,9 @@ describeInFull.each(Object.entries(LAYOUTS))('a new user of %s', (_, install) =>
           return exitCode === 0
         },
       )
+      if (page?.pending().includes(command)) page.expectOutput(command, output)
     }
+    expect(page?.pending() ?? []).toEqual([])
 
     await operator.must('userdel zkops')
     await installSendmail(operator)

@@ -2,12 +2,14 @@
  * Operates the generated StatefulSet from a machine that has no route to the pods. kubectl, the API server, the StatefulSet
  * controller and the ZooKeeper servers are real. The kubelet and the container runtime are stand-ins.
  */
+
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { BIN, run } from '../../helpers/cli/run.ts'
 import { SKIP_LOAD_RULES } from '../../helpers/commands/health-check.ts'
+import { RecordedPage } from '../../helpers/documents/recorded-page.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { damageLog } from '../../helpers/hosts/damage.ts'
@@ -41,14 +43,17 @@ describeOnHosts('with only kubectl', () => {
       return stdout
     }
     /** Generates the files as the resize guide does, and runs the printed steps. */
-    const deploy = async (servers: string): Promise<void> => {
-      const flags = `--profile small --with kubernetes --name ${NAME} --reconfig --set preAllocSize=1024`
-      const printed = await succeed(`zkops config generate ${flags} --server ${servers} --output members --execute`)
+    const deploy = async (servers: string, page?: RecordedPage): Promise<void> => {
+      const generate = `zkops config generate --profile small --with kubernetes --name ${NAME} --reconfig --server ${servers} --output members`
+      const printed = await succeed(`${generate} --set preAllocSize=1024 --execute`)
+      page?.expectOutput(generate, printed)
       const steps = [...printed.matchAll(/^ +\d+\. [^:]+: ((?:kubectl|zkops) .*)$/gm)].map(([, command]) => command!)
       expect(steps.length).toBeGreaterThan(1)
       // The health check is repeated below, with thresholds that suit a shared machine.
       for (const step of steps.filter((one) => !one.startsWith('zkops health'))) {
-        await succeed(step.startsWith('zkops reconfig') ? `${step} --execute` : step)
+        const isReconfig = step.startsWith('zkops reconfig')
+        const output = await succeed(isReconfig ? `${step} --execute` : step)
+        if (isReconfig) page?.expectOutput(step, output)
       }
     }
     const expectHealthy = async (size: number): Promise<void> => {
@@ -79,7 +84,9 @@ describeOnHosts('with only kubectl', () => {
     await succeed(`zkops roll restart ${INVENTORY} --execute`)
     expect((await podIds()).filter((uid) => before.includes(uid))).toEqual([])
 
-    await deploy('a,b,c,d')
+    const resizeGuide = new RecordedPage('docs/guides/resize-a-statefulset.md')
+    await deploy('a,b,c,d', resizeGuide)
+    expect(resizeGuide.pending()).toEqual([])
     await expectHealthy(4)
     const { exitCode, stdout } = await run('sh', ['-c', `zkops diagnose --collect ${INVENTORY} --json`], { cwd, env })
     expect([exitCode, JSON.parse(stdout).cause]).toEqual([0, null])
@@ -88,7 +95,10 @@ describeOnHosts('with only kubectl', () => {
     await damageLog(kubelet.hostOf(1), '/var/lib/zookeeper-log', succeed)
     await succeed('kubectl delete pod zk-1')
     await until('zk-1 crashes', async () => (await succeed('kubectl get pods -o json')).includes('CrashLoop'))
-    await followGuide((script) => run('sh', ['-c', script], { cwd, env }))
+    const page = new RecordedPage('docs/guides/repair-a-pod.md')
+    await followGuide((script) => run('sh', ['-c', script], { cwd, env: { ...env, OCLIF_COLUMNS: undefined } }), {
+      page,
+    })
 
     witness.writeThrough(4)
     for (const id of [1, 2, 3, 4]) {

@@ -104,7 +104,7 @@ describeInFull('pods that do not run', () => {
     await kubelet.hostOf(1).must(': >/bitnami/zookeeper/data/version-2/currentEpoch')
     await succeed('kubectl delete pod zk-1')
     await podIs('zk-1', /CrashLoopBackOff/)
-    expect(await followGuide(shell, true)).toMatch(/currentEpoch.*all members have the same data/s)
+    expect(await followGuide(shell, { byHand: true })).toMatch(/currentEpoch.*all members have the same data/s)
     expect(await succeed(unchanged)).toBe(before)
     for (const id of [1, 2, 3]) {
       expect(await witness.writes(120_000, id)).toBe(true)

@@ -1,10 +1,13 @@
 /* Follows "Secure an ensemble" as printed, from the packed tarball. The servers, systemd, ssh and the client are real. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { createOpensslCa, type OpensslCa } from '../../helpers/certificates/quorum-tls.ts'
 import { ROOT } from '../../helpers/cli/run.ts'
+import { commandsOfGuide } from '../../helpers/documents/examples.ts'
+import { RecordedPage } from '../../helpers/documents/recorded-page.ts'
 import { CLIENT_STORES, installClientStores, PLAIN_PORT, SECURE_PORT } from '../../helpers/hosts/client-tls.ts'
 import { shareSshConnections } from '../../helpers/hosts/containers.ts'
 import { emptyHost, operatorShell } from '../../helpers/hosts/empty-hosts.ts'
@@ -14,7 +17,6 @@ import { installZooKeeper } from '../../helpers/hosts/server.ts'
 import { describeInFull } from '../../helpers/hosts/suite.ts'
 import { installTarball } from '../../helpers/hosts/tarball.ts'
 import { startWitness } from '../../helpers/hosts/witness.ts'
-import { commandsOfGuide } from '../../helpers/servers/add-member-guide.ts'
 
 const blocksOf = (guide: string, language: string) =>
   readFileSync(join(ROOT, `docs/guides/${guide}.md`), 'utf8')
@@ -22,13 +24,13 @@ const blocksOf = (guide: string, language: string) =>
     .flatMap((block) => (block.startsWith(`${language}\n`) ? [block.slice(language.length + 1)] : []))
 
 const GUIDE = 'secure-an-ensemble'
-const [REVIEW, PUT, ...COMMANDS] = commandsOfGuide(GUIDE)
+const [REVIEW, PUT, DEPLOY_STORES, ROLL_TLS, WRONG_STORE, ...COMMANDS] = commandsOfGuide(GUIDE)
 const [SERVER_JAAS, CLIENT_JAAS] = blocksOf(GUIDE, 'text')
 const IDS = [1, 2, 3]
 
 /** Adds the confirmation that a script needs, and shortens the pause between restarts. */
 function unattended(command: string) {
-  if (command.startsWith('zkops roll')) return `${command} --execute --settle 1s`
+  if (/^zkops (roll|restart)/.test(command)) return `${command} --execute --settle 1s`
   return command.startsWith('zkops znode') ? `${command} --execute` : command
 }
 
@@ -75,10 +77,17 @@ describeInFull.each(['3.9', '3.10'])('the guide on %s', (release) => {
       await witness.host.write(CLIENT_STORES['ssl.trustStore.location'], certificates)
     }
 
-    expect(await type(REVIEW)).toContain(GUIDE)
+    const page = new RecordedPage(`docs/guides/${GUIDE}.md`)
+    const review = await type(REVIEW)
+    expect(review).toContain(GUIDE)
+    page.expectOutput(REVIEW, review)
     await trust(oldCa)
     await issue(oldCa)
-    await follow(3)
+    await run(DEPLOY_STORES)
+    page.expectOutput(WRONG_STORE, await type(unattended(WRONG_STORE), 5))
+    page.expectOutput(ROLL_TLS, await run(ROLL_TLS))
+    expect(page.pending()).toEqual([])
+    await follow(1)
     await addFields()
     witness.reconnectWith({ 'witness.port': String(SECURE_PORT) })
 

@@ -1,14 +1,9 @@
 /* Runs the commands of the guide that repairs a pod, as they are printed. */
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { expect } from 'vitest'
-import { markdownTokens } from '../../../src/render/markdown/tokens.ts'
-import { type CliResult, ROOT } from '../cli/run.ts'
 
-function guideCommands(): readonly string[] {
-  const tokens = markdownTokens(readFileSync(join(ROOT, 'docs/guides/repair-a-pod.md'), 'utf8'))
-  return tokens.flatMap((token) => (token.type === 'code' ? token.text.trim().split('\n') : []))
-}
+import { expect } from 'vitest'
+import type { CliResult } from '../cli/run.ts'
+import { commandsOfGuide } from '../documents/examples.ts'
+import type { RecordedPage } from '../documents/recorded-page.ts'
 
 /** The first block of commands that zkops has printed for a hold or a release by hand. */
 export function printedCommands(output: string): string {
@@ -17,10 +12,13 @@ export function printedCommands(output: string): string {
   return block![0]
 }
 
-/** Returns the output of all commands. `byHand` replaces --hold with the commands that the repair prints. */
+/**
+ * Returns the output of all commands. `byHand` replaces --hold with the commands that the repair prints. With `page`, the
+ * output must be what the guide shows.
+ */
 export async function followGuide(
   shell: (script: string) => Promise<CliResult>,
-  byHand: boolean = false,
+  { byHand = false, page }: { byHand?: boolean; page?: RecordedPage } = {},
 ): Promise<string> {
   let transcript = ''
   const run = async (command: string, expected: number): Promise<string> => {
@@ -29,11 +27,20 @@ export async function followGuide(
     expect(exitCode, transcript).toBe(expected)
     return stdout + stderr
   }
-  const [diagnose, repair, ...checks] = guideCommands()
-  await run(diagnose!, 1)
-  const withoutHold = repair!.replace(' --hold', '')
-  for (const exitCode of byHand ? [5, 1] : []) await run(printedCommands(await run(withoutHold, exitCode)), 0)
-  await run(byHand ? withoutHold : repair!, 0)
-  for (const command of checks) await run(command, 0)
+  const follow = async (command: string, expected: number, flags = ''): Promise<string> => {
+    const output = await run(`${command} ${flags} 2>&1`, expected)
+    page?.expectOutput(command, output)
+    return output
+  }
+
+  const [diagnose, withoutHold, repair, ...checks] = commandsOfGuide('repair-a-pod')
+  await follow(diagnose, 1)
+  const refusal = await follow(withoutHold, 5, '--execute')
+  if (byHand) {
+    await run(printedCommands(refusal), 0)
+    await run(printedCommands(await run(`${withoutHold} --execute`, 1)), 0)
+  }
+  await follow(byHand ? withoutHold : repair, 0, '--execute')
+  for (const command of checks) await follow(command, 0)
   return transcript
 }

@@ -1,19 +1,11 @@
 /* Adds members to a deployment by running the commands of docs/guides/add-a-member.md. */
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+
 import { expect } from 'vitest'
 import { quoted } from '../../../src/support/shell-words.ts'
-import { ROOT } from '../cli/run.ts'
+import { commandsOfGuide } from '../documents/examples.ts'
 import type { Deployment } from './deployment.ts'
 
-/** The command lines of a page in docs/guides, with continuation lines joined. */
-export const commandsOfGuide = (name: string): readonly string[] =>
-  readFileSync(join(ROOT, `docs/guides/${name}.md`), 'utf8')
-    .replace(/\\\n +|```yaml[^`]+/g, '')
-    .split('\n')
-    .flatMap((line) => (line.startsWith('    ') ? [line.trim()] : []))
-
-const [, , INSTALL, ...BY_HAND] = commandsOfGuide('add-a-member')
+const [, , , INSTALL, ...BY_HAND] = commandsOfGuide('add-a-member')
 /** The guide's commands without --install assume an inventory and a password. Servers on loopback have no ssh address. */
 const PREPARATIONS = [
   "zkops config inventory init --ensemble prod --connect zk1:2181 --exec 'ssh {host}' --restart 'systemctl restart zookeeper' --member-config /etc/zookeeper/zoo.cfg",
