@@ -24,6 +24,24 @@ import { pathAt, writePath } from './paths'
 import { unlinkEphemeral } from './rows'
 import { firstEphemeral, putSession, removeSession } from './sessions'
 
+/** ZooDefs.OpCode. OP in formats/txnlog/ops.ts has the same values. */
+const enum Op {
+  Create = 1,
+  Delete = 2,
+  SetData = 5,
+  SetACL = 7,
+  Check = 13,
+  Multi = 14,
+  Create2 = 15,
+  Reconfig = 16,
+  CreateContainer = 19,
+  DeleteContainer = 20,
+  CreateTTL = 21,
+  Error = -1,
+  CreateSession = -10,
+  CloseSession = -11,
+}
+
 /** The ignored failures of the whole replay, by kind. */
 export let ignoredNoNode: u32 = 0
 export let ignoredNodeExists: u32 = 0
@@ -88,32 +106,32 @@ function countOutcome(outcome: u32): void {
 /** Applies one operation. Its body must have been opened with openFields. */
 function applyOperation(type: i32): u32 {
   switch (type) {
-    case 1:
-    case 15: {
+    case Op.Create:
+    case Op.Create2: {
       if (!readPath() || !readData() || !readAcl() || bytesLeft() == 0) return BAD
       const ephemeral = load<u8>(fieldPosition()) != 0
       skip(1)
-      if (type == 15 && !hasInt()) return BAD
-      return create(ephemeral ? session : 0, hasInt() ? int() : -1, type == 1)
+      if (type == Op.Create2 && !hasInt()) return BAD
+      return create(ephemeral ? session : 0, hasInt() ? int() : -1, type == Op.Create)
     }
-    case 19: {
+    case Op.CreateContainer: {
       if (!readPath() || !readData() || !readAcl() || !hasInt()) return BAD
       return create(i64.MIN_VALUE, int(), false)
     }
-    case 21: {
+    case Op.CreateTTL: {
       if (!readPath() || !readData() || !readAcl() || bytesLeft() < 12) return BAD
       const cversion = int()
       const ttl = bswap<i64>(load<i64>(fieldPosition()))
       skip(8)
       return create(ttl | <i64>0xff00000000000000, cversion, false)
     }
-    case 2:
-    case 20:
+    case Op.Delete:
+    case Op.DeleteContainer:
       return readPath() ? deleteNode() : BAD
-    case 5:
-    case 16:
+    case Op.SetData:
+    case Op.Reconfig:
       return readPath() && readData() && hasInt() ? setData(int()) : BAD
-    case 7:
+    case Op.SetACL:
       return readPath() && readAcl() && hasInt() ? setAcl(int()) : BAD
     default:
       return OK
@@ -123,16 +141,16 @@ function applyOperation(type: i32): u32 {
 /** Whether the release supports this type in a multi. At any other type, it drops the rest of the multi. */
 function isSupportedInMulti(type: i32): bool {
   switch (type) {
-    case 1:
-    case 2:
-    case 5:
-    case 13:
+    case Op.Create:
+    case Op.Delete:
+    case Op.SetData:
+    case Op.Check:
       return true
-    case 15:
+    case Op.Create2:
       return (rules & CREATE2_IN_MULTI) != 0
-    case 19:
-    case 20:
-    case 21:
+    case Op.CreateContainer:
+    case Op.DeleteContainer:
+    case Op.CreateTTL:
       return (rules & CONTAINERS) != 0
     default:
       return false
@@ -144,7 +162,7 @@ function multi(end: u32): void {
   const count = int()
   let failed = false
   for (let i = count; i > 0; i--) {
-    if (int() == -1) failed = true
+    if (int() == Op.Error) failed = true
     const length = int()
     if (length > 0) skip(length)
   }
@@ -179,17 +197,17 @@ export function applyTxn(from: u32, to: u32): u32 {
   openFields(from + 32, to)
   const type = <i32>bswap<u32>(load<u32>(from, 28))
   switch (type) {
-    case 14:
+    case Op.Multi:
       multi(to)
       break
-    case -10:
+    case Op.CreateSession:
       putSession(session, int())
       break
-    case -11:
+    case Op.CloseSession:
       removeSession(session)
       closeSession(to)
       break
-    case -1:
+    case Op.Error:
       skip(4)
       break
     default:
