@@ -7,8 +7,8 @@
  * 3. Events outside the window update the state, but are not returned.
  * 4. With audit logs, each event is joined with a user and an address (audit.ts).
  */
-import { TXN_HEADER_BYTES, txnAt } from '../../formats/txnlog/decode.ts'
-import { FIELD, OP } from '../../formats/txnlog/ops.ts'
+import { txnAt } from '../../formats/txnlog/decode.ts'
+import { FIELD, OP, TXN_HEADER_BYTES } from '../../formats/txnlog/ops.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
 import { checkStoredPath, childPath } from '../../support/znode-path.ts'
 import type { PayloadDecoder } from '../read/decode-payloads.ts'

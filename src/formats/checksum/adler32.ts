@@ -1,4 +1,4 @@
-const MODULUS = 65521
+export const ADLER_MODULUS = 65521
 /** The largest block whose sums stay below 2^31 without a modulo. */
 const BLOCK = 3800
 
@@ -25,9 +25,12 @@ export function adler32(bytes: Uint8Array, start = 1, from = 0, to = bytes.lengt
       b += 8 * a + 8 * b0 + 7 * b1 + 6 * b2 + 5 * b3 + 4 * b4 + 3 * b5 + 2 * b6 + b7
       a += b0 + b1 + b2 + b3 + b4 + b5 + b6 + b7
     }
-    for (; at < stop; at++) b += a += bytes[at]!
-    a %= MODULUS
-    b %= MODULUS
+    for (; at < stop; at++) {
+      a += bytes[at]!
+      b += a
+    }
+    a %= ADLER_MODULUS
+    b %= ADLER_MODULUS
   }
   return ((b << 16) | a) >>> 0
 }

@@ -11,12 +11,17 @@
 import { Inflate } from 'pako'
 import { crc32 } from '../checksum/crc32.ts'
 import { FormatError } from '../errors.ts'
+import { DEFLATE_METHOD, GZIP_MAGIC } from './gzip-header.ts'
 
 /**
  * pako inflates all the input of a call at once. Deflate expands at most 1032 times, so a call yields about 1 MiB at
  * most.
  */
 const STEP_BYTES = 1 << 10
+/** The flags that announce the optional fields of a header. */
+const FLAG = { checksum: 2, extra: 4, name: 8, comment: 16 } as const
+/** The modification time, the extra flags and the operating system. */
+const IGNORED_HEADER_BYTES = 6
 
 /** Yields decompressed pieces, and null when it needs more input: pass that to `next`, or null at the end. */
 export type Decompression = Generator<Uint8Array | null, void, Uint8Array | null>
@@ -46,14 +51,26 @@ export function* gunzip(): Decompression {
 
 function* header(input: Input): Reading<void> {
   input.checksum = 0
-  if ((yield* input.uint(1)) !== 0x1f || (yield* input.uint(1)) !== 0x8b) throw input.invalid('no gzip header')
-  if ((yield* input.uint(1)) !== 8) throw input.invalid('unsupported compression method')
+  for (const byte of GZIP_MAGIC) {
+    if ((yield* input.uint(1)) !== byte) throw input.invalid('no gzip header')
+  }
+  if ((yield* input.uint(1)) !== DEFLATE_METHOD) throw input.invalid('unsupported compression method')
   const flags = yield* input.uint(1)
-  yield* input.uint(6)
-  if (flags & 4) for (let left = yield* input.uint(2); left > 0; left--) yield* input.uint(1)
-  for (const flag of [8, 16]) if (flags & flag) while ((yield* input.uint(1)) !== 0);
+  yield* input.uint(IGNORED_HEADER_BYTES)
+
+  if (flags & FLAG.extra) {
+    for (let left = yield* input.uint(2); left > 0; left--) yield* input.uint(1)
+  }
+  if (flags & FLAG.name) yield* skipZeroTerminated(input)
+  if (flags & FLAG.comment) yield* skipZeroTerminated(input)
+
   const checksum = input.checksum & 0xffff
-  if (flags & 2 && (yield* input.uint(2)) !== checksum) throw input.invalid('gzip header checksum mismatch')
+  if (flags & FLAG.checksum && (yield* input.uint(2)) !== checksum) throw input.invalid('gzip header checksum mismatch')
+}
+
+function* skipZeroTerminated(input: Input): Reading<void> {
+  let byte = yield* input.uint(1)
+  while (byte !== 0) byte = yield* input.uint(1)
 }
 
 function* member(input: Input): Decompression {

@@ -5,27 +5,34 @@
  *   sequence => token length* literals offset:uint16le length*     the token has both lengths; 15 means that more follows
  */
 const MIN_MATCH = 4
+const MAX_NIBBLE = 15
+const MAX_BYTE = 255
 
 /** Returns null unless the block is well-formed and decompresses to exactly `size` bytes. */
 export function decodeLz4Block(input: Uint8Array, size: number): Uint8Array | null {
   const output = new Uint8Array(size)
   let at = 0
   let written = 0
-  const length = (nibble: number): number => {
+  const readLength = (nibble: number): number => {
     let sum = nibble
-    for (let more = nibble === 15; more && at < input.length; more = input[at++] === 255) sum += input[at]!
+    let hasMore = nibble === MAX_NIBBLE
+    while (hasMore && at < input.length) {
+      const byte = input[at++]!
+      sum += byte
+      hasMore = byte === MAX_BYTE
+    }
     return sum
   }
   while (at < input.length) {
     const token = input[at++]!
-    const literals = length(token >> 4)
+    const literals = readLength(token >> 4)
     if (at + literals > input.length || written + literals > size) return null
     output.set(input.subarray(at, at + literals), written)
     at += literals
     written += literals
     if (at + 2 > input.length) break
     const offset = input[at++]! | (input[at++]! << 8)
-    const end = written + length(token & 15) + MIN_MATCH
+    const end = written + readLength(token & MAX_NIBBLE) + MIN_MATCH
     if (offset === 0 || offset > written || end > size) return null
     for (; written < end; written++) output[written] = output[written - offset]!
   }

@@ -1,9 +1,9 @@
 /* Writes the stream format of snappy-java's SnappyOutputStream; see snappy.ts. */
 import { SnappyCompressor } from 'snappyjs/snappy_compressor.js'
-import { SNAPPY_MAGIC } from './snappy.ts'
+import { BLOCK_LENGTH_BYTES, SNAPPY_BLOCK_BYTES, SNAPPY_MAGIC } from './snappy.ts'
 
-/** The uncompressed block size of SnappyOutputStream. */
-const WRITTEN_BLOCK_BYTES = 32 << 10
+/** The version and the oldest compatible version, which follow the magic number. */
+const VERSIONS = Uint8Array.of(0, 0, 0, 1, 0, 0, 0, 1)
 
 export interface SnappyEncoder {
   /** Each chunk is valid until the next one is requested. */
@@ -12,19 +12,19 @@ export interface SnappyEncoder {
 }
 
 export function snappyEncoder(): SnappyEncoder {
-  const block = new Uint8Array(WRITTEN_BLOCK_BYTES)
-  const output = new Uint8Array(4 + maxCompressedLength(WRITTEN_BLOCK_BYTES))
+  const block = new Uint8Array(SNAPPY_BLOCK_BYTES)
+  const output = new Uint8Array(BLOCK_LENGTH_BYTES + maxCompressedLength(SNAPPY_BLOCK_BYTES))
   const view = new DataView(output.buffer)
   let used = 0
   let started = false
   const flushBlock = function* (): Generator<Uint8Array> {
-    if (!started) yield Buffer.concat([SNAPPY_MAGIC, Uint8Array.of(0, 0, 0, 1, 0, 0, 0, 1)])
+    if (!started) yield Buffer.concat([SNAPPY_MAGIC, VERSIONS])
     started = true
     if (used === 0) return
-    const { length } = encodeSnappyBlock(block.subarray(0, used), output.subarray(4))
+    const { length } = encodeSnappyBlock(block.subarray(0, used), output.subarray(BLOCK_LENGTH_BYTES))
     view.setInt32(0, length)
     used = 0
-    yield output.subarray(0, 4 + length)
+    yield output.subarray(0, BLOCK_LENGTH_BYTES + length)
   }
   return {
     *push(piece) {
@@ -40,6 +40,7 @@ export function snappyEncoder(): SnappyEncoder {
   }
 }
 
+/** The worst case, as in snappy's MaxCompressedLength. */
 function maxCompressedLength(bytes: number): number {
   return 32 + bytes + Math.floor(bytes / 6)
 }

@@ -5,7 +5,13 @@
  */
 import { attemptUnless } from '../../support/errors.ts'
 import { FormatError } from '../errors.ts'
-import { decodeSnappyBlock, SNAPPY_MAGIC } from './snappy.ts'
+import {
+  BLOCK_LENGTH_BYTES,
+  decodeSnappyBlock,
+  SNAPPY_BLOCK_BYTES,
+  SNAPPY_HEADER_BYTES,
+  SNAPPY_MAGIC,
+} from './snappy.ts'
 
 /** A range of the compressed input that cannot be decompressed. */
 export interface CompressedLoss {
@@ -18,13 +24,10 @@ export type SalvagedPiece =
   /** Data is missing between the adjacent pieces. */
   | ({ readonly kind: 'lost' } & CompressedLoss)
 
-const HEADER_BYTES = 16
-/** The block size of SnappyOutputStream. Only the last block is smaller. */
-const BLOCK_BYTES = 32 << 10
 /** A larger block length is treated as damage. */
 const MAX_BLOCK = 1 << 20
 /** The lookahead, enough for two blocks. */
-const LOOKAHEAD_BYTES = 2 * (MAX_BLOCK + 4)
+const LOOKAHEAD_BYTES = 2 * (MAX_BLOCK + BLOCK_LENGTH_BYTES)
 
 export interface SnappySalvage {
   push(piece: Uint8Array): Generator<SalvagedPiece>
@@ -41,55 +44,71 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
   let started = false
 
   const lengthAt = (at: number): number | undefined => {
-    if (at + 4 > pending.length) return undefined
+    if (at + BLOCK_LENGTH_BYTES > pending.length) return undefined
     const length = new DataView(pending.buffer, pending.byteOffset + at).getUint32(0)
-    return length > 0 && length <= MAX_BLOCK && at + 4 + length <= pending.length ? length : undefined
+    return length > 0 && length <= MAX_BLOCK && at + BLOCK_LENGTH_BYTES + length <= pending.length ? length : undefined
   }
   const blockAt = (at: number): Uint8Array | undefined => {
     const length = lengthAt(at)
     if (length === undefined) return undefined
-    return attemptUnless(FormatError, () => decodeSnappyBlock(pending.subarray(at + 4, at + 4 + length)))
+    return attemptUnless(FormatError, () =>
+      decodeSnappyBlock(pending.subarray(at + BLOCK_LENGTH_BYTES, at + BLOCK_LENGTH_BYTES + length)),
+    )
   }
   const isHeader = (at: number) => SNAPPY_MAGIC.every((byte, i) => pending[at + i] === byte)
-  const isValidBoundary = (at: number) => (ended && at === pending.length) || isHeader(at) || blockAt(at) !== undefined
-  const isCompleteHeader = () => isHeader(0) && pending.length >= HEADER_BYTES && isValidBoundary(HEADER_BYTES)
+  const isEnd = (at: number) => ended && at === pending.length
+  const isValidBoundary = (at: number) => isEnd(at) || isHeader(at) || blockAt(at) !== undefined
+  const isCompleteHeader = () =>
+    isHeader(0) && pending.length >= SNAPPY_HEADER_BYTES && isValidBoundary(SNAPPY_HEADER_BYTES)
+  const canResumeAt = (at: number): boolean => {
+    const block = blockAt(at)
+    if (block === undefined) return false
+    return block.length === SNAPPY_BLOCK_BYTES || isValidBoundary(at + BLOCK_LENGTH_BYTES + lengthAt(at)!)
+  }
   /** Finds the next block after the damaged one at the start of `pending`. */
   const nextBlock = (): number => {
     const length = lengthAt(0)
-    if (length !== undefined && isValidBoundary(4 + length)) return 4 + length
-    for (let at = 1; at + 4 < pending.length; at++) {
-      if (pending[at] !== 0) continue
-      const block = blockAt(at)
-      if (block !== undefined && (block.length === BLOCK_BYTES || isValidBoundary(at + 4 + lengthAt(at)!))) return at
+    if (length !== undefined && isValidBoundary(BLOCK_LENGTH_BYTES + length)) return BLOCK_LENGTH_BYTES + length
+    for (let at = 1; at + BLOCK_LENGTH_BYTES < pending.length; at++) {
+      if (pending[at] === 0 && canResumeAt(at)) return at
     }
-    return pending.length - (ended ? 0 : Math.min(pending.length, 3))
+    if (ended) return pending.length
+    // The last bytes may be the start of a length field.
+    return Math.max(0, pending.length - (BLOCK_LENGTH_BYTES - 1))
   }
   const drop = (count: number): void => {
     pending = pending.subarray(count)
     offset += count
   }
+  const isStreamStart = (block: Uint8Array) => !started && expectedPrefix.every((byte, i) => block[i] === byte)
+
+  /** Reports the damaged range that ends at the current offset, if there is one. */
+  function* endLoss(): Generator<SalvagedPiece> {
+    if (lostFrom !== undefined) yield { kind: 'lost', from: lostFrom, to: offset }
+    lostFrom = undefined
+  }
+
   function* decodePending(): Generator<SalvagedPiece> {
     while (pending.length > 0 && (ended || pending.length >= LOOKAHEAD_BYTES)) {
-      const intact = isCompleteHeader() ? null : blockAt(0)
-      if (intact === undefined) {
+      if (isCompleteHeader()) {
+        yield* endLoss()
+        drop(SNAPPY_HEADER_BYTES)
+        continue
+      }
+
+      const block = blockAt(0)
+      if (block === undefined) {
         lostFrom ??= offset
         drop(Math.max(1, nextBlock()))
         continue
       }
-      if (lostFrom !== undefined) {
-        // If only the stream header is damaged, no content is lost.
-        const isStreamStart = !started && intact !== null && expectedPrefix.every((byte, i) => intact[i] === byte)
-        if (!isStreamStart) yield { kind: 'lost', from: lostFrom, to: offset }
-        lostFrom = undefined
-      }
-      if (intact === null) {
-        drop(HEADER_BYTES)
-      } else {
-        const length = lengthAt(0)!
-        drop(4 + length)
-        started = true
-        yield { kind: 'bytes', bytes: intact }
-      }
+
+      // If only the stream header is damaged, no content is lost.
+      if (isStreamStart(block)) lostFrom = undefined
+      yield* endLoss()
+      drop(BLOCK_LENGTH_BYTES + lengthAt(0)!)
+      started = true
+      yield { kind: 'bytes', bytes: block }
     }
   }
   return {
@@ -100,7 +119,7 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
     *end() {
       ended = true
       yield* decodePending()
-      if (lostFrom !== undefined) yield { kind: 'lost', from: lostFrom, to: offset }
+      yield* endLoss()
     },
   }
 }

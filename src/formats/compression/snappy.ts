@@ -8,7 +8,11 @@
 import { FormatError } from '../errors.ts'
 
 export const SNAPPY_MAGIC = Uint8Array.of(0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00)
-const HEADER_BYTES = 16
+export const SNAPPY_HEADER_BYTES = 16
+/** The uncompressed block size of SnappyOutputStream. Only the last block is smaller. */
+export const SNAPPY_BLOCK_BYTES = 32 << 10
+/** The length field before each block of a stream. */
+export const BLOCK_LENGTH_BYTES = 4
 /** Block sizes are untrusted. This limit is far above the 32 KiB that snappy-java writes. */
 const MAX_BLOCK_BYTES = 64 << 20
 /** The limit of snappy-java. Above it, the library throws an Error, which terminates a server. */
@@ -45,33 +49,39 @@ export function snappyDecoder(): SnappyDecoder {
   return {
     *push(piece) {
       add(piece)
-      while (pending.length >= 4) {
+      while (pending.length >= BLOCK_LENGTH_BYTES) {
         if (pending[0] === SNAPPY_MAGIC[0]) {
-          if (pending.length < HEADER_BYTES) break
-          if (SNAPPY_MAGIC.some((byte, i) => pending[i] !== byte)) {
-            // snappy-java reads this as a negative length, unless the first four bytes are intact.
-            const hasMagicPrefix = SNAPPY_MAGIC.findIndex((byte, i) => pending[i] !== byte) >= 4
-            throw new FormatError(hasMagicPrefix ? 'value' : 'length', 'no snappy header', offset)
-          }
-          drop(HEADER_BYTES)
+          if (pending.length < SNAPPY_HEADER_BYTES) break
+          checkMagic(pending, offset)
+          drop(SNAPPY_HEADER_BYTES)
           continue
         }
-        const length = new DataView(pending.buffer, pending.byteOffset).getInt32(0)
-        if (length < 0 || length > MAX_BLOCK_BYTES) {
-          const problem = length < 0 || length > MAX_CHUNK_BYTES ? 'length' : 'value'
-          throw new FormatError(problem, `invalid snappy block length ${length}`, offset)
-        }
-        if (pending.length < 4 + length) break
-        yield decodeCompleteBlock(pending.subarray(4, 4 + length), offset + 4)
-        drop(4 + length)
+        const blockEnd = BLOCK_LENGTH_BYTES + readBlockLength(pending, offset)
+        if (pending.length < blockEnd) break
+        yield decodeCompleteBlock(pending.subarray(BLOCK_LENGTH_BYTES, blockEnd), offset + BLOCK_LENGTH_BYTES)
+        drop(blockEnd)
       }
     },
     end() {
       if (pending.length === 0) return
-      const problem = pending.length < 4 ? 'short' : 'value'
+      const problem = pending.length < BLOCK_LENGTH_BYTES ? 'short' : 'value'
       throw new FormatError(problem, 'the snappy stream ends inside a block', offset)
     },
   }
+}
+
+function checkMagic(header: Uint8Array, offset: number): void {
+  const mismatchAt = SNAPPY_MAGIC.findIndex((byte, i) => header[i] !== byte)
+  if (mismatchAt === -1) return
+  // snappy-java reads this as a negative length, unless the first four bytes are intact.
+  throw new FormatError(mismatchAt >= BLOCK_LENGTH_BYTES ? 'value' : 'length', 'no snappy header', offset)
+}
+
+function readBlockLength(bytes: Uint8Array, offset: number): number {
+  const length = new DataView(bytes.buffer, bytes.byteOffset).getInt32(0)
+  if (length >= 0 && length <= MAX_BLOCK_BYTES) return length
+  const problem = length < 0 || length > MAX_CHUNK_BYTES ? 'length' : 'value'
+  throw new FormatError(problem, `invalid snappy block length ${length}`, offset)
 }
 
 /** A truncated block is a `value` error rather than `short`, because the stream continues after it. */
@@ -85,6 +95,7 @@ function decodeCompleteBlock(input: Uint8Array, offset: number): Uint8Array {
 }
 
 /** Decodes one raw block, up to `limit` bytes of output. `offset` is its file offset, for error messages. */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The loop runs for every few bytes of a compressed file, so its positions stay in local variables.
 export function decodeSnappyBlock(input: Uint8Array, offset = 0, limit = MAX_BLOCK_BYTES): Uint8Array {
   const short = (at: number) => new FormatError('short', 'the snappy block is truncated', offset + at)
   const { length: inputBytes } = input
@@ -107,14 +118,17 @@ export function decodeSnappyBlock(input: Uint8Array, offset = 0, limit = MAX_BLO
     if (out === limit && limit < size) return output
     const tag = input[at++]!
     const kind = tag & 3
-    // The number of length or offset bytes after the tag.
-    const extraBytes = kind === 0 ? Math.max(0, (tag >>> 2) - 59) : kind === 3 ? 4 : kind
+    const isLiteral = kind === 0
+    // A copy has 1, 2 or 4 bytes of offset. In a literal, the tag values 60 to 63 announce 1 to 4 bytes of length.
+    let extraBytes = kind
+    if (isLiteral) extraBytes = Math.max(0, (tag >>> 2) - 59)
+    else if (kind === 3) extraBytes = 4
     if (at + extraBytes > inputBytes) throw short(inputBytes)
-    let number = 0
-    for (let i = extraBytes - 1; i >= 0; i--) number = number * 256 + input[at + i]!
+    let operand = 0
+    for (let i = extraBytes - 1; i >= 0; i--) operand = operand * 256 + input[at + i]!
     at += extraBytes
-    if (kind === 0) {
-      const length = (extraBytes === 0 ? tag >>> 2 : number) + 1
+    if (isLiteral) {
+      const length = (extraBytes === 0 ? tag >>> 2 : operand) + 1
       if (at + length > inputBytes || out + length > size) {
         throw new FormatError('short', 'a snappy literal extends past its block', offset + at)
       }
@@ -123,8 +137,11 @@ export function decodeSnappyBlock(input: Uint8Array, offset = 0, limit = MAX_BLO
       at += length
       continue
     }
-    const length = kind === 1 ? ((tag >>> 2) & 7) + 4 : (tag >>> 2) + 1
-    const distance = kind === 1 ? ((tag >>> 5) << 8) | number : number
+
+    // A short copy has 3 bits of length, counted from 4, and the upper 3 bits of its offset in the tag.
+    const isShortCopy = kind === 1
+    const length = isShortCopy ? ((tag >>> 2) & 7) + 4 : (tag >>> 2) + 1
+    const distance = isShortCopy ? ((tag >>> 5) << 8) | operand : operand
     if (distance === 0 || distance > out || out + length > size) {
       throw new FormatError('value', 'a snappy copy points outside its block', offset + at)
     }

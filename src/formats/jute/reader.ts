@@ -8,6 +8,12 @@
  */
 import { FormatError } from '../errors.ts'
 
+export const BOOLEAN_BYTES = 1
+export const INT_BYTES = 4
+export const LONG_BYTES = 8
+/** The length -1 of a null buffer, when it is read as unsigned. */
+export const NULL_LENGTH = 0xffffffff
+
 /** A cursor over bytes. Every read is checked against the end; errors carry the position. */
 export interface JuteReader {
   /** Position of the next byte. */
@@ -41,9 +47,9 @@ export function juteReader(input: Uint8Array, from = 0, to = input.length): Jute
     get remaining() {
       return to - at
     },
-    boolean: () => input[advance(1)] !== 0,
-    int: () => view.getInt32(advance(4)),
-    long: () => view.getBigInt64(advance(8)),
+    boolean: () => input[advance(BOOLEAN_BYTES)] !== 0,
+    int: () => view.getInt32(advance(INT_BYTES)),
+    long: () => view.getBigInt64(advance(LONG_BYTES)),
     bytes: (length) => {
       const start = advance(length)
       return input.subarray(start, start + length)
@@ -59,7 +65,7 @@ export function juteReader(input: Uint8Array, from = 0, to = input.length): Jute
       const count = this.int()
       if (count === -1) return null
       // Each element takes at least 4 bytes, so the remaining input bounds the count.
-      if (count * 4 > to - at) {
+      if (count * INT_BYTES > to - at) {
         throw new FormatError('short', `expected ${count} elements, only ${to - at} bytes left`, at)
       }
       return Math.max(0, count)

@@ -1,4 +1,5 @@
 /* Writes Jute like BinaryOutputArchive. reader.ts describes the layouts. */
+import { BOOLEAN_BYTES, INT_BYTES, LONG_BYTES } from './reader.ts'
 
 /** Appends to a buffer that grows. */
 export interface JuteWriter {
@@ -35,18 +36,18 @@ export function juteWriter(): JuteWriter {
     output.set(value, start)
   }
   const int = (value: number): void => {
-    const start = reserve(4)
+    const start = reserve(INT_BYTES)
     view.setInt32(start, value)
   }
   return {
     int,
     bytes,
     boolean(value) {
-      const start = reserve(1)
+      const start = reserve(BOOLEAN_BYTES)
       output[start] = value ? 1 : 0
     },
     long(value) {
-      const start = reserve(8)
+      const start = reserve(LONG_BYTES)
       view.setBigInt64(start, value)
     },
     buffer(value) {
@@ -55,10 +56,11 @@ export function juteWriter(): JuteWriter {
     },
     text(value) {
       // Most text is ASCII, which is copied without an intermediate buffer.
-      const start = reserve(4 + value.length)
+      const start = reserve(INT_BYTES + value.length)
       view.setInt32(start, value.length)
+      const textAt = start + INT_BYTES
       let i = 0
-      for (; i < value.length && value.charCodeAt(i) < 0x80; i++) output[start + 4 + i] = value.charCodeAt(i)
+      for (; i < value.length && value.charCodeAt(i) < 0x80; i++) output[textAt + i] = value.charCodeAt(i)
       if (i === value.length) return
       at = start
       const encoded = Buffer.from(value)

@@ -1,14 +1,16 @@
 /* Checks whether a server would accept a record's body. assembly/body.ts is equivalent and describes the layouts. */
-import { OP } from '../txnlog/ops.ts'
+
+import { BOOLEAN_BYTES, INT_BYTES, LONG_BYTES, NULL_LENGTH } from '../jute/reader.ts'
+import { OP, TXN_HEADER_BYTES, TXN_TYPE_AT } from '../txnlog/ops.ts'
 import { STOP, type StopKind } from './stop.ts'
 
 /** Returns undefined if the server can decode the `length` bytes at `payload`, and otherwise the stop kind. */
 export function bodyStop(view: DataView, payload: number, length: number, limit: number): StopKind | undefined {
-  if (length < 32) return STOP.shortBody
-  const type = view.getInt32(payload + 28)
+  if (length < TXN_HEADER_BYTES) return STOP.shortBody
+  const type = view.getInt32(payload + TXN_TYPE_AT)
   // A check is valid only inside a multi.
   if (type === OP.check) return STOP.unknownType
-  return bodyStopAt(view, type, payload + 32, payload + length, limit)
+  return bodyStopAt(view, type, payload + TXN_HEADER_BYTES, payload + length, limit)
 }
 
 /** Like `bodyStop`, for the body in [start, end) of a record or a multi operation. */
@@ -26,49 +28,51 @@ export function bodyStopAt(
     return undefined
   }
   const sized = (): StopKind | undefined => {
-    if (end - at < 4) return STOP.shortBody
+    if (end - at < INT_BYTES) return STOP.shortBody
     const size = view.getUint32(at)
-    at += 4
-    if (size === 0xffffffff) return undefined
+    at += INT_BYTES
+    if (size === NULL_LENGTH) return undefined
     return size > limit ? STOP.badInnerLength : fixed(size)
   }
   const vector = (...element: (() => StopKind | undefined)[]): StopKind | undefined => {
-    if (end - at < 4) return STOP.shortBody
+    if (end - at < INT_BYTES) return STOP.shortBody
     let count = view.getInt32(at)
-    at += 4
+    at += INT_BYTES
     while (count-- > 0) {
-      const stop = all(...element)
+      const stop = firstStop(...element)
       if (stop !== undefined) return stop
     }
     return undefined
   }
-  const perms = () => fixed(4)
-  const acl = () => vector(perms, sized, sized)
+  const int = () => fixed(INT_BYTES)
+  const long = () => fixed(LONG_BYTES)
+  const boolean = () => fixed(BOOLEAN_BYTES)
+  const acl = () => vector(int, sized, sized)
 
   switch (type) {
     case OP.create:
-      return all(sized, sized, acl, () => fixed(1))
+      return firstStop(sized, sized, acl, boolean)
     case OP.create2:
-      return all(sized, sized, acl, () => fixed(5))
+      return firstStop(sized, sized, acl, boolean, int)
     case OP.createContainer:
-      return all(sized, sized, acl, () => fixed(4))
+      return firstStop(sized, sized, acl, int)
     case OP.createTTL:
-      return all(sized, sized, acl, () => fixed(12))
+      return firstStop(sized, sized, acl, int, long)
     case OP.delete:
     case OP.deleteContainer:
       return sized()
     case OP.check:
-      return all(sized, () => fixed(4))
+      return firstStop(sized, int)
     case OP.setData:
     case OP.reconfig:
-      return all(sized, sized, () => fixed(4))
+      return firstStop(sized, sized, int)
     case OP.setACL:
-      return all(sized, acl, () => fixed(4))
+      return firstStop(sized, acl, int)
     case OP.multi:
-      return vector(() => fixed(4), sized)
+      return vector(int, sized)
     case OP.error:
     case OP.createSession:
-      return fixed(4)
+      return int()
     case OP.closeSession: {
       const stop = vector(sized)
       return stop === STOP.shortBody ? undefined : stop
@@ -78,7 +82,7 @@ export function bodyStopAt(
   }
 }
 
-function all(...parts: (() => StopKind | undefined)[]): StopKind | undefined {
+function firstStop(...parts: (() => StopKind | undefined)[]): StopKind | undefined {
   for (const part of parts) {
     const stop = part()
     if (stop !== undefined) return stop

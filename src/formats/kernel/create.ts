@@ -37,6 +37,14 @@ export interface LogExports {
   ): number
 }
 
+/** Must match assembly/find.ts. */
+const NEEDLE_BYTES = 1024
+/** Must match assembly/jsonl.ts. */
+const ERROR_CODES = 128
+const ERROR_NAME_BYTES = 32
+/** In UTF-16 units, each of which takes at most three bytes. */
+const MAX_PREFIX_LENGTH = 4096
+
 /** The SIMD kernel where the runtime has SIMD, else the plain one. */
 export function createKernel(): Kernel {
   return createWasmKernel() ?? plainKernel()
@@ -97,14 +105,7 @@ function lineWriter(kernel: LogExports, bytes: () => Uint8Array): LineWriter {
     },
     setSecond: (second, text) => kernel.setSecond(second, put(text, kernel.secondTextAt())),
     setPrefix(text) {
-      // A UTF-16 unit takes at most three bytes.
-      return text.length < 4096 && kernel.setPrefix(put(text, kernel.prefixAt())) !== 0
+      return text.length < MAX_PREFIX_LENGTH && kernel.setPrefix(put(text, kernel.prefixAt())) !== 0
     },
   }
 }
-
-/** Must match assembly/find.ts. */
-const NEEDLE_BYTES = 1024
-/** Must match assembly/jsonl.ts. */
-const ERROR_CODES = 128
-const ERROR_NAME_BYTES = 32

@@ -45,7 +45,9 @@ export const TABLE_ROWS = 1 << 15
 export const TABLE_AT = 1 << 16
 export const OUTPUT_AT = TABLE_AT + TABLE_ROWS * 8
 export const OUTPUT_BYTES = 1 << 20
-export const FIRST_FREE = OUTPUT_AT + OUTPUT_BYTES + 64
+/** The distance between two areas of the memory, because a kernel reads and writes whole vectors. */
+export const VECTOR_GAP = 64
+export const FIRST_FREE = OUTPUT_AT + OUTPUT_BYTES + VECTOR_GAP
 
 /** The read size. A larger chunk would be evicted from the CPU cache before the table's consumers read it. */
 export const CHUNK_BYTES = 512 << 10
@@ -108,7 +110,8 @@ export class Window<K extends Memory = Kernel> {
 
   /** Discards the buffered data. The input must continue at this offset. */
   restartAt(offset: number): void {
-    this.head = this.fill = this.first
+    this.head = this.first
+    this.fill = this.first
     this.base = offset - this.first
     this.ended = false
   }

@@ -1,13 +1,12 @@
 /* The JavaScript equivalent of assembly/, for runtimes without WebAssembly SIMD and as the reference in tests. */
 
 import { adler32 } from '../checksum/adler32.ts'
-import { RECORD_OVERHEAD } from '../txnlog/ops.ts'
+import { INT_BYTES } from '../jute/reader.ts'
+import { END_MARK, FIELD, RECORD_HEAD_BYTES, RECORD_OVERHEAD, TXN_HEADER_BYTES } from '../txnlog/ops.ts'
 import { bodyStop } from './body.ts'
 import { FIRST_FREE, type Kernel, TABLE_ROWS } from './kernel.ts'
 import { PlainMemory } from './plain-memory.ts'
 import { STOP, type StopKind } from './stop.ts'
-
-const END_MARK = 0x42
 
 export function plainKernel(): Kernel {
   const memory = new PlainMemory(FIRST_FREE)
@@ -17,15 +16,15 @@ export function plainKernel(): Kernel {
 
   const stopOf = (at: number, to: number, limit: number): StopKind | undefined => {
     const { bytes, view } = memory
-    if (to - at < 12) return STOP.needMore
-    const length = view.getUint32(at + 8)
+    if (to - at < RECORD_HEAD_BYTES) return STOP.needMore
+    const length = view.getUint32(at + FIELD.length)
     if (length === 0) return STOP.zeroLength
     if (length > limit) return STOP.badLength
-    const payload = at + 12
+    const payload = at + RECORD_HEAD_BYTES
     if (payload + length + 1 > to) return STOP.needMore
     if (bytes[payload + length] !== END_MARK) return STOP.badEndMark
     const checksum = adler32(bytes, 1, payload, payload + length)
-    if (view.getUint32(at) !== 0 || view.getUint32(at + 4) !== checksum) return STOP.badChecksum
+    if (view.getUint32(at) !== 0 || view.getUint32(at + FIELD.adler) !== checksum) return STOP.badChecksum
     return bodyStop(view, payload, length, limit)
   }
 
@@ -42,7 +41,7 @@ export function plainKernel(): Kernel {
           stopKind = stop
           break
         }
-        const length = memory.view.getUint32(at + 8)
+        const length = memory.view.getUint32(at + FIELD.length)
         table[2 * rows] = at
         table[2 * rows + 1] = length
         rows++
@@ -61,21 +60,7 @@ export function plainKernel(): Kernel {
       while (end > from && bytes[end - 1] === 0) end--
       return end
     },
-    search(from, to, limit) {
-      const { bytes, view } = memory
-      for (let at = from; at + 12 <= to; at++) {
-        if (bytes[at + 3] !== 0) {
-          // The next run of four zeros can start only after this nonzero byte.
-          at += 3
-          continue
-        }
-        if (view.getUint32(at) !== 0 || view.getUint32(at + 4) === 0) continue
-        const length = view.getUint32(at + 8)
-        const end = at + 12 + length
-        if (length >= 32 && length <= limit && (end >= to || bytes[end] === END_MARK)) return at
-      }
-      return to
-    },
+    search: (from, to, limit) => search(memory, from, to, limit),
     firstIrregularStep: (row, count) => firstIrregularStep(memory.view, table, row, count),
     find: (from, to, needle) => findBytes(memory.bytes, from, to, needle),
     lines: undefined,
@@ -83,10 +68,27 @@ export function plainKernel(): Kernel {
   }
 }
 
+/** See Kernel.search. */
+function search({ bytes, view }: PlainMemory, from: number, to: number, limit: number): number {
+  for (let at = from; at + RECORD_HEAD_BYTES <= to; at++) {
+    if (bytes[at + 3] !== 0) {
+      // The next run of four zeros can start only after this nonzero byte.
+      at += 3
+      continue
+    }
+    if (view.getUint32(at) !== 0 || view.getUint32(at + FIELD.adler) === 0) continue
+    const length = view.getUint32(at + FIELD.length)
+    const end = at + RECORD_HEAD_BYTES + length
+    const isPlausibleLength = length >= TXN_HEADER_BYTES && length <= limit
+    if (isPlausibleLength && (end >= to || bytes[end] === END_MARK)) return at
+  }
+  return to
+}
+
 /** See Kernel.firstIrregularStep. */
 function firstIrregularStep(view: DataView, table: Uint32Array, row: number, count: number): number {
-  const counter = (rowIndex: number) => view.getUint32(table[2 * rowIndex]! + 28)
-  const epoch = (rowIndex: number) => view.getUint32(table[2 * rowIndex]! + 24)
+  const counter = (rowIndex: number) => view.getUint32(table[2 * rowIndex]! + FIELD.zxid + INT_BYTES)
+  const epoch = (rowIndex: number) => view.getUint32(table[2 * rowIndex]! + FIELD.zxid)
   let current = row
   while (current < count && counter(current) === counter(current - 1) + 1 && epoch(current) === epoch(current - 1)) {
     current++

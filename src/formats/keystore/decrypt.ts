@@ -1,11 +1,17 @@
 /* Decrypts the private keys and other encrypted parts of key stores. */
 
 import { createDecipheriv, createHash, createPrivateKey, hash as hashOf, type KeyObject, pbkdf2Sync } from 'node:crypto'
-import { contentOf, type Der, integerOf, OCTETS, oidOf, partsOf, readAll } from './der.ts'
+import { contentOf, type Der, integerOf, OCTETS, oidOf, partsOf, readAll, SEQUENCE } from './der.ts'
 import { rc2Decrypt } from './rc2.ts'
 
 /** Iteration counts are untrusted. This is the limit of Java's PKCS12KeyStore, and takes several seconds. */
 const MAX_ITERATIONS = 5_000_000
+
+export const PBES2 = '1.2.840.113549.1.5.13'
+const PBKDF2 = '1.2.840.113549.1.5.12'
+/** What PKCS12's key derivation produces (RFC 7292, appendix B.3). */
+export const KEY_USE = { cipher: 1, iv: 2, mac: 3 } as const
+const LEGACY_IV_BYTES = 8
 
 /** The store uses an unsupported algorithm. */
 export class UnknownCipher extends Error {}
@@ -18,14 +24,14 @@ export class UnknownCipher extends Error {}
 export function decrypt(algorithm: Der | undefined, bytes: Uint8Array, password: string): Uint8Array {
   const [id, parameters] = partsOf(algorithm)
   const name = oidOf(id)
-  if (name === '1.2.840.113549.1.5.13') return decryptPbes2(parameters, bytes, password)
+  if (name === PBES2) return decryptPbes2(parameters, bytes, password)
   const legacyCipher = LEGACY_CIPHERS[name]
   if (legacyCipher === undefined) throw new UnknownCipher(`cipher ${name}`)
   const [salt, count] = partsOf(parameters)
   const derive = (use: number, length: number) =>
     pkcs12Key('sha1', password, contentOf(salt, OCTETS), iterations(count), use, length)
-  const key = derive(1, legacyCipher.keyBytes)
-  const iv = derive(2, 8)
+  const key = derive(KEY_USE.cipher, legacyCipher.keyBytes)
+  const iv = derive(KEY_USE.iv, LEGACY_IV_BYTES)
   return legacyCipher.rc2 ? rc2Decrypt(bytes, key, iv) : decryptWith('des-ede3-cbc', key, iv, bytes)
 }
 
@@ -52,9 +58,9 @@ const PSEUDO_RANDOM: Readonly<Record<string, string>> = {
 function decryptPbes2(parameters: Der | undefined, bytes: Uint8Array, password: string): Uint8Array {
   const [derivation, encryption] = partsOf(parameters)
   const [kdf, settings] = partsOf(derivation)
-  if (oidOf(kdf) !== '1.2.840.113549.1.5.12') throw new UnknownCipher(`key derivation ${oidOf(kdf)}`)
+  if (oidOf(kdf) !== PBKDF2) throw new UnknownCipher(`key derivation ${oidOf(kdf)}`)
   const [salt, count, ...rest] = partsOf(settings)
-  const prf = rest.find(({ tag }) => tag === 0x30)
+  const prf = rest.find(({ tag }) => tag === SEQUENCE)
   const hash = prf === undefined ? 'sha1' : PSEUDO_RANDOM[oidOf(partsOf(prf)[0])]
   const [id, iv] = partsOf(encryption)
   const cipher = CIPHERS[oidOf(id)]
@@ -77,7 +83,7 @@ export function iterations(count: Der | undefined): number {
 
 const BLOCK_BYTES: Readonly<Record<string, number>> = { sha1: 64, sha256: 64, sha384: 128, sha512: 128 }
 
-/** RFC 7292, appendix B.2. `use` is 1 for a key, 2 for an initialisation vector and 3 for a MAC key. */
+/** RFC 7292, appendix B.2. `use` is one of KEY_USE. */
 export function pkcs12Key(
   hash: string,
   password: string,

@@ -9,40 +9,46 @@ export interface Der {
 }
 
 export const SEQUENCE = 0x30
+export const SET = 0x31
+export const INTEGER = 0x02
 export const OCTETS = 0x04
+const OBJECT_IDENTIFIER = 0x06
 /** Constructed, context-specific, number 0. */
 export const FIRST = 0xa0
 const CONSTRUCTED = 0x20
+const MULTIBYTE_TAG = 0x1f
 const INDEFINITE = 0x80
+/** If this bit is set, the other bits count the bytes of the length. */
+const LONG_LENGTH = 0x80
 /** Real stores nest about ten levels deep. */
 const MAX_DEPTH = 32
 
 /** Parses the consecutive elements in these bytes. */
 export function readAll(bytes: Uint8Array): readonly Der[] {
-  const all: Der[] = []
+  const elements: Der[] = []
   for (let at = 0; at < bytes.length; ) {
     const { element, end } = readAt(bytes, at)
-    all.push(element)
+    elements.push(element)
     at = end
   }
-  return all
+  return elements
 }
 
 function readAt(bytes: Uint8Array, start: number, depth = 0): { readonly element: Der; readonly end: number } {
   const tag = bytes[start]
-  const first = bytes[start + 1]
-  if (tag === undefined || first === undefined || (tag & 0x1f) === 0x1f) {
+  const lengthByte = bytes[start + 1]
+  if (tag === undefined || lengthByte === undefined || (tag & MULTIBYTE_TAG) === MULTIBYTE_TAG) {
     throw new RangeError('missing or unsupported DER element')
   }
   let at = start + 2
-  if (first === INDEFINITE) {
+  if (lengthByte === INDEFINITE) {
     if ((tag & CONSTRUCTED) === 0 || depth === MAX_DEPTH) throw new RangeError('invalid indefinite length')
     while (bytes[at] !== 0 || bytes[at + 1] !== 0) at = readAt(bytes, at, depth + 1).end
     return { element: { tag, content: bytes.subarray(start + 2, at) }, end: at + 2 }
   }
-  let length = first
-  if (first >= 0x80) {
-    const count = first - 0x80
+  let length = lengthByte
+  if (lengthByte >= LONG_LENGTH) {
+    const count = lengthByte - LONG_LENGTH
     length = 0
     for (let i = 0; i < count; i++) length = length * 256 + (bytes[at++] ?? Number.NaN)
   }
@@ -68,9 +74,9 @@ export function octetsOf(element: Der | undefined, tag: number = OCTETS, depth =
   return Buffer.concat(partsOf(element, tag | CONSTRUCTED).map((piece) => octetsOf(piece, OCTETS, depth + 1)))
 }
 
-/** `1.2.840.113549.1.7.1` */
+/** Decodes an object identifier to its dotted form, such as `1.2.840.113549.1.7.1`. */
 export function oidOf(element: Der | undefined): string {
-  const bytes = contentOf(element, 0x06)
+  const bytes = contentOf(element, OBJECT_IDENTIFIER)
   const numbers: number[] = []
   let number = 0
   for (const byte of bytes) {
@@ -81,6 +87,7 @@ export function oidOf(element: Der | undefined): string {
       number = 0
     }
   }
+  // The first number encodes two components as 40 * X + Y, where X is at most 2.
   const [first = 0, ...rest] = numbers
   const top = Math.min(2, Math.floor(first / 40))
   return [top, first - top * 40, ...rest].join('.')
@@ -88,7 +95,7 @@ export function oidOf(element: Der | undefined): string {
 
 /** Accepts only non-negative integers of at most four bytes. */
 export function integerOf(element: Der | undefined): number {
-  const bytes = contentOf(element, 0x02)
+  const bytes = contentOf(element, INTEGER)
   if (bytes.length === 0 || bytes.length > 4 || bytes[0]! >= 0x80) throw new RangeError('invalid integer')
   return bytes.reduce((number, byte) => number * 256 + byte, 0)
 }

@@ -5,7 +5,7 @@
  *   Extension       = SEQUENCE { OID, critical BOOLEAN DEFAULT FALSE, OCTET STRING }
  *   NameConstraints = SEQUENCE { [0] permitted OPTIONAL, [1] excluded OPTIONAL }, each of SEQUENCE { GeneralName }
  */
-import { contentOf, type Der, FIRST, integerOf, OCTETS, oidOf, partsOf, readAll } from './der.ts'
+import { contentOf, type Der, FIRST, INTEGER, integerOf, OCTETS, oidOf, partsOf, readAll } from './der.ts'
 
 export const EXTENSIONS = {
   keyUsage: '2.5.29.15',
@@ -45,7 +45,6 @@ export interface CertificateDetails {
 }
 
 const BOOLEAN = 0x01
-const INTEGER = 0x02
 const BIT_STRING = 0x03
 const EXCLUDED = 0xa1
 const EXTENSION_LIST = 0xa3

@@ -8,7 +8,7 @@
 import { createHash } from 'node:crypto'
 import { attemptUnless } from '../../support/errors.ts'
 import { FormatError } from '../errors.ts'
-import { type JuteReader, juteReader } from '../jute/reader.ts'
+import { INT_BYTES, type JuteReader, juteReader } from '../jute/reader.ts'
 
 export interface JksEntry {
   readonly alias: string
@@ -26,18 +26,21 @@ export interface JksStore {
 }
 
 const MAGIC = 0xfeedfeed
+const HEADER_BYTES = 12
+const TAG = { key: 1, trusted: 2 } as const
+const DATE_BYTES = 8
 const HASH_BYTES = 20
 const MAX_ENTRIES = 10_000
 
 export function isJks(bytes: Uint8Array): boolean {
-  return bytes.length >= 12 && uint32(juteReader(bytes)) === MAGIC
+  return bytes.length >= HEADER_BYTES && uint32(juteReader(bytes)) === MAGIC
 }
 
 /** Returns undefined for a truncated or malformed store. */
 export function readJks(bytes: Uint8Array, password: string): JksStore | undefined {
   if (!isJks(bytes)) return undefined
   return attemptUnless(FormatError, () => {
-    const reader = juteReader(bytes, 4)
+    const reader = juteReader(bytes, INT_BYTES)
     const version = uint32(reader)
     const entries = Array.from({ length: checkedCount(reader) }, () => readEntry(reader, version))
     if (reader.at !== bytes.length - HASH_BYTES) return undefined
@@ -50,9 +53,9 @@ export function readJks(bytes: Uint8Array, password: string): JksStore | undefin
 function readEntry(reader: JuteReader, version: number): JksEntry {
   const tag = uint32(reader)
   const alias = utf(reader)
-  reader.bytes(8)
-  if (tag === 2) return { alias, kind: 'trusted', certificates: [readCertificate(reader, version)] }
-  if (tag !== 1) throw new FormatError('value', `unexpected tag ${tag}`, reader.at)
+  reader.bytes(DATE_BYTES)
+  if (tag === TAG.trusted) return { alias, kind: 'trusted', certificates: [readCertificate(reader, version)] }
+  if (tag !== TAG.key) throw new FormatError('value', `unexpected tag ${tag}`, reader.at)
   const key = reader.bytes(uint32(reader))
   const certificates = Array.from({ length: checkedCount(reader) }, () => readCertificate(reader, version))
   return { alias, kind: 'key', certificates, key }

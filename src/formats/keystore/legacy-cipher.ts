@@ -1,8 +1,7 @@
 /* The ciphers of PEM keys that Java still reads, but that OpenSSL 3 and therefore Node no longer provide. */
 import { attemptUnless } from '../../support/errors.ts'
+import { PBES2 } from './decrypt.ts'
 import { oidOf, partsOf, readAll } from './der.ts'
-
-const PBES2 = '1.2.840.113549.1.5.13'
 
 /** Maps OIDs to the names that the openssl command uses. */
 const LEGACY: Readonly<Record<string, string>> = {
@@ -27,6 +26,9 @@ export function legacyCipherOf(pem: string): string | undefined {
   return attemptUnless(RangeError, () => {
     const [algorithm] = partsOf(readAll(Buffer.from(pem.replace(/-----.*/g, ''), 'base64'))[0])
     const [id, parameters] = partsOf(algorithm)
-    return LEGACY[oidOf(oidOf(id) === PBES2 ? partsOf(partsOf(parameters)[1])[0] : id)]
+    if (oidOf(id) !== PBES2) return LEGACY[oidOf(id)]
+    const [, encryption] = partsOf(parameters)
+    const [cipherId] = partsOf(encryption)
+    return LEGACY[oidOf(cipherId)]
   })
 }

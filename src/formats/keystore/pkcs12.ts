@@ -9,8 +9,8 @@
  * openssl does not (PKCS12KeyStore.loadSafeContents).
  */
 import { createHmac } from 'node:crypto'
-import { decrypt, iterations, pkcs12Key, type StoredKey, UnknownCipher } from './decrypt.ts'
-import { contentOf, type Der, FIRST, OCTETS, octetsOf, oidOf, partsOf, readAll, SEQUENCE } from './der.ts'
+import { decrypt, iterations, KEY_USE, pkcs12Key, type StoredKey, UnknownCipher } from './decrypt.ts'
+import { contentOf, type Der, FIRST, OCTETS, octetsOf, oidOf, partsOf, readAll, SEQUENCE, SET } from './der.ts'
 
 export interface Pkcs12Certificate {
   /** DER. */
@@ -35,7 +35,9 @@ const IMPLICIT_FIRST = 0x80
 const DATA = '1.2.840.113549.1.7.1'
 const ENCRYPTED = '1.2.840.113549.1.7.6'
 const CERTIFICATE_BAG = '1.2.840.113549.1.12.10.1.3'
-const KEY_BAGS = ['1.2.840.113549.1.12.10.1.1', '1.2.840.113549.1.12.10.1.2']
+const PLAIN_KEY_BAG = '1.2.840.113549.1.12.10.1.1'
+const ENCRYPTED_KEY_BAG = '1.2.840.113549.1.12.10.1.2'
+const KEY_BAGS = [PLAIN_KEY_BAG, ENCRYPTED_KEY_BAG]
 const X509 = '1.2.840.113549.1.9.22.1'
 const LOCAL_KEY_ID = '1.2.840.113549.1.9.21'
 const TRUSTED_KEY_USAGE = '2.16.840.1.113894.746875.1.1'
@@ -84,7 +86,7 @@ function hasValidMac(mac: Der, content: Uint8Array, password: string): boolean {
   if (hash === undefined) return true
   const iterationCount = count === undefined ? 1 : iterations(count)
   const expected = contentOf(digest, OCTETS)
-  const key = pkcs12Key(hash, password, contentOf(salt, OCTETS), iterationCount, 3, expected.length)
+  const key = pkcs12Key(hash, password, contentOf(salt, OCTETS), iterationCount, KEY_USE.mac, expected.length)
   return createHmac(hash, key).update(content).digest().equals(expected)
 }
 
@@ -112,8 +114,9 @@ function keyOf(bag: Der): readonly (string | null)[] {
 
 function privateKeyOf(bag: Der): readonly StoredKey[] {
   const [kind, value] = partsOf(bag)
-  const type = KEY_BAGS.indexOf(oidOf(kind))
-  return type === -1 ? [] : [{ encrypted: type === 1, encoded: contentOf(value, FIRST) }]
+  const type = oidOf(kind)
+  if (!KEY_BAGS.includes(type)) return []
+  return [{ encrypted: type === ENCRYPTED_KEY_BAG, encoded: contentOf(value, FIRST) }]
 }
 
 function certificateOf(bag: Der): readonly Pkcs12Certificate[] {
@@ -132,7 +135,7 @@ function keyId(attributes: Der | undefined): string | null {
 
 /** The values of an attribute. */
 function attribute(attributes: Der | undefined, id: string): readonly Der[] | undefined {
-  const all = attributes === undefined ? [] : partsOf(attributes, 0x31)
-  const found = all.map((one) => partsOf(one, SEQUENCE)).find(([kind]) => oidOf(kind) === id)
-  return found === undefined ? undefined : partsOf(found[1], 0x31)
+  const elements = attributes === undefined ? [] : partsOf(attributes, SET)
+  const found = elements.map((element) => partsOf(element, SEQUENCE)).find(([kind]) => oidOf(kind) === id)
+  return found === undefined ? undefined : partsOf(found[1], SET)
 }

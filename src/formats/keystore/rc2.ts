@@ -37,25 +37,26 @@ function expandKey(key: Uint8Array): Uint16Array {
   return Uint16Array.from({ length: 64 }, (_, i) => bytes[2 * i]! | (bytes[2 * i + 1]! << 8))
 }
 
+/** The reverse mixing and mashing rounds of RFC 2268, section 4, on the four 16-bit words of a block. */
 function decryptBlock(bytes: Uint8Array, at: number, words: Uint16Array, out: Buffer): void {
-  const r = [0, 2, 4, 6].map((i) => bytes[at + i]! | (bytes[at + i + 1]! << 8))
+  const state = [0, 2, 4, 6].map((i) => bytes[at + i]! | (bytes[at + i + 1]! << 8))
   let next = 63
   const mix = () => {
     for (let i = 3; i >= 0; i--) {
       const shift = SHIFTS[i]!
-      const one = r[(i + 3) & 3]!
-      const two = r[(i + 2) & 3]!
-      const three = r[(i + 1) & 3]!
-      const rotated = ((r[i]! >> shift) | (r[i]! << (16 - shift))) & 0xffff
-      r[i] = (rotated - words[next--]! - (one & two) - (~one & three)) & 0xffff
+      const previous = state[(i + 3) & 3]!
+      const secondPrevious = state[(i + 2) & 3]!
+      const thirdPrevious = state[(i + 1) & 3]!
+      const rotated = ((state[i]! >> shift) | (state[i]! << (16 - shift))) & 0xffff
+      state[i] = (rotated - words[next--]! - (previous & secondPrevious) - (~previous & thirdPrevious)) & 0xffff
     }
   }
   const mash = () => {
-    for (let i = 3; i >= 0; i--) r[i] = (r[i]! - words[r[(i + 3) & 3]! & 63]!) & 0xffff
+    for (let i = 3; i >= 0; i--) state[i] = (state[i]! - words[state[(i + 3) & 3]! & 63]!) & 0xffff
   }
   for (const rounds of [5, 6, 5]) {
     for (let i = 0; i < rounds; i++) mix()
     if (next >= 0) mash()
   }
-  for (const [i, word] of r.entries()) out.writeUInt16LE(word, at + 2 * i)
+  for (const [i, word] of state.entries()) out.writeUInt16LE(word, at + 2 * i)
 }

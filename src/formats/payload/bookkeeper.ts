@@ -48,6 +48,9 @@ export interface LedgerMetadata {
 
 const decode = messageDecoder<{ Ledger: LedgerMetadata }>(SCHEMA)
 const MAGIC = Buffer.from('BookieMetadataFormatVersion\t')
+const LINE_FEED = 0x0a
+const DIGIT_ZERO = 0x30
+const MAX_VARINT_BYTES = 4
 const STATES: readonly unknown[] = ['OPEN', 'IN_RECOVERY', 'CLOSED']
 const INTEGER = /^-?\d{1,19}$/
 
@@ -57,14 +60,18 @@ export function hasLedgerMagic(data: Uint8Array): boolean {
 
 /** Returns null for malformed metadata and for an unknown version. */
 export function decodeLedger(data: Uint8Array): LedgerMetadata | null {
-  if (!hasLedgerMagic(data) || data[MAGIC.length + 1] !== 0x0a) return null
-  const read = [version1, version2, version3][data[MAGIC.length]! - 0x31]
+  if (!hasLedgerMagic(data) || data[MAGIC.length + 1] !== LINE_FEED) return null
+  const read = [version1, version2, version3][formatVersion(data) - 1]
   const ledger = read?.(data.subarray(MAGIC.length + 2)) ?? null
   return ledger !== null && STATES.includes(ledger.state) ? ledger : null
 }
 
+function formatVersion(data: Uint8Array): number {
+  return data[MAGIC.length]! - DIGIT_ZERO
+}
+
 function version3(body: Uint8Array): LedgerMetadata | null {
-  for (let at = 0, length = 0; at < 4 && at < body.length; at++) {
+  for (let at = 0, length = 0; at < MAX_VARINT_BYTES && at < body.length; at++) {
     length |= (body[at]! & 0x7f) << (7 * at)
     if (body[at]! < 0x80) return at + 1 + length === body.length ? decode('Ledger', body.subarray(at + 1)) : null
   }
@@ -75,11 +82,15 @@ function version2(body: Uint8Array): LedgerMetadata | null {
   const message = parseTextMessage(body)
   if (message === null) return null
   const field = (name: string): string | undefined => stringField(message, name).at(-1)
-  const [quorumSize = '', ensembleSize = '', length = '', ackQuorumSize = quorumSize, lastEntryId, ctime] =
-    'quorumSize ensembleSize length ackQuorumSize lastEntryId ctime'.split(' ').map(field)
-  const segment = messageField(message, 'segment').map((one) => ({
-    ensembleMember: stringField(one, 'ensembleMember'),
-    firstEntryId: stringField(one, 'firstEntryId')[0] ?? '',
+  const quorumSize = field('quorumSize') ?? ''
+  const ensembleSize = field('ensembleSize') ?? ''
+  const length = field('length') ?? ''
+  const ackQuorumSize = field('ackQuorumSize') ?? quorumSize
+  const lastEntryId = field('lastEntryId')
+  const ctime = field('ctime')
+  const segment = messageField(message, 'segment').map((fields) => ({
+    ensembleMember: stringField(fields, 'ensembleMember'),
+    firstEntryId: stringField(fields, 'firstEntryId')[0] ?? '',
   }))
   const firstEntryIds = segment.map(({ firstEntryId }) => firstEntryId)
   const integers = [quorumSize, ensembleSize, length, ackQuorumSize, lastEntryId ?? '0', ctime ?? '0', ...firstEntryIds]
@@ -104,6 +115,11 @@ function version2(body: Uint8Array): LedgerMetadata | null {
 
 const V1_IN_RECOVERY = '-102'
 
+function version1State(lastEntryId: string | undefined): string {
+  if (lastEntryId === undefined) return 'OPEN'
+  return lastEntryId === V1_IN_RECOVERY ? 'IN_RECOVERY' : 'CLOSED'
+}
+
 function version1(body: Uint8Array): LedgerMetadata | null {
   const [quorumSize = '', ensembleSize = '', length = '', ...lines] = Buffer.from(body).toString().trimEnd().split('\n')
   const rows = lines.map((line) => line.split('\t'))
@@ -116,7 +132,7 @@ function version1(body: Uint8Array): LedgerMetadata | null {
     ensembleSize: Number(ensembleSize),
     length,
     lastEntryId,
-    state: lastEntryId === undefined ? 'OPEN' : lastEntryId === V1_IN_RECOVERY ? 'IN_RECOVERY' : 'CLOSED',
+    state: version1State(lastEntryId),
     segment: rows.map(([firstEntryId, ...ensembleMember]) => ({ firstEntryId: firstEntryId!, ensembleMember })),
   }
 }
@@ -157,16 +173,24 @@ export function readLedger(data: Uint8Array, password: 'shown' | 'redacted' = 's
     ackQuorum: ledger.ackQuorumSize ?? ledger.quorumSize,
     length: state === 'CLOSED' ? integer(ledger.length) : null,
     lastEntryId: state === 'CLOSED' ? integer(ledger.lastEntryId) : null,
-    segments: segment.map((one) => ({ firstEntryId: integer(one.firstEntryId), bookies: one.ensembleMember ?? [] })),
+    segments: segment.map(({ firstEntryId, ensembleMember }) => ({
+      firstEntryId: integer(firstEntryId),
+      bookies: ensembleMember ?? [],
+    })),
     created: created.getTime() > 0 ? created.toISOString() : null,
     digestType: ledger.digestType ?? null,
-    password: !ledger.password?.length ? null : password === 'shown' ? textOrHex(ledger.password) : '(redacted)',
+    password: passwordText(ledger.password, password),
     customMetadata: Object.fromEntries(customMetadata.map(({ key = '', value }) => [key, textOrHex(value)])),
-    formatVersion: data[MAGIC.length]! - 0x30,
+    formatVersion: formatVersion(data),
   }
   return { kind: 'message', message: 'LedgerMetadata', value }
 }
 
 function textOrHex(bytes: Uint8Array = new Uint8Array()): string {
   return printableText(bytes) ?? `0x${Buffer.from(bytes).toString('hex')}`
+}
+
+function passwordText(password: Uint8Array | undefined, visibility: 'shown' | 'redacted'): string | null {
+  if (!password?.length) return null
+  return visibility === 'shown' ? textOrHex(password) : '(redacted)'
 }

@@ -1,19 +1,23 @@
 /*
  * payload => version:00010001 (01 length:int item:byte[length])* 02     Curator: ItemSerializer
  */
+import { INT_BYTES } from '../jute/reader.ts'
+
 const VERSION = 0x00010001
 const ITEM = 1
 const END = 2
+/** The marker and the length. */
+const ITEM_HEAD_BYTES = 5
 
 /** The items in one znode of a Curator queue. Returns null if the value is not a complete frame. */
 export function decodeQueueItems(data: Uint8Array): readonly Uint8Array[] | null {
   const view = new DataView(data.buffer, data.byteOffset, data.byteLength)
-  if (data.length < 5 || view.getInt32(0) !== VERSION) return null
+  if (data.length <= INT_BYTES || view.getInt32(0) !== VERSION) return null
   const items: Uint8Array[] = []
-  let at = 4
-  while (data[at] === ITEM && at + 5 <= data.length) {
-    const end = at + 5 + view.getUint32(at + 1)
-    items.push(data.subarray(at + 5, end))
+  let at = INT_BYTES
+  while (data[at] === ITEM && at + ITEM_HEAD_BYTES <= data.length) {
+    const end = at + ITEM_HEAD_BYTES + view.getUint32(at + 1)
+    items.push(data.subarray(at + ITEM_HEAD_BYTES, end))
     at = end
   }
   return data[at] === END ? items : null

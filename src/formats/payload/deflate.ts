@@ -6,17 +6,20 @@
  */
 import { constants, gunzipSync, inflateSync } from 'node:zlib'
 import { systemErrorCode } from '../../support/errors.ts'
+import { DEFLATE_METHOD, hasGzipMagic } from '../compression/gzip-header.ts'
 import { trimPartialCharacter } from './text.ts'
 import type { CompressedPayload, Decoded } from './types.ts'
 
 export const MAX_DECOMPRESSED_BYTES = 16 << 20
 /** Deflate expands at most 1032 times, so input of this size needs no output limit. */
 const SAFE_BYTES = Math.floor(MAX_DECOMPRESSED_BYTES / 1032)
+/** A header, an empty block and the checksum. */
+const MIN_ZLIB_BYTES = 8
 
 export type ReadInner = (bytes: Uint8Array) => Decoded
 
 export function readGzip(bytes: Uint8Array, inner: ReadInner): CompressedPayload | null {
-  if (bytes[0] !== 0x1f || bytes[1] !== 0x8b || bytes[2] !== 8) return null
+  if (!hasGzipMagic(bytes) || bytes[2] !== DEFLATE_METHOD) return null
   try {
     const value = gunzipSync(bytes, { maxOutputLength: MAX_DECOMPRESSED_BYTES })
     return { kind: 'gzip', bytes: value.length, value: inner(value) }
@@ -27,8 +30,13 @@ export function readGzip(bytes: Uint8Array, inner: ReadInner): CompressedPayload
   }
 }
 
+/** The header names the method in its low four bits, and is a multiple of 31. */
+function hasZlibHeader(bytes: Uint8Array): boolean {
+  return (bytes[0]! & 0x0f) === DEFLATE_METHOD && ((bytes[0]! << 8) | bytes[1]!) % 31 === 0
+}
+
 export function readZlib(bytes: Uint8Array, inner: ReadInner): CompressedPayload | null {
-  if (bytes.length < 8 || (bytes[0]! & 0x0f) !== 8 || ((bytes[0]! << 8) | bytes[1]!) % 31 !== 0) return null
+  if (bytes.length < MIN_ZLIB_BYTES || !hasZlibHeader(bytes)) return null
   try {
     // With `info`, the result includes the engine, which the type declarations omit.
     const { buffer: value, engine } = inflateSync(bytes, {

@@ -11,20 +11,26 @@
 import { printableText } from './text.ts'
 import type { Decoded } from './types.ts'
 
+const MAGIC_AND_VERSION = [0xac, 0xed, 0x00, 0x05]
 const CLASS_DESC = 0x72
 const STRING = 0x74
 const WITH_CLASS = [0x73, 0x75, 0x76, 0x7e]
+const CONTENT_AT = 4
+const CLASS_DESC_AT = 5
+const NAME_LENGTH_AT = 6
 const NAME_AT = 8
 
 export function readJavaSerialized(bytes: Uint8Array): Decoded | null {
-  if (bytes.length < 5 || bytes[0] !== 0xac || bytes[1] !== 0xed || bytes[2] !== 0 || bytes[3] !== 5) return null
+  if (bytes.length <= CONTENT_AT || MAGIC_AND_VERSION.some((byte, i) => bytes[i] !== byte)) return null
   return { kind: 'java-serialized', class: className(bytes) }
 }
 
 /** The class of the first item in the stream, or null if it has none. */
 function className(bytes: Uint8Array): string | null {
-  if (bytes[4] === STRING) return 'java.lang.String'
-  if (!WITH_CLASS.includes(bytes[4]!) || bytes[5] !== CLASS_DESC || bytes.length < NAME_AT) return null
-  const end = NAME_AT + ((bytes[6]! << 8) | bytes[7]!)
+  if (bytes[CONTENT_AT] === STRING) return 'java.lang.String'
+  if (!WITH_CLASS.includes(bytes[CONTENT_AT]!) || bytes[CLASS_DESC_AT] !== CLASS_DESC || bytes.length < NAME_AT) {
+    return null
+  }
+  const end = NAME_AT + ((bytes[NAME_LENGTH_AT]! << 8) | bytes[NAME_LENGTH_AT + 1]!)
   return end > bytes.length ? null : printableText(bytes.subarray(NAME_AT, end))
 }

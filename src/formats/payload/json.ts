@@ -36,19 +36,23 @@ function isExact(number: string): boolean {
 function depthOf(text: string): number {
   let depth = 0
   let deepest = 0
-  let inString = false
   for (let i = 0; i < text.length; i++) {
     const char = text[i]
-    if (inString) {
-      if (char === '\\') i++
-      else if (char === '"') inString = false
-    } else if (char === '"') {
-      inString = true
+    if (char === '"') {
+      i = closingQuote(text, i + 1)
     } else if (char === '{' || char === '[') {
-      deepest = Math.max(deepest, ++depth)
+      depth++
+      deepest = Math.max(deepest, depth)
     } else if (char === '}' || char === ']') {
       depth--
     }
   }
   return deepest
+}
+
+/** Returns a position after the text if the string does not end. */
+function closingQuote(text: string, from: number): number {
+  let at = from
+  while (at < text.length && text[at] !== '"') at += text[at] === '\\' ? 2 : 1
+  return at
 }

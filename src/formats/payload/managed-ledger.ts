@@ -53,6 +53,7 @@ interface Messages {
 }
 
 const decode = messageDecoder<Messages>(SCHEMA)
+const MAGIC = [0x47, 0x78]
 const HEADER_BYTES = 6
 
 type Decompress = (bytes: Uint8Array, size: number) => Uint8Array | null
@@ -74,8 +75,9 @@ export function decodeManagedInfo<Name extends 'Topic' | 'Cursor'>(
   name: Name,
   data: Uint8Array,
 ): Messages[Name] | 'zstd' | null {
-  if (data[0] !== 0x47 || data[1] !== 0x78 || data.length < HEADER_BYTES) return decode(name, data)
-  const end = HEADER_BYTES + new DataView(data.buffer, data.byteOffset).getUint32(2)
+  const isCompressed = data.length >= HEADER_BYTES && MAGIC.every((byte, i) => data[i] === byte)
+  if (!isCompressed) return decode(name, data)
+  const end = HEADER_BYTES + new DataView(data.buffer, data.byteOffset).getUint32(MAGIC.length)
   const header = decode('Compression', data.subarray(HEADER_BYTES, end))
   if (header === null || header.size < 0 || header.size > MAX_DECOMPRESSED_BYTES) return null
   if (header.size === 0) return decode(name, new Uint8Array())

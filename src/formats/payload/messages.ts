@@ -79,7 +79,10 @@ export interface ServerName {
 }
 
 /** `master` and `backup-masters/SERVER`. The info port is null if the web UI is off. */
-export const decodeMaster = decoderOf('Master', (one) => ({ server: serverName(one.server), infoPort: infoPort(one) }))
+export const decodeMaster = decoderOf('Master', (master) => ({
+  server: serverName(master.server),
+  infoPort: infoPort(master),
+}))
 
 /** `meta-region-server`. The state is in lower case, such as `open`, which HBase also assumes if there is none. */
 export const decodeMetaRegionServer = decoderOf('MetaRegionServer', ({ state, server }) => ({

@@ -4,6 +4,7 @@
  *   message => (NAME ':' scalar | NAME ':'? '{' message '}')*
  *   scalar  => a number, the name of an enum value, or a quoted string with C escapes
  */
+import { getOrInsert } from '../../support/group.ts'
 
 /** The values of each field. A scalar is a Latin-1 string, so that it has one character for each byte. */
 export type TextMessage = ReadonlyMap<string, readonly (string | TextMessage)[]>
@@ -19,25 +20,28 @@ export function parseTextMessage(bytes: Uint8Array): TextMessage | null {
   for (let token = TOKEN.exec(text); token !== null; token = TOKEN.exec(text)) {
     const [, name, opening, quoted, bare, closing] = token
     const message = open.at(-1)!
-    if (name !== undefined) {
-      const value = opening === undefined ? (bare ?? unescapeString(quoted!)) : new Map()
-      if (message.get(name)?.push(value) === undefined) message.set(name, [value])
-      if (typeof value !== 'string') open.push(value)
-    } else if (closing === undefined) {
-      return open.length === 1 ? message : null
-    } else if (open.pop() === undefined || open.length === 0) {
-      return null
+    if (opening !== undefined) {
+      const nested = new Map()
+      getOrInsert(message, name!, () => []).push(nested)
+      open.push(nested)
+    } else if (name !== undefined) {
+      getOrInsert(message, name, () => []).push(bare ?? unescapeString(quoted!))
+    } else if (closing !== undefined && open.length > 1) {
+      open.pop()
+    } else {
+      const isComplete = closing === undefined && open.length === 1
+      return isComplete ? message : null
     }
   }
   return null
 }
 
 function unescapeString(text: string): string {
-  return text.replace(/\\(?:([0-7]{1,3})|x([0-9a-f]{1,2})|(.))/gi, (_, octal?: string, hex?: string, char?: string) =>
-    char === undefined
-      ? String.fromCharCode(octal === undefined ? Number.parseInt(hex!, 16) : Number.parseInt(octal, 8))
-      : (ESCAPES[char] ?? char),
-  )
+  return text.replace(/\\(?:([0-7]{1,3})|x([0-9a-f]{1,2})|(.))/gi, (_, octal?: string, hex?: string, char?: string) => {
+    if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8))
+    if (hex !== undefined) return String.fromCharCode(Number.parseInt(hex, 16))
+    return ESCAPES[char!] ?? char!
+  })
 }
 
 export function bytesField(message: TextMessage, name: string): readonly Buffer[] {

@@ -1,6 +1,7 @@
 /* Protocol Buffers through protobufjs, which is loaded when the first message is decoded. */
 import type * as Protobuf from 'protobufjs'
 import { attempt } from '../../support/errors.ts'
+import { getOrInsert } from '../../support/group.ts'
 import { requireLibrary } from '../../support/require-library.ts'
 import { exactInteger } from './integer.ts'
 import { printableText } from './text.ts'
@@ -48,9 +49,11 @@ export function numberedFields(bytes: Uint8Array, depth = 0): MessageFields | nu
   try {
     for (let count = 0; reader.pos < reader.len; count++) {
       const tag = reader.uint32()
-      const value = fieldValue(reader, tag & 7, depth)
-      if (tag >>> 3 === 0 || value === undefined || count === MAX_FIELDS) return null
-      fields.set(tag >>> 3, [...(fields.get(tag >>> 3) ?? []), value])
+      const fieldNumber = tag >>> 3
+      const wireType = tag & 7
+      const value = fieldValue(reader, wireType, depth)
+      if (fieldNumber === 0 || value === undefined || count === MAX_FIELDS) return null
+      getOrInsert(fields, fieldNumber, () => []).push(value)
     }
   } catch {
     return null

@@ -3,6 +3,7 @@
  * covered. A value without a credential is not a secret, and an unparsable value is treated as one.
  */
 import { attempt } from '../../support/errors.ts'
+import { GZIP_MAGIC } from '../compression/gzip-header.ts'
 import { decodeLedger, hasLedgerMagic, readLedger } from './bookkeeper.ts'
 import { ddlVerdict, definitionVerdict } from './credentials/clickhouse.ts'
 import { pulsarVerdict } from './credentials/pulsar.ts'
@@ -36,7 +37,7 @@ const storm: Classifier = (_text, path, data) => {
 
 /** Returns the data unchanged if it is not gzip, or if it decompresses to more than an empty value could. */
 function tryGunzip(data: Uint8Array): Uint8Array {
-  if (data[0] !== 0x1f) return data
+  if (data[0] !== GZIP_MAGIC[0]) return data
   return attempt(() => process.getBuiltinModule('node:zlib').gunzipSync(data, { maxOutputLength: 1024 })) ?? data
 }
 
@@ -89,6 +90,7 @@ for (const part of PARTS) {
   for (let offset = 0; offset < STRIDE; offset++) SAMPLES[sampleAt(part, offset)]! |= 1 << offset
 }
 
+/** Hashes three bytes to the 13 bits of an index in SAMPLES. */
 function sampleAt(bytes: Uint8Array, at: number): number {
   return Math.imul(bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16), 0x1e3779b1) >>> 19
 }

@@ -13,14 +13,15 @@ import { decodeTruncated, MAX_DECOMPRESSED_BYTES, type ReadInner } from './defla
 import type { CompressedPayload } from './types.ts'
 
 const FRAMED_MAGIC = Buffer.from('\xff\x06\0\0sNaPpY', 'latin1')
+const CHUNK_TYPE = { compressed: 0, plain: 1, firstSkipped: 0x80 } as const
+const CHUNK_HEAD_BYTES = 4
 const CHECKSUM_BYTES = 4
 const CHUNK_BYTES = 1 << 20
 /** Shorter results are too likely to be false matches. */
 const MIN_BLOCK_BYTES = 4
 
 export function readSnappyStream(bytes: Uint8Array, inner: ReadInner): CompressedPayload | null {
-  const hasMagic = (magic: Uint8Array) => magic.every((byte, i) => bytes[i] === byte)
-  const read = hasMagic(SNAPPY_MAGIC) ? streamBlocks : hasMagic(FRAMED_MAGIC) ? framedBlocks : null
+  const read = blockReader(bytes)
   if (read === null) return null
   const blocks: Uint8Array[] = []
   let decompressedBytes = 0
@@ -39,6 +40,13 @@ export function readSnappyStream(bytes: Uint8Array, inner: ReadInner): Compresse
   return { kind: 'snappy', bytes: decompressedBytes, value: inner(Buffer.concat(blocks)) }
 }
 
+/** Selects the format by its magic number. */
+function blockReader(bytes: Uint8Array): typeof streamBlocks | null {
+  const hasMagic = (magic: Uint8Array) => magic.every((byte, i) => bytes[i] === byte)
+  if (hasMagic(SNAPPY_MAGIC)) return streamBlocks
+  return hasMagic(FRAMED_MAGIC) ? framedBlocks : null
+}
+
 function* streamBlocks(bytes: Uint8Array): Generator<Uint8Array> {
   const decoder = snappyDecoder()
   for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield* decoder.push(bytes.subarray(at, at + CHUNK_BYTES))
@@ -48,14 +56,16 @@ function* streamBlocks(bytes: Uint8Array): Generator<Uint8Array> {
 function* framedBlocks(bytes: Uint8Array): Generator<Uint8Array> {
   for (let at = 0; at < bytes.length; ) {
     const type = bytes[at]!
-    const [low = 0, middle = 0, high = 0] = bytes.subarray(at + 1, at + 4)
-    const from = at + 4
+    const [low = 0, middle = 0, high = 0] = bytes.subarray(at + 1, at + CHUNK_HEAD_BYTES)
+    const from = at + CHUNK_HEAD_BYTES
     const to = from + (low | (middle << 8) | (high << 16))
     if (to > bytes.length) throw new FormatError('short', 'the snappy stream ends inside a chunk', at)
-    if (type > 1 && type < 0x80) throw new FormatError('value', `unknown snappy chunk type ${type}`, at)
+    if (type > CHUNK_TYPE.plain && type < CHUNK_TYPE.firstSkipped) {
+      throw new FormatError('value', `unknown snappy chunk type ${type}`, at)
+    }
     const content = bytes.subarray(from + CHECKSUM_BYTES, to)
-    if (type === 0) yield decodeSnappyBlock(content, from + CHECKSUM_BYTES)
-    else if (type === 1) yield content
+    if (type === CHUNK_TYPE.compressed) yield decodeSnappyBlock(content, from + CHECKSUM_BYTES)
+    else if (type === CHUNK_TYPE.plain) yield content
     at = to
   }
 }

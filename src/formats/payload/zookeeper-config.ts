@@ -17,54 +17,74 @@ const LINE = /^(?:(server|group|weight)\.(\d{1,10})|version) *= *(.*)$/
 const ADDRESS = /^(\[[^\]]*\]|[^:]+):(\d{1,5}):(\d{1,5})(?::(participant|observer))?$/i
 const CLIENT = /^(?:(\[[^\]]*\]|[^:]*):)?(\d{1,5})$/
 
+interface Config {
+  readonly members: ConfigMember[]
+  /** Both maps are keyed by server id. */
+  readonly groups: Map<number, number>
+  readonly weights: Map<number, number>
+  version: string | null
+}
+
 export function readZookeeperConfig(path: string, bytes: Uint8Array): Decoded | null {
   const text = path === PATH ? printableText(bytes) : null
   if (text === null) return null
-  const members: ConfigMember[] = []
-  const groups = new Map<number, number>()
-  const weights = new Map<number, number>()
-  let version: string | null = null
-  for (const line of text.split('\n').map((one) => one.trim())) {
-    if (line === '') continue
-    const [, key, number, value] = LINE.exec(line) ?? []
-    if (value === undefined) return null
-    const id = Number(number)
-    if (key === 'server') {
-      const member = configMember(id, value)
-      if (member === null) return null
-      members.push(member)
-    } else if (key === 'group' && /^\d+(:\d+)*$/.test(value)) {
-      for (const one of value.split(':')) groups.set(Number(one), id)
-    } else if (key === 'weight' && /^\d{1,10}$/.test(value)) {
-      weights.set(id, Number(value))
-    } else if (key === undefined && /^[0-9a-f]{1,16}$/i.test(value)) {
-      version = hex64(BigInt(`0x${value}`))
-    } else {
-      return null
-    }
+
+  const config: Config = { members: [], groups: new Map(), weights: new Map(), version: null }
+  for (const rawLine of text.split('\n')) {
+    const line = rawLine.trim()
+    if (line !== '' && !addLine(config, line)) return null
   }
-  if (members.length === 0) return null
-  return { kind: 'zookeeper-config', members: members.map((one) => withGroup(one, groups, weights)), version }
+  if (config.members.length === 0) return null
+
+  const members = config.members.map((member) => withGroup(member, config))
+  return { kind: 'zookeeper-config', members, version: config.version }
+}
+
+/** Returns false for a malformed line. */
+function addLine(config: Config, line: string): boolean {
+  const [, key, number, value] = LINE.exec(line) ?? []
+  if (value === undefined) return false
+  const id = Number(number)
+  switch (key) {
+    case 'server': {
+      const member = configMember(id, value)
+      if (member === null) return false
+      config.members.push(member)
+      return true
+    }
+    case 'group':
+      if (!/^\d+(:\d+)*$/.test(value)) return false
+      for (const serverId of value.split(':')) config.groups.set(Number(serverId), id)
+      return true
+    case 'weight':
+      if (!/^\d{1,10}$/.test(value)) return false
+      config.weights.set(id, Number(value))
+      return true
+    default:
+      if (!/^[0-9a-f]{1,16}$/i.test(value)) return false
+      config.version = hex64(BigInt(`0x${value}`))
+      return true
+  }
 }
 
 function configMember(id: number, value: string): ConfigMember | null {
   const [servers, client, ...more] = value.split(';')
-  const addresses = servers!.split('|').map((address) => ADDRESS.exec(address.trim()))
+  const matches = servers!.split('|').map((address) => ADDRESS.exec(address.trim()))
   const clientMatch = client === undefined ? undefined : CLIENT.exec(client.trim())
-  if (more.length > 0 || clientMatch === null || !addresses.every((address) => address !== null)) return null
-  const all = addresses.map(([, host, quorumPort, electionPort]) => ({
+  if (more.length > 0 || clientMatch === null || !matches.every((address) => address !== null)) return null
+  const endpoints = matches.map(([, host, quorumPort, electionPort]) => ({
     host: stripBrackets(host!),
     quorumPort: Number(quorumPort),
     electionPort: Number(electionPort),
   }))
-  const role = addresses.map(([, , , , one]) => one?.toLowerCase()).find((one) => one !== undefined)
+  const role = matches.map(([, , , , roleName]) => roleName?.toLowerCase()).find((roleName) => roleName !== undefined)
   return {
     id,
-    ...all[0]!,
+    ...endpoints[0]!,
     role: role === 'observer' ? 'observer' : 'participant',
     clientAddress: clientMatch === undefined ? null : stripBrackets(clientMatch[1] || '0.0.0.0'),
     clientPort: clientMatch === undefined ? null : Number(clientMatch[2]),
-    ...(all.length > 1 ? { addresses: all } : {}),
+    ...(endpoints.length > 1 ? { addresses: endpoints } : {}),
   }
 }
 
@@ -72,7 +92,7 @@ function stripBrackets(host: string): string {
   return host.startsWith('[') ? host.slice(1, -1) : host
 }
 
-function withGroup(member: ConfigMember, groups: Map<number, number>, weights: Map<number, number>): ConfigMember {
+function withGroup(member: ConfigMember, { groups, weights }: Config): ConfigMember {
   const group = groups.get(member.id)
   return group === undefined ? member : { ...member, group, weight: weights.get(member.id) ?? 1 }
 }

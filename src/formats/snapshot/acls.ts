@@ -5,11 +5,13 @@
  * Znodes identify an ACL by its reference. -1 is never in the table and means the open ACL (world:anyone, all
  * permissions). A negative table count is treated as zero.
  */
+
+import { PERM } from '../txnlog/perms.ts'
 import type { AclList } from '../txnlog/types.ts'
 
 export const OPEN_ACL_REF = -1n
 
-export const OPEN_ACL: AclList = [{ perms: 31, scheme: Buffer.from('world'), id: Buffer.from('anyone') }]
+export const OPEN_ACL: AclList = [{ perms: PERM.all, scheme: Buffer.from('world'), id: Buffer.from('anyone') }]
 
 /** Replaces a lost ACL. It admits only the superuser. */
 export const CLOSED_ACL: AclList = [{ perms: 0, scheme: Buffer.from('world'), id: Buffer.from('anyone') }]

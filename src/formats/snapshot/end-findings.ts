@@ -6,7 +6,7 @@ import { type Finding, type FindingDetails, makeFinding } from '../../support/fi
 import { decompressHint } from '../compression/other-compressors.ts'
 import { counterOf } from '../zxid.ts'
 import type { ReadProblem, SnapshotEnd } from './scan.ts'
-import { isValidChecksum } from './trailer.ts'
+import { isValidChecksum, type Trailer } from './trailer.ts'
 
 export interface EndContext {
   readonly file: string
@@ -23,19 +23,20 @@ const FALLBACK_REMEDY = `Do not start a server on this snapshot. ${ASK_DOCTOR}`
 
 export function snapshotEndFindings(end: SnapshotEnd, context: EndContext): Finding[] {
   const { file, broken } = context
-  const message = `cannot decompress the entire file: ${broken}`
-  const details = { file, offset: end.bytes, remedy: FALLBACK_REMEDY }
-  return [
-    ...(broken === null ? [] : [makeFinding('snapshot.compression', 'error', message, details)]),
-    ...(end.problem === null ? [] : [problemFinding(end.problem, end, context)]),
-    ...nullAclFindings(end, file),
-    ...trailerFindings(end, context),
-  ]
+  const findings: Finding[] = []
+  if (broken !== null) {
+    const message = `cannot decompress the entire file: ${broken}`
+    const details = { file, offset: end.bytes, remedy: FALLBACK_REMEDY }
+    findings.push(makeFinding('snapshot.compression', 'error', message, details))
+  }
+  if (end.problem !== null) findings.push(problemFinding(end.problem, end, context))
+  return [...findings, ...nullAclFindings(end, file), ...trailerFindings(end, context)]
 }
 
 /** Whether the snapshot is complete, has valid checksums and ACLs, and has no trailing bytes. */
 export function isIntactSnapshot({ problem, trailer, nullAcl, nullAclText, bytes }: SnapshotEnd): boolean {
-  if (problem !== null || nullAcl !== null || nullAclText !== null || trailer === null) return false
+  const hasNullAcl = nullAcl !== null || nullAclText !== null
+  if (problem !== null || hasNullAcl || trailer === null) return false
   return !trailer.cut && trailer.checksums.every(isValidChecksum) && bytes === trailer.offset + trailer.bytes
 }
 
@@ -78,21 +79,7 @@ function nullAclFindings({ nullAcl, nullAclText }: SnapshotEnd, file: string): F
 function trailerFindings(end: SnapshotEnd, { file, nameZxid, broken }: EndContext): Finding[] {
   const { trailer } = end
   if (trailer === null) return []
-  const findings: Finding[] = []
-  for (const [i, checksum] of trailer.checksums.entries()) {
-    if (isValidChecksum(checksum)) continue
-    const message = `snapshot checksum ${i + 1} of ${trailer.checksums.length} does not match: the checksum or the data before it is damaged`
-    findings.push(
-      makeFinding('snapshot.seal', 'error', message, {
-        file,
-        offset: trailer.offset + checksum.at,
-        evidence: { stored: hex64(checksum.stored), computed: hex64(BigInt(checksum.computed)), ended: checksum.ended },
-        remedy: FALLBACK_REMEDY,
-      }),
-    )
-    // Later checksums cover this one, so they add no information.
-    break
-  }
+  const findings = checksumFindings(trailer, file)
   if (trailer.cut && broken === null) {
     const message = `the snapshot ends inside ${trailer.checksums.length === 0 ? 'its checksum' : 'the blocks after its znodes'}`
     findings.push(
@@ -116,13 +103,33 @@ function trailerFindings(end: SnapshotEnd, { file, nameZxid, broken }: EndContex
     const remedy = 'Start servers with zookeeper.digest.enabled=false, the setting that the snapshot was written with.'
     findings.push(makeFinding('snapshot.flags', 'warning', message, { file, offset: trailer.offset, remedy }))
   }
+  return [...findings, ...nameFindings(trailer, file, nameZxid)]
+}
+
+/** Reports only the first mismatch. Later checksums cover that one, so they add no information. */
+function checksumFindings(trailer: NonNullable<SnapshotEnd['trailer']>, file: string): Finding[] {
+  const i = trailer.checksums.findIndex((checksum) => !isValidChecksum(checksum))
+  if (i === -1) return []
+  const checksum = trailer.checksums[i]!
+  const message = `snapshot checksum ${i + 1} of ${trailer.checksums.length} does not match: the checksum or the data before it is damaged`
+  return [
+    makeFinding('snapshot.seal', 'error', message, {
+      file,
+      offset: trailer.offset + checksum.at,
+      evidence: { stored: hex64(checksum.stored), computed: hex64(BigInt(checksum.computed)), ended: checksum.ended },
+      remedy: FALLBACK_REMEDY,
+    }),
+  ]
+}
+
+function nameFindings(trailer: Trailer, file: string, nameZxid: bigint | null): Finding[] {
   const { digest } = trailer
   const snapshotZxid = digest === null || digest.zxid <= 0n ? trailer.lastZxid : digest.zxid
+  if (nameZxid === null || snapshotZxid === null || snapshotZxid >= nameZxid) return []
   // A new leader starts at counter 0 of its epoch, which is not the zxid of a transaction.
-  if (nameZxid !== null && snapshotZxid !== null && snapshotZxid < nameZxid && counterOf(nameZxid) !== 0n) {
-    const message = `the file name says ${hex64(nameZxid)}, but the snapshot was taken at ${hex64(snapshotZxid)}: servers trust the name and skip the transactions in between`
-    const remedy = `Rename the file to snapshot.${snapshotZxid.toString(16)} with zkops data repair.`
-    findings.push(makeFinding('snapshot.name-mismatch', 'warning', message, { file, zxid: snapshotZxid, remedy }))
-  }
-  return findings
+  if (counterOf(nameZxid) === 0n) return []
+
+  const message = `the file name says ${hex64(nameZxid)}, but the snapshot was taken at ${hex64(snapshotZxid)}: servers trust the name and skip the transactions in between`
+  const remedy = `Rename the file to snapshot.${snapshotZxid.toString(16)} with zkops data repair.`
+  return [makeFinding('snapshot.name-mismatch', 'warning', message, { file, zxid: snapshotZxid, remedy })]
 }

@@ -22,10 +22,10 @@ export interface NodeFilter {
 export function nodeFilter({ path, kinds, owner, acl }: NodeFilter): (batch: NodeBatch, row: number) => boolean {
   const wantedOwner = owner === undefined ? undefined : BigInt.asIntN(64, owner)
   const wantedAcl = acl === undefined ? undefined : byReference(acl)
+  const needsOwner = wantedOwner !== undefined || kinds !== undefined
   return (batch, row) => {
     const { view, table } = batch
     const aclAt = table[row * ROW_WORDS + ROW.aclAt]!
-    const needsOwner = (wantedOwner ?? kinds) !== undefined
     const stored = needsOwner ? view.getBigInt64(aclAt + STAT.ephemeralOwner) : 0n
     if (wantedOwner !== undefined && stored !== wantedOwner) return false
     if (kinds !== undefined && !kinds.has(nodeKind(stored))) return false
@@ -41,7 +41,10 @@ export function byReference(acl: (list: AclList | undefined) => boolean): (acls:
   const cache = new Map<bigint, boolean>()
   return (acls, ref) => {
     let passes = cache.get(ref)
-    if (passes === undefined) cache.set(ref, (passes = acl(acls.list(ref))))
+    if (passes === undefined) {
+      passes = acl(acls.list(ref))
+      cache.set(ref, passes)
+    }
     return passes
   }
 }

@@ -6,6 +6,7 @@
 import type { LogHeader } from '../txnlog/header.ts'
 export const SNAPSHOT_HEADER_BYTES = 16
 export const SNAPSHOT_MAGIC = 0x5a4b534e
+export const SNAPSHOT_DB_ID = -1n
 
 /** Snapshots and logs have the same header. */
 export type SnapshotHeader = LogHeader

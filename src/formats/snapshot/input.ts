@@ -1,11 +1,11 @@
 import { FormatError } from '../errors.ts'
-import { juteReader } from '../jute/reader.ts'
+import { INT_BYTES, juteReader } from '../jute/reader.ts'
 import { type ReadBytes, Window } from '../kernel/kernel.ts'
 import { copyAcls, readAcls } from '../txnlog/txn/acl.ts'
 import type { AclList } from '../txnlog/types.ts'
 import type { AclTable } from './acls.ts'
 import { FIRST_FREE, NODE_STOP, ROW, ROW_WORDS, type SnapshotKernel } from './kernel/kernel.ts'
-import { AFTER_DATA_BYTES } from './node.ts'
+import { AFTER_DATA_BYTES, END_PATH_BYTES } from './node.ts'
 import type { NodeBatch, ReadProblem, SnapshotEnd } from './scan.ts'
 import { readTrailer } from './trailer.ts'
 
@@ -35,8 +35,10 @@ export class SnapshotInput {
   at = FIRST_FREE
   /** The start of the previous znode, which stays in the buffer, or 0 if there is none. */
   before = 0
+  /** The position up to which `adler` covers the input. */
   private summed = FIRST_FREE
   private adler = 1
+  /** The last bytes read, which are the string "/" in a complete file. */
   private last = new Uint8Array()
 
   /** With `readAt`, `peek` can read far ahead without buffering the bytes in between. */
@@ -45,8 +47,8 @@ export class SnapshotInput {
     this.readAt = readAt
     const trackingRead: ReadBytes = async (into) => {
       const count = await read(into)
-      this.last =
-        count >= 5 ? into.slice(count - 5, count) : Uint8Array.of(...this.last, ...into.subarray(0, count)).slice(-5)
+      const newest = into.subarray(Math.max(0, count - END_PATH_BYTES), count)
+      this.last = Uint8Array.of(...this.last, ...newest).slice(-END_PATH_BYTES)
       return count
     }
     this.window = new Window(kernel, trackingRead, chunkBytes, { first: FIRST_FREE })
@@ -61,9 +63,10 @@ export class SnapshotInput {
     return this.window.base + this.at
   }
 
+  /** Reads more input, which may move the buffered bytes. Returns false at the end. */
   async more(): Promise<boolean> {
     const { window } = this
-    this.sum()
+    this.updateChecksum()
     window.head = this.before === 0 ? this.at : this.before
     const base = window.base
     const hasMore = await window.more()
@@ -114,7 +117,7 @@ export class SnapshotInput {
   }
 
   int(): number {
-    return viewOf(this.take(4)).getInt32(0)
+    return viewOf(this.take(INT_BYTES)).getInt32(0)
   }
 
   /** Consumes and copies `count` bytes, or as many as remain. */
@@ -148,10 +151,11 @@ export class SnapshotInput {
     }
   }
 
+  /** Consumes the first `count` znodes of the kernel's table, which end at `to`. */
   walked(to: number, count: number): void {
     this.at = to
     if (count > 0) this.before = this.kernel.table()[(count - 1) * ROW_WORDS + ROW.at]!
-    this.sum()
+    this.updateChecksum()
   }
 
   batch(count: number, acls: AclTable): NodeBatch {
@@ -164,16 +168,16 @@ export class SnapshotInput {
   /** A server fails on a null path only after it has read the rest of the znode. */
   async nullPath(limit: number): Promise<ReadProblem> {
     const problem = { section: 'nodes', offset: this.offset } as const
-    if (!(await this.need(8))) return { kind: 'truncated', ...problem }
-    const length = this.intAt(this.at + 4)
+    if (!(await this.need(2 * INT_BYTES))) return { kind: 'truncated', ...problem }
+    const length = this.intAt(this.at + INT_BYTES)
     if (length < -1 || length > limit) return { kind: 'length', value: length, ...problem }
-    const isComplete = await this.need(8 + Math.max(0, length) + AFTER_DATA_BYTES)
+    const isComplete = await this.need(2 * INT_BYTES + Math.max(0, length) + AFTER_DATA_BYTES)
     return { kind: isComplete ? 'null-path' : 'truncated', ...problem }
   }
 
   badLength(stop: number): number {
     const path = this.intAt(this.at)
-    return stop === NODE_STOP.badPathLength ? path : this.intAt(this.at + 4 + path)
+    return stop === NODE_STOP.badPathLength ? path : this.intAt(this.at + INT_BYTES + path)
   }
 
   private intAt(at: number): number {
@@ -183,7 +187,7 @@ export class SnapshotInput {
   /** Returns up to AFTER_BYTES of the remaining input. */
   private async after(): Promise<{ bytes: Uint8Array; adler: number; more: boolean; offset: number }> {
     this.before = 0
-    this.sum()
+    this.updateChecksum()
     const more = await this.need(AFTER_BYTES + 1)
     const to = Math.min(this.fill, this.at + AFTER_BYTES)
     const bytes = this.kernel.bytes().slice(this.at, to)
@@ -200,7 +204,7 @@ export class SnapshotInput {
     return { bytes: this.offset, trailer, after, lastBytes: this.last }
   }
 
-  private sum(): void {
+  private updateChecksum(): void {
     // The position may have moved back into bytes that the checksum already covers.
     if (this.at <= this.summed) return
     this.adler = this.kernel.adler32(this.summed, this.at - this.summed, this.adler)

@@ -65,8 +65,11 @@ export class NodeChecks {
       if (this.noAcl.count === 0) row = nextFlagged(table, row, count, this.noSession.count === 0 ? UNUSUAL : ANY_FLAG)
       if (row < count) this.check(batch, row)
     }
-    for (let row = 0; (row = this.siblings.addRows(table, row, count)) < count; row++) {
-      recordOccurrence(this.duplicates, batch, row)
+
+    let duplicate = this.siblings.addRows(table, 0, count)
+    while (duplicate < count) {
+      recordOccurrence(this.duplicates, batch, duplicate)
+      duplicate = this.siblings.addRows(table, duplicate + 1, count)
     }
     this.lastPath = pathText(batch, count - 1)
   }
@@ -128,8 +131,8 @@ export class NodeChecks {
         : [{ code, severity, message, file, ...occurrences.first, evidence: evidence(occurrences), remedy }]
     const [first] = orphans.slice(0, 1).map(({ parent: _, ...location }) => location)
     const orphaned: Occurrences = { count: orphans.length, first, named: new Set() }
-    const nodes = (count: number, one: string, many: string) =>
-      count === 1 ? `a znode ${one}` : `${count} znodes ${many}`
+    const nodes = (count: number, singular: string, plural: string) =>
+      count === 1 ? `a znode ${singular}` : `${count} znodes ${plural}`
     return [
       ...toFindings(
         orphaned,

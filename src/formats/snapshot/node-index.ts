@@ -42,6 +42,7 @@ export class NodeIndex {
 
   /** Builds the hash table. Call it after the last `add` and before `find`. */
   finish(): void {
+    // The table is at most three quarters full.
     let slots = 16
     while (slots * 3 < this.count * 4) slots *= 2
     this.slots = new Uint32Array(slots)
@@ -62,7 +63,8 @@ export class NodeIndex {
   /** The first entry with this hash that satisfies `predicate`, or -1. */
   find(hash1: number, hash2: number, predicate: (offset: number) => boolean): number {
     const { next } = this
-    if (this.distinct && next < this.count && this.has(next, hash1, hash2) && predicate(this.offset(next))) {
+    const isNextCandidate = this.distinct && next < this.count && this.has(next, hash1, hash2)
+    if (isNextCandidate && predicate(this.offset(next))) {
       return this.next++
     }
     for (let slot = this.slotOf(hash1, hash2); this.slots[slot] !== 0; slot = (slot + 1) & this.mask) {

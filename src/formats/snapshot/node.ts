@@ -5,6 +5,8 @@
  *
  * The root's path is empty. cversion counts only child creations; clients see twice that, minus the child count.
  */
+
+import { INT_BYTES } from '../jute/reader.ts'
 import { ROW, ROW_WORDS } from './kernel/kernel.ts'
 
 /**
@@ -22,6 +24,8 @@ export type NodeKind = 'persistent' | 'ephemeral' | 'container' | 'ttl'
 
 export const NODE_KINDS = ['persistent', 'ephemeral', 'container', 'ttl'] as const
 
+/** Signed, as stored. */
+export const CONTAINER_OWNER = -(1n << 63n)
 const TTL_MARK = 0xff0000n
 
 /** `owner`: signed or unsigned. */
@@ -52,6 +56,24 @@ export const STAT = {
 
 /** ACL reference and stat. */
 export const AFTER_DATA_BYTES = 68
+export const STAT_BYTES = 60
+
+/** The offsets of the stat fields in the order in which the tree digest hashes them (DigestCalculator). */
+export const DIGEST_STAT = {
+  czxid: 0,
+  mzxid: 8,
+  pzxid: 16,
+  ctime: 24,
+  mtime: 32,
+  version: 40,
+  cversion: 44,
+  aversion: 48,
+  ephemeralOwner: 52,
+} as const
+
+export const SLASH = 0x2f
+/** The size of the string "/", which ends the znodes and follows each checksum. */
+export const END_PATH_BYTES = 5
 
 /** 64-bit values are signed, as stored; times in milliseconds since 1970. */
 export interface NodeStat {
@@ -88,7 +110,7 @@ export function nodeIndex({ table }: NodeRows, row: number): number {
 
 /** Returns the path of node `row` without copying it. */
 export function pathAt({ bytes, table }: NodeRows, row: number): Uint8Array {
-  return bytes.subarray(table[row * ROW_WORDS + ROW.at]! + 4, table[row * ROW_WORDS + ROW.dataAt]!)
+  return bytes.subarray(table[row * ROW_WORDS + ROW.at]! + INT_BYTES, table[row * ROW_WORDS + ROW.dataAt]!)
 }
 
 /** Decodes node `row` of a batch. The path and data are views, not copies. */
@@ -98,7 +120,7 @@ export function nodeAt(rows: NodeRows, row: number): SnapshotNode {
   const aclAt = table[row * ROW_WORDS + ROW.aclAt]!
   return {
     path: pathAt(rows, row),
-    data: view.getInt32(dataAt) === -1 ? null : bytes.subarray(dataAt + 4, aclAt),
+    data: view.getInt32(dataAt) === -1 ? null : bytes.subarray(dataAt + INT_BYTES, aclAt),
     aclRef: view.getBigInt64(aclAt),
     stat: {
       czxid: view.getBigInt64(aclAt + STAT.czxid),
@@ -117,9 +139,18 @@ export function nodeAt(rows: NodeRows, row: number): SnapshotNode {
 /** Decodes the znode at the start of `bytes`. Returns undefined if it is incomplete or invalid. */
 export function nodeIn(bytes: Uint8Array): SnapshotNode | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  const dataAt = bytes.length < 8 ? bytes.length : 4 + view.getUint32(0)
-  if (dataAt + 4 > bytes.length) return undefined
-  const aclAt = dataAt + 4 + Math.max(0, view.getInt32(dataAt))
+  const dataAt = bytes.length < 2 * INT_BYTES ? bytes.length : INT_BYTES + view.getUint32(0)
+  if (dataAt + INT_BYTES > bytes.length) return undefined
+  const aclAt = dataAt + INT_BYTES + Math.max(0, view.getInt32(dataAt))
   if (aclAt + AFTER_DATA_BYTES > bytes.length) return undefined
   return nodeAt({ bytes, view, table: Uint32Array.of(0, dataAt, aclAt) }, 0)
+}
+
+/** The digest hashes pzxid directly after the other zxids. */
+export function statInDigestOrder(aclAndStat: Uint8Array): Uint8Array {
+  return Buffer.concat([
+    aclAndStat.subarray(STAT.czxid, STAT.ctime),
+    aclAndStat.subarray(STAT.pzxid),
+    aclAndStat.subarray(STAT.ctime, STAT.pzxid),
+  ])
 }

@@ -8,8 +8,9 @@
  *            to the year 2248
  */
 
+import { INT_BYTES } from '../jute/reader.ts'
 import type { PeekedBytes, SnapshotInput } from './input.ts'
-import { AFTER_DATA_BYTES, STAT } from './node.ts'
+import { AFTER_DATA_BYTES, SLASH, STAT } from './node.ts'
 
 export interface NodeBounds {
   /** The longest string length that is considered valid. */
@@ -20,7 +21,12 @@ export interface NodeBounds {
   readonly lastAcl: number
 }
 
-const SLASH = 0x2f
+/** Strings up to this length can be valid regardless of the server's limit. */
+export const MAX_STRING_BYTES = 64 << 20
+export const MAX_EPOCH = 0x7fffffff
+/** A higher count of sessions or ACLs is treated as damage. */
+export const MAX_TABLE_ENTRIES = 1 << 22
+
 const DOT = 0x2e
 /** The allowance for ACLs that are created while a snapshot is written. */
 const MAX_NEW_ACLS = 1 << 12
@@ -28,6 +34,8 @@ const MAX_ACLS = 1 << 24
 /** The upper word of 2^43 ms. */
 const LAST_TIME = 1 << 11
 
+/** Control characters are compared with literals, because the bundler turns constants into variables. */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: A salvage checks every byte of every path, so all rules share one pass.
 export function plausiblePath(bytes: Uint8Array, from: number, to: number): boolean {
   if (to - from < 2 || bytes[from] !== SLASH || bytes[to - 1] === SLASH) return false
   let nameAt = from + 1
@@ -39,14 +47,20 @@ export function plausiblePath(bytes: Uint8Array, from: number, to: number): bool
     } else if (byte < 0x20 || byte === 0x7f) {
       return false
     } else if (byte >= 0x80) {
-      const more =
-        byte >= 0xc2 && byte < 0xe0 ? 1 : byte >= 0xe0 && byte < 0xf0 ? 2 : byte >= 0xf0 && byte < 0xf5 ? 3 : 0
+      const more = continuationBytes(byte)
       if (more === 0 || at + more >= to) return false
       for (let i = 1; i <= more; i++) if ((bytes[at + i]! & 0xc0) !== 0x80) return false
       at += more
     }
   }
   return true
+}
+
+/** The number of bytes that follow this first byte of a UTF-8 character, or 0 if it cannot start one. */
+function continuationBytes(lead: number): number {
+  if (lead < 0xc2 || lead >= 0xf5) return 0
+  if (lead < 0xe0) return 1
+  return lead < 0xf0 ? 2 : 3
 }
 
 /** Whether the range contains control characters, which no valid path has. */
@@ -62,27 +76,28 @@ function isDots(bytes: Uint8Array, from: number, to: number): boolean {
 /** `at` is the position of the ACL reference, which the stat follows. */
 export function plausibleStat(view: DataView, at: number, { lastAcl, maxEpoch }: NodeBounds): boolean {
   const high = view.getUint32(at)
-  const low = view.getUint32(at + 4)
-  if (high === 0xffffffff) {
-    if (low !== 0xffffffff) return false
-  } else if (high !== 0 || low === 0 || low > Math.max(MAX_ACLS, lastAcl + MAX_NEW_ACLS)) {
-    return false
-  }
+  const low = view.getUint32(at + INT_BYTES)
+  const isOpenAcl = high === 0xffffffff && low === 0xffffffff
+  const isTableAcl = high === 0 && low !== 0 && low <= Math.max(MAX_ACLS, lastAcl + MAX_NEW_ACLS)
+  if (!isOpenAcl && !isTableAcl) return false
   if (view.getUint32(at + STAT.ctime) >= LAST_TIME || view.getUint32(at + STAT.mtime) >= LAST_TIME) return false
   if (view.getUint32(at + STAT.mzxid) > maxEpoch || view.getUint32(at + STAT.pzxid) > maxEpoch) return false
   return notBelow(view, at + STAT.mzxid, at + STAT.czxid) && notBelow(view, at + STAT.pzxid, at + STAT.czxid)
 }
 
-function notBelow(view: DataView, one: number, other: number): boolean {
-  const difference = view.getUint32(one) - view.getUint32(other)
-  return difference > 0 || (difference === 0 && view.getUint32(one + 4) >= view.getUint32(other + 4))
+/** Compares two stored zxids by their halves, which allocates no bigint. */
+function notBelow(view: DataView, zxidAt: number, otherAt: number): boolean {
+  const difference = view.getUint32(zxidAt) - view.getUint32(otherAt)
+  return (
+    difference > 0 || (difference === 0 && view.getUint32(zxidAt + INT_BYTES) >= view.getUint32(otherAt + INT_BYTES))
+  )
 }
 
 /** The end of the znode that starts at `at`, or undefined if its data length is invalid. */
 export function nodeEnd(view: DataView, at: number, pathLength: number, maxLength: number): number | undefined {
-  const length = view.getInt32(at + 4 + pathLength)
+  const length = view.getInt32(at + INT_BYTES + pathLength)
   if (length < -1 || length > maxLength) return undefined
-  return at + 8 + pathLength + Math.max(0, length) + AFTER_DATA_BYTES
+  return at + 2 * INT_BYTES + pathLength + Math.max(0, length) + AFTER_DATA_BYTES
 }
 
 /** Values and paths up to this length are read without prior validation. */
@@ -102,15 +117,16 @@ export async function isPlausibleNode(input: SnapshotInput, bounds: NodeBounds):
 /** The size that the znode's length fields declare, or undefined if they are invalid. */
 export async function frameBytes(input: SnapshotInput, maxLength: number): Promise<number | undefined> {
   const length = await pathLength(input, maxLength)
-  const data = length === undefined ? undefined : await input.peek(4 + length, 4)
-  if (length === undefined || data === undefined) return undefined
-  const end = nodeEnd(data.view, data.at - 4 - length, length, maxLength)
-  return end === undefined ? undefined : end - data.at + 4 + length
+  if (length === undefined) return undefined
+  const data = await input.peek(INT_BYTES + length, INT_BYTES)
+  if (data === undefined) return undefined
+  const end = nodeEnd(data.view, data.at - INT_BYTES - length, length, maxLength)
+  return end === undefined ? undefined : end - data.at + INT_BYTES + length
 }
 
 /** Returns undefined if the length is unreadable or exceeds `maxLength`. */
 export async function pathLength(input: SnapshotInput, maxLength: number): Promise<number | undefined> {
-  const start = await input.peek(0, 4)
+  const start = await input.peek(0, INT_BYTES)
   const length = start?.view.getUint32(start.at)
   return length !== undefined && length <= maxLength ? length : undefined
 }
@@ -124,7 +140,7 @@ export async function plausibleEnd(
 ): Promise<number | undefined> {
   const node = await peekNode(input, skip, pathLength)
   if (node === undefined) return undefined
-  const pathAt = node.at + 4
+  const pathAt = node.at + INT_BYTES
   if (pathLength > 0 && !plausiblePath(node.bytes, pathAt, pathAt + pathLength)) return undefined
   const end = nodeEnd(node.view, node.at, pathLength, bounds.maxLength)
   if (end === undefined) return undefined
@@ -143,8 +159,8 @@ export async function peekNode(
   pathLength: number,
 ): Promise<PeekedBytes | undefined> {
   for (let count = FIRST_PEEK_BYTES; count < pathLength; count *= 2) {
-    const part = await input.peek(skip + 4, count)
+    const part = await input.peek(skip + INT_BYTES, count)
     if (part === undefined || hasControls(part.bytes, part.at, part.at + count)) return undefined
   }
-  return input.peek(skip, 8 + pathLength)
+  return input.peek(skip, 2 * INT_BYTES + pathLength)
 }

@@ -2,6 +2,7 @@ import { permsText } from '../txnlog/perms.ts'
 import type { AclList } from '../txnlog/types.ts'
 import type { AclTable } from './acls.ts'
 
+/** Two indexes below this limit fit in one safe integer. */
 const INDEX_LIMIT = 2 ** 26
 
 /**
@@ -11,16 +12,16 @@ const INDEX_LIMIT = 2 ** 26
 export function sameAcls(
   before: AclTable,
   after: AclTable,
-): (b1: number, b2: number, a1: number, a2: number) => boolean {
+): (beforeHigh: number, beforeLow: number, afterHigh: number, afterLow: number) => boolean {
   const cache = new Map<number, boolean>()
   // Adjacent znodes usually have the same ACL.
   let last = { key: Number.NaN, same: false }
-  return (b1, b2, a1, a2) => {
-    const key = compactIndex(b1, b2) * INDEX_LIMIT + compactIndex(a1, a2)
+  return (beforeHigh, beforeLow, afterHigh, afterLow) => {
+    const key = compactIndex(beforeHigh, beforeLow) * INDEX_LIMIT + compactIndex(afterHigh, afterLow)
     if (key === last.key) return last.same
     let same = cache.get(key)
     if (same === undefined) {
-      same = listKey(before.list(refOf(b1, b2))) === listKey(after.list(refOf(a1, a2)))
+      same = listKey(before.list(refOf(beforeHigh, beforeLow))) === listKey(after.list(refOf(afterHigh, afterLow)))
       if (!Number.isNaN(key)) cache.set(key, same)
     }
     last = { key, same }

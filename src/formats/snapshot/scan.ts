@@ -11,17 +11,19 @@
  * Memory use is constant apart from sessions and ACLs, nothing is allocated per znode, and every input results in a
  * SnapshotEnd.
  */
+
+import { INT_BYTES } from '../jute/reader.ts'
 import { CHUNK_BYTES, type ReadBytes } from '../kernel/kernel.ts'
 import { readLogHeader } from '../txnlog/header.ts'
 import type { AclList } from '../txnlog/types.ts'
 import { type AclTable, aclTable } from './acls.ts'
 import { SNAPSHOT_HEADER_BYTES, SNAPSHOT_MAGIC, type SnapshotHeader } from './header.ts'
 import { type ReadAt, SnapshotInput } from './input.ts'
-import { NODE_STOP, type NodeSummary, type SnapshotKernel } from './kernel/kernel.ts'
+import { NODE_STOP, type NodeStop, type NodeSummary, type SnapshotKernel } from './kernel/kernel.ts'
 import type { NodeLines } from './kernel/lines.ts'
 import type { UsageCounter } from './kernel/usage.ts'
-import type { NodeRows } from './node.ts'
-import { isPlausibleNode, UNCHECKED_BYTES } from './plausible.ts'
+import { END_PATH_BYTES, type NodeRows } from './node.ts'
+import { isPlausibleNode, MAX_EPOCH, MAX_STRING_BYTES, MAX_TABLE_ENTRIES, UNCHECKED_BYTES } from './plausible.ts'
 import { SESSION_BYTES, type SessionTable, sessionTable } from './sessions.ts'
 import type { Trailer } from './trailer.ts'
 
@@ -93,11 +95,11 @@ export interface SnapshotScanOptions {
   readonly readAt?: ReadAt | undefined
 }
 
-/** Strings up to this length can be valid regardless of the server's limit. */
-const MAX_BYTES = 64 << 20
-const MAX_EPOCH = 0x7fffffff
-/** A higher count of sessions or ACLs is treated as damage. */
-const MAX_ENTRIES = 1 << 22
+/** The fields of SnapshotEnd that are collected during the scan. */
+type Content = Pick<SnapshotEnd, 'header' | 'sessions' | 'acls' | 'nullAcl' | 'nullAclText' | 'longAcl' | 'nodes'>
+
+/** Yields the parts of one section, and returns the problem that ends the scan, if any. */
+type SectionScan = AsyncGenerator<SnapshotPart, ReadProblem | null>
 
 /** Errors of `read` propagate. */
 export async function* scanSnapshot(
@@ -106,84 +108,138 @@ export async function* scanSnapshot(
   options: SnapshotScanOptions,
 ): AsyncGenerator<SnapshotPart, SnapshotEnd> {
   const input = new SnapshotInput(kernel, read, options.chunkBytes ?? CHUNK_BYTES, options.readAt)
-  const maxStringBytes = Math.max(options.limit, MAX_BYTES)
   kernel.begin()
-  let header: SnapshotHeader | null = null
-  let sessions = 0
-  let acls: AclTable = aclTable([])
-  let nullAcl: AclLocation | null = null
-  let nullAclText: AclLocation | null = null
-  let longAcl: AclLocation | null = null
-  let nodes = 0
-  const end = async (problem: ReadProblem | null): Promise<SnapshotEnd> => {
-    const front = { header, sessions, acls: acls.count, nullAcl, nullAclText, longAcl }
-    return { ...front, nodes, problem, ...(await input.finish(problem === null)), summary: kernel.summary() }
+  const reader = new SectionReader(input, options)
+
+  let problem = yield* reader.header()
+  problem ??= yield* reader.sessions()
+  problem ??= yield* reader.acls()
+  problem ??= yield* reader.nodes()
+
+  const rest = await input.finish(problem === null)
+  return { ...reader.content, problem, ...rest, summary: kernel.summary() }
+}
+
+class SectionReader {
+  readonly content: { -readonly [K in keyof Content]: Content[K] } = {
+    header: null,
+    sessions: 0,
+    acls: 0,
+    nullAcl: null,
+    nullAclText: null,
+    longAcl: null,
+    nodes: 0,
   }
-  const truncated = (section: Section): ReadProblem => ({ kind: 'truncated', section, offset: input.offset })
+  private readonly input: SnapshotInput
+  private readonly options: SnapshotScanOptions
+  private readonly maxStringBytes: number
+  private readonly aclEntries: (readonly [bigint, AclList])[] = []
+  private aclTable = aclTable([])
 
-  if (!(await input.need(SNAPSHOT_HEADER_BYTES))) return end(truncated('header'))
-  const start = readLogHeader(input.take(SNAPSHOT_HEADER_BYTES))
-  if (start.magic !== SNAPSHOT_MAGIC) return end({ kind: 'magic', section: 'header', offset: 0, value: start.magic })
-  header = start
-  yield { kind: 'header', header }
+  constructor(input: SnapshotInput, options: SnapshotScanOptions) {
+    this.input = input
+    this.options = options
+    this.maxStringBytes = Math.max(options.limit, MAX_STRING_BYTES)
+  }
 
-  if (!(await input.need(4))) return end(truncated('sessions'))
-  const count = input.int()
-  if (count > MAX_ENTRIES) return end({ kind: 'length', section: 'sessions', offset: input.offset - 4, value: count })
-  const { bytes: stored, short } = await input.readBytes(count * SESSION_BYTES)
-  const table = sessionTable(stored.subarray(0, stored.length - (stored.length % SESSION_BYTES)))
-  sessions = table.count
-  yield { kind: 'sessions', sessions: table }
-  if (short) return end(truncated('sessions'))
+  async *header(): SectionScan {
+    if (!(await this.input.need(SNAPSHOT_HEADER_BYTES))) return this.truncated('header')
+    const header = readLogHeader(this.input.take(SNAPSHOT_HEADER_BYTES))
+    if (header.magic !== SNAPSHOT_MAGIC) return { kind: 'magic', section: 'header', offset: 0, value: header.magic }
+    this.content.header = header
+    yield { kind: 'header', header }
+    return null
+  }
 
-  if (!(await input.need(4))) return end(truncated('acls'))
-  const entries: (readonly [bigint, AclList])[] = []
-  for (let left = input.int(); left > 0; left--) {
-    const offset = input.offset
-    const full = entries.length === MAX_ENTRIES
-    const entry = full ? ({ kind: 'length', value: left } as const) : await input.aclEntry(maxStringBytes)
-    if ('kind' in entry) {
-      acls = aclTable(entries)
-      yield { kind: 'acls', acls }
-      return end({ ...entry, section: 'acls', offset })
+  async *sessions(): SectionScan {
+    const { input } = this
+    if (!(await input.need(INT_BYTES))) return this.truncated('sessions')
+    const { offset } = input
+    const count = input.int()
+    if (count > MAX_TABLE_ENTRIES) return { kind: 'length', section: 'sessions', offset, value: count }
+
+    const { bytes, short } = await input.readBytes(count * SESSION_BYTES)
+    const sessions = sessionTable(bytes.subarray(0, bytes.length - (bytes.length % SESSION_BYTES)))
+    this.content.sessions = sessions.count
+    yield { kind: 'sessions', sessions }
+    return short ? this.truncated('sessions') : null
+  }
+
+  async *acls(): SectionScan {
+    if (!(await this.input.need(INT_BYTES))) return this.truncated('acls')
+    const problem = await this.readAclEntries(this.input.int())
+    this.aclTable = aclTable(this.aclEntries)
+    this.content.acls = this.aclTable.count
+    yield { kind: 'acls', acls: this.aclTable }
+    return problem
+  }
+
+  async *nodes(): SectionScan {
+    const { input, options } = this
+    const { kernel } = input
+    /** Whether the next znode is plausible although it exceeds the server's limit. */
+    let isLarge = false
+    for (;;) {
+      const maxLength = isLarge ? this.maxStringBytes : Math.max(options.limit, UNCHECKED_BYTES)
+      const count = kernel.frame(input.at, input.fill, input.before, { ...options, maxLength })
+      const stop = kernel.stopKind()
+      this.content.nodes += count
+      if (count > 0) {
+        yield input.batch(count, this.aclTable)
+        isLarge = false
+      }
+      input.walked(kernel.stopAt(), count)
+
+      if (stop === NODE_STOP.tableFull) continue
+      if (stop === NODE_STOP.needMore && (await input.more())) continue
+      if (isLarge || !(await this.isAtLargeNode(stop))) return this.endOfNodes(stop)
+      isLarge = true
     }
-    const { ref, list } = entry
+  }
+
+  private async readAclEntries(count: number): Promise<ReadProblem | null> {
+    for (let left = count; left > 0; left--) {
+      const { offset } = this.input
+      if (this.aclEntries.length === MAX_TABLE_ENTRIES) return { kind: 'length', value: left, section: 'acls', offset }
+      const entry = await this.input.aclEntry(this.maxStringBytes)
+      if ('kind' in entry) return { ...entry, section: 'acls', offset }
+      this.addAcl(entry.ref, entry.list, offset)
+    }
+    return null
+  }
+
+  private addAcl(ref: bigint, list: AclList, offset: number): void {
+    const { content, options } = this
     const isTooLong = list?.some(({ scheme, id }) => Math.max(scheme?.length ?? 0, id?.length ?? 0) > options.limit)
-    if (isTooLong) longAcl ??= { offset, ref }
-    if (list === null) nullAcl ??= { offset, ref }
-    else if (list.some(({ scheme, id }) => scheme === null || id === null)) nullAclText ??= { offset, ref }
-    entries.push([ref, list])
+    if (isTooLong) content.longAcl ??= { offset, ref }
+    if (list === null) content.nullAcl ??= { offset, ref }
+    else if (list.some(({ scheme, id }) => scheme === null || id === null)) content.nullAclText ??= { offset, ref }
+    this.aclEntries.push([ref, list])
   }
-  acls = aclTable(entries)
-  yield { kind: 'acls', acls }
 
-  /** Whether the next znode is plausible although it exceeds the server's limit. */
-  let large = false
-  for (;;) {
-    const maxLength = large ? maxStringBytes : Math.max(options.limit, UNCHECKED_BYTES)
-    const count = kernel.frame(input.at, input.fill, input.before, { ...options, maxLength })
-    const stop = kernel.stopKind()
-    nodes += count
-    if (count > 0) {
-      yield input.batch(count, acls)
-      large = false
+  /** Whether the kernel stopped at a plausible znode only because of its size. */
+  private async isAtLargeNode(stop: NodeStop): Promise<boolean> {
+    if (stop !== NODE_STOP.badPathLength && stop !== NODE_STOP.badDataLength) return false
+    const lastAcl = this.aclEntries.reduce((last, [ref]) => Math.max(last, Number(ref)), 0)
+    return isPlausibleNode(this.input, { maxLength: this.maxStringBytes, maxEpoch: MAX_EPOCH, lastAcl })
+  }
+
+  private async endOfNodes(stop: NodeStop): Promise<ReadProblem | null> {
+    const { input } = this
+    switch (stop) {
+      case NODE_STOP.end:
+        input.take(END_PATH_BYTES)
+        return null
+      case NODE_STOP.needMore:
+        return this.truncated('nodes')
+      case NODE_STOP.nullPath:
+        return input.nullPath(this.options.limit)
+      default:
+        return { kind: 'length', section: 'nodes', offset: input.offset, value: input.badLength(stop) }
     }
-    input.walked(kernel.stopAt(), count)
-    if (stop === NODE_STOP.tableFull) continue
-    if (stop === NODE_STOP.needMore) {
-      if (await input.more()) continue
-      return end(truncated('nodes'))
-    }
-    if (stop === NODE_STOP.end) {
-      input.take(5)
-      return end(null)
-    }
-    if (!large && stop !== NODE_STOP.nullPath) {
-      const lastAcl = entries.reduce((last, [ref]) => Math.max(last, Number(ref)), 0)
-      large = await isPlausibleNode(input, { maxLength: maxStringBytes, maxEpoch: MAX_EPOCH, lastAcl })
-      if (large) continue
-    }
-    if (stop === NODE_STOP.nullPath) return end(await input.nullPath(options.limit))
-    return end({ kind: 'length', section: 'nodes', offset: input.offset, value: input.badLength(stop) })
+  }
+
+  private truncated(section: Section): ReadProblem {
+    return { kind: 'truncated', section, offset: this.input.offset }
   }
 }

@@ -10,6 +10,8 @@
  *    the input ends before or inside it.
  */
 import { adler32 } from '../checksum/adler32.ts'
+import { INT_BYTES, LONG_BYTES } from '../jute/reader.ts'
+import { DIGEST_VERSION } from '../txnlog/ops.ts'
 import type { SnapshotEnd } from './scan.ts'
 
 export type SnapshotForm = 'none' | 'gzip' | 'snappy'
@@ -73,108 +75,132 @@ export const READ_AS_PLAIN: ServerVerdict = fails('the file is compressed, but i
 const TAIL = [0, 0, 0, 1, 0x2f]
 const MIN_FILE_BYTES = 10
 
-export function serverVerdict(facts: ServerFacts): ServerVerdict {
-  const { end, form, namedForm, limit } = facts
-
-  if (facts.passesAsPlain) return READ_AS_PLAIN
-  if (namedForm !== null && namedForm !== form) return skips('the file extension does not match the compression')
-  if (form === 'none' && (end.bytes < MIN_FILE_BYTES || TAIL.some((byte, i) => end.lastBytes[i] !== byte))) {
-    return skips('the file does not end in 00 00 00 01 2F')
-  }
-  const { problem, longAcl, nullAcl } = end
-  if (longAcl !== null && (nullAcl === null || longAcl.offset < nullAcl.offset)) return fails(LENGTH)
-  if (nullAcl !== null) return refuses(NULL_ACL, MISSING_ACLS)
-  // The server notices this only after reading the entire table.
-  if (end.nullAclText !== null && problem?.section !== 'acls') return refuses(NULL_ACL, NULL_POINTER)
-  if (problem !== null) {
-    if (problem.kind === 'null-path') return refuses('a path is null', NULL_POINTER)
-    if (problem.kind === 'truncated' && facts.inputEnd === 'fatal') return refuses(FATAL, SNAPPY_ERROR)
-    if (problem.kind === 'magic') return fails('mismatching magic headers')
-    return fails(problem.kind === 'length' ? LENGTH : 'the file is truncated')
-  }
-  if (facts.overLimit > 0) return fails(LENGTH)
-  if (facts.orphans > 0) return fails('Invalid Datatree, unable to find parent')
-  if (facts.rootQuota) return refuses('there is a quota on the root', 'IllegalArgumentException: Invalid path')
-  const why = trailerFailure(end.after!, facts.inputEnd, limit, facts.reads ?? ALL_BLOCKS)
-  if (why === undefined) return ACCEPTS
-  if (why === NUMBER) return refuses(why, 'NumberFormatException')
-  return why === FATAL ? refuses(why, SNAPPY_ERROR) : fails(why)
-}
-
 const NULL_POINTER = 'NullPointerException'
 const MISSING_ACLS = 'RuntimeException: Incorrent format of InputArchive when deserialize DataTree - missing acls'
-const SNAPPY_ERROR = 'NegativeArraySizeException'
 const NULL_ACL = 'an ACL, or a scheme or id in one, is null'
-const LENGTH = 'Unreasonable length'
-const BROKEN = 'the file cannot be fully decompressed'
-const CORRUPTION = 'CRC corruption'
-const FATAL = 'a snappy block has an invalid length'
-const NUMBER = 'an old-format digest is not a number'
 
-/** Returns the reason why a server fails on the trailer, if it does. */
-function trailerFailure(
-  { bytes, adler, more }: NonNullable<SnapshotEnd['after']>,
-  inputEnd: InputEnd,
-  limit: number,
-  reads: ReadBlocks,
-): string | undefined {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  let at = 0
-  const end = more ? 'broken' : inputEnd
-  const truncationReason = end === 'fatal' ? FATAL : 'the file is truncated'
-  /** Consumes `count` bytes and returns their start, or how the input ends if fewer remain. */
-  const consume = (count: number): number | InputEnd => {
-    if (bytes.length - at < count) return end
-    at += count
-    return at - count
-  }
-  const text = (): string | null | InputEnd | 'length' => {
-    const lengthAt = consume(4)
-    if (typeof lengthAt === 'string') return lengthAt
-    const length = view.getInt32(lengthAt)
-    if (length === -1) return null
-    if (length < 0 || length > limit) return 'length'
-    const from = consume(length)
-    return typeof from === 'string' ? from : ` ${Buffer.from(bytes.subarray(from, from + length)).toString('latin1')}`
-  }
-  const readChecksum = (): string | undefined => {
-    const checksum = BigInt(adler32(bytes, adler, 0, at))
-    const valueAt = consume(8)
-    if (typeof valueAt === 'string') return truncationReason
-    const path = reads.checksumTerminator ? text() : null
-    if (path === 'length') return LENGTH
-    if (isEnd(path)) return truncationReason
-    return view.getBigUint64(valueAt) === checksum ? undefined : CORRUPTION
-  }
-  /** Returns whether there is a digest, or the reason for a failure. */
-  const digest = (): boolean | string => {
-    const absent = end === 'eof' ? false : end === 'fatal' ? FATAL : BROKEN
-    if (typeof consume(8) === 'string') return absent
-    const versionAt = consume(4)
-    if (typeof versionAt === 'string') return absent
-    if (view.getInt32(versionAt) >= 2) return typeof consume(8) === 'string' ? absent : true
-    const value = text()
-    if (value === 'length') return LENGTH
-    if (isEnd(value)) return absent
-    return value === null || isJavaHexLong(value.slice(1)) ? true : NUMBER
-  }
-  const first = readChecksum()
-  if (first !== undefined) return first
-  if (reads.digest) {
-    const hasDigest = digest()
-    if (typeof hasDigest === 'string') return hasDigest
-    // A missing or truncated digest means that the input has ended.
-    if (!hasDigest) return undefined
-    const second = readChecksum()
-    if (second !== undefined) return second
-  }
-  if (!reads.lastZxid) return undefined
-  if (typeof consume(8) === 'string') return end === 'eof' ? undefined : end === 'fatal' ? FATAL : BROKEN
-  return readChecksum()
+const BAD_LENGTH = fails('Unreasonable length')
+const BAD_SNAPPY_LENGTH = refuses('a snappy block has an invalid length', 'NegativeArraySizeException')
+
+/** Follows the order in which a server reads the file. Each step returns undefined if the server gets past it. */
+export function serverVerdict(facts: ServerFacts): ServerVerdict {
+  return fileVerdict(facts) ?? aclVerdict(facts.end) ?? treeVerdict(facts) ?? trailerVerdict(facts) ?? ACCEPTS
 }
 
-function isEnd(read: unknown): read is InputEnd {
-  return read === 'eof' || read === 'broken' || read === 'fatal'
+function fileVerdict({ end, form, namedForm, passesAsPlain }: ServerFacts): ServerVerdict | undefined {
+  if (passesAsPlain) return READ_AS_PLAIN
+  if (namedForm !== null && namedForm !== form) return skips('the file extension does not match the compression')
+  if (form !== 'none') return undefined
+  const hasTail = end.bytes >= MIN_FILE_BYTES && TAIL.every((byte, i) => end.lastBytes[i] === byte)
+  return hasTail ? undefined : skips('the file does not end in 00 00 00 01 2F')
+}
+
+function aclVerdict({ problem, longAcl, nullAcl, nullAclText }: SnapshotEnd): ServerVerdict | undefined {
+  if (longAcl !== null && (nullAcl === null || longAcl.offset < nullAcl.offset)) return BAD_LENGTH
+  if (nullAcl !== null) return refuses(NULL_ACL, MISSING_ACLS)
+  // The server notices this only after reading the entire table.
+  if (nullAclText !== null && problem?.section !== 'acls') return refuses(NULL_ACL, NULL_POINTER)
+  return undefined
+}
+
+function treeVerdict(facts: ServerFacts): ServerVerdict | undefined {
+  switch (facts.end.problem?.kind) {
+    case 'null-path':
+      return refuses('a path is null', NULL_POINTER)
+    case 'truncated':
+      return truncated(facts.inputEnd)
+    case 'magic':
+      return fails('mismatching magic headers')
+    case 'length':
+      return BAD_LENGTH
+  }
+  if (facts.overLimit > 0) return BAD_LENGTH
+  if (facts.orphans > 0) return fails('Invalid Datatree, unable to find parent')
+  if (facts.rootQuota) return refuses('there is a quota on the root', 'IllegalArgumentException: Invalid path')
+  return undefined
+}
+
+function trailerVerdict({ end, inputEnd, limit, reads = ALL_BLOCKS }: ServerFacts): ServerVerdict | undefined {
+  const trailer = new TrailerReader(end.after!, inputEnd, limit)
+  const checksum = () => trailer.checksum(reads.checksumTerminator)
+  let verdict = checksum()
+  if (reads.digest) verdict ??= trailer.digest() ?? checksum()
+  if (reads.lastZxid) verdict ??= trailer.lastZxid() ?? checksum()
+  return verdict
+}
+
+/** The verdict if the input ends inside a required part. */
+function truncated(inputEnd: InputEnd): ServerVerdict {
+  return inputEnd === 'fatal' ? BAD_SNAPPY_LENGTH : fails('the file is truncated')
+}
+
+/** The verdict if the input ends before or inside an optional block. */
+const WITHOUT_BLOCK: Readonly<Record<InputEnd, ServerVerdict>> = {
+  eof: ACCEPTS,
+  broken: fails('the file cannot be fully decompressed'),
+  fatal: BAD_SNAPPY_LENGTH,
+}
+
+/** Reads the trailer as a server does. Each block returns a verdict if the server stops reading there. */
+class TrailerReader {
+  private readonly bytes: Buffer
+  private readonly adler: number
+  private readonly inputEnd: InputEnd
+  private readonly limit: number
+  private at = 0
+
+  constructor({ bytes, adler, more }: NonNullable<SnapshotEnd['after']>, inputEnd: InputEnd, limit: number) {
+    this.bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+    this.adler = adler
+    this.inputEnd = more ? 'broken' : inputEnd
+    this.limit = limit
+  }
+
+  checksum(hasTerminator: boolean): ServerVerdict | undefined {
+    const computed = BigInt(adler32(this.bytes, this.adler, 0, this.at))
+    const stored = this.take(LONG_BYTES)?.readBigUInt64BE()
+    if (stored === undefined) return truncated(this.inputEnd)
+    const terminator = hasTerminator ? this.text() : null
+    if (terminator === 'bad-length') return BAD_LENGTH
+    if (terminator === 'truncated') return truncated(this.inputEnd)
+    return stored === computed ? undefined : fails('CRC corruption')
+  }
+
+  digest(): ServerVerdict | undefined {
+    const zxidAndVersion = this.take(LONG_BYTES + INT_BYTES)
+    if (zxidAndVersion === undefined) return WITHOUT_BLOCK[this.inputEnd]
+    if (zxidAndVersion.readInt32BE(LONG_BYTES) >= DIGEST_VERSION) return this.optionalLong()
+
+    // Older versions store the digest as a hexadecimal string.
+    const value = this.text()
+    if (value === 'bad-length') return BAD_LENGTH
+    if (value === 'truncated') return WITHOUT_BLOCK[this.inputEnd]
+    if (value === null || isJavaHexLong(value.toString('latin1'))) return undefined
+    return refuses('an old-format digest is not a number', 'NumberFormatException')
+  }
+
+  lastZxid(): ServerVerdict | undefined {
+    return this.optionalLong()
+  }
+
+  private optionalLong(): ServerVerdict | undefined {
+    return this.take(LONG_BYTES) === undefined ? WITHOUT_BLOCK[this.inputEnd] : undefined
+  }
+
+  private text(): Buffer | null | 'truncated' | 'bad-length' {
+    const length = this.take(INT_BYTES)?.readInt32BE()
+    if (length === undefined) return 'truncated'
+    if (length === -1) return null
+    if (length < 0 || length > this.limit) return 'bad-length'
+    return this.take(length) ?? 'truncated'
+  }
+
+  /** Returns undefined if fewer bytes remain. */
+  private take(count: number): Buffer | undefined {
+    if (this.bytes.length - this.at < count) return undefined
+    this.at += count
+    return this.bytes.subarray(this.at - count, this.at)
+  }
 }
 
 /** Whether Long.parseLong(text, 16) accepts the text. */

@@ -3,6 +3,8 @@
  *
  * Only global sessions are stored, in no particular order. A negative count is treated as zero.
  */
+import { LONG_BYTES } from '../jute/reader.ts'
+
 export const SESSION_BYTES = 12
 
 /** A view of the stored sessions of a snapshot. */
@@ -23,7 +25,7 @@ export function sessionTable(bytes: Uint8Array): SessionTable {
   return {
     count,
     id: (i) => view.getBigInt64(i * SESSION_BYTES),
-    timeoutMs: (i) => view.getInt32(i * SESSION_BYTES + 8),
+    timeoutMs: (i) => view.getInt32(i * SESSION_BYTES + LONG_BYTES),
     has(high, low) {
       ids ??= new IdSet(view, count)
       return ids.has(high | 0, low | 0)

@@ -35,7 +35,7 @@ export class Siblings {
     return this.push(table, row, count)
   }
 
-  /** Kept separate from `grow`, whose first call would deoptimize this loop. */
+  /** Runs for every znode, so it uses only locals and literals. A call of `grow` here would deoptimize the loop. */
   private push(table: Uint32Array, row: number, count: number): number {
     const { stack, buckets, scopes } = this
     const { flags, hash } = ROW
@@ -46,7 +46,9 @@ export class Siblings {
       const rowDepth = table[row * words + flags]! >>> 8
       while (depth < rowDepth) scopes[++depth] = top
       if (depth > rowDepth) {
-        for (const left = scopes[rowDepth + 1]!; top > left; top -= 3) buckets[stack[top - 3]! & mask] = stack[top - 1]!
+        // The deeper subtrees have ended, so their entries are popped.
+        const closedFrom = scopes[rowDepth + 1]!
+        for (; top > closedFrom; top -= 3) buckets[stack[top - 3]! & mask] = stack[top - 1]!
         depth = rowDepth
       }
       const first = table[row * words + hash]! | 0

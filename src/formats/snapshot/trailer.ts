@@ -9,12 +9,14 @@
  * No flag marks which blocks are present. Servers rely on their own settings; this reader uses the checksums.
  */
 import { adler32 } from '../checksum/adler32.ts'
+import { INT_BYTES, LONG_BYTES } from '../jute/reader.ts'
+import { SLASH } from './node.ts'
 
 export const SNAPSHOT_CHECKSUM_BYTES = 13
-const DIGEST_BYTES = 20
-const LAST_ZXID_BYTES = 8
+export const DIGEST_BLOCK_BYTES = 20
+export const LAST_ZXID_BYTES = 8
 /** The maximum size of a trailer. */
-export const TRAILER_BYTES = 3 * SNAPSHOT_CHECKSUM_BYTES + DIGEST_BYTES + LAST_ZXID_BYTES
+export const TRAILER_BYTES = 3 * SNAPSHOT_CHECKSUM_BYTES + DIGEST_BLOCK_BYTES + LAST_ZXID_BYTES
 
 export interface DigestBlock {
   /** 0 if no digest was known when the snapshot was written. */
@@ -51,7 +53,7 @@ export function readTrailer(bytes: Uint8Array, adler: number): Trailer {
   const checksumAt = (at: number): SnapshotChecksum | undefined => {
     if (bytes.length < at + SNAPSHOT_CHECKSUM_BYTES) return undefined
     const computed = adler32(bytes, adler, 0, at)
-    const ended = view.getInt32(at + 8) === 1 && bytes[at + 12] === 0x2f
+    const ended = view.getInt32(at + LONG_BYTES) === 1 && bytes[at + LONG_BYTES + INT_BYTES] === SLASH
     return { at, stored: view.getBigUint64(at), computed, ended }
   }
   const first = checksumAt(0)
@@ -62,13 +64,17 @@ export function readTrailer(bytes: Uint8Array, adler: number): Trailer {
   let lastZxid: bigint | null = null
   let cut = false
 
-  const afterDigest = checksumAt(at + DIGEST_BYTES)
+  const afterDigest = checksumAt(at + DIGEST_BLOCK_BYTES)
   const onlyLast = checksumAt(at + LAST_ZXID_BYTES)
   const left = bytes.length - at
   if (afterDigest !== undefined && (isValidChecksum(afterDigest) || !isValidChecksum(onlyLast))) {
-    digest = { zxid: view.getBigInt64(at), version: view.getInt32(at + 8), value: view.getBigUint64(at + 12) }
+    digest = {
+      zxid: view.getBigInt64(at),
+      version: view.getInt32(at + LONG_BYTES),
+      value: view.getBigUint64(at + LONG_BYTES + INT_BYTES),
+    }
     checksums.push(afterDigest)
-    at += DIGEST_BYTES + SNAPSHOT_CHECKSUM_BYTES
+    at += DIGEST_BLOCK_BYTES + SNAPSHOT_CHECKSUM_BYTES
   } else if (isValidChecksum(onlyLast) || left === LAST_ZXID_BYTES + SNAPSHOT_CHECKSUM_BYTES) {
     lastZxid = view.getBigInt64(at)
     checksums.push(onlyLast!)

@@ -9,11 +9,12 @@
  *
  * The caller compresses the stream, with gzip or in the format of SnappyOutputStream (../compression/snappy.ts).
  */
-import { juteWriter } from '../jute/writer.ts'
-import { writeLogHeader } from '../txnlog/header.ts'
+
+import { type JuteWriter, juteWriter } from '../jute/writer.ts'
+import { HEADER_VERSION, writeLogHeader } from '../txnlog/header.ts'
 import { writeAcls } from '../txnlog/txn/acl.ts'
 import type { AclList } from '../txnlog/types.ts'
-import { SNAPSHOT_MAGIC, type SnapshotHeader } from './header.ts'
+import { SNAPSHOT_DB_ID, SNAPSHOT_MAGIC, type SnapshotHeader } from './header.ts'
 import { FIRST_FREE, type SnapshotKernel } from './kernel/kernel.ts'
 import type { Session } from './sessions.ts'
 import type { DigestBlock } from './trailer.ts'
@@ -84,18 +85,8 @@ export function snapshotWriter(
     flush()
   }
   return {
-    begin({ header = { version: 2, dbId: -1n }, sessions, sessionCount, acls }) {
-      output.bytes(writeLogHeader(header.dbId, SNAPSHOT_MAGIC, header.version))
-      output.int(sessionCount)
-      for (const { id, timeoutMs } of sessions) {
-        output.long(id)
-        output.int(timeoutMs)
-      }
-      output.int(acls.length)
-      for (const [ref, list] of acls) {
-        output.long(ref)
-        writeAcls(output, list)
-      }
+    begin(start) {
+      writeStart(output, start)
       flush()
       isWritingNodes = true
     },
@@ -128,6 +119,21 @@ export function snapshotWriter(
         writeChecksum()
       }
     },
+  }
+}
+
+function writeStart(output: JuteWriter, start: SnapshotStart): void {
+  const { header = { version: HEADER_VERSION, dbId: SNAPSHOT_DB_ID }, sessions, sessionCount, acls } = start
+  output.bytes(writeLogHeader(header.dbId, SNAPSHOT_MAGIC, header.version))
+  output.int(sessionCount)
+  for (const { id, timeoutMs } of sessions) {
+    output.long(id)
+    output.int(timeoutMs)
+  }
+  output.int(acls.length)
+  for (const [ref, list] of acls) {
+    output.long(ref)
+    writeAcls(output, list)
   }
 }
 

@@ -3,6 +3,8 @@
  * a complete error, or a complete operation on a znode with a path that is not null. decode.ts has the layouts, and
  * reads all bodies.
  */
+
+import { BOOLEAN_BYTES, INT_BYTES, LONG_BYTES } from '../jute/reader.ts'
 import { OP } from './ops.ts'
 
 /** Returned instead of a position if the body is not ordinary. */
@@ -10,20 +12,20 @@ export const UNUSUAL = -1
 
 /** Returns the end of the body of `type` that starts at `at`. The result never exceeds `end`. */
 export function bodyEnd(view: DataView, type: number, at: number, end: number): number {
-  if (type === OP.error) return afterFixed(at, end, 4)
-  if (end - at < 4 || view.getInt32(at) < 0) return UNUSUAL
+  if (type === OP.error) return afterFixed(at, end, INT_BYTES)
+  if (end - at < INT_BYTES || view.getInt32(at) < 0) return UNUSUAL
   const pathEnd = afterSized(view, at, end)
   switch (type) {
     case OP.delete:
     case OP.deleteContainer:
       return pathEnd
     case OP.check:
-      return afterFixed(pathEnd, end, 4)
+      return afterFixed(pathEnd, end, INT_BYTES)
     case OP.setData:
     case OP.reconfig:
-      return afterFixed(afterSized(view, pathEnd, end), end, 4)
+      return afterFixed(afterSized(view, pathEnd, end), end, INT_BYTES)
     case OP.setACL:
-      return afterFixed(afterAcl(view, pathEnd, end), end, 4)
+      return afterFixed(afterAcl(view, pathEnd, end), end, INT_BYTES)
     case OP.create:
     case OP.create2:
     case OP.createContainer:
@@ -36,17 +38,18 @@ export function bodyEnd(view: DataView, type: number, at: number, end: number): 
 
 /** The size of the fields that end a create. */
 export function bytesAfterAcl(type: number): number {
-  return type === OP.createContainer ? 4 : type === OP.createTTL ? 12 : 5
+  if (type === OP.createContainer) return INT_BYTES
+  return type === OP.createTTL ? INT_BYTES + LONG_BYTES : BOOLEAN_BYTES + INT_BYTES
 }
 
 /** Like `bodyEnd` for a multi, which is ordinary if it has operations and each is ordinary and fills its buffer. */
 export function multiEnd(view: DataView, start: number, end: number): number {
-  const count = end - start < 4 ? 0 : view.getInt32(start)
+  const count = end - start < INT_BYTES ? 0 : view.getInt32(start)
   if (count <= 0) return UNUSUAL
-  let at = start + 4
+  let at = start + INT_BYTES
   for (let i = 0; i < count; i++) {
-    const opEnd = afterSized(view, at + 4, end)
-    if (opEnd === UNUSUAL || bodyEnd(view, view.getInt32(at), at + 8, opEnd) !== opEnd) return UNUSUAL
+    const opEnd = afterSized(view, at + INT_BYTES, end)
+    if (opEnd === UNUSUAL || bodyEnd(view, view.getInt32(at), at + 2 * INT_BYTES, opEnd) !== opEnd) return UNUSUAL
     at = opEnd
   }
   return at
@@ -57,16 +60,16 @@ function afterFixed(at: number, end: number, bytes: number): number {
 }
 
 export function afterSized(view: DataView, at: number, end: number): number {
-  if (at === UNUSUAL || end - at < 4) return UNUSUAL
+  if (at === UNUSUAL || end - at < INT_BYTES) return UNUSUAL
   const length = view.getInt32(at)
-  return length < -1 ? UNUSUAL : afterFixed(at + 4, end, Math.max(0, length))
+  return length < -1 ? UNUSUAL : afterFixed(at + INT_BYTES, end, Math.max(0, length))
 }
 
 export function afterAcl(view: DataView, start: number, end: number): number {
-  if (start === UNUSUAL || end - start < 4) return UNUSUAL
-  let at = start + 4
+  if (start === UNUSUAL || end - start < INT_BYTES) return UNUSUAL
+  let at = start + INT_BYTES
   for (let left = view.getInt32(start); left > 0 && at !== UNUSUAL; left--) {
-    at = afterSized(view, afterSized(view, at + 4, end), end)
+    at = afterSized(view, afterSized(view, at + INT_BYTES, end), end)
   }
   return at
 }

@@ -25,28 +25,8 @@ export const DAMAGE: Readonly<Record<number, (rest: Rest) => Damage>> = {
     message:
       'the record extends past the end of the file: a server silently drops this record and the rest of the file',
   }),
-  [STOP.zeroLength]: (rest) =>
-    rest.hidden === null
-      ? {
-          code: 'log.junk-behind-end',
-          message: `${rest.stale === null ? 'bytes that are not records' : `${rest.stale.count} records with earlier zxids`} follow the end of the log; a server never reads them`,
-          remedy: 'None needed.',
-        }
-      : {
-          code: 'log.zero-hole',
-          message: 'a zeroed region ends the log here: a server silently drops the rest of the file',
-        },
-  [STOP.badLength]: (rest) =>
-    rest.oversized
-      ? {
-          code: 'log.length',
-          message: `the record of ${rest.head?.length} bytes is intact but exceeds the limit: a server with this jute.maxbuffer refuses to start (Unreasonable length)`,
-          remedy: `To read the record, start servers with -Djute.maxbuffer=${rest.head?.length} and run zkops with --jute-maxbuffer ${rest.head?.length}.`,
-        }
-      : {
-          code: 'log.length',
-          message: `invalid record length ${rest.head?.length}: a server refuses to start (Unreasonable length)`,
-        },
+  [STOP.zeroLength]: zeroLength,
+  [STOP.badLength]: badLength,
   [STOP.badEndMark]: (rest) => ({
     code: 'log.end-mark',
     message: `the end-of-record byte is 0x${(rest.endMark ?? 0).toString(16).padStart(2, '0')} instead of 0x42: a server silently drops this record and the rest of the file (Last transaction was partial)`,
@@ -67,6 +47,35 @@ export const DAMAGE: Readonly<Record<number, (rest: Rest) => Damage>> = {
     message: 'the record has a type that releases up to 3.10 do not know: they refuse to start (Unsupported Txn)',
     remedy: 'Start the newer release that wrote the record.',
   }),
+}
+
+function zeroLength({ hidden, stale }: Rest): Damage {
+  if (hidden !== null) {
+    return {
+      code: 'log.zero-hole',
+      message: 'a zeroed region ends the log here: a server silently drops the rest of the file',
+    }
+  }
+  const junk = stale === null ? 'bytes that are not records' : `${stale.count} records with earlier zxids`
+  return {
+    code: 'log.junk-behind-end',
+    message: `${junk} follow the end of the log; a server never reads them`,
+    remedy: 'None needed.',
+  }
+}
+
+function badLength(rest: Rest): Damage {
+  if (rest.oversized) {
+    return {
+      code: 'log.length',
+      message: `the record of ${rest.head?.length} bytes is intact but exceeds the limit: a server with this jute.maxbuffer refuses to start (Unreasonable length)`,
+      remedy: `To read the record, start servers with -Djute.maxbuffer=${rest.head?.length} and run zkops with --jute-maxbuffer ${rest.head?.length}.`,
+    }
+  }
+  return {
+    code: 'log.length',
+    message: `invalid record length ${rest.head?.length}: a server refuses to start (Unreasonable length)`,
+  }
 }
 
 const SALVAGE = 'Run zkops log salvage to write a log that servers can read. No byte of the record is lost.'

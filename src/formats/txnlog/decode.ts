@@ -19,13 +19,12 @@
 
 import { attemptUnless } from '../../support/errors.ts'
 import { FormatError } from '../errors.ts'
-import { type JuteReader, juteReader } from '../jute/reader.ts'
-import { FIELD, OP } from './ops.ts'
+import { INT_BYTES, type JuteReader, juteReader } from '../jute/reader.ts'
+import { DIGEST_VERSION, OP, RECORD_HEAD_BYTES } from './ops.ts'
 import type { RecordBatch } from './scan.ts'
 import { readAcls } from './txn/acl.ts'
 import type { CloseSessionTxn, MultiTxn, Txn, TxnBody, TxnHeader } from './types.ts'
 
-export const TXN_HEADER_BYTES = 32
 export const DIGEST_BYTES = 12
 const BARE_CLOSE_SESSION: CloseSessionTxn = { kind: 'closeSession', paths: null, hasBody: false }
 
@@ -43,7 +42,7 @@ export function decodeTxn(input: Uint8Array, from = 0, to = input.length): Txn {
 
 /** Decodes a record of a batch. */
 export function txnAt({ bytes, table }: RecordBatch, row: number): Txn {
-  const payload = table[2 * row]! + FIELD.session
+  const payload = table[2 * row]! + RECORD_HEAD_BYTES
   return decodeTxn(bytes, payload, payload + table[2 * row + 1]!)
 }
 
@@ -88,7 +87,7 @@ function readCreate(type: number, input: JuteReader): TxnBody {
     return { kind: 'createTTL', path, data, acl, parentCversion: input.int(), ttlMs: input.long() }
   }
   const ephemeral = input.boolean()
-  const parentCversion = type === OP.create && input.remaining < 4 ? null : input.int()
+  const parentCversion = type === OP.create && input.remaining < INT_BYTES ? null : input.int()
   return { kind: 'create', path, data, acl, ephemeral, parentCversion }
 }
 
@@ -120,7 +119,7 @@ function closeSession(input: Uint8Array, after: JuteReader, to: number): CloseSe
 }
 
 function isBareDigest(input: Uint8Array, from: number, to: number): boolean {
-  return to - from === DIGEST_BYTES && juteReader(input, from, to).int() === 2
+  return to - from === DIGEST_BYTES && juteReader(input, from, to).int() === DIGEST_VERSION
 }
 
 /**
@@ -142,6 +141,6 @@ function subBody(type: number, data: Uint8Array | null): TxnBody {
   const bytes = data ?? new Uint8Array()
   const raw = { kind: 'unknown', bytes } as const
   // A failed operation with its original body cannot be decoded, and multis cannot be nested.
-  if ((type === OP.error && bytes.length !== 4) || type === OP.multi) return raw
+  if ((type === OP.error && bytes.length !== INT_BYTES) || type === OP.multi) return raw
   return attemptUnless(FormatError, () => readBody(type, juteReader(bytes))) ?? raw
 }

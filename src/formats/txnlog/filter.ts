@@ -3,8 +3,8 @@
  * operations.
  */
 
-import { decodeTxn } from './decode.ts'
-import { FIELD, isRecordType, OP, RECORD_OVERHEAD } from './ops.ts'
+import { txnAt } from './decode.ts'
+import { FIELD, isFailedMulti, isRecordType, OP, RECORD_OVERHEAD } from './ops.ts'
 import type { RecordBatch } from './scan.ts'
 import type { Text, TxnBody } from './types.ts'
 
@@ -27,27 +27,41 @@ export interface TxnFilter {
 
 /** Returns a predicate for record `i` of a batch. */
 export function recordFilter(filter: TxnFilter): (batch: RecordBatch, i: number) => boolean {
-  const { fromZxid, toZxid, sinceMs, untilMs, path, types, errors, minBytes } = filter
+  const { types, minBytes } = filter
   const session = filter.session === undefined ? undefined : BigInt.asIntN(64, filter.session)
-  return ({ bytes, view, table }, i) => {
+  return (batch, i) => {
+    const { view, table } = batch
     const at = table[2 * i]!
-    const length = table[2 * i + 1]!
-    if (minBytes !== undefined && length + RECORD_OVERHEAD < minBytes) return false
+    if (minBytes !== undefined && table[2 * i + 1]! + RECORD_OVERHEAD < minBytes) return false
     const type = view.getInt32(at + FIELD.type)
     if (types !== undefined && !types.has(isRecordType(type) ? type : null)) return false
     if (session !== undefined && view.getBigInt64(at + FIELD.session) !== session) return false
-    const zxid = fromZxid === undefined && toZxid === undefined ? 0n : view.getBigInt64(at + FIELD.zxid)
-    if ((fromZxid !== undefined && zxid < fromZxid) || (toZxid !== undefined && zxid > toZxid)) return false
-    if (sinceMs !== undefined || untilMs !== undefined) {
-      const timeMs = Number(view.getBigInt64(at + FIELD.timeMs))
-      if ((sinceMs !== undefined && timeMs < sinceMs) || (untilMs !== undefined && timeMs > untilMs)) return false
-    }
-    if (errors && type !== OP.error && type !== OP.multi) return false
-    if (path === undefined && !(errors && type === OP.multi)) return true
-    const { body } = decodeTxn(bytes, at + 12, at + 12 + length)
-    if (errors && body.kind === 'multi' && !(body.ops ?? []).some((op) => op.type === OP.error)) return false
-    return path === undefined || pathsOf(body).some((one) => one !== null && path(textOf(one)))
+    return matchesZxid(filter, view, at) && matchesTime(filter, view, at) && matchesBody(filter, batch, i, type)
   }
+}
+
+function matchesZxid({ fromZxid, toZxid }: TxnFilter, view: DataView, at: number): boolean {
+  if (fromZxid === undefined && toZxid === undefined) return true
+  const zxid = view.getBigInt64(at + FIELD.zxid)
+  if (fromZxid !== undefined && zxid < fromZxid) return false
+  return toZxid === undefined || zxid <= toZxid
+}
+
+function matchesTime({ sinceMs, untilMs }: TxnFilter, view: DataView, at: number): boolean {
+  if (sinceMs === undefined && untilMs === undefined) return true
+  const timeMs = Number(view.getBigInt64(at + FIELD.timeMs))
+  if (sinceMs !== undefined && timeMs < sinceMs) return false
+  return untilMs === undefined || timeMs <= untilMs
+}
+
+function matchesBody({ path: matchesPath, errors }: TxnFilter, batch: RecordBatch, row: number, type: number): boolean {
+  const mustBeFailedMulti = errors && type !== OP.error
+  if (mustBeFailedMulti && type !== OP.multi) return false
+  if (matchesPath === undefined && !mustBeFailedMulti) return true
+
+  const { body } = txnAt(batch, row)
+  if (mustBeFailedMulti && !isFailedMulti(body)) return false
+  return matchesPath === undefined || pathsOf(body).some((path) => path !== null && matchesPath(textOf(path)))
 }
 
 /** Every path that a transaction refers to. */

@@ -5,6 +5,7 @@
  */
 export const LOG_HEADER_BYTES = 16
 export const LOG_MAGIC = 0x5a4b4c47
+export const HEADER_VERSION = 2
 
 export interface LogHeader {
   readonly magic: number
@@ -18,7 +19,7 @@ export function readLogHeader(bytes: Uint8Array): LogHeader {
   return { magic: view.getInt32(0), version: view.getInt32(4), dbId: view.getBigInt64(8) }
 }
 
-export function writeLogHeader(dbId = 0n, magic = LOG_MAGIC, version = 2): Uint8Array {
+export function writeLogHeader(dbId = 0n, magic = LOG_MAGIC, version = HEADER_VERSION): Uint8Array {
   const bytes = new Uint8Array(LOG_HEADER_BYTES)
   const view = new DataView(bytes.buffer)
   view.setInt32(0, magic)

@@ -1,13 +1,16 @@
-const PERMS = [
-  [4, 'c'],
-  [8, 'd'],
-  [1, 'r'],
-  [2, 'w'],
-  [16, 'a'],
+/** The permission bits of an ACL (ZooDefs.Perms). */
+export const PERM = { read: 1, write: 2, create: 4, delete: 8, admin: 16, all: 31 } as const
+
+const LETTERS = [
+  [PERM.create, 'c'],
+  [PERM.delete, 'd'],
+  [PERM.read, 'r'],
+  [PERM.write, 'w'],
+  [PERM.admin, 'a'],
 ] as const
 
 /** Formats permissions as letters in the order c d r w a. Returns the number unchanged if any other bit is set. */
 export function permsText(perms: number): string | number {
-  if (perms < 0 || perms > 31) return perms
-  return PERMS.map(([bit, letter]) => (perms & bit ? letter : '')).join('')
+  if (perms < 0 || perms > PERM.all) return perms
+  return LETTERS.map(([bit, letter]) => (perms & bit ? letter : '')).join('')
 }

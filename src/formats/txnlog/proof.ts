@@ -4,7 +4,7 @@
  */
 import { bodyStop } from '../kernel/body.ts'
 import type { Window } from '../kernel/kernel.ts'
-import { FIELD } from './ops.ts'
+import { END_MARK, FIELD, RECORD_HEAD_BYTES, TXN_HEADER_BYTES } from './ops.ts'
 
 /** The damaged part of the framing around a verified payload. */
 export type FramingFault = 'checksum-field' | 'length' | 'end-mark'
@@ -16,9 +16,6 @@ export interface Proof {
   readonly zxid: bigint
 }
 
-const END_MARK = 0x42
-const HEAD = 12
-const MIN_PAYLOAD_BYTES = 32
 /** The maximum read-ahead in bytes when searching for the true length. */
 const READ_AHEAD = 32 << 20
 /** The maximum number of candidate ends per record. This bounds the time spent on a heavily damaged log. */
@@ -39,36 +36,47 @@ export async function verifyRecord(
   readMore: () => Promise<boolean> = () => window.more(),
 ): Promise<Proof | undefined> {
   const ensureBuffered = async (bytes: number): Promise<void> => {
-    while (window.fill - window.head < bytes && (await readMore()));
+    while (window.fill - window.head < bytes) {
+      if (!(await readMore())) return
+    }
   }
-  await ensureBuffered(HEAD + MIN_PAYLOAD_BYTES)
-  if (window.fill - window.head < HEAD + MIN_PAYLOAD_BYTES) return undefined
+  await ensureBuffered(RECORD_HEAD_BYTES + TXN_HEADER_BYTES)
+  if (window.fill - window.head < RECORD_HEAD_BYTES + TXN_HEADER_BYTES) return undefined
   const view = new DataView(window.kernel.bytes().buffer)
-  const stored = view.getUint32(window.head + 4)
-  const claimed = view.getUint32(window.head + 8)
-  const upperHalf = view.getUint32(window.head) !== 0
+  const stored = view.getUint32(window.head + FIELD.adler)
+  const claimed = view.getUint32(window.head + FIELD.length)
+  const hasNonzeroUpperHalf = view.getUint32(window.head) !== 0
   // A stored checksum of 0 is treated as padding.
   const zxid = view.getBigInt64(window.head + FIELD.zxid)
   if (stored === 0 || zxid <= after) return undefined
 
-  if (claimed >= MIN_PAYLOAD_BYTES && claimed <= limit) {
-    await ensureBuffered(HEAD + claimed + 1)
+  if (claimed >= TXN_HEADER_BYTES && claimed <= limit) {
+    await ensureBuffered(RECORD_HEAD_BYTES + claimed + 1)
     if (isValidPayload(window, claimed, stored, limit)) {
-      const mark = window.head + HEAD + claimed
-      const marked = mark < window.fill && window.kernel.bytes()[mark] === END_MARK
-      if (upperHalf === !marked) return undefined
-      return { length: claimed, wrong: upperHalf ? 'checksum-field' : 'end-mark', zxid }
+      const wrong = singleFault(window, claimed, hasNonzeroUpperHalf)
+      return wrong && { length: claimed, wrong, zxid }
     }
   }
-  if (upperHalf) return undefined
+  if (hasNonzeroUpperHalf) return undefined
   const length = await trueLength(window, limit, stored, readMore)
-  return length !== undefined && isValidPayload(window, length, stored, limit)
-    ? { length, wrong: 'length', zxid }
-    : undefined
+  if (length === undefined || !isValidPayload(window, length, stored, limit)) return undefined
+  return { length, wrong: 'length', zxid }
+}
+
+/** The fault of a record with a correct length. Undefined if it has both of the other faults, or neither. */
+function singleFault(
+  { kernel, head, fill }: Window,
+  length: number,
+  hasNonzeroUpperHalf: boolean,
+): FramingFault | undefined {
+  const markAt = head + RECORD_HEAD_BYTES + length
+  const hasEndMark = markAt < fill && kernel.bytes()[markAt] === END_MARK
+  if (hasNonzeroUpperHalf) return hasEndMark ? 'checksum-field' : undefined
+  return hasEndMark ? undefined : 'end-mark'
 }
 
 function isValidPayload({ kernel, head, fill }: Window, length: number, stored: number, limit: number): boolean {
-  const payload = head + HEAD
+  const payload = head + RECORD_HEAD_BYTES
   return (
     payload + length <= fill &&
     kernel.adler32(payload, length, 1) === stored &&
@@ -91,27 +99,27 @@ async function trueLength(
   let sum = 1
   let checksummedBytes = 0
   const endsAt = (length: number): boolean => {
-    const payload = window.head + HEAD
-    if (length < MIN_PAYLOAD_BYTES || length > longest || kernel.bytes()[payload + length] !== END_MARK) return false
+    const payload = window.head + RECORD_HEAD_BYTES
+    if (length < TXN_HEADER_BYTES || length > longest || kernel.bytes()[payload + length] !== END_MARK) return false
     sum = kernel.adler32(payload + checksummedBytes, length - checksummedBytes, sum)
     checksummedBytes = length
     return sum === stored
   }
   const atEndOfData = (): number | undefined => {
-    const payload = window.head + HEAD
-    const end = Math.min(window.fill, payload + longest + 1 + HEAD)
+    const payload = window.head + RECORD_HEAD_BYTES
+    const end = Math.min(window.fill, payload + longest + 1 + RECORD_HEAD_BYTES)
     const endOfNonZero = kernel.endOfNonZero(payload, end)
-    const isAtEnd = end - endOfNonZero >= HEAD || (window.ended && end === window.fill)
+    const isAtEnd = end - endOfNonZero >= RECORD_HEAD_BYTES || (window.ended && end === window.fill)
     const length = endOfNonZero - 1 - payload
     return isAtEnd && endsAt(length) ? length : undefined
   }
   // Positions are relative to the payload, because reading moves the window.
-  let from = MIN_PAYLOAD_BYTES + 1
+  let from = TXN_HEADER_BYTES + 1
   for (let tries = 0; tries < MAX_ENDS && from <= longest + 1; ) {
-    const payload = window.head + HEAD
+    const payload = window.head + RECORD_HEAD_BYTES
     const next = kernel.search(payload + from, window.fill, limit)
-    if (next + HEAD > window.fill) {
-      from = Math.max(from, window.fill - payload - HEAD + 1)
+    if (next + RECORD_HEAD_BYTES > window.fill) {
+      from = Math.max(from, window.fill - payload - RECORD_HEAD_BYTES + 1)
       // Stop at the payload limit, because the window may have no space for more.
       if (from <= longest + 1 && (await readMore())) continue
       return atEndOfData()

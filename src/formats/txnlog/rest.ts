@@ -7,9 +7,10 @@ import { bodyStop } from '../kernel/body.ts'
 import type { Window } from '../kernel/kernel.ts'
 import { STOP } from '../kernel/stop.ts'
 import { counterOf } from '../zxid.ts'
-import { FIELD } from './ops.ts'
+import { END_MARK, FIELD, RECORD_HEAD_BYTES } from './ops.ts'
 import { type Proof, verifyRecord } from './proof.ts'
 import { findRecords } from './resync.ts'
+import { oldPayloadLimit } from './servers.ts'
 
 /** Valid records found in the rest of a file. */
 export interface FoundRecords {
@@ -51,6 +52,8 @@ export interface RestOptions {
   readonly after: bigint
 }
 
+type EmbeddedRecordTest = (offset: number, timeMs: bigint) => boolean
+
 /** Reads the input to its end. Memory use is bounded by the largest plausible record. */
 export async function examineRest(window: Window, { limit, after }: RestOptions): Promise<Rest> {
   const { kernel } = window
@@ -60,7 +63,7 @@ export async function examineRest(window: Window, { limit, after }: RestOptions)
   const rejectedByOlderReleases = head !== null && hasOldBadLength(window, head.length, limit)
   const isEmbedded = embeddedRecordTest(window, limit, after)
   const length = head?.length ?? 0
-  const markOffset = start + 12 + length
+  const markOffset = start + RECORD_HEAD_BYTES + length
   let endMark = null as number | null
   /** The Adler-32 of a payload above the limit, which is computed incrementally. */
   let sum = 1
@@ -87,6 +90,20 @@ export async function examineRest(window: Window, { limit, after }: RestOptions)
   observe()
 
   const proof = (await verifyRecord(window, limit, after, readMore)) ?? null
+  const found = await countRecords(window, { limit, after }, isEmbedded, readMore)
+  const bytes = window.base + window.fill - start
+  const oversized = length > limit && endMark === END_MARK && BigInt(sum) === head?.checksum
+  return { bytes, endOfNonZero, head, proof, endMark, oversized, rejectedByOlderReleases, ...found }
+}
+
+/** Counts the valid records up to the end of the input. */
+async function countRecords(
+  window: Window,
+  { limit, after }: RestOptions,
+  isEmbedded: EmbeddedRecordTest,
+  readMore: () => Promise<boolean>,
+): Promise<Pick<Rest, 'hidden' | 'stale'>> {
+  const { kernel } = window
   const found: Record<'hidden' | 'stale', { -readonly [K in keyof FoundRecords]: FoundRecords[K] } | null> = {
     hidden: null,
     stale: null,
@@ -99,49 +116,46 @@ export async function examineRest(window: Window, { limit, after }: RestOptions)
     for (let i = 0; i < count; i++) {
       const record = table[2 * i]!
       if (isEmbedded(window.base + record, view.getBigInt64(record + FIELD.timeMs))) continue
-      const zxid = view.getBigInt64(record + 24)
+      const zxid = view.getBigInt64(record + FIELD.zxid)
       const kind = zxid > after ? 'hidden' : 'stale'
-      const records = (found[kind] ??= { count: 0, offset: window.base + record, firstZxid: zxid, lastZxid: zxid })
+      found[kind] ??= { count: 0, offset: window.base + record, firstZxid: zxid, lastZxid: zxid }
+      const records = found[kind]
       records.count++
       records.lastZxid = zxid
     }
     window.head = kernel.stopAt()
   }
-  const bytes = window.base + window.fill - start
-  const oversized = length > limit && endMark === 0x42 && BigInt(sum) === head?.checksum
-  return { bytes, endOfNonZero, head, proof, endMark, oversized, rejectedByOlderReleases, ...found }
+  return found
 }
 
 function headAt({ kernel, head, fill }: Window): Rest['head'] {
-  if (fill - head < 12) return null
+  if (fill - head < RECORD_HEAD_BYTES) return null
   const view = new DataView(kernel.bytes().buffer)
   const type = fill - head < FIELD.body ? null : view.getInt32(head + FIELD.type)
-  return { checksum: view.getBigUint64(head), length: view.getInt32(head + 8), type }
+  return { checksum: view.getBigUint64(head), length: view.getInt32(head + FIELD.length), type }
 }
 
 /**
  * A znode's value can itself be a transaction log. Returns a test for records embedded in the unreadable record at the
  * head: they are inside it and older. A real record that is hidden by a wrong length was written later.
  */
-function embeddedRecordTest(
-  { kernel, base, head, fill }: Window,
-  limit: number,
-  after: bigint,
-): (offset: number, timeMs: bigint) => boolean {
+function embeddedRecordTest({ kernel, base, head, fill }: Window, limit: number, after: bigint): EmbeddedRecordTest {
   if (fill - head < FIELD.body) return () => false
   const view = new DataView(kernel.bytes().buffer)
-  const length = view.getInt32(head + 8)
+  const length = view.getInt32(head + FIELD.length)
   const zxid = view.getBigInt64(head + FIELD.zxid)
-  const isNext = after < 0n || zxid === after + 1n || (zxid > after && counterOf(zxid) === 1n)
+  const startsEpoch = zxid > after && counterOf(zxid) === 1n
+  const isNext = after < 0n || zxid === after + 1n || startsEpoch
   if (!isNext || length > limit) return () => false
   const start = base + head
   const recordTimeMs = view.getBigInt64(head + FIELD.timeMs)
-  return (offset, timeMs) => offset >= start + FIELD.body && offset < start + 12 + length && timeMs < recordTimeMs
+  return (offset, timeMs) =>
+    offset >= start + FIELD.body && offset < start + RECORD_HEAD_BYTES + length && timeMs < recordTimeMs
 }
 
 function hasOldBadLength({ kernel, head, fill }: Window, length: number, limit: number): boolean {
-  if (length < 0 || head + 12 + length > fill) return false
+  if (length < 0 || head + RECORD_HEAD_BYTES + length > fill) return false
   const view = new DataView(kernel.bytes().buffer)
   // The limit is twice jute.maxbuffer; see `payloadLimit`.
-  return bodyStop(view, head + 12, length, limit / 2 + 1024) === STOP.badInnerLength
+  return bodyStop(view, head + RECORD_HEAD_BYTES, length, oldPayloadLimit(limit / 2)) === STOP.badInnerLength
 }

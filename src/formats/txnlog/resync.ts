@@ -4,7 +4,7 @@
  */
 
 import { TABLE_ROWS, type Window } from '../kernel/kernel.ts'
-import { RECORD_OVERHEAD } from './ops.ts'
+import { FIELD, RECORD_HEAD_BYTES, RECORD_OVERHEAD } from './ops.ts'
 
 /**
  * Advances the window's head to the next valid record, and frames it and its successors into the kernel's table.
@@ -14,15 +14,15 @@ export async function findRecords(window: Window, limit: number, readMore: () =>
   const { kernel } = window
   for (;;) {
     const at = kernel.search(window.head, window.fill, limit)
-    if (at + 12 > window.fill) {
-      // The last 11 bytes may be the start of a record head.
-      window.head = Math.max(window.head, Math.min(at, window.fill - 11))
+    if (at + RECORD_HEAD_BYTES > window.fill) {
+      // The last bytes may be the start of a record head.
+      window.head = Math.max(window.head, Math.min(at, window.fill - (RECORD_HEAD_BYTES - 1)))
       if (await readMore()) continue
       window.head = window.fill
       return 0
     }
     window.head = at
-    const length = new DataView(kernel.bytes().buffer).getUint32(at + 8)
+    const length = new DataView(kernel.bytes().buffer).getUint32(at + FIELD.length)
     if (at + RECORD_OVERHEAD + length > window.fill && !window.ended) {
       await readMore()
       continue

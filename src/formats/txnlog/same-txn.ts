@@ -9,11 +9,13 @@
  *
  * Different digest values mean that the trees differ. Digests of different versions are not comparable.
  */
+
+import { hex64 } from '../../support/bigint.ts'
 import { attemptUnless } from '../../support/errors.ts'
 import { FormatError } from '../errors.ts'
 import { DIGEST_BYTES, decodeTxn } from './decode.ts'
 import { textOf } from './filter.ts'
-import { isFailedMulti, isRecordType, OP } from './ops.ts'
+import { DIGEST_VERSION, isFailedMulti, isRecordType, OP, TXN_TYPE_AT } from './ops.ts'
 import type { MultiTxn, Txn } from './types.ts'
 
 /** How two encodings of the same transaction differ. */
@@ -29,13 +31,11 @@ export type TxnComparison =
       readonly how: string
     }
 
-/** The offset of the type in the header. */
-const TYPE_AT = 28
-
 /** Compares two payloads that a server would accept. */
 export function compareTxns(a: Uint8Array, b: Uint8Array): TxnComparison {
   if (Buffer.compare(a, b) === 0) return { same: true, forms: [] }
-  const [shorter, longer] = a.length < b.length ? [a, b] : [b, a]
+  const shorter = a.length < b.length ? a : b
+  const longer = shorter === a ? b : a
   if (longer.length === shorter.length + DIGEST_BYTES && differsOnlyByDigest(shorter, longer)) {
     return { same: true, forms: ['digest'] }
   }
@@ -45,8 +45,8 @@ export function compareTxns(a: Uint8Array, b: Uint8Array): TxnComparison {
 function differsOnlyByDigest(shorter: Uint8Array, longer: Uint8Array): boolean {
   const view = new DataView(longer.buffer, longer.byteOffset, longer.length)
   return (
-    isRecordType(view.getInt32(TYPE_AT)) &&
-    view.getInt32(shorter.length) === 2 &&
+    isRecordType(view.getInt32(TXN_TYPE_AT)) &&
+    view.getInt32(shorter.length) === DIGEST_VERSION &&
     Buffer.compare(shorter, longer.subarray(0, shorter.length)) === 0
   )
 }
@@ -95,14 +95,16 @@ function isSameFailedMulti(a: MultiTxn, b: MultiTxn): boolean {
     isFailedMulti(b) &&
     left.every((op, i) => {
       const other = right[i]!
-      return (op.type === other.type || op.type === OP.error || other.type === OP.error) && equal(op.data, other.data)
+      const typesAgree = op.type === other.type || op.type === OP.error || other.type === OP.error
+      return typesAgree && equal(op.data, other.data)
     })
   )
 }
 
 function equal(a: unknown, b: unknown): boolean {
   if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b) === 0
-  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b
+  if (typeof a !== 'object' || typeof b !== 'object') return a === b
+  if (a === null || b === null) return a === b
   const keys = Object.keys(a)
   return (
     keys.length === Object.keys(b).length &&
@@ -116,7 +118,7 @@ function different(field: string, a: unknown, b: unknown): TxnComparison {
 
 function formatValue(field: string, value: unknown): string {
   if (value === null || value === undefined) return 'none'
-  if (typeof value === 'bigint') return field === 'time' ? `${value} ms` : `0x${BigInt.asUintN(64, value).toString(16)}`
+  if (typeof value === 'bigint') return field === 'time' ? `${value} ms` : hex64(value)
   if (value instanceof Uint8Array) return field === 'path' ? textOf(value) : `${value.length} bytes`
   if (Array.isArray(value)) return `${value.length} entries`
   return String(value)

@@ -16,7 +16,7 @@ import { CHUNK_BYTES, type Kernel, type ReadBytes, TABLE_ROWS, Window } from '..
 import type { LineWriter } from '../kernel/lines.ts'
 import { STOP, type StopKind } from '../kernel/stop.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, type LogHeader, readLogHeader } from './header.ts'
-import { FIELD, OP, RECORD_OVERHEAD } from './ops.ts'
+import { FIELD, OP, RECORD_HEAD_BYTES, RECORD_OVERHEAD } from './ops.ts'
 import { examineRest, type Rest } from './rest.ts'
 
 /** Records in the kernel's memory, valid until the next batch is requested. */
@@ -119,9 +119,49 @@ export async function* scanLog(
   }
   if (from === undefined) window.head += LOG_HEADER_BYTES
 
-  let lastZxid = from?.lastZxid ?? -1n
+  const { stop, lastZxid } = yield* scanRecords(window, header, options)
+  const offset = window.base + window.head
+  const rest = await examineRest(window, { limit, after: lastZxid })
+  return { kind: 'records', header, bytes: window.base + window.fill, offset, stop, rest }
+}
+
+/** Why the records end at the window's head, and the last zxid before it. */
+export interface RecordsEnd {
+  readonly stop: StopKind
+  readonly lastZxid: bigint
+}
+
+async function* scanRecords(
+  window: Window,
+  header: LogHeader,
+  options: ScanOptions,
+): AsyncGenerator<RecordBatch, RecordsEnd> {
+  let lastZxid = options.from?.lastZxid ?? -1n
   for (;;) {
-    const count = kernel.frame(window.head, window.fill, limit, TABLE_ROWS)
+    const end = yield* acceptedRecords(window, header, options, lastZxid)
+    const batch = toleratedRecord(window, header, end.stop, options)
+    if (batch === undefined) return end
+    if (batch.flaw?.endMark) {
+      yield batch
+      return end
+    }
+    window.head += recordBytes(batch, 0)
+    lastZxid = zxidAt(batch, 0)
+    yield batch
+  }
+}
+
+/** Yields the records up to the first one that a server rejects. `after` is the zxid that precedes them. */
+export async function* acceptedRecords(
+  window: Window,
+  header: LogHeader,
+  options: Pick<ScanOptions, 'limit' | 'skip'>,
+  after: bigint,
+): AsyncGenerator<RecordBatch, RecordsEnd> {
+  const { kernel } = window
+  let lastZxid = after
+  for (;;) {
+    const count = kernel.frame(window.head, window.fill, options.limit, TABLE_ROWS)
     const stop = kernel.stopKind()
     window.head = kernel.stopAt()
     if (count > 0) {
@@ -136,25 +176,26 @@ export async function* scanLog(
     }
     if (stop === STOP.tableFull) continue
     if (stop === STOP.needMore && (await window.more())) continue
-    const flaw = options.passFlawed ? flawOf(window, stop, limit) : undefined
-    const passes =
-      (stop === STOP.unknownType && options.passUnknown) ||
-      (stop === STOP.badInnerLength && options.passCloseSession && isCloseSession(window))
-    if (passes || flaw !== undefined) {
-      const length = viewOf(kernel).getUint32(window.head + 8)
-      kernel.table().set([window.head, length])
-      const batch = { ...batchOf(window, header, 1), ...(flaw === undefined ? {} : { flaw }) }
-      if (!flaw?.endMark) {
-        window.head += length + RECORD_OVERHEAD
-        lastZxid = zxidAt(batch, 0)
-      }
-      yield batch
-      if (!flaw?.endMark) continue
-    }
-    const offset = window.base + window.head
-    const rest = await examineRest(window, { limit, after: lastZxid })
-    return { kind: 'records', header, bytes: window.base + window.fill, offset, stop, rest }
+    return { stop, lastZxid }
   }
+}
+
+/** Returns the rejected record at the window's head as a batch, if the options let it pass. */
+function toleratedRecord(
+  window: Window,
+  header: LogHeader,
+  stop: StopKind,
+  options: ScanOptions,
+): RecordBatch | undefined {
+  const flaw = options.passFlawed ? flawOf(window, stop, options.limit) : undefined
+  const passesAsUnknown = stop === STOP.unknownType && options.passUnknown
+  const passesAsCloseSession = stop === STOP.badInnerLength && options.passCloseSession && isCloseSession(window)
+  if (flaw === undefined && !passesAsUnknown && !passesAsCloseSession) return undefined
+
+  const { kernel, head } = window
+  kernel.table().set([head, viewOf(kernel).getUint32(head + FIELD.length)])
+  const batch = batchOf(window, header, 1)
+  return flaw === undefined ? batch : { ...batch, flaw }
 }
 
 function isCloseSession({ kernel, head }: Window): boolean {
@@ -171,13 +212,13 @@ export async function nextHeader(window: Window): Promise<LogHeader | undefined>
 function flawOf(window: Window, stop: StopKind, limit: number): Flaw | undefined {
   const { kernel, head, fill } = window
   const view = viewOf(kernel)
-  if (fill - head < 12) return undefined
-  const length = view.getUint32(head + 8)
-  if (length === 0 || length > limit || head + 12 + length > fill) return undefined
+  if (fill - head < RECORD_HEAD_BYTES) return undefined
+  const length = view.getUint32(head + FIELD.length)
+  if (length === 0 || length > limit || head + RECORD_HEAD_BYTES + length > fill) return undefined
   // Here, needMore means that only the end marker is missing.
   if (stop !== STOP.badChecksum && stop !== STOP.badEndMark && stop !== STOP.needMore) return undefined
-  if (bodyStop(view, head + 12, length, limit) !== undefined) return undefined
-  const checksum = view.getBigUint64(head) !== BigInt(kernel.adler32(head + 12, length, 1))
+  if (bodyStop(view, head + RECORD_HEAD_BYTES, length, limit) !== undefined) return undefined
+  const checksum = view.getBigUint64(head) !== BigInt(kernel.adler32(head + RECORD_HEAD_BYTES, length, 1))
   return { checksum, endMark: stop !== STOP.badChecksum }
 }
 
@@ -202,4 +243,14 @@ export function zxidAt({ view, table }: RecordBatch, i: number): bigint {
 
 export function timeAt({ view, table }: RecordBatch, row: number): number {
   return Number(view.getBigInt64(table[2 * row]! + FIELD.timeMs))
+}
+
+/** The size of a complete record. */
+export function recordBytes({ table }: RecordBatch, row: number): number {
+  return table[2 * row + 1]! + RECORD_OVERHEAD
+}
+
+/** The file offset of a record. */
+export function recordOffset({ table, base }: RecordBatch, row: number): number {
+  return base + table[2 * row]!
 }

@@ -9,13 +9,13 @@
  * Every record keeps its stored checksum; none is recomputed. Memory use is constant.
  */
 
-import { CHUNK_BYTES, type Kernel, type ReadBytes, TABLE_ROWS, Window } from '../kernel/kernel.ts'
+import { CHUNK_BYTES, type Kernel, type ReadBytes, Window } from '../kernel/kernel.ts'
 import { STOP } from '../kernel/stop.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, type LogHeader } from './header.ts'
-import { RECORD_OVERHEAD } from './ops.ts'
+import { FIELD, RECORD_HEAD_BYTES, RECORD_OVERHEAD, TXN_HEADER_BYTES } from './ops.ts'
 import { type FramingFault, verifyRecord } from './proof.ts'
 import { findRecords } from './resync.ts'
-import { batchOf, nextHeader, type RecordBatch, zxidAt } from './scan.ts'
+import { acceptedRecords, batchOf, nextHeader, type RecordBatch, type RecordsEnd, zxidAt } from './scan.ts'
 
 /** Records that need no repair. */
 export interface IntactRecords extends RecordBatch {
@@ -55,8 +55,7 @@ export interface SurveyEnd {
 }
 
 const NO_HEADER: LogHeader = { magic: 0, version: 0, dbId: 0n }
-/** A record's checksum and length fields. */
-const HEAD_BYTES = 12
+
 /** The longest oversized payload that is checked. This bounds the memory used for a damaged length. */
 const MAX_OVERSIZED = 32 << 20
 
@@ -67,37 +66,21 @@ export async function* surveyLog(
   limit: number,
 ): AsyncGenerator<IntactRecords | RepairedRecord | Damage, SurveyEnd> {
   const window = new Window(kernel, read, CHUNK_BYTES)
-  const stored = await nextHeader(window)
-  const early = await earlyRecord(window, limit)
-  const header = early === undefined && stored?.magic === LOG_MAGIC ? stored : null
-  if (header !== null) {
-    window.head += LOG_HEADER_BYTES
-  } else {
-    // A damaged header usually still occupies its 16 bytes.
-    const bytes = early ?? Math.min(LOG_HEADER_BYTES, window.fill - window.head)
-    if (bytes > 0) yield damage(window, window.head, window.head + bytes)
-    window.head += bytes
-  }
+  const header = yield* surveyHeader(window, limit)
+  const batchHeader = header ?? NO_HEADER
   let lastZxid = -1n
   for (;;) {
-    const count = kernel.frame(window.head, window.fill, limit, TABLE_ROWS)
-    const stop = kernel.stopKind()
-    window.head = kernel.stopAt()
-    if (count > 0) {
-      const batch = batchOf(window, header ?? NO_HEADER, count)
-      lastZxid = zxidAt(batch, count - 1)
-      yield { kind: 'records', ...batch }
-    }
-    if (stop === STOP.tableFull) continue
-    if (stop === STOP.needMore && (await window.more())) continue
-    if (stop === STOP.badLength && (await isRecord(window, 0, MAX_OVERSIZED))) {
+    const intact: RecordsEnd = yield* intactRecords(window, batchHeader, limit, lastZxid)
+    lastZxid = intact.lastZxid
+
+    if (intact.stop === STOP.badLength && (await isRecord(window, 0, MAX_OVERSIZED))) {
       const [, oversized] = kernel.table()
-      const to = window.head + HEAD_BYTES + oversized! + 1
+      const to = window.head + oversized! + RECORD_OVERHEAD
       yield { ...damage(window, window.head, to), oversized: oversized! }
       window.head = to
       continue
     }
-    const repaired = await repairFraming(window, header ?? NO_HEADER, limit, lastZxid)
+    const repaired = await repairFraming(window, batchHeader, limit, lastZxid)
     if (repaired !== undefined) {
       lastZxid = zxidAt(repaired, 0)
       yield repaired
@@ -114,6 +97,35 @@ export async function* surveyLog(
   }
 }
 
+/** Consumes the header. A missing or invalid one is yielded as damage, and the result is null. */
+async function* surveyHeader(window: Window, limit: number): AsyncGenerator<Damage, LogHeader | null> {
+  const stored = await nextHeader(window)
+  const early = await earlyRecord(window, limit)
+  if (early === undefined && stored?.magic === LOG_MAGIC) {
+    window.head += LOG_HEADER_BYTES
+    return stored
+  }
+  // A damaged header usually still occupies its 16 bytes.
+  const bytes = early ?? Math.min(LOG_HEADER_BYTES, window.fill - window.head)
+  if (bytes > 0) yield damage(window, window.head, window.head + bytes)
+  window.head += bytes
+  return null
+}
+
+async function* intactRecords(
+  window: Window,
+  header: LogHeader,
+  limit: number,
+  after: bigint,
+): AsyncGenerator<IntactRecords, RecordsEnd> {
+  const batches = acceptedRecords(window, header, { limit }, after)
+  for (;;) {
+    const next = await batches.next()
+    if (next.done) return next.value
+    yield { kind: 'records', ...next.value }
+  }
+}
+
 /** Finds a first record that starts before offset 16, because header bytes are missing. */
 async function earlyRecord(window: Window, limit: number): Promise<number | undefined> {
   if (await isRecord(window, LOG_HEADER_BYTES, limit)) return undefined
@@ -126,13 +138,12 @@ async function isRecord(window: Window, ahead: number, limit: number): Promise<b
   const { kernel } = window
   // Reading moves the window, so positions are relative to its head.
   const ensureBuffered = (bytes: number): Promise<boolean> => window.ensure(ahead + bytes)
-  if (!(await ensureBuffered(HEAD_BYTES))) return false
+  if (!(await ensureBuffered(RECORD_HEAD_BYTES))) return false
   const at = window.head + ahead
   const view = new DataView(kernel.bytes().buffer)
-  const length = view.getUint32(at + 8)
-  if (view.getUint32(at) !== 0 || length < 32 || length > limit || !(await ensureBuffered(length + RECORD_OVERHEAD))) {
-    return false
-  }
+  const length = view.getUint32(at + FIELD.length)
+  const isPlausibleHead = view.getUint32(at) === 0 && length >= TXN_HEADER_BYTES && length <= limit
+  if (!isPlausibleHead || !(await ensureBuffered(length + RECORD_OVERHEAD))) return false
   return kernel.frame(window.head + ahead, window.fill, limit, 1) === 1
 }
 
@@ -170,15 +181,15 @@ async function repairFraming(
   if (proof === undefined) return undefined
   const { length, wrong } = proof
   // If the next record starts where the end marker belongs, the marker is missing rather than wrong.
-  const marked = wrong !== 'end-mark' || !(await isRecord(window, HEAD_BYTES + length, limit))
+  const marked = wrong !== 'end-mark' || !(await isRecord(window, RECORD_HEAD_BYTES + length, limit))
   const { kernel, head, fill } = window
-  const newHead = new Uint8Array(HEAD_BYTES)
+  const newHead = new Uint8Array(RECORD_HEAD_BYTES)
   const view = new DataView(newHead.buffer)
-  view.setUint32(4, new DataView(kernel.bytes().buffer).getUint32(head + 4))
-  view.setUint32(8, length)
+  view.setUint32(FIELD.adler, new DataView(kernel.bytes().buffer).getUint32(head + FIELD.adler))
+  view.setUint32(FIELD.length, length)
   kernel.table().set([head, length])
   // The end marker may be cut off by the end of the file.
-  const storedBytes = Math.min(HEAD_BYTES + length + (marked ? 1 : 0), fill - head)
+  const storedBytes = Math.min(RECORD_HEAD_BYTES + length + (marked ? 1 : 0), fill - head)
   window.head += storedBytes
   return {
     ...batchOf(window, header, 1),

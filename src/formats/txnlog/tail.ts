@@ -10,7 +10,7 @@ import { type Finding, makeFinding } from '../../support/finding.ts'
 import { decompressHint } from '../compression/other-compressors.ts'
 import { STOP, type StopKind } from '../kernel/stop.ts'
 import { BAD_CHECKSUM, COPY_FIRST, DAMAGE, FRAMING_DAMAGE, RESYNC } from './damage.ts'
-import { OP } from './ops.ts'
+import { FIELD, OP, RECORD_HEAD_BYTES } from './ops.ts'
 import type { FoundRecords, Rest } from './rest.ts'
 import type { LogEnd } from './scan.ts'
 import { oldPayloadLimit, refusedByOlder, SERVERS, type Servers } from './servers.ts'
@@ -26,18 +26,26 @@ export function tailOf(end: LogEnd): Tail {
   if (end.kind === 'no-header') return end.bytes === 0 ? 'torn' : 'damaged'
   if (end.kind === 'bad-magic') return 'damaged'
   const { rest, stop, offset } = end
-  const allZero = rest.endOfNonZero === offset
   if (rest.hidden !== null || rest.stale !== null || rest.proof?.wrong === 'length') return 'damaged'
+  if (stop === STOP.needMore && rest.bytes === 0) return 'end-of-file'
+
+  const writtenBytes = rest.endOfNonZero - offset
+  if (writtenBytes === 0 && (stop === STOP.needMore || stop === STOP.zeroLength)) return 'padding'
+  return isInterruptedWrite(stop, rest, writtenBytes) ? 'torn' : 'damaged'
+}
+
+/** `writtenBytes` is the size of the rest without its trailing zeros. */
+function isInterruptedWrite(stop: StopKind, rest: Rest, writtenBytes: number): boolean {
   switch (stop) {
     case STOP.needMore:
-      return rest.bytes === 0 ? 'end-of-file' : allZero ? 'padding' : 'torn'
+      return true
     case STOP.zeroLength:
       // A lone checksum is an interrupted write. Anything after the zero length is junk.
-      return allZero ? 'padding' : rest.endOfNonZero <= offset + 8 ? 'torn' : 'damaged'
+      return writtenBytes <= FIELD.length
     case STOP.badEndMark:
-      return rest.endMark === 0 && rest.endOfNonZero <= offset + 12 + (rest.head?.length ?? 0) ? 'torn' : 'damaged'
+      return rest.endMark === 0 && writtenBytes <= RECORD_HEAD_BYTES + (rest.head?.length ?? 0)
     default:
-      return 'damaged'
+      return false
   }
 }
 
@@ -45,7 +53,7 @@ export function tailOf(end: LogEnd): Tail {
 export function logEndsLikeFile({ stop, rest }: LogEnd & { readonly kind: 'records' }): boolean {
   if (stop === STOP.zeroLength) return true
   // A record that lacks only its end marker is a partial record, not a clean end.
-  return stop === STOP.needMore && (rest.head === null || rest.bytes < 12 + rest.head.length)
+  return stop === STOP.needMore && (rest.head === null || rest.bytes < RECORD_HEAD_BYTES + rest.head.length)
 }
 
 /**
@@ -142,21 +150,22 @@ function tornTail(at: At, isLast: boolean): Finding {
 function damage(at: At, end: LogEnd & { kind: 'records' }): Finding {
   const { rest, stop } = end
   const description = rest.proof === null ? DAMAGE[stop]!(rest) : FRAMING_DAMAGE[rest.proof.wrong](rest, stop)
-  const hiddenRecords = rest.hidden
-  const hiddenNote =
-    hiddenRecords === null
-      ? ''
-      : `; ${hiddenRecords.count} valid records follow from offset ${hiddenRecords.offset} (${hex64(hiddenRecords.firstZxid)} to ${hex64(hiddenRecords.lastZxid)})`
-  const message = description.message + hiddenNote
+  const message = description.message + hiddenNote(rest.hidden)
   const remedy = description.remedy ?? `${COPY_FIRST} ${RESYNC}`
   const evidence = {
     ...(rest.head === null ? {} : { storedChecksum: rest.head.checksum, length: rest.head.length }),
     ...(rest.proof === null ? {} : { provenLength: rest.proof.length }),
-    ...foundEvidence(hiddenRecords),
+    ...foundEvidence(rest.hidden),
     ...(rest.stale === null ? {} : { staleRecords: rest.stale.count }),
   }
   const severity = description.code === 'log.junk-behind-end' ? 'warning' : 'error'
   return makeFinding(description.code, severity, message, { ...at, evidence, remedy })
+}
+
+function hiddenNote(hidden: FoundRecords | null): string {
+  if (hidden === null) return ''
+  const { count, offset, firstZxid, lastZxid } = hidden
+  return `; ${count} valid records follow from offset ${offset} (${hex64(firstZxid)} to ${hex64(lastZxid)})`
 }
 
 function foundEvidence(found: FoundRecords | null): Record<string, unknown> {
@@ -172,13 +181,14 @@ const BY_LENGTH: ReadonlySet<StopKind> = new Set([STOP.needMore, STOP.badEndMark
 function endServers(end: LogEnd, tail: Tail, { isLast, juteMaxbuffer }: EndContext): Servers {
   if (end.kind === 'bad-magic') return SERVERS.magic
   if (end.kind === 'no-header') {
-    return end.bytes > 0 ? SERVERS['header-short'] : isLast ? SERVERS.empty : SERVERS['empty.before-others']
+    if (end.bytes > 0) return SERVERS['header-short']
+    return isLast ? SERVERS.empty : SERVERS['empty.before-others']
   }
   const servers = stopServers(end, tail, isLast)
   const tooLong = (end.rest.head?.length ?? 0) > oldPayloadLimit(juteMaxbuffer)
-  const older =
-    (tooLong && BY_LENGTH.has(end.stop)) || (end.rest.rejectedByOlderReleases && end.stop === STOP.shortBody)
-  return older ? refusedByOlder(servers) : servers
+  const olderRejectLength = tooLong && BY_LENGTH.has(end.stop)
+  const olderRejectBody = end.rest.rejectedByOlderReleases && end.stop === STOP.shortBody
+  return olderRejectLength || olderRejectBody ? refusedByOlder(servers) : servers
 }
 
 function stopServers({ stop, rest }: LogEnd & { readonly kind: 'records' }, tail: Tail, isLast: boolean): Servers {
@@ -191,12 +201,11 @@ function stopServers({ stop, rest }: LogEnd & { readonly kind: 'records' }, tail
       return rest.head?.type === OP.closeSession ? SERVERS['inner-length.close-session'] : SERVERS['inner-length']
     case STOP.unknownType:
       return SERVERS['unknown-type']
-    default: {
-      if (stop === STOP.zeroLength && tail !== 'torn' && rest.hidden === null && rest.proof === null) {
-        return SERVERS['junk-behind-end']
-      }
-      if (tail === 'torn') return isLast ? SERVERS['torn-tail'] : SERVERS['torn-tail.before-others']
-      return isLast ? SERVERS.drops : SERVERS['drops.before-others']
-    }
   }
+
+  // At any other stop, a server treats the file as ended.
+  if (tail === 'torn') return isLast ? SERVERS['torn-tail'] : SERVERS['torn-tail.before-others']
+  const losesNoRecord = rest.hidden === null && rest.proof === null
+  if (stop === STOP.zeroLength && losesNoRecord) return SERVERS['junk-behind-end']
+  return isLast ? SERVERS.drops : SERVERS['drops.before-others']
 }

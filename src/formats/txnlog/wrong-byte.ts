@@ -2,7 +2,8 @@
  * Locates a single wrong byte from a checksum mismatch. Adler-32 has a plain sum, which gives the size of the error,
  * and a sum weighted by the distance from the end, which gives its position.
  */
-import { adler32 } from '../checksum/adler32.ts'
+import { ADLER_MODULUS, adler32 } from '../checksum/adler32.ts'
+import { FIELD, RECORD_HEAD_BYTES } from './ops.ts'
 
 /** The correct value of a byte. `offset` is relative to the enclosing data. */
 export interface ByteFix {
@@ -10,30 +11,26 @@ export interface ByteFix {
   readonly value: number
 }
 
-/** The modulus of Adler-32. */
-const MODULUS = 65521
-/** The checksum (8 bytes) and length that precede the payload. */
-const HEAD = 12
-
 /**
  * Finds the single-byte change that makes a record's checksum match. `record` starts at the checksum and excludes the
  * end marker. Returns undefined if no position fits or several do, as in payloads over 64 KiB. Other damage can look
  * the same, so the caller must verify the effect of the transaction.
  */
 export function findByteFix(record: Uint8Array): ByteFix | undefined {
-  const payload = record.subarray(HEAD)
-  const stored = new DataView(record.buffer, record.byteOffset).getUint32(4)
+  const payload = record.subarray(RECORD_HEAD_BYTES)
+  const stored = new DataView(record.buffer, record.byteOffset).getUint32(FIELD.adler)
   const computed = adler32(payload)
-  const differingBytes = [3, 2, 1, 0].filter((byte) => ((stored ^ computed) >>> (8 * byte)) & 0xff)
+  const differingBytes = [0, 1, 2, 3].filter((index) => byteOf(stored, index) !== byteOf(computed, index))
+  if (differingBytes.length === 0) return undefined
   // A wrong payload byte changes both sums, and therefore more than one byte of the checksum.
-  if (differingBytes.length <= 1) {
-    return differingBytes[0] === undefined
-      ? undefined
-      : { offset: 7 - differingBytes[0], value: (computed >>> (8 * differingBytes[0])) & 0xff }
+  if (differingBytes.length === 1) {
+    const index = differingBytes[0]!
+    return { offset: FIELD.adler + index, value: byteOf(computed, index) }
   }
+
   const sumDelta = (stored & 0xffff) - (computed & 0xffff)
   const weighted = (stored >>> 16) - (computed >>> 16)
-  const found = [sumDelta, sumDelta - MODULUS, sumDelta + MODULUS]
+  const found = [sumDelta, sumDelta - ADLER_MODULUS, sumDelta + ADLER_MODULUS]
     .filter((step) => step !== 0 && Math.abs(step) <= 0xff)
     .flatMap((step) => candidateFixes(payload, step, weighted))
   return found.length === 1 ? found[0] : undefined
@@ -44,8 +41,13 @@ function candidateFixes(payload: Uint8Array, step: number, weighted: number): re
   const fixes: ByteFix[] = []
   for (let at = 0; at < payload.length; at++) {
     const value = payload[at]! + step
-    if (value < 0 || value > 0xff || ((payload.length - at) * step - weighted) % MODULUS !== 0) continue
-    fixes.push({ offset: HEAD + at, value })
+    if (value < 0 || value > 0xff || ((payload.length - at) * step - weighted) % ADLER_MODULUS !== 0) continue
+    fixes.push({ offset: RECORD_HEAD_BYTES + at, value })
   }
   return fixes
+}
+
+/** A byte of a checksum, in the stored (big-endian) order. */
+function byteOf(checksum: number, index: number): number {
+  return (checksum >>> (8 * (3 - index))) & 0xff
 }

@@ -6,10 +6,13 @@
  *   reply   <= xid:int zxid:long error:int body        the body is absent if error is not 0
  */
 import { FormatError } from '../errors.ts'
+import { INT_BYTES } from '../jute/reader.ts'
 
 /** Reserved xids, which are not request sequence numbers. */
 export const XID = { notification: -1, ping: -2, auth: -4, setWatches: -8 } as const
 
+const REQUEST_FIELD = { length: 0, xid: 4, type: 8, body: 12 } as const
+const REPLY_FIELD = { xid: 0, zxid: 4, error: 12 } as const
 export const REPLY_HEADER_BYTES = 16
 
 export interface ReplyHeader {
@@ -19,18 +22,22 @@ export interface ReplyHeader {
 }
 
 export function requestFrame(xid: number, { type, body }: { type: number; body: Uint8Array }): Buffer {
-  const frame = Buffer.allocUnsafe(12 + body.length)
-  frame.writeInt32BE(8 + body.length, 0)
-  frame.writeInt32BE(xid, 4)
-  frame.writeInt32BE(type, 8)
-  frame.set(body, 12)
+  const frame = Buffer.allocUnsafe(REQUEST_FIELD.body + body.length)
+  frame.writeInt32BE(frame.length - INT_BYTES, REQUEST_FIELD.length)
+  frame.writeInt32BE(xid, REQUEST_FIELD.xid)
+  frame.writeInt32BE(type, REQUEST_FIELD.type)
+  frame.set(body, REQUEST_FIELD.body)
   return frame
 }
 
 /** Throws FormatError. */
 export function replyHeader(reply: Buffer): ReplyHeader {
   if (reply.length < REPLY_HEADER_BYTES) throw new FormatError('short', `a reply of only ${reply.length} bytes`, 0)
-  return { xid: reply.readInt32BE(0), zxid: reply.readBigInt64BE(4), error: reply.readInt32BE(12) }
+  return {
+    xid: reply.readInt32BE(REPLY_FIELD.xid),
+    zxid: reply.readBigInt64BE(REPLY_FIELD.zxid),
+    error: reply.readInt32BE(REPLY_FIELD.error),
+  }
 }
 
 export class FrameTooLarge extends FormatError {
@@ -59,8 +66,8 @@ export class FrameSplitter {
   *push(chunk: Buffer): Generator<Buffer> {
     this.#chunks.push(chunk)
     this.#size += chunk.length
-    while (this.#size >= (this.#length ?? 4)) {
-      const bytes = this.#take(this.#length ?? 4)
+    while (this.#size >= (this.#length ?? INT_BYTES)) {
+      const bytes = this.#take(this.#length ?? INT_BYTES)
       if (this.#length === null) {
         this.#length = this.#checked(bytes.readInt32BE(0))
       } else {

@@ -17,13 +17,18 @@ export interface Handshake {
   readonly readOnly: boolean
 }
 
-export const NEW_SESSION = { sessionId: 0n, password: new Uint8Array(16) } as const
+const PROTOCOL_VERSION = 0
+const PASSWORD_BYTES = 16
+/** The size of a request without the bytes of its password. */
+const FIXED_REQUEST_BYTES = 29
+
+export const NEW_SESSION = { sessionId: 0n, password: new Uint8Array(PASSWORD_BYTES) } as const
 
 /** A server that has not reached `lastZxid` closes the connection. */
 export function connectFrame({ timeoutMs, sessionId, password, readOnly }: Handshake, lastZxid = 0n): Uint8Array {
   const output = juteWriter()
-  output.int(29 + password.length)
-  output.int(0)
+  output.int(FIXED_REQUEST_BYTES + password.length)
+  output.int(PROTOCOL_VERSION)
   output.long(lastZxid)
   output.int(timeoutMs)
   output.long(sessionId)
@@ -36,7 +41,7 @@ export function connectFrame({ timeoutMs, sessionId, password, readOnly }: Hands
 export function readConnectReply(reply: Uint8Array): Handshake {
   const input = juteReader(reply)
   const protocol = input.int()
-  if (protocol !== 0) throw new FormatError('value', `unknown protocol version ${protocol}`, 0)
+  if (protocol !== PROTOCOL_VERSION) throw new FormatError('value', `unknown protocol version ${protocol}`, 0)
   const timeoutMs = input.int()
   const sessionId = input.long()
   const password = input.buffer() ?? NEW_SESSION.password

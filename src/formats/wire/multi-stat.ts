@@ -3,12 +3,29 @@
  * one request. Walks spend most of their time here, so it works on the buffer directly and decodes fields on demand.
  */
 import { FormatError } from '../errors.ts'
+import { BOOLEAN_BYTES, INT_BYTES } from '../jute/reader.ts'
 import type { ZnodeStat } from './records.ts'
-import type { Request } from './requests.ts'
+import { REQUEST, type Request } from './requests.ts'
 
+/** The header of an operation is type:int done:boolean error:int. */
 const HEADER_BYTES = 9
+const DONE_AT = 4
+const ERROR_AT = 5
+
 const STAT_BYTES = 68
-const GET_DATA = 4
+const STAT_FIELD = {
+  czxid: 0,
+  mzxid: 8,
+  ctime: 16,
+  mtime: 24,
+  version: 32,
+  cversion: 36,
+  aversion: 40,
+  ephemeralOwner: 44,
+  dataLength: 52,
+  numChildren: 56,
+  pzxid: 60,
+} as const
 
 /** A stat whose zxids and times are decoded only if they are needed. */
 export interface LazyStat {
@@ -27,24 +44,24 @@ class StatInReply implements LazyStat {
   constructor(view: DataView, at: number) {
     this.view = view
     this.at = at
-    this.dataLength = view.getInt32(at + 52)
-    this.numChildren = view.getInt32(at + 56)
+    this.dataLength = view.getInt32(at + STAT_FIELD.dataLength)
+    this.numChildren = view.getInt32(at + STAT_FIELD.numChildren)
   }
 
   full(): ZnodeStat {
     const { view, at } = this
     return {
-      czxid: view.getBigInt64(at),
-      mzxid: view.getBigInt64(at + 8),
-      ctime: view.getBigInt64(at + 16),
-      mtime: view.getBigInt64(at + 24),
-      version: view.getInt32(at + 32),
-      cversion: view.getInt32(at + 36),
-      aversion: view.getInt32(at + 40),
-      ephemeralOwner: view.getBigInt64(at + 44),
+      czxid: view.getBigInt64(at + STAT_FIELD.czxid),
+      mzxid: view.getBigInt64(at + STAT_FIELD.mzxid),
+      ctime: view.getBigInt64(at + STAT_FIELD.ctime),
+      mtime: view.getBigInt64(at + STAT_FIELD.mtime),
+      version: view.getInt32(at + STAT_FIELD.version),
+      cversion: view.getInt32(at + STAT_FIELD.cversion),
+      aversion: view.getInt32(at + STAT_FIELD.aversion),
+      ephemeralOwner: view.getBigInt64(at + STAT_FIELD.ephemeralOwner),
       dataLength: this.dataLength,
       numChildren: this.numChildren,
-      pzxid: view.getBigInt64(at + 60),
+      pzxid: view.getBigInt64(at + STAT_FIELD.pzxid),
     }
   }
 }
@@ -55,7 +72,11 @@ export function lazyStat(stat: ZnodeStat): LazyStat {
 
 /** Each result is a stat or an error code. */
 export function multiStat(paths: readonly string[]): Request<(LazyStat | number)[]> {
-  return { type: 22, body: encode(paths), read: (input) => decode(input.bytes(input.remaining), paths.length) }
+  return {
+    type: REQUEST.multiRead,
+    body: encode(paths),
+    read: (input) => decode(input.bytes(input.remaining), paths.length),
+  }
 }
 
 const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
@@ -64,22 +85,23 @@ function encode(paths: readonly string[]): Buffer {
   // One conversion for all paths is much faster than one for each. Byte offsets equal string offsets only for ASCII.
   const joined = paths.join('')
   const text = Buffer.from(joined)
-  const body = Buffer.alloc(text.length + paths.length * (HEADER_BYTES + 5) + HEADER_BYTES)
+  const body = Buffer.alloc(text.length + paths.length * (HEADER_BYTES + INT_BYTES + BOOLEAN_BYTES) + HEADER_BYTES)
   const view = viewOf(body)
   let at = 0
   let from = 0
   for (let i = 0; i < paths.length; i++) {
     const length = text.length === joined.length ? paths[i]!.length : Buffer.byteLength(paths[i]!)
-    view.setInt32(at, GET_DATA)
-    view.setInt32(at + 5, -1)
+    view.setInt32(at, REQUEST.getData)
+    view.setInt32(at + ERROR_AT, -1)
     view.setInt32(at + HEADER_BYTES, length)
-    at += HEADER_BYTES + 4
+    at += HEADER_BYTES + INT_BYTES
     for (const end = from + length; from < end; ) body[at++] = text[from++]!
     // The watch flag stays 0.
     at++
   }
+  // The last header is -1, true, -1.
   body.fill(0xff, at)
-  body[at + 4] = 1
+  body[at + DONE_AT] = 1
   return body
 }
 
@@ -88,27 +110,27 @@ function decode(reply: Uint8Array, count: number): (LazyStat | number)[] {
   const results: (LazyStat | number)[] = []
   let at = 0
   while (results.length < count) {
-    if (at + HEADER_BYTES + 4 > reply.length || reply[at + 4] !== 0) throw malformed(count, at)
+    if (at + HEADER_BYTES + INT_BYTES > reply.length || reply[at + DONE_AT] !== 0) throw malformed(count, at)
     const type = view.getInt32(at)
-    const error = view.getInt32(at + 5)
+    const error = view.getInt32(at + ERROR_AT)
     // This is how ClickHouse Keeper reports a failure.
-    if (type === GET_DATA && error < -1) {
+    if (type === REQUEST.getData && error < -1) {
       results.push(error)
       at += HEADER_BYTES
       continue
     }
     const lengthOrError = view.getInt32(at + HEADER_BYTES)
-    at += HEADER_BYTES + 4
-    if (type === -1) {
+    at += HEADER_BYTES + INT_BYTES
+    if (type === REQUEST.error) {
       results.push(lengthOrError)
       continue
     }
-    if (lengthOrError > 0) at += lengthOrError
-    if (type !== GET_DATA || lengthOrError < -1 || at + STAT_BYTES > reply.length) throw malformed(count, at)
+    at += Math.max(0, lengthOrError)
+    if (type !== REQUEST.getData || lengthOrError < -1 || at + STAT_BYTES > reply.length) throw malformed(count, at)
     results.push(new StatInReply(view, at))
     at += STAT_BYTES
   }
-  if (at + HEADER_BYTES > reply.length || reply[at + 4] === 0) throw malformed(count, at)
+  if (at + HEADER_BYTES > reply.length || reply[at + DONE_AT] === 0) throw malformed(count, at)
   return results
 }
 

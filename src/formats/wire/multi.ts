@@ -12,7 +12,15 @@ import { FormatError } from '../errors.ts'
 import type { JuteReader } from '../jute/reader.ts'
 import type { JuteWriter } from '../jute/writer.ts'
 import { readData, readNames, readStat, readText, writeText, type ZnodeStat } from './records.ts'
-import { type CreateMode, type CreateOptions, createType, type Request, request, writeCreate } from './requests.ts'
+import {
+  type CreateMode,
+  type CreateOptions,
+  createType,
+  REQUEST,
+  type Request,
+  request,
+  writeCreate,
+} from './requests.ts'
 
 export type MultiOp =
   | ({
@@ -44,39 +52,41 @@ export interface Failure {
   readonly error: number
 }
 
+/** The type in the header that follows the last operation. */
+const END = -1
+const ANY_VERSION = -1
+
 export function multi(ops: readonly MultiOp[]): Request<(MultiResult | Failure)[]> {
   const write = (output: JuteWriter): void => {
     for (const op of ops) writeOperation(output, op)
-    writeHeader(output, -1)
+    writeHeader(output, END)
   }
-  return request(14, write, (input) => readResults(input, ops, readWriteResult))
+  return request(REQUEST.multi, write, (input) => readResults(input, ops, readWriteResult))
 }
 
 export function multiRead(ops: readonly ReadOp[]): Request<(ReadValue | Failure)[]> {
   const write = (output: JuteWriter): void => {
     for (const { type, path } of ops) {
-      writeHeader(output, type === 'getData' ? 4 : 8)
+      writeHeader(output, REQUEST[type])
       writeText(output, path)
       output.boolean(false)
     }
-    writeHeader(output, -1)
+    writeHeader(output, END)
   }
-  return request(22, write, (input) => readResults(input, ops, readReadResult))
+  return request(REQUEST.multiRead, write, (input) => readResults(input, ops, readReadResult))
 }
 
-const TYPES = { delete: 2, setData: 5, check: 13 } as const
-
 function writeOperation(output: JuteWriter, op: MultiOp): void {
-  writeHeader(output, op.type === 'create' ? createType(op.mode ?? 'persistent', op) : TYPES[op.type])
+  writeHeader(output, op.type === 'create' ? createType(op.mode ?? 'persistent', op) : REQUEST[op.type])
   writeText(output, op.path)
   if (op.type === 'setData') output.buffer(op.data)
   if (op.type === 'create') writeCreate(output, op.data, op.mode ?? 'persistent', op)
-  else output.int(op.version ?? -1)
+  else output.int(op.version ?? ANY_VERSION)
 }
 
 function writeHeader(output: JuteWriter, type: number): void {
   output.int(type)
-  output.boolean(type === -1)
+  output.boolean(type === END)
   output.int(-1)
 }
 
@@ -96,12 +106,13 @@ function readResults<T extends { readonly type: string }>(
       throw new FormatError('value', `expected ${ops.length} results of a multi`, at)
     }
     if (done) return results
-    if (type !== -1 && error < -1) {
-      results.push({ type: 'failure', error })
+    const isKeeperFailure = error < -1
+    if (type === REQUEST.error || isKeeperFailure) {
+      results.push({ type: 'failure', error: type === REQUEST.error ? input.int() : error })
       continue
     }
-    const result = type === -1 ? ({ type: 'failure', error: input.int() } as const) : read(input, type)
-    if (result === undefined || (type !== -1 && result.type !== ops[results.length]!.type)) {
+    const result = read(input, type)
+    if (result === undefined || result.type !== ops[results.length]!.type) {
       throw new FormatError('value', `unexpected result of type ${type} in a multi`, at)
     }
     results.push(result)
@@ -109,16 +120,16 @@ function readResults<T extends { readonly type: string }>(
 }
 
 function readWriteResult(input: JuteReader, type: number): MultiResult | undefined {
-  if (type === 2) return { type: 'delete' }
-  if (type === 13) return { type: 'check' }
-  if (type === 5) return { type: 'setData', stat: readStat(input) }
-  if (type !== 1 && type !== 15) return undefined
+  if (type === REQUEST.delete) return { type: 'delete' }
+  if (type === REQUEST.check) return { type: 'check' }
+  if (type === REQUEST.setData) return { type: 'setData', stat: readStat(input) }
+  if (type !== REQUEST.create && type !== REQUEST.create2) return undefined
   const path = readText(input)
-  if (type === 15) readStat(input)
+  if (type === REQUEST.create2) readStat(input)
   return { type: 'create', path }
 }
 
 function readReadResult(input: JuteReader, type: number): ReadValue | undefined {
-  if (type === 4) return { type: 'getData', data: readData(input), stat: readStat(input) }
-  return type === 8 ? { type: 'getChildren', names: readNames(input) } : undefined
+  if (type === REQUEST.getData) return { type: 'getData', data: readData(input), stat: readStat(input) }
+  return type === REQUEST.getChildren ? { type: 'getChildren', names: readNames(input) } : undefined
 }

@@ -8,7 +8,7 @@
  */
 import { isAscii } from 'node:buffer'
 import { FormatError } from '../errors.ts'
-import type { JuteReader } from '../jute/reader.ts'
+import { INT_BYTES, type JuteReader } from '../jute/reader.ts'
 import type { JuteWriter } from '../jute/writer.ts'
 import type { NodeStat } from '../snapshot/node.ts'
 
@@ -62,18 +62,19 @@ export function readNames(input: JuteReader): string[] {
   const view = new DataView(rest.buffer, rest.byteOffset, rest.length)
   let end = 0
   for (let i = 0; i < count; i++) {
-    const length = end + 4 <= rest.length ? view.getInt32(end) : -1
-    if (length < 0 || (end += 4 + length) > rest.length) {
+    const length = end + INT_BYTES <= rest.length ? view.getInt32(end) : -1
+    if (length >= 0) end += INT_BYTES + length
+    if (length < 0 || end > rest.length) {
       throw new FormatError('length', 'invalid child name', from + end)
     }
   }
   const list = input.bytes(end)
   const text = isAscii(list) ? rest.toString('latin1', 0, end) : undefined
   const names: string[] = []
-  for (let at = 4; at <= end; ) {
-    const to = at + view.getInt32(at - 4)
+  for (let at = INT_BYTES; at <= end; ) {
+    const to = at + view.getInt32(at - INT_BYTES)
     names.push(text === undefined ? rest.toString('utf8', at, to) : text.slice(at, to))
-    at = to + 4
+    at = to + INT_BYTES
   }
   return names
 }

@@ -22,7 +22,26 @@
  */
 import type { JuteReader } from '../jute/reader.ts'
 import { type JuteWriter, juteWriter } from '../jute/writer.ts'
+import { OP } from '../txnlog/ops.ts'
+import { PERM } from '../txnlog/perms.ts'
 import { type Acl, readAcl, readData, readList, readNames, readStat, readText, writeAcl, writeText } from './records.ts'
+
+/** A write has the op code of its transaction. */
+export const REQUEST = {
+  ...OP,
+  exists: 3,
+  getData: 4,
+  getACL: 6,
+  getChildren: 8,
+  sync: 9,
+  ping: 11,
+  getChildren2: 12,
+  multiRead: 22,
+  auth: 100,
+  setWatches: 101,
+  sasl: 102,
+  whoAmI: 107,
+} as const
 
 export interface Request<T> {
   readonly type: number
@@ -48,10 +67,27 @@ export const CREATE_FLAGS: Readonly<Record<CreateMode, number>> = {
   container: 4,
 }
 
-const OPEN_ACL: readonly Acl[] = [{ perms: 31, scheme: 'world', id: 'anyone' }]
+const TTL_FLAGS = { persistent: 5, sequential: 6 } as const
 
-const WRITES: ReadonlySet<number> = new Set([1, 2, 5, 7, 14, 16, 19, 21])
-const SINCE_3_5: ReadonlySet<number> = new Set([16, 19, 21, 22, 107])
+const OPEN_ACL: readonly Acl[] = [{ perms: PERM.all, scheme: 'world', id: 'anyone' }]
+
+const WRITES: ReadonlySet<number> = new Set([
+  REQUEST.create,
+  REQUEST.delete,
+  REQUEST.setData,
+  REQUEST.setACL,
+  REQUEST.multi,
+  REQUEST.reconfig,
+  REQUEST.createContainer,
+  REQUEST.createTTL,
+])
+const SINCE_3_5: ReadonlySet<number> = new Set([
+  REQUEST.reconfig,
+  REQUEST.createContainer,
+  REQUEST.createTTL,
+  REQUEST.multiRead,
+  REQUEST.whoAmI,
+])
 
 export const isWrite = ({ type }: Request<unknown>): boolean => WRITES.has(type)
 
@@ -76,14 +112,16 @@ function onPath<T>(type: number, path: string, read: Request<T>['read'], rest: (
 
 const readValue = (input: JuteReader) => ({ data: readData(input), stat: readStat(input) })
 
-export const PING = request(11, noop, noop)
-export const CLOSE_SESSION = request(-11, noop, noop)
-export const WHO_AM_I = request(107, noop, (input) =>
+export const PING = request(REQUEST.ping, noop, noop)
+export const CLOSE_SESSION = request(REQUEST.closeSession, noop, noop)
+export const WHO_AM_I = request(REQUEST.whoAmI, noop, (input) =>
   readList(input, () => ({ scheme: readText(input), user: readText(input) })),
 )
 
-export const createType = (mode: CreateMode, { ttlMs }: CreateOptions): number =>
-  ttlMs !== undefined ? 21 : mode === 'container' ? 19 : 1
+export function createType(mode: CreateMode, { ttlMs }: CreateOptions): number {
+  if (ttlMs !== undefined) return REQUEST.createTTL
+  return mode === 'container' ? REQUEST.createContainer : REQUEST.create
+}
 
 /** Writes the fields that follow the path. */
 export function writeCreate(
@@ -97,7 +135,7 @@ export function writeCreate(
   if (ttlMs === undefined) {
     output.int(CREATE_FLAGS[mode])
   } else {
-    output.int(mode === 'sequential' ? 6 : 5)
+    output.int(mode === 'sequential' ? TTL_FLAGS.sequential : TTL_FLAGS.persistent)
     output.long(BigInt(ttlMs))
   }
 }
@@ -106,42 +144,45 @@ export function create(path: string, data: Uint8Array | null, mode: CreateMode, 
   return onPath(createType(mode, options), path, readText, (output) => writeCreate(output, data, mode, options))
 }
 
-export const remove = (path: string, version: number) => onPath(2, path, noop, (output) => output.int(version))
+export const remove = (path: string, version: number) =>
+  onPath(REQUEST.delete, path, noop, (output) => output.int(version))
 
-export const exists = (path: string, watch: boolean) => onPath(3, path, readStat, (output) => output.boolean(watch))
+export const exists = (path: string, watch: boolean) =>
+  onPath(REQUEST.exists, path, readStat, (output) => output.boolean(watch))
 
-export const getData = (path: string, watch: boolean) => onPath(4, path, readValue, (output) => output.boolean(watch))
+export const getData = (path: string, watch: boolean) =>
+  onPath(REQUEST.getData, path, readValue, (output) => output.boolean(watch))
 
 export function getChildren(path: string, watch: boolean) {
   const read = (input: JuteReader) => ({ names: readNames(input), stat: readStat(input) })
-  return onPath(12, path, read, (output) => output.boolean(watch))
+  return onPath(REQUEST.getChildren2, path, read, (output) => output.boolean(watch))
 }
 
 export function setData(path: string, data: Uint8Array | null, version: number) {
-  return onPath(5, path, readStat, (output) => {
+  return onPath(REQUEST.setData, path, readStat, (output) => {
     output.buffer(data)
     output.int(version)
   })
 }
 
 export const getAcl = (path: string) =>
-  onPath(6, path, (input) => ({ acl: readList(input, readAcl), stat: readStat(input) }))
+  onPath(REQUEST.getACL, path, (input) => ({ acl: readList(input, readAcl), stat: readStat(input) }))
 
 export function setAcl(path: string, acl: readonly Acl[], version: number) {
-  return onPath(7, path, noop, (output) => {
+  return onPath(REQUEST.setACL, path, noop, (output) => {
     writeAcl(output, acl)
     output.int(version)
   })
 }
 
-export const sync = (path: string) => onPath(9, path, noop)
+export const sync = (path: string) => onPath(REQUEST.sync, path, noop)
 
 export function reconfig(joining: string | null, leaving: string | null, members: string | null, version: bigint) {
   const write = (output: JuteWriter): void => {
     for (const text of [joining, leaving, members]) writeText(output, text)
     output.long(version)
   }
-  return request(16, write, readData)
+  return request(REQUEST.reconfig, write, readData)
 }
 
 export function auth(scheme: string, credentials: string) {
@@ -150,10 +191,10 @@ export function auth(scheme: string, credentials: string) {
     writeText(output, scheme)
     writeText(output, credentials)
   }
-  return request(100, write, noop)
+  return request(REQUEST.auth, write, noop)
 }
 
-export const sasl = (token: Uint8Array) => request(102, (output) => output.buffer(token), readData)
+export const sasl = (token: Uint8Array) => request(REQUEST.sasl, (output) => output.buffer(token), readData)
 
 export type WatchKind = 'data' | 'exist' | 'child'
 
@@ -166,5 +207,5 @@ export function setWatches(zxid: bigint, kind: WatchKind, paths: readonly string
       if (list === kind) for (const path of paths) writeText(output, path)
     }
   }
-  return request(101, write, noop)
+  return request(REQUEST.setWatches, write, noop)
 }

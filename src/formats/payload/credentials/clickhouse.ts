@@ -29,9 +29,14 @@ const NOT_A_KEY =
 export function ddlVerdict(text: string, path: string): Verdict {
   if (!/\/query-\d+(?![\w/])/.test(path)) return false
   const escaped = ENTRY.exec(text)?.[1]
+  if (escaped !== undefined) return statementVerdict(unescapeQuery(escaped))
+  if (STATEMENT.test(text)) return statementVerdict(text)
   // Another application may use the same name for its sequential znodes.
-  if (escaped === undefined && !STATEMENT.test(text)) return /\/(task_queue|ddl)\//.test(path) && 'unparsable'
-  return statementVerdict(escaped?.replace(/\\(.)/g, (_, char: string) => (/[nrt]/.test(char) ? ' ' : char)) ?? text)
+  return /\/(task_queue|ddl)\//.test(path) ? 'unparsable' : false
+}
+
+function unescapeQuery(escaped: string): string {
+  return escaped.replace(/\\(.)/g, (_, char: string) => (/[nrt]/.test(char) ? ' ' : char))
 }
 
 /** A table of a Replicated database, a user or a named collection. Other applications use the same paths. */
@@ -43,7 +48,7 @@ function statementVerdict(query: string): Verdict {
   const tokens: readonly string[] = query.match(TOKEN) ?? []
   const isDatabase = /^\s*(CREATE|ATTACH)\s+DATABASE\b/i.test(query)
   if (tokens.some((_, at) => isNamedSecret(tokens, at) || hasSecretArgument(tokens, at, isDatabase))) return true
-  return tokens.includes("'") && 'unparsable'
+  return tokens.includes("'") ? 'unparsable' : false
 }
 
 /** ClickHouse writes `[HIDDEN]` where it has masked a value itself. */
@@ -66,17 +71,18 @@ function hasSecretArgument(tokens: readonly string[], at: number, isDatabase: bo
   const positions = POSITIONS.filter(([pattern]) => pattern.test(name)).map(([, position]) => position)
   if (positions.length === 0 && !OBJECT_STORE.test(name)) return false
   const list = argumentsAt(tokens, at + 2)
-  // Old releases accept an identifier in place of a string.
-  const isGiven = (position: number): boolean =>
-    list[position]?.length === 1 ? !/^('.?|'\[HIDDEN\]')$/.test(list[position]![0]!) : isExpression(list[position])
+  const isGiven = (position: number): boolean => hasValue(list[position])
   if (positions.length > 0) return (isDatabase ? [DATABASE_POSITION] : positions).some(isGiven)
   const key = name.endsWith('cluster') ? 2 : 1
   return isGiven(key + 1) && !NOT_A_KEY.test(list[key]?.[0] ?? '')
 }
 
-/** A named argument is classified by its name instead. */
-function isExpression(argument: readonly string[] | undefined): boolean {
-  return argument !== undefined && argument[1] !== '=' && argument.some(isNonEmptyString)
+function hasValue(argument: readonly string[] | undefined): boolean {
+  if (argument === undefined) return false
+  // Old releases accept an identifier in place of a string.
+  if (argument.length === 1) return !/^('.?|'\[HIDDEN\]')$/.test(argument[0]!)
+  // A named argument is classified by its name instead.
+  return argument[1] !== '=' && argument.some(isNonEmptyString)
 }
 
 /** Credentials always occur within this many tokens of the start of an argument list. */
@@ -87,7 +93,8 @@ function argumentsAt(tokens: readonly string[], from: number): readonly (readonl
   let depth = 0
   for (const token of tokens.slice(from, from + MAX_ARGUMENT_TOKENS)) {
     if (token === '(' || token === '[') depth++
-    else if ((token === ')' || token === ']') && --depth < 0) break
+    else if (token === ')' || token === ']') depth--
+    if (depth < 0) break
     if (token === ',' && depth === 0) list.push([])
     else list.at(-1)!.push(token)
   }

@@ -25,7 +25,8 @@ export function securityVerdict(text: string): Verdict {
   const settings = parseSettings(text)
   if (settings === null) return 'unparsable'
   if (hasCredential(settings, rule)) return true
-  return Object.entries(settings).some(([name, value]) => !SECTIONS.includes(name) && hasText(value)) && 'unparsable'
+  const hasUnknownSection = Object.entries(settings).some(([name, value]) => !SECTIONS.includes(name) && hasText(value))
+  return hasUnknownSection ? 'unparsable' : false
 }
 
 const XML_SETTINGS: readonly RegExp[] = [

@@ -1,4 +1,4 @@
-import type { Memory } from '../../kernel/kernel.ts'
+import { type Memory, VECTOR_GAP } from '../../kernel/kernel.ts'
 import type { NodeLines } from './lines.ts'
 import type { UsageCounter } from './usage.ts'
 
@@ -77,6 +77,8 @@ export const ROW = {
 } as const
 
 export const ROW_WORDS = 6
+/** The position of the depth in the `flags` word. */
+export const DEPTH_SHIFT = 8
 
 export const NODE_FLAG = {
   /** The parent is neither the previous znode nor one of its ancestors. */
@@ -99,4 +101,4 @@ export const ROWS = 1 << 14
 export const TABLE_AT = 6 << 16
 export const OUTPUT_AT = TABLE_AT + ROWS * ROW_WORDS * 4
 export const OUTPUT_BYTES = 1 << 20
-export const FIRST_FREE = OUTPUT_AT + OUTPUT_BYTES + 64
+export const FIRST_FREE = OUTPUT_AT + OUTPUT_BYTES + VECTOR_GAP

@@ -4,6 +4,9 @@
  *
  *   memory => static data, output, formatted ACLs, a chunk of the right batch, the left side's cache
  */
+
+import { INT_BYTES } from '../../jute/reader.ts'
+import { VECTOR_GAP } from '../../kernel/kernel.ts'
 import { instantiate, type WasmMemory } from '../../kernel/webassembly.ts'
 import { AFTER_DATA_BYTES } from '../node.ts'
 import { TABLE_AT } from './kernel.ts'
@@ -15,8 +18,8 @@ type WriteChange = (
   right: number,
   fields: number,
   data: number,
-  a: number,
-  b: number,
+  leftAcl: number,
+  rightAcl: number,
 ) => number
 
 interface Exports {
@@ -39,13 +42,11 @@ const MAX_LINE_BYTES = 12 * MAX_RECORD_BYTES + 2 * MAX_TEXT_BYTES + 4096
 const FLUSH_BYTES = 256 << 10
 const TEXTS_BYTES = 1 << 20
 const RIGHT_BYTES = 128 << 10
-/** The kernel reads and writes whole vectors. */
-const GAP = 64
 
 const OUTPUT_AT = TABLE_AT
 const TEXTS_AT = OUTPUT_AT + FLUSH_BYTES + MAX_LINE_BYTES
-const RIGHT_AT = TEXTS_AT + TEXTS_BYTES + GAP
-const CACHE_AT = RIGHT_AT + RIGHT_BYTES + GAP
+const RIGHT_AT = TEXTS_AT + TEXTS_BYTES + VECTOR_GAP
+const CACHE_AT = RIGHT_AT + RIGHT_BYTES + VECTOR_GAP
 
 /** Undefined where WebAssembly or its memory is not available. */
 export function createNodePair(cacheBytes: number): NodePair | undefined {
@@ -99,19 +100,21 @@ export class NodePair {
   setLeft(from: number, to: number): boolean {
     const node = CACHE_AT + from
     const end = CACHE_AT + Math.min(to, from + MAX_RECORD_BYTES)
-    if (node + 4 > end || this.pathEnd(node) + 4 > end || this.aclAt(node) + AFTER_DATA_BYTES > end) return false
+    if (node + INT_BYTES > end || this.pathEnd(node) + INT_BYTES > end || this.aclAt(node) + AFTER_DATA_BYTES > end) {
+      return false
+    }
     this.left = node
     return true
   }
 
   /** The path of a record starts four bytes after its address. */
   pathEnd(node: number): number {
-    return node + 4 + this.view.getUint32(node)
+    return node + INT_BYTES + this.view.getUint32(node)
   }
 
   aclAt(node: number): number {
     const data = this.pathEnd(node)
-    return data + 4 + Math.max(0, this.view.getInt32(data))
+    return data + INT_BYTES + Math.max(0, this.view.getInt32(data))
   }
 
   /** The bits of DIFFERS except `acl`, or -1 if the records have different paths. */
@@ -122,11 +125,11 @@ export class NodePair {
   /** Stores a formatted ACL for `write` and returns its address, or 0 if it is too long. */
   addText(text: string): number {
     const utf8 = Buffer.from(text)
-    if (utf8.length + 4 > MAX_TEXT_BYTES) return 0
+    if (utf8.length + INT_BYTES > MAX_TEXT_BYTES) return 0
     const at = this.textsEnd
     this.view.setUint32(at, utf8.length, true)
-    this.bytes.set(utf8, at + 4)
-    this.textsEnd += 4 + utf8.length
+    this.bytes.set(utf8, at + INT_BYTES)
+    this.textsEnd += INT_BYTES + utf8.length
     return at
   }
 

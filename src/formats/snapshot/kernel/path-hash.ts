@@ -1,3 +1,7 @@
+import { SLASH } from '../node.ts'
+
+const SEED = 0x9e3779b97f4a7c15n
+/** The multipliers of MurmurHash3's 64-bit finalizer. */
 const FACTORS = [0xff51afd7ed558ccdn, 0xc4ceb9fe1a85ec53n]
 
 /**
@@ -5,7 +9,7 @@ const FACTORS = [0xff51afd7ed558ccdn, 0xc4ceb9fe1a85ec53n]
  * assembly/index.ts. The hash resists accidental collisions but not deliberate ones.
  */
 export function pathHash(bytes: Uint8Array, from: number, to: number): readonly [number, number, number] {
-  let hash = 0x9e3779b97f4a7c15n ^ BigInt(to - from)
+  let hash = SEED ^ BigInt(to - from)
   let word = 0n
   let shift = 0n
   let slashes = 0
@@ -17,7 +21,7 @@ export function pathHash(bytes: Uint8Array, from: number, to: number): readonly 
     shift = 0n
   }
   for (let at = from; at < to; at++) {
-    if (bytes[at] === 0x2f) slashes++
+    if (bytes[at] === SLASH) slashes++
     word |= BigInt(bytes[at]!) << shift
     shift += 8n
     if (shift === 64n) add()

@@ -1,12 +1,25 @@
 /* The JavaScript equivalent of assembly/, for runtimes without WebAssembly SIMD and as the reference in tests. */
 import { adler32 } from '../../checksum/adler32.ts'
 import { crc32 } from '../../checksum/crc32.ts'
+import { INT_BYTES, NULL_LENGTH } from '../../jute/reader.ts'
 import { PlainMemory } from '../../kernel/plain-memory.ts'
-import { FIRST_FREE, NODE_FLAG, NODE_STOP, type NodeStop, ROW, ROW_WORDS, ROWS, type SnapshotKernel } from './kernel.ts'
+import { AFTER_DATA_BYTES, SLASH, STAT, statInDigestOrder } from '../node.ts'
+import {
+  DEPTH_SHIFT,
+  FIRST_FREE,
+  type FrameOptions,
+  NODE_FLAG,
+  NODE_STOP,
+  type NodeStop,
+  ROW,
+  ROW_WORDS,
+  ROWS,
+  type SnapshotKernel,
+} from './kernel.ts'
 import { pathHash } from './path-hash.ts'
 import { USAGE_NUMBERS } from './usage.ts'
 
-const SLASH = 0x2f
+const QUESTION_MARK = 0x3f
 const SYSTEM = Buffer.from('/zookeeper/')
 
 export function plainSnapshotKernel(): SnapshotKernel {
@@ -20,37 +33,48 @@ export function plainSnapshotKernel(): SnapshotKernel {
   let digest = 0n
   let asciiDigest = 0n
 
-  const parentLengthOf = (path: number, length: number): number => {
-    const { bytes } = memory
-    let parent = length
-    while (parent > 0 && bytes[path + parent - 1] !== SLASH) parent--
-    return parent - 1
-  }
-
-  const isOpen = (path: number, length: number, before: number): boolean => {
-    if (before === 0) return false
-    const { bytes, view } = memory
-    const beforeLength = view.getUint32(before)
-    if (beforeLength < length) return false
-    for (let i = 0; i < length; i++) if (bytes[path + i] !== bytes[before + 4 + i]) return false
-    return beforeLength === length || bytes[before + 4 + length] === SLASH
-  }
-
-  const addToDigest = (path: Uint8Array, data: Uint8Array, statAt: number): void => {
-    const stat = memory.bytes.subarray(statAt, statAt + 60)
-    const ordered = Buffer.concat([stat.subarray(0, 16), stat.subarray(52), stat.subarray(16, 52)])
+  const addToDigest = (path: Uint8Array, data: Uint8Array, aclAt: number): void => {
+    const ordered = statInDigestOrder(memory.bytes.subarray(aclAt, aclAt + AFTER_DATA_BYTES))
     const checksumWith = (name: Uint8Array) => BigInt(crc32(ordered, crc32(data, crc32(name))))
-    const ascii = Uint8Array.from(path, (byte) => (byte < 0x80 ? byte : 0x3f)).filter(
-      (_, i) => (path[i]! & 0xc0) !== 0x80,
-    )
     digest = BigInt.asUintN(64, digest + checksumWith(path))
-    asciiDigest = BigInt.asUintN(64, asciiDigest + checksumWith(ascii))
+    asciiDigest = BigInt.asUintN(64, asciiDigest + checksumWith(asciiPath(path)))
   }
 
-  const updateMaxima = (statAt: number): void => {
-    const { view } = memory
-    maxZxid = highest(maxZxid, view.getBigInt64(statAt), view.getBigInt64(statAt + 8), view.getBigInt64(statAt + 52))
-    maxTimeMs = highest(maxTimeMs, view.getBigInt64(statAt + 16), view.getBigInt64(statAt + 24))
+  const updateMaxima = (aclAt: number): void => {
+    const field = (offset: number) => memory.view.getBigInt64(aclAt + offset)
+    maxZxid = highest(maxZxid, field(STAT.czxid), field(STAT.mzxid), field(STAT.pzxid))
+    maxTimeMs = highest(maxTimeMs, field(STAT.ctime), field(STAT.mtime))
+  }
+
+  /** Adds the complete znode at `at` to the table and the summary, and returns its end. */
+  const addNode = (row: number, at: number, before: number, options: FrameOptions): number => {
+    const { bytes, view } = memory
+    const pathLength = view.getUint32(at)
+    const path = at + INT_BYTES
+    const dataAt = path + pathLength
+    const dataLength = dataLengthAt(view, dataAt)
+    const aclAt = dataAt + INT_BYTES + dataLength
+
+    const isSystem = pathLength >= SYSTEM.length && SYSTEM.every((byte, i) => bytes[path + i] === byte)
+    let flags = NODE_FLAG.firstUse | parentFlag(memory, path, pathLength, before)
+    if (isSystem) flags |= NODE_FLAG.system
+    if (view.getBigInt64(aclAt + STAT.ephemeralOwner) !== 0n) flags |= NODE_FLAG.owned
+    if (pathLength > options.limit || dataLength > options.limit) flags |= NODE_FLAG.overLimit
+
+    if (!isConfig(bytes, path, dataAt)) updateMaxima(aclAt)
+    if (options.digest && !isSystem) {
+      addToDigest(bytes.subarray(path, dataAt), bytes.subarray(dataAt + INT_BYTES, aclAt), aclAt)
+    }
+
+    const [hash1, hash2, depth] = pathHash(bytes, path, dataAt)
+    const word = row * ROW_WORDS
+    table[word + ROW.at] = at
+    table[word + ROW.dataAt] = dataAt
+    table[word + ROW.aclAt] = aclAt
+    table[word + ROW.flags] = (depth << DEPTH_SHIFT) | flags
+    table[word + ROW.hash] = hash1
+    table[word + ROW.hash + 1] = hash2
+    return aclAt + AFTER_DATA_BYTES
   }
 
   return {
@@ -62,57 +86,20 @@ export function plainSnapshotKernel(): SnapshotKernel {
       digest = 0n
       asciiDigest = 0n
     },
-    frame(from, to, previousStart, { limit, maxLength, digest: computeDigest }) {
-      const { bytes, view } = memory
+    frame(from, to, previousStart, options) {
       let at = from
       let before = previousStart
       let rows = 0
-      const stop = (): NodeStop | undefined => {
-        if (to - at < 4) return NODE_STOP.needMore
-        const pathLength = view.getUint32(at)
-        if (pathLength === 0xffffffff) return NODE_STOP.nullPath
-        if (pathLength > maxLength) return NODE_STOP.badPathLength
-        const path = at + 4
-        if (path + pathLength > to) return NODE_STOP.needMore
-        if (pathLength === 1 && bytes[path] === SLASH) return NODE_STOP.end
-        const dataAt = path + pathLength
-        if (to - dataAt < 4) return NODE_STOP.needMore
-        const stored = view.getUint32(dataAt)
-        const dataLength = stored === 0xffffffff ? 0 : stored
-        if (dataLength > maxLength) return NODE_STOP.badDataLength
-        const aclAt = dataAt + 4 + dataLength
-        if (aclAt + 68 > to) return NODE_STOP.needMore
-        const parentLength = parentLengthOf(path, pathLength)
-        if (!isConfig(bytes, path, dataAt)) updateMaxima(aclAt + 8)
-        let flags: number = NODE_FLAG.firstUse
-        if (parentLength < 0) flags |= pathLength > 0 ? NODE_FLAG.noSlash : 0
-        else if (!isOpen(path, parentLength, before)) flags |= NODE_FLAG.parentNotOpen
-        const isSystem = pathLength >= SYSTEM.length && SYSTEM.every((byte, i) => bytes[path + i] === byte)
-        if (isSystem) flags |= NODE_FLAG.system
-        if (view.getBigInt64(aclAt + 52) !== 0n) flags |= NODE_FLAG.owned
-        if (pathLength > limit || dataLength > limit) flags |= NODE_FLAG.overLimit
-        if (computeDigest && !isSystem) {
-          addToDigest(bytes.subarray(path, dataAt), bytes.subarray(dataAt + 4, aclAt), aclAt + 8)
-        }
-        const [hash1, hash2, depth] = pathHash(bytes, path, dataAt)
-        const row = rows * ROW_WORDS
-        table[row + ROW.at] = at
-        table[row + ROW.dataAt] = dataAt
-        table[row + ROW.aclAt] = aclAt
-        table[row + ROW.flags] = (depth << 8) | flags
-        table[row + ROW.hash] = hash1
-        table[row + ROW.hash + 1] = hash2
-        before = at
-        at = aclAt + 68
-        return undefined
-      }
       stopKind = NODE_STOP.tableFull
       while (rows < ROWS) {
-        const kind = stop()
+        const kind = stopOf(memory, at, to, options.maxLength)
         if (kind !== undefined) {
           stopKind = kind
           break
         }
+        const end = addNode(rows, at, before, options)
+        before = at
+        at = end
         rows++
       }
       stopAt = at
@@ -127,6 +114,53 @@ export function plainSnapshotKernel(): SnapshotKernel {
     // There is no fast path: the caller handles every znode.
     usage: { numbers: () => usageNumbers, count: (row) => row },
   }
+}
+
+/** Returns undefined if a complete znode starts at `at`. */
+function stopOf({ bytes, view }: PlainMemory, at: number, to: number, maxLength: number): NodeStop | undefined {
+  if (to - at < INT_BYTES) return NODE_STOP.needMore
+  const pathLength = view.getUint32(at)
+  if (pathLength === NULL_LENGTH) return NODE_STOP.nullPath
+  if (pathLength > maxLength) return NODE_STOP.badPathLength
+
+  const dataAt = at + INT_BYTES + pathLength
+  if (dataAt > to) return NODE_STOP.needMore
+  if (pathLength === 1 && bytes[at + INT_BYTES] === SLASH) return NODE_STOP.end
+
+  if (to - dataAt < INT_BYTES) return NODE_STOP.needMore
+  const dataLength = dataLengthAt(view, dataAt)
+  if (dataLength > maxLength) return NODE_STOP.badDataLength
+  return dataAt + INT_BYTES + dataLength + AFTER_DATA_BYTES > to ? NODE_STOP.needMore : undefined
+}
+
+function dataLengthAt(view: DataView, at: number): number {
+  const stored = view.getUint32(at)
+  return stored === NULL_LENGTH ? 0 : stored
+}
+
+/** The NODE_FLAG of a znode that does not follow its parent, or 0. */
+function parentFlag(memory: PlainMemory, path: number, pathLength: number, before: number): number {
+  if (pathLength === 0) return 0
+  let parentLength = pathLength - 1
+  while (parentLength >= 0 && memory.bytes[path + parentLength] !== SLASH) parentLength--
+  if (parentLength < 0) return NODE_FLAG.noSlash
+  return isOpen(memory, path, parentLength, before) ? 0 : NODE_FLAG.parentNotOpen
+}
+
+/** Whether the path is that of the znode at `before`, or of one of its ancestors. */
+function isOpen({ bytes, view }: PlainMemory, path: number, length: number, before: number): boolean {
+  if (before === 0) return false
+  const beforeLength = view.getUint32(before)
+  const beforePath = before + INT_BYTES
+  if (beforeLength < length) return false
+  for (let i = 0; i < length; i++) if (bytes[path + i] !== bytes[beforePath + i]) return false
+  return beforeLength === length || bytes[beforePath + length] === SLASH
+}
+
+/** Replaces each non-ASCII character with a question mark, as a JVM in the C locale does. */
+function asciiPath(path: Uint8Array): Uint8Array {
+  const leadBytes = path.filter((byte) => (byte & 0xc0) !== 0x80)
+  return leadBytes.map((byte) => (byte < 0x80 ? byte : QUESTION_MARK))
 }
 
 const CONFIG = Buffer.from('/zookeeper/config')

@@ -7,14 +7,15 @@
  * 3. Otherwise the individually readable ACLs are kept, as are the sessions if their count leads to an ACL.
  */
 import { FormatError } from '../../errors.ts'
-import { juteReader } from '../../jute/reader.ts'
-import { readLogHeader } from '../../txnlog/header.ts'
+import { INT_BYTES, type JuteReader, juteReader } from '../../jute/reader.ts'
+import { HEADER_VERSION, readLogHeader } from '../../txnlog/header.ts'
+import { PERM } from '../../txnlog/perms.ts'
 import { copyAcls, readAcls } from '../../txnlog/txn/acl.ts'
 import type { AclList } from '../../txnlog/types.ts'
-import { SNAPSHOT_HEADER_BYTES, SNAPSHOT_MAGIC } from '../header.ts'
+import { SNAPSHOT_DB_ID, SNAPSHOT_HEADER_BYTES, SNAPSHOT_MAGIC } from '../header.ts'
 import type { PeekedBytes, SnapshotInput } from '../input.ts'
-import { AFTER_DATA_BYTES, STAT } from '../node.ts'
-import { nodeEnd, peekNode, plausiblePath, plausibleStat } from '../plausible.ts'
+import { AFTER_DATA_BYTES, SLASH, STAT } from '../node.ts'
+import { MAX_EPOCH, MAX_TABLE_ENTRIES, nodeEnd, peekNode, plausiblePath, plausibleStat } from '../plausible.ts'
 import { SESSION_BYTES } from '../sessions.ts'
 
 /** How a section was read: as stored, with a repaired count, in part, or not at all. */
@@ -37,13 +38,17 @@ const MAX_ROOT = 4 << 20
 const INITIAL_ACL_BYTES = 1 << 12
 /** The chunk size of the search for the root. */
 const SEARCH_BYTES = 1 << 20
-const SLASH = 0x2f
-const MAX_ENTRIES = 1 << 22
+const MAX_ACL_REF = 1n << 40n
+const MAX_SCHEME_BYTES = 255
 const MAX_ENTRIES_PER_ACL = 1000
 const MAX_TEXT = 1 << 16
-const SESSIONS_AT = SNAPSHOT_HEADER_BYTES + 4
+const SESSIONS_AT = SNAPSHOT_HEADER_BYTES + INT_BYTES
+/** The root's value follows the lengths of its path and its data. */
+const ROOT_DATA_AT = 2 * INT_BYTES
+/** The lower half of an empty root's ACL reference, which is never zero. */
+const ROOT_ACL_LOW_AT = ROOT_DATA_AT + INT_BYTES
 /** The size of an empty root: path length, data length, ACL reference and stat. */
-const MIN_ROOT_BYTES = 8 + AFTER_DATA_BYTES
+const MIN_ROOT_BYTES = ROOT_DATA_AT + AFTER_DATA_BYTES
 
 type Lists = Front['lists']
 
@@ -84,17 +89,17 @@ class FrontReader {
   async header(): Promise<Front['header']> {
     if (!(await this.input.need(SNAPSHOT_HEADER_BYTES))) return 'mended'
     const { magic, version, dbId } = readLogHeader(this.input.kernel.bytes().subarray(this.input.at))
-    return magic === SNAPSHOT_MAGIC && version === 2 && dbId === -1n ? 'whole' : 'mended'
+    return magic === SNAPSHOT_MAGIC && version === HEADER_VERSION && dbId === SNAPSHOT_DB_ID ? 'whole' : 'mended'
   }
 
   async readAsStored(): Promise<Parts | undefined> {
     const sessions = await this.intAt(SNAPSHOT_HEADER_BYTES)
-    if (sessions === undefined || sessions < 0 || sessions > MAX_ENTRIES) return undefined
+    if (sessions === undefined || !isPlausibleCount(sessions)) return undefined
     const at = SESSIONS_AT + sessions * SESSION_BYTES
     const count = await this.intAt(at)
-    if (count === undefined || count < 0 || count > MAX_ENTRIES) return undefined
+    if (count === undefined || !isPlausibleCount(count)) return undefined
     const lists: (readonly [bigint, AclList])[] = []
-    let end = at + 4
+    let end = at + INT_BYTES
     for (let i = 0; i < count; i++) {
       const entry = await this.entryAt(end)
       if (entry === undefined) return undefined
@@ -106,7 +111,7 @@ class FrontReader {
 
   /** Zeros that were read as the end of the ACLs may be the start of the first remaining znode. */
   async beforeNode(parts: Parts): Promise<Parts> {
-    for (let end = parts.end; end > parts.end - 4; end--) {
+    for (let end = parts.end; end > parts.end - INT_BYTES; end--) {
       const length = await this.intAt(end)
       if (length === undefined || length < 2 || length > this.maxLength) continue
       if ((await this.pathAt(end, length)) !== undefined) return { ...parts, end }
@@ -116,18 +121,18 @@ class FrontReader {
 
   /** Whether a root starts here, followed directly by a znode or the end marker. */
   async isRoot(offset: number, maxLength = this.maxLength): Promise<boolean> {
-    const root = await this.peek(offset, 8)
+    const root = await this.peek(offset, ROOT_DATA_AT)
     if (root === undefined || root.view.getUint32(root.at) !== 0) return false
     const end = nodeEnd(root.view, root.at, 0, maxLength)
     if (end === undefined) return false
     const rootEnd = offset + end - root.at
     const stat = await this.peek(rootEnd - AFTER_DATA_BYTES, AFTER_DATA_BYTES)
     if (stat === undefined || !this.isRootStat(stat.view, stat.at)) return false
-    const next = await this.peek(rootEnd, 4)
+    const next = await this.peek(rootEnd, INT_BYTES)
     const length = next?.view.getInt32(next.at)
     if (length === undefined || length < 1 || length > maxLength) return false
     if (length === 1) {
-      const end = await this.peek(rootEnd + 4, 1)
+      const end = await this.peek(rootEnd + INT_BYTES, 1)
       return end?.bytes[end.at] === SLASH
     }
     const path = await this.pathAt(rootEnd, length)
@@ -137,14 +142,14 @@ class FrontReader {
   /** The path of the znode at `offset`, or undefined if it is implausible. */
   private async pathAt(offset: number, length: number): Promise<Uint8Array | undefined> {
     const node = await peekNode(this.input, offset - this.input.offset, length)
-    const path = node?.bytes.subarray(node.at + 4, node.at + 4 + length)
+    const path = node?.bytes.subarray(node.at + INT_BYTES, node.at + INT_BYTES + length)
     return path !== undefined && plausiblePath(path, 0, length) ? path : undefined
   }
 
   /** The root is created without a transaction, so its czxid is 0. */
   private isRootStat(view: DataView, at: number): boolean {
-    const bounds = { maxLength: this.maxLength, maxEpoch: 0x7fffffff, lastAcl: 0 }
-    return view.getBigInt64(at + 8) === 0n && plausibleStat(view, at, bounds)
+    const bounds = { maxLength: this.maxLength, maxEpoch: MAX_EPOCH, lastAcl: 0 }
+    return view.getBigInt64(at + STAT.czxid) === 0n && plausibleStat(view, at, bounds)
   }
 
   /** Finds the first root after the header. */
@@ -166,41 +171,59 @@ class FrontReader {
     const last = from + Math.min(SEARCH_BYTES - 1, count - MIN_ROOT_BYTES)
     for (let at = from; at <= last; at++) {
       if (view.getUint8(at + 3) !== 0) {
+        // The four zeros of an empty path can start only after this byte.
         at += 3
-      } else if (view.getUint32(at) === 0 && (view.getUint32(at + 4) !== 0 || view.getUint32(at + 12) !== 0)) {
-        const end = nodeEnd(view, at, 0, MAX_ROOT)
-        if (end === undefined) continue
-        const stat = end - AFTER_DATA_BYTES
-        if (end > from + count || (this.isRootStat(view, stat) && !hasUnwrittenValue(view, at, stat))) found.push(at)
+        continue
       }
+      if (view.getUint32(at) !== 0) continue
+      const isZeroFilled = view.getUint32(at + INT_BYTES) === 0 && view.getUint32(at + ROOT_ACL_LOW_AT) === 0
+      if (isZeroFilled) continue
+      const end = nodeEnd(view, at, 0, MAX_ROOT)
+      if (end === undefined) continue
+      const stat = end - AFTER_DATA_BYTES
+      if (end > from + count || (this.isRootStat(view, stat) && !hasUnwrittenValue(view, at, stat))) found.push(at)
     }
     return found
   }
 
   /** Recovers the sections that precede the root, which starts at `end`. */
   async recoverBeforeRoot(end: number, header: Front['header']): Promise<Front> {
-    await this.has(end)
+    await this.bufferUpTo(end)
     const storedCount = await this.intAt(SNAPSHOT_HEADER_BYTES)
     const sessionsEnd =
-      storedCount !== undefined && storedCount >= 0 && storedCount <= MAX_ENTRIES
-        ? SESSIONS_AT + storedCount * SESSION_BYTES
-        : end
-    if (sessionsEnd <= end - 4) {
-      const lists = await this.chain(sessionsEnd + 4, end)
+      storedCount !== undefined && isPlausibleCount(storedCount) ? SESSIONS_AT + storedCount * SESSION_BYTES : end
+    if (sessionsEnd <= end - INT_BYTES) {
+      const lists = await this.chain(sessionsEnd + INT_BYTES, end)
       if (lists !== undefined) return this.done(header, { sessions: storedCount!, lists, end }, 'whole', 'mended')
     }
-    for (let at = SESSIONS_AT, sessions = 0; at <= end - 4; at += SESSION_BYTES, sessions++) {
+
+    const recounted = await this.recountSessions(end)
+    if (recounted !== undefined) return this.done(header, recounted, 'mended', 'whole')
+
+    const { lists, first } = await this.readableAcls(end)
+    const sessions = sessionsEnd <= (first ?? end) - INT_BYTES ? storedCount! : 0
+    const state = sessions === storedCount ? 'whole' : 'lost'
+    return this.done(header, { sessions, lists: [...lists], end }, state, lists.size === 0 ? 'lost' : 'partial')
+  }
+
+  /** Finds the number of sessions after which a complete ACL table ends at `end`. */
+  private async recountSessions(end: number): Promise<Parts | undefined> {
+    for (let at = SESSIONS_AT, sessions = 0; at <= end - INT_BYTES; at += SESSION_BYTES, sessions++) {
       const count = (await this.intAt(at))!
-      if (count < 0 || count > MAX_ENTRIES) continue
-      const lists = await this.chain(at + 4, end)
-      if (lists?.length === count) return this.done(header, { sessions, lists, end }, 'mended', 'whole')
+      if (!isPlausibleCount(count)) continue
+      const lists = await this.chain(at + INT_BYTES, end)
+      if (lists?.length === count) return { sessions, lists, end }
     }
-    // Some ACLs are unreadable, so keep the readable ones.
+    return undefined
+  }
+
+  /** Searches a damaged table for the ACLs that can still be read. `first` is the offset of the first one. */
+  private async readableAcls(end: number): Promise<{ lists: Map<bigint, AclList>; first: number | undefined }> {
     const lists = new Map<bigint, AclList>()
     let first: number | undefined
     for (let at = SESSIONS_AT; at < end; ) {
       const entry = await this.entryAt(at, end)
-      if (entry === undefined || !entry.list.every(({ perms }) => perms > 0 && perms <= 31)) {
+      if (entry === undefined || !entry.list.every(({ perms }) => perms > 0 && perms <= PERM.all)) {
         at++
       } else {
         first ??= at
@@ -208,18 +231,17 @@ class FrontReader {
         if (!lists.has(entry.ref)) lists.set(entry.ref, entry.list)
       }
     }
-    const sessions = sessionsEnd <= (first ?? end) - 4 ? storedCount! : 0
-    const state = sessions === storedCount ? 'whole' : 'lost'
-    return this.done(header, { sessions, lists: [...lists], end }, state, lists.size === 0 ? 'lost' : 'partial')
+    return { lists, first }
   }
 
+  /** Moves the input to the start of the znodes. */
   async done(
     header: Front['header'],
     { sessions, lists, end }: Parts,
     sessionsState: PartState,
     acls: PartState,
   ): Promise<Front> {
-    await this.has(end)
+    await this.bufferUpTo(end)
     const from = this.index(SESSIONS_AT)
     const sessionBytes = this.input.kernel.bytes().slice(from, from + sessions * SESSION_BYTES)
     this.input.at = Math.min(this.index(end), this.input.fill)
@@ -247,11 +269,8 @@ class FrontReader {
       const { bytes, at, count: available } = await this.input.peekUpTo(offset - this.input.offset, wanted)
       const reader = juteReader(bytes, at, at + Math.max(0, available))
       try {
-        const ref = reader.long()
-        if (ref < 1n || ref > 1n << 40n) return undefined
-        const list = readAcls(reader)
-        if (list === null || list.length > MAX_ENTRIES_PER_ACL || !list.every(isPlausible)) return undefined
-        return { ref, list: copyAcls(list), end: offset + reader.at - at }
+        const entry = readPlausibleAcl(reader)
+        return entry && { ...entry, end: offset + reader.at - at }
       } catch (error) {
         if (!(error instanceof FormatError)) throw error
         // Retry with more bytes only if the input has more and the size is still plausible.
@@ -262,7 +281,7 @@ class FrontReader {
   }
 
   private async intAt(offset: number): Promise<number | undefined> {
-    const found = await this.peek(offset, 4)
+    const found = await this.peek(offset, INT_BYTES)
     return found?.view.getInt32(found.at)
   }
 
@@ -270,7 +289,7 @@ class FrontReader {
     return this.input.peek(offset - this.input.offset, count)
   }
 
-  private has(offset: number): Promise<boolean> {
+  private bufferUpTo(offset: number): Promise<boolean> {
     const bytes = offset - this.input.offset
     return bytes > MAX_FRONT ? Promise.resolve(false) : this.input.need(bytes)
   }
@@ -285,10 +304,25 @@ class FrontReader {
  * a length that ends at the root's stat.
  */
 function hasUnwrittenValue(view: DataView, rootAt: number, statAt: number): boolean {
-  return statAt > rootAt + 8 && view.getBigInt64(statAt + STAT.mzxid) === 0n
+  return statAt > rootAt + ROOT_DATA_AT && view.getBigInt64(statAt + STAT.mzxid) === 0n
 }
 
+function isPlausibleCount(count: number): boolean {
+  return count >= 0 && count <= MAX_TABLE_ENTRIES
+}
+
+/** Reads one entry of the ACL table. Throws FormatError. */
+function readPlausibleAcl(reader: JuteReader): { ref: bigint; list: NonNullable<AclList> } | undefined {
+  const ref = reader.long()
+  if (ref < 1n || ref > MAX_ACL_REF) return undefined
+  const list = readAcls(reader)
+  if (list === null || list.length > MAX_ENTRIES_PER_ACL || !list.every(isPlausible)) return undefined
+  return { ref, list: copyAcls(list) }
+}
+
+/** A scheme is a short word in printable ASCII. */
 function isPlausible({ scheme, id }: NonNullable<AclList>[number]): boolean {
-  if (scheme === null || scheme.length === 0 || id === null || id.length > MAX_TEXT) return false
-  return scheme.length <= 255 && scheme.every((byte) => byte > 0x20 && byte < 0x7f)
+  if (scheme === null || scheme.length === 0) return false
+  if (id === null || id.length > MAX_TEXT) return false
+  return scheme.length <= MAX_SCHEME_BYTES && scheme.every((byte) => byte > 0x20 && byte < 0x7f)
 }

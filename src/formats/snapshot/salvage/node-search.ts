@@ -2,8 +2,11 @@
  * Finds the next plausible znode (plausible.ts), or the end of the znodes, in a damaged snapshot. Only positions with a
  * length and a slash are examined, so damaged regions are skipped at memory speed.
  */
+
+import { INT_BYTES, LONG_BYTES } from '../../jute/reader.ts'
 import { textOf } from '../../txnlog/filter.ts'
 import type { SnapshotInput } from '../input.ts'
+import { END_PATH_BYTES, SLASH } from '../node.ts'
 import { type NodeBounds, pathLength, peekNode, plausibleEnd, plausiblePath } from '../plausible.ts'
 import { SNAPSHOT_CHECKSUM_BYTES, TRAILER_BYTES } from '../trailer.ts'
 
@@ -15,9 +18,6 @@ export interface NodeSearchOptions extends NodeBounds {
   /** The offsets at which bytes are missing. The list grows during reading. */
   readonly breaks: readonly number[]
 }
-
-export const END_BYTES = 5
-const SLASH = 0x2f
 
 export class NodeSearch {
   private readonly input: SnapshotInput
@@ -39,17 +39,18 @@ export class NodeSearch {
       }
     }
     // A znode starts four bytes before the leading slash of its path.
-    for (input.at = Math.min(input.at + 1, input.fill); ; ) {
+    input.at = Math.min(input.at + 1, input.fill)
+    for (;;) {
       const bytes = input.kernel.bytes()
       const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, input.fill)
-      const slash = buffer.indexOf(SLASH, input.at + 4)
+      const slash = buffer.indexOf(SLASH, input.at + INT_BYTES)
       if (slash < 0) {
-        input.at = Math.max(input.at, input.fill - 4)
+        input.at = Math.max(input.at, input.fill - INT_BYTES)
         if (await input.more()) continue
         input.at = input.fill
         return undefined
       }
-      input.at = slash - 4
+      input.at = slash - INT_BYTES
       const found = await this.foundAt(0)
       if (found !== undefined) return found
       input.at++
@@ -59,13 +60,13 @@ export class NodeSearch {
   /** Classifies the bytes that are `skip` bytes ahead. */
   async foundAt(skip: number): Promise<MatchKind | undefined> {
     const { input, options } = this
-    const start = await input.peek(skip, END_BYTES)
+    const start = await input.peek(skip, END_PATH_BYTES)
     if (start === undefined) return undefined
     const length = start.view.getUint32(start.at)
     if (length === 1) return (await this.isEnd(skip, false)) ? 'end' : undefined
     if (length === 0 || length > options.maxLength) return undefined
     // Check the leading slash before reading any further.
-    if (start.bytes[start.at + 4] !== SLASH) return undefined
+    if (start.bytes[start.at + INT_BYTES] !== SLASH) return undefined
     const end = await plausibleEnd(input, skip, length, options)
     return end === undefined || this.spansBreak(input.offset + skip, input.offset + end) ? undefined : 'node'
   }
@@ -74,13 +75,13 @@ export class NodeSearch {
   async isEnd(skip: number, expected: boolean): Promise<boolean> {
     const { input, options } = this
     if (expected && options.trusted) return true
-    const more = (await input.peek(skip, END_BYTES + TRAILER_BYTES + 1)) !== undefined
+    const more = (await input.peek(skip, END_PATH_BYTES + TRAILER_BYTES + 1)) !== undefined
     if (!more && expected) return true
-    const peeked = await input.peek(skip, END_BYTES + SNAPSHOT_CHECKSUM_BYTES)
+    const peeked = await input.peek(skip, END_PATH_BYTES + SNAPSHOT_CHECKSUM_BYTES)
     if (peeked === undefined) return false
     const isSlash = (position: number) =>
-      peeked.view.getUint32(position) === 1 && peeked.view.getUint8(position + 4) === SLASH
-    return isSlash(peeked.at) && isSlash(peeked.at + END_BYTES + 8)
+      peeked.view.getUint32(position) === 1 && peeked.view.getUint8(position + INT_BYTES) === SLASH
+    return isSlash(peeked.at) && isSlash(peeked.at + END_PATH_BYTES + LONG_BYTES)
   }
 
   /** The path at the read position, or null if it is implausible. */
@@ -89,7 +90,7 @@ export class NodeSearch {
     const length = await pathLength(input, options.maxLength)
     const node = length === undefined ? undefined : await peekNode(input, 0, length)
     if (length === undefined || node === undefined) return null
-    const path = node.bytes.subarray(node.at + 4, node.at + 4 + length)
+    const path = node.bytes.subarray(node.at + INT_BYTES, node.at + INT_BYTES + length)
     return plausiblePath(path, 0, length) ? textOf(path) : null
   }
 

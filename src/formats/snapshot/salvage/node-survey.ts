@@ -11,13 +11,15 @@
  * the packet limit is not lost. In a plain file, the stat of such a znode is checked before its value is read, so a
  * damaged length costs no memory.
  */
+
+import { INT_BYTES, LONG_BYTES } from '../../jute/reader.ts'
 import { textOf } from '../../txnlog/filter.ts'
 import type { SnapshotInput } from '../input.ts'
-import { NODE_FLAG, NODE_STOP, ROW, ROW_WORDS, type SnapshotKernel } from '../kernel/kernel.ts'
-import { AFTER_DATA_BYTES } from '../node.ts'
+import { NODE_FLAG, NODE_STOP, type NodeStop, ROW, ROW_WORDS, type SnapshotKernel } from '../kernel/kernel.ts'
+import { AFTER_DATA_BYTES, END_PATH_BYTES, SLASH } from '../node.ts'
 import { frameBytes, isPlausibleNode, plausiblePath, plausibleStat, UNCHECKED_BYTES } from '../plausible.ts'
 import { Siblings } from '../siblings.ts'
-import { END_BYTES, type MatchKind, NodeSearch, type NodeSearchOptions } from './node-search.ts'
+import { type MatchKind, NodeSearch, type NodeSearchOptions } from './node-search.ts'
 
 /** Consecutive intact znodes. Offsets refer to the decompressed data. */
 export interface NodeRun {
@@ -43,11 +45,13 @@ export interface NodeSurveyOptions extends NodeSearchOptions {
   readonly lastZxid: bigint | null
 }
 
-const SLASH = 0x2f
 const MAX_NAMES = 1000
 /** Pseudo-rows for znodes of earlier batches. */
 const ATTACHED = -1
 const BEFORE = -2
+
+/** `frame-large` allows the next znode to exceed UNCHECKED_BYTES. */
+type NextStep = 'frame' | 'frame-large' | 'end-of-znodes' | 'end-of-input'
 
 export class NodeSurvey {
   readonly runs: NodeRun[] = []
@@ -80,48 +84,50 @@ export class NodeSurvey {
 
   /** Reads through the end marker of the znodes. Returns false if there is none. */
   async run(): Promise<boolean> {
-    const { kernel, input, options, search } = this
-    const { maxLength: maxStringBytes, trusted } = options
-    /** Whether the next znode exceeds UNCHECKED_BYTES. */
-    let large = false
-    for (;;) {
-      const maxLength = large ? maxStringBytes : Math.min(maxStringBytes, UNCHECKED_BYTES)
-      const count = kernel.frame(input.at, input.fill, input.before, {
-        limit: maxStringBytes,
-        maxLength,
-        digest: false,
-      })
+    const { kernel, input } = this
+    const { maxLength: limit } = this.options
+    let next: NextStep = 'frame'
+    while (next === 'frame' || next === 'frame-large') {
+      const isLarge: boolean = next === 'frame-large'
+      const maxLength = isLarge ? limit : Math.min(limit, UNCHECKED_BYTES)
+      const count = kernel.frame(input.at, input.fill, input.before, { limit, maxLength, digest: false })
       const stop = kernel.stopKind()
       const to = kernel.stopAt()
+
       const accepted = this.takeRows(count)
       if (accepted < count) {
-        large = false
         const { at, end } = this.rangeOf(accepted)
         input.walked(at, accepted)
-        if (!(await this.gap(end - at))) return false
-        continue
+        next = await this.skipDamage(end - at)
+      } else {
+        input.walked(to, count)
+        next = await this.afterStop(stop, isLarge && count === 0)
       }
-      input.walked(to, count)
-      if (count > 0) large = false
-      if (stop === NODE_STOP.tableFull) continue
-      if (stop === NODE_STOP.needMore && (await input.more())) continue
-      if (stop === NODE_STOP.end && (await search.isEnd(0, true))) {
-        this.passBreaks(input.offset)
-        input.take(END_BYTES)
-        return true
-      }
-      let declaredBytes: number | undefined
-      if (!large && (stop === NODE_STOP.badPathLength || stop === NODE_STOP.badDataLength)) {
-        declaredBytes = await frameBytes(input, maxStringBytes)
-        large = declaredBytes !== undefined && (trusted || (await isPlausibleNode(input, options)))
-        if (large) continue
-      }
-      large = false
-      if (!(await this.gap(declaredBytes))) return false
     }
+    return next === 'end-of-znodes'
+  }
+
+  /** `isLarge` means that the znode at the read position has already been allowed to exceed UNCHECKED_BYTES. */
+  private async afterStop(stop: NodeStop, isLarge: boolean): Promise<NextStep> {
+    const { input, options, search } = this
+    const canContinue = stop === NODE_STOP.tableFull || (stop === NODE_STOP.needMore && (await input.more()))
+    if (canContinue) return isLarge ? 'frame-large' : 'frame'
+
+    if (stop === NODE_STOP.end && (await search.isEnd(0, true))) {
+      this.passBreaks(input.offset)
+      input.take(END_PATH_BYTES)
+      return 'end-of-znodes'
+    }
+
+    const isTooLong = stop === NODE_STOP.badPathLength || stop === NODE_STOP.badDataLength
+    if (isLarge || !isTooLong) return this.skipDamage(undefined)
+    const declaredBytes = await frameBytes(input, options.maxLength)
+    const isIntact = declaredBytes !== undefined && (options.trusted || (await isPlausibleNode(input, options)))
+    return isIntact ? 'frame-large' : this.skipDamage(declaredBytes)
   }
 
   /** Accepts rows up to the first damaged one, and returns their count. */
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The loop runs for every znode, and keeps rows in local variables to avoid copying their paths.
   private takeRows(count: number): number {
     const { kernel, input, options } = this
     const table = kernel.table()
@@ -143,16 +149,16 @@ export class NodeSurvey {
         this.passBreaks(at + base, row)
         if (this.search.spansBreak(at + base, end + base)) break
       }
-      const isRoot = dataAt === at + 4
+      const isRoot = dataAt === at + INT_BYTES
       if (isRoot ? this.begun : (flags & NODE_FLAG.noSlash) !== 0) break
       if (!options.trusted) {
         if (!plausibleStat(view, aclAt, options)) break
-        if (!isRoot && !plausiblePath(bytes, at + 4, dataAt)) break
+        if (!isRoot && !plausiblePath(bytes, at + INT_BYTES, dataAt)) break
       }
       let kind: NodeRun['kind'] = 'tree'
       const follows = this.previous === 'tree' && (flags & NODE_FLAG.parentNotOpen) === 0
       if (!isRoot && !follows) {
-        const path = bytes.subarray(at + 4, dataAt)
+        const path = bytes.subarray(at + INT_BYTES, dataAt)
         const length = parentLength(path)
         const attached = this.pathOf(attachedRow)
         if (!isAncestorOrSelf(path, length, attached) && !isAncestorOrSelf(path, length, this.pathOf(beforeRow))) {
@@ -166,7 +172,7 @@ export class NodeSurvey {
         attachedRow = row
         this.orphan = null
       } else {
-        this.orphan = bytes.slice(at + 4, dataAt)
+        this.orphan = bytes.slice(at + INT_BYTES, dataAt)
       }
       if (isRoot) this.hasRoot = true
       this.begun = true
@@ -181,7 +187,7 @@ export class NodeSurvey {
 
   private take(kind: NodeRun['kind'], from: number, to: number): void {
     const run = this.runs.at(-1)
-    if (run !== undefined && run.kind === kind && run.to === from && this.previous !== 'none') {
+    if (run?.kind === kind && run.to === from && this.previous !== 'none') {
       run.to = to
       run.nodes++
     } else {
@@ -204,7 +210,7 @@ export class NodeSurvey {
   private pathOf(row: number): Uint8Array {
     if (row < 0) return row === ATTACHED ? this.attached : this.before
     const table = this.kernel.table()
-    return this.kernel.bytes().subarray(table[row * ROW_WORDS]! + 4, table[row * ROW_WORDS + ROW.dataAt]!)
+    return this.kernel.bytes().subarray(table[row * ROW_WORDS]! + INT_BYTES, table[row * ROW_WORDS + ROW.dataAt]!)
   }
 
   /** The last intact node. */
@@ -217,8 +223,8 @@ export class NodeSurvey {
     return { at: table[row * ROW_WORDS]!, end: table[row * ROW_WORDS + ROW.aclAt]! + AFTER_DATA_BYTES }
   }
 
-  /** Skips to the next intact znode or the end of the znodes. Returns false at the end of the input. */
-  private async gap(frameBytes: number | undefined): Promise<boolean> {
+  /** Skips to the next intact znode or the end of the znodes. */
+  private async skipDamage(frameBytes: number | undefined): Promise<NextStep> {
     const { input } = this
     const overlap = await this.overlapping()
     const keepsLast = overlap === undefined || this.isLastIntact()
@@ -235,7 +241,7 @@ export class NodeSurvey {
       this.breaksSeen++
     }
     this.previous = 'none'
-    return found !== undefined
+    return found === undefined ? 'end-of-input' : 'frame'
   }
 
   /** Detects bytes removed from the end of a znode, whose stat then overlaps the start of the next one. */
@@ -252,7 +258,7 @@ export class NodeSurvey {
   /** Two znodes may share a run of zeros. The pzxid shows whether the first one is still intact. */
   private isLastIntact(): boolean {
     const { lastZxid } = this.options
-    const pzxid = new DataView(this.kernel.bytes().buffer).getBigInt64(this.input.at - 8)
+    const pzxid = new DataView(this.kernel.bytes().buffer).getBigInt64(this.input.at - LONG_BYTES)
     return lastZxid !== null && pzxid <= lastZxid
   }
 

@@ -5,6 +5,7 @@
 import { CHUNK_BYTES, type ReadBytes } from '../../kernel/kernel.ts'
 import { SnapshotInput } from '../input.ts'
 import type { SnapshotKernel } from '../kernel/kernel.ts'
+import { MAX_STRING_BYTES } from '../plausible.ts'
 import type { SnapshotEnd, SnapshotScanOptions } from '../scan.ts'
 import { type Front, readFront } from './front.ts'
 import { type LostRange, type NodeRun, NodeSurvey, type NodeSurveyOptions } from './node-survey.ts'
@@ -20,8 +21,6 @@ export interface SnapshotSurvey extends Pick<SnapshotEnd, 'trailer' | 'after' | 
 
 export type SurveyOptions = Omit<SnapshotScanOptions, 'digest'> & Omit<NodeSurveyOptions, 'maxLength' | 'lastAcl'>
 
-const MAX_BYTES = 64 << 20
-
 /** Throws `input.too-large`. Errors of `read` propagate. */
 export async function surveySnapshot(
   kernel: SnapshotKernel,
@@ -29,7 +28,7 @@ export async function surveySnapshot(
   options: SurveyOptions,
 ): Promise<SnapshotSurvey> {
   const input = new SnapshotInput(kernel, read, options.chunkBytes ?? CHUNK_BYTES, options.readAt)
-  const maxLength = Math.max(options.limit, MAX_BYTES)
+  const maxLength = Math.max(options.limit, MAX_STRING_BYTES)
   kernel.begin()
   const front = await readFront(input, maxLength, options.trusted)
   const nodesAt = input.offset

@@ -1,11 +1,14 @@
 /* The tally in plain JavaScript, for runtimes without SIMD and as the reference in tests. */
 
 import { getOrInsert } from '../../../support/group.ts'
-import { decodeTxn } from '../decode.ts'
+import { INT_BYTES, LONG_BYTES } from '../../jute/reader.ts'
+import { SLASH } from '../../snapshot/node.ts'
+import { txnAt } from '../decode.ts'
 import { writtenPaths } from '../filter.ts'
-import { FIELD, isRecordType, OP, RECORD_OVERHEAD } from '../ops.ts'
-import type { TxnBody } from '../types.ts'
-import type { KeyCounts, Tally, TallyOptions } from './tally.ts'
+import { FIELD, isRecordType, OP } from '../ops.ts'
+import { type RecordBatch, recordBytes } from '../scan.ts'
+import type { SubTxn, TxnBody } from '../types.ts'
+import { COUNTER_ENTRY, type KeyCounts, type Tally, type TallyOptions } from './tally.ts'
 
 export function plainTally({ bounds, depth }: TallyOptions): Tally {
   const types = new Map<number | null, { count: number; bytes: number; ops: number }>()
@@ -19,33 +22,40 @@ export function plainTally({ bounds, depth }: TallyOptions): Tally {
 
   const typeOf = (type: number | null) => getOrInsert(types, type, () => ({ count: 0, bytes: 0, ops: 0 }))
 
+  function addOperation(op: SubTxn, size: number): void {
+    const known = op.type === OP.error || op.body.kind !== 'unknown'
+    typeOf(known ? op.type : null).ops++
+    dataBytes += dataBytesOf(op.body)
+    // A new stamp makes each failed operation count separately.
+    if (op.type === OP.error) failedOps.add(op.body.kind === 'error' ? op.data! : NO_CODE, size, ++stamps)
+  }
+
+  function addRecord(batch: RecordBatch, row: number): void {
+    const { bytes, view, table } = batch
+    const at = table[2 * row]!
+    const size = recordBytes(batch, row)
+    const type = view.getInt32(at + FIELD.type)
+    const { body } = txnAt(batch, row)
+    const ofType = typeOf(isRecordType(type) ? type : null)
+    ofType.count++
+    ofType.bytes += size
+    dataBytes += dataBytesOf(body)
+    const stamp = ++stamps
+    sessions.add(bytes.subarray(at + FIELD.session, at + FIELD.session + LONG_BYTES), size, stamp)
+    if (type === OP.error) errors.add(bytes.subarray(at + FIELD.body, at + FIELD.body + INT_BYTES), size, stamp)
+    if (body.kind === 'multi') {
+      for (const op of body.ops ?? []) addOperation(op, size)
+    }
+    for (const path of writtenPaths(body)) {
+      if (path === null) continue
+      paths.add(path, size, stamp)
+      prefixes.add(prefixOf(path, depth), size, stamp)
+    }
+  }
+
   return {
-    add({ bytes, view, table, count }) {
-      for (let row = 0; row < count; row++) {
-        const at = table[2 * row]!
-        const size = table[2 * row + 1]! + RECORD_OVERHEAD
-        const type = view.getInt32(at + FIELD.type)
-        const { body } = decodeTxn(bytes, at + 12, at + size - 1)
-        const found = typeOf(isRecordType(type) ? type : null)
-        found.count++
-        found.bytes += size
-        dataBytes += dataBytesOf(body)
-        const stamp = ++stamps
-        sessions.add(bytes.subarray(at + FIELD.session, at + FIELD.session + 8), size, stamp)
-        if (type === OP.error) errors.add(bytes.subarray(at + FIELD.body, at + FIELD.body + 4), size, stamp)
-        for (const op of body.kind === 'multi' ? (body.ops ?? []) : []) {
-          const known = op.type === OP.error || op.body.kind !== 'unknown'
-          typeOf(known ? op.type : null).ops++
-          dataBytes += dataBytesOf(op.body)
-          // A new stamp makes each failed operation count separately.
-          if (op.type === OP.error) failedOps.add(op.body.kind === 'error' ? op.data! : NO_CODE, size, ++stamps)
-        }
-        for (const path of writtenPaths(body)) {
-          if (path === null) continue
-          paths.add(path, size, stamp)
-          prefixes.add(prefixOf(path, depth), size, stamp)
-        }
-      }
+    add(batch) {
+      for (let row = 0; row < batch.count; row++) addRecord(batch, row)
     },
     result: () => ({
       types: [...types].map(([type, counts]) => ({ type, ...counts })),
@@ -68,7 +78,7 @@ function dataBytesOf(body: TxnBody): number {
 /** Cuts the path after `depth` components. */
 function prefixOf(path: Uint8Array, depth: number): Uint8Array {
   let slashes = 0
-  const end = path.findIndex((byte) => byte === 0x2f && ++slashes > depth)
+  const end = path.findIndex((byte) => byte === SLASH && ++slashes > depth)
   return end < 0 ? path : path.subarray(0, end)
 }
 
@@ -136,7 +146,7 @@ function counter([maxKeys, arenaBytes] = UNBOUNDED): Counter {
 
 const UNBOUNDED: readonly [number, number] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]
 
-/** The size of an entry in assembly/counter.ts. */
+/** The size of an entry in assembly/counter.ts, which is a multiple of 8. */
 function entryBytes(keyBytes: number): number {
-  return (40 + keyBytes + 7) & ~7
+  return (COUNTER_ENTRY.key + keyBytes + 7) & ~7
 }

@@ -9,6 +9,9 @@ import type { RecordBatch } from '../scan.ts'
 /** The counters, in the order of their indexes in assembly/tally.ts. */
 export const COUNTERS = ['paths', 'prefixes', 'sessions', 'errors', 'failedOps'] as const
 
+/** The offsets in an entry of assembly/counter.ts. */
+export const COUNTER_ENTRY = { count: 0, bytes: 8, missed: 16, keyLength: 36, key: 40 } as const
+
 /** The key limit and memory limit of each counter. */
 export type Bounds = Readonly<Record<(typeof COUNTERS)[number], readonly [keys: number, bytes: number]>>
 

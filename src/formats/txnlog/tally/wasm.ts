@@ -1,38 +1,39 @@
 /* The tally in WebAssembly (../../kernel/assembly/tally.ts). It uses the kernel's memory after the read buffer. */
 import { ZkopsError } from '../../../support/errors.ts'
-import { FIRST_FREE, type Kernel, TABLE_AT } from '../../kernel/kernel.ts'
+import { FIRST_FREE, type Kernel, TABLE_AT, VECTOR_GAP } from '../../kernel/kernel.ts'
 import { WASM_BASE64 } from '../../kernel/wasm-tally.ts'
 import { instantiate } from '../../kernel/webassembly.ts'
-import { COUNTERS, type KeyCounts, type Tally, type TallyOptions, type TypeCount } from './tally.ts'
+import { COUNTER_ENTRY, COUNTERS, type KeyCounts, type Tally, type TallyOptions, type TypeCount } from './tally.ts'
 
 interface Exports {
   open(at: number, depth: number): number
-  openCounter(number: number, maxKeys: number, arenaBytes: number): number
+  openCounter(counter: number, maxKeys: number, arenaBytes: number): number
   tally(table: number, count: number): number
   typesAt(): number
   dataByteCount(): number
-  nextEntry(number: number, slot: number, minCount: number): number
+  nextEntry(counter: number, slot: number, minCount: number): number
   readonly usedSlot: { readonly value: number }
-  keyCount(number: number): number
-  missedAtMost(number: number): number
+  keyCount(counter: number): number
+  missedAtMost(counter: number): number
 }
 
 /** These must match assembly/tally.ts and assembly/counter.ts. */
 const FIRST_TYPE = -11
 const UNKNOWN = 33
-const KEY_AT = 40
+const TYPE_ENTRY = { count: 0, bytes: 8, ops: 16 } as const
+const TYPE_ENTRY_BYTES = 24
 const UNBOUNDED = [0, 0] as const
 
 /** Returns undefined without SIMD, or if no memory is left after the longest record. */
 export function wasmTally(kernel: Kernel, bufferBytes: number, { bounds, depth }: TallyOptions): Tally | undefined {
   const { memory } = kernel
-  const at = FIRST_FREE + bufferBytes + 64
+  const at = FIRST_FREE + bufferBytes + VECTOR_GAP
   if (memory === undefined || at >= 2 ** 31) return undefined
   const module = instantiate<Exports>(WASM_BASE64, { env: { memory } })
   if (module === undefined) return undefined
   const opened =
     module.open(at, depth) !== 0 &&
-    COUNTERS.every((name, number) => module.openCounter(number, ...(bounds?.[name] ?? UNBOUNDED)) !== 0)
+    COUNTERS.every((name, counter) => module.openCounter(counter, ...(bounds?.[name] ?? UNBOUNDED)) !== 0)
   kernel.reserve(0)
   if (!opened) return undefined
   return {
@@ -48,15 +49,15 @@ export function wasmTally(kernel: Kernel, bufferBytes: number, { bounds, depth }
     },
     result() {
       const view = new DataView(memory.buffer)
-      const counts = (number: number) => keyCounts(module, view, number)
+      const counts = (name: (typeof COUNTERS)[number]) => keyCounts(module, view, COUNTERS.indexOf(name))
       return {
         types: typeCounts(view, module.typesAt() >>> 0),
         dataBytes: module.dataByteCount(),
-        paths: counts(0),
-        prefixes: counts(1),
-        sessions: counts(2),
-        errors: counts(3),
-        failedOps: counts(4),
+        paths: counts('paths'),
+        prefixes: counts('prefixes'),
+        sessions: counts('sessions'),
+        errors: counts('errors'),
+        failedOps: counts('failedOps'),
       }
     },
   }
@@ -65,25 +66,27 @@ export function wasmTally(kernel: Kernel, bufferBytes: number, { bounds, depth }
 function typeCounts(view: DataView, at: number): TypeCount[] {
   return Array.from({ length: UNKNOWN + 1 }, (_, i) => ({
     type: i === UNKNOWN ? null : i + FIRST_TYPE,
-    count: long(view, at + i * 24),
-    bytes: long(view, at + i * 24 + 8),
-    ops: long(view, at + i * 24 + 16),
+    count: long(view, at + i * TYPE_ENTRY_BYTES + TYPE_ENTRY.count),
+    bytes: long(view, at + i * TYPE_ENTRY_BYTES + TYPE_ENTRY.bytes),
+    ops: long(view, at + i * TYPE_ENTRY_BYTES + TYPE_ENTRY.ops),
   })).filter(({ count, ops }) => count > 0 || ops > 0)
 }
 
-function keyCounts(module: Exports, view: DataView, number: number): KeyCounts {
+function keyCounts(module: Exports, view: DataView, counter: number): KeyCounts {
   return {
-    keys: module.keyCount(number),
-    missed: module.missedAtMost(number),
+    keys: module.keyCount(counter),
+    missed: module.missedAtMost(counter),
     each(visit) {
       let minCount = 0
-      for (let slot = 0, entry = 0; (entry = module.nextEntry(number, slot, minCount) >>> 0) !== 0; ) {
-        minCount = visit(long(view, entry), long(view, entry + 8), entry)
-        slot = module.usedSlot.value + 1
+      let entry = module.nextEntry(counter, 0, minCount) >>> 0
+      while (entry !== 0) {
+        minCount = visit(long(view, entry + COUNTER_ENTRY.count), long(view, entry + COUNTER_ENTRY.bytes), entry)
+        entry = module.nextEntry(counter, module.usedSlot.value + 1, minCount) >>> 0
       }
     },
-    keyAt: (entry) => new Uint8Array(view.buffer, entry + KEY_AT, view.getUint32(entry + 36, true)),
-    missedAt: (entry) => long(view, entry + 16),
+    keyAt: (entry) =>
+      new Uint8Array(view.buffer, entry + COUNTER_ENTRY.key, view.getUint32(entry + COUNTER_ENTRY.keyLength, true)),
+    missedAt: (entry) => long(view, entry + COUNTER_ENTRY.missed),
   }
 }
 
