@@ -16,7 +16,11 @@ export function arrivingSource(
 ): ByteSource {
   let position = 0
   let isSettled = false
-  const settled = complete.catch(() => undefined).finally(() => (isSettled = true))
+  const settled = complete
+    .catch(() => undefined)
+    .finally(() => {
+      isSettled = true
+    })
   return {
     compression: 'none',
     sizeBytes,

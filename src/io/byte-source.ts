@@ -10,7 +10,7 @@ import {
   withFileErrors,
   ZkopsError,
 } from '../support/errors.ts'
-import { type Compression, compressionOf, createDecompressor } from './decompress.ts'
+import { type Compression, compressionOf, createDecompressor, type Reopen } from './decompress.ts'
 import { fromChunks, type Read, readFully, readFullyAt } from './pieces.ts'
 import { openQuietly } from './quiet-open.ts'
 
@@ -68,30 +68,24 @@ export async function openSource(file: string, signal?: AbortSignal, keepCompres
       if (position !== null) position += count
       return count
     }
-    const plain = seekable
-      ? fileReader(readNow, signal)
-      : handle === undefined
-        ? stdinReader(signal)
-        : pipeReader(readNow, signal)
-    const first = new Uint8Array(SNAPPY_MAGIC.length)
-    const filled = await readFully(plain, first)
-    const replayed = replay(first.subarray(0, filled), plain)
-    const compression = keepCompressed ? 'none' : compressionOf(first.subarray(0, filled))
+    const plain = seekable ? fileReader(readNow, signal) : streamReader(handle, readNow, signal)
+
     const reopen = seekable && path !== '-' ? () => openAt(path, 0, signal) : undefined
-    const decompressor = compression === 'none' ? undefined : createDecompressor(file, compression, replayed, reopen)
-    const reader = decompressor?.read ?? replayed
+    const reader = await decompressing(file, plain, reopen, keepCompressed)
+    const { compression } = reader
+    const randomAccess: Pick<ByteSource, 'readAt' | 'seek'> = {
+      readAt: async (offset, count) => withFileErrors(file, () => bytesAt(fd, offset, count, signal)),
+      seek(offset) {
+        position = offset
+      },
+    }
     return {
       compression,
       sizeBytes: seekable ? stat.size : undefined,
-      read: (into) => reader(into).catch(throwFileError(file)),
-      ...(seekable && compression === 'none'
-        ? {
-            readAt: async (offset, count) => withFileErrors(file, () => bytesAt(fd, offset, count, signal)),
-            seek: (offset) => void (position = offset),
-          }
-        : {}),
+      read: (into) => reader.read(into).catch(throwFileError(file)),
+      ...(seekable && compression === 'none' ? randomAccess : {}),
       close: async () => {
-        await decompressor?.end()
+        await reader.end?.()
         isClosed = true
         await handle?.close()
       },
@@ -100,6 +94,21 @@ export async function openSource(file: string, signal?: AbortSignal, keepCompres
     await handle?.close()
     throw fileError(error, file)
   }
+}
+
+/** Detects the compression from the first bytes, which the returned reader still delivers. */
+async function decompressing(
+  file: string,
+  plain: Read,
+  reopen: Reopen | undefined,
+  keepCompressed: boolean,
+): Promise<{ readonly compression: Compression; readonly read: Read; end?(): Promise<unknown> }> {
+  const buffer = new Uint8Array(SNAPPY_MAGIC.length)
+  const first = buffer.subarray(0, await readFully(plain, buffer))
+  const read = replay(first, plain)
+  const compression = keepCompressed ? 'none' : compressionOf(first)
+  if (compression === 'none') return { compression, read }
+  return { compression, ...createDecompressor(file, compression, read, reopen) }
 }
 
 /** Reopens a file at `offset`, without decompression. Throws like `openSource`. */
@@ -153,6 +162,11 @@ async function reopenNonBlocking(handle: FileHandle, file: string): Promise<File
   const reopened = await open(file, constants.O_RDONLY | constants.O_NONBLOCK)
   await handle.close()
   return reopened
+}
+
+/** Reads input that cannot seek. Standard input has no handle. */
+function streamReader(handle: FileHandle | undefined, readNow: ReadNow, signal: AbortSignal | undefined): Read {
+  return handle === undefined ? stdinReader(signal) : pipeReader(readNow, signal)
 }
 
 function pipeReader(readNow: ReadNow, signal: AbortSignal | undefined): Read {

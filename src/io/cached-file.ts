@@ -28,42 +28,42 @@ export const CACHE_BYTES = SPILL_AT + SPILL_BYTES
 export async function openCached(file: string, memory: Buffer = Buffer.alloc(CACHE_BYTES)): Promise<CachedFile> {
   const handle = await openQuietly(file).catch(throwFileError(file))
   let end = 0
-  const numbers = new Float64Array(BLOCKS).fill(-1)
+  const blockInSlot = new Float64Array(BLOCKS).fill(-1)
   const filled = new Uint32Array(BLOCKS)
   let joined: Buffer = Buffer.alloc(BLOCK_BYTES)
 
   /** Loads a block if necessary and returns its index in `memory`. */
-  const block = (number: number): number => {
-    const slot = number % BLOCKS
+  const loadBlock = (blockNumber: number): number => {
+    const slot = blockNumber % BLOCKS
     const at = slot * BLOCK_BYTES
-    if (numbers[slot] === number) return at
-    numbers[slot] = -1
-    filled[slot] = read(memory, at, BLOCK_BYTES, number * BLOCK_BYTES)
-    numbers[slot] = number
+    if (blockInSlot[slot] === blockNumber) return at
+    blockInSlot[slot] = -1
+    filled[slot] = read(memory, at, BLOCK_BYTES, blockNumber * BLOCK_BYTES)
+    blockInSlot[slot] = blockNumber
     return at
   }
   const read = (into: Buffer, at: number, length: number, position: number): number =>
     withFileErrors(file, () => readFullyAt(handle.fd, into.subarray(at, at + length), position))
   return {
     bytes(offset, length) {
-      const number = Math.floor(offset / BLOCK_BYTES)
-      const from = offset - number * BLOCK_BYTES
+      const blockNumber = Math.floor(offset / BLOCK_BYTES)
+      const from = offset - blockNumber * BLOCK_BYTES
       if (from + length <= BLOCK_BYTES) {
-        const at = block(number)
-        return memory.subarray(at + from, at + Math.min(from + length, filled[number % BLOCKS]!))
+        const at = loadBlock(blockNumber)
+        return memory.subarray(at + from, at + Math.min(from + length, filled[blockNumber % BLOCKS]!))
       }
       if (joined.length < length) joined = Buffer.alloc(Math.max(length, 2 * joined.length))
       return joined.subarray(0, read(joined, 0, length, offset))
     },
     locate(offset, length) {
-      const number = Math.floor(offset / BLOCK_BYTES)
-      const from = offset - number * BLOCK_BYTES
+      const blockNumber = Math.floor(offset / BLOCK_BYTES)
+      const from = offset - blockNumber * BLOCK_BYTES
       if (from + length > BLOCK_BYTES) {
         end = SPILL_AT + read(memory, SPILL_AT, Math.min(length, SPILL_BYTES), offset)
         return SPILL_AT
       }
-      const at = block(number)
-      end = at + filled[number % BLOCKS]!
+      const at = loadBlock(blockNumber)
+      end = at + filled[blockNumber % BLOCKS]!
       return at + from
     },
     end: () => end,

@@ -1,3 +1,4 @@
+import { hasGzipMagic } from '../formats/compression/gzip-header.ts'
 import { SNAPPY_MAGIC, snappyDecoder } from '../formats/compression/snappy.ts'
 import { FormatError, type FormatProblem } from '../formats/errors.ts'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
@@ -6,7 +7,7 @@ import { CHUNK_BYTES, feed, fromChunks, type Read, readChunks } from './pieces.t
 export type Compression = 'none' | 'gzip' | 'snappy'
 
 export function compressionOf(first: Uint8Array): Compression {
-  if (first[0] === 0x1f && first[1] === 0x8b) return 'gzip'
+  if (hasGzipMagic(first)) return 'gzip'
   const snappy = first.length === SNAPPY_MAGIC.length && SNAPPY_MAGIC.every((byte, i) => first[i] === byte)
   return snappy ? 'snappy' : 'none'
 }
@@ -45,7 +46,8 @@ export function createDecompressor(
 
 /** Classifies an `input.compression` error as truncation, an invalid length or other damage. */
 export function decompressionProblem({ cause }: ZkopsError): FormatProblem {
-  return cause instanceof FormatError ? cause.problem : systemErrorCode(cause) === 'Z_BUF_ERROR' ? 'short' : 'value'
+  if (cause instanceof FormatError) return cause.problem
+  return systemErrorCode(cause) === 'Z_BUF_ERROR' ? 'short' : 'value'
 }
 
 function isZlibError(error: unknown): boolean {
@@ -147,30 +149,40 @@ function snappyReader(read: Read): Read {
     used = 0
     return !next.done
   }
-  return async (into) => {
-    if (failure !== undefined) throw failure
+  /** Passes more input to the decoder. Returns false at the end. */
+  const refill = async (): Promise<boolean> => {
+    const count = await read(piece)
+    if (count === 0) decoder.end()
+    else blocks = decoder.push(piece.subarray(0, count))
+    return count > 0
+  }
+  /** Copies from the blocks that need no more input. An error is thrown now only if no data precedes it. */
+  const copyBlocks = (into: Uint8Array): number => {
     let filled = 0
     try {
-      while (filled < into.length) {
-        if (used < block.length) {
-          const part = block.subarray(used, used + into.length - filled)
-          into.set(part, filled)
-          filled += part.length
-          used += part.length
-        } else if (!nextBlock()) {
-          if (filled > 0) break
-          const count = await read(piece)
-          if (count === 0) {
-            decoder.end()
-            break
-          }
-          blocks = decoder.push(piece.subarray(0, count))
-        }
+      while (filled < into.length && (used < block.length || nextBlock())) {
+        const part = block.subarray(used, used + into.length - filled)
+        into.set(part, filled)
+        filled += part.length
+        used += part.length
       }
     } catch (error) {
-      failure = error
       if (filled === 0) throw error
+      failure = error
     }
     return filled
+  }
+
+  return async (into) => {
+    if (failure !== undefined) throw failure
+    if (into.length === 0) return 0
+    try {
+      let filled = copyBlocks(into)
+      while (filled === 0 && (await refill())) filled = copyBlocks(into)
+      return filled
+    } catch (error) {
+      failure = error
+      throw error
+    }
   }
 }

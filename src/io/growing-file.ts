@@ -21,7 +21,8 @@ export function openGrowing(file: string): GrowingFile {
     size: () => withFileErrors(file, () => fstatSync(fd).size),
     named() {
       const currentIdentity = fileIdentity(file)
-      return currentIdentity === undefined ? 'removed' : currentIdentity === identity ? 'same' : 'replaced'
+      if (currentIdentity === undefined) return 'removed'
+      return currentIdentity === identity ? 'same' : 'replaced'
     },
     close: () => closeSync(fd),
   }

@@ -55,7 +55,8 @@ export function isOpenElsewhere(file: string): boolean | undefined {
   const realPath = attempt(() => realpathSync(file))
   if (realPath === undefined) return undefined
   const { found, complete } = findOpenFile(({ file }) => file === realPath)
-  return found !== undefined ? true : complete ? false : undefined
+  if (found !== undefined) return true
+  return complete ? false : undefined
 }
 
 const RECENT_MS = 5000

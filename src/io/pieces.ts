@@ -42,15 +42,21 @@ export async function feed(stream: Writable, pieces: AsyncIterable<Uint8Array>):
 /** Fills `into` unless the input ends first, and returns the byte count. */
 export async function readFully(read: Read, into: Uint8Array): Promise<number> {
   let filled = 0
-  for (let n = 1; n > 0 && filled < into.length; filled += n) n = await read(into.subarray(filled))
+  while (filled < into.length) {
+    const count = await read(into.subarray(filled))
+    if (count === 0) break
+    filled += count
+  }
   return filled
 }
 
 /** Like `readFully`, for a file at `position`. */
 export function readFullyAt(fd: number, into: Uint8Array, position: number): number {
   let filled = 0
-  for (let n = 1; n > 0 && filled < into.length; filled += n) {
-    n = readSync(fd, into, filled, into.length - filled, position + filled)
+  while (filled < into.length) {
+    const count = readSync(fd, into, filled, into.length - filled, position + filled)
+    if (count === 0) break
+    filled += count
   }
   return filled
 }

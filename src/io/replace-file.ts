@@ -108,7 +108,9 @@ export function backgroundSyncs(handle: FileHandle, everyBytes = 0) {
       unsyncedBytes += bytes
       if (unsyncedBytes < everyBytes || running !== undefined) return
       unsyncedBytes = 0
-      running = handle.datasync().then(() => void (running = undefined))
+      running = handle.datasync().then(() => {
+        running = undefined
+      })
       // A rejected promise stays in `running`, where `finish` awaits it.
       running.catch(() => {})
     },
