@@ -12,13 +12,22 @@
  * A snapshot loads if it is valid for any server settings. The optional sections are detected from the trailing bytes.
  */
 import { FormatError } from '../formats/errors.ts'
+import { INT_BYTES, LONG_BYTES } from '../formats/jute/reader.ts'
 import { juteWriter } from '../formats/jute/writer.ts'
 import { CHUNK_BYTES, FIRST_FREE, type ReadBytes, Window } from '../formats/kernel/kernel.ts'
+import { OPEN_ACL_REF } from '../formats/snapshot/acls.ts'
 import { SNAPSHOT_MAGIC } from '../formats/snapshot/header.ts'
-import type { DigestBlock } from '../formats/snapshot/trailer.ts'
+import { SLASH, STAT, STAT_BYTES } from '../formats/snapshot/node.ts'
+import {
+  DIGEST_BLOCK_BYTES,
+  type DigestBlock,
+  LAST_ZXID_BYTES,
+  SNAPSHOT_CHECKSUM_BYTES,
+} from '../formats/snapshot/trailer.ts'
+import { PERM } from '../formats/txnlog/perms.ts'
 import { encodeAcls } from '../formats/txnlog/txn/acl.ts'
 import type { AclList } from '../formats/txnlog/types.ts'
-import { LOAD } from './kernel/tree-kernel.ts'
+import { LOAD, type TreeKernel } from './kernel/tree-kernel.ts'
 import { RULE } from './rules.ts'
 import type { Tree } from './tree.ts'
 
@@ -39,9 +48,12 @@ export interface LoadedSnapshot {
   readonly childCounts?: ReadonlyMap<number, number>
 }
 
-/** A snapshot checksum and the "/" that follows it. */
-const CHECKSUM_BYTES = 13
-const DIGEST_BYTES = 20
+/** The optional blocks, each with its checksum. */
+const DIGEST_SECTION_BYTES = DIGEST_BLOCK_BYTES + SNAPSHOT_CHECKSUM_BYTES
+const LAST_ZXID_SECTION_BYTES = LAST_ZXID_BYTES + SNAPSHOT_CHECKSUM_BYTES
+const BOTH_SECTIONS_BYTES = DIGEST_SECTION_BYTES + LAST_ZXID_SECTION_BYTES
+
+type Blocks = Pick<LoadedSnapshot, 'digest' | 'lastZxid'>
 
 /** A trailer that a server accepts even if it is damaged. `digest` is true if the server reads the digest block. */
 export interface AcceptedTrailer {
@@ -58,121 +70,180 @@ export async function loadSnapshot(
   source: number,
   acceptedTrailer?: AcceptedTrailer,
 ): Promise<LoadedSnapshot> {
-  const { kernel, limit } = tree
-  const window = new Window(kernel.log, read, CHUNK_BYTES)
-  let adler = 1
-  const view = () => new DataView(kernel.log.bytes().buffer)
-  const currentOffset = () => window.base + window.head
-  const invalid = (message: string): FormatError => new FormatError('value', message, currentOffset())
-  const ensureBuffered = async (bytes: number): Promise<void> => {
+  const loader = new SnapshotLoader(tree, read)
+  const dbId = await loader.header()
+  await loader.sessions()
+  await loader.acls()
+  await loader.nodes(source)
+  const blocks = acceptedTrailer === undefined ? await loader.trailer() : await loader.uncheckedTrailer(acceptedTrailer)
+  tree.kernel.purgeAcls()
+  return { bytes: loader.offset, dbId, ...blocks, ...tree.kernel.highest() }
+}
+
+/** Reads the sections of a snapshot into a tree, and keeps the checksum of the consumed bytes. */
+class SnapshotLoader {
+  private readonly kernel: TreeKernel
+  private readonly limit: number
+  private readonly window: Window
+  private adler = 1
+
+  constructor({ kernel, limit }: Tree, read: ReadBytes) {
+    this.kernel = kernel
+    this.limit = limit
+    this.window = new Window(kernel.log, read, CHUNK_BYTES)
+  }
+
+  get offset(): number {
+    return this.window.base + this.window.head
+  }
+
+  /** Returns the database id. */
+  async header(): Promise<bigint> {
+    if ((await this.int()) !== SNAPSHOT_MAGIC) {
+      throw new FormatError('value', 'the file is not a snapshot: its magic number is not ZKSN', 0)
+    }
+    // Servers ignore the version.
+    await this.int()
+    return this.long()
+  }
+
+  async sessions(): Promise<void> {
+    for (let left = await this.int(); left > 0; left--) this.kernel.addSession(await this.long(), await this.int())
+  }
+
+  async acls(): Promise<void> {
+    for (let left = await this.int(); left > 0; left--) {
+      const id = await this.long()
+      const bytes = await this.aclListBytes()
+      this.kernel.addAcl(id, this.window.head, bytes)
+      this.advance(bytes)
+    }
+  }
+
+  async nodes(source: number): Promise<void> {
+    const { kernel, window, limit } = this
+    for (;;) {
+      const { stop, at } = kernel.loadNodes(window.head, window.fill, limit, window.base, source)
+      this.advance(at - window.head)
+      if (stop === LOAD.end) return
+      if (stop !== LOAD.needMore) throw this.nodeError(stop)
+      if (!(await window.more())) {
+        throw new FormatError('short', 'the snapshot ends inside its znodes', window.base + window.fill)
+      }
+    }
+  }
+
+  async trailer(): Promise<Blocks> {
+    const { window } = this
+    await this.verifyChecksum()
+
+    // The size of the remainder shows which sections are present.
+    await window.ensure(BOTH_SECTIONS_BYTES + 1)
+    const left = window.fill - window.head
+    const hasDigest = left === DIGEST_SECTION_BYTES || left === BOTH_SECTIONS_BYTES
+    const hasLastZxid = left === LAST_ZXID_SECTION_BYTES || left === BOTH_SECTIONS_BYTES
+    if (left !== 0 && !hasDigest && !hasLastZxid) {
+      throw this.invalid(`${left} bytes follow the znodes, which matches the format of no release`)
+    }
+
+    const digest = hasDigest ? await this.digestBlock() : null
+    if (hasDigest) await this.verifyChecksum()
+    const lastZxid = hasLastZxid ? await this.long() : null
+    if (hasLastZxid) await this.verifyChecksum()
+    return { digest, lastZxid }
+  }
+
+  async uncheckedTrailer(accepted: AcceptedTrailer): Promise<Blocks> {
+    const { window } = this
+    const hasDigest = (await window.ensure(SNAPSHOT_CHECKSUM_BYTES + DIGEST_BLOCK_BYTES)) && accepted.digest
+    window.head += Math.min(SNAPSHOT_CHECKSUM_BYTES, window.fill - window.head)
+    return { digest: hasDigest ? await this.digestBlock() : null, lastZxid: null }
+  }
+
+  private async digestBlock(): Promise<DigestBlock> {
+    return { zxid: await this.long(), version: await this.int(), value: await this.long() }
+  }
+
+  private async verifyChecksum(): Promise<void> {
+    const expected = BigInt(this.adler)
+    const { offset } = this
+    if ((await this.long()) !== expected) throw new FormatError('value', 'a snapshot checksum does not match', offset)
+    if ((await this.int()) !== 1 || (await this.value(1, (view, at) => view.getUint8(at))) !== SLASH) {
+      throw new FormatError('value', 'a snapshot checksum is not followed by "/"', offset)
+    }
+  }
+
+  /** Buffers the ACL at the window's head and returns its size. Like the server, it rejects a null ACL. */
+  private async aclListBytes(): Promise<number> {
+    await this.ensureBuffered(INT_BYTES)
+    const count = this.peekInt(0)
+    if (count === -1) throw this.invalid('an ACL is missing')
+    let size = INT_BYTES
+    for (let i = 0; i < count; i++) {
+      // The permissions are followed by two strings: the scheme and the id.
+      size += INT_BYTES
+      for (let text = 0; text < 2; text++) {
+        await this.ensureBuffered(size + INT_BYTES)
+        const length = this.peekInt(size)
+        if (length < -1 || length > this.limit) {
+          throw new FormatError('length', 'an ACL has an unreasonable length', this.offset + size)
+        }
+        size += INT_BYTES + Math.max(0, length)
+      }
+      await this.ensureBuffered(size)
+    }
+    return size
+  }
+
+  private int(): Promise<number> {
+    return this.value(INT_BYTES, (view, at) => view.getInt32(at))
+  }
+
+  private long(): Promise<bigint> {
+    return this.value(LONG_BYTES, (view, at) => view.getBigInt64(at))
+  }
+
+  private async value<T>(bytes: number, get: (view: DataView, at: number) => T): Promise<T> {
+    await this.ensureBuffered(bytes)
+    const value = get(this.view(), this.window.head)
+    this.advance(bytes)
+    return value
+  }
+
+  private peekInt(ahead: number): number {
+    return this.view().getInt32(this.window.head + ahead)
+  }
+
+  private view(): DataView {
+    return new DataView(this.kernel.log.bytes().buffer)
+  }
+
+  private async ensureBuffered(bytes: number): Promise<void> {
+    const { window } = this
     if (window.fill - window.head >= bytes || (await window.ensure(bytes))) return
     throw new FormatError('short', 'the snapshot is truncated', window.base + window.fill)
   }
+
   /** Adds the consumed bytes to the checksum before the window discards them. */
-  const advance = (bytes: number): void => {
-    adler = kernel.log.adler32(window.head, bytes, adler)
-    window.head += bytes
-  }
-  const readValue = async <T>(bytes: number, get: (view: DataView, at: number) => T): Promise<T> => {
-    await ensureBuffered(bytes)
-    const value = get(view(), window.head)
-    advance(bytes)
-    return value
-  }
-  const int = () => readValue(4, (view, at) => view.getInt32(at))
-  const long = () => readValue(8, (view, at) => view.getBigInt64(at))
-
-  const verifyChecksum = async (): Promise<void> => {
-    const expected = BigInt(adler)
-    const at = currentOffset()
-    if ((await long()) !== expected) throw new FormatError('value', 'a snapshot checksum does not match', at)
-    if ((await int()) !== 1 || (await readValue(1, (view, at) => view.getUint8(at))) !== 0x2f) {
-      throw new FormatError('value', 'a snapshot checksum is not followed by "/"', at)
-    }
+  private advance(bytes: number): void {
+    this.adler = this.kernel.log.adler32(this.window.head, bytes, this.adler)
+    this.window.head += bytes
   }
 
-  const start = currentOffset()
-  if ((await int()) !== SNAPSHOT_MAGIC) {
-    throw new FormatError('value', 'the file is not a snapshot: its magic number is not ZKSN', start)
-  }
-  await int()
-  const dbId = await long()
-  for (let sessions = await int(); sessions > 0; sessions--) kernel.addSession(await long(), await int())
-  for (let aclCount = await int(); aclCount > 0; aclCount--) {
-    const id = await long()
-    const bytes = await aclListBytes(limit, ensureBuffered, view, window)
-    kernel.addAcl(id, window.head, bytes)
-    advance(bytes)
+  private nodeError(stop: number): FormatError {
+    if (stop === LOAD.badLength) return new FormatError('length', badLengthMessage(this.peekInt(0)), this.offset)
+    return this.invalid(stop === LOAD.noParent ? 'a znode has no parent' : 'a znode has an invalid path')
   }
 
-  for (;;) {
-    const { stop, at } = kernel.loadNodes(window.head, window.fill, limit, window.base, source)
-    advance(at - window.head)
-    if (stop === LOAD.end) break
-    if (stop === LOAD.needMore && (await window.more())) continue
-    if (stop === LOAD.needMore) {
-      throw new FormatError('short', 'the snapshot ends inside its znodes', window.base + window.fill)
-    }
-    if (stop === LOAD.badLength) {
-      throw new FormatError('length', badLengthMessage(view().getInt32(window.head)), currentOffset())
-    }
-    throw invalid(stop === LOAD.noParent ? 'a znode has no parent' : 'a znode has an invalid path')
+  private invalid(message: string): FormatError {
+    return new FormatError('value', message, this.offset)
   }
-  if (acceptedTrailer !== undefined) {
-    const hasDigest = (await window.ensure(CHECKSUM_BYTES + DIGEST_BYTES)) && acceptedTrailer.digest
-    window.head += Math.min(CHECKSUM_BYTES, window.fill - window.head)
-    const digest = hasDigest ? { zxid: await long(), version: await int(), value: await long() } : null
-    kernel.purgeAcls()
-    return { bytes: currentOffset(), dbId, digest, lastZxid: null, ...kernel.highest() }
-  }
-  await verifyChecksum()
-
-  // Read the remainder. Anything longer than both optional sections is invalid.
-  while (window.fill - window.head <= DIGEST_BYTES + 8 + 2 * CHECKSUM_BYTES && (await window.more()));
-  const left = window.fill - window.head
-  const hasDigest = left === DIGEST_BYTES + CHECKSUM_BYTES || left === DIGEST_BYTES + 8 + 2 * CHECKSUM_BYTES
-  const hasLastZxid = left === 8 + CHECKSUM_BYTES || left === DIGEST_BYTES + 8 + 2 * CHECKSUM_BYTES
-  if (left !== 0 && !hasDigest && !hasLastZxid) {
-    throw invalid(`${left} bytes follow the znodes, which matches the format of no release`)
-  }
-  const digest = hasDigest ? { zxid: await long(), version: await int(), value: await long() } : null
-  if (hasDigest) await verifyChecksum()
-  const lastZxid = hasLastZxid ? await long() : null
-  if (hasLastZxid) await verifyChecksum()
-  kernel.purgeAcls()
-  return { bytes: currentOffset(), dbId, digest, lastZxid, ...kernel.highest() }
 }
 
 /** A length above the limit is either damage or a znode from servers with a higher limit. */
 function badLengthMessage(bytes: number): string {
   if (bytes < 0) return `a znode has an unreasonable length (${bytes})`
   return `a znode has ${bytes} bytes, more than this jute.maxbuffer allows; if the servers use a larger limit, pass --jute-maxbuffer ${bytes}`
-}
-
-/** Returns the size of the ACL at the window's head. Like the server, it rejects a null ACL. */
-async function aclListBytes(
-  limit: number,
-  ensureBuffered: (bytes: number) => Promise<void>,
-  view: () => DataView,
-  window: Window,
-): Promise<number> {
-  await ensureBuffered(4)
-  const count = view().getInt32(window.head)
-  if (count === -1) throw new FormatError('value', 'an ACL is missing', window.base + window.head)
-  let size = 4
-  for (let i = 0; i < count; i++) {
-    size += 4
-    for (let text = 0; text < 2; text++) {
-      await ensureBuffered(size + 4)
-      const length = view().getInt32(window.head + size)
-      if (length < -1 || length > limit) {
-        throw new FormatError('length', 'an ACL has an unreasonable length', window.base + window.head + size)
-      }
-      size += 4 + Math.max(0, length)
-    }
-    await ensureBuffered(size)
-  }
-  return size
 }
 
 /** Loads the tree of a server without a snapshot (DataTree's constructor), with /zookeeper/config since 3.5. */
@@ -183,16 +254,16 @@ export function loadFresh(tree: Tree, hasConfig = (tree.rules & RULE.containers)
     return bytes.length
   }
   if (hasConfig) kernel.addAcl(CONFIG_ACL, FIRST_FREE, put(encodeAcls(READABLE)))
-  const paths = ['', '/zookeeper', '/zookeeper/quota', ...(hasConfig ? ['/zookeeper/config'] : [])]
+  const paths = ['', '/zookeeper', '/zookeeper/quota']
+  if (hasConfig) paths.push('/zookeeper/config')
   for (const path of paths) {
     const isConfig = path === '/zookeeper/config'
     const output = juteWriter()
     output.buffer(Buffer.from(path))
     output.buffer(new Uint8Array())
-    output.long(isConfig ? CONFIG_ACL : -1n)
-    const stat = new Uint8Array(60)
-    // Set aversion to -1.
-    if (isConfig) stat.fill(0xff, 40, 44)
+    output.long(isConfig ? CONFIG_ACL : OPEN_ACL_REF)
+    const stat = Buffer.alloc(STAT_BYTES)
+    if (isConfig) stat.writeInt32BE(-1, STAT.aversion - STAT.czxid)
     output.bytes(stat)
     kernel.loadNodes(FIRST_FREE, FIRST_FREE + put(output.result()), tree.limit, 0, 0)
   }
@@ -206,4 +277,4 @@ export function removeConfigZnode({ kernel }: Tree): void {
 }
 
 const CONFIG_ACL = 1n
-const READABLE: AclList = [{ perms: 1, scheme: Buffer.from('world'), id: Buffer.from('anyone') }]
+const READABLE: AclList = [{ perms: PERM.read, scheme: Buffer.from('world'), id: Buffer.from('anyone') }]

@@ -11,9 +11,10 @@
 import type { DigestBlock } from '../formats/snapshot/trailer.ts'
 import { txnAt } from '../formats/txnlog/decode.ts'
 import { pathsOf, textOf } from '../formats/txnlog/filter.ts'
-import { batchOf, type RecordBatch, zxidAt } from '../formats/txnlog/scan.ts'
+import { DIGEST_VERSION } from '../formats/txnlog/ops.ts'
+import { batchOf, type RecordBatch, recordOffset, zxidAt } from '../formats/txnlog/scan.ts'
 import { adoptCharset, explainMismatch, judgeSnapshotMismatch, type MismatchCause } from './digest.ts'
-import { type Ignored, REPLAY } from './kernel/tree-kernel.ts'
+import { type Ignored, REPLAY, type ReplayState } from './kernel/tree-kernel.ts'
 import type { Tree } from './tree.ts'
 
 /** Testing the causes scans the whole tree, so it stops after this many failed attempts. */
@@ -67,14 +68,14 @@ export interface Replay {
 }
 
 function pathAt(batch: RecordBatch, i: number): string | null {
-  const path = pathsOf(txnAt(batch, i).body).find((one) => one !== null)
+  const path = pathsOf(txnAt(batch, i).body).find((candidate) => candidate !== null)
   return path ? textOf(path) : null
 }
 
 /** `zxid` comes from the snapshot's name. `digest` is its digest section, or null if it has none. */
 export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null): Replay {
   const { kernel } = tree
-  const usable = digest !== null && digest.zxid > 0n && digest.zxid >= zxid && digest.version === 2
+  const usable = digest !== null && digest.zxid > 0n && digest.zxid >= zxid && digest.version === DIGEST_VERSION
   const awaited = usable && digest.zxid > zxid ? { zxid: digest.zxid, value: digest.value } : null
   const isComparedAtStart = usable && digest.zxid === zxid
   const explained: ExplainedMismatch[] = []
@@ -84,7 +85,7 @@ export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null
   }
   const mismatchesAtStart = isComparedAtStart && !matchesNow()
   kernel.openReplay({ from: zxid + 1n, awaited })
-  let first: Mismatch | null = null
+  let firstMismatch: Mismatch | null = null
   /** A mismatch whose suspected cause is confirmed only if the digests match again later. */
   let pending: Mismatch | null = null
   let failures = 0
@@ -98,6 +99,46 @@ export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null
     return isComparedAtStart ? null : 'fuzzy-snapshot'
   }
 
+  /** The digests match again at this zxid. */
+  function onRecovery(at: bigint): void {
+    everMatched = true
+    if (pending?.suspected) explained.push({ cause: pending.suspected, zxid: pending.zxid })
+    else if (pending !== null) firstMismatch ??= { ...pending, matchesAgainAt: at }
+    pending = null
+  }
+
+  /** The digests stopped matching at this record. */
+  function onMismatch(batch: RecordBatch, row: number, source: number, state: ReplayState): void {
+    const at = zxidAt(batch, row)
+    const actual = kernel.digest()
+    const cause = failures < MAX_FAILURES ? explainMismatch(kernel, state.expected, state.highestBefore) : undefined
+    if (cause !== undefined) {
+      kernel.setMatching()
+      everMatched = true
+      explained.push({ cause, zxid: at })
+      return
+    }
+    failures++
+    pending = {
+      zxid: at,
+      path: pathAt(batch, row),
+      source,
+      offset: recordOffset(batch, row),
+      expected: state.expected,
+      actual,
+      matchesAgainAt: null,
+      suspected: suspectedCause(at, state.highestBefore, state.undigested),
+    }
+  }
+
+  /** Handles the record at which the digests stopped matching, or matched again. */
+  function onStop(batch: RecordBatch, row: number, source: number, state: ReplayState): void {
+    // The views of the batch are detached when the tree's memory grows.
+    const currentBatch = batchOf({ kernel: kernel.log, base: batch.base }, batch.header, batch.count)
+    if (state.stop === REPLAY.recovered) onRecovery(zxidAt(currentBatch, row))
+    else onMismatch(currentBatch, row, source, state)
+  }
+
   return {
     apply(batch, source, row = 0, end = batch.count) {
       let next = row
@@ -105,39 +146,10 @@ export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null
         const compared = kernel.state().compared
         next = kernel.replay(next, end, batch.base, source)
         const state = kernel.state()
-        // The views of the batch are detached when the tree's memory grows.
-        const currentBatch = batchOf({ kernel: kernel.log, base: batch.base }, batch.header, batch.count)
         // The digests before the one that stopped the call matched, unless a run of mismatches is still open.
         const matchedCount = state.compared - compared - (state.stop === REPLAY.done ? 0 : 1)
         if (matchedCount > 0 && pending === null) everMatched = true
-        if (state.stop === REPLAY.done) continue
-        const at = zxidAt(currentBatch, next - 1)
-        if (state.stop === REPLAY.recovered) {
-          everMatched = true
-          if (pending?.suspected) explained.push({ cause: pending.suspected, zxid: pending.zxid })
-          else if (pending !== null) first ??= { ...pending, matchesAgainAt: at }
-          pending = null
-          continue
-        }
-        const actual = kernel.digest()
-        const cause = failures < MAX_FAILURES ? explainMismatch(kernel, state.expected, state.highestBefore) : undefined
-        if (cause !== undefined) {
-          kernel.setMatching()
-          everMatched = true
-          explained.push({ cause, zxid: at })
-          continue
-        }
-        failures++
-        pending = {
-          zxid: at,
-          path: pathAt(currentBatch, next - 1),
-          source,
-          offset: batch.base + currentBatch.table[2 * (next - 1)]!,
-          expected: state.expected,
-          actual,
-          matchesAgainAt: null,
-          suspected: suspectedCause(at, state.highestBefore, state.undigested),
-        }
+        if (state.stop !== REPLAY.done) onStop(batch, next - 1, source, state)
       }
     },
     proof() {
@@ -149,7 +161,7 @@ export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null
         txns: state.applied,
         checked: state.compared,
         mismatches: state.mismatches,
-        firstMismatch: first ?? pending,
+        firstMismatch: firstMismatch ?? pending,
         explained,
         snapshotDigest: snapshotDigest(state.compared - state.mismatches, state.snapshotDigest),
         ignored: state.ignored,
@@ -162,7 +174,8 @@ export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null
     if (digest === null) return 'none'
     if (digest.zxid <= 0n) return 'empty'
     if (digest.zxid < zxid) return 'older'
-    const found = isComparedAtStart ? (mismatchesAtStart ? 'wrong' : 'right') : later
-    return found === 'wrong' ? judgeSnapshotMismatch(matched, (first ?? pending) !== null) : found
+    const atStart = mismatchesAtStart ? 'wrong' : 'right'
+    const found = isComparedAtStart ? atStart : later
+    return found === 'wrong' ? judgeSnapshotMismatch(matched, (firstMismatch ?? pending) !== null) : found
   }
 }

@@ -43,19 +43,24 @@ export function treeIndexOf({ kernel }: Tree): TreeIndex {
     }
     let number = 0
     for (const step of chain.reverse()) {
-      let low = firsts[number]!
-      let high = firsts[number + 1]! - 1
-      while (low < high) {
-        const middle = (low + high) >>> 1
-        if (rows[middle]! < step) low = middle + 1
-        else high = middle
-      }
-      if (rows[low] !== step) return -1
-      number = low
+      number = searchRows(rows, firsts[number]!, firsts[number + 1]! - 1, step)
+      if (rows[number] !== step) return -1
     }
     return number
   }
   return { rows, parents, firsts, numberOf }
+}
+
+/** The index in the sorted range [first, last] at which `row` is, if it is present. */
+function searchRows(rows: Uint32Array, first: number, last: number, row: number): number {
+  let low = first
+  let high = last
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (rows[middle]! < row) low = middle + 1
+    else high = middle
+  }
+  return low
 }
 
 export function subtreeTotals(

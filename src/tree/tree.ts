@@ -46,6 +46,7 @@ export interface Tree {
   walkRows(): Uint32Array
 }
 
+const MIN_BUFFER_BYTES = 4 << 20
 /** Leaves three quarters of the memory for the tree. */
 const MAX_BUFFER_BYTES = 1 << 30
 
@@ -54,7 +55,7 @@ export function createTree(options: TreeOptions): Tree {
   const { limit, rules = FAITHFUL_RULES, extendedTypes = true } = options
   const kernel = options.kernel ?? createWasmTree() ?? createPlainTree()
   // A record has at most two strings. One that does not fit causes input.too-large.
-  kernel.open(rules, extendedTypes, Math.min(Math.max(4 << 20, 2 * limit + 1024), MAX_BUFFER_BYTES))
+  kernel.open(rules, extendedTypes, Math.min(Math.max(MIN_BUFFER_BYTES, 2 * limit + 1024), MAX_BUFFER_BYTES))
   const nodeOf = (row: number): TreeNode => ({
     path: kernel.pathOf(row),
     stat: kernel.stat(row),

@@ -1,3 +1,5 @@
+import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
+
 /** Mirrors ReferenceCountedACLCache and its three maps. An ACL is represented by its bytes as a string. */
 export interface PlainAcls {
   /** The ACLs by id. */
@@ -11,9 +13,6 @@ export interface PlainAcls {
   release(id: bigint): void
   purge(): void
 }
-
-/** The id of a null list: open to everyone. */
-const OPEN = -1n
 
 export function plainAcls(): PlainAcls {
   const lists = new Map<bigint, string>()
@@ -42,7 +41,7 @@ export function plainAcls(): PlainAcls {
       uses.set(id, 0)
     },
     convert(list) {
-      if (list === null) return OPEN
+      if (list === null) return OPEN_ACL_REF
       let id = ids.get(list)
       if (id === undefined) {
         id = ++last

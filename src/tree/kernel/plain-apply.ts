@@ -1,4 +1,7 @@
 /* The JavaScript equivalent of assembly/apply.ts, for decoded transactions: DataTree.processTxn and its callees. */
+
+import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
+import { CONTAINER_OWNER } from '../../formats/snapshot/node.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 import { encodeAcls } from '../../formats/txnlog/txn/acl.ts'
 import type { AclList, MultiTxn, Text, Txn, TxnBody, TxnHeader } from '../../formats/txnlog/types.ts'
@@ -11,7 +14,6 @@ type Outcome = 'ok' | 'noNode' | 'nodeExists' | 'unreadable'
 type Locate = (data: Uint8Array) => ValueLocation
 
 const NULL_VALUE: ValueLocation = { length: -1, source: 0, offset: 0 }
-const CONTAINER = -(1n << 63n)
 const TTL = 0xffn << 56n
 
 export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<bigint, number>, rules: number) {
@@ -25,7 +27,7 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
     if (outcome !== 'ok') ignored[outcome]++
   }
   const checkAclDefined = ({ acl }: PlainNode) => {
-    if (acl !== -1n && !acls.lists.has(acl)) aclMissingAt ??= header.zxid
+    if (acl !== OPEN_ACL_REF && !acls.lists.has(acl)) aclMissingAt ??= header.zxid
   }
   const locationOf = (data: Uint8Array | null) => (data === null ? NULL_VALUE : locate(data))
   /** Sets a parent's cversion and pzxid. -1 means the current cversion plus one. */
@@ -42,6 +44,7 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
     nodes.changed(node)
   }
 
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: Mirrors DataTree.createNode branch by branch, with one rule for each difference between releases.
   function create(
     path: string,
     data: Uint8Array | null,
@@ -56,7 +59,7 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
     if (parent === undefined) return 'noNode'
     checkAclDefined(parent)
     const name = path.slice(slash + 1)
-    let list = has(RULE.aclFirst) ? acls.convert(serializeAcl(acl)) : -1n
+    let list = has(RULE.aclFirst) ? acls.convert(serializeAcl(acl)) : OPEN_ACL_REF
     const existing = nodes.get(path)
     if (has(RULE.existsByPath) ? existing !== undefined : parent.children.has(name)) {
       if (has(RULE.aclRepair)) existing!.acl = list
@@ -79,24 +82,31 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
     if (slash < 0) return 'unreadable'
     const parent = nodes.get(path.slice(0, slash))
     const name = path.slice(slash + 1)
-    if (has(RULE.parentFirst)) {
-      if (parent === undefined) return 'noNode'
-      parent.children.delete(name)
-      if (header.zxid > parent.stat.pzxid) setPzxid(parent)
-    }
     const node = nodes.get(path)
+    return has(RULE.parentFirst) ? removeParentFirst(node, parent, name) : removeNodeFirst(node, parent, name)
+  }
+
+  function removeParentFirst(node: PlainNode | undefined, parent: PlainNode | undefined, name: string): Outcome {
+    if (parent === undefined) return 'noNode'
+    parent.children.delete(name)
+    if (header.zxid > parent.stat.pzxid) setPzxid(parent)
+
     if (node === undefined) return 'noNode'
-    if (has(RULE.parentFirst)) {
-      checkAclDefined(node)
-      checkAclDefined(parent!)
-    }
+    checkAclDefined(node)
+    checkAclDefined(parent)
     acls.release(node.acl)
     nodes.remove(node)
+    return 'ok'
+  }
+
+  function removeNodeFirst(node: PlainNode | undefined, parent: PlainNode | undefined, name: string): Outcome {
+    if (node === undefined) return 'noNode'
+    acls.release(node.acl)
+    nodes.remove(node)
+
     if (parent === undefined) return 'noNode'
-    if (!has(RULE.parentFirst)) {
-      parent.children.delete(name)
-      setPzxid(parent)
-    }
+    parent.children.delete(name)
+    setPzxid(parent)
     return 'ok'
   }
 
@@ -129,13 +139,15 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
 
   function multi({ ops }: MultiTxn): void {
     if (ops === null || ops.some(({ type }) => type === OP.error)) return
-    for (const [i, { type, body }] of ops.entries()) {
-      const outcome = isSupportedInMulti(type) ? applyOperation(type, body) : undefined
-      if (outcome !== undefined) count(outcome)
-      if (outcome !== undefined && outcome !== 'unreadable') continue
-      ignored.skippedOps += ops.length - i - (outcome === undefined ? 0 : 1)
-      return
+    let attempted = 0
+    for (const { type, body } of ops) {
+      if (!isSupportedInMulti(type)) break
+      const outcome = applyOperation(type, body)
+      count(outcome)
+      attempted++
+      if (outcome === 'unreadable') break
     }
+    ignored.skippedOps += ops.length - attempted
   }
 
   function isSupportedInMulti(type: number): boolean {
@@ -151,7 +163,7 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
         return create(pathOf(body.path), body.data, body.acl, owner, body.parentCversion ?? -1, type === OP.create)
       }
       case 'createContainer':
-        return create(pathOf(body.path), body.data, body.acl, CONTAINER, body.parentCversion, false)
+        return create(pathOf(body.path), body.data, body.acl, CONTAINER_OWNER, body.parentCversion, false)
       case 'createTTL':
         return create(
           pathOf(body.path),

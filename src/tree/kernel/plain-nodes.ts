@@ -1,4 +1,5 @@
 import { crc32 } from '../../formats/checksum/crc32.ts'
+import { DIGEST_STAT, type NodeKind, nodeKind, STAT, STAT_BYTES } from '../../formats/snapshot/node.ts'
 import { CHARSET, type Charset, type Stat, type TreeCounts, type ValueLocation } from './tree-kernel.ts'
 
 /** A znode. Strings hold one byte per character. */
@@ -35,8 +36,6 @@ export interface PlainNodes {
   counts(): Omit<TreeCounts, 'sessions'>
 }
 
-const CONTAINER = -(1n << 63n)
-
 export function plainNodes(extendedTypes: boolean, containers: boolean): PlainNodes {
   const byPath = new Map<string, PlainNode>()
   const byRow = new Map<number, PlainNode>()
@@ -53,9 +52,11 @@ export function plainNodes(extendedTypes: boolean, containers: boolean): PlainNo
     node.digest = digest
   }
   const kindOf = (owner: bigint) => {
-    if (owner === 0n) return 'persistent'
-    if (owner === CONTAINER && containers) return 'container'
-    return extendedTypes && BigInt.asUintN(64, owner) >> 40n === 0xff0000n ? 'ttl' : 'ephemeral'
+    const kind = nodeKind(owner)
+    // A server without support for a type treats its owner as a session.
+    if (kind === 'container' && !containers) return 'ephemeral'
+    if (kind === 'ttl' && !extendedTypes) return 'ephemeral'
+    return kind
   }
   const crcsOf = (path: string, data: Uint8Array | null) =>
     Object.keys(CHARSET).map((set) => crc32(data ?? new Uint8Array(), crc32(encodePath(path, set as Charset))))
@@ -102,7 +103,7 @@ export function plainNodes(extendedTypes: boolean, containers: boolean): PlainNo
     counts() {
       const all = [...byPath.values()]
       const kinds = all.map(({ stat }) => kindOf(stat.ephemeralOwner))
-      const count = (kind: string) => kinds.filter((one) => one === kind).length
+      const count = (wanted: NodeKind) => kinds.filter((kind) => kind === wanted).length
       return {
         nodes: all.length,
         ephemerals: count('ephemeral'),
@@ -121,22 +122,27 @@ function encodePath(path: string, charset: Charset): Uint8Array {
   const bytes = Buffer.from(path, 'latin1')
   if (charset === 'utf8') return bytes
   const last = charset === 'ascii' ? '\x7f' : '\xff'
-  return Buffer.from(Array.from(bytes.toString('utf8'), (one) => (one <= last ? one : '?')).join(''), 'latin1')
+  return Buffer.from(
+    Array.from(bytes.toString('utf8'), (character) => (character <= last ? character : '?')).join(''),
+    'latin1',
+  )
 }
 
 /** The 60 bytes of a stat, in the digest's order or the file's. */
 export function statBytesOf(stat: Stat, forDigest: boolean): Uint8Array {
-  const bytes = new Uint8Array(60)
+  const field = forDigest ? DIGEST_STAT : STAT
+  // The offsets in STAT count from the ACL reference.
+  const origin = field.czxid
+  const bytes = new Uint8Array(STAT_BYTES)
   const view = new DataView(bytes.buffer)
-  view.setBigInt64(0, stat.czxid)
-  view.setBigInt64(8, stat.mzxid)
-  view.setBigInt64(forDigest ? 16 : 52, stat.pzxid)
-  const rest = forDigest ? 24 : 16
-  view.setBigInt64(rest, stat.ctime)
-  view.setBigInt64(rest + 8, stat.mtime)
-  view.setInt32(rest + 16, stat.version)
-  view.setInt32(rest + 20, stat.cversion)
-  view.setInt32(rest + 24, stat.aversion)
-  view.setBigInt64(rest + 28, stat.ephemeralOwner)
+  view.setBigInt64(field.czxid - origin, stat.czxid)
+  view.setBigInt64(field.mzxid - origin, stat.mzxid)
+  view.setBigInt64(field.pzxid - origin, stat.pzxid)
+  view.setBigInt64(field.ctime - origin, stat.ctime)
+  view.setBigInt64(field.mtime - origin, stat.mtime)
+  view.setInt32(field.version - origin, stat.version)
+  view.setInt32(field.cversion - origin, stat.cversion)
+  view.setInt32(field.aversion - origin, stat.aversion)
+  view.setBigInt64(field.ephemeralOwner - origin, stat.ephemeralOwner)
   return bytes
 }

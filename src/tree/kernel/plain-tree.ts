@@ -2,22 +2,40 @@
  * The tree in plain JavaScript, structured as in the server: a map of paths, and a set of children in each node. It is
  * the fallback for runtimes without WebAssembly SIMD, and the reference in tests. assembly/ is the fast implementation.
  */
+
+import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { FIRST_FREE, TABLE_ROWS } from '../../formats/kernel/kernel.ts'
 import { plainKernel } from '../../formats/kernel/plain.ts'
-import { decodeTxn } from '../../formats/txnlog/decode.ts'
-import { OP } from '../../formats/txnlog/ops.ts'
-import type { Txn, TxnDigest } from '../../formats/txnlog/types.ts'
+import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
+import { AFTER_DATA_BYTES, STAT } from '../../formats/snapshot/node.ts'
+import { DIGEST_BYTES, decodeTxn } from '../../formats/txnlog/decode.ts'
+import { DIGEST_VERSION, OP, RECORD_HEAD_BYTES, TXN_HEADER_BYTES } from '../../formats/txnlog/ops.ts'
+import type { Txn, TxnDigest, TxnHeader } from '../../formats/txnlog/types.ts'
+import { maxOf } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { RULE } from '../rules.ts'
 import { plainAcls } from './plain-acls.ts'
 import { plainApply } from './plain-apply.ts'
 import { type PlainNode, plainNodes, statBytesOf } from './plain-nodes.ts'
-import { type Charset, LOAD, REPLAY, type ReplayStart, type TreeKernel } from './tree-kernel.ts'
+import {
+  type Charset,
+  LOAD,
+  REPLAY,
+  type ReplayStart,
+  readStatAt,
+  type TreeKernel,
+  type ValueLocation,
+} from './tree-kernel.ts'
 
-const DIGEST_VERSION = 2
-/** The bytes after a value in a snapshot: the ACL id and the stat. */
-const NODE_TRAILER_BYTES = 68
-const TXN_HEADER_BYTES = 32
+type LoadStop = ReturnType<TreeKernel['loadNodes']>
+
+/** A complete znode in the read buffer. `valueLength` is -1 for null. */
+interface FramedNode {
+  readonly path: string
+  readonly valueAt: number
+  readonly valueLength: number
+  readonly aclAt: number
+}
 
 export function createPlainTree(): TreeKernel {
   const log = plainKernel()
@@ -37,8 +55,57 @@ export function createPlainTree(): TreeKernel {
     if (header.type !== OP.closeSession || (rules & RULE.closeByFlag) === 0) return digest
     if ((rules & RULE.closeList) !== 0) return body.kind === 'closeSession' && body.hasBody ? digest : null
     const at = payload + TXN_HEADER_BYTES
-    return end - at < 12 ? null : { version: view().getInt32(at), value: view().getBigInt64(at + 4) }
+    return end - at < DIGEST_BYTES ? null : { version: view().getInt32(at), value: view().getBigInt64(at + INT_BYTES) }
   }
+
+  /** Returns undefined if a znode with this path can be added to the tree. */
+  function pathStop(path: string): number | undefined {
+    if (path === '') return nodes.get('') === undefined ? undefined : LOAD.badPath
+    const slash = path.lastIndexOf('/')
+    if (slash < 0) return LOAD.badPath
+    return nodes.get(path.slice(0, slash)) === undefined ? LOAD.noParent : undefined
+  }
+
+  function addNode(input: DataView, { path, valueAt, aclAt }: FramedNode, value: ValueLocation): void {
+    const acl = input.getBigInt64(aclAt)
+    const stat = readStatAt(input, aclAt, STAT)
+    const old = nodes.get(path)
+    if (old !== undefined) nodes.remove(old)
+    acls.use(acl)
+    if ((rules & RULE.ownListIds) !== 0) acls.keepId(acl)
+    nodes.put(path, acl, stat, value.length < 0 ? null : log.bytes().subarray(valueAt, aclAt), value)
+    const slash = path.lastIndexOf('/')
+    if (slash >= 0) nodes.get(path.slice(0, slash))!.children.add(path.slice(slash + 1))
+
+    // Every server rewrites this znode when it starts.
+    if (path === '/zookeeper/config') return
+    highestZxid = [stat.czxid, stat.mzxid, stat.pzxid].reduce(maxOf, highestZxid)
+    highestTimeMs = [stat.ctime, stat.mtime].reduce(maxOf, highestTimeMs)
+  }
+
+  /** Also compares the digest of a fuzzy snapshot, if it belongs to this transaction. */
+  function countApplied({ zxid, timeMs }: TxnHeader): void {
+    replay.firstZxid ??= zxid
+    replay.applied++
+    replay.highestBefore = replay.lastZxid
+    replay.lastZxid = maxOf(zxid, replay.lastZxid)
+    replay.lastTimeMs = timeMs
+    if (replay.awaited?.zxid !== zxid) return
+    replay.snapshotDigest = replay.awaited.value === nodes.digest() ? 'right' : 'wrong'
+    replay.awaited = null
+  }
+
+  function compareDigest(type: number, digest: TxnDigest | null): void {
+    // Sessions and errors have negative types.
+    if (digest === null && type > 0) replay.undigested++
+    if (digest?.version !== DIGEST_VERSION) return
+    replay.compared++
+    replay.expected = digest.value
+    replay.matching = digest.value === nodes.digest()
+    if (replay.matching) replay.undigested = 0
+    else replay.mismatches++
+  }
+
   const row = (handle: number): PlainNode => nodes.byRow(handle)
   const nameOf = (handle: number): Uint8Array => bytesOf(row(handle).path.slice(row(handle).path.lastIndexOf('/') + 1))
   return {
@@ -53,7 +120,8 @@ export function createPlainTree(): TreeKernel {
         sessions = new Map()
         nodes = plainNodes(extendedTypes, (rules & RULE.containers) !== 0)
         apply = plainApply(nodes, acls, sessions, rules)
-        highestZxid = highestTimeMs = 0n
+        highestZxid = 0n
+        highestTimeMs = 0n
       }
       clear()
     },
@@ -63,46 +131,12 @@ export function createPlainTree(): TreeKernel {
     loadNodes(from, to, limit, base, source) {
       const input = view()
       for (let at = from; ; ) {
-        if (to - at < 4) return { stop: LOAD.needMore, at }
-        const length = input.getUint32(at)
-        if (length > limit) return { stop: LOAD.badLength, at }
-        const data = at + 8 + length
-        if (at + 4 + length > to) return { stop: LOAD.needMore, at }
-        const path = latin1(log.bytes().subarray(at + 4, at + 4 + length))
-        if (path === '/') return { stop: LOAD.end, at: at + 5 }
-        if (data > to) return { stop: LOAD.needMore, at }
-        const dataLength = input.getInt32(data - 4)
-        if (dataLength !== -1 && dataLength >>> 0 > limit) return { stop: LOAD.badLength, at: data - 4 }
-        const rest = data + Math.max(0, dataLength)
-        if (rest + NODE_TRAILER_BYTES > to) return { stop: LOAD.needMore, at }
-        const slash = path.lastIndexOf('/')
-        const parent = slash < 0 ? undefined : nodes.get(path.slice(0, slash))
-        if (path === '' ? nodes.get('') !== undefined : slash < 0) return { stop: LOAD.badPath, at }
-        if (path !== '' && parent === undefined) return { stop: LOAD.noParent, at }
-        const long = (field: number) => input.getBigInt64(rest + field)
-        const stat = {
-          czxid: long(8),
-          mzxid: long(16),
-          ctime: long(24),
-          mtime: long(32),
-          version: input.getInt32(rest + 40),
-          cversion: input.getInt32(rest + 44),
-          aversion: input.getInt32(rest + 48),
-          ephemeralOwner: long(52),
-          pzxid: long(60),
-        }
-        const old = nodes.get(path)
-        if (old !== undefined) nodes.remove(old)
-        acls.use(long(0))
-        if ((rules & RULE.ownListIds) !== 0) acls.keepId(long(0))
-        const bytes = dataLength < 0 ? null : log.bytes().subarray(data, rest)
-        nodes.put(path, long(0), stat, bytes, { length: dataLength, source, offset: base + data })
-        if (parent !== undefined) parent.children.add(path.slice(slash + 1))
-        at = rest + NODE_TRAILER_BYTES
-        // Every server rewrites this znode when it starts.
-        if (path === '/zookeeper/config') continue
-        for (const zxid of [stat.czxid, stat.mzxid, stat.pzxid]) if (zxid > highestZxid) highestZxid = zxid
-        for (const time of [stat.ctime, stat.mtime]) if (time > highestTimeMs) highestTimeMs = time
+        const node = frameNode(log.bytes(), input, at, to, limit)
+        if ('stop' in node) return node
+        const stop = pathStop(node.path)
+        if (stop !== undefined) return { stop, at }
+        addNode(input, node, { length: node.valueLength, source, offset: base + node.valueAt })
+        at = node.aclAt + AFTER_DATA_BYTES
       }
     },
     purgeAcls: () => acls.purge(),
@@ -113,37 +147,18 @@ export function createPlainTree(): TreeKernel {
     replay(from, count, base, source) {
       const table = log.table()
       for (let i = from; i < Math.min(count, TABLE_ROWS); i++) {
-        const payload = table[2 * i]! + 12
-        const txn = decodeTxn(log.bytes(), payload, payload + table[2 * i + 1]!)
-        const { zxid, timeMs, type } = txn.header
-        if (!replay.started && zxid < replay.from) continue
-        if (!replay.started) replay.firstZxid = zxid
-        replay.started = true
+        const payload = table[2 * i]! + RECORD_HEAD_BYTES
+        const end = payload + table[2 * i + 1]!
+        const txn = decodeTxn(log.bytes(), payload, end)
+        if (replay.firstZxid === null && txn.header.zxid < replay.from) continue
         apply.txn(txn, (data) => ({ length: data.length, source, offset: base + data.byteOffset }))
-        replay.applied++
-        replay.highestBefore = replay.lastZxid
-        if (zxid > replay.lastZxid) replay.lastZxid = zxid
-        replay.lastTimeMs = timeMs
-        const { awaited } = replay
-        if (awaited !== null) {
-          if (zxid !== awaited.zxid) continue
-          replay.awaited = null
-          replay.snapshotDigest = awaited.value === nodes.digest() ? 'right' : 'wrong'
-        }
-        const digest = trailingDigest(txn, payload, payload + table[2 * i + 1]!)
-        if (digest === null) {
-          if (type > 0) replay.undigested++
-          continue
-        }
-        if (digest.version !== DIGEST_VERSION) continue
-        replay.compared++
-        replay.expected = digest.value
-        const equal = digest.value === nodes.digest()
-        if (equal) replay.undigested = 0
-        else replay.mismatches++
-        if (equal === replay.matching) continue
-        replay.matching = equal
-        replay.stop = equal ? REPLAY.recovered : REPLAY.mismatch
+        countApplied(txn.header)
+        if (replay.awaited !== null) continue
+
+        const wasMatching = replay.matching
+        compareDigest(txn.header.type, trailingDigest(txn, payload, end))
+        if (replay.matching === wasMatching) continue
+        replay.stop = replay.matching ? REPLAY.recovered : REPLAY.mismatch
         return i + 1
       }
       replay.stop = REPLAY.done
@@ -171,7 +186,7 @@ export function createPlainTree(): TreeKernel {
     find: (path) => nodes.get(latin1(path))?.row ?? 0,
     rows: () => Uint32Array.from(nodes.all(), (node) => node.row),
     largestValue: () => [...nodes.all()].reduce((largest, { value }) => Math.max(largest, value.length), 0),
-    hasUndefinedAcl: () => [...nodes.all()].some(({ acl }) => acl !== -1n && !acls.lists.has(acl)),
+    hasUndefinedAcl: () => [...nodes.all()].some(({ acl }) => acl !== OPEN_ACL_REF && !acls.lists.has(acl)),
     parentOf(handle) {
       const { path } = row(handle)
       const parent = nodes.get(path.slice(0, Math.max(0, path.lastIndexOf('/'))))
@@ -205,6 +220,24 @@ export function createPlainTree(): TreeKernel {
   }
 }
 
+function frameNode(bytes: Uint8Array, view: DataView, at: number, to: number, limit: number): FramedNode | LoadStop {
+  if (to - at < INT_BYTES) return { stop: LOAD.needMore, at }
+  const pathLength = view.getUint32(at)
+  if (pathLength > limit) return { stop: LOAD.badLength, at }
+  const pathEnd = at + INT_BYTES + pathLength
+  if (pathEnd > to) return { stop: LOAD.needMore, at }
+  const path = latin1(bytes.subarray(at + INT_BYTES, pathEnd))
+  if (path === '/') return { stop: LOAD.end, at: pathEnd }
+
+  const valueAt = pathEnd + INT_BYTES
+  if (valueAt > to) return { stop: LOAD.needMore, at }
+  const valueLength = view.getInt32(pathEnd)
+  if (valueLength !== -1 && valueLength >>> 0 > limit) return { stop: LOAD.badLength, at: pathEnd }
+  const aclAt = valueAt + Math.max(0, valueLength)
+  if (aclAt + AFTER_DATA_BYTES > to) return { stop: LOAD.needMore, at }
+  return { path, valueAt, valueLength, aclAt }
+}
+
 function copyTo({ buffer, byteOffset }: DataView, at: number, bytes: Uint8Array): void {
   new Uint8Array(buffer, byteOffset + at).set(bytes)
 }
@@ -213,7 +246,6 @@ function replayState({ from, awaited }: ReplayStart) {
   return {
     from,
     awaited,
-    started: false,
     matching: true,
     stop: REPLAY.done as number,
     firstZxid: null as bigint | null,

@@ -18,6 +18,21 @@ export interface Stat extends Omit<NodeStat, 'ctimeMs' | 'mtimeMs'> {
   readonly cversion: number
 }
 
+/** Reads a stat whose fields have these offsets from `at`. */
+export function readStatAt(view: DataView, at: number, field: Readonly<Record<keyof Stat, number>>): Stat {
+  return {
+    czxid: view.getBigInt64(at + field.czxid),
+    mzxid: view.getBigInt64(at + field.mzxid),
+    ctime: view.getBigInt64(at + field.ctime),
+    mtime: view.getBigInt64(at + field.mtime),
+    version: view.getInt32(at + field.version),
+    cversion: view.getInt32(at + field.cversion),
+    aversion: view.getInt32(at + field.aversion),
+    ephemeralOwner: view.getBigInt64(at + field.ephemeralOwner),
+    pzxid: view.getBigInt64(at + field.pzxid),
+  }
+}
+
 export interface TreeCounts {
   /** The number of paths, excluding the server's alias "/" for the root. */
   readonly nodes: number

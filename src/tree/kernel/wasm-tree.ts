@@ -1,10 +1,21 @@
-import { FIRST_FREE, type Kernel, OUTPUT_AT, OUTPUT_BYTES, TABLE_AT, TABLE_ROWS } from '../../formats/kernel/kernel.ts'
+/* The tree kernel on top of assembly/. Rows are read directly from its memory, because writers do that for every znode. */
+import {
+  FIRST_FREE,
+  type Kernel,
+  OUTPUT_AT,
+  OUTPUT_BYTES,
+  TABLE_AT,
+  TABLE_ROWS,
+  VECTOR_GAP,
+} from '../../formats/kernel/kernel.ts'
 import { findBytes } from '../../formats/kernel/plain.ts'
 import type { StopKind } from '../../formats/kernel/stop.ts'
 import { instantiate } from '../../formats/kernel/webassembly.ts'
-import { treeTooLarge } from '../capacity.ts'
+import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
+import { DIGEST_STAT, SLASH } from '../../formats/snapshot/node.ts'
+import { MAX_TREE_BYTES, treeTooLarge } from '../capacity.ts'
 import { RULE } from '../rules.ts'
-import { CHARSET, type Charset, type Stat, type TreeKernel } from './tree-kernel.ts'
+import { CHARSET, type Charset, type ReplayState, readStatAt, type TreeCounts, type TreeKernel } from './tree-kernel.ts'
 import { WASM_BASE64 } from './wasm.ts'
 import type { Exports } from './wasm-exports.ts'
 import { walkRows } from './wasm-walk.ts'
@@ -103,12 +114,12 @@ function wrap(kernel: Exports): TreeKernel {
     log,
     open(rules, extendedTypes, bufferBytes) {
       bufferEnd = FIRST_FREE + bufferBytes
-      if (bufferEnd + 64 > 2 ** 32 || kernel.open(bufferEnd + 64) === 0) throw treeTooLarge()
+      if (bufferEnd + VECTOR_GAP > MAX_TREE_BYTES || kernel.open(bufferEnd + VECTOR_GAP) === 0) throw treeTooLarge()
       kernel.setRules(rules)
       kernel.setTypes(extendedTypes ? 1 : 0, (rules & RULE.containers) === 0 ? 0 : 1)
       refresh()
     },
-    reset: () => void kernel.open(bufferEnd + 64),
+    reset: () => void kernel.open(bufferEnd + VECTOR_GAP),
     addSession: (id, timeoutMs) => guarded(() => kernel.putSession(id, timeoutMs)),
     addAcl: (id, at, length) => guarded(() => kernel.addAcl(id, at, length)),
     loadNodes: (from, to, limit, base, source) =>
@@ -124,38 +135,10 @@ function wrap(kernel: Exports): TreeKernel {
         kernel.setSource(source, BigInt(base))
         return kernel.replay(TABLE_AT, row, count)
       }),
-    state: () => ({
-      stop: kernel.replayStop.value,
-      firstZxid: kernel.applied.value === 0n ? null : kernel.firstZxid.value,
-      lastZxid: kernel.lastZxid.value,
-      highestBefore: kernel.highestBefore.value,
-      lastTimeMs: kernel.lastTime.value,
-      applied: Number(kernel.applied.value),
-      compared: Number(kernel.compared.value),
-      mismatches: Number(kernel.mismatches.value),
-      undigested: Number(kernel.undigested.value),
-      expected: BigInt.asIntN(64, kernel.expectedDigest.value),
-      snapshotDigest: (['waiting', 'right', 'wrong'] as const)[kernel.snapshotDigest.value]!,
-      ignored: {
-        noNode: kernel.ignoredNoNode.value >>> 0,
-        nodeExists: kernel.ignoredNodeExists.value >>> 0,
-        unreadable: kernel.ignoredBad.value >>> 0,
-        skippedOps: kernel.ignoredRest.value >>> 0,
-      },
-      listMissingAt: kernel.listMissingAt.value === 0n ? null : kernel.listMissingAt.value,
-    }),
+    state: () => replayState(kernel),
     setMatching: () => void kernel.setMatching(),
     deleteRow: (row, zxid) => guarded(() => kernel.deleteRow(row, zxid)),
-    counts: () => ({
-      nodes: kernel.nodes.value,
-      ephemerals: kernel.ephemeralNodes.value,
-      containers: kernel.containerNodes.value,
-      ttls: kernel.ttlNodes.value,
-      notAscii: kernel.notAsciiNodes.value,
-      sessions: kernel.sessionCount.value,
-      valueBytes: Number(kernel.valueBytes.value),
-      pathUnits: Number(kernel.pathUnits.value),
-    }),
+    counts: () => treeCounts(kernel),
     digest: () => BigInt.asIntN(64, kernel.treeDigest.value),
     charset: () => (Object.keys(CHARSET) as Charset[])[kernel.charset.value]!,
     digestIn: (charset, keep) =>
@@ -186,47 +169,33 @@ function wrap(kernel: Exports): TreeKernel {
     isLeaf: (row) => u32(row + ROW.refs) === 0,
     pathOf: (row) => pathView(row).slice(),
     pathView,
-    copyPath(row, into, at) {
-      const from = view
-      let length = 0
-      for (let one = row; from.getUint32(one + ROW.parent, true) !== 0; one = from.getUint32(one + ROW.parent, true)) {
-        length += (from.getInt32(one + ROW.name, true) & NAME_MASK) + 1
-      }
-      if (at + length > into.byteLength) return length
-      for (let one = row, end = at + length; end > at; one = from.getUint32(one + ROW.parent, true)) {
-        let left = from.getInt32(one + ROW.name, true) & NAME_MASK
-        const name = one + ROW.nameBytes
-        end -= left
-        for (; left >= 4; left -= 4) into.setInt32(end + left - 4, from.getInt32(name + left - 4, true), true)
-        while (left-- > 0) into.setUint8(end + left, from.getUint8(name + left))
-        into.setUint8(--end, 0x2f)
-      }
-      return length
-    },
+    copyPath: (row, into, at) => copyPath(view, row, into, at),
     nameOf: (row) => copy(row + ROW.nameBytes, u32(row + ROW.name) & NAME_MASK),
     nameView(row) {
       const length = u32(row + ROW.name) & NAME_MASK
       if (length >= names.length) return copy(row + ROW.nameBytes, length)
-      const name = (names[length] ??= new Uint8Array(length))
+      names[length] ??= new Uint8Array(length)
+      const name = names[length]
       for (let i = 0; i < length; i++) name[i] = bytes[row + ROW.nameBytes + i]!
       return name
     },
-    stat: (row) => statAt(view, row + ROW.stat),
+    stat: (row) => readStatAt(view, row + ROW.stat, DIGEST_STAT),
     statBytes(row) {
       copyStat(row, statView, 0)
       return statBytes
     },
     copyStat,
     value(row) {
+      // The low byte extends the offset to 40 bits, and the other bytes are the file number.
       const location = u32(row + ROW.location)
       const offset = u32(row + ROW.offset) + (location & 0xff) * 2 ** 32
       return { length: view.getInt32(row + ROW.length, true), source: location >>> 8, offset }
     },
     aclId(row) {
       const entry = u32(row + ROW.acl)
-      return entry === 0 ? -1n : view.getBigInt64(entry + ACL.id, true)
+      return entry === 0 ? OPEN_ACL_REF : view.getBigInt64(entry + ACL.id, true)
     },
-    ownerOf: (row) => view.getBigInt64(row + ROW.stat + 52),
+    ownerOf: (row) => view.getBigInt64(row + ROW.stat + DIGEST_STAT.ephemeralOwner),
     acls() {
       const lists = new Map<bigint, Uint8Array>()
       for (const entry of aclEntries()) {
@@ -272,17 +241,56 @@ function wrap(kernel: Exports): TreeKernel {
   }
 }
 
-/** Reads a stat in the digest's order: czxid mzxid pzxid ctime mtime version cversion aversion ephemeralOwner. */
-function statAt(view: DataView, at: number): Stat {
+function replayState(kernel: Exports): ReplayState {
   return {
-    czxid: view.getBigInt64(at),
-    mzxid: view.getBigInt64(at + 8),
-    ctime: view.getBigInt64(at + 24),
-    mtime: view.getBigInt64(at + 32),
-    version: view.getInt32(at + 40),
-    cversion: view.getInt32(at + 44),
-    aversion: view.getInt32(at + 48),
-    ephemeralOwner: view.getBigInt64(at + 52),
-    pzxid: view.getBigInt64(at + 16),
+    stop: kernel.replayStop.value,
+    firstZxid: kernel.applied.value === 0n ? null : kernel.firstZxid.value,
+    lastZxid: kernel.lastZxid.value,
+    highestBefore: kernel.highestBefore.value,
+    lastTimeMs: kernel.lastTime.value,
+    applied: Number(kernel.applied.value),
+    compared: Number(kernel.compared.value),
+    mismatches: Number(kernel.mismatches.value),
+    undigested: Number(kernel.undigested.value),
+    expected: BigInt.asIntN(64, kernel.expectedDigest.value),
+    snapshotDigest: (['waiting', 'right', 'wrong'] as const)[kernel.snapshotDigest.value]!,
+    ignored: {
+      noNode: kernel.ignoredNoNode.value >>> 0,
+      nodeExists: kernel.ignoredNodeExists.value >>> 0,
+      unreadable: kernel.ignoredBad.value >>> 0,
+      skippedOps: kernel.ignoredRest.value >>> 0,
+    },
+    listMissingAt: kernel.listMissingAt.value === 0n ? null : kernel.listMissingAt.value,
   }
+}
+
+function treeCounts(kernel: Exports): TreeCounts {
+  return {
+    nodes: kernel.nodes.value,
+    ephemerals: kernel.ephemeralNodes.value,
+    containers: kernel.containerNodes.value,
+    ttls: kernel.ttlNodes.value,
+    notAscii: kernel.notAsciiNodes.value,
+    sessions: kernel.sessionCount.value,
+    valueBytes: Number(kernel.valueBytes.value),
+    pathUnits: Number(kernel.pathUnits.value),
+  }
+}
+
+/** Measures the path, then writes its names backwards, four bytes at a time. It runs per znode and allocates nothing. */
+function copyPath(from: DataView, row: number, into: DataView, at: number): number {
+  let length = 0
+  for (let node = row; from.getUint32(node + ROW.parent, true) !== 0; node = from.getUint32(node + ROW.parent, true)) {
+    length += (from.getInt32(node + ROW.name, true) & NAME_MASK) + 1
+  }
+  if (at + length > into.byteLength) return length
+  for (let node = row, end = at + length; end > at; node = from.getUint32(node + ROW.parent, true)) {
+    let left = from.getInt32(node + ROW.name, true) & NAME_MASK
+    const name = node + ROW.nameBytes
+    end -= left
+    for (; left >= 4; left -= 4) into.setInt32(end + left - 4, from.getInt32(name + left - 4, true), true)
+    while (left-- > 0) into.setUint8(end + left, from.getUint8(name + left))
+    into.setUint8(--end, SLASH)
+  }
+  return length
 }

@@ -60,7 +60,40 @@ export interface HistoryTally {
   result(deletions?: ReadonlyMap<string, bigint>, diverged?: boolean): HistoryComparison
 }
 
+/**
+ * What it means that the other member lacks a znode. `missing`: it lacks a write. `unproven`: it may have deleted the
+ * znode. `stale`: the trees differ, but no write is at risk.
+ */
+type Absence = 'missing' | 'unproven' | 'stale' | 'harmless'
+
 const areUnequal = <T>(a: T | undefined, b: T | undefined): boolean => a !== undefined && b !== undefined && a !== b
+
+const czxidOf = ({ created }: ZnodeState): bigint => created?.zxid ?? 0n
+const zxidsOf = (znode: ZnodeState): readonly bigint[] => [czxidOf(znode), znode.mzxid, znode.pzxid]
+
+function isSameWrite(own: ZnodeState, other: ZnodeState): boolean {
+  return own.mzxid === other.mzxid && own.mtime === other.mtime
+}
+
+/** An unknown creation is assumed to be the same. */
+function isSameZnode({ created }: ZnodeState, other: ZnodeState): boolean {
+  return created === null || (created.zxid === other.created?.zxid && created.timeMs === other.created.timeMs)
+}
+
+/** Whether the other member has the last write to the value, or has overwritten it. */
+function includesLastWrite(own: ZnodeState, other: ZnodeState): boolean {
+  const isOverwritten = other.mzxid > own.mzxid && other.version > own.version
+  return isSameZnode(own, other) && (isSameWrite(own, other) || isOverwritten)
+}
+
+function hasOtherValue(own: ZnodeState, other: ZnodeState): boolean {
+  return isSameWrite(own, other) && areUnequal(own.value, other.value)
+}
+
+function hasOtherChecksum(own: ZnodeState, other: ZnodeState): boolean {
+  const isSameStat = isSameWrite(own, other) && own.pzxid === other.pzxid && own.aversion === other.aversion
+  return isSameStat && areUnequal(own.checksum, other.checksum)
+}
 
 export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions): HistoryTally {
   /** The highest zxid of each epoch that the other member is known to have applied. */
@@ -88,30 +121,55 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
     reached.set(epochOf(zxid), maxOf(zxid, reached.get(epochOf(zxid)) ?? 0n))
   }
 
+  function recordOwnApplied(zxid: bigint): void {
+    if (isInTailEpoch(zxid)) ownReached = maxOf(ownReached, zxid)
+  }
+
+  /** Adds a path that this member lacks. */
+  function addWithoutOwn(path: string, other: ZnodeState | null | undefined): void {
+    if (other === null) vacant.add(path)
+    else if (other !== undefined && other.pzxid > ownZxid) changedParents.set(path, other.pzxid)
+  }
+
+  function addOwn(path: string, own: ZnodeState, other: ZnodeState | null | undefined): void {
+    for (const zxid of zxidsOf(own)) recordOwnApplied(zxid)
+    if (other === undefined) {
+      changedParents.set(path, null)
+      if (!own.ephemeral) unread.push({ path, zxid: own.mzxid })
+    } else if (other === null || isRecreated(own, other)) {
+      absent.set(path, own)
+    } else {
+      compare(path, own, other)
+    }
+  }
+
   function compare(path: string, own: ZnodeState, other: ZnodeState): void {
-    const isSameWrite = own.mzxid === other.mzxid && own.mtime === other.mtime
-    const isSameZnode =
-      own.created === null || (own.created.zxid === other.created?.zxid && own.created.timeMs === other.created.timeMs)
-    const isOverwritten = other.mzxid > own.mzxid && other.version > own.version
-    if (isSameZnode && own.created !== null && own.created.zxid > 0n) sharedEpochs.add(epochOf(own.created.zxid))
-    if (isSameWrite && own.mzxid > 0n) sharedEpochs.add(epochOf(own.mzxid))
+    if (isSameZnode(own, other) && czxidOf(own) > 0n) sharedEpochs.add(epochOf(czxidOf(own)))
+    if (isSameWrite(own, other) && own.mzxid > 0n) sharedEpochs.add(epochOf(own.mzxid))
+
     if (other.pzxid > ownZxid) changedParents.set(path, other.pzxid)
     else if (isInTailEpoch(other.pzxid)) lastParents.set(path, other.pzxid)
-    if (own.ephemeral) {
-      // The member must have deleted the persistent znode before it created an ephemeral at the same path.
-      const isReplacement = !other.ephemeral && own.created !== null && own.created.zxid > (other.created?.zxid ?? 0n)
-      if (isReplacement) newer.push({ path, zxid: own.created.zxid })
-      return
-    }
+
+    if (own.ephemeral) compareEphemeral(path, own, other)
+    else comparePersistent(path, own, other)
+  }
+
+  function compareEphemeral(path: string, { created }: ZnodeState, other: ZnodeState): void {
+    // The member must have deleted the persistent znode before it created an ephemeral at the same path.
+    const isReplacement = !other.ephemeral && created !== null && created.zxid > czxidOf(other)
+    if (isReplacement) newer.push({ path, zxid: created.zxid })
+  }
+
+  function comparePersistent(path: string, own: ZnodeState, other: ZnodeState): void {
     const hasOtherAcl = own.aversion === other.aversion && areUnequal(own.acl, other.acl)
     // A stat does not record when the ACL was set. With members in different epochs, one write may be uncommitted.
     const isConflictingAcl = hasOtherAcl && own.aversion > 0 && epochOf(ownZxid) !== epochOf(otherZxid)
-    const isSameStat = isSameWrite && own.pzxid === other.pzxid && own.aversion === other.aversion
-    if (!isSameZnode || !(isSameWrite || isOverwritten)) newer.push({ path, zxid: own.mzxid })
+
+    if (!includesLastWrite(own, other)) newer.push({ path, zxid: own.mzxid })
     else if (own.aversion > other.aversion || isConflictingAcl) newer.push({ path, zxid: ownZxid })
-    else if (hasOtherAcl || (isSameWrite && areUnequal(own.value, other.value))) altered.push(path)
+    else if (hasOtherAcl || hasOtherValue(own, other)) altered.push(path)
     else if (own.pzxid > other.pzxid) newerChildren.push({ path, zxid: own.pzxid })
-    else if (isSameStat && areUnequal(own.checksum, other.checksum)) altered.push(path)
+    else if (hasOtherChecksum(own, other)) altered.push(path)
   }
 
   /** A change alone does not imply that a znode exists: a server logs and ignores changes to missing znodes. */
@@ -129,7 +187,7 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
 
   function mayBeDeleted(path: string): boolean {
     const pzxid = changedParents.get(remainingAncestor(path))
-    return pzxid === null || (pzxid !== undefined && pzxid > (absent.get(path)!.created?.zxid ?? 0n))
+    return pzxid === null || (pzxid !== undefined && pzxid > czxidOf(absent.get(path)!))
   }
 
   /** The other member may have deleted the znode in an uncommitted tail, so it has not necessarily skipped a write. */
@@ -140,37 +198,37 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
   /** The end of an epoch may never have been committed, except in epoch 0: a standalone server commits all it logs. */
   const isSkipped = (zxid: bigint): boolean => isPassed(zxid) || (epochOf(zxid) === 0n && epochOf(otherZxid) > 0n)
 
+  /** `deletedAt` is the zxid of the deletion in the other member's log, or -1. */
+  function judgeAbsence(path: string, { mzxid, ephemeral }: ZnodeState, deletedAt: bigint): Absence {
+    if (deletedAt > mzxid) {
+      const hasPassedDeletion = deletedAt <= ownZxid && epochOf(deletedAt) === epochOf(ownZxid)
+      return hasPassedDeletion ? 'stale' : 'harmless'
+    }
+    if (!ephemeral) return mayBeDeleted(path) ? 'unproven' : 'missing'
+    const shouldExist = !mayBeDeleted(path) && isPassed(mzxid) && !mayBeDeletedInTail(path)
+    return shouldExist ? 'stale' : 'harmless'
+  }
+
   return {
     absent,
     add(path, own, other) {
-      if (other != null) for (const zxid of [other.created?.zxid ?? 0n, other.mzxid, other.pzxid]) recordApplied(zxid)
-      if (own === null) {
-        if (other === null) vacant.add(path)
-        else if (other !== undefined && other.pzxid > ownZxid) changedParents.set(path, other.pzxid)
-        return
+      if (other != null) {
+        for (const zxid of zxidsOf(other)) recordApplied(zxid)
       }
-      for (const zxid of [own.created?.zxid ?? 0n, own.mzxid, own.pzxid]) {
-        if (isInTailEpoch(zxid)) ownReached = maxOf(ownReached, zxid)
-      }
-      if (other === undefined) {
-        changedParents.set(path, null)
-        if (!own.ephemeral) unread.push({ path, zxid: own.mzxid })
-      } else if (other === null || isRecreated(own, other)) {
-        absent.set(path, own)
-      } else {
-        compare(path, own, other)
-      }
+      if (own === null) addWithoutOwn(path, other)
+      else addOwn(path, own, other)
     },
     result(deletions = new Map(), diverged = false) {
       const missing = [...newer]
       const unproven = [...unread]
       let isStale = false
-      for (const [path, { mzxid: zxid, ephemeral }] of absent) {
-        const deletedAt = deletions.get(path) ?? -1n
-        if (deletedAt > zxid) isStale ||= deletedAt <= ownZxid && epochOf(deletedAt) === epochOf(ownZxid)
-        else if (!ephemeral) (mayBeDeleted(path) ? unproven : missing).push({ path, zxid })
-        else if (!mayBeDeleted(path)) isStale ||= isPassed(zxid) && !mayBeDeletedInTail(path)
+      for (const [path, znode] of absent) {
+        const absence = judgeAbsence(path, znode, deletions.get(path) ?? -1n)
+        if (absence === 'missing') missing.push({ path, zxid: znode.mzxid })
+        else if (absence === 'unproven') unproven.push({ path, zxid: znode.mzxid })
+        else if (absence === 'stale') isStale = true
       }
+
       // An absent child is already reported itself, so its creation is not reported again for the parent.
       const creations = new Set([...absent.values()].map(({ created }) => created?.zxid))
       missing.push(...newerChildren.filter(({ zxid }) => !creations.has(zxid) && (exactPzxid || !isPassed(zxid))))

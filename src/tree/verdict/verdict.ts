@@ -85,7 +85,7 @@ export interface DataVerdict {
  */
 export function judgeData(members: readonly MemberEvidence[], ...trees: (TreeEvidence | undefined)[]): DataVerdict {
   const treesOf = (a: string, b: string): TreeEvidence | undefined =>
-    trees.find((one) => one?.members.includes(a) && one.members.includes(b))
+    trees.find((evidence) => evidence?.members.includes(a) && evidence.members.includes(b))
   const compared = members.flatMap((a, i) =>
     members.slice(i + 1).map((b) => comparePair(a, b, treesOf(a.name, b.name))),
   )
@@ -138,7 +138,8 @@ function comparePair(a: MemberEvidence, b: MemberEvidence, trees: TreeEvidence |
   }
   // Trees take precedence over digests, which omit ACLs and depend on the JVM's charset.
   const differing = trees?.differing[trees.members.indexOf(a.name)]?.[trees.members.indexOf(b.name)]
-  if (trees !== undefined && differing !== undefined && (differing > 0 || trees.complete)) {
+  const areTreesConclusive = differing !== undefined && (differing > 0 || trees?.complete)
+  if (trees !== undefined && areTreesConclusive) {
     const content = pair('trees', trees.zxid, differing === 0)
     return { content, newest: content }
   }
@@ -148,13 +149,14 @@ function comparePair(a: MemberEvidence, b: MemberEvidence, trees: TreeEvidence |
   const content = last === undefined ? undefined : pair('digests', last, a.digests!.get(last) === b.digests!.get(last))
   if (content?.verdict === 'different') return { content, newest: content }
   if (countsDiffer(a, b)) return { content, newest: pair('counts', a.zxid!, false) }
-  const follower = [a, b].find((one) => one.mismatchesLeader === (one === a ? b : a).name)
+  const follower = [a, b].find((member) => member.mismatchesLeader === (member === a ? b : a).name)
   if (follower?.zxid != null) return { content, newest: pair('mismatches', follower.zxid, false) }
   return { content, newest: content }
 }
 
 function countsDiffer(a: MemberEvidence, b: MemberEvidence): boolean {
-  if (a.counts === undefined || b.counts === undefined || a.zxid === null || a.zxid !== b.zxid) return false
+  if (a.counts === undefined || b.counts === undefined) return false
+  if (a.zxid === null || a.zxid !== b.zxid) return false
   const ephemerals = [a.counts.ephemerals, b.counts.ephemerals]
   return a.counts.znodes !== b.counts.znodes || (!ephemerals.includes(null) && ephemerals[0] !== ephemerals[1])
 }

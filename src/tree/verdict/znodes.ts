@@ -48,13 +48,17 @@ export function treeTally(members: readonly string[]): TreeTally {
         for (const [b, other] of copies.entries()) {
           if (own === undefined || other === undefined || isSameCopy(own, other)) continue
           differing[a]![b]!++
-          const isExclusive = own === null ? mayHaveDeleted(other!, ancestorPzxids[a]) : hasExclusiveWrite(own, other)
-          if (isExclusive) exclusive[a]![b]!++
+          if (isExclusive(own, other, ancestorPzxids[a])) exclusive[a]![b]!++
         }
       }
     },
     evidence: (zxid, complete) => ({ members, zxid, complete, differing, exclusive }),
   }
+}
+
+/** The copies must differ, so at most one of them is null. */
+function isExclusive(own: ZnodeVersion | null, other: ZnodeVersion | null, ancestorPzxid: bigint | undefined): boolean {
+  return own === null ? mayHaveDeleted(other!, ancestorPzxid) : hasExclusiveWrite(own, other)
 }
 
 function isSameCopy(a: ZnodeVersion | null, b: ZnodeVersion | null): boolean {
