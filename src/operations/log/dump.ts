@@ -129,8 +129,8 @@ export async function* withDecoder(
   } else {
     const { programDecoder } = await import('../../datadir/read/decode-payloads.ts')
     for (let row = 0; row < batch.count; row++) {
-      const one = { ...batch, table: batch.table.subarray(2 * row), count: 1 }
-      yield { ...one, decode: await programDecoder(one, 0, { ...decode, signal }) }
+      const record = { ...batch, table: batch.table.subarray(2 * row), count: 1 }
+      yield { ...record, decode: await programDecoder(record, 0, { ...decode, signal }) }
     }
   }
 }

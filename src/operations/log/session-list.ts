@@ -16,7 +16,7 @@ import { NUMBER, SessionTable, WORD } from '../../datadir/history/session-table.
 import { ephemeralCreates } from '../../datadir/history/walk-ops.ts'
 import { type SessionEnd, sessionEnd } from '../../datadir/history/znode-events.ts'
 import type { LogBatch, ReadLogsOptions } from '../../datadir/read/read-logs.ts'
-import { FIELD, OP } from '../../formats/txnlog/ops.ts'
+import { FIELD, OP, RECORD_HEAD_BYTES } from '../../formats/txnlog/ops.ts'
 import type { Finding } from '../../support/finding.ts'
 
 export interface ListedSession {
@@ -61,7 +61,7 @@ export async function listSessions(
       findings.push(...next.value.findings)
       readable &&= next.value.readable
     } else {
-      count(table, next.value, isInWindow)
+      countRecords(table, next.value, isInWindow)
     }
   }
   if (table.count === 0) findings.push(emptyResultFinding('no sessions', next.value))
@@ -71,7 +71,8 @@ export async function listSessions(
   return { sessions: rows(table, shown), omitted, ...next.value, findings, readable }
 }
 
-function count(
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The loop runs for every record, and keeps 64-bit fields as local halves to avoid allocations.
+function countRecords(
   table: SessionTable,
   batch: LogBatch,
   isInWindow: ((zxid: bigint, timeMs: bigint) => boolean) | undefined,
@@ -111,7 +112,9 @@ function count(
       table.set(row, NUMBER.end, ENDS.indexOf(sessionEnd(view.getInt32(at + FIELD.cxid))))
     } else {
       const created =
-        type === OP.error ? undefined : ephemeralCreates(view, type, at + FIELD.body, at + 12 + batch.table[2 * i + 1]!)
+        type === OP.error
+          ? undefined
+          : ephemeralCreates(view, type, at + FIELD.body, at + RECORD_HEAD_BYTES + batch.table[2 * i + 1]!)
       if (created === undefined) table.set(row, NUMBER.errors, table.get(row, NUMBER.errors) + 1)
       else if (created > 0) table.set(row, NUMBER.ephemerals, table.get(row, NUMBER.ephemerals) + created)
     }

@@ -23,7 +23,7 @@ import type { RecordLocation } from '../../datadir/history/watched-znodes.ts'
 import { type SessionEnd, sessionEnd } from '../../datadir/history/znode-events.ts'
 import type { LogBatch, ReadLogsOptions } from '../../datadir/read/read-logs.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
-import { FIELD, isFailedMulti, OP, opName } from '../../formats/txnlog/ops.ts'
+import { FIELD, isFailedMulti, OP, opName, RECORD_HEAD_BYTES } from '../../formats/txnlog/ops.ts'
 import type { Txn } from '../../formats/txnlog/types.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
@@ -79,9 +79,9 @@ export async function* logSession(
       continue
     }
     const batch = next.value
-    const own = selectSessionRows(batch, id, tracker, isInWindow)
-    const count = Math.min(own, Math.max(0, limit - records))
-    records += own
+    const ownRecords = selectSessionRows(batch, id, tracker, isInWindow)
+    const count = Math.min(ownRecords, Math.max(0, limit - records))
+    records += ownRecords
     if (count > 0) yield { ...batch, count }
   }
   yield tracker.result(next.value, Math.max(0, records - limit))
@@ -102,11 +102,11 @@ function selectSessionRows(
   let kept = 0
   for (let row = 0; row < batch.count; row++) {
     const at = table[2 * row]!
-    const own = view.getUint32(at + FIELD.session + 4) === low && view.getInt32(at + FIELD.session) === high
-    if (!own && !mayDeleteEphemeral(batch, row, tracker)) continue
+    const isOwn = view.getUint32(at + FIELD.session + 4) === low && view.getInt32(at + FIELD.session) === high
+    if (!isOwn && !mayDeleteEphemeral(batch, row, tracker)) continue
     const txn = txnAt(batch, row)
-    tracker.apply(txn, { file: batch.log.file, offset: at + batch.base }, own)
-    if (!own || !isInWindow(txn.header.zxid, txn.header.timeMs)) continue
+    tracker.apply(txn, { file: batch.log.file, offset: at + batch.base }, isOwn)
+    if (!isOwn || !isInWindow(txn.header.zxid, txn.header.timeMs)) continue
     table[2 * kept + 1] = table[2 * row + 1]!
     table[2 * kept] = at
     kept++
@@ -120,7 +120,7 @@ function mayDeleteEphemeral({ bytes, view, table }: LogBatch, row: number, { eph
   const at = table[2 * row]!
   const type = view.getInt32(at + FIELD.type)
   if (!DELETES.has(type)) return false
-  return mayDelete(bytes, view, type, at + FIELD.body, at + 12 + table[2 * row + 1]!, ephemerals)
+  return mayDelete(bytes, view, type, at + FIELD.body, at + RECORD_HEAD_BYTES + table[2 * row + 1]!, ephemerals)
 }
 
 const DELETES: ReadonlySet<number> = new Set([OP.delete, OP.deleteContainer, OP.multi])
@@ -136,7 +136,7 @@ function trackSession(session: bigint) {
   let errors = 0
   let unlisted = false
 
-  const own = ({ header, body }: Txn, location: RecordLocation) => {
+  const countOwn = ({ header, body }: Txn, location: RecordLocation) => {
     const { zxid, timeMs, cxid, type } = header
     txns++
     types.set(type, (types.get(type) ?? 0) + 1)
@@ -155,7 +155,7 @@ function trackSession(session: bigint) {
     ephemerals: ephemerals.living,
     apply(txn: Txn, location: RecordLocation, isOwn: boolean): void {
       ephemerals.apply(txn)
-      if (isOwn) own(txn, location)
+      if (isOwn) countOwn(txn, location)
     },
     result(range: HistoryRange, recordsOmitted: number): SessionSummary {
       const { ephemerals: listed, omitted } = ephemerals.result()

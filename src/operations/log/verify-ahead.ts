@@ -46,21 +46,35 @@ function runFinder({ module, limit, layout }: Setup): (range: Range) => CleanRun
   kernel.reserve(FIRST_FREE + CHUNK_BYTES)
   const view = new DataView(kernel.memory.buffer)
   const recordAt = (row: number): number => view.getUint32(TABLE_AT + 8 * row, true)
+
+  /** A range can start inside a record. Frames the chunk from its first valid record, and returns the count. */
+  const frameFromFirstRecord = (end: number): number => {
+    for (let at = kernel.search(FIRST_FREE, end, limit); at < end; at = kernel.search(at + 1, end, limit)) {
+      const count = kernel.frame(at, end, limit, TABLE_AT, TABLE_ROWS)
+      if (count > 0) return count
+    }
+    return 0
+  }
+
+  /** Counts the leading rows that have consecutive zxids and start within the first `bytes` of the chunk. */
+  const regularRows = (count: number, bytes: number): number => {
+    let rows = count === 0 ? 0 : kernel.oddStep(TABLE_AT, 1, count)
+    while (rows > 0 && recordAt(rows - 1) - FIRST_FREE >= bytes) rows--
+    return rows
+  }
+
   return ({ fd, from, to }) => {
     const run = { firstOffset: -1, lastOffset: -1, lastZxid: 0n }
     // Each chunk starts with the last record of the previous one, so that every step between zxids is compared.
     for (let offset = from; ; offset = run.lastOffset) {
       const end = FIRST_FREE + readSync(fd, view, FIRST_FREE, CHUNK_BYTES, offset)
-      let at = run.firstOffset < 0 ? kernel.search(FIRST_FREE, end, limit) : FIRST_FREE
-      let count = kernel.frame(at, end, limit, TABLE_AT, TABLE_ROWS)
-      while (count === 0 && run.firstOffset < 0 && at < end) {
-        at = kernel.search(at + 1, end, limit)
-        count = kernel.frame(at, end, limit, TABLE_AT, TABLE_ROWS)
-      }
-      let regular = count === 0 ? 0 : kernel.oddStep(TABLE_AT, 1, count)
-      while (regular > 0 && offset + recordAt(regular - 1) - FIRST_FREE >= to) regular--
+      const isFirstChunk = run.firstOffset < 0
+      const count = isFirstChunk
+        ? frameFromFirstRecord(end)
+        : kernel.frame(FIRST_FREE, end, limit, TABLE_AT, TABLE_ROWS)
+      const regular = regularRows(count, to - offset)
       if (regular < 2) return run
-      if (run.firstOffset < 0) run.firstOffset = offset + at - FIRST_FREE
+      if (isFirstChunk) run.firstOffset = offset + recordAt(0) - FIRST_FREE
       run.lastOffset = offset + recordAt(regular - 1) - FIRST_FREE
       run.lastZxid = view.getBigInt64(recordAt(regular - 1) + ZXID)
     }

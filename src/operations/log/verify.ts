@@ -99,12 +99,15 @@ export async function verifyLogs(
     findings.push({ code: 'data.logs-skipped', severity: 'warning', message, file })
   }
   findings.push(...headerFindings(headers), ...strayFindings(logs), ...logDirectoryFindings(directories))
-  const last = files.length - 1
-  const damaged =
-    hasError(findings) || files.some(({ tail }, i) => tail === 'damaged' || (tail === 'torn' && i !== last))
-  const verdict = damaged ? 'damaged' : files[last]?.tail === 'torn' ? 'torn' : 'clean'
+  const verdict = verdictOf(files, findings)
   const omitted = order.gapsOmitted()
   return { verdict, files, gaps: order.gaps, ...(omitted === 0 ? {} : { gapsOmitted: omitted }), findings }
+}
+
+function verdictOf(files: readonly VerifiedLog[], findings: readonly Finding[]): VerifyLogResult['verdict'] {
+  if (hasError(findings) || files.some(({ tail }) => tail === 'damaged')) return 'damaged'
+  if (files.slice(0, -1).some(({ tail }) => tail === 'torn')) return 'damaged'
+  return files.at(-1)?.tail === 'torn' ? 'torn' : 'clean'
 }
 
 /** Finds a record whose length newer releases accept and older ones reject. */

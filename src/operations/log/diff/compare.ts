@@ -100,10 +100,10 @@ export async function compareLogs(
   } finally {
     await Promise.all([a.close(), b.close()])
   }
-  const found = ledger.end()
-  const { common, bytes, different, only, onlyOmitted, forms } = found
+  const summary = ledger.end()
+  const { common, bytes, different, only, onlyOmitted, forms } = summary
   return {
-    verdict: verdictOf(found, a.tail === 'damaged' || b.tail === 'damaged'),
+    verdict: verdictOf(summary, a.tail === 'damaged' || b.tail === 'damaged'),
     common: common === null ? null : { fromZxid: common.fromZxid, toZxid: common.toZxid },
     compared: {
       records: common?.records ?? 0,
@@ -111,7 +111,7 @@ export async function compareLogs(
       different: different?.records ?? 0,
       otherForm: Object.values(forms).reduce((sum, { records }) => sum + records, 0),
     },
-    firstDifference: firstDifference(a, b, found),
+    firstDifference: firstDifference(a, b, summary),
     only,
     onlyOmitted,
     wouldWin: winner(a, b),
@@ -124,7 +124,7 @@ export async function compareLogs(
       tail,
       repeated,
     })),
-    findings: diffFindings(a, b, found),
+    findings: diffFindings(a, b, summary),
   }
 }
 
@@ -158,6 +158,7 @@ function winner(a: Side, b: Side): string | null {
   const left = a.highestZxid
   const right = b.highestZxid
   if (left === right) return null
-  if (left === null || right === null) return left === null ? b.where : a.where
+  if (left === null) return b.where
+  if (right === null) return a.where
   return left > right ? a.where : b.where
 }

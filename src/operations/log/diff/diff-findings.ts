@@ -3,7 +3,7 @@ import { epochOf } from '../../../formats/zxid.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'
 import type { DIFF_FINDINGS } from './findings.ts'
-import type { DifferentTxn, DiffSummary, OneSidedRun } from './ledger.ts'
+import type { DifferentTxn, DiffSummary, OneSidedRun, Range } from './ledger.ts'
 import type { Side } from './side.ts'
 
 /** Limits the findings per kind. The result lists the runs separately. */
@@ -12,26 +12,34 @@ const MAX_PER_KIND = 20
 /** Converts a comparison into findings. */
 export function diffFindings(a: Side, b: Side, ledger: DiffSummary): Finding[] {
   const { firstDifferent, different, common } = ledger
-  const runs = new Map<string, number>()
-  return [
-    ...a.findings,
-    ...b.findings,
-    ...(firstDifferent === null ? [] : [differentFinding(firstDifferent, different!.records)]),
-    ...ledger.only.flatMap((run) => {
-      const seen = runs.get(run.kind) ?? 0
-      runs.set(run.kind, seen + 1)
-      return seen < MAX_PER_KIND ? [runFinding(run, run.where === a.where ? b : a)] : []
-    }),
-    ...commonGaps(a, b),
-    ...(common === null && a.records > 0 && b.records > 0 ? [noOverlapFinding(a, b)] : []),
-    ...Object.entries(ledger.forms).map(([form, { fromZxid, toZxid, records }]) => ({
-      code: `diff.form-${form as TxnForm}` satisfies keyof typeof DIFF_FINDINGS,
-      severity: 'info' as const,
-      message: `${FORMS[form as TxnForm]}: ${records} between ${hex64(fromZxid)} and ${hex64(toZxid)}; the transactions are equivalent`,
-      zxid: fromZxid,
-      evidence: { records, fromZxid, toZxid },
-    })),
-  ]
+  const findings = [...a.findings, ...b.findings]
+  if (firstDifferent !== null) findings.push(differentFinding(firstDifferent, different!.records))
+  findings.push(...runFindings(a, b, ledger.only), ...commonGaps(a, b))
+  if (common === null && a.records > 0 && b.records > 0) findings.push(noOverlapFinding(a, b))
+  for (const [form, range] of Object.entries(ledger.forms)) findings.push(formFinding(form as TxnForm, range))
+  return findings
+}
+
+function runFindings(a: Side, b: Side, runs: readonly OneSidedRun[]): Finding[] {
+  const findings: Finding[] = []
+  const countByKind = new Map<string, number>()
+  for (const run of runs) {
+    const count = countByKind.get(run.kind) ?? 0
+    if (count === MAX_PER_KIND) continue
+    countByKind.set(run.kind, count + 1)
+    findings.push(runFinding(run, run.where === a.where ? b : a))
+  }
+  return findings
+}
+
+function formFinding(form: TxnForm, { fromZxid, toZxid, records }: Range): Finding {
+  return {
+    code: `diff.form-${form}` satisfies keyof typeof DIFF_FINDINGS,
+    severity: 'info',
+    message: `${FORMS[form]}: ${records} between ${hex64(fromZxid)} and ${hex64(toZxid)}; the transactions are equivalent`,
+    zxid: fromZxid,
+    evidence: { records, fromZxid, toZxid },
+  }
 }
 
 const FORMS: Readonly<Record<TxnForm, string>> = {
@@ -63,7 +71,7 @@ function runFinding(run: OneSidedRun, other: Side): Finding {
   const summary = `${records} records from ${hex64(fromZxid)} to ${hex64(toZxid)} are in ${where} only`
   return {
     code: `diff.${kind}` satisfies keyof typeof DIFF_FINDINGS,
-    severity: kind === 'hole' ? 'error' : kind === 'branch' && !dead ? 'warning' : 'info',
+    severity: runSeverity(run),
     message: `${summary}: ${MEANINGS[kind](run, other)}`,
     file: at.file,
     offset: at.offset,
@@ -74,14 +82,25 @@ function runFinding(run: OneSidedRun, other: Side): Finding {
   }
 }
 
+function runSeverity({ kind, dead }: OneSidedRun): Finding['severity'] {
+  if (kind === 'hole') return 'error'
+  return kind === 'branch' && !dead ? 'warning' : 'info'
+}
+
+function branchMeaning({ where, dead, fromZxid, after, before }: OneSidedRun, other: Side): string {
+  const laterEpoch = epochOf(BigInt.asUintN(64, before!))
+  const ownEpoch = epochOf(BigInt.asUintN(64, fromZxid))
+  const meaning = `${other.where} skips from ${hex64(after!)} to ${hex64(before!)} in epoch ${laterEpoch}: these records are the uncommitted tail of epoch ${ownEpoch}, unless a third member has them`
+  return dead ? `${meaning}; ${where} discarded them when it received a snapshot` : meaning
+}
+
 const MEANINGS: Readonly<Record<OneSidedRun['kind'], (run: OneSidedRun, other: Side) => string>> = {
   before: (_run, { where, firstZxid }) =>
     `the logs of ${where} ${firstZxid === null ? 'contain no records' : `start at ${hex64(firstZxid)}`}`,
   behind: ({ after }, { where }) => `the logs of ${where} end at ${hex64(after!)}`,
   'snapshot-sync': ({ after, before }, other) =>
     `${other.where} has snapshot.${other.syncSnapshot(after!, before!)!.toString(16)} instead, as after a SNAP sync`,
-  branch: ({ where: own, dead, fromZxid, after, before }, { where }) =>
-    `${where} skips from ${hex64(after!)} to ${hex64(before!)} in epoch ${epochOf(BigInt.asUintN(64, before!))}: these records are the uncommitted tail of epoch ${epochOf(BigInt.asUintN(64, fromZxid))}, unless a third member has them${dead ? `; ${own} discarded them when it received a snapshot` : ''}`,
+  branch: branchMeaning,
   hole: ({ after, before }, { where, hasSnapshots }) =>
     `${where} skips from ${hex64(after!)} to ${hex64(before!)}: this is a gap${hasSnapshots ? '' : ', unless it received a snapshot there (none was found next to its logs)'}`,
 }

@@ -17,7 +17,7 @@ interface PairSink {
   /** The current records have the same zxid but different bytes. */
   other(comparison: TxnComparison): void
   /** The next `rows` records of `side` have zxids that the other side lacks. */
-  only(side: 'a' | 'b', rows: number): void
+  only(side: Side, rows: number): void
 }
 
 /**
@@ -27,42 +27,41 @@ interface PairSink {
 export async function pairLogs(a: Side, b: Side, sink: PairSink): Promise<void> {
   // The number of records compared at once. It is halved to locate a difference and doubled after a match.
   let stride = Number.POSITIVE_INFINITY
-  const reportOneSided = (name: 'a' | 'b', side: Side, below: bigint | null) => {
-    const rows = side.rowsBelow(below)
-    sink.only(name, rows)
-    side.pass(rows)
-  }
   for (;;) {
     // Checking `hasNext` first avoids a promise per record.
     const hasA = a.hasNext || (await a.fill())
     const hasB = b.hasNext || (await b.fill())
     if (!hasA && !hasB) return
-    if (!hasB) {
-      reportOneSided('a', a, null)
-    } else if (!hasA) {
-      reportOneSided('b', b, null)
+
+    const rows = hasA && hasB ? sameRows(a, b, stride) : 0
+    if (rows > 0) {
+      sink.same(rows, spanOf(a, rows))
+      a.pass(rows)
+      b.pass(rows)
+      stride = rows * 2
     } else {
-      const rows = sameRows(a, b, stride)
-      if (rows > 0) {
-        sink.same(rows, spanOf(a, rows))
-        stride = Math.max(1, rows) * 2
-        a.pass(rows)
-        b.pass(rows)
-        continue
-      }
+      passDifference(a, b, sink)
       stride = 1
-      const left = a.nextZxid!
-      const right = b.nextZxid!
-      if (left < right) {
-        reportOneSided('a', a, right)
-      } else if (left > right) {
-        reportOneSided('b', b, left)
-      } else {
-        sink.other(compareTxns(a.payload(), b.payload()))
-        a.pass(1)
-        b.pass(1)
-      }
     }
+  }
+}
+
+/** Reports and consumes the next records, which are not identical. At most one side has ended. */
+function passDifference(a: Side, b: Side, sink: PairSink): void {
+  const left = a.nextZxid
+  const right = b.nextZxid
+  if (left === right) {
+    sink.other(compareTxns(a.payload(), b.payload()))
+    a.pass(1)
+    b.pass(1)
+  } else if (right === null || (left !== null && left < right)) {
+    const rows = a.rowsBelow(right)
+    sink.only(a, rows)
+    a.pass(rows)
+  } else {
+    const rows = b.rowsBelow(left)
+    sink.only(b, rows)
+    b.pass(rows)
   }
 }
 
@@ -168,7 +167,7 @@ export function diffAccumulator(a: Side, b: Side): PairSink & { end(): DiffSumma
 
   const close = () => {
     if (open === undefined) return
-    const [kind, dead] = kindOf(open)
+    const { kind, dead } = kindOf(open)
     kinds.add(kind)
     const { side, other, ...run } = open
     if (only.length < MAX_RUNS) only.push({ where: side.where, ...run, before: other.nextZxid, kind, dead })
@@ -194,8 +193,8 @@ export function diffAccumulator(a: Side, b: Side): PairSink & { end(): DiffSumma
         firstDifferent ??= differentTxn(a, b, comparison)
       }
     },
-    only(name, rows) {
-      const [side, other] = name === 'a' ? [a, b] : [b, a]
+    only(side, rows) {
+      const other = side === a ? b : a
       const repeatedRows = side.highestZxid === null ? 0 : Math.min(rows, side.rowsBelow(side.highestZxid + 1n))
       side.repeated += repeatedRows
       if (repeatedRows === rows) return
@@ -221,20 +220,26 @@ export function diffAccumulator(a: Side, b: Side): PairSink & { end(): DiffSumma
 type OpenRun = Omit<OneSidedRun, 'where' | 'kind' | 'dead' | 'before'> & { readonly side: Side; readonly other: Side }
 
 /** Returns the kind of the run and whether it is a dead branch. Both sides must be positioned after the run. */
-function kindOf({ side, other, after, toZxid }: OpenRun): readonly [OneSidedKind, boolean] {
+function kindOf({ side, other, after, toZxid }: OpenRun): Pick<OneSidedRun, 'kind' | 'dead'> {
   const before = other.nextZxid
-  if (after === null) return ['before', false]
-  if (before === null) return ['behind', false]
-  const synced = other.syncSnapshot(after, before) !== undefined
-  if (before <= after || gapBetween(after, before) !== undefined) return [synced ? 'snapshot-sync' : 'hole', false]
+  if (after === null) return { kind: 'before', dead: false }
+  if (before === null) return { kind: 'behind', dead: false }
+  const otherSynced = other.syncSnapshot(after, before) !== undefined
+  if (before <= after || gapBetween(after, before) !== undefined) {
+    return { kind: otherSynced ? 'snapshot-sync' : 'hole', dead: false }
+  }
   // A step to a later epoch is valid without these records, but a member that received a snapshot may have missed them.
   const next = side.nextZxid
-  const own = side.syncSnapshot(toZxid, next)
+  const ownSnapshot = side.syncSnapshot(toZxid, next)
   // If the trees are equal at a later zxid, the snapshot has replaced the branch.
-  const isReplaced = own !== undefined && side.sameAt >= own
-  if (synced && next !== null && (own === undefined || isReplaced)) return ['snapshot-sync', false]
+  const isReplaced = ownSnapshot !== undefined && side.sameAt >= ownSnapshot
+  if (otherSynced) {
+    const missedInSync = next !== null && (ownSnapshot === undefined || isReplaced)
+    return { kind: missedInSync ? 'snapshot-sync' : 'branch', dead: false }
+  }
+  if (ownSnapshot === undefined) return { kind: 'branch', dead: false }
   // A snapshot with counter 0 does not imply a sync: servers snapshot their own tree at the start of an epoch.
-  return ['branch', !synced && own !== undefined && (next === null || counterOf(own) > 0n || isReplaced)]
+  return { kind: 'branch', dead: next === null || counterOf(ownSnapshot) > 0n || isReplaced }
 }
 
 function extendRange(range: Range | null, fromZxid: bigint, toZxid: bigint, records: number): Range {

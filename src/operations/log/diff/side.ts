@@ -7,9 +7,10 @@ import {
   type ReadOptions,
 } from '../../../datadir/read/read-logs.ts'
 import { GAP_CODES, type Gap, orderCheck } from '../../../datadir/read/zxid-order.ts'
-import { FIELD, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
+import { FIELD, RECORD_HEAD_BYTES, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import type { Tail } from '../../../formats/txnlog/tail.ts'
+import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import type { MemberLocation } from '../../../input/member/open.ts'
 import { openInput } from '../../../input/open.ts'
 import { maxOf } from '../../../support/bigint.ts'
@@ -134,8 +135,9 @@ export class Side {
   rowsBelow(zxid: bigint | null): number {
     const { view, table, count } = this.batch!
     if (zxid === null) return count - this.row
-    const high = Number(zxid >> 32n)
-    const low = Number(zxid & 0xffffffffn)
+    // Comparing the halves allocates no bigint per record.
+    const high = Number(epochOf(zxid))
+    const low = Number(counterOf(zxid))
     let row = this.row
     for (; row < count; row++) {
       const at = table[2 * row]! + FIELD.zxid
@@ -149,7 +151,7 @@ export class Side {
   payload(ahead = 0): Uint8Array {
     const { bytes, table } = this.batch!
     const row = this.row + ahead
-    const at = table[2 * row]! + 12
+    const at = table[2 * row]! + RECORD_HEAD_BYTES
     return bytes.subarray(at, at + table[2 * row + 1]!)
   }
 

@@ -35,19 +35,23 @@ const MAX_LOOKBACK = 2000
  */
 export function ascendingChain(runs: readonly Run[]): readonly Run[] {
   if (runs.every((run, i) => i === 0 || runs[i - 1]!.lastZxid < run.firstZxid)) return runs
-  const best: number[] = []
-  const before: number[] = []
+
+  // For each run: the records of the best chain that ends with it, and the index of its predecessor in that chain.
+  const chainRecords: number[] = []
+  const predecessors: number[] = []
   let last = -1
   for (const [i, run] of runs.entries()) {
-    let from = -1
+    let predecessor = -1
     for (let j = Math.max(0, i - MAX_LOOKBACK); j < i; j++) {
-      if (runs[j]!.lastZxid < run.firstZxid && (from < 0 || best[j]! > best[from]!)) from = j
+      if (runs[j]!.lastZxid < run.firstZxid && (predecessor < 0 || chainRecords[j]! > chainRecords[predecessor]!)) {
+        predecessor = j
+      }
     }
-    best.push(run.records + (from < 0 ? 0 : best[from]!))
-    before.push(from)
-    if (last < 0 || best[i]! > best[last]!) last = i
+    chainRecords.push(run.records + (predecessor < 0 ? 0 : chainRecords[predecessor]!))
+    predecessors.push(predecessor)
+    if (last < 0 || chainRecords[i]! > chainRecords[last]!) last = i
   }
   const chain: Run[] = []
-  for (let i = last; i >= 0; i = before[i]!) chain.push(runs[i]!)
+  for (let i = last; i >= 0; i = predecessors[i]!) chain.push(runs[i]!)
   return chain.reverse()
 }

@@ -17,8 +17,7 @@ import { type LogBatch, type LogDone, openLogs, type ReadLogsOptions } from '../
 import { GAP_CODES, orderCheck } from '../../../datadir/read/zxid-order.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { LOG_HEADER_BYTES, type LogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
-import { RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
-import { zxidAt } from '../../../formats/txnlog/scan.ts'
+import { recordBytes, recordOffset, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Change, makePlan, type Refusal, refusal, refusedChange } from '../../../support/change.ts'
@@ -39,71 +38,17 @@ export async function planChop(options: ChopOptions): Promise<Change> {
   const toZxid = BigInt.asIntN(64, options.toZxid)
   await spoolStdin(options.logPaths, options.signal)
   const { logs, snapshots, read } = await openLogs(options)
-  const order = orderCheck(snapshots)
-  const findings: Finding[] = []
-  const drafts: LogDraft[] = []
-  const dropped = droppedTxns()
-  const nearest: { below: bigint | null; above: bigint | null } = { below: null, above: null }
-  let refused: Refusal | undefined
-  let found = false
-  let kept: { bytes: number; records: number; firstZxid: bigint; lastZxid: bigint } | undefined
-  let dbId = 0n
-  const headers: { file: string; header: LogHeader }[] = []
-
-  const keep = (batch: LogBatch, i: number) => {
-    const zxid = zxidAt(batch, i)
-    const end = batch.table[2 * i]! + batch.base + batch.table[2 * i + 1]! + RECORD_OVERHEAD
-    kept ??= { bytes: 0, records: 0, firstZxid: zxidAt(batch, 0), lastZxid: zxid }
-    kept = { ...kept, bytes: end, records: kept.records + i + 1, lastZxid: zxid }
-    dbId = batch.header.dbId
-    nearest.below = zxid
-  }
-
+  const scan = new ChopScan(toZxid, snapshots)
   for await (const part of read()) {
-    if (part.kind === 'records') {
-      const cut = lastUpTo(part, toZxid)
-      if (cut >= 0) {
-        // A kept record that follows dropped records is out of order.
-        if (dropped.txns() > 0) refused ??= outOfOrder(part, cut)
-        order.batch({ ...part, count: cut + 1 })
-        found ||= zxidAt(part, cut) === toZxid
-        keep(part, cut)
-      }
-      if (cut + 1 < part.count) nearest.above ??= zxidAt(part, cut + 1)
-      dropped.add(part, cut + 1)
-      continue
-    }
-    const misplaced = order.endOfFile().filter(({ severity }) => severity === 'error')
-    findings.push(...misplaced, ...part.findings)
-    // A gap does not block the plan: it is reported and preserved in the copy.
-    const mixed = misplaced.find(({ code }) => !GAP_CODES.has(code))
-    if (mixed !== undefined) refused ??= mixedHistoryRefusal(part, mixed)
-    if (part.end.kind === 'records' && kept !== undefined) {
-      headers.push({ file: part.log.file, header: part.end.header })
-    }
-    if (found) dropped.hidden(part)
-    else if (nearest.above === null) refused ??= damageBefore(part)
-    if (kept !== undefined) {
-      const name = makeLogName(kept.firstZxid)
-      const pieces = [
-        { kind: 'bytes', bytes: writeLogHeader(dbId) },
-        { kind: 'range', file: part.log.file, from: LOG_HEADER_BYTES, to: kept.bytes },
-      ] as const
-      const { records, firstZxid, lastZxid } = kept
-      if (drafts.some((one) => one.name === name)) {
-        refused ??= refusal('same-name', `two logs would be named ${name}: they start with the same zxid`, { name })
-      }
-      drafts.push({ name, pieces, records, firstZxid, lastZxid })
-    }
-    kept = undefined
+    if (part.kind === 'records') scan.addBatch(part)
+    else scan.endLog(part)
   }
 
-  findings.push(...headerFindings(headers), ...newerSnapshotFindings(snapshots, toZxid))
-  // Damage takes precedence, because the record may be located after it.
-  if (!found && refused?.code !== 'refused.damaged') refused = missingZxidRefusal(toZxid, nearest)
+  const { drafts } = scan
+  const findings = [...scan.findings, ...headerFindings(scan.headers), ...newerSnapshotFindings(snapshots, toZxid)]
   const blocked = await targetRefusal(output)
-  refused ??= blocked
-  const loses = dropped.loss()
+  const refused = scan.refusal() ?? blocked
+  const loses = scan.dropped.loss()
   const plan = makePlan({
     kind: 'log chop',
     base: { logs: logs.map(({ file }) => file), toZxid },
@@ -113,6 +58,91 @@ export async function planChop(options: ChopOptions): Promise<Change> {
   })
   if (refused !== undefined) return refusedChange(plan, refused, findings)
   return draftsChange({ plan, findings }, drafts, [], options)
+}
+
+/** The records of one log that are kept. They end at the offset `end`. */
+interface KeptRecords extends Pick<LogDraft, 'records' | 'firstZxid' | 'lastZxid'> {
+  readonly end: number
+  readonly dbId: bigint
+}
+
+/** Divides the records into those that are kept and those that are dropped. */
+class ChopScan {
+  readonly findings: Finding[] = []
+  readonly drafts: LogDraft[] = []
+  readonly headers: { file: string; header: LogHeader }[] = []
+  readonly dropped = droppedTxns()
+  private readonly toZxid: bigint
+  private readonly order: ReturnType<typeof orderCheck>
+  /** The zxids on both sides of the cut. */
+  private readonly nearest: { below: bigint | null; above: bigint | null } = { below: null, above: null }
+  private firstRefusal: Refusal | undefined
+  private hasFoundZxid = false
+  private kept: KeptRecords | undefined
+
+  constructor(toZxid: bigint, snapshots: readonly bigint[]) {
+    this.toZxid = toZxid
+    this.order = orderCheck(snapshots)
+  }
+
+  addBatch(batch: LogBatch): void {
+    const lastKept = lastUpTo(batch, this.toZxid)
+    if (lastKept >= 0) this.keepUpTo(batch, lastKept)
+    if (lastKept + 1 < batch.count) this.nearest.above ??= zxidAt(batch, lastKept + 1)
+    this.dropped.add(batch, lastKept + 1)
+  }
+
+  endLog(done: LogDone): void {
+    const misplaced = this.order.endOfFile().filter(({ severity }) => severity === 'error')
+    this.findings.push(...misplaced, ...done.findings)
+    // A gap does not block the plan: it is reported and preserved in the copy.
+    const mixed = misplaced.find(({ code }) => !GAP_CODES.has(code))
+    if (mixed !== undefined) this.firstRefusal ??= mixedHistoryRefusal(done, mixed)
+
+    if (this.hasFoundZxid) this.dropped.hidden(done)
+    else if (this.nearest.above === null) this.firstRefusal ??= damageBefore(done)
+
+    if (this.kept !== undefined) this.addDraft(done, this.kept)
+    this.kept = undefined
+  }
+
+  refusal(): Refusal | undefined {
+    // Damage takes precedence, because the record may be located after it.
+    if (this.hasFoundZxid || this.firstRefusal?.code === 'refused.damaged') return this.firstRefusal
+    return missingZxidRefusal(this.toZxid, this.nearest)
+  }
+
+  private keepUpTo(batch: LogBatch, row: number): void {
+    // A kept record that follows dropped records is out of order.
+    if (this.dropped.txns() > 0) this.firstRefusal ??= outOfOrder(batch, row)
+    this.order.batch({ ...batch, count: row + 1 })
+
+    const zxid = zxidAt(batch, row)
+    this.hasFoundZxid ||= zxid === this.toZxid
+    this.nearest.below = zxid
+    this.kept = {
+      records: (this.kept?.records ?? 0) + row + 1,
+      firstZxid: this.kept?.firstZxid ?? zxidAt(batch, 0),
+      lastZxid: zxid,
+      end: recordOffset(batch, row) + recordBytes(batch, row),
+      dbId: batch.header.dbId,
+    }
+  }
+
+  private addDraft(done: LogDone, { records, firstZxid, lastZxid, end, dbId }: KeptRecords): void {
+    const { file } = done.log
+    if (done.end.kind === 'records') this.headers.push({ file, header: done.end.header })
+    const name = makeLogName(firstZxid)
+    if (this.drafts.some((draft) => draft.name === name)) {
+      const why = `two logs would be named ${name}: they start with the same zxid`
+      this.firstRefusal ??= refusal('same-name', why, { name })
+    }
+    const pieces = [
+      { kind: 'bytes', bytes: writeLogHeader(dbId) },
+      { kind: 'range', file, from: LOG_HEADER_BYTES, to: end },
+    ] as const
+    this.drafts.push({ name, pieces, records, firstZxid, lastZxid })
+  }
 }
 
 /** Index of the last record with a zxid up to `zxid`; -1 when there is none. */
@@ -132,7 +162,7 @@ function droppedTxns() {
     txns: () => txns,
     add(batch: LogBatch, from: number) {
       for (let i = from; i < batch.count; i++) {
-        bytes += batch.table[2 * i + 1]! + RECORD_OVERHEAD
+        bytes += recordBytes(batch, i)
         addWrittenPaths(znodes, batch, i)
       }
       if (from >= batch.count) return

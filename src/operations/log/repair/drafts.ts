@@ -61,7 +61,9 @@ export async function writeDrafts(
   others: readonly FileDraft[],
   options: WriteOptions,
 ): Promise<readonly Check[]> {
-  const sources = [...logs, ...others].flatMap(({ pieces }) => pieces.flatMap((one) => ('file' in one ? one.file : [])))
+  const sources = [...logs, ...others].flatMap(({ pieces }) =>
+    pieces.flatMap((piece) => ('file' in piece ? piece.file : [])),
+  )
   return fillDirectory(options, accessOf([...new Set(sources)]), async (directory) => {
     await writePieces(logs, directory, options.signal)
     await writePieces(others, directory, options.signal)
@@ -76,7 +78,7 @@ export async function writePieces(
   signal: AbortSignal,
 ): Promise<void> {
   const readers = new Map<string, RangeReader>()
-  const reader = async (file: string): Promise<RangeReader> => {
+  const readerOf = async (file: string): Promise<RangeReader> => {
     const known = readers.get(file) ?? (await openRanges(file, signal))
     readers.set(file, known)
     return known
@@ -86,12 +88,12 @@ export async function writePieces(
       await directory.write(name, async (write) => {
         for (const piece of pieces) {
           if (piece.kind === 'bytes') await write(piece.bytes)
-          else await (await reader(piece.file)).copy(piece.from, piece.to, write)
+          else await (await readerOf(piece.file)).copy(piece.from, piece.to, write)
         }
       })
     }
   } finally {
-    for (const one of readers.values()) await one.close()
+    for (const reader of readers.values()) await reader.close()
   }
 }
 
@@ -100,9 +102,9 @@ async function verifyDrafts(logs: readonly LogDraft[], outputDirectory: string, 
     ...options,
     logPaths: logs.map(({ name }) => join(outputDirectory, name)),
   })
-  const wrong = findings.find(({ code, severity }) => severity === 'error' && !EXPECTED_CODES.has(code))
+  const unexpectedError = findings.find(({ code, severity }) => severity === 'error' && !EXPECTED_CODES.has(code))
   const matchesPlan = (log: LogDraft): boolean => {
-    const file = files.find((one) => one.file === join(outputDirectory, log.name))
+    const file = files.find((verified) => verified.file === join(outputDirectory, log.name))
     return (
       file?.tail === 'end-of-file' &&
       file.records === log.records &&
@@ -110,9 +112,9 @@ async function verifyDrafts(logs: readonly LogDraft[], outputDirectory: string, 
       file.lastZxid === log.lastZxid
     )
   }
-  const other = logs.find((log) => !matchesPlan(log))
-  if (wrong !== undefined || other !== undefined) {
-    const problem = wrong?.message ?? `${other!.name} does not match the plan`
+  const mismatched = logs.find((log) => !matchesPlan(log))
+  if (unexpectedError !== undefined || mismatched !== undefined) {
+    const problem = unexpectedError?.message ?? `${mismatched!.name} does not match the plan`
     throw new ZkopsError('stopped.verify', `the output failed verification and was removed: ${problem}`, {
       hint: 'Check that the input is not being modified, then run the command again.',
     })

@@ -1,8 +1,8 @@
 /* Finds the transactions that are missing before, between and after the salvaged runs. */
 
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
-import { TXN_HEADER_BYTES } from '../../../formats/txnlog/decode.ts'
 import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'
+import { FIELD, RECORD_HEAD_BYTES, TXN_HEADER_BYTES } from '../../../formats/txnlog/ops.ts'
 import { payloadLimit } from '../../../formats/txnlog/scan.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Loss } from '../../../support/change.ts'
@@ -115,6 +115,8 @@ export interface DamagedTail {
   readonly more: boolean
 }
 
+type TrailingRange = Pick<DamagedTail, 'file' | 'from' | 'to' | 'more'>
+
 /** Returns undefined if only padding or a record torn by a crash follows the last valid record. */
 export async function findDamagedTail(
   salvaged: readonly SalvagedLog[],
@@ -123,30 +125,38 @@ export async function findDamagedTail(
   const log = salvaged.findLast(({ chain }) => chain.length > 0)
   const run = log?.chain.at(-1)
   if (log === undefined || run === undefined) return undefined
-  const { log: own, bytes, broken } = log.survey
-  const trailing = log.rejected.find(({ from }) => from >= run.to)
-  // The amount of data that could not be decompressed is unknown.
-  const cut = broken === null ? trailing : { from: trailing?.from ?? bytes, to: bytes }
-  const ranges = [
-    ...(cut === undefined ? [] : [{ ...cut, file: own.file, more: broken !== null }]),
-    ...salvaged
-      .filter(({ survey, chain }) => chain.length === 0 && (survey.log.nameZxid ?? run.lastZxid) >= run.lastZxid)
-      .flatMap(({ survey, rejected }) =>
-        rejected.slice(0, 1).map((range) => ({ ...range, file: survey.log.file, more: false })),
-      ),
-  ]
-  const open: typeof ranges = []
-  for (const candidate of ranges) if (await mayHaveLostTxns(candidate, options)) open.push(candidate)
-  const [first] = open
+
+  const damaged: TrailingRange[] = []
+  for (const range of [...rangesAfterRun(log, run), ...laterInvalidLogs(salvaged, run.lastZxid)]) {
+    if (await mayHaveLostTxns(range, options)) damaged.push(range)
+  }
+  const [first] = damaged
   if (first === undefined) return undefined
   const { file, from, to, more } = first
-  const last = { file: own.file, record: run.last }
-  return { last, after: run.lastZxid, file, from, to, more: more || open.length > 1 }
+  const last = { file: log.survey.log.file, record: run.last }
+  return { last, after: run.lastZxid, file, from, to, more: more || damaged.length > 1 }
+}
+
+/** The invalid bytes that follow the last run in its own log, if any. */
+function rangesAfterRun({ survey, rejected }: SalvagedLog, run: Run): TrailingRange[] {
+  const { file } = survey.log
+  const trailing = rejected.find(({ from }) => from >= run.to)
+  // The amount of data that could not be decompressed is unknown.
+  if (survey.broken !== null) return [{ file, from: trailing?.from ?? survey.bytes, to: survey.bytes, more: true }]
+  return trailing === undefined ? [] : [{ ...trailing, file, more: false }]
+}
+
+/** The first range of each log that has no valid records and may follow `lastZxid`. */
+function laterInvalidLogs(salvaged: readonly SalvagedLog[], lastZxid: bigint): TrailingRange[] {
+  return salvaged
+    .filter(({ chain, rejected }) => chain.length === 0 && rejected.length > 0)
+    .filter(({ survey }) => (survey.log.nameZxid ?? lastZxid) >= lastZxid)
+    .map(({ survey, rejected }) => ({ ...rejected[0]!, file: survey.log.file, more: false }))
 }
 
 /** Whether an acknowledged transaction may be missing in this range. */
 export async function mayHaveLostTxns(
-  { file, from, to, more }: Pick<DamagedTail, 'file' | 'from' | 'to' | 'more'>,
+  { file, from, to, more }: TrailingRange,
   { juteMaxbuffer, signal }: Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>,
 ): Promise<boolean> {
   return more || (from < to && !(await isTornRecord(file, { from, to }, payloadLimit(juteMaxbuffer), signal)))
@@ -170,11 +180,13 @@ export async function isTornRecord(
   limit: number,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const head = Buffer.concat([await readRange(file, from, Math.min(HEAD_BYTES, to - from), signal)], HEAD_BYTES)
-  const length = head.readUInt32BE(8)
+  const head = Buffer.concat(
+    [await readRange(file, from, Math.min(RECORD_HEAD_BYTES, to - from), signal)],
+    RECORD_HEAD_BYTES,
+  )
+  const length = head.readUInt32BE(FIELD.length)
   // The upper half of a checksum is always zero.
   if (head.readUInt32BE(0) !== 0) return false
-  return to - from < HEAD_BYTES || (length >= TXN_HEADER_BYTES && length <= limit && to <= from + HEAD_BYTES + length)
+  if (to - from < RECORD_HEAD_BYTES) return true
+  return length >= TXN_HEADER_BYTES && length <= limit && to <= from + RECORD_HEAD_BYTES + length
 }
-
-const HEAD_BYTES = 12

@@ -28,23 +28,23 @@ export async function orderLogs(all: readonly SalvagedLog[], options: ReadOption
   const salvaged: SalvagedLog[] = []
   const findings: Finding[] = []
   let skippedAny = false
-  for (const one of [...all].sort(byFirstZxid)) {
-    const { log } = one.survey
-    const others = salvaged.filter((other) => overlaps(other, one))
+  for (const candidate of [...all].sort(byFirstZxid)) {
+    const { log } = candidate.survey
+    const others = salvaged.filter((other) => overlaps(other, candidate))
     if (others.length === 0) {
-      salvaged.push(one)
+      salvaged.push(candidate)
       continue
     }
     for (const other of others) {
       const refused = await divergenceRefusal(other.survey.log.file, log.file, options)
       if (refused !== undefined) return { salvaged: all, skippedAny, findings, refused }
     }
-    const within = others.some((other) => lastZxidOf(other) >= lastZxidOf(one))
-    if (!within && log.stray === false) {
-      return { salvaged: all, skippedAny, findings, refused: overlapRefusal(others[0]!, one) }
+    const isCovered = others.some((other) => lastZxidOf(other) >= lastZxidOf(candidate))
+    if (!isCovered && log.stray === false) {
+      return { salvaged: all, skippedAny, findings, refused: overlapRefusal(others[0]!, candidate) }
     }
     skippedAny ||= log.stray === false
-    findings.push(skippedLogFinding(others[0]!, one))
+    findings.push(skippedLogFinding(others[0]!, candidate))
   }
   return { salvaged, skippedAny, findings, refused: undefined }
 }
@@ -74,17 +74,17 @@ async function divergenceRefusal(a: string, b: string, options: ReadOptions): Pr
   return refusal('diverged', why, { zxid, files: [a, b] })
 }
 
-function overlapRefusal(before: SalvagedLog, one: SalvagedLog): Refusal {
+function overlapRefusal(before: SalvagedLog, later: SalvagedLog): Refusal {
   const a = before.survey.log.file
-  const b = one.survey.log.file
-  const why = `${b} starts at ${hex64(firstZxidOf(one))} and partly overlaps ${a}, which ends at ${hex64(lastZxidOf(before))}: salvage them separately`
+  const b = later.survey.log.file
+  const why = `${b} starts at ${hex64(firstZxidOf(later))} and partly overlaps ${a}, which ends at ${hex64(lastZxidOf(before))}: salvage them separately`
   return refusal('overlap', why, { files: [a, b] })
 }
 
-function skippedLogFinding(before: SalvagedLog, one: SalvagedLog): Finding {
-  const { file } = one.survey.log
-  const message = `zxids ${hex64(firstZxidOf(one))} to ${hex64(lastZxidOf(one))} overlap ${before.survey.log.file}: this log is skipped`
+function skippedLogFinding(before: SalvagedLog, skipped: SalvagedLog): Finding {
+  const { file } = skipped.survey.log
+  const message = `zxids ${hex64(firstZxidOf(skipped))} to ${hex64(lastZxidOf(skipped))} overlap ${before.survey.log.file}: this log is skipped`
   const remedy = `None needed. If the other log has lost transactions, try this one: zkops log patch with --from ${file}.`
-  const evidence = { other: before.survey.log.file, records: recordsOf(one) }
-  return makeFinding('log.overlap', 'warning', message, { file, zxid: firstZxidOf(one), evidence, remedy })
+  const evidence = { other: before.survey.log.file, records: recordsOf(skipped) }
+  return makeFinding('log.overlap', 'warning', message, { file, zxid: firstZxidOf(skipped), evidence, remedy })
 }

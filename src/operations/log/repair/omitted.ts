@@ -4,8 +4,7 @@ import type { LogFile } from '../../../datadir/data-files.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { textOf, writtenPaths } from '../../../formats/txnlog/filter.ts'
-import { RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
-import { type RecordBatch, zxidAt } from '../../../formats/txnlog/scan.ts'
+import { type RecordBatch, recordBytes, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { maxOf, minOf } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, type Loss, MAX_LOSS_ZNODES } from '../../../support/change.ts'
@@ -33,18 +32,29 @@ export async function omittedRecords(
       if (run.lastZxid <= counted) continue
       runs.push(run)
       bytes += run.to - run.from
-      if (znodes.size >= MAX_LOSS_ZNODES && run.firstZxid > counted) continue
-      for await (const batch of readRun(survey.log.file, run, options)) {
-        for (let i = 0; i < batch.count; i++) {
-          if (zxidAt(batch, i) <= counted) bytes -= batch.table[2 * i + 1]! + RECORD_OVERHEAD
-          else addWrittenPaths(znodes, batch, i)
-        }
-        if (znodes.size >= MAX_LOSS_ZNODES) break
-      }
+      const needsRecords = znodes.size < MAX_LOSS_ZNODES || run.firstZxid <= counted
+      if (needsRecords) bytes -= await collectPaths(readRun(survey.log.file, run, options), counted, znodes)
     }
   }
   baseOptions.progress.finish()
   return { runs, znodes: [...znodes], bytes }
+}
+
+/** Adds the paths that are written after the zxid `counted`, and returns the size of the records up to it. */
+async function collectPaths(
+  batches: AsyncIterable<RecordBatch>,
+  counted: bigint,
+  znodes: Set<string>,
+): Promise<number> {
+  let countedBytes = 0
+  for await (const batch of batches) {
+    for (let row = 0; row < batch.count; row++) {
+      if (zxidAt(batch, row) <= counted) countedBytes += recordBytes(batch, row)
+      else addWrittenPaths(znodes, batch, row)
+    }
+    if (znodes.size >= MAX_LOSS_ZNODES) break
+  }
+  return countedBytes
 }
 
 /** Adds the paths that a record writes, until the list of a loss is full. */

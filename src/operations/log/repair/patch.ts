@@ -10,12 +10,8 @@
 
 import { findLogs } from '../../../datadir/data-files.ts'
 import { removalOf } from '../../../datadir/directory-change.ts'
-import { type LogBatch, openLogs, type ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
+import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
-import { TXN_HEADER_BYTES } from '../../../formats/txnlog/decode.ts'
-import { OP } from '../../../formats/txnlog/ops.ts'
-import { zxidAt } from '../../../formats/txnlog/scan.ts'
-import { openInput } from '../../../input/open.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Change, makePlan, type Refusal, refusedChange } from '../../../support/change.ts'
@@ -36,15 +32,8 @@ import {
   mayHaveLostTxns,
 } from './gaps.ts'
 import { orderLogs } from './in-order.ts'
-import {
-  addRecord,
-  type Fill,
-  isSamePayload,
-  matchPeerRecords,
-  type PeerFill,
-  payloadAt,
-  type RangePiece,
-} from './peer-records.ts'
+import { type FilledGaps, fillGaps, type GapFill, type NoMatch } from './peer-gaps.ts'
+import { matchPeerRecords, type PeerFill, payloadAt } from './peer-records.ts'
 import { draftsOf, lostGapFinding, quarantineDrafts, salvageFindings, stepsOf } from './salvage-drafts.ts'
 import { type SalvagedLog, salvageWithRaisedLimit } from './salvaged.ts'
 
@@ -54,10 +43,6 @@ export interface PatchOptions extends ReadLogsOptions {
   readonly output: string
 }
 
-/** A peer's records for a gap, or the reason why it cannot fill it. */
-type PeerMatch = (Fill & { readonly kind: 'fill'; readonly peer: string }) | NoMatch
-type NoMatch = { readonly kind: 'none' | 'diverged'; readonly peer: string; readonly why: string }
-
 /** Throws `input.*` if a file cannot be opened or decompressed. */
 export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
   await spoolStdin([...baseOptions.logPaths, ...baseOptions.peers], baseOptions.signal)
@@ -65,49 +50,71 @@ export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
   const { all, options, findings: oversized } = await salvageWithRaisedLimit(logs, baseOptions)
   const ordered = await orderLogs(all, options)
   const { salvaged } = ordered
-  const gaps = ordered.refused === undefined ? findGaps(salvaged) : []
-  const start = ordered.refused === undefined ? lostStart(salvaged) : undefined
-  const fills = new Map<LocatedGap, PeerMatch & { kind: 'fill' }>()
-  const findings: Finding[] = [...oversized, ...ordered.findings, ...salvaged.flatMap(salvageFindings)]
-  const refusals: NoMatch[] = []
-  for (const peer of options.peers) {
-    const open = gaps.filter((gap) => !fills.has(gap))
-    if (open.length === 0) break
-    for (const [gap, match] of await findPeerMatches(peer, open, options)) {
-      if (match.kind === 'fill') fills.set(gap, match)
-      else refusals.push(match)
-    }
-  }
-  const end = ordered.refused === undefined ? await repairTail(salvaged, options) : undefined
-  const startFill = start === undefined ? undefined : await findStartFill(start, options)
-  const unfilled = gaps.filter((gap) => !fills.has(gap) && isLost(gap, salvaged, snapshots))
-  const missing = [...(start === undefined || startFill !== undefined ? [] : [start]), ...unfilled]
-  findings.push(...missing.map(lostGapFinding))
-  if (startFill !== undefined) findings.push(damagedFinding(start!.damaged.file, start!.damaged.from, startFill))
-  findings.push(...[...fills].map(([gap, fill]) => filledFinding(gap, fill)))
-  if (end?.fill !== undefined) findings.push(damagedFinding(end.damaged.file, end.damaged.from, end.fill))
-  if (end?.open !== undefined) findings.push(lostEndFinding(end.open))
+  // Logs that cannot be ordered have no defined gaps.
+  const patch = await findPatch(ordered.refused === undefined ? salvaged : [], snapshots, options)
+  const { fills, startFill, end, missing } = patch
+  const findings = [...oversized, ...ordered.findings, ...salvaged.flatMap(salvageFindings), ...patchFindings(patch)]
+
+  const hasFill = fills.size > 0 || startFill !== undefined || end?.fill !== undefined
   const drafts = draftsOf(salvaged, fills, { start: startFill, end: end?.fill })
-  const filled = fills.size + [startFill, end?.fill].filter((fill) => fill !== undefined).length
-  const others = filled === 0 ? [] : quarantineDrafts(salvaged)
+  const others = hasFill ? quarantineDrafts(salvaged) : []
   const plan = makePlan({
     kind: 'log patch',
     base: { logs: logs.map(({ file }) => file), peers: options.peers },
-    steps: filled === 0 ? [] : stepsOf(drafts, others, options.output),
+    steps: hasFill ? stepsOf(drafts, others, options.output) : [],
     loses: lossOf(missing, salvaged, end?.open),
     undo: `The input logs are not changed; ${removalOf(options.output)}.`,
   })
-  const firstMissing = missing[0] ?? (end?.open === undefined ? undefined : { after: end.open.after, before: null })
-  const refused =
-    ordered.refused ??
-    (filled > 0 ? await targetRefusal(options.output) : firstMissing && noFill(firstMissing, refusals))
+
+  const refused = ordered.refused ?? (hasFill ? await targetRefusal(options.output) : unfilledRefusal(patch))
   if (refused !== undefined) return refusedChange(plan, refused, findings)
-  if (filled === 0 && all.every(({ chain }) => chain.length === 0)) {
+  if (!hasFill && all.every(({ chain }) => chain.length === 0)) {
     throw new ZkopsError('input.no-logs', `${baseOptions.logPaths.join(', ')} contains no valid transaction`, {
       hint: 'Pass the logs before and after the missing transactions, or their directory.',
     })
   }
   return draftsChange({ plan, findings }, drafts, others, options)
+}
+
+/** What is missing from the logs, and which part of it the peers have. */
+interface Patch extends FilledGaps {
+  readonly start: LostStart | undefined
+  readonly startFill: PeerFill | undefined
+  readonly end: TailRepair | undefined
+  /** The gaps that remain, including one before the first valid record. */
+  readonly missing: readonly (LostStart | LocatedGap)[]
+}
+
+async function findPatch(
+  salvaged: readonly SalvagedLog[],
+  snapshots: readonly bigint[],
+  options: PatchOptions,
+): Promise<Patch> {
+  const gaps = findGaps(salvaged)
+  const start = lostStart(salvaged)
+  const { fills, refusals } = await fillGaps(gaps, options.peers, options)
+  const end = await repairTail(salvaged, options)
+  const startFill = start === undefined ? undefined : await findStartFill(start, options)
+
+  const unfilled = gaps.filter((gap) => !fills.has(gap) && isLost(gap, salvaged, snapshots))
+  const missing = start !== undefined && startFill === undefined ? [start, ...unfilled] : unfilled
+  return { fills, refusals, start, startFill, end, missing }
+}
+
+function patchFindings({ fills, start, startFill, end, missing }: Patch): Finding[] {
+  const findings = missing.map(lostGapFinding)
+  if (startFill !== undefined) findings.push(damagedFinding(start!.damaged.file, start!.damaged.from, startFill))
+  for (const [gap, fill] of fills) findings.push(filledFinding(gap, fill))
+  if (end?.fill !== undefined) findings.push(damagedFinding(end.damaged.file, end.damaged.from, end.fill))
+  if (end?.open !== undefined) findings.push(lostEndFinding(end.open))
+  return findings
+}
+
+/** Returns undefined if nothing is missing. */
+function unfilledRefusal({ missing, end, refusals }: Patch): Refusal | undefined {
+  if (missing[0] !== undefined) return noFill(missing[0], refusals)
+  if (end?.open !== undefined) return noFill({ after: end.open.after, before: null }, refusals)
+  return undefined
 }
 
 interface TailRepair {
@@ -154,82 +161,7 @@ function noFill({ after, before }: { after: bigint; before: bigint | null }, ref
   return { code, why: `cannot fill any of the missing transactions; ${why}`, counterexample: { after, before } }
 }
 
-/** Searches a peer's logs for each of `gaps`, which must be in zxid order. */
-async function findPeerMatches(
-  peer: string,
-  gaps: readonly LocatedGap[],
-  options: PatchOptions,
-): Promise<Map<LocatedGap, PeerMatch>> {
-  const matchers: ReturnType<typeof gapMatcher>[] = []
-  for (const gap of gaps) {
-    const left = await payloadAt(gap.left, options.signal)
-    matchers.push(gapMatcher(peer, gap, left, await payloadAt(gap.right, options.signal)))
-  }
-  const { read } = await openLogs(await openInput({ ...options, logPaths: [peer] }, 'logs'))
-  for await (const part of read()) {
-    if (part.kind !== 'records') continue
-    const first = zxidAt(part, 0)
-    const last = zxidAt(part, part.count - 1)
-    for (const [i, { after, before }] of gaps.entries()) {
-      if (last >= after && first <= before) matchers[i]!.scanBatch(part)
-    }
-  }
-  return new Map(gaps.map((gap, i) => [gap, matchers[i]!.offer()]))
-}
-
-/** Follows a peer's records through one gap. */
-function gapMatcher(peer: string, gap: LocatedGap, left: Buffer, right: Buffer) {
-  const pieces: RangePiece[] = []
-  let records = 0
-  let previous: bigint | undefined
-  let firstZxid = gap.before
-  let outcome: PeerMatch | undefined
-  const stop = (kind: 'none' | 'diverged', why: string) => {
-    outcome = { kind, peer, why }
-  }
-  const differs = (batch: LogBatch, i: number, payload: Buffer, zxid: bigint) => {
-    const at = batch.table[2 * i]! + 12
-    const sameHeader = payload.subarray(0, TXN_HEADER_BYTES).equals(batch.bytes.subarray(at, at + TXN_HEADER_BYTES))
-    // The type ends the header. Members may encode a failed multi differently, because its operations can lose
-    // their types.
-    if (sameHeader && payload.readInt32BE(TXN_HEADER_BYTES - 4) === OP.multi) {
-      stop(
-        'none',
-        `multi ${hex64(zxid)} is the same request encoded differently, as can happen when a multi fails, so the match cannot be verified`,
-      )
-    } else {
-      stop('diverged', `record ${hex64(zxid)} differs: the histories diverged`)
-    }
-  }
-  return {
-    scanBatch(batch: LogBatch) {
-      for (let i = 0; i < batch.count && outcome === undefined; i++) {
-        const zxid = zxidAt(batch, i)
-        if (zxid < gap.after || zxid > gap.before) continue
-        if (zxid === gap.after) {
-          if (isSamePayload(batch, i, left)) previous = zxid
-          else differs(batch, i, left, zxid)
-        } else if (previous === undefined) {
-          stop('none', `the logs do not contain ${hex64(gap.after)}, the record before the gap`)
-        } else if (gapBetween(previous, zxid) !== undefined || zxid < previous) {
-          stop('none', `the logs also have a gap after ${hex64(previous)}`)
-        } else if (zxid === gap.before) {
-          const lastZxid = previous
-          if (isSamePayload(batch, i, right)) outcome = { kind: 'fill', peer, pieces, records, firstZxid, lastZxid }
-          else differs(batch, i, right, zxid)
-        } else {
-          addRecord(pieces, batch, i)
-          if (records++ === 0) firstZxid = zxid
-          previous = zxid
-        }
-      }
-    },
-    offer: (): PeerMatch =>
-      outcome ?? { kind: 'none', peer, why: `the logs do not cover ${hex64(gap.after)} to ${hex64(gap.before)}` },
-  }
-}
-
-function filledFinding({ after, before, right }: LocatedGap, { peer, records }: PeerMatch & { kind: 'fill' }): Finding {
+function filledFinding({ after, before, right }: LocatedGap, { peer, records }: GapFill): Finding {
   const message = `the gap between ${hex64(after)} and ${hex64(before)} is filled with ${records} records from ${peer}, which has the same records on both sides`
   return makeFinding('log.patched', 'info', message, {
     file: right.file,

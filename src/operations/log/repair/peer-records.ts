@@ -1,8 +1,8 @@
 /* Records that are copied from another member's logs. */
 
 import { type LogBatch, openLogs, type ReadOptions } from '../../../datadir/read/read-logs.ts'
-import { RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
-import { zxidAt } from '../../../formats/txnlog/scan.ts'
+import { RECORD_HEAD_BYTES, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
+import { recordBytes, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { openInput } from '../../../input/open.ts'
 import { openRanges, type RangeReader } from '../../../io/range-reader.ts'
 import { gapBetween } from './chain.ts'
@@ -30,7 +30,7 @@ export function addRecord(pieces: RangePiece[], { table, base, log }: LogBatch, 
 }
 
 export function isSamePayload({ bytes, table }: LogBatch, i: number, payload: Buffer): boolean {
-  const at = table[2 * i]! + 12
+  const at = table[2 * i]! + RECORD_HEAD_BYTES
   return payload.equals(bytes.subarray(at, at + table[2 * i + 1]!))
 }
 
@@ -39,7 +39,7 @@ export async function payloadAt(
   { file, record }: { readonly file: string; readonly record: RecordLocation },
   signal: AbortSignal,
 ): Promise<Buffer> {
-  return readRange(file, record.offset + 12, record.payloadBytes, signal)
+  return readRange(file, record.offset + RECORD_HEAD_BYTES, record.payloadBytes, signal)
 }
 
 export async function readRange(file: string, from: number, count: number, signal: AbortSignal): Promise<Buffer> {
@@ -73,44 +73,63 @@ export async function matchPeerRecords(
   damaged: DamagedRange,
   options: ReadOptions,
 ): Promise<PeerFill | undefined> {
-  const { after, last } = damaged
-  const pieces: RangePiece[] = []
-  let records = 0
-  let to = damaged.from
-  let previous = last === null ? after : undefined
-  let firstZxid = after
-  const currentFill = (): PeerFill | undefined =>
-    records === 0 ? undefined : { peer, pieces, records, firstZxid, lastZxid: previous!, to }
   const reader = await openRanges(damaged.file, options.signal)
   try {
+    const matcher = damagedRecordMatcher(peer, damaged, reader)
     const { read } = await openLogs(await openInput({ ...options, logPaths: [peer] }, 'logs'))
     for await (const part of read()) {
-      if (part.kind !== 'records' || zxidAt(part, part.count - 1) < after) continue
-      for (let i = 0; i < part.count; i++) {
-        const zxid = zxidAt(part, i)
-        if (zxid < after || (last === null && zxid === after)) continue
-        if (previous === undefined) {
-          if (zxid !== after || !isSamePayload(part, i, last!)) return undefined
-          previous = zxid
-        } else {
-          const follows = zxid > previous && gapBetween(previous, zxid) === undefined
-          if (!follows || !(await hasHead(reader, part, i, to, damaged.to))) return currentFill()
-          addRecord(pieces, part, i)
-          if (records++ === 0) firstZxid = zxid
-          previous = zxid
-          to += part.table[2 * i + 1]! + RECORD_OVERHEAD
-        }
-      }
+      if (part.kind !== 'records' || zxidAt(part, part.count - 1) < damaged.after) continue
+      if (!(await matcher.scanBatch(part))) break
     }
-    return currentFill()
+    return matcher.fill()
   } finally {
     await reader.close()
   }
 }
 
+/** Follows a peer's records through a damaged range, which `reader` reads. */
+function damagedRecordMatcher(peer: string, damaged: DamagedRange, reader: RangeReader) {
+  const { after, last } = damaged
+  const fromZxid = last === null ? after + 1n : after
+  const pieces: RangePiece[] = []
+  let records = 0
+  let to = damaged.from
+  /** Undefined until the peer's copy of `last` has been compared. */
+  let previous = last === null ? after : undefined
+  let firstZxid = after
+
+  async function matchRecord(batch: LogBatch, row: number, zxid: bigint): Promise<boolean> {
+    if (previous === undefined) return zxid === after && isSamePayload(batch, row, last!)
+    const follows = zxid > previous && gapBetween(previous, zxid) === undefined
+    if (!follows || !(await hasHead(reader, batch, row, to, damaged.to))) return false
+
+    addRecord(pieces, batch, row)
+    if (records === 0) firstZxid = zxid
+    records++
+    to += recordBytes(batch, row)
+    return true
+  }
+
+  return {
+    /** Returns false at the first record that does not match. */
+    async scanBatch(batch: LogBatch): Promise<boolean> {
+      for (let row = 0; row < batch.count; row++) {
+        const zxid = zxidAt(batch, row)
+        if (zxid < fromZxid) continue
+        if (!(await matchRecord(batch, row, zxid))) return false
+        previous = zxid
+      }
+      return true
+    },
+    fill(): PeerFill | undefined {
+      return records === 0 ? undefined : { peer, pieces, records, firstZxid, lastZxid: previous!, to }
+    },
+  }
+}
+
 /** Whether the damaged log has the checksum and length of row `i` at offset `at`. */
 async function hasHead(damaged: RangeReader, part: LogBatch, i: number, at: number, to: number): Promise<boolean> {
-  if (at + 12 > to) return false
+  if (at + RECORD_HEAD_BYTES > to) return false
   const from = part.table[2 * i]!
-  return (await bytesAt(damaged, at, 12)).equals(part.bytes.subarray(from, from + 12))
+  return (await bytesAt(damaged, at, RECORD_HEAD_BYTES)).equals(part.bytes.subarray(from, from + RECORD_HEAD_BYTES))
 }

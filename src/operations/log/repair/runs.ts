@@ -8,8 +8,8 @@ import { decompressedBytes, startReading } from '../../../datadir/read/decompres
 import type { ReadLogsOptions, ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import type { Kernel } from '../../../formats/kernel/kernel.ts'
-import { type LogHeader, readLogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
-import { FIELD, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
+import { HEADER_VERSION, type LogHeader, readLogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
+import { END_MARK, FIELD, RECORD_HEAD_BYTES, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { payloadLimit, type RecordBatch, scanLog, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { type Damage, type RepairedRecord, type SurveyEnd, surveyLog } from '../../../formats/txnlog/survey.ts'
 import { openSource } from '../../../io/byte-source.ts'
@@ -92,8 +92,8 @@ function runBuilder(file: string) {
   const runs: Run[] = []
   let open: OpenRun | undefined
   /** The last zxid as two halves, to avoid allocating a BigInt per record. */
-  let high = 0
-  let low = 0
+  let epoch = 0
+  let counter = 0
 
   const start = (first: RecordLocation, zxid: bigint) => {
     if (runs.length === MAX_RUNS) throw tooManyPieces(file)
@@ -113,19 +113,18 @@ function runBuilder(file: string) {
       const { view, table, count, base } = part
       for (let i = 0; i < count; i++) {
         const at = table[2 * i]!
-        const nextHigh = view.getInt32(at + FIELD.zxid)
-        const nextLow = view.getUint32(at + FIELD.zxid + 4)
-        const follows =
-          open !== undefined &&
-          ((nextHigh === high && (nextLow === low + 1 || nextLow === low)) || (nextHigh > high && nextLow === 1))
-        if (!follows) {
-          close(part, i, (BigInt(high) << 32n) | BigInt(low))
+        const nextEpoch = view.getInt32(at + FIELD.zxid)
+        const nextCounter = view.getUint32(at + FIELD.zxid + 4)
+        const continuesEpoch = nextEpoch === epoch && (nextCounter === counter + 1 || nextCounter === counter)
+        const follows = continuesEpoch || (nextEpoch > epoch && nextCounter === 1)
+        if (open === undefined || !follows) {
+          close(part, i, (BigInt(epoch) << 32n) | BigInt(counter))
           start({ offset: at + base, payloadBytes: table[2 * i + 1]! }, zxidAt(part, i))
         }
         open!.records++
         open!.to = at + base + table[2 * i + 1]! + RECORD_OVERHEAD
-        high = nextHigh
-        low = nextLow
+        epoch = nextEpoch
+        counter = nextCounter
       }
       close(part, count, zxidAt(part, count - 1))
       if (part.kind === 'mended') {
@@ -148,8 +147,13 @@ export function piecesOf(file: string, run: Run): Piece[] {
   for (const { offset, storedBytes, head, payloadBytes } of run.repairs) {
     if (offset > at) pieces.push({ kind: 'range', file, from: at, to: offset })
     pieces.push({ kind: 'bytes', bytes: head })
-    pieces.push({ kind: 'range', file, from: offset + 12, to: offset + 12 + payloadBytes })
-    pieces.push({ kind: 'bytes', bytes: Uint8Array.of(0x42) })
+    pieces.push({
+      kind: 'range',
+      file,
+      from: offset + RECORD_HEAD_BYTES,
+      to: offset + RECORD_HEAD_BYTES + payloadBytes,
+    })
+    pieces.push({ kind: 'bytes', bytes: Uint8Array.of(END_MARK) })
     at = offset + storedBytes
   }
   if (run.to > at) pieces.push({ kind: 'range', file, from: at, to: run.to })
@@ -158,7 +162,7 @@ export function piecesOf(file: string, run: Run): Piece[] {
 
 /** Whether the header is the one that all servers write. Servers check only the magic number. */
 export function isStandardHeader(header: LogHeader | null): boolean {
-  return header !== null && header.version === 2 && header.dbId === 0n
+  return header !== null && header.version === HEADER_VERSION && header.dbId === 0n
 }
 
 /** Whether the log needs no repair. Trailing padding is allowed. */

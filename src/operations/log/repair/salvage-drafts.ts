@@ -7,6 +7,7 @@ import { decompressionFinding } from '../../../formats/txnlog/tail.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type PlanStep, reversibleStep } from '../../../support/change.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'
+import type { ZxidGap } from './chain.ts'
 import { draftBytes, type FileDraft, type LogDraft, type Piece } from './drafts.ts'
 import type { LocatedGap } from './gaps.ts'
 import type { Fill } from './peer-records.ts'
@@ -48,13 +49,16 @@ function quarantineFinding({ log: { file } }: Survey, { from, to, zero }: Salvag
   return makeFinding('log.quarantined', 'warning', message, { file, offset: from, evidence: { from, to, zero } })
 }
 
+function lostGapMessage({ after, before, txns }: ZxidGap): string {
+  if (txns === null) {
+    return `the transactions between ${hex64(after)} and ${hex64(before)} are unknown: the end of an epoch is missing`
+  }
+  if (txns === 1n) return `1 transaction is lost, ${hex64(after + 1n)}`
+  return `${txns} transactions are lost, ${hex64(after + 1n)} to ${hex64(before - 1n)}`
+}
+
 export function lostGapFinding({ after, before, txns, right }: Omit<LocatedGap, 'left'>): Finding {
-  const message =
-    txns === null
-      ? `the transactions between ${hex64(after)} and ${hex64(before)} are unknown: the end of an epoch is missing`
-      : txns === 1n
-        ? `1 transaction is lost, ${hex64(after + 1n)}`
-        : `${txns} transactions are lost, ${hex64(after + 1n)} to ${hex64(before - 1n)}`
+  const message = lostGapMessage({ after, before, txns })
   return makeFinding('log.lost', 'error', message, {
     file: right.file,
     offset: right.record.offset,
@@ -128,8 +132,8 @@ export function stepsOf(
     ...logs.map(({ name, records, firstZxid, lastZxid }) =>
       reversibleStep('write', join(output, name), `${records} records, ${hex64(firstZxid)} to ${hex64(lastZxid)}`),
     ),
-    ...others.map((one) =>
-      reversibleStep('quarantine', join(output, one.name), `${draftBytes(one)} B of invalid or misplaced records`),
+    ...others.map((draft) =>
+      reversibleStep('quarantine', join(output, draft.name), `${draftBytes(draft)} B of invalid or misplaced records`),
     ),
   ]
 }

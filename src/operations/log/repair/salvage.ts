@@ -37,22 +37,25 @@ export async function planSalvage(baseOptions: SalvageOptions): Promise<Change> 
   const { all, options, findings: oversized } = await salvageWithRaisedLimit(logs, baseOptions)
   const ordered = await orderLogs(all, options)
   const { salvaged } = ordered
-  const gaps = ordered.refused === undefined ? findGaps(salvaged) : []
-  const start = ordered.refused === undefined ? lostStart(salvaged) : undefined
-  const missing = [...(start === undefined ? [] : [start]), ...gaps.filter((gap) => isLost(gap, salvaged, snapshots))]
+
+  // Logs that cannot be ordered have no defined gaps.
+  const history = ordered.refused === undefined ? salvaged : []
+  const lostGaps = findGaps(history).filter((gap) => isLost(gap, history, snapshots))
+  const start = lostStart(history)
+  const missing = start === undefined ? lostGaps : [start, ...lostGaps]
   // If the first record was lost, a file name with a lower zxid than the first valid record is still correct.
   const misnamed = salvaged
-    .filter((one) => !isFirstRecordDamaged(one))
+    .filter((log) => !isFirstRecordDamaged(log))
     .flatMap(({ survey, chain }) => nameFindings(survey.log, chain[0]?.firstZxid ?? null))
-  const end = ordered.refused === undefined ? await findDamagedTail(salvaged, options) : undefined
+  const end = await findDamagedTail(history, options)
   const findings = [
     ...oversized,
     ...misnamed,
     ...ordered.findings,
     ...salvaged.flatMap(salvageFindings),
     ...missing.map(lostGapFinding),
-    ...(end === undefined ? [] : [lostEndFinding(end)]),
   ]
+  if (end !== undefined) findings.push(lostEndFinding(end))
   const logDrafts = draftsOf(salvaged)
   const others = quarantineDrafts(salvaged)
   const damaged = salvaged.some(({ survey, rejected }) => !isIntactLog(survey) || rejected.length > 0)

@@ -68,13 +68,13 @@ function rejectedBytes(survey: Survey, chain: readonly Run[]): RejectedRange[] {
   const ranges = [
     ...survey.damages
       .filter(({ zero, offset }) => !zero || offset < end)
-      .map((one) => ({ ...one, from: one.offset, to: one.end })),
+      .map((damage) => ({ ...damage, from: damage.offset, to: damage.end })),
     ...survey.runs.filter((run) => !taken.has(run)).map((run) => ({ from: run.from, to: run.to, zero: false })),
   ].sort((a, b) => a.from - b.from)
   const merged: RejectedRange[] = []
   for (const { from, to, zero } of ranges) {
     const last = merged.at(-1)
-    if (last !== undefined && last.to === from && !last.zero && !zero) merged[merged.length - 1] = { ...last, to }
+    if (last?.to === from && !last.zero && !zero) merged[merged.length - 1] = { ...last, to }
     else merged.push({ from, to, zero })
   }
   return merged

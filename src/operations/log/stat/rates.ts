@@ -47,6 +47,7 @@ export interface RateMeter {
   result(): Rates
 }
 
+const PEAK_SLOTS = 1024
 const MAX_BUCKETS = 4096
 export const MAX_SHOWN = 60
 /** Bucket widths in seconds. Each is a divisor of the next. */
@@ -134,15 +135,15 @@ function widthOf(step: number): number {
   return WIDTHS[step] ?? DAY * 10 ** (step - WIDTHS.length + 1)
 }
 
-/** Exact unless the clock goes back by more than 1024 units. */
+/** Exact unless the clock goes back by more than PEAK_SLOTS units. */
 function peakMeter(unitSeconds: number): { add(unit: number, txns: number): void; peak(): Peak | null } {
-  const units = new Float64Array(1024).fill(Number.NaN)
-  const counts = new Float64Array(1024)
+  const units = new Float64Array(PEAK_SLOTS).fill(Number.NaN)
+  const counts = new Float64Array(PEAK_SLOTS)
   let best = 0
   let bestUnit = 0
   return {
     add(unit, txns) {
-      const slot = ((unit % 1024) + 1024) % 1024
+      const slot = ((unit % PEAK_SLOTS) + PEAK_SLOTS) % PEAK_SLOTS
       counts[slot] = (units[slot] === unit ? counts[slot]! : 0) + txns
       units[slot] = unit
       if (counts[slot]! > best) {
@@ -156,9 +157,9 @@ function peakMeter(unitSeconds: number): { add(unit: number, txns: number): void
 
 function series(buckets: ReadonlyMap<number, Counts>, width: number, untimed: number): Omit<Rates, `peak${string}`> {
   const sorted = [...buckets].sort(([a], [b]) => a - b)
-  const all = sorted.reduce((sum, [, { txns }]) => sum + txns, 0)
-  if (all === 0) return { mean: null, bucketSeconds: 1, buckets: [], outside: untimed }
-  const inside = withoutOutliers(sorted, all)
+  const totalTxns = sorted.reduce((sum, [, { txns }]) => sum + txns, 0)
+  if (totalTxns === 0) return { mean: null, bucketSeconds: 1, buckets: [], outside: untimed }
+  const inside = withoutOutliers(sorted, totalTxns)
   const first = inside[0]![0] * width
   const end = (inside.at(-1)![0] + 1) * width
   const displayWidth = widthFor(first, end, width)
@@ -176,24 +177,28 @@ function series(buckets: ReadonlyMap<number, Counts>, width: number, untimed: nu
     displayedTxns += txns
   }
   const mean = Math.round((displayedTxns / (end - first)) * 1000) / 1000
-  const outside = untimed + all - displayedTxns
+  const outside = untimed + totalTxns - displayedTxns
   return { mean, bucketSeconds: displayWidth, buckets: shown, outside }
 }
 
 /** Keeps the buckets of the middle 98% of the records, plus a margin of the same span on each side. */
 function withoutOutliers(
   sorted: readonly (readonly [number, Counts])[],
-  all: number,
+  totalTxns: number,
 ): readonly (readonly [number, Counts])[] {
-  const low = quantile(sorted, all * 0.01)
-  const high = quantile(sorted, all * 0.99)
+  const low = quantile(sorted, totalTxns * 0.01)
+  const high = quantile(sorted, totalTxns * 0.99)
   const margin = Math.max(high - low, MAX_SHOWN)
   return sorted.filter(([key]) => key >= low - margin && key <= high + margin)
 }
 
 function quantile(sorted: readonly (readonly [number, Counts])[], rank: number): number {
   let sum = 0
-  return (sorted.find(([, { txns }]) => (sum += txns) >= rank) ?? sorted.at(-1)!)[0]
+  for (const [key, { txns }] of sorted) {
+    sum += txns
+    if (sum >= rank) return key
+  }
+  return sorted.at(-1)![0]
 }
 
 /** The smallest display width that is a multiple of `width` and needs at most MAX_SHOWN buckets. */

@@ -7,135 +7,18 @@
  * is constant unless exact counts are requested.
  */
 
-import type { LogBatch, ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
-import { txnAt } from '../../../formats/txnlog/decode.ts'
-import { mainPath, type TxnFilter, textOf } from '../../../formats/txnlog/filter.ts'
-import { errorName, isRecordType, opName, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
+import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
+import type { TxnFilter } from '../../../formats/txnlog/filter.ts'
 import { payloadLimit, timeAt, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { createTally } from '../../../formats/txnlog/tally/create.ts'
-import { plainTally } from '../../../formats/txnlog/tally/plain.ts'
-import {
-  BOUNDS,
-  type KeyCount,
-  type KeyCounts,
-  type Tally,
-  type TallyResult,
-  type TypeCount,
-  topKeys,
-} from '../../../formats/txnlog/tally/tally.ts'
+import { BOUNDS, type Tally } from '../../../formats/txnlog/tally/tally.ts'
 import { diskSize } from '../../../io/disk-size.ts'
 import type { Finding } from '../../../support/finding.ts'
-import type { Count } from '../../../support/json-types.ts'
 import { type DumpBatch, type DumpEnd, dumpLogs } from '../dump.ts'
+import { largestRecords } from './largest.ts'
+import { listsOf } from './lists.ts'
 import { isoTime, rateMeter } from './rates.ts'
-import type { ErrorCount, Estimated, StatFile, StatLogResult } from './result.ts'
-
-type Lists = Pick<
-  StatLogResult,
-  'byType' | 'byOp' | 'byPrefix' | 'paths' | 'sessions' | 'errors' | 'failedOps' | 'distinct' | 'maxMissed' | 'exact'
-> & { readonly bytes: number; readonly dataBytes: number }
-
-/** Builds the result's lists, limiting the long ones to `top` rows. `tally` is undefined if there are no records. */
-function listsOf(tally: TallyResult | undefined, top: number): Lists {
-  const { types, dataBytes, paths, prefixes, sessions, errors, failedOps } =
-    tally ?? plainTally({ bounds: null, depth: 1 }).result()
-  const known = ({ keys, missed }: KeyCounts) => (missed === 0 ? keys : null)
-  return {
-    bytes: types.reduce((sum, { bytes }) => sum + bytes, 0),
-    dataBytes,
-    byType: types
-      .filter(({ count }) => count > 0)
-      .map(({ type, count, bytes }) => ({ type: nameOf(type), count, bytes }))
-      .sort(byCount),
-    byOp: types
-      .filter(({ ops }) => ops > 0)
-      .map(({ type, ops }) => ({ type: nameOf(type), count: ops }))
-      .sort(byCount),
-    byPrefix: topKeys(prefixes, top).map((row) => ({ prefix: textOf(row.key), ...estimated(row) })),
-    paths: topKeys(paths, top).map((row) => ({ path: textOf(row.key), ...estimated(row) })),
-    sessions: topKeys(sessions, top).map((row) => ({ session: longOf(row.key), ...estimated(row) })),
-    errors: errorCounts(errors),
-    failedOps: errorCounts(failedOps),
-    distinct: { paths: known(paths), prefixes: known(prefixes), sessions: known(sessions) },
-    maxMissed: { paths: paths.missed, prefixes: prefixes.missed, sessions: sessions.missed },
-    exact: [paths, prefixes, sessions, errors, failedOps].every(({ missed }) => missed === 0),
-  }
-}
-
-function nameOf(type: TypeCount['type']): string {
-  return (type === null ? undefined : opName(type)) ?? 'unknown'
-}
-
-function byCount(a: { type: string; count: number }, b: { type: string; count: number }): number {
-  return b.count - a.count || (a.type < b.type ? -1 : 1)
-}
-
-function estimated({ count, bytes, missed }: KeyCount): Estimated {
-  return missed === 0 ? { count, bytes } : { count, bytes, maxMissed: missed }
-}
-
-function errorCounts(counts: KeyCounts): ErrorCount[] {
-  return topKeys(counts, counts.keys).map(({ key, count }) => {
-    const code = key.length === 4 ? new DataView(key.buffer, key.byteOffset).getInt32(0) : null
-    return { code, name: code === null ? null : errorName(code), count }
-  })
-}
-
-function longOf(key: Uint8Array): bigint {
-  return new DataView(key.buffer, key.byteOffset).getBigInt64(0)
-}
-
-export interface LargeRecord {
-  readonly file: string
-  readonly offset: Count
-  readonly bytes: Count
-  readonly zxid: bigint
-  readonly type: string
-  /** @description The path of the transaction; for a multi, that of its largest write. */
-  readonly path: string | null
-}
-
-/** Lower than the limit of the other lists, because each record is kept as an object. */
-const MAX_LARGEST = 1000
-
-/** Tracks the `limit` largest records, up to MAX_LARGEST. Earlier records win ties. */
-function largestRecords(limit: number): { add(batch: LogBatch): void; result(): readonly LargeRecord[] } {
-  const wanted = Math.min(limit, MAX_LARGEST)
-  let records: LargeRecord[] = []
-  let minBytes = 0
-  const cut = () => {
-    // The sort is stable, so earlier records stay first.
-    records = records.sort((a, b) => b.bytes - a.bytes).slice(0, wanted)
-    minBytes = records[wanted - 1]?.bytes ?? 0
-  }
-  return {
-    add(batch) {
-      const { table, count } = batch
-      for (let row = 0; row < count; row++) {
-        if (table[2 * row + 1]! + RECORD_OVERHEAD <= minBytes) continue
-        records.push(largeRecord(batch, row))
-        if (records.length >= 2 * wanted + 64) cut()
-      }
-    },
-    result() {
-      cut()
-      return records
-    },
-  }
-}
-
-function largeRecord(batch: LogBatch, row: number): LargeRecord {
-  const { header, body } = txnAt(batch, row)
-  const path = mainPath(body)
-  return {
-    file: batch.log.file,
-    offset: batch.table[2 * row]! + batch.base,
-    bytes: batch.table[2 * row + 1]! + RECORD_OVERHEAD,
-    zxid: zxidAt(batch, row),
-    type: isRecordType(header.type) ? opName(header.type)! : 'unknown',
-    path: path === null ? null : textOf(path),
-  }
-}
+import type { StatFile, StatLogResult } from './result.ts'
 
 export interface StatLogOptions extends ReadLogsOptions {
   readonly filter: TxnFilter
@@ -224,8 +107,8 @@ function allocatedPerUsed(files: readonly StatFile[]): number | null {
   )
 }
 
-function sum<T>(list: readonly T[], select: (one: T) => number): number {
-  return list.reduce((total, one) => total + select(one), 0)
+function sum(files: readonly StatFile[], select: (file: StatFile) => number): number {
+  return files.reduce((total, file) => total + select(file), 0)
 }
 
 function quotient(a: number, b: number): number | null {

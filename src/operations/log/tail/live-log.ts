@@ -12,7 +12,7 @@ import type { LogBatch, LogDone } from '../../../datadir/read/read-logs.ts'
 import { FIRST_FREE, type Kernel, TABLE_ROWS, Window } from '../../../formats/kernel/kernel.ts'
 import { STOP, type StopKind } from '../../../formats/kernel/stop.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, type LogHeader, readLogHeader } from '../../../formats/txnlog/header.ts'
-import { RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
+import { FIELD, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { examineRest } from '../../../formats/txnlog/rest.ts'
 import { batchOf, type LogEnd, nextHeader, payloadLimit, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { endFindings, tailOf } from '../../../formats/txnlog/tail.ts'
@@ -36,7 +36,7 @@ export type FileState = 'same' | 'cut' | 'rewritten' | 'removed'
 const FIRST_READ = 64 << 10
 const MAX_READ = 4 << 20
 /** The framing and the header up to the timestamp, which are enough to identify a record. */
-const MARK_BYTES = 40
+const MARK_BYTES = FIELD.type
 
 export class LiveLog {
   readonly log: LogFile
@@ -62,32 +62,42 @@ export class LiveLog {
 
   /** Yields the complete records that were appended since the previous call. */
   async *read(): AsyncGenerator<LogBatch> {
-    const { kernel, signal } = this.options
-    const { limit } = this
+    const { signal } = this.options
     if (this.header === undefined && !this.readHeader()) return
     let bytes = FIRST_READ
     for (;;) {
       await setImmediate()
       if (signal.aborted) throw interrupted()
-      if (!kernel.reserve(FIRST_FREE + bytes)) {
-        throw new ZkopsError('input.too-large', 'a log record is too large to fit in memory')
-      }
-      const count = this.file.read(kernel.bytes().subarray(FIRST_FREE, FIRST_FREE + bytes), this.offset)
-      let rows = kernel.frame(FIRST_FREE, FIRST_FREE + count, limit, TABLE_ROWS)
-      this.stop = kernel.stopKind()
-      let end = kernel.stopAt()
-      if (rows === 0 && this.stop === STOP.unknownType) {
-        // The record is intact, and a newer server could read it.
-        const length = new DataView(kernel.bytes().buffer).getUint32(end + 8)
-        kernel.table().set([end, length])
-        end += length + RECORD_OVERHEAD
-        rows = 1
-      }
+      const count = this.readAhead(bytes)
+      const { rows, end } = this.frame(count)
       if (rows > 0) yield this.consume(rows, end)
       else if (this.stop !== STOP.needMore || count < bytes) return
       // A length field is untrusted, so the read size grows only after a full read.
       if (count === bytes && (rows === 0 || bytes < MAX_READ)) bytes *= 2
     }
+  }
+
+  /** Reads up to `bytes` after the last complete record into the kernel's memory, and returns their count. */
+  private readAhead(bytes: number): number {
+    const { kernel } = this.options
+    if (!kernel.reserve(FIRST_FREE + bytes)) {
+      throw new ZkopsError('input.too-large', 'a log record is too large to fit in memory')
+    }
+    return this.file.read(kernel.bytes().subarray(FIRST_FREE, FIRST_FREE + bytes), this.offset)
+  }
+
+  /** Frames the bytes that were just read. Returns the number of records and the index at which they end. */
+  private frame(bytes: number): { rows: number; end: number } {
+    const { kernel } = this.options
+    const rows = kernel.frame(FIRST_FREE, FIRST_FREE + bytes, this.limit, TABLE_ROWS)
+    const end = kernel.stopAt()
+    this.stop = kernel.stopKind()
+    if (rows > 0 || this.stop !== STOP.unknownType) return { rows, end }
+
+    // The record is intact, and a newer server could read it.
+    const length = new DataView(kernel.bytes().buffer).getUint32(end + FIELD.length)
+    kernel.table().set([end, length])
+    return { rows: 1, end: end + length + RECORD_OVERHEAD }
   }
 
   private consume(count: number, end: number): LogBatch {

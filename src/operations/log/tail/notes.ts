@@ -39,10 +39,14 @@ export function changeFinding(
   const printed = hex64(before.lastZxid!)
   const remainingText =
     lastRemainingZxid === null ? 'no records remain' : `the logs now end at ${hex64(lastRemainingZxid)}`
+  const lostText =
+    fileState === 'rewritten'
+      ? `the records read earlier, up to ${printed},`
+      : `the last zxid read was ${printed} and ${remainingText}; the records in between`
   return {
     code: `tail.${fileState}` satisfies keyof typeof TAIL_FINDINGS,
     severity: 'warning',
-    message: `${CHANGES[fileState]}: ${fileState === 'rewritten' ? `the records read earlier, up to ${printed},` : `the last zxid read was ${printed} and ${remainingText}; the records in between`} are gone, as after a truncation (TRUNC) or a resync`,
+    message: `${CHANGES[fileState]}: ${lostText} are gone, as after a truncation (TRUNC) or a resync`,
     file: before.log.file,
     offset: before.offset,
     zxid: before.lastZxid!,

@@ -133,7 +133,11 @@ class Follower {
   private async reopened(before: LiveLog, fileState: FileState): Promise<LiveLog | undefined> {
     const remainingLog = fileState === 'removed' ? this.location.known().at(-1) : before.log
     const log = remainingLog === undefined ? undefined : openLive(remainingLog, this.live)
-    if (fileState !== 'rewritten') for await (const _ of log?.read() ?? []);
+    if (fileState !== 'rewritten') {
+      for await (const _ of log?.read() ?? []) {
+        // Reading moves the offset past the records that remain.
+      }
+    }
     return log
   }
 
