@@ -28,7 +28,8 @@ export async function duSnapshot(options: DuSnapshotOptions): Promise<UsageOfTre
   const { path, ncdu } = options
   const input = await openInput(options, 'tree')
   const { kind, location: inputPath, at = {}, logDir } = input
-  if (kind === 'file' && inputPath !== '-' && logDir === undefined && isLatest(at)) {
+  const isSingleFile = kind === 'file' && inputPath !== '-' && logDir === undefined
+  if (isSingleFile && isLatest(at)) {
     const found = await streamedUsage(inputPath, options)
     if (found !== undefined) return found
   }
@@ -68,9 +69,8 @@ async function scanUsage(
     const usage = counter.result()
     items?.end()
     const zxid = snapshot!.nameZxid ?? part.end.trailer?.lastZxid ?? null
-    return usage === undefined
-      ? undefined
-      : { usage, zxid, timeMs: Number(part.end.summary.maxTimeMs ?? 0) || null, findings: [] }
+    if (usage === undefined) return undefined
+    return { usage, zxid, timeMs: Number(part.end.summary.maxTimeMs ?? 0) || null, findings: [] }
   }
   return undefined
 }

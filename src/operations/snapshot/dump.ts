@@ -55,24 +55,33 @@ export async function* dumpSnapshot(options: DumpSnapshotOptions): AsyncGenerato
   const { snapshot, findings } = await usableSnapshot(await openInput(options, 'tree'))
   yield { kind: 'file', file: snapshot.file, findings }
   const wanted = kindsWanted(options)
-  const filter = filterOf(options)
-  const passes = filter === undefined ? undefined : nodeFilter(filter)
+  const select = nodeSelector(filterOf(options))
   const decode = options.decode ? (await import('../../formats/payload/decode.ts')).decodePayload : undefined
+  const decoder = decode === undefined ? {} : { decode }
+
   let left = options.limit ?? Number.POSITIVE_INFINITY
   for await (const part of checkingOwner(readSnapshot(snapshot, options), options)) {
-    if (part.kind === 'header' && wanted.has('header')) {
-      yield part
-    } else if (part.kind === 'sessions' && wanted.has('session')) {
-      yield part
-    } else if (part.kind === 'nodes' && wanted.has('node')) {
-      const count = passes === undefined ? Math.min(part.count, left) : keep(part, passes, left)
-      left -= count
-      if (count > 0) yield { ...part, count, ...(decode === undefined ? {} : { decode }) }
-      if (left <= 0) return
-    } else if (part.kind === 'end') {
-      yield* endParts(part, snapshot.file, wanted)
+    if (part.kind !== 'nodes') {
+      yield* otherParts(part, snapshot.file, wanted)
+      continue
     }
+    if (!wanted.has('node')) continue
+    const count = select(part, left)
+    left -= count
+    if (count > 0) yield { ...part, count, ...decoder }
+    if (left <= 0) return
   }
+}
+
+/** The wanted parts before and after the znodes. */
+function* otherParts(
+  part: Exclude<SnapshotPart, NodeBatch> | SnapshotDone,
+  file: string,
+  wanted: ReadonlySet<DumpKind>,
+): Generator<SnapshotDumpPart> {
+  if (part.kind === 'header' && wanted.has('header')) yield part
+  else if (part.kind === 'sessions' && wanted.has('session')) yield part
+  else if (part.kind === 'end') yield* endParts(part, file, wanted)
 }
 
 /** Checks the decimal and hexadecimal interpretation of an owner while streaming, so the snapshot is read only once. */
@@ -85,13 +94,18 @@ async function* checkingOwner(
   for await (const part of parts) {
     if (part.kind === 'nodes') {
       for (const owner of [value, hexReading]) {
-        const isOwned = nodeFilter({ owner })
-        for (let row = 0; row < part.count; row++) if (isOwned(part, row)) found.add(owner)
+        if (hasOwner(part, owner)) found.add(owner)
       }
     }
     yield part
   }
   checkAmbiguousId({ value, hexReading }, 'session id', (id) => found.has(id))
+}
+
+function hasOwner(batch: NodeBatch, owner: bigint): boolean {
+  const isOwned = nodeFilter({ owner })
+  for (let row = 0; row < batch.count; row++) if (isOwned(batch, row)) return true
+  return false
 }
 
 function* endParts(done: SnapshotDone, file: string, wanted: ReadonlySet<DumpKind>): Generator<SnapshotDumpPart> {
@@ -105,14 +119,14 @@ function* endParts(done: SnapshotDone, file: string, wanted: ReadonlySet<DumpKin
 /** Returns the kinds in `kind`. The default is only znodes if there is a znode filter, and otherwise everything. */
 function kindsWanted({ path, kind, owner, acl }: SnapshotSelection): ReadonlySet<DumpKind> {
   if (kind !== undefined) {
-    const nodes = kind.some((one) => (NODE_KINDS as readonly string[]).includes(one))
+    const nodes = kind.some(isNodeKind)
     return new Set(nodes ? [...kind, 'node'] : kind)
   }
   return new Set(path === undefined && owner === undefined && acl === undefined ? OTHER_KINDS : ['node'])
 }
 
 function filterOf({ path, kind, owner, acl }: SnapshotSelection): NodeFilter | undefined {
-  const kinds = (kind ?? []).filter((one): one is NodeKind => (NODE_KINDS as readonly string[]).includes(one))
+  const kinds = (kind ?? []).filter(isNodeKind)
   const filter: NodeFilter = {
     ...(path === undefined ? {} : { path: pathGlob(path) }),
     ...(kinds.length === 0 || kind?.includes('node') ? {} : { kinds: new Set(kinds) }),
@@ -120,6 +134,16 @@ function filterOf({ path, kind, owner, acl }: SnapshotSelection): NodeFilter | u
     ...(acl === undefined ? {} : { acl: aclPattern(acl) }),
   }
   return Object.keys(filter).length === 0 ? undefined : filter
+}
+
+function isNodeKind(kind: DumpKind): kind is NodeKind {
+  return (NODE_KINDS as readonly string[]).includes(kind)
+}
+
+function nodeSelector(filter: NodeFilter | undefined): (batch: NodeBatch, maxRows: number) => number {
+  if (filter === undefined) return ({ count }, maxRows) => Math.min(count, maxRows)
+  const passes = nodeFilter(filter)
+  return (batch, maxRows) => keep(batch, passes, maxRows)
 }
 
 /** Moves up to `maxRows` matching rows to the front of the table and returns their count. */

@@ -76,9 +76,14 @@ export async function showSnapshot(options: TreeOptions): Promise<ShownTree> {
 }
 
 async function shownSnapshot(snapshot: NonNullable<OpenTree['snapshot']>, signal: AbortSignal): Promise<ShownSnapshot> {
-  const { file, lastZxid, digest, dbId } = snapshot
+  const { file, dbId } = snapshot
   const source = await openSource(file, signal)
   await source.close()
-  const format = lastZxid !== null ? '3.9' : digest !== null ? '3.6' : '3.4'
+  const format = formatOf(snapshot)
   return { file, fileBytes: source.sizeBytes, compression: source.compression, format, dbId }
+}
+
+function formatOf({ lastZxid, digest }: NonNullable<OpenTree['snapshot']>): ShownSnapshot['format'] {
+  if (lastZxid !== null) return '3.9'
+  return digest === null ? '3.4' : '3.6'
 }

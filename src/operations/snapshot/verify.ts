@@ -1,6 +1,6 @@
 /*
- * snapshot verify: selects the snapshot to examine (reading/examine-snapshot.ts). For a point in time, it selects the
- * base snapshot of that tree and replays the later logs, whose digests and gaps then affect the verdict.
+ * snapshot verify: selects the snapshot to examine (datadir/read/examine-snapshot.ts). For a point in time, it selects
+ * the base snapshot of that tree and replays the later logs, whose digests and gaps then affect the verdict.
  */
 
 import { findSnapshots, type SnapshotFile, snapshotFile } from '../../datadir/data-files.ts'
@@ -41,7 +41,9 @@ async function verifyAtPoint(input: DataInput, options: VerifySnapshotOptions): 
   const opened = await openTree(input).catch(damagedFile)
   if (typeof opened === 'string') return examineAlone(opened, options)
   if (opened.snapshot === null) {
-    const damaged = opened.findings.find((one) => one.code === 'snapshot.passed-over' && one.severity === 'warning')
+    const damaged = opened.findings.find(
+      ({ code, severity }) => code === 'snapshot.passed-over' && severity === 'warning',
+    )
     if (damaged?.file !== undefined) return examineAlone(damaged.file, options)
     throw new ZkopsError(
       'input.no-snapshots',

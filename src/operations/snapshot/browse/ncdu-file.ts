@@ -7,7 +7,8 @@
 import { open, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { refuseForeignOverwrite } from '../../../datadir/overwrite-guard.ts'
-import { NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
+import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { DEPTH_SHIFT, NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { writeFully } from '../../../io/pieces.ts'
 import { fileError } from '../../../support/errors.ts'
@@ -62,7 +63,12 @@ const COMMA = Buffer.from(',\n ')
 const NAME = Buffer.from('{"name":')
 const ASIZE = Buffer.from(',"asize":')
 const DSIZE = Buffer.from(',"dsize":')
-const [OPEN, CLOSE, QUOTE, BACKSLASH] = [0x5b, 0x5d, 0x22, 0x5c] as const
+const OPEN_BRACKET = 0x5b
+const CLOSE_BRACKET = 0x5d
+const CLOSE_BRACE = 0x7d
+const QUOTE = 0x22
+const BACKSLASH = 0x5c
+const DIGIT_ZERO = 0x30
 
 /** Writes the items of a tree, parents before children. */
 interface NcduItems {
@@ -71,6 +77,7 @@ interface NcduItems {
   end(): void
 }
 
+/** Writes bytes into one buffer, so that an ordinary znode needs no string. */
 function ncduItems(write: WriteItem): NcduItems {
   let output = Buffer.allocUnsafe(2 * CHUNK_BYTES)
   let at = 0
@@ -80,12 +87,12 @@ function ncduItems(write: WriteItem): NcduItems {
   const put = (text: Buffer): void => {
     for (let i = 0; i < text.length; i++) output[at++] = text[i]!
   }
-  const number = (value: number): void => {
+  const putNumber = (value: number): void => {
     let digits = 1
     for (let rest = value; rest >= 10; rest = Math.floor(rest / 10)) digits++
     at += digits
     for (let i = at - 1, rest = value; i >= at - digits; i--, rest = Math.floor(rest / 10)) {
-      output[i] = 0x30 + (rest % 10)
+      output[i] = DIGIT_ZERO + (rest % 10)
     }
   }
   const flush = (neededBytes: number): void => {
@@ -98,12 +105,13 @@ function ncduItems(write: WriteItem): NcduItems {
     output.copy(larger, 0, 0, at)
     output = larger
   }
-  const name = (bytes: Uint8Array, from: number, to: number): void => {
+  const putName = (bytes: Uint8Array, from: number, to: number): void => {
     const start = at
     output[at++] = QUOTE
     for (let i = from; i < to; i++) {
       const byte = bytes[i]!
-      if (byte < 0x20 || byte > 0x7e || byte === QUOTE || byte === BACKSLASH) {
+      const isPrintableAscii = byte >= 0x20 && byte <= 0x7e
+      if (!isPrintableAscii || byte === QUOTE || byte === BACKSLASH) {
         at = start
         at += output.write(JSON.stringify(Buffer.from(bytes.subarray(from, to)).toString()), at)
         return
@@ -114,27 +122,27 @@ function ncduItems(write: WriteItem): NcduItems {
   }
   return {
     item(itemLevel, bytes, from, to, size) {
-      if (itemLevel > level) output[before] = OPEN
-      else for (; level > itemLevel; level--) output[at++] = CLOSE
+      if (itemLevel > level) output[before] = OPEN_BRACKET
+      else for (; level > itemLevel; level--) output[at++] = CLOSE_BRACKET
       // A character takes at most six bytes, and each open level needs a closing bracket.
       flush(ITEM_OVERHEAD_BYTES + 6 * (to - from) + itemLevel)
       if (itemLevel > 0) put(COMMA)
-      else output[at++] = OPEN
+      else output[at++] = OPEN_BRACKET
       before = at - 1
       level = itemLevel
       put(NAME)
-      name(bytes, from, to)
+      putName(bytes, from, to)
       if (size > 0) {
         put(ASIZE)
-        number(size)
+        putNumber(size)
         put(DSIZE)
-        number(size)
+        putNumber(size)
       }
-      output[at++] = 0x7d
+      output[at++] = CLOSE_BRACE
     },
     end() {
       // The last item has no bracket to close, unless it is the top item.
-      for (let left = Math.max(1, level); left > 0; left--) output[at++] = CLOSE
+      for (let left = Math.max(1, level); left > 0; left--) output[at++] = CLOSE_BRACKET
       write(output.subarray(0, at))
     },
   }
@@ -182,13 +190,22 @@ export function ncduStream(path: string, write: WriteItem): NcduStream {
   let found = false
   /** The path length at each level. */
   const pathBytes: number[] = []
+
+  /** The path of the znode is at [start, dataAt). */
+  const addItem = (level: number, bytes: Uint8Array, start: number, dataAt: number, size: number): void => {
+    pathBytes[level] = dataAt - start
+    if (level > 0) items.item(level, bytes, start + pathBytes[level - 1]! + 1, dataAt, size)
+    else if (dataAt === start) items.item(0, ROOT, 0, 1, size)
+    else items.item(0, bytes, start, dataAt, size)
+  }
+
   return {
     add({ bytes, table, view, count }) {
       for (let row = 0; row < count; row++) {
         const at = row * ROW_WORDS
-        const start = table[at + ROW.at]! + 4
+        const start = table[at + ROW.at]! + INT_BYTES
         const dataAt = table[at + ROW.dataAt]!
-        const depth = table[at + ROW.flags]! >>> 8
+        const depth = table[at + ROW.flags]! >>> DEPTH_SHIFT
         if (base < 0) {
           const isTarget = dataAt - start === target.length && target.compare(bytes, start, dataAt) === 0
           if (found || !isTarget || table[at + ROW.flags]! & NODE_FLAG.parentNotOpen) continue
@@ -198,12 +215,7 @@ export function ncduStream(path: string, write: WriteItem): NcduStream {
           base = -1
           continue
         }
-        const level = depth - base
-        pathBytes[level] = dataAt - start
-        const size = Math.max(0, view.getInt32(dataAt))
-        if (level > 0) items.item(level, bytes, start + pathBytes[level - 1]! + 1, dataAt, size)
-        else if (dataAt === start) items.item(0, ROOT, 0, 1, size)
-        else items.item(0, bytes, start, dataAt, size)
+        addItem(depth - base, bytes, start, dataAt, Math.max(0, view.getInt32(dataAt)))
       }
     },
     end: () => items.end(),

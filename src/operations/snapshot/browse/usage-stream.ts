@@ -3,7 +3,9 @@
  * (DataTree.serializeNode), so only the open ancestors need counters. Memory use is constant, apart from the listed
  * prefixes.
  */
-import { NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
+
+import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { DEPTH_SHIFT, NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import {
   USAGE,
   USAGE_HEAD,
@@ -50,7 +52,7 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
   const widest = topEntries<WideParent>(top ?? TOP)
   let counter: UsageCounter | undefined
   /** See USAGE. Levels are relative to the target. */
-  let numbers: Float64Array = new Float64Array()
+  let counters: Float64Array = new Float64Array()
   /** The paths of the open ancestors that are among the znodes with the most children so far. */
   const wide: string[] = []
   /** The paths of the open prefixes by level. Most are omitted, so they are decoded only when complete. */
@@ -62,39 +64,48 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
 
   /** Closes all prefixes at this level and deeper. */
   const closeTo = (to: number): void => {
-    for (let level = numbers[USAGE.level]!; level >= to; level--) {
+    for (let level = counters[USAGE.level]!; level >= to; level--) {
       const open = levelAt(level)
-      if (numbers[open + USAGE_LEVEL.wide] === 1) closeWide(level, open)
+      if (counters[open + USAGE_LEVEL.wide] === 1) closeWide(level, open)
       if (level <= depth) closePrefix(level, open)
     }
-    numbers[USAGE.level] = Math.min(numbers[USAGE.level]!, to - 1)
+    counters[USAGE.level] = Math.min(counters[USAGE.level]!, to - 1)
   }
 
   const closeWide = (level: number, open: number): void => {
-    const children = numbers[open + USAGE_LEVEL.children]!
+    const children = counters[open + USAGE_LEVEL.children]!
     if (children <= widest.minimum()) return
     // A serialized child list has a 4-byte count, and a 4-byte length before each name.
-    const names = numbers[open + USAGE_LEVEL.childPathBytes]! - children * (numbers[open + USAGE_LEVEL.pathBytes]! + 1)
-    widest.put(children, { path: wide[level]!, children, listBytes: 4 + 4 * children + names })
+    const names =
+      counters[open + USAGE_LEVEL.childPathBytes]! - children * (counters[open + USAGE_LEVEL.pathBytes]! + 1)
+    widest.put(children, { path: wide[level]!, children, listBytes: INT_BYTES + INT_BYTES * children + names })
+  }
+
+  const listingAt = (level: number): Listing => {
+    listings[level] ??= { listed: [], omitted: { ...NONE }, least: null }
+    return listings[level]
   }
 
   const closePrefix = (level: number, open: number): void => {
     const subtreeSize = {
-      nodes: numbers[USAGE.nodes]! - numbers[open + USAGE_LEVEL.nodesBefore]!,
-      dataBytes: numbers[USAGE.dataBytes]! - numbers[open + USAGE_LEVEL.bytesBefore]!,
+      nodes: counters[USAGE.nodes]! - counters[open + USAGE_LEVEL.nodesBefore]!,
+      dataBytes: counters[USAGE.dataBytes]! - counters[open + USAGE_LEVEL.bytesBefore]!,
     }
-    const parentListing =
-      level === 0 ? null : (listings[level - 1] ??= { listed: [], omitted: { ...NONE }, least: null })
+    const parentListing = level === 0 ? null : listingAt(level - 1)
     if (parentListing !== null && parentListing.least !== null && bySize(subtreeSize, parentListing.least) >= 0) {
       addOmitted(parentListing, subtreeSize)
       return
     }
     const own = listings[level] ?? null
     if (own !== null) trim(own, maxListed)
-    const path = pathText(paths[level]!, 0, numbers[open + USAGE_LEVEL.pathBytes]!)
+    const path = pathText(paths[level]!, 0, counters[open + USAGE_LEVEL.pathBytes]!)
     const closed = { path, ...subtreeSize, children: own?.listed ?? [], omitted: own?.omitted ?? NONE }
-    if (parentListing === null) usage = closed
-    else if (parentListing.listed.push(closed) > maxListed + TRIM_SLACK) trim(parentListing, maxListed)
+    if (parentListing === null) {
+      usage = closed
+      return
+    }
+    parentListing.listed.push(closed)
+    if (parentListing.listed.length > maxListed + TRIM_SLACK) trim(parentListing, maxListed)
   }
 
   const openPrefix = (level: number, path: Uint8Array): void => {
@@ -106,15 +117,45 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
     paths[level] = pathBuffer
   }
 
+  /** Counts a znode of this level as a child. Its path has `length` bytes from `start`. */
+  const addToParent = (level: number, bytes: Uint8Array, start: number, length: number): void => {
+    const parent = levelAt(level - 1)
+    const children = ++counters[parent + USAGE_LEVEL.children]!
+    counters[parent + USAGE_LEVEL.childPathBytes]! += length
+    if (children > widest.minimum() && counters[parent + USAGE_LEVEL.wide] === 0) {
+      wide[level - 1] = pathText(bytes, start, start + counters[parent + USAGE_LEVEL.pathBytes]!)
+      counters[parent + USAGE_LEVEL.wide] = 1
+    }
+  }
+
+  /** Starts the counters of a znode whose path is at [start, dataAt) and whose value has `size` bytes. */
+  const openNode = (level: number, bytes: Uint8Array, start: number, dataAt: number, size: number): void => {
+    const length = dataAt - start
+    if (level > 0) addToParent(level, bytes, start, length)
+    const open = levelAt(level)
+    counters[open + USAGE_LEVEL.nodesBefore] = counters[USAGE.nodes]!++
+    counters[open + USAGE_LEVEL.bytesBefore] = counters[USAGE.dataBytes]!
+    counters[USAGE.dataBytes]! += size
+    counters[open + USAGE_LEVEL.pathBytes] = length
+    counters[open + USAGE_LEVEL.children] = 0
+    counters[open + USAGE_LEVEL.childPathBytes] = 0
+    counters[open + USAGE_LEVEL.nodes]!++
+    counters[open + USAGE_LEVEL.dataBytes]! += size
+    counters[open + USAGE_LEVEL.wide] = 0
+    counters[USAGE.level] = level
+    if (level <= depth) openPrefix(level, bytes.subarray(start, dataAt))
+    if (size > largest.minimum()) largest.put(size, { path: pathText(bytes, start, dataAt), dataBytes: size })
+  }
+
   /** Returns false if the znode is out of order. */
   const addRow = ({ bytes, table }: NodeBatch, row: number): boolean => {
     const at = row * ROW_WORDS
-    const start = table[at + ROW.at]! + 4
+    const start = table[at + ROW.at]! + INT_BYTES
     const dataAt = table[at + ROW.dataAt]!
     const flags = table[at + ROW.flags]!
     if (flags & NODE_FLAG.parentNotOpen) return false
     const length = dataAt - start
-    const nodeDepth = flags >>> 8
+    const nodeDepth = flags >>> DEPTH_SHIFT
     if (base < 0) {
       if (usage !== undefined || length !== target.length || target.compare(bytes, start, dataAt) !== 0) return true
       base = nodeDepth
@@ -125,38 +166,19 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
     }
     const level = nodeDepth - base
     closeTo(level)
-    if (level > numbers[USAGE.level]! + 1 || level === USAGE_LEVELS) return false
-    const open = levelAt(level)
-    if (level > 0) {
-      const parent = levelAt(level - 1)
-      const children = ++numbers[parent + USAGE_LEVEL.children]!
-      numbers[parent + USAGE_LEVEL.childPathBytes]! += length
-      if (children > widest.minimum() && numbers[parent + USAGE_LEVEL.wide] === 0) {
-        wide[level - 1] = pathText(bytes, start, start + numbers[parent + USAGE_LEVEL.pathBytes]!)
-        numbers[parent + USAGE_LEVEL.wide] = 1
-      }
-    }
-    const size = table[at + ROW.aclAt]! - dataAt - 4
-    numbers[open + USAGE_LEVEL.nodesBefore] = numbers[USAGE.nodes]!++
-    numbers[open + USAGE_LEVEL.bytesBefore] = numbers[USAGE.dataBytes]!
-    numbers[USAGE.dataBytes]! += size
-    numbers[open + USAGE_LEVEL.pathBytes] = length
-    numbers[open + USAGE_LEVEL.children] = 0
-    numbers[open + USAGE_LEVEL.childPathBytes] = 0
-    numbers[open + USAGE_LEVEL.nodes]!++
-    numbers[open + USAGE_LEVEL.dataBytes]! += size
-    numbers[open + USAGE_LEVEL.wide] = 0
-    numbers[USAGE.level] = level
-    if (level <= depth) openPrefix(level, bytes.subarray(start, dataAt))
-    if (size > largest.minimum()) largest.put(size, { path: pathText(bytes, start, dataAt), dataBytes: size })
+    if (level > counters[USAGE.level]! + 1 || level === USAGE_LEVELS) return false
+    openNode(level, bytes, start, dataAt, table[at + ROW.aclAt]! - dataAt - INT_BYTES)
     return true
   }
 
   return {
     add(batch) {
       const { count, usage: kernel } = batch
-      numbers = kernel.numbers()
-      if (counter === undefined) numbers.fill(0)[USAGE.level] = -1
+      counters = kernel.numbers()
+      if (counter === undefined) {
+        counters.fill(0)
+        counters[USAGE.level] = -1
+      }
       counter = kernel
       for (let row = 0; row < count; row++) {
         if (base >= 0) {
@@ -170,15 +192,15 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
     },
     result() {
       if (counter === undefined) return undefined
-      numbers = counter.numbers()
+      counters = counter.numbers()
       closeTo(0)
       if (usage === undefined) return undefined
       const levels: DiskUsage['levels'][number][] = []
       for (let depth = 0; depth < USAGE_LEVELS; depth++) {
         const at = levelAt(depth)
-        const nodes = numbers[at + USAGE_LEVEL.nodes]!
+        const nodes = counters[at + USAGE_LEVEL.nodes]!
         if (nodes === 0) break
-        levels.push({ depth, nodes, dataBytes: numbers[at + USAGE_LEVEL.dataBytes]! })
+        levels.push({ depth, nodes, dataBytes: counters[at + USAGE_LEVEL.dataBytes]! })
       }
       return { ...usage, levels, largest: largest.all(), widest: widest.all() }
     },
@@ -203,7 +225,7 @@ function bySize(a: SubtreeSize, b: SubtreeSize): number {
 function trim(listing: Listing, maxListed: number): void {
   listing.listed.sort(bySize)
   if (listing.listed.length < maxListed) return
-  for (const one of listing.listed.splice(maxListed)) addOmitted(listing, one)
+  for (const usage of listing.listed.splice(maxListed)) addOmitted(listing, usage)
   listing.least = listing.listed.at(-1) ?? null
 }
 

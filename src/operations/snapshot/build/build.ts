@@ -39,6 +39,7 @@ export async function planBuild(baseOptions: BuildOptions): Promise<Change> {
   const { location: inputPath, logs, at = {}, output, sessions } = options
   const restorePoint = { ...(await findPointInTime(at, { ...options, logPaths: logs })), ...input.point }
   if (restorePoint.until === undefined) return notDeleted(input, restorePoint)
+
   const built = await draftTree({ ...options, until: restorePoint.until })
   const { source, proof, reach } = built
   const { zxid } = built.content
@@ -67,10 +68,12 @@ export async function planBuild(baseOptions: BuildOptions): Promise<Change> {
     loses,
     undo: `The input files are not changed; ${removalOf(output)}.`,
   })
+
   const findings = [...(input.findings ?? []), ...reach.findings, ...restorePoint.findings, ...built.findings]
-  const unknown = options.acceptLoss ? undefined : reach.refusal
-  const refused = input.refusal ?? restorePoint.refusal ?? built.refused ?? unknown ?? member.refused
+  const unreachedRefusal = options.acceptLoss ? undefined : reach.refusal
+  const refused = input.refusal ?? restorePoint.refusal ?? built.refused ?? unreachedRefusal ?? member.refused
   if (refused !== null) return refusedChange(plan, refused, findings)
+
   const point = `restore point: ${restorePoint.text}; last transaction included: ${source.last}`
   const directories = [{ subdirectory: '', files: [...files, ...markers] }]
   return directoryChange(

@@ -1,87 +1,34 @@
 /*
  * Prepares the tree at a point in time for writing as a snapshot of exactly one zxid. It is restored from the newest
- * usable earlier snapshot and the logs while every digest is compared (../reading/proved-restore.ts), and then checked
- * for missing or wrong data (proof.ts).
+ * usable earlier snapshot and the logs while every digest is compared (datadir/read/proved-restore.ts), and then
+ * checked for missing or wrong data (proof.ts).
  */
 
-import { logsFrom } from '../../../datadir/data-files.ts'
 import { makeSnapshotName } from '../../../datadir/names.ts'
-import { snapshotZxids } from '../../../datadir/read/find-point-in-time.ts'
 import { skippedSnapshots } from '../../../datadir/read/open-tree.ts'
 import { restoreVerified } from '../../../datadir/read/proved-restore.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import type { Restored } from '../../../datadir/read/restore.ts'
 import type { RestorePoint } from '../../../datadir/read/restore-point.ts'
-import { treeFinding } from '../../../datadir/read/tree-findings.ts'
 import { type ReachInput, type TreeReach, treeReach, treeTimeMs } from '../../../datadir/read/tree-reach.ts'
-import { DAMAGED_LOGS } from '../../../datadir/startup/log-refusals.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { SUFFIX } from '../../../datadir/write/compress.ts'
 import { type RequiredProperty, requiredProperties, treeRequirements } from '../../../datadir/write/server-needs.ts'
 import { blocksOf, releaseRefusal, startsWithConfig } from '../../../datadir/write/target.ts'
 import type { SnapshotContent } from '../../../datadir/write/tree-bytes.ts'
 import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
-import { counterOf, epochOf } from '../../../formats/zxid.ts'
+import { DIGEST_VERSION } from '../../../formats/txnlog/ops.ts'
 import type { Compression } from '../../../io/decompress.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Check, LOSES_NOTHING, type Loss, type Refusal } from '../../../support/change.ts'
-import { type Finding, hasError, makeFinding } from '../../../support/finding.ts'
+import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
 import { isoTime } from '../../../support/time.ts'
 import type { Tree } from '../../../tree/tree.ts'
-import { joinLosses, lossAfter, omittedRecords } from '../../log/repair/omitted.ts'
-import type { Run } from '../../log/repair/runs.ts'
+import { joinLosses } from '../../log/repair/omitted.ts'
+import { afterPoint } from './after-point.ts'
 import { type Dropped, dropSessions, editTree, hasEdits, type TreeEdits } from './edits.ts'
 import { type BuildProof, missingTxns, proofOf, type RestoreRisk, restoreRisks } from './proof.ts'
-
-/** The default globalOutstandingLimit, which bounds the proposals that a leader has in flight. */
-const MAX_IN_FLIGHT = 1000n
-
-interface AfterPoint {
-  readonly loses: Loss
-  readonly risks: readonly RestoreRisk[]
-  readonly findings: readonly Finding[]
-}
-
-/** `zxid` is the last transaction in the tree. Throws `input.*`. */
-async function afterPoint(restored: Restored, zxid: bigint, options: DraftOptions): Promise<AfterPoint> {
-  const endedEarly = restored.stopped || hasError(restored.findings)
-  const { runs, znodes, bytes } = await omittedRecords(
-    endedEarly ? logsFrom(restored.logs, zxid + 1n) : [],
-    zxid,
-    options,
-  )
-  const snapshots = await snapshotZxids(options.location)
-  const known = lossAfter(zxid, [...runs.map(({ lastZxid }) => lastZxid), ...snapshots])
-  // Damage at the end of the logs hides an unknown number of records.
-  const openEnded =
-    known.txns === 0 && restored.findings.some(({ code, severity }) => severity === 'error' && DAMAGED_LOGS.has(code))
-  return {
-    loses: { ...known, ...(openEnded ? { firstZxid: zxid + 1n } : {}), znodes, bytes },
-    risks: beforeFirstTxnRisks(restored, zxid),
-    findings: maybeUncommitted(zxid, runs, snapshots),
-  }
-}
-
-function beforeFirstTxnRisks({ nextZxid, snapshot }: Restored, zxid: bigint): readonly RestoreRisk[] {
-  if (nextZxid === null || counterOf(zxid) > 0n || (snapshot?.highestZxid ?? 0n) > 0n) return []
-  const why = `the restore point is before the first transaction (${hex64(nextZxid)}), so the tree would be empty: check --at`
-  return [{ code: 'refused.before-first', why, counterexample: { firstZxid: nextZxid }, missing: null }]
-}
-
-/** Warns if the point is among the last records of an epoch that this member left through a snapshot sync. */
-function maybeUncommitted(zxid: bigint, runs: readonly Run[], snapshots: readonly bigint[]): readonly Finding[] {
-  const epoch = epochOf(zxid)
-  const end = runs.findLast(({ lastZxid }) => epochOf(lastZxid) === epoch)?.lastZxid ?? zxid
-  const next = runs.find(({ firstZxid }) => epochOf(firstZxid) > epoch)?.firstZxid
-  const synced = snapshots.some((one) => epochOf(one) > epoch && (next === undefined || one < next))
-  // A snapshot of the same epoch shows that the server applied the transaction.
-  const applied = snapshots.some((one) => epochOf(one) === epoch && one >= zxid)
-  if (epoch === 0n || !synced || applied || end - zxid >= MAX_IN_FLIGHT) return []
-  const message = `${hex64(zxid)} may never have been committed: this member logged epoch ${epoch} up to ${hex64(end)}, then continued from a snapshot of a later epoch`
-  const remedy = "Check that another member's logs contain this transaction, or build from that member's files."
-  return [treeFinding('tree.maybe-uncommitted', 'warning', message, { zxid, remedy })]
-}
 
 export interface DraftOptions extends TreeEdits, Pick<ReachInput, 'kind' | 'logDir' | 'layout' | 'point'>, ReadOptions {
   /** A data directory, its version-2 or a snapshot. */
@@ -141,6 +88,7 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
   const proof = proofOf(restored, zxid)
   const reach = treeReach(restored, until, zxid, options)
   const after = await afterPoint(restored, zxid, options)
+
   const edited = editTree(tree, zxid, options)
   const lostAcls = undefinedAcls(tree, edited.aclOf)
   const risks = [...restoreRisks(restored, { until, zxid }), ...aclRisks(lostAcls), ...after.risks]
@@ -148,6 +96,7 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
   const missing = missingTxns(risks.filter((risk) => risk.missing !== null && risk.missing.before <= zxid))
   const unsupported = releaseRefusal(zookeeper, tree.counts())
   const refused = (await targetRefusal(options.output)) ?? unsupported ?? riskRefusal(options, risks)
+
   const dropped = sessions === 'drop' && refused === null ? dropSessions(tree, zxid) : undefined
   const content = {
     tree,
@@ -161,6 +110,7 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
   const ephemerals = { znodes: dropped?.znodes ?? [], bytes: dropped?.bytes ?? 0 }
   const removed = joinLosses({ ...LOSES_NOTHING, ...ephemerals }, { ...LOSES_NOTHING, ...edited.removed })
   const removedTotals = { znodes: removed.znodes, bytes: removed.bytes }
+
   const exact = risks.length === 0 && proof.verdict === 'proved' && !hasEdits(options)
   const proofText = hasEdits(options) ? `before the edits, ${proof.text}` : proof.text
   const accepted = options.acceptLoss ? risks.map(acceptedFinding) : []
@@ -191,8 +141,9 @@ const VERIFIED_BY_VERDICT = { proved: true, partly: null, unproved: null, differ
 /** The zxid of the tree. A fuzzy snapshot that is ahead of the logs may be the exact tree at its digest's zxid. */
 function treeZxid({ tree, snapshot, proof, stopped }: Restored): bigint {
   const digest = snapshot?.digest ?? null
-  const ahead = !stopped && digest !== null && digest.version === 2 && digest.zxid > proof.toZxid
-  return ahead && digest.value === tree.digest() && snapshot!.highestZxid <= digest.zxid ? digest.zxid : proof.toZxid
+  if (stopped || digest?.version !== DIGEST_VERSION || digest.zxid <= proof.toZxid) return proof.toZxid
+  const isExact = digest.value === tree.digest() && snapshot!.highestZxid <= digest.zxid
+  return isExact ? digest.zxid : proof.toZxid
 }
 
 /** Without a log, the newest stat time is only a lower bound: sessions, deletions and ACL changes set no timestamp. */

@@ -29,9 +29,11 @@ export function proofOf({ tree, snapshot, proof, olderReplay, sources }: Verifie
   const { undigested } = tree.kernel.state()
   const mismatch = proof.firstMismatch
   const ownDigest = snapshot?.digest?.zxid === zxid && snapshot.digest.value === tree.digest()
-  const differs = mismatch !== null || proof.snapshotDigest === 'wrong'
-  const byLogs = undigested > 0 ? 'partly' : 'proved'
-  const verdict = differs ? 'differs' : checked > 0 ? byLogs : ownDigest ? 'proved' : 'unproved'
+  let verdict: BuildProof['verdict'] = 'unproved'
+  if (mismatch !== null || proof.snapshotDigest === 'wrong') verdict = 'differs'
+  else if (checked > 0) verdict = undigested > 0 ? 'partly' : 'proved'
+  else if (ownDigest) verdict = 'proved'
+
   const parts = { verdict, fromZxid, toZxid: zxid, txns, checked, explained } as const
   const firstMismatch = mismatch && {
     zxid: mismatch.zxid,
@@ -45,7 +47,7 @@ export function proofOf({ tree, snapshot, proof, olderReplay, sources }: Verifie
 }
 
 function textOf(proof: Omit<BuildProof, 'text'>, undigested: number): string {
-  const { verdict, fromZxid, toZxid, txns, checked, firstMismatch, explained } = proof
+  const { verdict, fromZxid, toZxid, txns, checked, firstMismatch } = proof
   const wrong = "the snapshot's digest does not match its tree"
   if (fromZxid === null && verdict === 'differs') return `nothing was replayed; ${wrong}`
   if (fromZxid === null || (verdict === 'proved' && checked === 0)) {
@@ -54,23 +56,32 @@ function textOf(proof: Omit<BuildProof, 'text'>, undigested: number): string {
       : `nothing was replayed and the snapshot has no digest for ${hex64(toZxid)}, so the tree cannot be verified`
   }
   const range = `from ${hex64(fromZxid)} to ${hex64(toZxid)}, ${count(txns)} ${txns === 1 ? 'transaction' : 'transactions'}`
-  if (firstMismatch !== null) {
-    const where = firstMismatch.path === null ? '' : ` on ${firstMismatch.path}`
-    return `replayed ${range}; the first digest mismatch is at ${hex64(firstMismatch.zxid)}${where}`
-  }
+  if (firstMismatch !== null) return `replayed ${range}; ${mismatchText(firstMismatch)}`
   if (verdict === 'differs') return `replayed ${range}; ${wrong}`
   if (verdict === 'unproved') return `replayed ${range}; the logs have no digests, so the tree cannot be verified`
   if (verdict === 'partly') {
     return `replayed ${range}, all ${count(checked)} digests match; the last ${count(undigested)} changes have no digest and cannot be verified`
   }
-  // Digests cannot be compared while a fuzzy snapshot is ahead. The first match after that verifies all earlier
-  // changes.
-  const compared =
-    checked === txns
-      ? ''
-      : ` (${count(checked)} compared; the other ${txns - checked === 1 ? 'one overlaps the snapshot or has' : `${count(txns - checked)} overlap the snapshot or have`} no digest)`
-  const causes = [...new Set(explained.map(({ cause }) => CAUSES[cause]))].join('; ')
-  return `verified ${range}, all digests match${compared}${causes === '' ? '' : ` except for a known cause: ${causes}`}`
+  return `verified ${range}, all digests match${uncomparedText(proof)}${causesText(proof.explained)}`
+}
+
+function mismatchText({ zxid, path }: Pick<Mismatch, 'zxid' | 'path'>): string {
+  const where = path === null ? '' : ` on ${path}`
+  return `the first digest mismatch is at ${hex64(zxid)}${where}`
+}
+
+/** Digests cannot be compared while a fuzzy snapshot is ahead. The first match after that verifies all earlier changes. */
+function uncomparedText({ txns, checked }: Pick<BuildProof, 'txns' | 'checked'>): string {
+  const others = txns - checked
+  if (others === 0) return ''
+  const subject = others === 1 ? 'one overlaps the snapshot or has' : `${count(others)} overlap the snapshot or have`
+  return ` (${count(checked)} compared; the other ${subject} no digest)`
+}
+
+function causesText(explained: readonly ExplainedMismatch[]): string {
+  if (explained.length === 0) return ''
+  const causes = new Set(explained.map(({ cause }) => CAUSES[cause]))
+  return ` except for a known cause: ${[...causes].join('; ')}`
 }
 
 /** Explains a digest mismatch that occurs although the tree is correct. */
@@ -104,61 +115,62 @@ export function restoreRisks(restored: Restored, { until, zxid }: RestoreTarget)
   const { snapshot, proof, findings, nextZxid } = restored
   const start = snapshot?.zxid ?? null
   const end = treeReach(restored, until, zxid, {})
-  const risks: RestoreRisk[] = []
-  const addRisk = (
-    code: string,
-    why: string,
-    counterexample: Refusal['counterexample'],
-    missing: RestoreRisk['missing'] = null,
-  ) => void risks.push({ code, why, counterexample, missing })
-  const addGap = (last: bigint | null, before: bigint) => {
-    const after = last ?? 0n
-    const why = `transactions between ${hex64(after)} and ${hex64(before)} are missing`
-    addRisk('refused.hole', why, { after, before }, { after, before })
-  }
+  const risks = [...startRisks(proof, start), ...findings.flatMap((finding) => logRisks(finding, start))]
 
-  // An ensemble may have restarted before its first write, so logs that start in a later epoch can be complete.
-  const { noNode, skippedOps } = proof.ignored
-  const startsAtFirstTxn = start === null && counterOf(proof.fromZxid ?? 0n) === 1n && noNode + skippedOps === 0
-  if (proof.fromZxid !== null && !startsAtFirstTxn && !follows(start, proof.fromZxid)) addGap(start, proof.fromZxid)
-  for (const finding of findings) {
-    if (finding.severity !== 'error') continue
-    const previous = finding.evidence?.previous
-    const isGap = GAP_CODES.has(finding.code) && typeof previous === 'bigint' && finding.zxid !== undefined
-    if (isGap) {
-      if (finding.zxid! > (start ?? 0n)) addGap(previous, finding.zxid!)
-    } else {
-      addRisk('refused.damaged', `the logs are damaged before that point: ${finding.message}`, locationOf(finding))
-    }
-  }
   // There must also be no gap between the last replayed transaction and the restore point.
   const last = proof.fromZxid === null ? start : zxid
-  if (nextZxid !== null && until.zxid !== zxid && !follows(last, nextZxid)) addGap(last, nextZxid)
+  if (nextZxid !== null && until.zxid !== zxid && !follows(last, nextZxid)) risks.push(gapRisk(last, nextZxid))
   if (end.answer === 'no') risks.push({ ...end.refusal!, missing: null })
+
+  return [...risks, ...fuzzyRisks(restored, zxid), ...digestRisks(restored)]
+}
+
+/** Detects a gap before the first replayed transaction. `start` is the zxid of the snapshot, if there is one. */
+function startRisks({ fromZxid, ignored }: ReplayProof, start: bigint | null): RestoreRisk[] {
+  if (fromZxid === null || follows(start, fromZxid)) return []
+  // An ensemble may have restarted before its first write, so logs that start in a later epoch can be complete.
+  const startsAtFirstTxn = start === null && counterOf(fromZxid) === 1n && ignored.noNode + ignored.skippedOps === 0
+  return startsAtFirstTxn ? [] : [gapRisk(start, fromZxid)]
+}
+
+/** Every error in the logs is a risk, except for a gap that the snapshot covers. */
+function logRisks(finding: Finding, start: bigint | null): RestoreRisk[] {
+  const { severity, code, zxid, message } = finding
+  if (severity !== 'error') return []
+  const previous = finding.evidence?.previous
+  const isGap = GAP_CODES.has(code) && typeof previous === 'bigint' && zxid !== undefined
+  if (isGap) return zxid > (start ?? 0n) ? [gapRisk(previous, zxid)] : []
+  return [risk('refused.damaged', `the logs are damaged before that point: ${message}`, locationOf(finding))]
+}
+
+function fuzzyRisks({ snapshot }: Restored, zxid: bigint): RestoreRisk[] {
   const reach = snapshot === null ? 0n : highestReflectedZxid(snapshot)
-  if (reach > zxid) {
-    const why = `${snapshot!.file} is a fuzzy snapshot that contains changes up to ${hex64(reach)}, but the logs end at ${hex64(zxid)}`
-    addRisk('refused.fuzzy', why, { file: snapshot!.file, zxid: reach })
+  if (reach <= zxid) return []
+  const { file } = snapshot!
+  const why = `${file} is a fuzzy snapshot that contains changes up to ${hex64(reach)}, but the logs end at ${hex64(zxid)}`
+  return [risk('refused.fuzzy', why, { file, zxid: reach })]
+}
+
+function digestRisks({ snapshot, proof, sources }: Restored): RestoreRisk[] {
+  if (proof.firstMismatch !== null) {
+    const { zxid, path, source, offset } = proof.firstMismatch
+    const why = `the tree differs from what the servers had: ${mismatchText(proof.firstMismatch)}`
+    return [risk('refused.digest', why, { zxid, path, file: sources[source]!, offset })]
   }
-  const mismatch = proof.firstMismatch
-  if (mismatch !== null) {
-    const where = mismatch.path === null ? '' : ` on ${mismatch.path}`
-    addRisk(
-      'refused.digest',
-      `the tree differs from what the servers had: the first digest mismatch is at ${hex64(mismatch.zxid)}${where}`,
-      {
-        zxid: mismatch.zxid,
-        path: mismatch.path,
-        file: restored.sources[mismatch.source]!,
-        offset: mismatch.offset,
-      },
-    )
-  } else if (proof.snapshotDigest === 'wrong') {
-    const { file, digest } = snapshot!
-    const why = `the tree differs from what the servers had: the digest in ${file} does not match its tree`
-    addRisk('refused.digest', why, { file, zxid: digest!.zxid })
-  }
-  return risks
+  if (proof.snapshotDigest !== 'wrong') return []
+  const { file, digest } = snapshot!
+  const why = `the tree differs from what the servers had: the digest in ${file} does not match its tree`
+  return [risk('refused.digest', why, { file, zxid: digest!.zxid })]
+}
+
+function gapRisk(last: bigint | null, before: bigint): RestoreRisk {
+  const after = last ?? 0n
+  const why = `transactions between ${hex64(after)} and ${hex64(before)} are missing`
+  return { code: 'refused.hole', why, counterexample: { after, before }, missing: { after, before } }
+}
+
+function risk(code: string, why: string, counterexample: Refusal['counterexample']): RestoreRisk {
+  return { code, why, counterexample, missing: null }
 }
 
 function locationOf({ code, file, offset }: Finding): Refusal['counterexample'] {

@@ -12,6 +12,7 @@
 import type { VerifySnapshotResult } from '../../../datadir/read/examine-snapshot.ts'
 import type { DigestBlock } from '../../../formats/snapshot/trailer.ts'
 import type { SnapshotBlocks } from '../../../formats/snapshot/writer.ts'
+import { DIGEST_VERSION } from '../../../formats/txnlog/ops.ts'
 
 export interface KnownBlocks {
   readonly original: Pick<VerifySnapshotResult, 'digest' | 'lastZxid' | 'fuzzy' | 'nameZxid'>
@@ -28,19 +29,34 @@ export interface BlockPlan {
   readonly lastZxid: bigint | null
 }
 
-export function blockPlan({ original, block, minor, omitsZnodes }: KnownBlocks): BlockPlan {
-  const { digest, nameZxid, fuzzy } = original
-  const exact =
-    digest?.match === true && digest.computed === digest.stored && fuzzy === null && digest.zxid === nameZxid
-  const kind = (minor ?? 9) < 6 || block === null ? 'none' : !omitsZnodes ? 'given' : exact ? 'computed' : 'none'
+/** The minor versions that added each block. */
+const DIGEST_SINCE = 6
+const LAST_ZXID_SINCE = 9
+
+export function blockPlan(known: KnownBlocks): BlockPlan {
+  const { original, minor } = known
+  const digest = digestSource(known)
   // A last zxid without a digest loads only if digests are disabled. A snapshot with neither always loads.
-  if (kind === 'none' || (minor ?? 9) < 9) return { digest: kind, lastZxid: null }
-  if (minor === undefined) return { digest: kind, lastZxid: original.lastZxid }
-  return { digest: kind, lastZxid: original.lastZxid ?? (exact ? nameZxid : null) }
+  if (digest === 'none') return { digest, lastZxid: null }
+  if (minor === undefined) return { digest, lastZxid: original.lastZxid }
+  if (minor < LAST_ZXID_SINCE) return { digest, lastZxid: null }
+  return { digest, lastZxid: original.lastZxid ?? (isExact(original) ? original.nameZxid : null) }
+}
+
+function digestSource({ original, block, minor, omitsZnodes }: KnownBlocks): BlockPlan['digest'] {
+  if (block === null || (minor !== undefined && minor < DIGEST_SINCE)) return 'none'
+  if (!omitsZnodes) return 'given'
+  return isExact(original) ? 'computed' : 'none'
+}
+
+/** Whether the snapshot is known to be the tree at the zxid in its name. */
+function isExact({ digest, nameZxid, fuzzy }: KnownBlocks['original']): boolean {
+  if (digest?.match !== true || fuzzy !== null) return false
+  return digest.computed === digest.stored && digest.zxid === nameZxid
 }
 
 /** Builds the blocks to write. `computed` is the digest of the written znodes. */
 export function blocksOf({ digest, lastZxid }: BlockPlan, block: DigestBlock | null, computed: bigint): SnapshotBlocks {
   if (digest === 'none' || block === null) return { digest: null, lastZxid }
-  return { digest: digest === 'computed' ? { ...block, version: 2, value: computed } : block, lastZxid }
+  return { digest: digest === 'computed' ? { ...block, version: DIGEST_VERSION, value: computed } : block, lastZxid }
 }

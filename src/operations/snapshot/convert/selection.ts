@@ -4,8 +4,9 @@
  */
 
 import { type ReadableSnapshot, type ReadSnapshotOptions, readSnapshot } from '../../../datadir/read/read-snapshot.ts'
+import { INT_BYTES } from '../../../formats/jute/reader.ts'
 import { NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
-import { AFTER_DATA_BYTES, type NodeKind, nodeKind, pathAt, STAT } from '../../../formats/snapshot/node.ts'
+import { AFTER_DATA_BYTES, type NodeKind, nodeKind, pathAt, SLASH, STAT } from '../../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import type { DigestBlock } from '../../../formats/snapshot/trailer.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
@@ -65,22 +66,29 @@ export function selector({ keep, prune, dropSessions }: Selection): Selector {
     selects: dropSessions || keepAll !== undefined || pruneAll.length > 0,
     keeps(batch, row) {
       const { bytes, table } = batch
-      const from = table[row * ROW_WORDS + ROW.at]! + 4
+      const from = table[row * ROW_WORDS + ROW.at]! + INT_BYTES
       const to = table[row * ROW_WORDS + ROW.dataAt]!
-      for (const one of specified) one.matched ||= isEqual(one.bytes, bytes, from, to)
-      if (dropSessions && batch.table[row * ROW_WORDS + ROW.flags]! & NODE_FLAG.owned) {
-        const owner = batch.view.getBigInt64(table[row * ROW_WORDS + ROW.aclAt]! + STAT.ephemeralOwner)
-        if (nodeKind(owner) === 'ephemeral') return false
-      }
-      for (const one of pruneAll) if (isWithin(bytes, from, to, one.bytes)) return false
-      if (keepAll === undefined) return true
-      for (const one of keepAll) {
-        if (isParent(bytes, from, to, one.bytes) || (!one.exact && isWithin(bytes, from, to, one.bytes))) return true
-      }
-      return false
+      for (const path of specified) path.matched ||= isEqual(path.bytes, bytes, from, to)
+      if (dropSessions && kindAt(batch, row) === 'ephemeral') return false
+      for (const path of pruneAll) if (isWithin(bytes, from, to, path.bytes)) return false
+      return keepAll === undefined || isKept(bytes, from, to, keepAll)
     },
     unmatchedPath: () => specified.find(({ matched }) => !matched)?.path,
   }
+}
+
+/** Whether the path at [from, to) leads to a kept path or is below one. A loop avoids a closure per znode. */
+function isKept(bytes: Uint8Array, from: number, to: number, kept: readonly SelectedPath[]): boolean {
+  for (const path of kept) {
+    if (isParent(bytes, from, to, path.bytes)) return true
+    if (!path.exact && isWithin(bytes, from, to, path.bytes)) return true
+  }
+  return false
+}
+
+function kindAt({ table, view }: NodeBatch, row: number): NodeKind {
+  if ((table[row * ROW_WORDS + ROW.flags]! & NODE_FLAG.owned) === 0) return 'persistent'
+  return nodeKind(view.getBigInt64(table[row * ROW_WORDS + ROW.aclAt]! + STAT.ephemeralOwner))
 }
 
 function selectedPath(path: string): SelectedPath {
@@ -93,8 +101,6 @@ function selectedPath(path: string): SelectedPath {
 function quotaOf({ path }: SelectedPath): SelectedPath {
   return { path, bytes: Buffer.from(`${QUOTA}${path}`), matched: true, exact: false }
 }
-
-const SLASH = 0x2f
 
 /** Whether the path at [from, to) is `top` or a descendant. Offsets avoid allocating a view per znode. */
 function isWithin(bytes: Uint8Array, from: number, to: number, top: Buffer): boolean {
@@ -153,13 +159,12 @@ export async function countSelection(
     for (let row = 0; row < batch.count; row++) {
       const aclAt = batch.table[row * ROW_WORDS + ROW.aclAt]!
       if (!chosen.selects || chosen.keeps(batch, row)) {
-        const owned = batch.table[row * ROW_WORDS + ROW.flags]! & NODE_FLAG.owned
-        keptByKind[owned ? nodeKind(batch.view.getBigInt64(aclAt + STAT.ephemeralOwner)) : 'persistent']++
+        keptByKind[kindAt(batch, row)]++
         keptInBatch += aclAt + AFTER_DATA_BYTES - batch.table[row * ROW_WORDS + ROW.at]!
         continue
       }
       removedInBatch++
-      bytes += aclAt - batch.table[row * ROW_WORDS + ROW.dataAt]! - 4
+      bytes += aclAt - batch.table[row * ROW_WORDS + ROW.dataAt]! - INT_BYTES
       if (removedZnodes.length < MAX_LOSS_ZNODES) removedZnodes.push(textOf(pathAt(batch, row)))
     }
     totals.nodes += batch.count - removedInBatch

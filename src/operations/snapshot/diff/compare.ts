@@ -3,6 +3,8 @@
  * type, owner, version or aversion. The rest of the stat (zxids, times, cversion) and server-local values are compared
  * only on request.
  */
+
+import { INT_BYTES } from '../../../formats/jute/reader.ts'
 import type { AclTable } from '../../../formats/snapshot/acls.ts'
 import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { DIFFERS } from '../../../formats/snapshot/kernel/node-pair.ts'
@@ -60,7 +62,7 @@ export class NodeComparison {
   private readonly options: CompareOptions
   private readonly wanted: number
   private readonly fast: FastComparison | undefined
-  private same: ((b1: number, b2: number, a1: number, a2: number) => boolean) | undefined
+  private same: ReturnType<typeof sameAcls> | undefined
   private readonly counts = { added: 0, removed: 0, changed: 0 }
   private readonly byField = [0, 0, 0, 0, 0]
   /** The location of the current right znode, and the bytes of the last left candidate. */
@@ -81,6 +83,7 @@ export class NodeComparison {
     this.wanted = options.stat ? DATA | ACL | OWNER | VERSION | OTHER : DATA | ACL | OWNER | VERSION
   }
 
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The loop runs for every znode, so it chooses between the kernel and the fallback without a result object.
   batch(batch: NodeBatch): void {
     const { bytes, acls, count } = batch
     const { fast, wanted } = this
@@ -100,18 +103,21 @@ export class NodeComparison {
           throw duplicateNodeError(this.options.rightFile, pathAt(batch, row), nodeIndex(batch, row) + batch.base)
         }
         if ((differs & wanted) === 0) continue
-        this.note(differs)
+        this.countChange(differs)
       }
       if (onChange === undefined || (isFast && fast!.report(Math.max(0, differs)))) continue
-      const after = { node: nodeAt(batch, row), acls }
-      const { path } = after.node
-      if (differs === ADDED) {
-        onChange({ change: 'added', path, fields: [], before: null, after })
-      } else {
-        const before = { node: left.node(left.index.offset(entry)), acls: left.acls }
-        onChange({ change: 'changed', path, fields: CHANGE_FIELDS.filter((_, i) => differs & (1 << i)), before, after })
-      }
+      onChange(this.changeOf(batch, row, entry, differs))
     }
+  }
+
+  /** Decodes both sides of an added or changed znode. */
+  private changeOf(batch: NodeBatch, row: number, entry: number, differs: number): NodeChange {
+    const { left } = this.options
+    const after = { node: nodeAt(batch, row), acls: batch.acls }
+    const { path } = after.node
+    if (differs === ADDED) return { change: 'added', path, fields: [], before: null, after }
+    const before = { node: left.node(left.index.offset(entry)), acls: left.acls }
+    return { change: 'changed', path, fields: CHANGE_FIELDS.filter((_, i) => differs & (1 << i)), before, after }
   }
 
   /** Compares a znode of any kind. Returns ADDED or the DIFFERS bits, and sets `entry`. */
@@ -124,9 +130,8 @@ export class NodeComparison {
     this.dataAt = table[word + ROW.dataAt]!
     this.length = aclAt + AFTER_DATA_BYTES - this.at
     this.entry = index.find(table[word + ROW.hash]!, table[word + ROW.hash + 1]!, this.isPath)
-    return this.entry === -1
-      ? ADDED
-      : withoutLocal(pathAt(batch, row), this.differences(index.offset(this.entry), aclAt))
+    if (this.entry === -1) return ADDED
+    return withoutLocal(pathAt(batch, row), this.differences(index.offset(this.entry), aclAt))
   }
 
   /** Reports the znodes that only the left side has, and returns the totals. */
@@ -168,10 +173,10 @@ export class NodeComparison {
     const aclFrom = aclAt - at
     if (this.equal) return this.sameAcl(right, aclAt, aclAt) ? 0 : ACL
     const data = this.dataAt - at
-    if (leftBytes.length < data + 4) throw fileChangedError(this.options.leftFile, offset)
+    if (leftBytes.length < data + INT_BYTES) throw fileChangedError(this.options.leftFile, offset)
     const dataDiffers = leftBytes.length < aclFrom || right.compare(leftBytes, data, aclFrom, this.dataAt, aclAt) !== 0
     if (!dataDiffers && leftBytes.length === length) return this.statDifferences(leftBytes, aclFrom, aclAt)
-    const leftAcl = data + 4 + Math.max(0, leftBytes.readInt32BE(data))
+    const leftAcl = data + INT_BYTES + Math.max(0, leftBytes.readInt32BE(data))
     const rest = this.options.left.bytes(offset + leftAcl, AFTER_DATA_BYTES)
     if (rest.length < AFTER_DATA_BYTES) throw fileChangedError(this.options.leftFile, offset)
     return (dataDiffers ? DATA : 0) | this.statDifferences(rest, 0, aclAt)
@@ -198,13 +203,13 @@ export class NodeComparison {
     const { right } = this
     return this.same!(
       left.readUInt32BE(from),
-      left.readUInt32BE(from + 4),
+      left.readUInt32BE(from + INT_BYTES),
       right.readUInt32BE(aclAt),
-      right.readUInt32BE(aclAt + 4),
+      right.readUInt32BE(aclAt + INT_BYTES),
     )
   }
 
-  private note(differs: number): void {
+  private countChange(differs: number): void {
     this.counts.changed++
     for (let i = 0; i < CHANGE_FIELDS.length; i++) if (differs & (1 << i)) this.byField[i]!++
   }
@@ -217,10 +222,13 @@ export class NodeComparison {
 function withoutLocal(path: Uint8Array, differs: number): number {
   // Most paths do not start with "/z" and need no decoding.
   if (path[1] !== 0x7a) return differs
-  const text = textOf(path)
-  const usage = text.startsWith('/zookeeper/quota/') && text.endsWith('/zookeeper_stats')
-  const local = usage ? DATA : text === '/zookeeper/config' ? VERSION : 0
+  const local = localFields(textOf(path))
   return differs & local ? (differs & ~local) | OTHER : differs
+}
+
+function localFields(path: string): number {
+  if (path.startsWith('/zookeeper/quota/') && path.endsWith('/zookeeper_stats')) return DATA
+  return path === '/zookeeper/config' ? VERSION : 0
 }
 
 function duplicateNodeError(file: string, path: Uint8Array, offset: number): ZkopsError {

@@ -54,12 +54,12 @@ export async function diffSnapshots(options: DiffSnapshotsOptions): Promise<Diff
   const before = await openInput({ ...options, ...options.before }, 'tree')
   const after = await openInput({ ...options, ...options.after }, 'tree')
   if (before.location === '-' && after.location === '-') await spoolStdin(['-'], options.signal)
-  const { left, ...a } = await readLeft(before, options)
+  const { left, ...leftInput } = await readLeft(before, options)
   try {
     const right = await usableSnapshot(after)
     const { stat, onChange, onPair } = options
     const rightFile = right.snapshot.file
-    const comparison = new NodeComparison({ left, leftFile: a.side.file, rightFile, stat, onChange, onPair })
+    const comparison = new NodeComparison({ left, leftFile: leftInput.side.file, rightFile, stat, onChange, onPair })
     let nodes = 0
     for await (const part of readSnapshot(right.snapshot, options)) {
       if (part.kind === 'nodes') {
@@ -71,8 +71,8 @@ export async function diffSnapshots(options: DiffSnapshotsOptions): Promise<Diff
     }
     return {
       ...comparison.finish(),
-      sides: [a.side, sideOf(after, right, nodes)],
-      findings: [...a.findings, ...right.findings],
+      sides: [leftInput.side, sideOf(after, right, nodes)],
+      findings: [...leftInput.findings, ...right.findings],
     }
   } finally {
     await left.close()

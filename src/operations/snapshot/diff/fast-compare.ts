@@ -56,9 +56,14 @@ export class FastComparison {
     }
     if (this.fields === DECLINED) return DECLINED
     const { view } = pair
-    const a = pair.aclAt(pair.left)
-    const b = pair.aclAt(pair.right)
-    const isSame = this.sameAcl!(view.getUint32(a), view.getUint32(a + 4), view.getUint32(b), view.getUint32(b + 4))
+    const leftAcl = pair.aclAt(pair.left)
+    const rightAcl = pair.aclAt(pair.right)
+    const isSame = this.sameAcl!(
+      view.getUint32(leftAcl),
+      view.getUint32(leftAcl + 4),
+      view.getUint32(rightAcl),
+      view.getUint32(rightAcl + 4),
+    )
     return isSame ? this.fields : this.fields | DIFFERS.acl
   }
 

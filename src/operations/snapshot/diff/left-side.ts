@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { requireIntact } from '../../../datadir/read/intact-snapshot.ts'
 import { type ReadableSnapshot, type ReadSnapshotOptions, readSnapshot } from '../../../datadir/read/read-snapshot.ts'
 import { isUncompressed } from '../../../datadir/write/values.ts'
+import { INT_BYTES } from '../../../formats/jute/reader.ts'
 import { type AclTable, aclTable } from '../../../formats/snapshot/acls.ts'
 import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { createNodePair, MAX_RECORD_BYTES, type NodePair } from '../../../formats/snapshot/kernel/node-pair.ts'
@@ -89,7 +90,7 @@ function nodeReader(
         const bytes = cached.bytes(offset - shift, length)
         const node = nodeIn(bytes)
         if (node !== undefined) return node
-        const wanted = bytes.length < 4 ? 0 : lengthOf(bytes)
+        const wanted = bytes.length < INT_BYTES ? 0 : lengthOf(bytes)
         if (wanted <= bytes.length || bytes.length < length || wanted > MAX_BYTES) throw fileChangedError(file, offset)
         length = wanted
       }
@@ -99,9 +100,9 @@ function nodeReader(
 
 /** The size of the first znode in `bytes`, or a lower bound if its data length is not included. */
 function lengthOf(bytes: Buffer): number {
-  const dataAt = 4 + bytes.readUInt32BE(0)
-  if (bytes.length < dataAt + 4) return dataAt + 4
-  return dataAt + 4 + Math.max(0, bytes.readInt32BE(dataAt)) + AFTER_DATA_BYTES
+  const dataAt = INT_BYTES + bytes.readUInt32BE(0)
+  if (bytes.length < dataAt + INT_BYTES) return dataAt + INT_BYTES
+  return dataAt + INT_BYTES + Math.max(0, bytes.readInt32BE(dataAt)) + AFTER_DATA_BYTES
 }
 
 export function fileChangedError(file: string, offset: number): ZkopsError {

@@ -15,10 +15,13 @@ export class FindingCollector {
   private readonly byCode = new Map<string, { readonly listed: Finding[]; count: number }>()
 
   add(code: string, createFinding: () => Omit<Finding, 'code'>): void {
-    let all = this.byCode.get(code)
-    if (all === undefined) this.byCode.set(code, (all = { listed: [], count: 0 }))
-    all.count++
-    if (all.listed.length < MAX_LISTED) all.listed.push({ code, ...createFinding() })
+    let group = this.byCode.get(code)
+    if (group === undefined) {
+      group = { listed: [], count: 0 }
+      this.byCode.set(code, group)
+    }
+    group.count++
+    if (group.listed.length < MAX_LISTED) group.listed.push({ code, ...createFinding() })
   }
 
   /** Counts a finding without listing it. A finding with this code must already have been added. */

@@ -5,7 +5,7 @@
 
 import { fuzzySpan } from '../../../datadir/read/examine-snapshot.ts'
 import { requireIntact } from '../../../datadir/read/intact-snapshot.ts'
-import { type ReadSnapshotOptions, readSnapshot } from '../../../datadir/read/read-snapshot.ts'
+import { type ReadableSnapshot, type ReadSnapshotOptions, readSnapshot } from '../../../datadir/read/read-snapshot.ts'
 import { usableSnapshot } from '../../../datadir/read/usable-snapshot.ts'
 import { SessionSizes, sessionFinding } from '../../../datadir/startup/session-sizes.ts'
 import { NodeChecks } from '../../../formats/snapshot/node-checks.ts'
@@ -17,8 +17,9 @@ import type { Count } from '../../../support/json-types.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { FindingCollector, type Omitted } from './collector.ts'
-import { NodeLint, readableSecrets } from './node-lint.ts'
+import { NodeLint } from './node-lint.ts'
 import { Quotas } from './quotas.ts'
+import { readableSecrets } from './readable-secrets.ts'
 
 /** The path is a file, `-` or a directory. For a directory, the latest tree is used. */
 export interface LintSnapshotOptions extends ReadSnapshotOptions, TreeLocation {}
@@ -45,9 +46,9 @@ export async function lintSnapshot(request: LintSnapshotOptions): Promise<LintSn
   const options = { ...request, juteMaxbuffer: input.juteMaxbuffer }
   const { snapshot, logs, findings: inputFindings } = await usableSnapshot(input)
   const { file, nameZxid } = snapshot
-  const found = new FindingCollector()
-  const lint = new NodeLint(found, file, options.juteMaxbuffer)
-  const findSecrets = readableSecrets(found, file)
+  const collector = new FindingCollector()
+  const lint = new NodeLint(collector, file, options.juteMaxbuffer)
+  const findSecrets = readableSecrets(collector, file)
   const checks = new NodeChecks()
   const quotas = new Quotas()
   const limit = payloadLimit(options.juteMaxbuffer)
@@ -72,19 +73,15 @@ export async function lintSnapshot(request: LintSnapshotOptions): Promise<LintSn
   }
   lint.finish()
   for (const session of sessions.large()) {
-    found.add('tree.session-near-limit', () => ({ ...sessionFinding(session, limit), file }))
+    collector.add('tree.session-near-limit', () => ({ ...sessionFinding(session, limit), file }))
   }
-  if (quotas.byPath.size > 0) {
-    for await (const part of readSnapshot(snapshot, { ...options, progress: noProgress })) {
-      if (part.kind === 'nodes') quotas.use(part)
-    }
-    quotas.report(found, file)
-  }
+  await checkQuotas(quotas, snapshot, collector, options)
+
   // Misplaced znodes are already reported as tree.unordered.
   const references = checks.findings(file, [], fuzzy)
   const treeFindings = [
     ...references,
-    ...found.findings().map((finding) => withRemedy(finding, options.member ? input : options)),
+    ...collector.findings().map((finding) => withRemedy(finding, options.member ? input : options)),
   ]
   const findings = [...inputFindings, ...(snapshot.open === undefined ? treeFindings : treeFindings.map(withoutOffset))]
   return {
@@ -94,8 +91,22 @@ export async function lintSnapshot(request: LintSnapshotOptions): Promise<LintSn
     nodes,
     quotas: quotas.byPath.size,
     findings: findings.sort(bySeverity),
-    omitted: found.omitted(),
+    omitted: collector.omitted(),
   }
+}
+
+/** Reads the snapshot again to count the usage of its quotas, if it has any. */
+async function checkQuotas(
+  quotas: Quotas,
+  snapshot: ReadableSnapshot,
+  collector: FindingCollector,
+  options: ReadSnapshotOptions,
+): Promise<void> {
+  if (quotas.byPath.size === 0) return
+  for await (const part of readSnapshot(snapshot, { ...options, progress: noProgress })) {
+    if (part.kind === 'nodes') quotas.use(part)
+  }
+  quotas.report(collector, snapshot.file)
 }
 
 function withoutOffset({ offset: _, ...finding }: Finding): Finding {
@@ -106,11 +117,12 @@ function withoutOffset({ offset: _, ...finding }: Finding): Finding {
 function withRemedy(finding: Finding, { location, config, logDir }: TreeLocation): Finding {
   const { code, path, remedy } = finding
   if (code !== 'tree.children-near-limit' || path == null || path === '/') return finding
-  const source = [
-    ...(location === undefined ? [] : [quoted(location)]),
-    ...(config === undefined ? [] : ['--config', quoted(config)]),
-    ...(logDir === undefined ? [] : ['--log-dir', quoted(logDir)]),
-  ].join(' ')
+
+  const words: string[] = []
+  if (location !== undefined) words.push(quoted(location))
+  if (config !== undefined) words.push('--config', quoted(config))
+  if (logDir !== undefined) words.push('--log-dir', quoted(logDir))
+  const source = words.join(' ')
   const live = `zkops znode rm ${quoted(path)} --recursive --keep-root`
   const offline = `zkops snapshot build ${source} --empty ${quoted(path)} --output emptied`
   const fallback = location === '-' || source === '' ? '' : `, or if the servers cannot start: ${offline}`

@@ -1,49 +1,15 @@
 /* Checks znodes as they are read. Servers write them in depth-first order, so one entry per level is enough. */
-import { isSecretPath, secretIn } from '../../../formats/payload/secrets.ts'
-import { NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
-import { nodeAt, pathAt, STAT } from '../../../formats/snapshot/node.ts'
+
+import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { DEPTH_SHIFT, NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
+import { pathAt, STAT } from '../../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
-import { permsText } from '../../../formats/txnlog/perms.ts'
+import { PERM, permsText } from '../../../formats/txnlog/perms.ts'
 import type { AclList } from '../../../formats/txnlog/types.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
 import type { FindingCollector } from './collector.ts'
-
-const CODE = 'tree.secret-readable'
-const READ = 1
-/** Thousands of ledgers or jobs must not crowd out the other kinds of secrets. */
-const MAX_PER_KIND = 10
-
-/** Returns a function that reports the readable secrets of each batch. */
-export function readableSecrets(found: FindingCollector, file: string): (batch: NodeBatch) => void {
-  const counts = new Map<string, number>()
-  return (batch) => {
-    const { bytes, table, acls } = batch
-    for (let row = 0; row < batch.count; row++) {
-      const at = table[row * ROW_WORDS + ROW.at]!
-      if (!isSecretPath(bytes, at + 4, table[row * ROW_WORDS + ROW.dataAt]!)) continue
-      const { path, data, aclRef } = nodeAt(batch, row)
-      const secret = (worldPerms(acls.list(aclRef)) & READ) !== 0 ? secretIn(path, data) : undefined
-      if (secret === undefined) continue
-      const count = (counts.get(secret) ?? 0) + 1
-      counts.set(secret, count)
-      if (count > MAX_PER_KIND) {
-        found.omit(CODE)
-        continue
-      }
-      found.add(CODE, () => ({
-        severity: 'warning',
-        message: `the znode is world-readable and contains ${secret}`,
-        file,
-        path: textOf(path),
-        offset: at + batch.base,
-        evidence: { secret },
-        remedy: "Enable ZooKeeper authentication in the application, restrict the znode's ACL, and replace the secret.",
-      }))
-    }
-  }
-}
 
 /** The overhead of a value in a response: xid, zxid, error, length and stat. */
 const REPLY_BYTES = 16 + 4 + 68
@@ -51,8 +17,7 @@ const REPLY_BYTES = 16 + 4 + 68
 const WARNING_FRACTION = 0.8
 const LAST_SEQUENCE = 2 ** 31 - 1
 const CRITICAL_SEQUENCE = 0.95
-/** Write, create, delete, admin. */
-const MODIFYING_PERMS = 2 | 4 | 8 | 16
+const MODIFYING_PERMS = PERM.write | PERM.create | PERM.delete | PERM.admin
 /** Servers create these with the open ACL. */
 const BUILT_IN: ReadonlySet<string> = new Set(['/zookeeper', '/zookeeper/quota'])
 
@@ -66,7 +31,7 @@ interface Level {
 }
 
 export class NodeLint {
-  private readonly found: FindingCollector
+  private readonly collector: FindingCollector
   private readonly file: string
   private readonly limit: number
   private readonly levels: Level[] = []
@@ -77,8 +42,8 @@ export class NodeLint {
   private lastRef: readonly [number, number] = [0, 0]
   private lastPerms = -1
 
-  constructor(found: FindingCollector, file: string, juteMaxbuffer: number) {
-    this.found = found
+  constructor(collector: FindingCollector, file: string, juteMaxbuffer: number) {
+    this.collector = collector
     this.file = file
     this.limit = juteMaxbuffer
   }
@@ -91,12 +56,12 @@ export class NodeLint {
       const at = table[word + ROW.at]!
       const dataAt = table[word + ROW.dataAt]!
       const aclAt = table[word + ROW.aclAt]!
-      const dataBytes = aclAt - dataAt - 4
+      const dataBytes = aclAt - dataAt - INT_BYTES
       if (dataBytes + REPLY_BYTES >= this.limit * WARNING_FRACTION) this.nearLimit(batch, row, dataBytes)
       const counter = view.getInt32(aclAt + STAT.cversion)
       if (counter < 0 || counter >= LAST_SEQUENCE * WARNING_FRACTION) this.nearOverflow(batch, row, counter)
-      if (this.ordered) this.place(batch, row, flags, dataAt - at - 4)
-      if (this.ordered) this.checkWorldWritable(batch, row, flags >>> 8, aclAt)
+      if (this.ordered) this.place(batch, row, flags, dataAt - at - INT_BYTES)
+      if (this.ordered) this.checkWorldWritable(batch, row, flags >>> DEPTH_SHIFT, aclAt)
     }
   }
 
@@ -107,11 +72,11 @@ export class NodeLint {
 
   /** Closes the finished subtrees and adds the znode to its parent. */
   private place(batch: NodeBatch, row: number, flags: number, pathBytes: number): void {
-    const depth = flags >>> 8
+    const depth = flags >>> DEPTH_SHIFT
     this.leave(depth)
     if (flags & (NODE_FLAG.parentNotOpen | NODE_FLAG.noSlash)) {
       this.ordered = false
-      this.found.add('tree.unordered', () => ({
+      this.collector.add('tree.unordered', () => ({
         severity: 'warning',
         message: 'the znode does not follow its parent: subtrees are not counted from here on',
         ...this.at(batch, row),
@@ -123,9 +88,10 @@ export class NodeLint {
       if (parent.children++ === 0) {
         parent.path = parent.pathBytes === 0 ? '/' : textOf(pathAt(batch, row).subarray(0, parent.pathBytes))
       }
-      parent.listBytes += 4 + pathBytes - parent.pathBytes - 1
+      parent.listBytes += INT_BYTES + pathBytes - parent.pathBytes - 1
     }
-    const level = (this.levels[depth] ??= { pathBytes: 0, children: 0, listBytes: 0, path: '' })
+    this.levels[depth] ??= { pathBytes: 0, children: 0, listBytes: 0, path: '' }
+    const level = this.levels[depth]
     level.pathBytes = pathBytes
     level.children = 0
     level.listBytes = 0
@@ -138,7 +104,7 @@ export class NodeLint {
       const { children, listBytes, path } = this.levels[this.depth]!
       const bytes = REPLY_BYTES + listBytes
       if (bytes < this.limit * WARNING_FRACTION) continue
-      this.found.add('tree.children-near-limit', () => ({
+      this.collector.add('tree.children-near-limit', () => ({
         severity: bytes > this.limit ? 'error' : 'warning',
         message: `the list of ${children} children takes ${bytes} bytes, ${shareText(bytes, this.limit)} of jute.maxbuffer`,
         file: this.file,
@@ -152,7 +118,7 @@ export class NodeLint {
 
   private nearLimit(batch: NodeBatch, row: number, dataBytes: number): void {
     const bytes = dataBytes + REPLY_BYTES
-    this.found.add('tree.node-near-limit', () => ({
+    this.collector.add('tree.node-near-limit', () => ({
       severity: bytes > this.limit ? 'error' : 'warning',
       message: `the value of ${dataBytes} bytes takes ${shareText(bytes, this.limit)} of jute.maxbuffer`,
       ...this.at(batch, row),
@@ -163,7 +129,7 @@ export class NodeLint {
 
   private nearOverflow(batch: NodeBatch, row: number, counter: number): void {
     const isCritical = counter < 0 || counter >= LAST_SEQUENCE * CRITICAL_SEQUENCE
-    this.found.add('tree.sequence-near-overflow', () => ({
+    this.collector.add('tree.sequence-near-overflow', () => ({
       severity: isCritical ? 'error' : 'warning',
       message:
         counter < 0
@@ -186,9 +152,10 @@ export class NodeLint {
     const path = textOf(pathAt(batch, row)) || '/'
     if (path === '/') {
       this.rootIsOpen(perms)
+      return
     }
     // All clients create quota znodes with the open ACL.
-    else if (!BUILT_IN.has(path) && !path.startsWith('/zookeeper/quota/')) {
+    if (!BUILT_IN.has(path) && !path.startsWith('/zookeeper/quota/')) {
       this.openTop = { path, perms, depth, nodes: 1 }
     }
   }
@@ -196,7 +163,7 @@ export class NodeLint {
   /** The modifying permissions that the znode grants to world:anyone. */
   private permsOf({ view, acls }: NodeBatch, aclAt: number): number {
     const high = view.getUint32(aclAt)
-    const low = view.getUint32(aclAt + 4)
+    const low = view.getUint32(aclAt + INT_BYTES)
     if (this.lastPerms !== -1 && this.lastRef[0] === high && this.lastRef[1] === low) return this.lastPerms
     this.lastRef = [high, low]
     this.lastPerms = worldPerms(acls.list(view.getBigInt64(aclAt))) & MODIFYING_PERMS
@@ -204,7 +171,7 @@ export class NodeLint {
   }
 
   private rootIsOpen(perms: number): void {
-    this.found.add('tree.world-writable', () => ({
+    this.collector.add('tree.world-writable', () => ({
       severity: 'info',
       message: `the root is world-writable (${permsText(perms)}), which is the default`,
       file: this.file,
@@ -219,9 +186,9 @@ export class NodeLint {
     if (top === undefined || depth > top.depth) return
     this.openTop = undefined
     const { path, perms, nodes } = top
-    this.found.add('tree.world-writable', () => ({
+    this.collector.add('tree.world-writable', () => ({
       severity: path === '/zookeeper/config' ? 'error' : 'warning',
-      message: `the znode is world-writable (${permsText(perms)})${nodes === 1 ? '' : `, as ${nodes === 2 ? 'is' : 'are'} ${plural(nodes - 1, 'znode')} below it`}`,
+      message: `the znode is world-writable (${permsText(perms)})${descendantsText(nodes - 1)}`,
       file: this.file,
       path,
       evidence: { perms: permsText(perms), nodes },
@@ -238,15 +205,21 @@ export class NodeLint {
   }
 }
 
+function descendantsText(count: number): string {
+  if (count === 0) return ''
+  return `, as ${count === 1 ? 'is' : 'are'} ${plural(count, 'znode')} below it`
+}
+
 function shareText(part: number, total: number): string {
   return `${((100 * part) / total).toFixed(1)} %`
 }
 
 /** The permission bits that an ACL grants to world:anyone. */
-function worldPerms(acl: AclList | undefined): number {
+export function worldPerms(acl: AclList | undefined): number {
   let granted = 0
   for (const { perms, scheme, id } of acl ?? []) {
-    if (scheme !== null && id !== null && textOf(scheme) === 'world' && textOf(id) === 'anyone') granted |= perms
+    if (scheme === null || id === null) continue
+    if (textOf(scheme) === 'world' && textOf(id) === 'anyone') granted |= perms
   }
   return granted
 }

@@ -3,8 +3,10 @@
  * which runs only if there are quotas. As in the server, usage includes the znode and its descendants, and bytes are
  * those of the values.
  */
+
+import { INT_BYTES } from '../../../formats/jute/reader.ts'
 import { readQuota } from '../../../formats/payload/quota.ts'
-import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
+import { DEPTH_SHIFT, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { nodeAt, pathAt } from '../../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
@@ -40,7 +42,8 @@ export class Quotas {
     const { table, bytes, view } = batch
     for (let row = 0; row < batch.count; row++) {
       const at = table[row * ROW_WORDS + ROW.at]!
-      if (view.getInt32(at) <= PREFIX.length + LIMITS_SUFFIX.length || bytes[at + 5] !== 0x7a) continue
+      // Only a path that is long enough and starts with "/z" is decoded.
+      if (view.getInt32(at) <= PREFIX.length + LIMITS_SUFFIX.length || bytes[at + INT_BYTES + 1] !== 0x7a) continue
       const path = textOf(pathAt(batch, row))
       if (!path.startsWith(`${PREFIX}/`) || !path.endsWith(LIMITS_SUFFIX) || this.byPath.size === MAX_QUOTAS) continue
       const quota = readQuota(path, nodeAt(batch, row).data ?? new Uint8Array())
@@ -56,13 +59,13 @@ export class Quotas {
     const { table, view } = batch
     for (let row = 0; row < batch.count; row++) {
       const word = row * ROW_WORDS
-      const depth = table[word + ROW.flags]! >>> 8
+      const depth = table[word + ROW.flags]! >>> DEPTH_SHIFT
       while (this.open.length > 0 && this.open.at(-1)!.depth >= depth) this.open.pop()
       if (this.lengths.has(view.getInt32(table[word + ROW.at]!))) {
         const quota = this.byPath.get(textOf(pathAt(batch, row)))
         if (quota !== undefined) this.open.push({ depth, quota })
       }
-      const dataBytes = table[word + ROW.aclAt]! - table[word + ROW.dataAt]! - 4
+      const dataBytes = table[word + ROW.aclAt]! - table[word + ROW.dataAt]! - INT_BYTES
       for (const { quota } of this.open) {
         quota.count++
         quota.bytes += dataBytes
@@ -70,10 +73,10 @@ export class Quotas {
     }
   }
 
-  report(found: FindingCollector, file: string): void {
+  report(collector: FindingCollector, file: string): void {
     for (const { path, limits, count, bytes } of this.byPath.values()) {
       if (count === 0) {
-        found.add('tree.quota-without-node', () => ({
+        collector.add('tree.quota-without-node', () => ({
           severity: 'info',
           message: 'a quota is set for a znode that does not exist',
           file,
@@ -85,7 +88,7 @@ export class Quotas {
         const limit = Number(limits[name] ?? -1)
         const used = unit === 'count' ? count : bytes
         if (limit < 0 || used <= limit) continue
-        found.add('tree.quota-exceeded', () => ({
+        collector.add('tree.quota-exceeded', () => ({
           severity,
           message: `${used} ${unit === 'count' ? 'znodes' : 'bytes'}, the ${severity === 'error' ? 'hard ' : ''}quota is ${limit}`,
           file,

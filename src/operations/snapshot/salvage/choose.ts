@@ -9,10 +9,14 @@
  *    /zookeeper, so a possible loss there can be verified only by a replay.
  * 4. The intact znodes alone. Unverified data is never copied from the older tree.
  */
+
+import { INT_BYTES, LONG_BYTES } from '../../../formats/jute/reader.ts'
 import { CLOSED_ACL } from '../../../formats/snapshot/acls.ts'
+import { STAT_BYTES } from '../../../formats/snapshot/node.ts'
 import type { LostRange } from '../../../formats/snapshot/salvage/node-survey.ts'
 import { iterateSessions, sessionTable } from '../../../formats/snapshot/sessions.ts'
 import type { SnapshotBlocks } from '../../../formats/snapshot/writer.ts'
+import { DIGEST_VERSION } from '../../../formats/txnlog/ops.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { filledParts, runParts, type SalvagedContent } from './content.ts'
 import type { Intact } from './intact.ts'
@@ -60,8 +64,12 @@ export interface Choice {
 }
 
 const NO_BLOCKS: SnapshotBlocks = { digest: null, lastZxid: null }
-/** The root znode of a new server. */
-const FRESH_ROOT = Buffer.concat([Buffer.alloc(8), Buffer.alloc(8, 0xff), Buffer.alloc(60)])
+/** The root znode of a new server: an empty path and value, the ACL reference -1, and a stat of zeros. */
+const FRESH_ROOT = Buffer.concat([
+  Buffer.alloc(2 * INT_BYTES),
+  Buffer.alloc(LONG_BYTES, 0xff),
+  Buffer.alloc(STAT_BYTES),
+])
 
 /** Throws `input.*`. */
 export async function choose(intact: Intact, zxid: bigint, options: OlderOptions): Promise<Choice> {
@@ -84,39 +92,49 @@ export async function choose(intact: Intact, zxid: bigint, options: OlderOptions
   const unfilled = { content: intactOnly, preview, proof, filled: null, notFilled: null }
   if (proof.verdict === 'complete' || options.from.length === 0) return withBlocks(unfilled, intact, zxid)
   const older = await olderTree(zxid, options)
-  const filled = typeof older === 'string' ? older : await fill(intactOnly, intact, older, zxid, loggedDigest, options)
+  if (typeof older === 'string') return { ...unfilled, notFilled: older }
+
+  const comparison = await compareWith(older, intact, zxid, options.signal)
+  const sources = { intactOnly, intact, older, comparison, zxid, loggedDigest }
+  const filled = older.risk === null ? await replayedTree(sources, options) : await mergedTree(sources, options)
   return typeof filled === 'string' ? { ...unfilled, notFilled: filled } : withBlocks(filled, intact, zxid)
 }
 
-async function fill(
-  intactOnly: SalvagedContent,
-  intact: Intact,
-  older: OlderReplay,
-  zxid: bigint,
-  loggedDigest: LogDigest | null,
-  options: OlderOptions,
-): Promise<Choice | string> {
-  const comparison = await compareWith(older, intact, zxid, options.signal)
-  const { restored, risk } = older
-  if (risk === null) {
-    const trusted = older.proof.verdict === 'proved'
-    if (comparison.other > 0 && !trusted) {
-      return `${comparison.other} intact znodes differ from the replayed tree, starting with ${comparison.firstOther}`
-    }
-    const content: SalvagedContent = {
-      ...intactOnly,
-      sessions: [...restored.tree.sessions()].map(([id, timeoutMs]) => ({ id, timeoutMs })),
-      ...olderContent(older, []),
-      parts: [{ kind: 'rows', rows: 'all' }],
-    }
-    const preview = await previewOf(content, options)
-    const digestMatch = digestProof(intact, preview, zxid, loggedDigest)
-    const proof = digestMatch?.verdict === 'complete' ? digestMatch : replayProof(older)
-    const replaced = comparison.changed.size + comparison.other
-    const added = preview.nodes - comparison.seen.reduce((sum, one) => sum + one, 0)
-    const filled = { older, comparison, replayed: true, added, replaced }
-    return { content, preview, proof, filled, notFilled: null }
+/** What is known about a damaged snapshot and the older tree that may complete it. */
+interface FillSources extends Pick<Filled, 'older' | 'comparison'> {
+  readonly intactOnly: SalvagedContent
+  readonly intact: Intact
+  readonly zxid: bigint
+  readonly loggedDigest: LogDigest | null
+}
+
+/** Takes the entire tree from the replay (case 2). Returns the reason if the intact znodes contradict it. */
+async function replayedTree(sources: FillSources, options: OlderOptions): Promise<Choice | string> {
+  const { intactOnly, intact, older, comparison, zxid, loggedDigest } = sources
+  const { restored } = older
+  const trusted = older.proof.verdict === 'proved'
+  if (comparison.other > 0 && !trusted) {
+    return `${comparison.other} intact znodes differ from the replayed tree, starting with ${comparison.firstOther}`
   }
+  const content: SalvagedContent = {
+    ...intactOnly,
+    sessions: [...restored.tree.sessions()].map(([id, timeoutMs]) => ({ id, timeoutMs })),
+    ...olderContent(older, []),
+    parts: [{ kind: 'rows', rows: 'all' }],
+  }
+  const preview = await previewOf(content, options)
+  const digestMatch = digestProof(intact, preview, zxid, loggedDigest)
+  const proof = digestMatch?.verdict === 'complete' ? digestMatch : replayProof(older)
+  const replaced = comparison.changed.size + comparison.other
+  const added = preview.nodes - comparison.seen.reduce((sum, flag) => sum + flag, 0)
+  const filled = { older, comparison, replayed: true, added, replaced }
+  return { content, preview, proof, filled, notFilled: null }
+}
+
+/** Completes the intact znodes from the older tree (case 3). Returns the reason if no digest verifies the result. */
+async function mergedTree(sources: FillSources, options: OlderOptions): Promise<Choice | string> {
+  const { intactOnly, intact, older, comparison, zxid, loggedDigest } = sources
+  const { restored, risk } = older
   const rows = missingRows(older, intact, comparison.seen)
   const root = intact.survey.hasRoot ? null : restored.tree.kernel.find(new Uint8Array())
   const defined = new Map([...comparison.lists, ...intactOnly.lists])
@@ -146,17 +164,18 @@ function proofOf(intact: Intact, preview: Preview, zxid: bigint, loggedDigest: L
   const digestMatch = survey.hasRoot && lostParents.size === 0 ? digestProof(intact, preview, zxid, loggedDigest) : null
   if (digestMatch !== null) return digestMatch
   const missing = lost.length > 0 || lostParents.size > 0 || !survey.hasRoot
-  return missing
-    ? {
-        verdict: 'incomplete',
-        by: null,
-        text: 'incomplete: use it only to inspect or extract data; a server started from it serves a tree with missing znodes, and an ensemble member would differ from the others',
-      }
-    : {
-        verdict: 'unproved',
-        by: null,
-        text: 'nothing is known to be missing, but no checksum or digest verifies the result: any byte may have changed',
-      }
+  if (missing) {
+    return {
+      verdict: 'incomplete',
+      by: null,
+      text: 'incomplete: use it only to inspect or extract data; a server started from it serves a tree with missing znodes, and an ensemble member would differ from the others',
+    }
+  }
+  return {
+    verdict: 'unproved',
+    by: null,
+    text: 'nothing is known to be missing, but no checksum or digest verifies the result: any byte may have changed',
+  }
 }
 
 /** Returns null unless a stored digest matches these znodes. Data outside the digest remains unverified. */
@@ -167,16 +186,13 @@ function digestProof(
   loggedDigest: LogDigest | null,
 ): Proof | null {
   const storedDigest = checksums.storedDigest
-  const stored =
-    storedDigest !== null &&
-    storedDigest.version === 2 &&
-    storedDigest.zxid > 0n &&
-    digests.includes(storedDigest.value)
-  if (!stored && (loggedDigest === null || !digests.includes(loggedDigest.value))) return null
-  const where = stored
+  const matchesStored =
+    storedDigest?.version === DIGEST_VERSION && storedDigest.zxid > 0n && digests.includes(storedDigest.value)
+  if (!matchesStored && (loggedDigest === null || !digests.includes(loggedDigest.value))) return null
+  const where = matchesStored
     ? `stored in the snapshot for ${hex64(storedDigest.zxid)}`
     : `of ${hex64(zxid)} in ${loggedDigest!.file}`
-  const by = stored ? 'digest' : 'log-digest'
+  const by = matchesStored ? 'digest' : 'log-digest'
   if (survey.lost.some(mayContainSystemZnodes)) {
     const text = `the digest ${where} matches these ${nodes} znodes, but it does not cover znodes under /zookeeper, such as quotas, which may be lost`
     return { verdict: 'unproved', by, text }
@@ -209,10 +225,12 @@ function withBlocks(choice: Choice, { checksums }: Intact, zxid: bigint): Choice
   const isRebuilt =
     proof.by === 'log-digest' || proof.by === 'replay' || content.parts.some((part) => part.kind === 'rows')
   const value = preview.digests[0]!
-  const digest = isRebuilt ? { zxid, version: 2, value } : originalDigest
-  const last = digest === null ? null : digest.zxid > 0n ? digest.zxid : zxid
+  const digest = isRebuilt ? { zxid, version: DIGEST_VERSION, value } : originalDigest
   // With default settings, a server cannot read a last zxid without a digest.
-  const lastZxid = digest !== null && checksums.hasLastZxid ? (checksums.lastZxid ?? last) : null
+  if (digest === null) return { ...choice, content: { ...content, blocks: NO_BLOCKS } }
+
+  const digestZxid = digest.zxid > 0n ? digest.zxid : zxid
+  const lastZxid = checksums.hasLastZxid ? (checksums.lastZxid ?? digestZxid) : null
   return { ...choice, content: { ...content, blocks: { digest, lastZxid } } }
 }
 

@@ -6,6 +6,7 @@
 import type { SnapshotFile } from '../../../datadir/data-files.ts'
 import { openSalvage } from '../../../datadir/salvage-source.ts'
 import { nodePieces } from '../../../datadir/write/tree-bytes.ts'
+import { INT_BYTES } from '../../../formats/jute/reader.ts'
 import { acquireKernel, releaseKernel } from '../../../formats/snapshot/kernel/pool.ts'
 import { AFTER_DATA_BYTES } from '../../../formats/snapshot/node.ts'
 import type { LostRange, NodeRun } from '../../../formats/snapshot/salvage/node-survey.ts'
@@ -143,10 +144,10 @@ function completeNodeBytes(bytes: Uint8Array): number {
 
 /** Returns undefined if the znode is incomplete. */
 export function endOfNode(view: DataView, at: number): number | undefined {
-  if (at + 4 > view.byteLength) return undefined
-  const dataAt = at + 4 + view.getUint32(at)
-  if (dataAt + 4 > view.byteLength) return undefined
-  const end = dataAt + 4 + Math.max(0, view.getInt32(dataAt)) + AFTER_DATA_BYTES
+  if (at + INT_BYTES > view.byteLength) return undefined
+  const dataAt = at + INT_BYTES + view.getUint32(at)
+  if (dataAt + INT_BYTES > view.byteLength) return undefined
+  const end = dataAt + INT_BYTES + Math.max(0, view.getInt32(dataAt)) + AFTER_DATA_BYTES
   return end > view.byteLength ? undefined : end
 }
 

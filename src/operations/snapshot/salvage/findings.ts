@@ -1,4 +1,6 @@
 /* The findings of a salvage: lost data, repairs, and how far the result is verified. */
+
+import { SNAPSHOT_HEADER_BYTES } from '../../../formats/snapshot/header.ts'
 import type { SnapshotSurvey } from '../../../formats/snapshot/salvage/survey.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'
@@ -7,6 +9,8 @@ import type { Intact } from './intact.ts'
 
 /** The maximum number of ranges that are reported individually. */
 const MAX_REPORTED = 100
+/** The maximum number of paths or ids in one finding. */
+const MAX_EXAMPLES = 10
 
 export function salvageFindings(intact: Intact, choice: Choice, lostAcls: ReadonlyMap<bigint, number>): Finding[] {
   const { survey, snapshot } = intact
@@ -72,8 +76,8 @@ function frontFindings({ front, hasRoot, nodesAt }: SnapshotSurvey, file: string
     const state = front[part]
     if (state === 'whole') continue
     const message = `${PARTS[part]} ${STATES[state]}`
-    if (state === 'mended') findings.push(repairedFinding(file, 16, message, part))
-    else findings.push({ ...lostFinding(file, 16, message), evidence: { part, state } })
+    if (state === 'mended') findings.push(repairedFinding(file, SNAPSHOT_HEADER_BYTES, message, part))
+    else findings.push({ ...lostFinding(file, SNAPSHOT_HEADER_BYTES, message), evidence: { part, state } })
   }
   if (!hasRoot) {
     const message = 'the root znode is lost, including its counters, value and ACL'
@@ -84,7 +88,7 @@ function frontFindings({ front, hasRoot, nodesAt }: SnapshotSurvey, file: string
 
 function lostFindings({ lost }: SnapshotSurvey, file: string): Finding[] {
   const reported = lost.slice(0, MAX_REPORTED).map(({ from, to, after, before, claimedPath }): Finding => {
-    const between = `${after === null ? 'the start' : after} and ${before === null ? 'the end' : before}`
+    const between = `${after ?? 'the start'} and ${before ?? 'the end'}`
     const pathNote = claimedPath === null ? '' : `; the damaged record has the path ${claimedPath}`
     const summary = from === to ? 'data is missing' : `bytes ${from} to ${to} contain no intact znodes`
     return {
@@ -103,7 +107,7 @@ function lostFindings({ lost }: SnapshotSurvey, file: string): Finding[] {
 function orphanFindings({ runs, lostParents }: SnapshotSurvey, { filled }: Choice, file: string): Finding[] {
   const nodes = runs.reduce((sum, run) => sum + (run.kind === 'orphans' ? run.nodes : 0), 0)
   if (nodes === 0) return []
-  const names = [...lostParents].slice(0, 10)
+  const names = [...lostParents].slice(0, MAX_EXAMPLES)
   const where = filled === null ? '; they are saved in a separate file that zkops snapshot dump can read' : ''
   const message = `${nodes} intact ${nodes === 1 ? 'znode is' : 'znodes are'} under lost znodes: ${names.join(' ')}${where}`
   const evidence = { nodes, lost: names }
@@ -114,7 +118,7 @@ function orphanFindings({ runs, lostParents }: SnapshotSurvey, { filled }: Choic
 function aclFindings(lostAcls: ReadonlyMap<bigint, number>, file: string): Finding[] {
   if (lostAcls.size === 0) return []
   const nodes = [...lostAcls.values()].reduce((sum, count) => sum + count, 0)
-  const refs = [...lostAcls.keys()].slice(0, 10).map(hex64)
+  const refs = [...lostAcls.keys()].slice(0, MAX_EXAMPLES).map(hex64)
   const message = `${lostAcls.size} ACLs are lost: ${nodes} znodes get an ACL that admits only the superuser`
   const remedy = 'Set their ACLs again as the superuser, or pass an older snapshot and the logs that follow it.'
   return [makeFinding('snapshot.acl-lost', 'error', message, { file, evidence: { lists: refs, nodes }, remedy })]
@@ -125,7 +129,7 @@ function sessionFindings({ front }: SnapshotSurvey, { preview, filled }: Choice,
   if (front.sessions !== 'lost' || filled?.replayed === true || unknownSessions.size === 0) return []
   const nodes = [...unknownSessions.values()].reduce((sum, count) => sum + count, 0)
   const message = `sessions are lost: ${nodes} ephemeral znodes of ${unknownSessions.size} sessions are deleted when a standalone server or a leader starts`
-  const evidence = { sessions: [...unknownSessions.keys()].slice(0, 10).map(hex64), nodes }
+  const evidence = { sessions: [...unknownSessions.keys()].slice(0, MAX_EXAMPLES).map(hex64), nodes }
   return [makeFinding('snapshot.ephemeral-without-session', 'warning', message, { file, evidence })]
 }
 

@@ -5,7 +5,10 @@ import { decompressedBytes, startReading } from '../../../datadir/read/decompres
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import { type CompressionDamage, openSalvage } from '../../../datadir/salvage-source.ts'
 import { adler32 } from '../../../formats/checksum/adler32.ts'
+import { INT_BYTES, LONG_BYTES } from '../../../formats/jute/reader.ts'
 import { acquireKernel, releaseKernel } from '../../../formats/snapshot/kernel/pool.ts'
+import { SLASH } from '../../../formats/snapshot/node.ts'
+import { MAX_EPOCH } from '../../../formats/snapshot/plausible.ts'
 import { type SnapshotSurvey, surveySnapshot } from '../../../formats/snapshot/salvage/survey.ts'
 import {
   type DigestBlock,
@@ -15,6 +18,7 @@ import {
   type Trailer,
 } from '../../../formats/snapshot/trailer.ts'
 import { payloadLimit } from '../../../formats/txnlog/scan.ts'
+import { epochOf } from '../../../formats/zxid.ts'
 import type { Compression } from '../../../io/decompress.ts'
 
 export interface Intact {
@@ -48,8 +52,7 @@ const NOTHING_VERIFIED: ChecksumVerification = {
   hasLastZxid: false,
 }
 /** A fuzzy snapshot may contain changes from later epochs, but only from nearby ones. */
-const LATER_EPOCHS = 16n
-const MAX_EPOCH = 0x7fffffffn
+const LATER_EPOCHS = 16
 
 /** Throws `input.*` if the snapshot cannot be opened or read. */
 export async function findIntactParts(snapshot: SnapshotFile, options: ReadSnapshotOptions): Promise<Intact> {
@@ -67,8 +70,8 @@ async function runSurvey(snapshot: SnapshotFile, options: ReadSnapshotOptions, t
   try {
     startReading(progress, snapshot.file, source)
     const { read } = decompressedBytes(source, progress)
-    const epoch = snapshot.nameZxid === null ? MAX_EPOCH : BigInt.asUintN(64, snapshot.nameZxid) >> 32n
-    const maxEpoch = Number(epoch + LATER_EPOCHS < MAX_EPOCH ? epoch + LATER_EPOCHS : MAX_EPOCH)
+    const epoch = snapshot.nameZxid === null ? MAX_EPOCH : Number(epochOf(BigInt.asUintN(64, snapshot.nameZxid)))
+    const maxEpoch = Math.min(epoch + LATER_EPOCHS, MAX_EPOCH)
     const { breaks } = source
     const survey = await surveySnapshot(kernel, read, {
       limit: payloadLimit(juteMaxbuffer),
@@ -124,6 +127,6 @@ function verifyChecksums({ after, trailer }: Pick<SnapshotSurvey, 'after' | 'tra
 function writeChecksum(bytes: Uint8Array, at: number, adler: number): void {
   const view = new DataView(bytes.buffer, bytes.byteOffset + at, SNAPSHOT_CHECKSUM_BYTES)
   view.setBigUint64(0, BigInt(adler32(bytes, adler, 0, at)))
-  view.setInt32(8, 1)
-  view.setUint8(12, 0x2f)
+  view.setInt32(LONG_BYTES, 1)
+  view.setUint8(LONG_BYTES + INT_BYTES, SLASH)
 }

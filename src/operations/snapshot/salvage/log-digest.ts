@@ -2,6 +2,7 @@ import { findLogs, logsFrom } from '../../../datadir/data-files.ts'
 import { type ReadLogsOptions, readLogFiles } from '../../../datadir/read/read-logs.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import { txnAt } from '../../../formats/txnlog/decode.ts'
+import { DIGEST_VERSION } from '../../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 
 /** The tree digest after a transaction, as logged by 3.6 and later. */
@@ -21,7 +22,7 @@ export async function logDigest(zxid: bigint, options: ReadLogsOptions): Promise
       const currentZxid = zxidAt(part, i)
       if (currentZxid < wanted) continue
       const digest = currentZxid > wanted ? null : txnAt(part, i).digest
-      if (digest?.version !== 2) return null
+      if (digest?.version !== DIGEST_VERSION) return null
       return { value: BigInt.asUintN(64, digest.value), file: part.log.file }
     }
   }

@@ -5,7 +5,7 @@ import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
 import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { acquireKernel, releaseKernel } from '../../../formats/snapshot/kernel/pool.ts'
 import { nodeKind, STAT } from '../../../formats/snapshot/node.ts'
-import { scanSnapshot } from '../../../formats/snapshot/scan.ts'
+import { type NodeBatch, scanSnapshot } from '../../../formats/snapshot/scan.ts'
 import type { SessionTable } from '../../../formats/snapshot/sessions.ts'
 import { payloadLimit } from '../../../formats/txnlog/scan.ts'
 import { fromChunks } from '../../../io/pieces.ts'
@@ -45,21 +45,40 @@ export async function previewOf(content: SalvagedContent, options: ReadSnapshotO
     const part = next.value
     if (part.kind === 'sessions') sessions = part.sessions
     if (part.kind !== 'nodes') continue
-    const { view, table, count } = part
-    let lastRef = OPEN_ACL_REF
-    for (let row = 0; row < count; row++) {
-      const aclAt = table[row * ROW_WORDS + ROW.aclAt]!
-      const ref = view.getBigInt64(aclAt)
-      if (ref !== lastRef && !known.has(ref)) undefinedAcls.set(ref, (undefinedAcls.get(ref) ?? 0) + 1)
-      else lastRef = ref
-      const high = view.getUint32(aclAt + STAT.ephemeralOwner)
-      const low = view.getUint32(aclAt + STAT.ephemeralOwner + 4)
-      if (high === 0 && low === 0) continue
-      const owner = view.getBigInt64(aclAt + STAT.ephemeralOwner)
-      if (nodeKind(owner) !== 'ephemeral') continue
-      if (sessions?.has(high, low)) continue
-      const seen = unknownSessions.get(owner)
-      if (seen !== undefined || unknownSessions.size < MAX_SESSIONS) unknownSessions.set(owner, (seen ?? 0) + 1)
-    }
+    countUndefinedAcls(part, known, undefinedAcls)
+    countUnknownSessions(part, sessions, unknownSessions)
+  }
+}
+
+function countUndefinedAcls(
+  { view, table, count }: NodeBatch,
+  known: ReadonlySet<bigint>,
+  undefinedAcls: Map<bigint, number>,
+): void {
+  // Adjacent znodes usually have the same ACL, which saves the lookup.
+  let lastRef = OPEN_ACL_REF
+  for (let row = 0; row < count; row++) {
+    const aclAt = table[row * ROW_WORDS + ROW.aclAt]!
+    const ref = view.getBigInt64(aclAt)
+    if (ref !== lastRef && !known.has(ref)) undefinedAcls.set(ref, (undefinedAcls.get(ref) ?? 0) + 1)
+    else lastRef = ref
+  }
+}
+
+function countUnknownSessions(
+  { view, table, count }: NodeBatch,
+  sessions: SessionTable | undefined,
+  unknownSessions: Map<bigint, number>,
+): void {
+  for (let row = 0; row < count; row++) {
+    const aclAt = table[row * ROW_WORDS + ROW.aclAt]!
+    const high = view.getUint32(aclAt + STAT.ephemeralOwner)
+    const low = view.getUint32(aclAt + STAT.ephemeralOwner + 4)
+    if (high === 0 && low === 0) continue
+    const owner = view.getBigInt64(aclAt + STAT.ephemeralOwner)
+    if (nodeKind(owner) !== 'ephemeral') continue
+    if (sessions?.has(high, low)) continue
+    const seen = unknownSessions.get(owner)
+    if (seen !== undefined || unknownSessions.size < MAX_SESSIONS) unknownSessions.set(owner, (seen ?? 0) + 1)
   }
 }

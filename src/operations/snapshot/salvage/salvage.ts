@@ -161,7 +161,7 @@ function stepsOf(
     write(join('version-2', name), summary),
     ...texts.map((text) => write(text.name, text.text.trim())),
     ...(orphans === null ? [] : [write(orphans.name, 'intact znodes whose parents are lost', 'quarantine')]),
-    ...quarantined.map((one) => write(one.name, `${one.to - one.from} B`, 'quarantine')),
+    ...quarantined.map((range) => write(range.name, `${range.to - range.from} B`, 'quarantine')),
   ]
 }
 

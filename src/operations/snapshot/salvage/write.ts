@@ -33,20 +33,31 @@ export function quarantineOf({
   const name = snapshot.file === '-' ? 'stdin' : basename(snapshot.file)
   const frontDamaged = front.header !== 'whole' || front.sessions !== 'whole' || front.acls !== 'whole'
   const end = trailer === null ? bytes : trailer.offset + trailer.bytes
-  const ranges: Range[] = [
-    ...(frontDamaged ? [{ from: 0, to: nodesAt }] : []),
-    ...lost,
-    ...(trailer !== null && checksums.wrong > 0 ? [{ from: trailer.offset, to: end }] : []),
-    { from: end, to: bytes },
-  ]
-  let remainingBytes = compression === 'none' ? Number.POSITIVE_INFINITY : MAX_DECOMPRESSED_BYTES
-  const decompressed = ranges.filter(({ from, to }) => to > from && (remainingBytes -= to - from) >= 0)
+
+  const ranges: Range[] = [...lost]
+  if (frontDamaged) ranges.unshift({ from: 0, to: nodesAt })
+  if (trailer !== null && checksums.wrong > 0) ranges.push({ from: trailer.offset, to: end })
+  ranges.push({ from: end, to: bytes })
+  const maxBytes = compression === 'none' ? Number.POSITIVE_INFINITY : MAX_DECOMPRESSED_BYTES
+  const decompressed = leadingRanges(ranges, maxBytes)
   return [
     ...decompressed.map(({ from, to }) => ({ from, to, compressed: false, name: fileName('bytes', from, to, name) })),
     ...compressionDamage
       .filter(({ from, to }) => to > from)
       .map(({ from, to }) => ({ from, to, compressed: true, name: fileName('packed-bytes', from, to, name) })),
   ]
+}
+
+/** The first non-empty ranges that fit in `maxBytes` together. */
+function leadingRanges(ranges: readonly Range[], maxBytes: number): Range[] {
+  const leading: Range[] = []
+  let bytes = 0
+  for (const range of ranges.filter(({ from, to }) => to > from)) {
+    bytes += range.to - range.from
+    if (bytes > maxBytes) break
+    leading.push(range)
+  }
+  return leading
 }
 
 function fileName(kind: string, from: number, to: number, snapshotName: string): string {
@@ -109,7 +120,8 @@ export async function writeSalvaged(draft: SalvageDraft, options: WriteOptions):
       directory.write(file, async (write) => {
         for await (const piece of contentBytes(salvaged, signal)) {
           await write(piece)
-          progress.update((bytes += piece.length))
+          bytes += piece.length
+          progress.update(bytes)
         }
       })
     await writeContent(snapshot, content)
