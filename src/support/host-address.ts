@@ -32,7 +32,7 @@ export const THIS_HOST = 'local://'
 
 const SCHEME = /^\s*(local|ssh|docker|podman|kubectl):\/\//i
 const MAX_LENGTH = 4096
-const MAX_PORT = 65_535
+export const MAX_PORT = 65_535
 /** No part may begin with a dash, because each becomes an argument of a program. */
 const NAME = String.raw`\w[\w.-]*`
 const CONFIG = String.raw`(?:/|(?<config>/[^\x00-\x1f]+))?`
