@@ -26,8 +26,11 @@ type Need = 'files' | 'member'
 /** Undefined if the flags or the environment name something else, which never falls back on this host. */
 export function addressOf({ connect, ensemble, inventory }: Selector): string | undefined {
   const { ZKOPS_ENSEMBLE, ZKOPS_CONNECT, ZKOPS_NO_LOCAL } = process.env
-  if (connect === undefined && ((ensemble ?? inventory) !== undefined || ZKOPS_ENSEMBLE)) return undefined
-  const address = connect ?? (ZKOPS_CONNECT || (ZKOPS_NO_LOCAL ? undefined : THIS_HOST))
+  const namesEnsemble = ensemble !== undefined || inventory !== undefined || Boolean(ZKOPS_ENSEMBLE)
+  if (connect === undefined && namesEnsemble) return undefined
+
+  const thisHost = ZKOPS_NO_LOCAL ? undefined : THIS_HOST
+  const address = connect ?? (ZKOPS_CONNECT || thisHost)
   return isHostAddress(address) ? address : undefined
 }
 
@@ -40,18 +43,19 @@ async function defaultInput(selector: Selector, need: Need): Promise<DefaultInpu
   const { thisHost } = await import('../ensemble/discovery/discover.ts')
   const server = address.scheme === 'local' ? (await thisHost(selector, address)).server : undefined
   if (isImplicit && server === undefined) return {}
+
   // Only a survey knows the working directory at which a relative path starts.
   const hasAbsolutePaths = ['dataDir', 'dataLogDir'].every((key) =>
     isAbsolute(server?.settings?.settings.get(key)?.value || '/'),
   )
-  if (need === 'files' && !selector.sudo && server?.settings && hasAbsolutePaths) {
-    return { config: server.config, connect: undefined }
-  }
+  const readsInPlace = need === 'files' && !selector.sudo && hasAbsolutePaths
+  if (readsInPlace && server?.settings) return { config: server.config, connect: undefined }
+
   const { ownMember } = await import('./member/own.ts')
   return ownMember({ ...selector, connect: text }, isImplicit)
 }
 
-/** The same as options of `openInput`. */
+/** The default input in the form that `openInput` takes. */
 export async function defaultFiles(
   selector: Selector,
 ): Promise<{ config: string | undefined; member: MemberSelection | undefined }> {

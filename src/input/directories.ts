@@ -13,6 +13,9 @@ import { quoted } from '../support/shell-words.ts'
 import { warn } from '../support/warn.ts'
 import type { MemberSelection } from './open.ts'
 
+/** A repository is searched for up to the root of any realistic path. */
+const MAX_ANCESTORS = 255
+
 export async function resolveServerDirectories(options: LayoutOptions): Promise<DataLocation> {
   const layout = singleLayout(serverLayout(options))
   for (const path of [layout.snapshots, layout.logs]) requireReadable(path)
@@ -25,9 +28,9 @@ export async function resolveServerDirectories(options: LayoutOptions): Promise<
 export interface ServersOptions extends Omit<ReadLogsOptions, 'logPaths'> {
   readonly config?: string | undefined
   readonly logDirs?: readonly string[] | undefined
-  /** These follow the directories. */
+  /** The members to read. The result lists them after the directories. */
   readonly members?: MemberSelection | undefined
-  /** Their files decide a change. */
+  /** The files decide a change, so an inventory that a member's host contradicts is refused. */
   readonly isChange?: boolean
 }
 
@@ -84,7 +87,7 @@ export function refuseRepository(path: string): void {
 }
 
 function enclosingRepository(path: string): string | undefined {
-  return ancestors(canonical(path), 255).find(isRepository)
+  return ancestors(canonical(path), MAX_ANCESTORS).find(isRepository)
 }
 
 /** `explicitLogDir` is a directory that the user specified and that contains logs. */

@@ -11,22 +11,34 @@ import type { TreeOptions } from './open.ts'
 export async function withEnsemble(request: TreeOptions, live: LiveOptions, repo?: string): Promise<TreeOptions> {
   const { location, member, at, isForLive } = request
   const isNamed = (live.ensemble ?? live.inventory ?? member) !== undefined
-  if (!isNamed && !isForLive && repo === undefined) return request
-  const { backup, ensemble, chroot: own = null } = (await findListedTarget(live)) ?? {}
-  const chroot = isNamed || isForLive ? own : null
+  const usesChroot = isNamed || isForLive
+  if (!usesChroot && repo === undefined) return request
+
+  const { backup, ensemble, chroot: ensembleChroot = null } = (await findListedTarget(live)) ?? {}
+  const chroot = usesChroot ? ensembleChroot : null
   const rooted = { ...request, chroot, at: at && { chroot, ...at } }
+  const repository = { ...request.repository, ensemble: ensemble ?? undefined, inventory: live.inventory }
+
   const hasInput = (repo ?? location ?? member) !== undefined
-  if (backup === undefined) {
-    if (hasInput) return rooted
-    // Only the files of the server that gets the znodes are a safe default.
-    const source = ensemble === undefined ? (await findServers(live).catch(ignoreKinds('usage')))?.source : undefined
-    if (source?.kind === 'host') return { ...rooted, ...(await defaultFiles(selectorOf(live))) }
-    throw new ZkopsError('usage', 'missing source: pass --from, --member or --repo, or set backup.repo in zkops.yaml', {
-      missing: 'files',
-    })
+  if (!hasInput) {
+    if (backup !== undefined) return { ...rooted, repository: { ...repository, repo: backup.repo } }
+    return { ...rooted, ...(await filesOfTarget(live, ensemble !== undefined)) }
   }
-  // The keys and endpoint of a default ensemble are not meant for another repository.
-  if (hasInput && (repo === undefined || (!isNamed && resolve(repo) !== resolve(backup.repo)))) return rooted
-  const names = { ensemble: ensemble ?? undefined, inventory: live.inventory }
-  return { ...rooted, repository: { ...request.repository, ...names, ...(hasInput ? {} : { repo: backup.repo }) } }
+
+  if (backup === undefined || repo === undefined) return rooted
+  return appliesBackupSettings(repo, backup.repo, isNamed) ? { ...rooted, repository } : rooted
+}
+
+/** The keys and endpoint of a default ensemble are not meant for another repository. */
+function appliesBackupSettings(repo: string, ensembleRepo: string, isEnsembleNamed: boolean): boolean {
+  return isEnsembleNamed || resolve(repo) === resolve(ensembleRepo)
+}
+
+/** Only the files of the server that gets the znodes are a safe default. Throws `usage` if the target is not a host. */
+async function filesOfTarget(live: LiveOptions, isListed: boolean): ReturnType<typeof defaultFiles> {
+  const target = isListed ? undefined : await findServers(live).catch(ignoreKinds('usage'))
+  if (target?.source.kind === 'host') return defaultFiles(selectorOf(live))
+  throw new ZkopsError('usage', 'missing source: pass --from, --member or --repo, or set backup.repo in zkops.yaml', {
+    missing: 'files',
+  })
 }

@@ -83,7 +83,8 @@ async function withDefault(request: AnyRequest): Promise<AnyRequest> {
   const paths = [directory, location, ...logPaths, config, logDir, repository?.repo]
   requireLocalPaths(fallback, paths)
   if (paths.some((path) => path !== undefined)) return request
-  return { ...request, ...(await (await import('./default.ts')).defaultFiles(fallback)) }
+  const { defaultFiles } = await import('./default.ts')
+  return { ...request, ...(await defaultFiles(fallback)) }
 }
 
 async function forEnsemble(request: TreeOptions): Promise<TreeOptions> {
@@ -109,9 +110,11 @@ export async function openMember(
   mayEvict = false,
 ): Promise<MemberLocation | undefined> {
   if (member === undefined) return opened
-  const other = [...paths, config, logDir, ...Object.values(repository ?? {})].find((one) => one !== undefined)
+  const other = [...paths, config, logDir, ...Object.values(repository ?? {})].find((input) => input !== undefined)
   if (other !== undefined) throw new ZkopsError('usage', `cannot read both --member and "${other}": pass one of them`)
-  return (await (await import('./member/open.ts')).openMembers(member, { ...options, mayEvict }))[0]
+  const { openMembers } = await import('./member/open.ts')
+  const [location] = await openMembers(member, { ...options, mayEvict })
+  return location
 }
 
 async function logInput(request: LogOptions): Promise<LogInput> {
@@ -123,11 +126,14 @@ async function logInput(request: LogOptions): Promise<LogInput> {
     const hasSnapshots = logs !== snapshots && (await listLogs(snapshots)).snapshots.length > 0
     return withLimit({ ...input, findings, logPaths: hasSnapshots ? [logs, snapshots] : [logs] }, [member.layout])
   }
+
   const source = repositorySource(paths, request)
   if (source !== undefined) {
-    const { location, ...fetched } = await (await import('../backup/source.ts')).fetchLogs(source, window, request)
+    const { fetchLogs } = await import('../backup/source.ts')
+    const { location, ...fetched } = await fetchLogs(source, window, request)
     return { ...input, ...fetched, logPaths: [location] }
   }
+
   if (paths.length === 0 && config === undefined) {
     if (logDir !== undefined) return { ...input, logPaths: [logDir] }
     throw new ZkopsError('usage', 'no transaction logs specified', {
@@ -135,32 +141,47 @@ async function logInput(request: LogOptions): Promise<LogInput> {
       hint: 'Pass log files, a directory, - for standard input, or a zoo.cfg with --config.',
     })
   }
-  const servers: LayoutOptions[] = paths.map((directory) => ({ directory }))
-  if (config !== undefined) {
-    if (paths.length === 1 && (await (await directories()).isCopyOf(paths[0]!, config))) {
-      servers[0] = { ...servers[0], config }
-    } else {
-      servers.push({ config })
-    }
-  }
+
+  const servers = await serversOf(paths, config)
   if (logDir !== undefined && servers.length > 1) {
     throw new ZkopsError('usage', '--log-dir can be used with only one data directory')
   }
-  // The dataDir and dataLogDir of one server resolve to the same two directories, which must be read only once.
-  const uniquePaths = new Map<unknown, string>()
+  const { logPaths, layouts } = await distinctLogPaths(servers, logDir)
+  return withLimit({ ...input, logPaths }, layouts)
+}
+
+/** `config` names one more server, unless the only path is a copy of its data directory. */
+async function serversOf(paths: readonly string[], config: string | undefined): Promise<readonly LayoutOptions[]> {
+  const servers: LayoutOptions[] = paths.map((directory) => ({ directory }))
+  if (config === undefined) return servers
+  if (paths.length === 1) {
+    const { isCopyOf } = await directories()
+    if (await isCopyOf(paths[0]!, config)) return [{ ...servers[0], config }]
+  }
+  return [...servers, { config }]
+}
+
+/** The dataDir and dataLogDir of one server resolve to the same two directories, which must be read only once. */
+async function distinctLogPaths(
+  servers: readonly LayoutOptions[],
+  logDir: string | undefined,
+): Promise<{ logPaths: readonly string[]; layouts: readonly (Layout | undefined)[] }> {
+  const seenDirectories = new Set<string>()
+  const logPaths: string[] = []
   const layouts: (Layout | undefined)[] = []
   for (const server of servers) {
     const found = await logsOf({ ...server, logDir })
     layouts.push(found.layout)
     for (const location of found.paths) {
-      const key =
-        location !== '-' && (await isDirectory(location))
-          ? resolve(await versionDirectoryIn(location))
-          : uniquePaths.size
-      if (!uniquePaths.has(key)) uniquePaths.set(key, location)
+      if (location !== '-' && (await isDirectory(location))) {
+        const directory = resolve(await versionDirectoryIn(location))
+        if (seenDirectories.has(directory)) continue
+        seenDirectories.add(directory)
+      }
+      logPaths.push(location)
     }
   }
-  return withLimit({ ...input, logPaths: [...uniquePaths.values()] }, layouts)
+  return { logPaths, layouts }
 }
 
 /** The snapshots are included because they show which gaps are harmless. */
@@ -192,29 +213,44 @@ async function treeInput(request: TreeOptions): Promise<DataInput> {
     const logDir = logs === snapshots ? undefined : layout.dataLogDir.value
     return { ...input, kind: 'directory', location, logDir, layout, logs: await directoryIfHasLogs(logDir ?? location) }
   }
+
   const source = repositorySource(path === undefined ? [] : [path], request)
   if (source !== undefined) {
-    const fetched = await (await import('../backup/source.ts')).fetchTree(source, { ...request, at }, request)
+    const { fetchTree } = await import('../backup/source.ts')
+    const fetched = await fetchTree(source, { ...request, at }, request)
     const logs = await directoryIfHasLogs(fetched.location)
     return { ...input, ...fetched, kind: 'repository', logs, at: undefined, replayed: true }
   }
+
   if ((path ?? config) === undefined) {
     throw new ZkopsError('usage', 'missing input: pass a snapshot, a data directory, or a zoo.cfg with --config', {
       missing: 'files',
     })
   }
-  const file = path !== undefined && !isConfigName(path) && (await isFile(path)) ? path : undefined
-  const found: Pick<DataInput, 'location' | 'logDir'> =
-    file !== undefined && config === undefined
-      ? { location: file }
-      : (await directories()).treeDirectories({ ...request, directory: file === undefined ? path : undefined })
-  const logDir = file === undefined ? found.logDir : (request.logDir ?? found.logDir)
-  // An explicitly passed log directory must have logs. The snapshot directory or a configured one may have none.
-  const required = logDir === undefined && request.mayLackLogs ? undefined : request.logDir
-  const logs =
-    required === undefined ? await directoryIfHasLogs(logDir ?? (file ? undefined : found.location)) : [required]
-  if (file !== undefined) return { ...input, kind: 'file', location: file, logDir, logs }
-  return { ...input, ...found, kind: 'directory', logs }
+  if (path !== undefined && !isConfigName(path) && (await isFile(path))) {
+    const logDir = await logDirOfSnapshot(request)
+    return { ...input, kind: 'file', location: path, logDir, logs: await logsToReplay(request, { logDir }) }
+  }
+
+  const found = (await directories()).treeDirectories({ ...request, directory: path })
+  return { ...input, ...found, kind: 'directory', logs: await logsToReplay(request, found) }
+}
+
+/** A single snapshot file has logs only if --log-dir or --config names them. */
+async function logDirOfSnapshot(request: TreeOptions): Promise<string | undefined> {
+  if (request.config === undefined) return request.logDir
+  const configured = (await directories()).treeDirectories({ ...request, directory: undefined })
+  return request.logDir ?? configured.logDir
+}
+
+/** An explicitly passed log directory must have logs. The snapshot directory or a configured one may have none. */
+async function logsToReplay(
+  request: TreeOptions,
+  { logDir, location }: Partial<Pick<DataInput, 'logDir' | 'location'>>,
+): Promise<readonly string[]> {
+  const areLogsOptional = logDir === undefined && request.mayLackLogs
+  if (request.logDir !== undefined && !areLogsOptional) return [request.logDir]
+  return directoryIfHasLogs(logDir ?? location)
 }
 
 /** Errors other than a lack of logs are left to the reader, because some commands read only the snapshots. */
@@ -224,8 +260,10 @@ async function directoryIfHasLogs(directory: string | undefined): Promise<readon
 }
 
 async function isFile(path: string): Promise<boolean> {
-  const explain = async (error: unknown): Promise<never> =>
-    Promise.reject(await (await import('./missing-file.ts')).withNearestFiles(error, path))
+  const explain = async (error: unknown): Promise<never> => {
+    const { withNearestFiles } = await import('./missing-file.ts')
+    throw await withNearestFiles(error, path)
+  }
   if (path !== '-' && (await isDirectory(path).catch(explain))) return false
   rejectForeignFile(path)
   return true
@@ -249,7 +287,7 @@ export function repositorySource(
     if (stray !== undefined) throw new ZkopsError('usage', `--${stray} requires --repo`)
     return undefined
   }
-  const other = [...paths, config, logDir].find((one) => one !== undefined && one !== path)
+  const other = [...paths, config, logDir].find((input) => input !== undefined && input !== path)
   if (other !== undefined) {
     throw new ZkopsError('usage', `cannot read both ${path ?? '--repo'} and "${other}": pass one of them`)
   }

@@ -13,10 +13,12 @@ const NO_BYTES = Buffer.alloc(0)
 /** Throws `refused.executor`, `server.*` and `input.*`. */
 export async function completeCopy({ layout, remote }: MemberLocation, signal: AbortSignal): Promise<MemberCopy> {
   const { root, survey, server, mirror } = remote
-  const [dataDir, dataLogDir] = [layout.dataDir, layout.dataLogDir].map(({ value }) => value.slice(root.length))
-  const host = { executor: server, dataDir: dataDir!, dataLogDir: dataLogDir! }
+  const dataDir = layout.dataDir.value.slice(root.length)
+  const dataLogDir = layout.dataLogDir.value.slice(root.length)
+  const host = { executor: server, dataDir, dataLogDir }
   const files = await inspectHost(host, signal).catch((error) => Promise.reject(asUnreachable(error)))
   const copy = { root, host, survey, files: isListed(files, remote) ? files : { ...files, fingerprint: '' } }
+
   for (const directory of files.manifests.keys()) mirror.addDirectory(directory)
   for (const [path, target] of files.links) addBrokenLink(mirror.pathOf(path), target)
   for (const [directory, text] of files.manifests) {
@@ -24,6 +26,7 @@ export async function completeCopy({ layout, remote }: MemberLocation, signal: A
     const manifest = await manifestForCopy(text, copy, remote).catch(() => text)
     mirror.addFile(join(directory, BUNDLE_FILE), Buffer.from(manifest))
   }
+
   // The state of a bundle is in the checksums of its targets.
   for (const bundle of await listBundles(layout.dataDir.value)) {
     if ((await findChangedSibling(bundle)) !== undefined) continue
@@ -80,10 +83,13 @@ async function manifestForCopy(text: string, { host, files }: MemberCopy, { mirr
   const onMember = mapPaths(manifest, (path) => resolveBundlePath(host.dataDir, path))
   const inCopy = mapPaths(onMember, (path) => mirror.pathOf(path))
   const targetsOf = ({ entries }: Bundle): ReadonlySet<string> => new Set(entries.map(({ target }) => target))
-  const folders = inCopy.folders.map(async (one, i) => {
-    const changed = changedName(one.others, otherFiles(files, onMember.folders[i]!.folder, targetsOf(onMember)))
-    const others = existsSync(one.folder) ? await listOtherFiles(one.folder, targetsOf(inCopy)) : []
-    return { ...one, others: changed === undefined ? others : [...others, { name: changed, bytes: -1, mtimeMs: 0 }] }
+  const folders = inCopy.folders.map(async (directory, i) => {
+    const changed = changedName(directory.others, otherFiles(files, onMember.folders[i]!.folder, targetsOf(onMember)))
+    const others = existsSync(directory.folder) ? await listOtherFiles(directory.folder, targetsOf(inCopy)) : []
+    return {
+      ...directory,
+      others: changed === undefined ? others : [...others, { name: changed, bytes: -1, mtimeMs: 0 }],
+    }
   })
   const root = manifest.root === files.realDataDir ? realpathSync(mirror.pathOf(host.dataDir)) : manifest.root
   return JSON.stringify({ ...inCopy, root, folders: await Promise.all(folders) })

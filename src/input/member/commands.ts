@@ -15,36 +15,86 @@ const NAMES =
   'data [a-z-]+|epoch [a-z]+|log (?:verify|dump|stat|diff)|snapshot (?:verify|show|du)|config lint|znode export'
 const COMMAND = new RegExp(`zkops (${NAMES})((?:${ARGUMENT.source})+)`, 'g')
 
+/** The flags that `--member` and the flags of its ensemble replace. */
+const REPLACED_FLAG = /^ --(ensemble|inventory|connect|sudo|check-files)\b/
+
+interface Argument {
+  /** As printed, with its leading space. */
+  readonly text: string
+  readonly flag: string | undefined
+  readonly value: string
+}
+
+/** What a path in a member's copy means to a command. `other` cannot be expressed with --member. */
+type PathRole = 'input' | 'log-dir' | 'snapshot' | 'other'
+
 /** `target` is the flags that select the ensemble. A command for any other path of a member is left as it is. */
 export function withMemberCommands(text: string, members: readonly CopiedMember[], target: string): string {
   return text.replace(COMMAND, (command, name: string, line: string) => {
-    const ids: number[] = []
-    let args = ''
-    let flags = ''
-    for (const [argument, flag, word] of line.matchAll(ARGUMENT)) {
-      const path = shellWords(word!).words[0]!
-      const { id, layout } = members.find((one) => path.startsWith(`${one.layout.root}/`)) ?? {}
-      if (layout === undefined) {
-        if (!argument.startsWith(' -')) args += argument
-        else if (!/^ --(ensemble|inventory|connect|sudo|check-files)\b/.test(argument)) flags += argument
-      } else if (flag === '--log-dir') {
-        if (![layout.dataLogDir.value, layout.logs].includes(path)) return command
-      } else if (name === 'snapshot verify' && path.startsWith(`${layout.snapshots}/`)) {
-        // --member cannot select a single file.
-        return `zkops data ls${target} --member ${id} --verify`
-      } else if (![undefined, '--config', '--from'].includes(flag) || !inputsOf(layout, name).includes(path)) {
-        return command
-      } else if (!ids.includes(id!)) {
-        ids.push(id!)
-        if (name === 'data undo' && args !== '') {
-          args = ` ${quoted(`${layout.dataDir.value}/zkops-undo/${args.trim()}`)}`
-        }
-      } else if (flag === undefined) {
-        return command
-      }
-    }
-    return ids.length === 0 ? command : `zkops ${name}${args}${target} --member ${ids.join(',')}${flags}`
+    return memberCommand(name, parseArguments(line), members, target) ?? command
   })
+}
+
+/** Undefined if the command reads no member's copy, or a path that --member cannot select. */
+function memberCommand(
+  name: string,
+  args: readonly Argument[],
+  members: readonly CopiedMember[],
+  target: string,
+): string | undefined {
+  const ids = new Set<number>()
+  for (const argument of args) {
+    const member = ownerOf(argument, members)
+    if (member === undefined) continue
+
+    const role = roleOf(argument, member.layout, name)
+    const isRepeated = argument.flag === undefined && ids.has(member.id)
+    // --member cannot select a single file.
+    if (role === 'snapshot') return `zkops data ls${target} --member ${member.id} --verify`
+    if (role === 'other' || isRepeated) return undefined
+    if (role === 'input') ids.add(member.id)
+  }
+  if (ids.size === 0) return undefined
+
+  const flags = args
+    .filter((argument) => isFlag(argument) && ownerOf(argument, members) === undefined)
+    .map((argument) => argument.text)
+    .filter((flag) => !REPLACED_FLAG.test(flag))
+  return `zkops ${name}${keptOperands(name, args, members)}${target} --member ${[...ids].join(',')}${flags.join('')}`
+}
+
+function parseArguments(line: string): readonly Argument[] {
+  return [...line.matchAll(ARGUMENT)].map(([text, flag, word]) => ({ text, flag, value: shellWords(word!).words[0]! }))
+}
+
+const isFlag = ({ text }: Argument): boolean => text.startsWith(' -')
+
+function ownerOf({ value }: Argument, members: readonly CopiedMember[]): CopiedMember | undefined {
+  return members.find(({ layout }) => value.startsWith(`${layout.root}/`))
+}
+
+function roleOf({ flag, value: path }: Argument, layout: Layout, name: string): PathRole {
+  if (flag === '--log-dir') return [layout.dataLogDir.value, layout.logs].includes(path) ? 'log-dir' : 'other'
+  if (name === 'snapshot verify' && path.startsWith(`${layout.snapshots}/`)) return 'snapshot'
+  const selectsInput = flag === undefined || flag === '--config' || flag === '--from'
+  return selectsInput && inputsOf(layout, name).includes(path) ? 'input' : 'other'
+}
+
+/** The positional arguments outside the copies. The id of an undo bundle becomes its path in the member's dataDir. */
+function keptOperands(name: string, args: readonly Argument[], members: readonly CopiedMember[]): string {
+  const seenIds = new Set<number>()
+  let operands = ''
+  for (const argument of args) {
+    const member = ownerOf(argument, members)
+    if (member === undefined && !isFlag(argument)) operands += argument.text
+    if (member === undefined || argument.flag === '--log-dir' || seenIds.has(member.id)) continue
+
+    seenIds.add(member.id)
+    if (name === 'data undo' && operands !== '') {
+      operands = ` ${quoted(`${member.layout.dataDir.value}/zkops-undo/${operands.trim()}`)}`
+    }
+  }
+  return operands
 }
 
 function inputsOf({ dataDir, dataLogDir, snapshots, logs, config }: Layout, name: string): readonly (string | null)[] {

@@ -31,6 +31,9 @@ export interface MirrorOptions extends Omit<ReadLogsOptions, 'logPaths'> {
   readonly mayEvict: boolean
 }
 
+/** A record that is not aligned to blocks reaches into one more at each end. */
+const PARTIAL_BLOCKS = 2
+
 export class Mirror {
   readonly root: string
   readonly #server: Executor
@@ -221,7 +224,8 @@ export class Mirror {
       fs.writeFileSync(request.copy, file.head)
       return request
     })
-    const fromBlock = extent === 'all' ? 0 : -2 - Math.ceil(payloadLimit(juteMaxbuffer) / BLOCK_BYTES)
+    const tailBlocks = Math.ceil(payloadLimit(juteMaxbuffer) / BLOCK_BYTES) + PARTIAL_BLOCKS
+    const fromBlock = extent === 'all' ? 0 : -tailBlocks
     const progress = { update: (done: number): void => this.#progress.update(done) }
     const sent = transfer(this.#server, requests, fromBlock, { signal, progress })
     return requests.map((request) => {
@@ -270,7 +274,11 @@ export class Mirror {
       progress: noProgress,
     })
     if ((await this.#endOfRecords(copy)) <= end) return
-    for (const length of [Math.max(end, LOG_HEADER_BYTES), fs.statSync(copy).size]) fs.truncateSync(copy, length)
+
+    // Truncating and extending the copy replaces the record with zeros.
+    const { size } = fs.statSync(copy)
+    fs.truncateSync(copy, Math.max(end, LOG_HEADER_BYTES))
+    fs.truncateSync(copy, size)
   }
 
   #missing({ path }: ListedFile): ZkopsError {

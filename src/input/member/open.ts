@@ -30,7 +30,7 @@ import {
   unreadable,
 } from './remote-files.ts'
 import { selectMembers } from './select.ts'
-import { logsInWindow } from './window.ts'
+import { type LogStart, logsInWindow } from './window.ts'
 
 /** The owners, modes and free space of the copy say nothing about the member. Those are in the survey. */
 export interface RemoteCopy {
@@ -67,7 +67,25 @@ interface MemberOptions extends MirrorOptions {
 }
 
 type LocatedServer = Awaited<ReturnType<typeof locateDirectories>> & { readonly server: InventoryServer }
-type ListedMember = Awaited<ReturnType<typeof listMember>>
+
+interface ListedLog extends LogStart {
+  readonly file: ListedFile
+}
+
+interface ListedMember extends LocatedServer {
+  readonly listing: RemoteListing
+  readonly isUnrelated: (file: ListedFile) => boolean
+  /** All logs, in zxid order. */
+  readonly logs: readonly ListedLog[]
+  /** The logs in the requested range. */
+  readonly selected: readonly ListedLog[]
+  /** The logs outside that range. */
+  readonly skipped: Set<ListedFile>
+  /** The files that the mirror shows. */
+  readonly files: readonly ListedFile[]
+  /** The files that need temporary space. */
+  readonly needed: readonly ListedFile[]
+}
 
 /** A second write within this time may leave the modification time as it is. */
 const CLOCK_RESOLUTION_MS = 1000
@@ -107,12 +125,13 @@ export async function openLocated(
   return Promise.all(members.map((member) => mirrorMember(member, parent, bytes, shared)))
 }
 
-async function listMember(located: LocatedServer, options: MemberOptions) {
+async function listMember(located: LocatedServer, options: MemberOptions): Promise<ListedMember> {
   const { signal, window = {} } = options
   const { server, survey, dataDir, dataLogDir } = located
   const roots = [...new Set([dataDir, dataLogDir ?? dataDir].map((path) => join(path, '.')))]
   const denied = survey.directories.find(({ path, status }) => status === 'denied' && roots.includes(join(path, '.')))
   if (denied !== undefined) throw unreadable(server, denied.path, 'permission denied', ACCESS_HINT)
+
   // The doctor also looks for data that was restored one level too high or too low.
   const paths = roots.flatMap((root) => [root, join(root, 'version-2'), join(root, 'version-2/version-2')])
   const listing = await listFiles(server, [...new Set(paths)], signal)
@@ -123,6 +142,7 @@ async function listMember(located: LocatedServer, options: MemberOptions) {
       hint: 'Check that exec reaches the host or container of the server, and the paths in zkops.yaml.',
     })
   }
+
   const inLogDir = listing.files.filter(({ path }) => dirname(path) === join(roots.at(-1)!, 'version-2'))
   const logs = inZxidOrder(inLogDir, 'log').map((file) => ({ zxid: zxidOf(file, 'log')!, head: file.head, file }))
   const selected = logsInWindow(logs, window)
@@ -152,6 +172,7 @@ async function mirrorMember(
     ? 'HOST:PATH is a path on that member'
     : `The paths are on server ${server.id} (${server.host})`
   registerTemporaryName(root, showsHost ? `${server.host}:` : '', `${where}: run any command without --member there.`)
+
   for (const path of listing.directories) mirror.addDirectory(path)
   for (const file of files) mirror.addDeferred(file, file === logs.at(-1)?.file)
   if (reuse !== undefined) adoptUnchanged(mirror, files, reuse)
@@ -160,12 +181,14 @@ async function mirrorMember(
     if (file?.status === 'read') mirror.addFile(file.path, bytesOf(file)!)
   }
   if (!options.mayEvict) await fetchNamesakes(mirror, needed)
+
   // Readers report a gap at the end of the range only if they see the log after it.
   const after = logs[logs.indexOf(selected.at(-1)!) + 1]
   if (after !== undefined && !(await mirror.leadsTo(selected.at(-1)!.file, after.zxid))) {
     mirror.addDeferred(after.file, after === logs.at(-1))
     skipped.delete(after.file)
   }
+
   const message = `${skipped.size} of the ${logs.length} logs of server ${server.id} are outside the range and were not read`
   return {
     directory: layout.dataDir.value,

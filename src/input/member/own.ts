@@ -22,7 +22,7 @@ export async function ownMember(selector: Selector, isImplicit: boolean): Promis
   if (findInventory(searchContext()) === undefined) return { sudo: selector.sudo, member }
   // An inventory that lists this server has its credentials and commands. Any other must not get the id.
   const listed = selector.sudo ? undefined : await findListedTarget({}).catch(ignoreKinds('usage'))
-  const isListed = listed != null && (await lists(listed, servers.find(({ id }) => id === member)!))
+  const isListed = listed != null && (await listsServer(listed, servers.find(({ id }) => id === member)!))
   return isListed ? { member } : { ...selector, member }
 }
 
@@ -32,13 +32,13 @@ export async function memberHere(selector: Selector): Promise<number> {
   if (target.source.kind === 'host' && target.source.ownId !== undefined) return target.source.ownId
   const here = await findServers({ connect: THIS_HOST }).catch(ignoreKinds('usage', 'input', 'server'))
   const own = here?.servers.find(({ id }) => here.source.kind === 'host' && id === here.source.ownId)
-  if (own !== undefined && (await lists(target, own))) return own.id
+  if (own !== undefined && (await listsServer(target, own))) return own.id
   throw new ZkopsError('usage', 'cannot tell which member of the ensemble runs on this host', {
     hint: 'Name the members, as in "zkops restart 2", or pass --all.',
   })
 }
 
-async function lists({ servers }: Pick<Target, 'servers'>, own: Target['servers'][number]): Promise<boolean> {
+async function listsServer({ servers }: Pick<Target, 'servers'>, own: Target['servers'][number]): Promise<boolean> {
   const server = servers.find(({ id }) => id === own.id)
   if (server === undefined || server.via === 'exec' || entersContainer(server.exec)) return false
   const hasPort =

@@ -14,6 +14,7 @@ import { closeSync, constants, ftruncateSync, openSync, writeSync } from 'node:f
 import type { Executor } from '../../net/remote/command.ts'
 import { lastLines } from '../../net/remote/run.ts'
 import { packagedScript, runScript, type ScriptOptions, type ScriptResult } from '../../net/remote/script.ts'
+import { HOUR_MS } from '../../support/duration.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Progress } from '../../support/progress.ts'
 
@@ -38,7 +39,7 @@ export const BLOCK_BYTES = 65_536
 const FIELDS_BYTES = 40
 const FACTS = /^(\d+) (\d+) (\d+) (-?\d+) [^.|]*(\.\d+)?[^|]*\| (.*)/
 const LIST_TIMEOUT_MS = 300_000
-const TRANSFER_TIMEOUT_MS = 6 * 3_600_000
+const TRANSFER_TIMEOUT_MS = 6 * HOUR_MS
 
 export const ACCESS_HINT = "Run exec as the server's user or as root."
 
@@ -106,7 +107,10 @@ export async function transfer(
   const onData = (bytes: Buffer): void => {
     // Before the first file, the loader of a long script may ask for another transport.
     if (descriptor === undefined) return
-    for (let at = 0; at < bytes.length; ) at += writeSync(descriptor, bytes, at, bytes.length - at, position + at)
+    let written = 0
+    while (written < bytes.length) {
+      written += writeSync(descriptor, bytes, written, bytes.length - written, position + written)
+    }
     position += bytes.length
     files[index]!.arrivedBytes = position
     progress.update(position)
@@ -123,6 +127,7 @@ export async function transfer(
       position = Number(offset)
     }
   }
+
   const args = ['send', boundary, String(fromBlock), ...files.map(({ path }) => path)]
   const onOutput = markerSplitter(`\n${boundary}`, onData, onMarker)
   const { stderr } = await run(server, { args, timeoutMs: TRANSFER_TIMEOUT_MS, signal, onOutput }).finally(close)
@@ -141,10 +146,7 @@ export function markerSplitter(
   return (piece) => {
     rest = rest.length === 0 ? piece : Buffer.concat([rest, piece])
     for (;;) {
-      const found = rest.indexOf(boundary)
-      // The last bytes may be the start of a boundary.
-      const start = found === -1 ? rest.indexOf(boundary[0]!, -boundary.length) : found
-      const data = start === -1 ? rest : rest.subarray(0, start)
+      const data = dataBefore(boundary, rest)
       if (data.length > 0) onData(data)
       rest = rest.subarray(data.length)
       if (rest.length < boundary.length + FIELDS_BYTES) return
@@ -152,6 +154,13 @@ export function markerSplitter(
       rest = rest.subarray(boundary.length + FIELDS_BYTES)
     }
   }
+}
+
+function dataBefore(boundary: string, bytes: Buffer): Buffer {
+  const found = bytes.indexOf(boundary)
+  // The last bytes may be the start of a boundary.
+  const end = found === -1 ? bytes.indexOf(boundary[0]!, -boundary.length) : found
+  return end === -1 ? bytes : bytes.subarray(0, end)
 }
 
 async function run(server: Executor, options: ScriptOptions): Promise<ScriptResult> {

@@ -18,14 +18,18 @@ export function logsInWindow<T extends LogStart>(logs: readonly T[], window: Sel
   const { 'from-zxid': from, 'to-zxid': to, since, until } = window
   const times = logs.map(startTimeMs)
   const untilMs = until?.endOfDayMs ?? until?.timeMs ?? Infinity
+
   // Leaders' clocks differ, so the times need not ascend. Every log between two selected ones is selected too.
-  const reaching = times.findIndex((timeMs) => timeMs !== undefined && timeMs >= (since?.timeMs ?? -Infinity))
-  const byTime = times.findLastIndex((timeMs, i) => timeMs !== undefined && (reaching === -1 || i < reaching))
-  const byZxid = logs.findLastIndex(({ zxid }, i) => from !== undefined && zxid <= from.value && times[i] !== undefined)
+  const firstSince = times.findIndex((timeMs) => timeMs !== undefined && timeMs >= (since?.timeMs ?? -Infinity))
+  const startByTime = times.findLastIndex((timeMs, i) => timeMs !== undefined && (firstSince === -1 || i < firstSince))
+  const startByZxid = logs.findLastIndex(
+    ({ zxid }, i) => from !== undefined && zxid <= from.value && times[i] !== undefined,
+  )
   // A copy such as log.5.bak starts at the same zxid as its original.
-  const start = logs[Math.max(0, byTime, byZxid)]?.zxid ?? 0n
-  const later = times.findLastIndex((timeMs) => timeMs !== undefined && timeMs <= untilMs)
-  const end = logs.find((_, i) => i > later && times[i] !== undefined)?.zxid
+  const start = logs[Math.max(0, startByTime, startByZxid)]?.zxid ?? 0n
+
+  const lastUntil = times.findLastIndex((timeMs) => timeMs !== undefined && timeMs <= untilMs)
+  const end = logs.find((_, i) => i > lastUntil && times[i] !== undefined)?.zxid
   const toZxid = to?.hexReading ?? to?.value
   const isInside = (zxid: bigint): boolean => (end === undefined || zxid < end) && zxid <= (toZxid ?? zxid)
   return logs.filter(({ zxid }) => zxid === start || (zxid > start && isInside(zxid)))
