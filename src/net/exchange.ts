@@ -82,6 +82,7 @@ export async function converse(
   const maxBytes = options.maxBytes ?? MAX_RESPONSE_BYTES
   if (options.signal?.aborted) throw interrupted()
   const { socket, transport } = await openSocket(endpoint, use, options)
+
   return new Promise((resolve, reject) => {
     let size = 0
     let hasFailed = false
@@ -101,6 +102,7 @@ export async function converse(
     }, options.timeoutMs)
     const abort = () => fail(interrupted())
     onAbort(options.signal, abort)
+
     socket.on(endpoint.tls == null ? 'connect' : 'secureConnect', () => {
       if (transport.localPort !== undefined) options.onLocalPort?.(transport.localPort)
       start(socket, transport)
@@ -115,7 +117,8 @@ export async function converse(
       if (error instanceof RelayError) return fail(error)
       const code = systemErrorCode(error)
       // A server may reset the connection if it closes right after its response, or if it has too many connections.
-      if ((size > 0 || endpoint.tls == null) && (code === 'ECONNRESET' || code === 'EPIPE')) return
+      const isReset = code === 'ECONNRESET' || code === 'EPIPE'
+      if (isReset && (size > 0 || endpoint.tls == null)) return
       const kind = endpoint.tls != null && !SYSTEM_CODE.test(code ?? '') ? 'server.tls' : 'server.refused'
       fail(new ConnectError(kind, where, code ?? error.message, { cause: error }))
     })

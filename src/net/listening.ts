@@ -12,5 +12,6 @@ export async function isListening(
   const socket = await tryTransport({ host, port }, 'probe', { routes })
   if (socket instanceof RelayError) return null
   const { outcome } = await waitForConnect(socket, timeoutMs)
-  return outcome === 'open' || (outcome === 'refused' ? false : null)
+  if (outcome === 'open') return true
+  return outcome === 'refused' ? false : null
 }

@@ -16,11 +16,16 @@ function resolverOptions(seconds: number): string {
   return `timeout:${seconds} attempts:3`
 }
 
+/** The C library caps its timeout at this value. */
+const MAX_ATTEMPT_SECONDS = 30
+/** Each attempt gets a fifth of the timeout. */
+const TIMEOUT_MS_PER_ATTEMPT_SECOND = 5000
+
 let attemptSeconds = 1
 
 /** Scales the resolver's timeout unless the user set RES_OPTIONS. The C library reads it at the first lookup. */
 export function allowLookupTime(timeoutMs: number): void {
-  const seconds = Math.min(30, Math.round(timeoutMs / 5000))
+  const seconds = Math.min(MAX_ATTEMPT_SECONDS, Math.round(timeoutMs / TIMEOUT_MS_PER_ATTEMPT_SECOND))
   if (RES_OPTIONS !== undefined || seconds <= attemptSeconds) return
   attemptSeconds = seconds
   process.env.RES_OPTIONS = resolverOptions(seconds)

@@ -16,7 +16,10 @@ export async function acceptsPlaintext(endpoint: Endpoint, options: ExchangeOpti
   if (socket instanceof RelayError) return null
   return new Promise((resolve, reject) => {
     let connected = false
-    const timer = setTimeout(async () => end(connected && !(await socket.routeFault?.()) ? true : null), timeoutMs)
+    const timer = setTimeout(async () => {
+      const isServerWaiting = connected && !(await socket.routeFault?.())
+      end(isServerWaiting ? true : null)
+    }, timeoutMs)
     const end = (accepts: boolean | null) => {
       clearTimeout(timer)
       socket.destroy()

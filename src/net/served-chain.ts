@@ -10,7 +10,7 @@
 import type { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
-import type { TLSSocket } from 'node:tls'
+import type { ConnectionOptions, TLSSocket } from 'node:tls'
 import { readCertificate } from '../formats/keystore/certificate.ts'
 import { interrupted, systemErrorCode } from '../support/errors.ts'
 import { unbracketed } from '../support/host-port.ts'
@@ -55,65 +55,76 @@ export async function servedChain(endpoint: Endpoint, options: ChainOptions): Pr
   allowLookupTime(options.timeoutMs)
   const { connect } = await import('node:tls')
   if (options.signal?.aborted) throw interrupted()
+  const wire = options.wire ?? (await tryTransport(endpoint, 'stream', options))
+  if (wire instanceof RelayError) return { state: 'unreachable', why: wire.message, cause: wire }
+  const socket = connect({ socket: wire, ...handshakeOptions(endpoint, options) })
+  return awaitChain(socket, wire, options)
+}
+
+function handshakeOptions(endpoint: Endpoint, options: ChainOptions): ConnectionOptions {
   const host = unbracketed(endpoint.host)
   const { cert, key, servername } = endpoint.tls ?? {}
   const name = servername ?? (isIP(host) === 0 ? host : undefined)
-  const wire = options.wire ?? (await tryTransport(endpoint, 'stream', options))
-  if (wire instanceof RelayError) return { state: 'unreachable', why: wire.message, cause: wire }
+  return {
+    cert,
+    key,
+    rejectUnauthorized: false,
+    // Add no local CA certificates to the chain, and accept servers with old protocols and ciphers.
+    ca: [],
+    minVersion: 'TLSv1',
+    ciphers: 'DEFAULT@SECLEVEL=0',
+    ...(options.wire === undefined ? {} : { ecdhCurve: CURVES }),
+    ...(name === undefined ? {} : { servername: name }),
+  }
+}
+
+/** Follows the handshake on `socket`, which runs over `wire`, until the connection has closed. */
+function awaitChain(socket: TLSSocket, wire: Duplex, options: ChainOptions): Promise<ServedChain> {
+  let certificates: readonly X509Certificate[] = []
+  let protocol: string | null = null
+  let problem: Error | null = null
+  let timedOut = false
+  let replied = false
+
+  const abort = () => {
+    socket.destroy()
+    wire.destroy()
+  }
+  const failed = (error: Error) => {
+    problem ??= error
+    abort()
+  }
+  const captureChain = () => {
+    if (certificates.length > 0) return
+    try {
+      certificates = chainOf(socket)
+    } catch (error) {
+      failed(error as Error)
+    }
+    protocol = socket.getProtocol()
+    // A client learns the server's signature algorithms only from a CertificateRequest.
+    const closes = options.closeAfterChain || (options.closeIfAsked && socket.getSharedSigalgs()?.length > 0)
+    if (closes && certificates.length > 0) abort()
+  }
+
+  const deadline = setTimeout(() => {
+    timedOut = true
+    abort()
+  }, options.timeoutMs)
+  onAbort(options.signal, abort)
+  socket.on('keylog', captureChain)
+  socket.on('secureConnect', () => {
+    captureChain()
+    if (options.command === undefined) setTimeout(() => socket.end(), POST_HANDSHAKE_MS)
+    else socket.write(options.command)
+  })
+  socket.on('error', failed)
+  wire.on('error', failed)
+  socket.on('data', () => {
+    replied = true
+  })
+
   return new Promise((resolve, reject) => {
-    const socket = connect({
-      socket: wire,
-      cert,
-      key,
-      rejectUnauthorized: false,
-      // Add no local CA certificates to the chain, and accept servers with old protocols and ciphers.
-      ca: [],
-      minVersion: 'TLSv1',
-      ciphers: 'DEFAULT@SECLEVEL=0',
-      ...(options.wire === undefined ? {} : { ecdhCurve: CURVES }),
-      ...(name === undefined ? {} : { servername: name }),
-    })
-    let certificates: readonly X509Certificate[] = []
-    let protocol: string | null = null
-    let problem: Error | null = null
-    const captureChain = () => {
-      if (certificates.length > 0) return
-      try {
-        certificates = chainOf(socket)
-      } catch (error) {
-        failed(error as Error)
-      }
-      protocol = socket.getProtocol()
-      // A client learns the server's signature algorithms only from a CertificateRequest.
-      const closes = options.closeAfterChain || (options.closeIfAsked && socket.getSharedSigalgs()?.length > 0)
-      if (closes && certificates.length > 0) abort()
-    }
-    const abort = () => {
-      socket.destroy()
-      wire.destroy()
-    }
-    let timedOut = false
-    const deadline = setTimeout(() => {
-      timedOut = true
-      abort()
-    }, options.timeoutMs)
-    onAbort(options.signal, abort)
-    socket.on('keylog', captureChain)
-    socket.on('secureConnect', () => {
-      captureChain()
-      if (options.command === undefined) setTimeout(() => socket.end(), POST_HANDSHAKE_MS)
-      else socket.write(options.command)
-    })
-    const failed = (error: Error) => {
-      problem ??= error
-      abort()
-    }
-    socket.on('error', failed)
-    wire.on('error', failed)
-    let replied = false
-    socket.on('data', () => {
-      replied = true
-    })
     socket.on('close', async () => {
       clearTimeout(deadline)
       options.signal?.removeEventListener('abort', abort)
@@ -148,7 +159,7 @@ function chainOf(socket: TLSSocket): readonly X509Certificate[] {
   let next = socket.getPeerCertificate(true)
   while (next?.raw !== undefined) {
     const { raw } = next
-    if (chain.some((one) => one.raw.equals(raw))) break
+    if (chain.some((certificate) => certificate.raw.equals(raw))) break
     chain.push(readCertificate(raw))
     next = next.issuerCertificate
   }

@@ -31,11 +31,13 @@ export async function diagnoseTls(endpoint: Endpoint, options: ExchangeOptions):
   })
   const plain = fourLetterCommand(host, port, 'srvr', { ...options, tls: null }).catch(() => '')
   if (tls === null && isZooKeeper(await plain)) return null
+
   const served = await servedChain(endpoint, options)
   if (served.state !== 'tls') return isZooKeeper(await plain) ? problem('does not use TLS', HINTS.disable) : null
   if (tls === null) return problem('requires TLS', HINTS.enable)
   // An expired server certificate locks out every client, so it is an outage.
   if (Date.parse(served.chain[0]!.validTo) < Date.now()) return null
+
   // Unlike the first handshake, this one verifies the server.
   const error: unknown = await fourLetterCommand(host, port, 'srvr', { ...options, tls }).catch((thrown) => thrown)
   const code = isCode(error, 'server.tls') ? ((error.cause as NodeJS.ErrnoException).code ?? '') : ''

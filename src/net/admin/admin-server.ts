@@ -15,6 +15,18 @@ import { hostPort } from '../../support/host-port.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { converse, type Endpoint, type ExchangeOptions, remainingTimeoutMs, type TlsMaterial } from '../exchange.ts'
 
+export const HTTP_STATUS = {
+  ok: 200,
+  unauthorized: 401,
+  forbidden: 403,
+  tooManyRequests: 429,
+  serverError: 500,
+  unavailable: 503,
+} as const
+
+/** The resolution of the Date header is one second, and caching can add another. */
+const DATE_SLACK_MS = 2000
+
 export interface AdminReply {
   /** The `error` field. Null if the command succeeded. */
   readonly error: string | null
@@ -56,19 +68,34 @@ export async function adminCommand(endpoint: Endpoint, command: string, options:
   const clock = clockOf(response.date, sentAt, Date.now())
   const json = parseJson(response.body)?.value
   const body = isRecord(json) ? json : undefined
+
   const { onChallenge } = options
   // The port may be a guess, so the password is sent only to an AdminServer or a proxy that requests its scheme.
-  const challenged = status === 401 && (typeof body?.command === 'string' || isBasic(onChallenge ?? options.auth))
+  const challenged =
+    status === HTTP_STATUS.unauthorized && (typeof body?.command === 'string' || isBasic(onChallenge ?? options.auth))
   if (challenged && onChallenge != null) {
     return adminCommand(endpoint, command, { ...options, auth: onChallenge, onChallenge: null })
   }
   if (challenged && body?.command === undefined) throw notAllowed(endpoint, command, status, null)
+  return { ...commandResult(endpoint, command, status, body), clock }
+}
+
+export const isDenied = (status: number): boolean =>
+  status === HTTP_STATUS.unauthorized || status === HTTP_STATUS.forbidden
+
+/** `body` is undefined unless the response is a JSON object. Throws as `adminCommand` does. */
+function commandResult(
+  endpoint: Endpoint,
+  command: string,
+  status: number,
+  body: AdminReply['body'] | undefined,
+): Omit<AdminReply, 'clock'> {
   if (body !== undefined && typeof body.command === 'string') {
     const error = typeof body.error === 'string' ? body.error : null
-    if (status === 401 || status === 403) throw notAllowed(endpoint, command, status, error)
-    return { error, body, clock }
+    if (isDenied(status)) throw notAllowed(endpoint, command, status, error)
+    return { error, body }
   }
-  if (status === 500) return { error: 'HTTP status 500', body: {}, clock }
+  if (status === HTTP_STATUS.serverError) return { error: `HTTP status ${status}`, body: {} }
   throw notAdminServerError(endpoint, `HTTP status ${status} with an unexpected body`)
 }
 
@@ -85,20 +112,20 @@ export function authorization({ scheme, credentials }: Credentials): string {
 }
 
 /** Status 401 means that authentication failed, and 403 that the user lacks permission. */
-export function notAllowed(endpoint: Endpoint, command: string, status: 401 | 403, error: string | null): ZkopsError {
+export function notAllowed(endpoint: Endpoint, command: string, status: number, error: string | null): ZkopsError {
   const why = error === null ? `HTTP status ${status}` : error
   return new ZkopsError(
-    status === 401 ? 'server.auth-failed' : 'server.no-auth',
+    status === HTTP_STATUS.unauthorized ? 'server.auth-failed' : 'server.no-auth',
     `${hostPort(endpoint)} denied /commands/${command}: ${why}`,
     { hint: 'Pass --admin-auth-user and the password of a user with all permissions on /.' },
   )
 }
 
-/** The Date header is set between request and response. Its resolution is one second, and caching can add another. */
+/** The Date header is set between request and response. */
 function clockOf(date: string | undefined, sentMs: number, answeredMs: number): ClockBounds | null {
   const serverTimeMs = Date.parse(date ?? '')
   if (Number.isNaN(serverTimeMs)) return null
-  return { lowMs: serverTimeMs - answeredMs, highMs: serverTimeMs + 2000 - sentMs }
+  return { lowMs: serverTimeMs - answeredMs, highMs: serverTimeMs + DATE_SLACK_MS - sentMs }
 }
 
 /** The port may use TLS. */

@@ -1,11 +1,12 @@
 /* GET /commands/snapshot (3.9 and later): the server writes a snapshot and streams the file. */
+
 import type { IncomingMessage } from 'node:http'
 import { clock } from '../../support/clock.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { converse, type Endpoint, remainingTimeoutMs } from '../exchange.ts'
 import type { Routes } from '../transport.ts'
-import { authorization, type Credentials, NotHttpError, notAllowed } from './admin-server.ts'
+import { authorization, type Credentials, HTTP_STATUS, isDenied, NotHttpError, notAllowed } from './admin-server.ts'
 
 export interface AdminSnapshotOptions {
   readonly auth: Credentials | null
@@ -18,15 +19,28 @@ export interface AdminSnapshotOptions {
 /** ZooKeeper 3.9 reads admin.rateLimiterIntervalInMS as microseconds, so by default it allows a snapshot every 300 ms. */
 const RETRY_DELAY_MS = 350
 const MAX_ATTEMPTS = 5
+const MAX_ERROR_CHARS = 64 << 10
+const SNAPSHOT_PATH = '/commands/snapshot?streaming=true'
+const ADDRESS_HINT =
+  'Pass the AdminServer address of a serving member with ZooKeeper 3.9 or later (3.10 needs admin.enableServer=true), or back up the data directory.'
 
 type Write = (bytes: Uint8Array) => void
 
 class RateLimitError extends ZkopsError {}
 
 const REFUSALS: Readonly<Record<number, readonly [why: string, hint: string]>> = {
-  429: ['the server limits the rate of snapshots', 'Wait for admin.rateLimiterIntervalInMS to pass, and retry.'],
-  500: ['the server failed', 'Check its log, and that serializeLastProcessedZxid.enabled is not false.'],
-  503: ['the command is disabled', 'Set admin.snapshot.enabled=true, or back up the data directory.'],
+  [HTTP_STATUS.tooManyRequests]: [
+    'the server limits the rate of snapshots',
+    'Wait for admin.rateLimiterIntervalInMS to pass, and retry.',
+  ],
+  [HTTP_STATUS.serverError]: [
+    'the server failed',
+    'Check its log, and that serializeLastProcessedZxid.enabled is not false.',
+  ],
+  [HTTP_STATUS.unavailable]: [
+    'the command is disabled',
+    'Set admin.snapshot.enabled=true, or back up the data directory.',
+  ],
 }
 
 /** Streams the snapshot to `write` and returns the zxid in its name. Throws `server.*` and errors from `write`. */
@@ -43,25 +57,60 @@ export async function adminSnapshot(endpoint: Endpoint, write: Write, options: A
 }
 
 async function download(endpoint: Endpoint, write: Write, options: AdminSnapshotOptions): Promise<bigint> {
+  const { response, errorText } = await receive(endpoint, write, options)
+  const subject = `cannot take a snapshot on ${hostPort(endpoint)}`
+  if (!response?.statusCode) {
+    throw new NotHttpError('server.answer', `${subject}: ${errorIn(errorText) ?? 'the response is not HTTP'}`, {
+      hint: ADDRESS_HINT,
+    })
+  }
+  if (isSnapshot(response)) {
+    if (response.complete) return BigInt(zxidText(response))
+    throw new ZkopsError('server', `${subject}: the transfer was interrupted`, { hint: 'Run the command again.' })
+  }
+
+  const status = response.statusCode
+  if (isDenied(status)) throw notAllowed(endpoint, 'snapshot', status, null)
+  const reported = errorIn(errorText) ?? `HTTP status ${status} without a snapshot`
+  const [why, hint] = REFUSALS[status] ?? [reported, ADDRESS_HINT]
+  const Failure = status === HTTP_STATUS.tooManyRequests ? RateLimitError : ZkopsError
+  throw new Failure('server.answer', `${subject}: ${why}`, { hint })
+}
+
+const errorIn = (body: string): string | undefined => /"error"\s*:\s*"([^"]{1,200})"/.exec(body)?.[1]
+
+const zxidText = ({ headers }: IncomingMessage): string => String(headers.last_zxid)
+
+const isSnapshot = (response: IncomingMessage): boolean =>
+  response.statusCode === HTTP_STATUS.ok && /^(0x[0-9a-f]{1,16}|\d{1,19})$/.test(zxidText(response))
+
+interface Received {
+  /** Undefined if the peer did not respond with HTTP. */
+  readonly response: IncomingMessage | undefined
+  /** The start of a body that is not a snapshot. */
+  readonly errorText: string
+}
+
+/** Sends the request, and passes the body to `write` if it is a snapshot. */
+async function receive(endpoint: Endpoint, write: Write, options: AdminSnapshotOptions): Promise<Received> {
   const { get } = process.getBuiltinModule('node:http')
-  const path = '/commands/snapshot?streaming=true'
   const headers = { Host: hostPort(endpoint), ...(options.auth && { Authorization: authorization(options.auth) }) }
-  let response: IncomingMessage | undefined
-  let failure: unknown
-  let text = ''
-  const zxidText = (): string => String(response?.headers.last_zxid)
-  const isSnapshot = (): boolean => response?.statusCode === 200 && /^(0x[0-9a-f]{1,16}|\d{1,19})$/.test(zxidText())
-  let drained: Promise<unknown> | undefined
   const { signal, routes } = options
   const limits = { signal, routes, timeoutMs: remainingTimeoutMs(options), maxBytes: Number.POSITIVE_INFINITY }
-  await converse(endpoint, path, limits, (socket) => {
-    get({ path, headers, createConnection: () => socket }, (message) => {
+  let response: IncomingMessage | undefined
+  let failure: unknown
+  let errorText = ''
+  let drained: Promise<unknown> | undefined
+
+  await converse(endpoint, SNAPSHOT_PATH, limits, (socket) => {
+    get({ path: SNAPSHOT_PATH, headers, createConnection: () => socket }, (message) => {
       response = message.on('error', () => {})
       drained = new Promise((resolve) => message.on('close', resolve))
       message.on('data', (chunk: Buffer) => {
         try {
-          if (isSnapshot()) write(chunk)
-          else if ((text += chunk.toString()).length > 1 << 16) socket.destroy()
+          if (isSnapshot(message)) return write(chunk)
+          errorText += chunk.toString()
+          if (errorText.length > MAX_ERROR_CHARS) socket.destroy()
         } catch (error) {
           failure ??= error
           socket.destroy()
@@ -71,19 +120,5 @@ async function download(endpoint: Endpoint, write: Write, options: AdminSnapshot
   })
   await drained
   if (failure !== undefined) throw failure
-  const status = response?.statusCode ?? 0
-  if (status === 401 || status === 403) throw notAllowed(endpoint, 'snapshot', status, null)
-  if (isSnapshot() && response!.complete) return BigInt(zxidText())
-  const error = /"error"\s*:\s*"([^"]{1,200})"/.exec(text)?.[1]
-  const [why, hint] = isSnapshot()
-    ? ['the transfer was interrupted', 'Run the command again.']
-    : (REFUSALS[status] ?? [
-        error ?? (status === 0 ? 'the response is not HTTP' : `HTTP status ${status} without a snapshot`),
-        'Pass the AdminServer address of a serving member with ZooKeeper 3.9 or later (3.10 needs admin.enableServer=true), or back up the data directory.',
-      ])
-  const code = isSnapshot() ? 'server' : 'server.answer'
-  const message = `cannot take a snapshot on ${hostPort(endpoint)}: ${why}`
-  if (status === 0) throw new NotHttpError(code, message, { hint })
-  if (status === 429) throw new RateLimitError(code, message, { hint })
-  throw new ZkopsError(code, message, { hint })
+  return { response, errorText }
 }

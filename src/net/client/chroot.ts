@@ -4,8 +4,11 @@ import type { OnEvent, Session } from './types.ts'
 /** A view of the session in which `root` is `/`. Errors name full paths. Throws `usage` for an invalid root. */
 export function chrooted(session: Session, root: string): Session {
   checkPath(root)
-  // A relative path stays as it is, so that the client rejects it.
-  const addRoot = (path: string): string => (path === '/' ? root : path.startsWith('/') ? root + path : path)
+  const addRoot = (path: string): string => {
+    if (path === '/') return root
+    // A relative path stays as it is, so that the client rejects it.
+    return path.startsWith('/') ? root + path : path
+  }
   const stripRoot = (path: string): string => path.slice(root.length) || '/'
   const events = (onEvent?: OnEvent): OnEvent | undefined =>
     onEvent && (({ type, path }) => onEvent({ type, path: stripRoot(path) }))
@@ -28,8 +31,8 @@ export function chrooted(session: Session, root: string): Session {
     setAcl: (path, ...rest) => session.setAcl(addRoot(path), ...rest),
     delete: (path, version) => session.delete(addRoot(path), version),
     multi: async (ops) =>
-      (await session.multi(ops.map(withFullPath))).map((one) =>
-        'path' in one ? { ...one, path: stripRoot(one.path) } : one,
+      (await session.multi(ops.map(withFullPath))).map((result) =>
+        'path' in result ? { ...result, path: stripRoot(result.path) } : result,
       ),
     multiRead: (ops) => session.multiRead(ops.map(withFullPath)),
     multiStat: (paths) => session.multiStat(paths.map(addRoot)),

@@ -5,6 +5,8 @@ interface KnownCode {
   readonly hint?: string
 }
 
+export const BAD_ARGUMENTS = -8
+
 /** KeeperException codes by number; the addon's own constants end at -118. */
 const CODES: Readonly<Record<string, KnownCode>> = {
   '-1': { name: 'system-error' },

@@ -28,7 +28,7 @@ export async function resolveEndpoints(
   routes: Routes | null,
 ): Promise<readonly Address[]> {
   const found = await Promise.allSettled(endpoints.map((endpoint) => resolveEndpoint(endpoint, routes)))
-  const all = found.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
+  const all = found.flatMap((result) => (result.status === 'fulfilled' ? result.value : []))
   if (all.length > 0) return all
   throw (found[0] as PromiseRejectedResult).reason
 }

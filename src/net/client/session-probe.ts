@@ -2,6 +2,7 @@
  * Opens and closes a session. A quorum must commit a new session, and servers grant one before they
  * ask for a login. With local sessions it only shows that the server still serves.
  */
+
 import type { Duplex } from 'node:stream'
 import { requestFrame } from '../../formats/wire/frames.ts'
 import { connectFrame, NEW_SESSION, readConnectReply } from '../../formats/wire/handshake.ts'
@@ -11,24 +12,35 @@ import { converse, type Endpoint, type ExchangeOptions, StalledError } from '../
 import type { Transport } from '../transport.ts'
 import { Connection } from './builtin/connection.ts'
 import { saslLogin } from './builtin/login.ts'
+import { serverIdOfSession } from './session-id.ts'
+import { DEFAULT_SESSION_TIMEOUT_MS } from './settings.ts'
 import type { SessionOptions } from './types.ts'
 
 type ProbeOptions = ExchangeOptions & { readonly [key in 'sasl' | 'tls']?: SessionOptions[key] | undefined }
 
+const MAX_REPLY_BYTES = 4096
+const FRAME_LENGTH_BYTES = 4
+
 /** A server that requires SASL logs an error unless a login precedes the close. `watch` sees the connected socket. */
 function openAndClose(endpoint: Endpoint, options: ProbeOptions, watch: (socket: Duplex) => void): Promise<void> {
-  const connect = connectFrame({ ...NEW_SESSION, timeoutMs: 10_000, readOnly: false })
+  const connect = connectFrame({ ...NEW_SESSION, timeoutMs: DEFAULT_SESSION_TIMEOUT_MS, readOnly: false })
   const close = requestFrame(1, CLOSE_SESSION)
   // With TLS settings, credentials never use plaintext.
   const sasl = options.tls != null && endpoint.tls == null ? null : options.sasl
   const start = async (socket: Duplex, transport: Transport): Promise<unknown> => {
     watch(socket)
     if (sasl == null) return socket.write(Buffer.concat([connect, close]))
-    const connection = new Connection({ socket, transport }, { ...endpoint, name: endpoint.host }, false, 4096)
+    const connection = new Connection(
+      { socket, transport },
+      { ...endpoint, name: endpoint.host },
+      false,
+      MAX_REPLY_BYTES,
+    )
     await Promise.allSettled([connection.roundTrip(connect).then(() => saslLogin(connection, sasl))])
     return connection.send(close)
   }
-  return converse(endpoint, 'a session request', { ...options, maxBytes: 4096 }, start, sasl ? 'stream' : 'request')
+  const limits = { ...options, maxBytes: MAX_REPLY_BYTES }
+  return converse(endpoint, 'a session request', limits, start, sasl ? 'stream' : 'request')
 }
 
 /** Returns the id of the server that granted the session, which is the highest byte of the session id. */
@@ -39,8 +51,8 @@ export async function probeSession(
   try {
     const chunks: Buffer[] = []
     await openAndClose(endpoint, options, (socket) => socket.on('data', (chunk) => chunks.push(chunk)))
-    const { timeoutMs, sessionId } = readConnectReply(Buffer.concat(chunks).subarray(4))
-    return timeoutMs > 0 ? Number(BigInt.asUintN(64, sessionId) >> 56n) : 'rejected'
+    const { timeoutMs, sessionId } = readConnectReply(Buffer.concat(chunks).subarray(FRAME_LENGTH_BYTES))
+    return timeoutMs > 0 ? serverIdOfSession(sessionId) : 'rejected'
   } catch (error) {
     options.signal?.throwIfAborted()
     return isCode(error, 'server.timeout') ? 'timeout' : 'rejected'
@@ -56,16 +68,18 @@ export async function timeSession(
   options: ProbeOptions,
 ): Promise<{ readonly ms: number; readonly outcome: 'granted' | 'closed' | 'timeout' } | undefined> {
   const started = performance.now()
-  const at: { sent?: number; replied?: number } = {}
+  const times: { sent?: number; replied?: number } = {}
   const end = await openAndClose(endpoint, options, (socket) => {
-    at.sent = performance.now()
-    socket.on('data', () => (at.replied ??= performance.now()))
+    times.sent = performance.now()
+    socket.on('data', () => {
+      times.replied ??= performance.now()
+    })
   }).then(
     () => 'closed' as const,
     (error) => (error instanceof StalledError ? 'timeout' : undefined),
   )
   options.signal?.throwIfAborted()
-  const { sent, replied } = at
+  const { sent, replied } = times
   const outcome = replied === undefined ? end : 'granted'
   if (sent === undefined || outcome === undefined) return undefined
   const ms = (replied ?? performance.now()) - sent - (sent - started)

@@ -32,6 +32,7 @@ export async function withSession<T>(options: SessionOptions, work: (session: Se
     })
   }
   options.signal?.throwIfAborted()
+
   const open = client === 'native' ? (await import('./native/session.ts')).openNative : openBuiltin
   const { routeLog = new RouteLog() } = options
   try {
@@ -55,18 +56,23 @@ async function firstReady(routes: readonly Route[], signal: AbortSignal | undefi
     .finally(() => controller.abort())
 }
 
+type ConnectionNeeds = Pick<SessionOptions, 'tls' | 'sasl'> & { readonly isRelayed: boolean }
+
+function missingNativeFeature({ tls, sasl, isRelayed }: ConnectionNeeds): string | undefined {
+  if (tls != null) return 'TLS'
+  if (sasl != null) return 'SASL'
+  return isRelayed ? 'connections through exec' : undefined
+}
+
 /**
  * Returns the client that ZKOPS_CLIENT names, or else the preferred one if it can make this connection. If the native
  * client is forced, throws `usage` for a connection that it does not support and `environment.native-client` if it is
  * not installed.
  */
-export async function chooseClient(
-  { tls, sasl, isRelayed }: Pick<SessionOptions, 'tls' | 'sasl'> & { readonly isRelayed: boolean },
-  preferred: ClientName,
-): Promise<ClientName> {
+export async function chooseClient(needs: ConnectionNeeds, preferred: ClientName): Promise<ClientName> {
   const { forced } = clientSettings()
   if ((forced ?? preferred) === 'builtin') return 'builtin'
-  const unsupported = tls != null ? 'TLS' : sasl != null ? 'SASL' : isRelayed ? 'connections through exec' : undefined
+  const unsupported = missingNativeFeature(needs)
   if (unsupported !== undefined) {
     if (forced === undefined) return 'builtin'
     throw new ZkopsError('usage', `cannot use ZKOPS_CLIENT=native: the native client does not support ${unsupported}`, {

@@ -2,9 +2,11 @@
  * An alias is a seed that is not the address in a `server.N` entry: a load balancer, a name for all members, or a
  * mapped port. It may reach different servers, so it is used for a member only if that member's own address fails.
  */
+
 import type { ServerLine } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { MAX_PORT } from '../../support/host-address.ts'
 import { ownNames } from '../../support/own-names.ts'
 import { filterAsync } from '../../support/pool.ts'
 import { queryDiscoveredMembers, unqueriedMembers } from './discover.ts'
@@ -20,33 +22,35 @@ export async function findAliases(
   membership: Membership,
   options: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
-  const { timeoutMs } = options
-  const isAlias = async (seed: ObservedMember): Promise<boolean> => {
-    const { address, answer } = seed
-    const own = membership.servers.get(BigInt(idOf(seed) ?? -1))
-    if (isWildcard(own)) return false
-    if (address.expanded) return true
-    if (answer === null || own === undefined) return false
-    // A server outside the ensemble can have a member's id, and must stay visible.
-    if (answer.state === 'standalone' || (answer.state === 'looking' && answer.via === 'admin')) return false
-    if (answer.membership !== null && listDifferences(answer.membership, membership).length > 0) return false
-    if (await isAddressOf(own, seed, timeoutMs)) return false
-    const lines = [...membership.servers.values()]
-    return !(await Promise.all(lines.map((line) => isAddressOf(line, seed, timeoutMs)))).includes(true)
-  }
-  const aliases = await filterAsync(seeds, isAlias)
+  const aliases = await filterAsync(seeds, (seed) => isAlias(seed, membership, options.timeoutMs))
   if (seeds.length > 1) await Promise.all(aliases.map((alias) => refuseForeign(alias, membership, options)))
   // If every member has a mapped port, those are kept, because the members' own addresses would only time out.
   const isComplete = new Set(aliases.map(idOf)).size === membership.servers.size && !seeds[0]?.address.expanded
   return isComplete ? [] : aliases
 }
 
+async function isAlias(seed: ObservedMember, membership: Membership, timeoutMs: number): Promise<boolean> {
+  const { address, answer } = seed
+  const own = membership.servers.get(BigInt(idOf(seed) ?? -1))
+  if (isWildcard(own)) return false
+  if (address.expanded) return true
+  if (answer === null || own === undefined) return false
+
+  // A server outside the ensemble can have a member's id, and must stay visible.
+  if (answer.state === 'standalone' || (answer.state === 'looking' && answer.via === 'admin')) return false
+  if (answer.membership !== null && listDifferences(answer.membership, membership).length > 0) return false
+
+  if (await isAddressOf(own, seed, timeoutMs)) return false
+  const lines = [...membership.servers.values()]
+  return !(await Promise.all(lines.map((line) => isAddressOf(line, seed, timeoutMs)))).includes(true)
+}
+
 /** Throws `usage` if the hosts in the seed's own list all resolve to other addresses than those of the members. */
 async function refuseForeign(seed: ObservedMember, membership: Membership, options: ObserveOptions): Promise<void> {
   const read = seed.answer?.membership == null && hasConfigZnode(seed) ? await readConfig(seed, options) : seed.answer
   const list = read === null || 'code' in read ? null : read.membership
-  const hostsOf = (one: Membership | null): readonly string[] =>
-    [...(one?.servers.values() ?? [])].flatMap(({ addresses: [first] }) =>
+  const hostsOf = (serverList: Membership | null): readonly string[] =>
+    [...(serverList?.servers.values() ?? [])].flatMap(({ addresses: [first] }) =>
       first && hostKind(first.host) === 'other' ? first.host : [],
     )
   const own = hostsOf(list)
@@ -90,10 +94,10 @@ export async function queryAtOwnAddresses(
   return found.map((member) => {
     if (hasAnswer(member)) return member
     const reached = aliases.filter((alias) => idOf(alias) === idOf(member))
-    return (
-      reached.find(hasAnswer) ??
-      (unroutable ? (reached[0] ?? { ...member, address: { ...member.address, unroutable } }) : member)
-    )
+    const answering = reached.find(hasAnswer)
+    if (answering !== undefined) return answering
+    if (!unroutable) return member
+    return reached[0] ?? { ...member, address: { ...member.address, unroutable } }
   })
 }
 
@@ -109,7 +113,7 @@ export async function withoutWildcardAlias(
   if (!isWildcard(line(membership)) || hostKind(seed.host) === 'loopback') return members
   const list = members
     .flatMap(({ answer }) => answer?.membership ?? [])
-    .find((one) => line(one) && !isWildcard(line(one)))
+    .find((reported) => line(reported) && !isWildcard(line(reported)))
   const aliases = list === undefined ? [] : await findAliases(seedMembers, list, options)
   if (aliases.length === 0) return members
   const known = members.filter((member) => !aliases.includes(member))
@@ -127,9 +131,8 @@ const hasAnswer = ({ answer }: ObservedMember): boolean => answer !== null
 /** The port of a load balancer may differ from those of the members, so the reported port is preferred. */
 function listeningAddress({ address, answer }: ObservedMember): MemberAddress {
   const reported = Number(answer?.settings.get('clientPort'))
-  return address.clientPort !== null && reported > 0 && reported <= 65_535
-    ? { ...address, clientPort: reported }
-    : address
+  const isValidPort = reported > 0 && reported <= MAX_PORT
+  return address.clientPort !== null && isValidPort ? { ...address, clientPort: reported } : address
 }
 
 /** Whether every member is on a separate host, and each host refused a guessed port. */

@@ -43,6 +43,7 @@ export interface ConnectionsReport extends Report {
 
 /** A server can handle at most tens of thousands of connections. */
 const MAX_CONNECTIONS = 200_000
+const MAX_ADDRESS_CHARS = 400
 
 export async function readConnections(member: ObservedMember, options: QueryOptions): Promise<ConnectionsReport> {
   const question = { command: 'connections', fourLetterWord: 'cons', everyPort: true }
@@ -51,9 +52,9 @@ export async function readConnections(member: ObservedMember, options: QueryOpti
   const { via } = answer
   const connections: Connection[] = []
   let unparsedCount = 0
-  for (const one of via === 'admin' ? parseBody(answer.body) : parsePorts(answer.ports)) {
-    if (one === null) unparsedCount++
-    else if (connections.length < MAX_CONNECTIONS) connections.push(one)
+  for (const connection of via === 'admin' ? parseBody(answer.body) : parsePorts(answer.ports)) {
+    if (connection === null) unparsedCount++
+    else if (connections.length < MAX_CONNECTIONS) connections.push(connection)
     else return { via, connections, unreported: [...unreported, TOO_MANY] }
   }
   return { via, connections, unreported: unparsedCount === 0 ? unreported : [...unreported, PARTLY_PARSED] }
@@ -101,12 +102,12 @@ export function* parseBody(body: Readonly<Record<string, unknown>>): Generator<C
 
 function* parseList(list: unknown, secure: boolean): Generator<Connection | null> {
   if (!Array.isArray(list)) return yield null
-  for (const one of list) {
-    if (typeof one !== 'object' || one === null) {
+  for (const entry of list) {
+    if (typeof entry !== 'object' || entry === null) {
       yield null
     } else {
-      const remote = parseSocketAddress(one.remote_socket_address)
-      yield connectionOf(remote, secure, id64From(one.session_id) || null, (_, name) => one[name])
+      const remote = parseSocketAddress(entry.remote_socket_address)
+      yield connectionOf(remote, secure, id64From(entry.session_id) || null, (_, name) => entry[name])
     }
   }
 }
@@ -138,7 +139,7 @@ function connectionOf(
 
 /** `/10.0.0.7:53002`, `host/10.0.0.7:53002`, `/0:0:0:0:0:0:0:1:53002`, `/[0:0:0:0:0:0:0:1]:53002`. */
 export function parseSocketAddress(value: unknown): Pick<Connection, 'address' | 'port'> {
-  const text = typeof value === 'string' ? value.slice(value.lastIndexOf('/') + 1, 400) : ''
+  const text = typeof value === 'string' ? value.slice(value.lastIndexOf('/') + 1, MAX_ADDRESS_CHARS) : ''
   const match = /^\[?(.*?)\]?:(\d{1,5})$/.exec(text)
   if (match === null) return { address: text === '' ? '?' : text, port: null }
   return { address: match[1]!, port: Number(match[2]) }

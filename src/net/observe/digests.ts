@@ -19,9 +19,9 @@ export async function readDigests(member: ObservedMember, options: ObserveOption
 function parseAdminDigests(list: unknown): Digests | null {
   if (!Array.isArray(list)) return null
   return new Map(
-    list.flatMap((one: Record<string, unknown> | null): [bigint, bigint][] => {
-      const zxid = id64From(one?.zxid)
-      const digest = id64From(one?.digest)
+    list.flatMap((entry: Record<string, unknown> | null): [bigint, bigint][] => {
+      const zxid = id64From(entry?.zxid)
+      const digest = id64From(entry?.digest)
       return zxid === null || digest === null ? [] : [[zxid, digest]]
     }),
   )
@@ -31,6 +31,6 @@ function parseAdminDigests(list: unknown): Digests | null {
 function parseHashResponse(text: string): Digests | null {
   const lines = text.split('\n').filter((line) => line.trim() !== '')
   const pairs = lines.map((line) => /^(?:0x)?([0-9a-f]{1,16}): (-?\d{1,20})$/i.exec(line.trim()))
-  if (text === '' || pairs.includes(null)) return text === '' ? new Map() : null
+  if (pairs.includes(null)) return null
   return new Map(pairs.map((pair) => [BigInt(`0x${pair![1]}`), BigInt.asUintN(64, BigInt(pair![2]!))]))
 }

@@ -136,15 +136,17 @@ async function queryWildcard(
   known: readonly ObservedMember[],
   options: ObserveOptions,
 ): Promise<ObservedMember> {
-  const query = (at: MemberAddress): Promise<ObservedMember> => queryDiscovered(at, membership.servers, options)
+  const query = (candidate: MemberAddress): Promise<ObservedMember> =>
+    queryDiscovered(candidate, membership.servers, options)
   const host = numberedHost(membership, BigInt(address.id!))
   const guessed =
     host === undefined ? undefined : await query({ ...address, host, admin: { host, port: GUESSED_ADMIN_PORT } })
   const { id, membership: reported } = guessed?.answer ?? {}
   if (id === address.id && reported != null && numberedHost(reported, BigInt(id!)) === host) return guessed!
+
   const listed = [...membership.servers.values()].flatMap(({ addresses }) => addresses)
-  const hosts = [...listed, ...known.map((member) => member.address)].map((one) => one.host)
-  if (hosts.every((one) => hostKind(one) !== 'other' || ownNames().has(one))) return query(address)
+  const hosts = [...listed, ...known.map((member) => member.address)].map((endpoint) => endpoint.host)
+  if (hosts.every((name) => hostKind(name) !== 'other' || ownNames().has(name))) return query(address)
   const message = `the host of server ${address.id} is unknown: its entry has the wildcard ${address.host}`
   const failures = [{ source: '4lw', code: 'server.no-port', message } as const]
   return { address: { ...address, unroutable: true }, answer: null, failures }
@@ -167,6 +169,7 @@ async function queryDiscovered(
   const isPlainPort = host === address.host && address.securePort === address.clientPort
   const isAbsent = secure?.answer == null && (isPlainPort || secure?.failures.at(-1)?.code === 'server.refused')
   if (secure !== null && !isAbsent) return secure
+
   const plain = await query(address, options)
   if (plain.answer?.via === '4lw') {
     warn(`server ${address.id} was queried in plaintext, because its TLS port is unknown. List that port in --connect.`)
@@ -201,7 +204,10 @@ export function withVerifiedId(member: ObservedMember): ObservedMember {
   const { id, host, clientPort, loopbackOnly = false } = member.address
   // An anonymous response on this machine may come from the server that owns the shared loopback address.
   const ambiguous = loopbackOnly && clientPort !== null && member.answer !== null && hostKind(host) !== 'other'
-  if (reportedId === null ? !ambiguous : id === null || reportedId === id) return member
-  const message = `${addressKey(member.address)} answers as ${reportedId === null ? 'an unidentified server' : `server ${reportedId}`}`
+  const isVerified = reportedId === null ? !ambiguous : id === null || reportedId === id
+  if (isVerified) return member
+
+  const responder = reportedId === null ? 'an unidentified server' : `server ${reportedId}`
+  const message = `${addressKey(member.address)} answers as ${responder}`
   return { ...member, answer: null, failures: [...member.failures, { source: '4lw', code: 'server.other', message }] }
 }

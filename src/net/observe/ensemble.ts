@@ -15,7 +15,7 @@
 import { allowLookupTime } from '../lookup.ts'
 import { findAliases, queryAtOwnAddresses, withoutWildcardAlias } from './aliases.ts'
 import { queryDiscoveredMembers, resolveSharedLoopback, unqueriedMembers, withVerifiedId } from './discover.ts'
-import { hasConfigZnode, identify, newestMembership, readConfig } from './identify.ts'
+import { hasConfigZnode, type Identified, identify, newestMembership, readConfig } from './identify.ts'
 import { refuseKeeper } from './keeper.ts'
 import { observeMember } from './member.ts'
 import { listDifferences, listGroups, type Membership } from './membership.ts'
@@ -40,53 +40,79 @@ export async function observeEnsemble(
 ): Promise<ObservedEnsemble> {
   const started = performance.now()
   const at = new Date()
-  const { discover = true, query = observeMember } = options
+  const { discover = true } = options
   allowLookupTime(options.timeoutMs)
+
   const areSeeds = discover && addresses.every(({ id }) => id === null)
-  const queried = areSeeds
-    ? await querySeeds(addresses, options)
-    : await Promise.all(
-        (await resolveSharedLoopback(addresses, options)).map(async (address) => {
-          const member = await query(address, options)
-          return address.guessed || address.loopbackOnly ? withVerifiedId(member) : member
-        }),
-      )
+  const queried = areSeeds ? await querySeeds(addresses, options) : await queryListed(addresses, options)
   if (!options.keeper) refuseKeeper(queried)
   const writeHazard = await options.writeHazard?.(queried)
   const timing = () => ({ at, tookMs: performance.now() - started })
   if (writeHazard !== undefined) {
     return { ...timing(), members: queried, membership: newestMembership(queried), writeHazard }
   }
+
   const identified = areSeeds ? await identifySeeds(queried, options) : await identify(queried, discover, options)
   const { membership, unassignedIds } = identified
   const aliases = areSeeds && membership !== null ? await findAliases(identified.known, membership, options) : []
-  const known = identified.known.filter((member) => !aliases.includes(member))
-  const missing = membership === null || !discover ? [] : unqueriedMembers(known, membership, unassignedIds)
-  // Opening and closing a session advances the zxid, so earlier samples would appear to lag.
-  const stale = options.thorough === true && membership?.from === 'config-znode' && missing.length > 0
-  const [current, found] = await Promise.all([
-    stale ? resample(known, options) : known,
-    membership === null
-      ? []
-      : aliases.length > 0
-        ? queryAtOwnAddresses(aliases, { known, membership, unassignedIds }, options)
-        : queryDiscoveredMembers(missing, known, membership, options),
-  ])
+  const { current, found } = await queryRemaining(identified, aliases, options)
+
+  let agreed: { readonly all: readonly ObservedMember[]; readonly membership: Membership | null } = {
+    all: [...current, ...found],
+    membership,
+  }
   const isStatic = membership !== null && !membership.version
-  const all =
-    isStatic && options.ownLists ? await withOwnLists([...current, ...found], options) : [...current, ...found]
-  const agreed = isStatic
-    ? await byCommonList(all, current.length, { membership, unassignedIds }, options)
-    : { all, membership }
+  if (isStatic) {
+    const all = options.ownLists ? await withOwnLists(agreed.all, options) : agreed.all
+    agreed = await byCommonList(all, current.length, { membership, unassignedIds }, options)
+  }
   const isOneSeed = areSeeds && isStatic && addresses.length === 1
   const resolved = isOneSeed ? await withoutWildcardAlias(agreed.all, addresses[0]!, membership, options) : agreed.all
   options.signal?.throwIfAborted()
-  const last = Number.MAX_SAFE_INTEGER
-  const sorted = resolved
-    .map((member) => withStoredIdentity(member, options.knownMembers))
-    .sort((a, b) => (idOf(a) ?? last) - (idOf(b) ?? last))
+
+  const sorted = resolved.map((member) => withStoredIdentity(member, options.knownMembers)).sort(byId)
   const members = await withNonServingLeader(sorted, agreed.membership, options)
   return { ...timing(), members, membership: agreed.membership }
+}
+
+function byId(a: ObservedMember, b: ObservedMember): number {
+  return (idOf(a) ?? Number.MAX_SAFE_INTEGER) - (idOf(b) ?? Number.MAX_SAFE_INTEGER)
+}
+
+async function queryListed(
+  addresses: readonly MemberAddress[],
+  options: ObserveOptions,
+): Promise<readonly ObservedMember[]> {
+  const { query = observeMember } = options
+  const resolved = await resolveSharedLoopback(addresses, options)
+  return Promise.all(
+    resolved.map(async (address) => {
+      const member = await query(address, options)
+      return address.guessed || address.loopbackOnly ? withVerifiedId(member) : member
+    }),
+  )
+}
+
+/** `current` are the specified members without the aliases, and `found` are the other members of the membership. */
+async function queryRemaining(
+  identified: Identified,
+  aliases: readonly ObservedMember[],
+  options: ObserveOptions,
+): Promise<Record<'current' | 'found', readonly ObservedMember[]>> {
+  const { membership, unassignedIds } = identified
+  const known = identified.known.filter((member) => !aliases.includes(member))
+  if (membership === null) return { current: known, found: [] }
+
+  const missing = options.discover === false ? [] : unqueriedMembers(known, membership, unassignedIds)
+  // Opening and closing a session advances the zxid, so earlier samples would appear to lag.
+  const stale = options.thorough === true && membership.from === 'config-znode' && missing.length > 0
+  const [current, found] = await Promise.all([
+    stale ? resample(known, options) : known,
+    aliases.length > 0
+      ? queryAtOwnAddresses(aliases, { known, membership, unassignedIds }, options)
+      : queryDiscoveredMembers(missing, known, membership, options),
+  ])
+  return { current, found }
 }
 
 /** Fills in a missing server list from the member's own /zookeeper/config, which mirrors that list. */
@@ -94,13 +120,8 @@ export function withOwnLists(members: readonly ObservedMember[], options: Observ
   return Promise.all(
     members.map(async (member) => {
       const { answer, failures } = member
-      if (
-        answer?.membership !== null ||
-        !hasConfigZnode(member) ||
-        failures.some(({ source }) => source === 'client')
-      ) {
-        return member
-      }
+      const hasSessionFailed = failures.some(({ source }) => source === 'client')
+      if (answer?.membership !== null || !hasConfigZnode(member) || hasSessionFailed) return member
       const read = await readConfig(member, options)
       return 'code' in read ? member : { ...member, answer: { ...answer, membership: read.membership } }
     }),
@@ -129,8 +150,9 @@ export function resample(members: readonly ObservedMember[], options: ObserveOpt
   return Promise.all(
     members.map(async (member) => {
       const { address, answer, failures } = member
+      if (answer === null || answer.via === 'client') return member
       // The state of a leader that answers no command can only be inferred from its followers.
-      if (answer === null || answer.via === 'client' || (answer.via === '4lw' && answer.refusesClients)) return member
+      if (answer.via === '4lw' && answer.refusesClients) return member
       const requeried = await query(answer.via === 'admin' ? address : { ...address, admin: null }, options)
       return { address, answer: requeried.answer, failures: [...failures, ...requeried.failures] }
     }),

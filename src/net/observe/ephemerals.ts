@@ -16,6 +16,7 @@
  * A dump is expensive on a large server. All members have the same ephemerals, so only one is queried.
  */
 
+import { DAY_MS } from '../../support/duration.ts'
 import { id64From, linesOf } from './fields.ts'
 import type { ObservedMember } from './model.ts'
 import { type QueryOptions, queryMember, type Report } from './query.ts'
@@ -48,41 +49,66 @@ export async function readDump(member: ObservedMember, options: QueryOptions): P
 /** Far more lines than the dump of any working server has. */
 const MAX_LINES = 2_000_000
 
-/** Returns null if the text is not a complete dump. */
-export function dumpOfText(text: string): Dump | null {
-  const sessions = new Map<bigint, DumpedSession>()
-  const ephemerals = new Map<bigint, string[]>()
-  let part: 'none' | 'sessions' | 'ephemerals' = 'none'
-  let declaredCount = -1
-  let expiresAt: Date | null = null
-  let paths: string[] | undefined
-  let left = MAX_LINES
-  for (const line of linesOf(text)) {
-    if (left-- === 0) return null
-    if (line === 'SessionTracker dump:') {
-      part = 'sessions'
-    } else if (line === 'ephemeral nodes dump:') {
-      part = 'ephemerals'
-    } else if (line === 'Connections dump:') {
-      break
-    } else if (part === 'sessions') {
-      const bucket = /^\d+ expire at (.{1,100}):$/.exec(line)
-      const one = /^\t?(0x[0-9a-f]{1,16})(?:\t(\d{1,10})ms)?$/.exec(line)
-      if (bucket !== null) {
-        expiresAt = dateFrom(bucket[1]!)
-      } else if (one !== null) {
-        const timeoutMs = one[2] === undefined ? null : Number(one[2])
-        sessions.set(BigInt(one[1]!), { expiresAt: timeoutMs === null ? expiresAt : null, timeoutMs })
-      }
-    } else if (part === 'ephemerals') {
-      const head = /^Sessions with Ephemerals \((\d{1,10})\):$/.exec(line)
-      const owner = /^(0x[0-9a-f]{1,16}):$/.exec(line)
-      if (head !== null) declaredCount = Number(head[1])
-      else if (owner !== null) ephemerals.set(BigInt(owner[1]!), (paths = []))
-      else if (line.startsWith('\t/')) paths?.push(line.slice(1))
+/** The lines after `SessionTracker dump:`. */
+class SessionSection {
+  readonly sessions = new Map<bigint, DumpedSession>()
+  #expiresAt: Date | null = null
+
+  add(line: string): void {
+    const bucket = /^\d+ expire at (.{1,100}):$/.exec(line)
+    if (bucket !== null) {
+      this.#expiresAt = dateFrom(bucket[1]!)
+      return
+    }
+
+    const session = /^\t?(0x[0-9a-f]{1,16})(?:\t(\d{1,10})ms)?$/.exec(line)
+    if (session === null) return
+    const timeoutMs = session[2] === undefined ? null : Number(session[2])
+    this.sessions.set(BigInt(session[1]!), { expiresAt: timeoutMs === null ? this.#expiresAt : null, timeoutMs })
+  }
+}
+
+/** The lines after `ephemeral nodes dump:`. */
+class EphemeralSection {
+  readonly ephemerals = new Map<bigint, string[]>()
+  #declaredCount: number | undefined
+  #paths: string[] | undefined
+
+  get isComplete(): boolean {
+    return this.#declaredCount === this.ephemerals.size
+  }
+
+  add(line: string): void {
+    const head = /^Sessions with Ephemerals \((\d{1,10})\):$/.exec(line)
+    const owner = /^(0x[0-9a-f]{1,16}):$/.exec(line)
+    if (head !== null) {
+      this.#declaredCount = Number(head[1])
+    } else if (owner !== null) {
+      this.#paths = []
+      this.ephemerals.set(BigInt(owner[1]!), this.#paths)
+    } else if (line.startsWith('\t/')) {
+      this.#paths?.push(line.slice(1))
     }
   }
-  return declaredCount === ephemerals.size ? { sessions, ephemerals } : null
+}
+
+/** Returns null if the text is not a complete dump. */
+export function dumpOfText(text: string): Dump | null {
+  const sessionSection = new SessionSection()
+  const ephemeralSection = new EphemeralSection()
+  let current: SessionSection | EphemeralSection | undefined
+  let lineCount = 0
+  for (const line of linesOf(text)) {
+    lineCount++
+    if (lineCount > MAX_LINES) return null
+    if (line === 'Connections dump:') break
+
+    if (line === 'SessionTracker dump:') current = sessionSection
+    else if (line === 'ephemeral nodes dump:') current = ephemeralSection
+    else current?.add(line)
+  }
+  if (!ephemeralSection.isComplete) return null
+  return { sessions: sessionSection.sessions, ephemerals: ephemeralSection.ephemerals }
 }
 
 export function dumpOfBody(body: Readonly<Record<string, unknown>>): Dump | null {
@@ -99,7 +125,7 @@ export function dumpOfBody(body: Readonly<Record<string, unknown>>): Dump | null
   return { sessions: new Map(sessions), ephemerals: new Map(ephemerals) }
 }
 
-const MAX_DISTANCE_MS = 30 * 86_400_000
+const MAX_DISTANCE_MS = 30 * DAY_MS
 
 /** Parses `Thu Nov 26 02:20:00 UTC 2026`. Null for other zones, whose names are ambiguous, and times far from now. */
 function dateFrom(text: string): Date | null {

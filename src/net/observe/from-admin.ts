@@ -28,6 +28,7 @@ import { GUESSED_ADMIN_PORT, type MemberAddress, type MemberResponse, type Metri
 import { clientEndpoint, exchangeOptions, orUndefined, type SourceContext } from './source.ts'
 
 const MEGABYTE = 2 ** 20
+const MIN_FOUR_LETTER_WAIT_MS = 250
 
 const metricsOf = (values: Readonly<Record<string, number>>): Metrics => new Map(Object.entries(values))
 
@@ -68,57 +69,67 @@ export async function fromAdmin(context: SourceContext): Promise<MemberResponse>
   const started = performance.now()
   const { admin } = context.address
   if (admin === null) throw new ZkopsError('server.no-port', 'no AdminServer is configured')
-  const all = (tls: Endpoint['tls']) => queryAll({ ...admin, tls }, context)
-  const [configuration, monitor, stats, zab, view, environment, snapshot] = await overHttpOrHttps(context, all)
+  const queryWith = (tls: Endpoint['tls']) => queryAll({ ...admin, tls }, context)
+  const [configuration, monitor, stats, zab, view, environment, snapshot] = await overHttpOrHttps(context, queryWith)
   const identity = identityOf(configuration, zab)
   if (!isMember(context.address, identity)) throw wrongServerError(hostPort(admin), identity)
+
   const { command: _command, error: _error, ...counters } = bodyOf(monitor)
   const { voting, zabstate, last_zxid: lastZxid } = bodyOf(zab)
-  const bean = bodyOf(stats)
-  const inner = isRecord(bean.server_stats) ? bean.server_stats : {}
-  const role = bean.read_only === true ? 'read-only' : (text(counters.server_state) ?? text(inner.server_state))
+  const statsBody = bodyOf(stats)
+  const serverStats = isRecord(statsBody.server_stats) ? statsBody.server_stats : {}
   const answerMs = performance.now() - started
-  // Only a serving member reports its configuration.
-  const state = stateFrom(role) ?? (configuration.error === null ? 'serving' : 'looking')
+  const state = stateOfReplies(configuration, statsBody, text(counters.server_state) ?? text(serverStats.server_state))
+
   // Sending the four-letter commands last keeps them out of the connection count.
   const [conf, srvr] = await Promise.all([
     queryFourLetter('conf', context, answerMs),
     state === 'leading' ? queryFourLetter('srvr', context, answerMs) : undefined,
   ])
+  const confText = conf ?? ''
+
   return {
     via: 'admin',
     state,
     ...(srvr?.startsWith(NOT_SERVING) ? { refusesClients: true } : {}),
-    clientPortAnswered: /^clientPort=/m.test(conf ?? '') || isNotAllowed(conf ?? '', 'conf'),
+    clientPortAnswered: /^clientPort=/m.test(confText) || isNotAllowed(confText, 'conf'),
     id: identity.id,
-    version: versionFrom(text(counters.version) ?? text(bean.version)),
-    zxid: zxidFrom(lastZxid) ?? decimalZxid(inner.last_processed_zxid),
+    version: versionFrom(text(counters.version) ?? text(statsBody.version)),
+    zxid: zxidFrom(lastZxid) ?? decimalZxid(serverStats.last_processed_zxid),
     zabState: text(zabstate) || null,
     // A server that is not serving reports false regardless of its role.
     voting: typeof voting === 'boolean' && text(zabstate) ? voting : null,
     metrics: new Map([
-      ...serverStatsMetrics(inner, bean.node_count),
+      ...serverStatsMetrics(serverStats, statsBody.node_count),
       ...heapMetrics(bodyOf(environment)),
       ...snapshotMetrics(bodyOf(snapshot)),
       ...clockMetrics(configuration.clock),
       ...metricsFrom(Object.entries(counters)),
     ]),
-    settings: new Map([...configurationSettings(bodyOf(configuration)), ...settingsOfConf(conf ?? '')]),
-    membership: membershipOfConf(conf ?? '') ?? membershipOfVotingView(bodyOf(view).current_config),
+    settings: new Map([...configurationSettings(bodyOf(configuration)), ...settingsOfConf(confText)]),
+    membership: membershipOfConf(confText) ?? membershipOfVotingView(bodyOf(view).current_config),
     missingData: notAllowed(conf, 'conf'),
     answerMs,
   }
 }
 
+function stateOfReplies(configuration: AdminReply, stats: Fields, role: string | undefined): MemberResponse['state'] {
+  if (stats.read_only === true) return 'read-only'
+  // Only a serving member reports its configuration.
+  return stateFrom(role) ?? (configuration.error === null ? 'serving' : 'looking')
+}
+
 type Replies = readonly [AdminReply, ...(readonly (AdminReply | undefined)[])]
 
-async function queryAll(at: Endpoint, context: SourceContext): Promise<Replies> {
+async function queryAll(endpoint: Endpoint, context: SourceContext): Promise<Replies> {
   let others: readonly Promise<AdminReply | undefined>[] | undefined
   const options = () => ({ ...exchangeOptions(context), onChallenge: context.admin?.auth })
-  const queryOthers = () =>
-    (others ??= OTHER_COMMANDS.map((command) => adminCommand(at, command, options()).catch(unlessRouteFault)))
+  const queryOthers = () => {
+    others ??= OTHER_COMMANDS.map((command) => adminCommand(endpoint, command, options()).catch(unlessRouteFault))
+    return others
+  }
   // A relay reports no local port, so its other queries wait until the first has shown that the server responds.
-  const configuration = await adminCommand(at, 'configuration', { ...options(), onLocalPort: queryOthers })
+  const configuration = await adminCommand(endpoint, 'configuration', { ...options(), onLocalPort: queryOthers })
   return [configuration, ...(await Promise.all(queryOthers()))]
 }
 
@@ -150,10 +161,11 @@ interface Identity {
 function identityOf(configuration: AdminReply, zab: AdminReply | undefined): Identity {
   const { server_id: id, client_port: port } = bodyOf(configuration)
   const { myid, client_address: address, quorum_address: quorum } = bodyOf(zab)
-  const zabPort = /:(\d+)$/.exec(text(address) ?? '')?.[1]
+  const digits = /:(\d+)$/.exec(text(address) ?? '')?.[1]
+  const zabPort = digits === undefined ? null : Number(digits)
   return {
     id: idFrom(id) ?? idFrom(myid),
-    clientPort: typeof port === 'number' && port > 0 ? port : zabPort === undefined ? null : Number(zabPort),
+    clientPort: typeof port === 'number' && port > 0 ? port : zabPort,
     quorumPorts: portsIn(quorum),
   }
 }
@@ -185,9 +197,8 @@ function wrongServerError(where: string, { id, clientPort }: Identity): ZkopsErr
 
 /** The zxid is decimal, and a string if it does not fit a number. A member reports 0 before its first transaction. */
 function decimalZxid(value: unknown): bigint | null {
-  return (typeof value === 'number' && Number.isSafeInteger(value)) || /^\d+$/.test(text(value) ?? '')
-    ? BigInt(value as number | string)
-    : null
+  if (typeof value === 'number') return Number.isSafeInteger(value) ? BigInt(value) : null
+  return typeof value === 'string' && /^\d+$/.test(value) ? BigInt(value) : null
 }
 
 const SETTING_NAMES: Readonly<Record<string, string>> = {
@@ -209,8 +220,11 @@ function configurationSettings(configuration: Fields): readonly (readonly [strin
 
 /** The wait is short because a firewall may drop connections to the client port. */
 function queryFourLetter(command: string, context: SourceContext, tookMs: number): Promise<string | undefined> {
-  const at = clientEndpoint(context)
-  if (at === null) return Promise.resolve(undefined)
-  const reply = fourLetterCommand(context.address.host, at.port, command, { ...exchangeOptions(context), tls: at.tls })
-  return withTimeout(orUndefined(reply), Math.max(250, 2 * tookMs))
+  const endpoint = clientEndpoint(context)
+  if (endpoint === null) return Promise.resolve(undefined)
+  const reply = fourLetterCommand(context.address.host, endpoint.port, command, {
+    ...exchangeOptions(context),
+    tls: endpoint.tls,
+  })
+  return withTimeout(orUndefined(reply), Math.max(MIN_FOUR_LETTER_WAIT_MS, 2 * tookMs))
 }

@@ -6,6 +6,7 @@
 import { ignoreCodes } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import type { Session, SessionOptions } from '../client/session.ts'
+import { serverIdOfSession } from '../client/session-id.ts'
 import { probeSession } from '../client/session-probe.ts'
 import { isKeeper, KEEPER, KEEPER_ROOT, keeperMembership, notInAllowList } from './keeper.ts'
 import { type Membership, membershipOf } from './membership.ts'
@@ -36,9 +37,10 @@ export async function fromClient(context: SourceContext): Promise<MemberResponse
 /** Recognizes a ClickHouse Keeper that allows no four-letter command by its membership znode. */
 export async function detectKeeperBySession(context: SourceContext): Promise<MemberResponse | undefined> {
   const started = performance.now()
-  const at = sessionEndpoint(context, context.tls)
+  const endpoint = sessionEndpoint(context, context.tls)
   // Probe once first, because a session would keep retrying a server that closes every connection.
-  const granted = at && (await probeSession({ host: context.address.host, ...at }, exchangeOptions(context)))
+  const granted =
+    endpoint && (await probeSession({ host: context.address.host, ...endpoint }, exchangeOptions(context)))
   if (typeof granted !== 'number') return undefined
   const answer: MemberResponse = {
     via: 'client',
@@ -52,8 +54,8 @@ export async function detectKeeperBySession(context: SourceContext): Promise<Mem
   return membership === null ? undefined : { ...answer, membership, answerMs: performance.now() - started }
 }
 
-/** The id of the server that opened a session is its highest byte (SessionTrackerImpl.initializeNextSessionId). */
-export const serverOf = ({ id }: Pick<Session, 'id'>): number => Number(BigInt.asUintN(64, id) >> 56n)
+/** The id of the server that opened a session. */
+export const serverOf = ({ id }: Pick<Session, 'id'>): number => serverIdOfSession(id)
 
 export interface ConfigZnode {
   /** The id of the responding server. Null if it is a ClickHouse Keeper that does not report it. */
@@ -66,11 +68,11 @@ export async function configZnode(
   context: SourceContext & { readonly answer?: MemberResponse | null },
   auth: SessionOptions['auth'] = null,
 ): Promise<ConfigZnode> {
-  const at = sessionEndpoint(context, context.tls)
-  if (at === null) throw noClientPort(context)
+  const endpoint = sessionEndpoint(context, context.tls)
+  if (endpoint === null) throw noClientPort(context)
   const { withSession } = await import('../client/session.ts')
-  const connect = hostPort({ host: context.address.host, port: at.port })
-  const options = { connect, tls: at.tls, auth, sasl: context.sasl ?? null, ...exchangeOptions(context) }
+  const connect = hostPort({ host: context.address.host, port: endpoint.port })
+  const options = { connect, tls: endpoint.tls, auth, sasl: context.sasl ?? null, ...exchangeOptions(context) }
   return withSession(options, async (session) => {
     const { answer = null } = context
     const keeper = isKeeper({ answer })

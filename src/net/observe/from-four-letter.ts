@@ -13,27 +13,37 @@ import { clientEndpoint, exchangeOptions, noClientPort, orUndefined, type Source
 
 export async function fromFourLetter(context: SourceContext): Promise<MemberResponse> {
   const started = performance.now()
-  const at = clientEndpoint(context)
-  if (at === null) throw noClientPort(context)
+  const endpoint = clientEndpoint(context)
+  if (endpoint === null) throw noClientPort(context)
   const { host } = context.address
   const send = (command: string) =>
-    fourLetterCommand(host, at.port, command, { ...exchangeOptions(context), tls: at.tls })
+    fourLetterCommand(host, endpoint.port, command, { ...exchangeOptions(context), tls: endpoint.tls })
+
   // Sending srvr alone keeps the other two queries out of its connection count.
   let srvr = await send('srvr')
-  const [mntr, conf] = await Promise.all([orUndefined(send('mntr')), orUndefined(send('conf'))])
-  if (isKeeperReply(srvr) || isKeeperReply(mntr ?? '')) {
+  const [mntr = '', conf = ''] = await Promise.all([orUndefined(send('mntr')), orUndefined(send('conf'))])
+  if (isKeeperReply(srvr) || isKeeperReply(mntr)) {
     const stat = srvr === '' ? await orUndefined(send('stat')) : undefined
-    const answer = parseKeeperResponses(stat || srvr, mntr ?? '', conf ?? '')
+    const answer = parseKeeperResponses(stat || srvr, mntr, conf)
     if (answer !== undefined) return { ...answer, answerMs: performance.now() - started }
   }
+
   // A member closes all connections whenever it fails to join a leader.
   if (srvr === '' && (mntr || conf)) srvr = (await orUndefined(send('srvr'))) ?? ''
+  const answer = parseResponses(srvr, mntr, conf)
+  if (answer === undefined) throw noAnswer(hostPort({ host, port: endpoint.port }), srvr)
+  return { ...answer, answerMs: performance.now() - started }
+}
+
+/** A command that has failed has an empty reply. Undefined if no reply shows the state of the server. */
+function parseResponses(srvr: string, mntr: string, conf: string): Omit<MemberResponse, 'answerMs'> | undefined {
   const fields = srvrFields(srvr)
-  const entries = mntr === undefined ? new Map<string, string>() : mntrEntries(mntr)
+  const entries = mntrEntries(mntr)
   const fallbackState = srvr.startsWith(NOT_SERVING) ? 'looking' : stateFrom(entries.get('server_state'))
   const reportedState = stateFrom(fields?.get('Mode')) ?? fallbackState
-  if (reportedState === undefined) throw noAnswer(hostPort({ host, port: at.port }), srvr)
-  const settings = settingsOfConf(conf ?? '')
+  if (reportedState === undefined) return undefined
+
+  const settings = settingsOfConf(conf)
   return {
     via: '4lw',
     state: reportedState,
@@ -44,9 +54,8 @@ export async function fromFourLetter(context: SourceContext): Promise<MemberResp
     voting: null,
     metrics: mergeMetrics(srvrMetrics(fields ?? new Map()), metricsFrom(entries)),
     settings,
-    membership: membershipOfConf(conf ?? ''),
+    membership: membershipOfConf(conf),
     missingData: [...notAllowed(srvr, 'srvr'), ...notAllowed(mntr, 'mntr'), ...notAllowed(conf, 'conf')],
-    answerMs: performance.now() - started,
   }
 }
 
@@ -57,6 +66,12 @@ function parseKeeperResponses(srvr: string, mntr: string, conf: string): Omit<Me
   const looking = isKeeperLooking(srvr || mntr)
   const state = looking ? 'looking' : stateFrom(fields.get('Mode') ?? entries.get('server_state'))
   if (state === undefined) return undefined
+
+  const missingData: MissingData[] = []
+  if (srvr === '') missingData.push(notInAllowList('its zxid', 'srvr'))
+  if (mntr === '') missingData.push(notInAllowList(COMMAND_DATA.mntr!, 'mntr'))
+  if (conf === '') missingData.push(notInAllowList('its id', 'conf'))
+
   const settings = settingsOfConf(conf)
   return {
     via: '4lw',
@@ -68,11 +83,7 @@ function parseKeeperResponses(srvr: string, mntr: string, conf: string): Omit<Me
     version: keeperVersion(fields.get(`${KEEPER} version`) ?? entries.get('version')),
     zxid: keeperZxid(fields.get('Zxid')),
     metrics: mergeMetrics(srvrMetrics(fields), metricsFrom(entries)),
-    missingData: [
-      ...(srvr === '' ? [notInAllowList('its zxid', 'srvr')] : []),
-      ...(mntr === '' ? [notInAllowList(COMMAND_DATA.mntr!, 'mntr')] : []),
-      ...(conf === '' ? [notInAllowList('its id', 'conf')] : []),
-    ],
+    missingData,
   }
 }
 
@@ -96,10 +107,9 @@ function noAnswer(where: string, srvr: string): ZkopsError {
       hint: 'Add srvr, mntr and conf to 4lw.commands.whitelist',
     })
   }
-  const what = srvr === '' ? EMPTY_REPLY_MESSAGE : 'sent an invalid response to srvr'
-  return new (srvr === '' ? EmptyReply : ZkopsError)('server.answer', `${where} ${what}`, {
-    hint: 'Check that this is the client port of a ZooKeeper server.',
-  })
+  const hint = 'Check that this is the client port of a ZooKeeper server.'
+  if (srvr === '') return new EmptyReply('server.answer', `${where} ${EMPTY_REPLY_MESSAGE}`, { hint })
+  return new ZkopsError('server.answer', `${where} sent an invalid response to srvr`, { hint })
 }
 
 const COMMAND_DATA: Readonly<Record<string, string>> = {

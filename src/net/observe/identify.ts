@@ -14,6 +14,7 @@ import { getOrInsert, groupBy } from '../../support/group.ts'
 import { filterAsync } from '../../support/pool.ts'
 import { fourLetterCommand } from '../admin/four-letter.ts'
 import { isLoginFailure } from '../client/sasl/errors.ts'
+import { SESSION_SERVER_IDS } from '../client/session-id.ts'
 import { resolveName } from '../reach.ts'
 import type { ConfigZnode } from './from-client.ts'
 import { type ClientAddress, entryClientAddress, type Membership, peersText } from './membership.ts'
@@ -61,21 +62,13 @@ async function identifyWith(
   queried: readonly ObservedMember[],
   options: ObserveOptions,
 ): Promise<Identified> {
-  const { timeoutMs, observers, thorough = false, discover = true } = options
+  const { timeoutMs } = options
   const reported = newestMembership(queried)
-  const mayReportMore = (member: ObservedMember) =>
-    hasConfigZnode(member) &&
-    (reported === null || observers === true || (member.address.id === null && hasOpenClientPort(member)))
-  const needsWeights = thorough && discover && reported?.from === 'voting-view'
-  const candidates = reported === null || reported.from === 'voting-view' ? queried.filter(mayReportMore) : []
-  if (candidates.length === 0 && needsWeights) {
-    const serving = queried.filter(hasConfigZnode)
-    const reachable = await findReachableMember(serving, options)
-    if (reachable !== undefined) candidates.push(reachable, ...serving.filter((member) => member !== reachable))
-  }
+  const candidates = await sessionCandidates(queried, reported, options)
   const membership = (await storedMembership(candidates, fetchConfig, reported)) ?? reported
   const unknown = { membership: null, known: queried, unassignedIds: new Set<number>() }
   if (membership === null) return unknown
+
   const matched = await matchIds(membership, queried, timeoutMs)
   const found = await Promise.all(
     queried.map(async (member, i) => matched[i] ?? (await fetchConfig(member))?.id ?? null),
@@ -86,12 +79,34 @@ async function identifyWith(
   const isLast = unassignedIds.size === 1 && unidentified.length === 1 && unidentified[0]!.answer?.state === 'looking'
   const ids = isLast ? found.map((id) => id ?? [...unassignedIds][0]!) : found
   if (reported === null && queried.some(({ answer }, i) => answer !== null && ids[i] === null)) return unknown
+
   const known = queried.map((member, i) => {
     const id = ids[i] ?? null
     const line = id === null ? undefined : membership.servers.get(BigInt(id))
     return { ...member, address: { ...member.address, id, role: line?.role ?? member.address.role } }
   })
   return { membership, known, unassignedIds }
+}
+
+/** The members whose /zookeeper/config may add to the `reported` membership, in the order in which to read them. */
+async function sessionCandidates(
+  queried: readonly ObservedMember[],
+  reported: Membership | null,
+  options: ObserveOptions,
+): Promise<readonly ObservedMember[]> {
+  const { observers, thorough = false, discover = true } = options
+  const serving = queried.filter(hasConfigZnode)
+  if (reported === null) return serving
+  if (reported.from !== 'voting-view') return []
+
+  const forObservers = serving.filter(
+    (member) => observers === true || (member.address.id === null && hasOpenClientPort(member)),
+  )
+  const needsWeights = thorough && discover
+  if (forObservers.length > 0 || !needsWeights) return forObservers
+
+  const reachable = await findReachableMember(serving, options)
+  return reachable === undefined ? [] : [reachable, ...serving.filter((member) => member !== reachable)]
 }
 
 /**
@@ -108,8 +123,8 @@ async function storedMembership(
     const { id = null, membership = null } = (await fetchConfig(member)) ?? {}
     if (membership === null) break
     // A session id has only the lowest byte of the server's id.
-    const listsItself =
-      id === null || [...membership.servers.keys()].some((listed) => Number(listed % 256n) === id % 256)
+    const listedBytes = [...membership.servers.keys()].map((listed) => Number(listed % BigInt(SESSION_SERVER_IDS)))
+    const listsItself = id === null || listedBytes.includes(id % SESSION_SERVER_IDS)
     if (listsItself || membership.version) return membership
     doubtful ??= membership
   }
@@ -123,10 +138,10 @@ async function storedMembership(
 export function newestMembership(members: readonly ObservedMember[]): Membership | null {
   const all = members.flatMap(({ answer }) => answer?.membership ?? [])
   const highest = all.reduce((max, { version }) => maxOf(max, version ?? -1n), -1n)
-  const same = groupBy(all, (list) => ((list.version ?? -1n) === highest ? peersText(list) : undefined))
+  const byPeers = groupBy(all, (list) => ((list.version ?? -1n) === highest ? peersText(list) : undefined))
   const ids = members.flatMap(({ answer }) => answer?.id ?? [])
   const isForeign = ([list]: readonly Membership[]): number => Number(!ids.some((id) => list!.servers.has(BigInt(id))))
-  return [...same.values()].sort((a, b) => isForeign(a) - isForeign(b) || b.length - a.length)[0]?.[0] ?? null
+  return [...byPeers.values()].sort((a, b) => isForeign(a) - isForeign(b) || b.length - a.length)[0]?.[0] ?? null
 }
 
 /** True for a serving member of 3.5 or later. The configuration of a standalone server lists no other members. */
@@ -144,10 +159,10 @@ async function findReachableMember(
   { timeoutMs, tls, routes, signal }: ObserveOptions,
 ): Promise<ObservedMember | undefined> {
   const responds = async ({ address }: ObservedMember): Promise<boolean> => {
-    const at = clientEndpoint({ address, tls })
-    if (at === null) return false
-    const options = { timeoutMs: timeoutMs / 3, tls: at.tls, routes, signal }
-    return (await fourLetterCommand(address.host, at.port, 'srvr', options).catch(() => '')) !== ''
+    const endpoint = clientEndpoint({ address, tls })
+    if (endpoint === null) return false
+    const options = { timeoutMs: timeoutMs / 3, tls: endpoint.tls, routes, signal }
+    return (await fourLetterCommand(address.host, endpoint.port, 'srvr', options).catch(() => '')) !== ''
   }
   return members.find(hasOpenClientPort) ?? (await filterAsync(members, responds))[0]
 }
@@ -200,8 +215,8 @@ async function idsOfUnresponsive(
   if (unidentified.length === 0) return new Set()
   const left = linesOf(membership).filter(({ id, port }) => port === null && !ids.includes(id))
   const onSameHost = await filterAsync(left, async ({ host }) => {
-    const same = await filterAsync(unidentified, ({ address }) => sameHost(host, address.host, timeoutMs))
-    return same.length >= left.filter((line) => line.host === host).length
+    const onHost = await filterAsync(unidentified, ({ address }) => sameHost(host, address.host, timeoutMs))
+    return onHost.length >= left.filter((line) => line.host === host).length
   })
   return new Set(onSameHost.map(({ id }) => id))
 }

@@ -38,7 +38,8 @@ export function keeperMembership(text: string): Membership | null {
   const lines = text.split('\n').flatMap((line) => {
     const [, server, port, role] = /^(server\.\d+=[^;]+):(\d+)(?:;(\w+))?/.exec(line.trim()) ?? []
     const type = role === 'learner' ? 'observer' : 'participant'
-    return server === undefined ? [] : `${server}:${port}:${port === '1' ? 2 : 1}:${type}`
+    const electionPort = port === '1' ? 2 : 1
+    return server === undefined ? [] : `${server}:${port}:${electionPort}:${type}`
   })
   return membershipOf(lines, 'config-znode')
 }

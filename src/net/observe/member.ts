@@ -67,6 +67,7 @@ async function querySources(
       onServerTime?.(ms)
     },
   }
+
   const failed: Partial<Record<Source, SourceFailure>> = {}
   const query = (source: Source, ask: SourceQuery): Promise<MemberResponse> =>
     ask(context).catch((error) => {
@@ -81,6 +82,7 @@ async function querySources(
   const answer = await Promise.any([admin, fallback]).catch(() => null)
   clearTimeout(hedge)
   controller.abort()
+
   // The service on the default AdminServer port is seldom the cause, so the client port's failure comes last.
   const failures = [failed.admin ?? [], failed['4lw'] ?? []].flat()
   const isAdminLate = answer?.via !== 'admin' && address.admin !== null && failed.admin === undefined
@@ -93,10 +95,10 @@ async function querySources(
 
 /** Attributes data that the whitelist blocks to the AdminServer, which had not responded in time to supply it. */
 function withLateAdmin(answer: MemberResponse): MemberResponse {
-  const missingData = answer.missingData.map((one) => {
-    if (!one.setting.startsWith('4lw.')) return one
-    const why = `the AdminServer did not answer within a third of the timeout, and ${one.why}`
-    return { ...one, why, remedy: SLOW_ADMIN_ADVICE }
+  const missingData = answer.missingData.map((missing) => {
+    if (!missing.setting.startsWith('4lw.')) return missing
+    const why = `the AdminServer did not answer within a third of the timeout, and ${missing.why}`
+    return { ...missing, why, remedy: SLOW_ADMIN_ADVICE }
   })
   return { ...answer, missingData, isAdminLate: true }
 }

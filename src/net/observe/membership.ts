@@ -24,9 +24,8 @@ export interface Membership extends Ensemble {
 export function membershipOf(lines: readonly string[], from: Membership['from']): Membership | null {
   const settings = lines.flatMap((line, i): Setting[] => {
     const equals = line.indexOf('=')
-    return equals < 0
-      ? []
-      : [{ key: line.slice(0, equals).trim(), value: line.slice(equals + 1).trim(), file: from, line: i + 1 }]
+    if (equals < 0) return []
+    return [{ key: line.slice(0, equals).trim(), value: line.slice(equals + 1).trim(), file: from, line: i + 1 }]
   })
   const ensemble = readEnsemble(settings)
   if (ensemble.servers.size === 0) return null
@@ -67,7 +66,7 @@ export function membershipOfVotingView(view: unknown): Membership | null {
 }
 
 function stringsOf(value: unknown): readonly string[] {
-  return Array.isArray(value) ? value.filter((one) => typeof one === 'string') : []
+  return Array.isArray(value) ? value.filter((element) => typeof element === 'string') : []
 }
 
 function membershipText({ servers, groups, weights }: Ensemble): string {
@@ -112,19 +111,20 @@ const shortLiteral = (host: string): string =>
  */
 export function listDifferences(own: Membership, other: Membership): readonly string[] {
   const partial = own.from === 'voting-view' || other.from === 'voting-view'
-  const entriesOf = (list: Membership): ReadonlyMap<string, string> =>
-    new Map([
-      ...[...list.servers.values()].filter(({ role }) => !partial || role === 'participant').map(entryOf),
-      ...list.text
-        .split('\n')
-        .flatMap((line) => (partial || line.startsWith('server.') ? [] : [[line, line] as const])),
-    ])
-  const ownEntries = entriesOf(own)
-  const otherEntries = entriesOf(other)
+  const ownEntries = entriesOf(own, partial)
+  const otherEntries = entriesOf(other, partial)
   return [
     ...[...otherEntries].filter(([key]) => !ownEntries.has(key)).map(([, entry]) => `missing: ${entry}`),
     ...[...ownEntries].filter(([key]) => !otherEntries.has(key)).map(([, entry]) => `extra: ${entry}`),
   ]
+}
+
+/** Maps the form in which each entry is compared to the form in which it is shown. */
+function entriesOf({ servers, text }: Membership, votersOnly: boolean): ReadonlyMap<string, string> {
+  const entries = [...servers.values()]
+  if (votersOnly) return new Map(entries.filter(({ role }) => role === 'participant').map(entryOf))
+  const groupsAndWeights = text.split('\n').filter((line) => !line.startsWith('server.'))
+  return new Map([...entries.map(entryOf), ...groupsAndWeights.map((line) => [line, line] as const)])
 }
 
 function entryOf(server: ServerLine): readonly [compared: string, shown: string] {
@@ -147,14 +147,16 @@ export function listGroups(members: readonly ObservedMember[]): readonly ListGro
     reporting.toSorted((a, b) => isPartial(a) - isPartial(b)),
     (member) => `${isPartial(member)} ${listOf(member).text.replaceAll(/;.*/g, '')}`,
   )
+
   const merged: (readonly ObservedMember[])[][] = []
-  for (const equal of distinct.values()) {
-    const agrees = ([one]: readonly ObservedMember[]): boolean =>
-      listDifferences(listOf(equal[0]!), listOf(one!)).length === 0
-    const same = merged.find((group) => group.every(agrees))
-    if (same === undefined) merged.push([equal])
-    else same.push(equal)
+  for (const sameText of distinct.values()) {
+    const agrees = ([representative]: readonly ObservedMember[]): boolean =>
+      listDifferences(listOf(sameText[0]!), listOf(representative!)).length === 0
+    const agreeing = merged.find((group) => group.every(agrees))
+    if (agreeing === undefined) merged.push([sameText])
+    else agreeing.push(sameText)
   }
+
   const leads = (group: readonly ObservedMember[]): number =>
     Number(group.some(({ answer }) => answer!.state === 'leading'))
   return merged

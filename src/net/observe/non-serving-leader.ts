@@ -3,8 +3,10 @@
  * only its AdminServer reports the role. But a serving follower must have a leader, and a new session proves that this
  * leader still has a quorum. If no other voter can be the leader, the non-serving member must be.
  */
+
 import { votersOf } from '../../config/ensemble.ts'
 import { counterOf } from '../../formats/zxid.ts'
+import { MAX_PORT } from '../../support/host-address.ts'
 import { filterAsync } from '../../support/pool.ts'
 import { reach } from '../reach.ts'
 import { isKeeper } from './keeper.ts'
@@ -31,14 +33,16 @@ export async function withNonServingLeader(
   const candidates = members.filter(isCandidate)
   if (follower === undefined || candidates.length === 0 || members.some(isKeeper)) return members
   if (members.some((member) => stateOf(member) === 'leading')) return members
+
   const leader = byElimination(members, membership) ?? (await byQuorumPort(candidates, follower, membership, options))
   if (leader === undefined || !(await hasQuorum(follower, options))) return members
+
   // An election that ended between two responses looks the same, so the members are queried again.
   const { query = observeMember } = options
-  const [first, second] = await Promise.all(
+  const [leaderAgain, followerAgain] = await Promise.all(
     [leader, follower].map(({ address }) => query({ ...address, admin: null }, options)),
   )
-  if (stateOf(first!) !== 'looking' || stateOf(second!) !== 'following') return members
+  if (stateOf(leaderAgain!) !== 'looking' || stateOf(followerAgain!) !== 'following') return members
   const answer = {
     ...leader.answer!,
     state: 'leading',
@@ -58,14 +62,15 @@ function byElimination(members: readonly ObservedMember[], membership: Membershi
     membership === null
       ? members.filter(({ address }) => address.role !== 'observer').map((member) => member.address.role && member)
       : votersOf(membership).map(({ id }) => members.find((member) => idOf(member) === Number(id)))
-  const left = voters.filter((voter) => voter == null || !cannotLead(voter))
-  const [only] = left
-  return left.length === 1 && only != null && isCandidate(only) ? only : undefined
+  const possibleLeaders = voters.filter((voter) => voter == null || !cannotLead(voter))
+  const [only] = possibleLeaders
+  return possibleLeaders.length === 1 && only != null && isCandidate(only) ? only : undefined
 }
 
 function cannotLead(member: ObservedMember): boolean {
   const { code, unreached = false } = member.failures.at(-1) ?? {}
-  return stateOf(member) === 'following' || (stateOf(member) === 'down' && code === 'server.refused' && !unreached)
+  const refusesConnections = stateOf(member) === 'down' && code === 'server.refused' && !unreached
+  return stateOf(member) === 'following' || refusesConnections
 }
 
 /** Only a leader listens on its quorum port. It logs an error for each such connection, so this is the last resort. */
@@ -79,7 +84,7 @@ async function byQuorumPort(
     const { host, quorumPort } = member.address
     const listed = membership?.servers.get(BigInt(idOf(member) ?? -1))?.addresses[0]?.quorumPort
     const port = listed ?? quorumPort ?? Number(follower.answer?.settings.get('quorumPort'))
-    if (!(port > 0 && port <= 65_535)) return false
+    if (!(port > 0 && port <= MAX_PORT)) return false
     return (await reach(host, port, { timeoutMs: timeoutMs / 3, routes, signal })).outcome === 'open'
   }
   const listening = await filterAsync(candidates, listens)

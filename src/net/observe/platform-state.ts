@@ -11,8 +11,8 @@ export async function withPlatformState(member: ObservedMember, options: Observe
   const last = failures.at(-1)
   if (answer !== null || last === undefined || ANSWERED.includes(last.code)) return member
   const execError = last.relay?.why
-  const at = { host: address.host, port: address.clientPort ?? address.securePort ?? 0 }
-  const platform = await options.routes?.platformState(at, { id: address.id, execError, signal: options.signal })
+  const endpoint = { host: address.host, port: address.clientPort ?? address.securePort ?? 0 }
+  const platform = await options.routes?.platformState(endpoint, { id: address.id, execError, signal: options.signal })
   return platform === undefined ? member : explainedBy(member, platform)
 }
 

@@ -87,6 +87,7 @@ export async function queryMember(
   if (routeFailure !== undefined) return { answer: null, unreported: [relayGap(routeFailure)] }
   if (member.answer === null) return unanswered('the server does not respond')
   if (isKeeper(member)) return unanswered(`this is not supported for ${KEEPER}`)
+
   const last: QueryContext = { tls, admin, routes, signal, deadline: performance.now() + timeoutMs }
   const first: QueryContext = { ...last, deadline: last.deadline - timeoutMs / 3 }
   const preferred = query.preferFourLetter ? await queryPorts(query, member, first) : undefined
@@ -109,7 +110,7 @@ export async function environmentValue(
   const query = { command: 'environment', fourLetterWord: 'envi' }
   const response = (await queryMember(query, { address, answer, failures: [] }, options)).answer
   if (response?.via === 'admin') return response.body[name]?.toString()
-  const line = response?.ports[0]?.text.split(/\r?\n/).find((one) => one.startsWith(`${name}=`))
+  const line = response?.ports[0]?.text.split(/\r?\n/).find((candidate) => candidate.startsWith(`${name}=`))
   return line?.slice(name.length + 1)
 }
 
@@ -144,10 +145,10 @@ async function queryPorts(query: MemberQuery, member: ObservedMember, context: Q
 function portsOf({ address, answer }: ObservedMember, tls: TlsMaterial | null): readonly ClientEndpoint[] {
   const plain = address.clientPort ?? portFrom(answer?.settings.get('clientPort'))
   const secure = address.securePort ?? portFrom(answer?.settings.get('secureClientPort'))
-  return [
-    ...(plain === null ? [] : [{ port: plain, tls: null }]),
-    ...(secure === null ? [] : [{ port: secure, tls: tls ?? {} }]),
-  ]
+  const ports: ClientEndpoint[] = []
+  if (plain !== null) ports.push({ port: plain, tls: null })
+  if (secure !== null) ports.push({ port: secure, tls: tls ?? {} })
+  return ports
 }
 
 /** Servers report -1 for a port that is not configured. */

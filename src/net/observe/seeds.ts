@@ -2,8 +2,10 @@
  * The addresses of a connect string are seeds: each may be a member, a name with several addresses, or a load balancer.
  * They are only needed to find the membership. If that fails, the members of an earlier run are tried.
  */
+
 import { isIP } from 'node:net'
 import { groupBy } from '../../support/group.ts'
+import { MAX_PORT } from '../../support/host-address.ts'
 import { fourLetterCommand } from '../admin/four-letter.ts'
 import { resolveName } from '../reach.ts'
 import { type Identified, identify } from './identify.ts'
@@ -47,11 +49,13 @@ export async function identifySeeds(seeds: readonly ObservedMember[], options: O
   const { query = observeMember, knownMembers = {} } = options
   const direct = await identify(seeds, true, options)
   if (direct.membership !== null) return direct
+
   const addresses = rememberedAddresses(seeds, knownMembers)
   if (addresses.length === 0) {
     const other = seeds.length === 1 ? await servingBackend(seeds[0]!, options) : undefined
     return other === undefined ? withoutDuplicates(direct) : identify([other], true, options)
   }
+
   const others = await Promise.all(addresses.map((endpoint) => query(endpoint, options)))
   const members = direct.known.filter(({ address: endpoint }) => addressKey(endpoint) in knownMembers)
   const unresponsive = direct.known.filter(
@@ -62,10 +66,10 @@ export async function identifySeeds(seeds: readonly ObservedMember[], options: O
   const found =
     answering.length === 0 ? direct : await identify([...answering, ...members, ...unresponsive], true, options)
   if (found.membership !== null) return found
+
   const known = [...members, ...others]
-  return known.some(({ answer }) => answer !== null) || seeds.every(({ answer }) => answer === null)
-    ? { ...direct, known }
-    : direct
+  const usesRemembered = known.some(({ answer }) => answer !== null) || seeds.every(({ answer }) => answer === null)
+  return usesRemembered ? { ...direct, known } : direct
 }
 
 /** The latest address of each server that an earlier run found, except the seeds. */
@@ -79,7 +83,7 @@ function rememberedAddresses(
   return [...byId].flatMap(([id, entries]): MemberAddress[] => {
     const [, host, digits] = /^(.+):(\d{1,5})$/.exec(entries.at(-1)![0]) ?? []
     const port = Number(digits)
-    if (host === undefined || port > 65_535 || seedIds.has(id)) return []
+    if (host === undefined || port > MAX_PORT || seedIds.has(id)) return []
     return [seedAddress(host, port, secure)]
   })
 }
@@ -102,11 +106,11 @@ async function servingBackend(
   { address: endpoint, answer, failures }: ObservedMember,
   { tls, timeoutMs, routes, signal }: ObserveOptions,
 ): Promise<ObservedMember | undefined> {
-  const at = clientEndpoint({ address: endpoint, tls })
-  if (answer?.state !== 'looking' || at === null) return undefined
-  const options = { timeoutMs: timeoutMs / BACKEND_ATTEMPTS, tls: at.tls, routes, signal }
+  const client = clientEndpoint({ address: endpoint, tls })
+  if (answer?.state !== 'looking' || client === null) return undefined
+  const options = { timeoutMs: timeoutMs / BACKEND_ATTEMPTS, tls: client.tls, routes, signal }
   for (let i = 0; i < BACKEND_ATTEMPTS; i++) {
-    const reply = await fourLetterCommand(endpoint.host, at.port, 'srvr', options).catch(() => undefined)
+    const reply = await fourLetterCommand(endpoint.host, client.port, 'srvr', options).catch(() => undefined)
     if (reply === undefined) break
     const fields = srvrFields(reply)
     const state = stateFrom(fields?.get('Mode'))

@@ -86,8 +86,8 @@ export async function trySession(
   address: MemberAddress,
   options: ObserveOptions,
 ): Promise<number | 'timeout' | 'rejected'> {
-  const at = clientEndpoint({ address, tls: options.tls })
-  if (at === null) return 'rejected'
+  const endpoint = clientEndpoint({ address, tls: options.tls })
+  if (endpoint === null) return 'rejected'
   const { probeSession } = await import('../client/session-probe.ts')
-  return probeSession({ host: address.host, ...at }, options)
+  return probeSession({ host: address.host, ...endpoint }, options)
 }

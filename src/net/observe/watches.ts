@@ -38,8 +38,10 @@ export function summaryOfText(text: string): WatchSummary | null {
 }
 
 function summaryOfBody(body: Readonly<Record<string, unknown>>): WatchSummary | null {
-  const [connections, paths, watches] = [body.num_connections, body.num_paths, body.num_total_watches].map(numberFrom)
-  if (connections == null || paths == null || watches == null) return null
+  const connections = numberFrom(body.num_connections)
+  const paths = numberFrom(body.num_paths)
+  const watches = numberFrom(body.num_total_watches)
+  if (connections === null || paths === null || watches === null) return null
   return { connections, paths, watches }
 }
 

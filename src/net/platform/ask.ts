@@ -55,10 +55,9 @@ export async function askPlatform(
 function combine(reply: Reply, execError: string | undefined, container: Container): PlatformState {
   if (typeof reply !== 'string' && (reply.state !== 'running' || execError === undefined)) return reply
   const list = container.command(...(container.platform === 'kubernetes' ? ['get', 'pods', '-o', 'wide'] : ['ps'])).text
-  const [reason, check] =
-    typeof reply === 'string'
-      ? [execError ?? reply, 'this user can run']
-      : [`${execError}; ${reply.reason}`, 'the container has sh and its host responds']
+  const hasQueryFailed = typeof reply === 'string'
+  const reason = hasQueryFailed ? (execError ?? reply) : `${execError}; ${reply.reason}`
+  const check = hasQueryFailed ? 'this user can run' : 'the container has sh and its host responds'
   return judgeForbidden(reason, container) ?? { state: 'unknown', reason, remedy: `Check that ${check}: ${list}` }
 }
 

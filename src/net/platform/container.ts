@@ -34,75 +34,155 @@ const KUBECTL_EXEC_SWITCH = /^(?:-[itqT]+|--(?:stdin|tty|no-tty|quiet)(?:=\w+)?)
 const KUBECTL_SWITCH = /^--(?:insecure-skip-tls-verify|match-server-version|disable-compression|warnings-as-errors|)$/
 const LONG_NAMES: Readonly<Record<string, string>> = { '-c': '--container', '-n': '--namespace' }
 
+/** The words in which a container tool is sought: those of `exec`, or those of a script among its arguments. */
+interface CommandLine {
+  readonly words: readonly string[]
+  /** Returns the program and its arguments, with `replacement` in place of `words`. */
+  build(replacement: readonly string[]): readonly string[]
+  /** The arguments after the script. Undefined unless the words are those of a script. */
+  readonly scriptArgs?: readonly string[]
+}
+
+/** A command line that is split at its tool and at the verb `exec`. */
+interface ExecLine extends CommandLine {
+  readonly tool: string
+  /** The words up to and including the tool. */
+  readonly wrapper: readonly string[]
+  /** The words between the tool and the verb. */
+  readonly before: readonly string[]
+  readonly verb: string
+  readonly after: readonly string[]
+}
+
 /** Undefined if `exec` is not kubectl, oc, docker, podman, nerdctl or Compose. Throws `usage` for an invalid `exec`. */
 export function containerOf(executor: Executor): Container | undefined {
   if (executor.exec === null) return undefined
   const { program, args } = throughExec(SLOT, executor.exec, executor)
   const words = [program, ...args]
-  const inScript = (script: string, at: number): Container | undefined =>
-    parse(script.match(RAW_WORD) ?? [], (inner) => [...words.slice(0, at), inner.join(' ')], words.slice(at + 1))
-  return parse(words, (same) => same) ?? words.map(inScript).find((one) => one !== undefined)
+  const inScript = (script: string, index: number): Container | undefined =>
+    containerIn({
+      words: script.match(RAW_WORD) ?? [],
+      build: (replacement) => [...words.slice(0, index), replacement.join(' ')],
+      scriptArgs: words.slice(index + 1),
+    })
+  const direct = containerIn({ words, build: (replacement) => replacement })
+  return direct ?? words.map(inScript).find((container) => container !== undefined)
 }
 
-/** `scriptArgs` is given if `words` are those of a script, and has the arguments after that script. */
-function parse(
-  words: readonly string[],
-  build: (words: readonly string[]) => readonly string[],
-  scriptArgs?: readonly string[],
-): Container | undefined {
+function containerIn(commandLine: CommandLine): Container | undefined {
+  const line = splitAtVerb(commandLine)
+  if (line === undefined) return undefined
+  return line.tool === 'kubectl' || line.tool === 'oc' ? kubernetesContainer(line) : engineContainer(line)
+}
+
+function splitAtVerb(line: CommandLine): ExecLine | undefined {
+  const { words } = line
+  const verbAt = words.findLastIndex((word) => word === 'exec' || word === 'rsh')
+  const after = words.slice(verbAt + 1)
   // A container from which exec goes on to another container or host is a wrapper, and says nothing about the member.
-  const verb = words.findLastIndex((word) => word === 'exec' || word === 'rsh')
-  if (words.slice(verb + 1).some((word) => /(?:^|[\s/])ssh(?:\s|$)/.test(word))) return undefined
+  if (after.some((word) => /(?:^|[\s/])ssh(?:\s|$)/.test(word))) return undefined
+
   // A host or user can be named like a program, but only the program has nothing but options before the verb.
-  const at = words.findIndex((word, i) => i < verb && isTool(word) && areOptions(words.slice(i + 1, verb)))
-  const tool = TOOL.exec(words[at] ?? '')?.[1]
+  const toolAt = words.findIndex((word, i) => i < verbAt && isTool(word) && areOptions(words.slice(i + 1, verbAt)))
+  const tool = TOOL.exec(words[toolAt] ?? '')?.[1]
   if (tool === undefined) return undefined
-  const wrapper = words.slice(0, at + 1)
-  const before = words.slice(at + 1, verb)
-  const after = words.slice(verb + 1)
-  const isSplitAgain = scriptArgs !== undefined || after.includes(quoted(SLOT))
-  const protect = (args: readonly string[]): readonly string[] => (isSplitAgain ? args.map(quoted) : args)
-  const hasInput = words[verb] === 'rsh' || after.some((word) => /^(?:-[tq]*i|--stdin|--interactive)/.test(word))
-  const withInput = hasInput ? words : words.toSpliced(verb + 1, 0, '-i')
-  const fill = (inner: readonly string[], shell: string): Omit<MemberCommand, 'text'> => {
-    const [program, ...args] = [...build(inner), ...(scriptArgs ?? [])].map((word) =>
-      word === SLOT ? shell : word.split(quoted(SLOT)).join(quoted(shell)),
-    )
-    return { program: program!, args }
+  return {
+    ...line,
+    tool,
+    wrapper: words.slice(0, toolAt + 1),
+    before: words.slice(toolAt + 1, verbAt),
+    verb: words[verbAt]!,
+    after,
   }
-  const commandOf =
-    (head: readonly string[], tail: readonly string[] = []): Container['command'] =>
-    (...args) => {
-      const all = build([...head, ...protect(args), ...tail])
-      const text = all.map(quoted).join(' ')
-      const shown = findLiteralSecret(text) === undefined ? text : [tool, ...args].map(quoted).join(' ')
-      return { program: all[0]!, args: all.slice(1), text: shown }
-    }
-  if (tool === 'kubectl' || tool === 'oc') {
-    const global = kubectlArguments(before, false)
-    const own = kubectlArguments(after, true)
-    const command = commandOf([...wrapper, ...global.kept], own.kept)
-    const name = own.operand?.replace(/^(?:po|pods?)\//, '')
-    const options = { ...global.options, ...own.options }
-    const enter: Container['enter'] = (shell) => fill(withInput, shell)
-    return name ? { platform: 'kubernetes', tool, name, options, command, engineCommand: command, enter } : undefined
-  }
+}
+
+function kubernetesContainer(line: ExecLine): Container | undefined {
+  const { tool, wrapper, before, after } = line
+  const global = kubectlArguments(before, false)
+  const own = kubectlArguments(after, true)
+  const name = own.operand?.replace(/^(?:po|pods?)\//, '')
+  if (!name) return undefined
+
+  const command = commandOf(line, [...wrapper, ...global.kept], own.kept)
+  const options = { ...global.options, ...own.options }
+  const enter: Container['enter'] = (shell) => withShellCommand(line, wordsWithInput(line), shell)
+  return { platform: 'kubernetes', tool, name, options, command, engineCommand: command, enter }
+}
+
+function engineContainer(line: ExecLine): Container | undefined {
+  const { words, tool, before, after } = line
   const nameAt = after.findIndex((word, i) => !word.startsWith('-') && !DOCKER_FLAG_WITH_VALUE.test(after[i - 1] ?? ''))
   const name = after[nameAt]
   if (!name || name === SLOT) return undefined
-  const group = before.at(-1) === 'container' ? -1 : before.length
-  const command = commandOf([...wrapper, ...before.slice(0, group)])
-  const isStandalone = tool.endsWith('-compose')
-  const engine = isStandalone
-    ? [...wrapper.slice(0, -1), tool.replace('-compose', ''), ...before.filter(selectsEngine)]
-    : [...wrapper, ...before.slice(0, before.includes('compose') ? before.indexOf('compose') : group)]
-  const platform = isStandalone || before.includes('compose') ? 'compose' : 'docker'
+
+  const platform = tool.endsWith('-compose') || before.includes('compose') ? 'compose' : 'docker'
   const user = /(?:^| )(?:-[itdT]*u|--user)[ =]?['"]?([^\s'"]+)/.exec(after.slice(0, nameAt).join(' '))?.[1]
-  // Compose forwards standard input by default, and its first version has no -i.
-  const own = platform === 'compose' ? words : withInput
-  const enter: Container['enter'] = (shell, args) =>
-    fill(args === undefined ? own : [...engine, ...protect(args), ...after.slice(nameAt + 1)], shell)
-  return { platform, tool, name, options: user ? { user } : {}, command, engineCommand: commandOf(engine), enter }
+  const engine = engineWords(line)
+  const enter: Container['enter'] = (shell, args) => {
+    if (args !== undefined) {
+      return withShellCommand(line, [...engine, ...quotedIfSplit(line, args), ...after.slice(nameAt + 1)], shell)
+    }
+    // Compose forwards standard input by default, and its first version has no -i.
+    return withShellCommand(line, platform === 'compose' ? words : wordsWithInput(line), shell)
+  }
+  return {
+    platform,
+    tool,
+    name,
+    options: user ? { user } : {},
+    command: commandOf(line, toolWords(line)),
+    engineCommand: commandOf(line, engine),
+    enter,
+  }
+}
+
+/** The words before the verb, without the `container` of `docker container exec`. */
+function toolWords({ wrapper, before }: ExecLine): readonly string[] {
+  const options = before.at(-1) === 'container' ? before.slice(0, -1) : before
+  return [...wrapper, ...options]
+}
+
+/** The words that run the container engine itself, also if the line runs Compose. */
+function engineWords(line: ExecLine): readonly string[] {
+  const { tool, wrapper, before } = line
+  if (tool.endsWith('-compose')) {
+    return [...wrapper.slice(0, -1), tool.replace('-compose', ''), ...before.filter(selectsEngine)]
+  }
+  if (before.includes('compose')) return [...wrapper, ...before.slice(0, before.indexOf('compose'))]
+  return toolWords(line)
+}
+
+function wordsWithInput({ words, wrapper, before, verb, after }: ExecLine): readonly string[] {
+  const hasInput = verb === 'rsh' || after.some((word) => /^(?:-[tq]*i|--stdin|--interactive)/.test(word))
+  return hasInput ? words : [...wrapper, ...before, verb, '-i', ...after]
+}
+
+/** Arguments need quotes if a second shell splits the line, as with ssh. */
+function quotedIfSplit({ scriptArgs, after }: ExecLine, args: readonly string[]): readonly string[] {
+  const isSplitAgain = scriptArgs !== undefined || after.includes(quoted(SLOT))
+  return isSplitAgain ? args.map(quoted) : args
+}
+
+/** Builds the invocation of `words`, with `shell` in place of the slot. */
+function withShellCommand(
+  { build, scriptArgs = [] }: ExecLine,
+  words: readonly string[],
+  shell: string,
+): Omit<MemberCommand, 'text'> {
+  const [program, ...args] = [...build(words), ...scriptArgs].map((word) =>
+    word === SLOT ? shell : word.split(quoted(SLOT)).join(quoted(shell)),
+  )
+  return { program: program!, args }
+}
+
+/** Returns a function that puts its arguments between `head` and `tail`. */
+function commandOf(line: ExecLine, head: readonly string[], tail: readonly string[] = []): Container['command'] {
+  return (...args) => {
+    const words = line.build([...head, ...quotedIfSplit(line, args), ...tail])
+    const text = words.map(quoted).join(' ')
+    const shown = findLiteralSecret(text) === undefined ? text : [line.tool, ...args].map(quoted).join(' ')
+    return { program: words[0]!, args: words.slice(1), text: shown }
+  }
 }
 
 const isTool = (word: string): boolean => TOOL.test(word) && !/\s/.test(word)
@@ -117,24 +197,44 @@ type KubectlArguments = Pick<Container, 'options'> & { readonly kept: string[]; 
 
 /** Keeps the options that every verb accepts. After the verb, they end where the container's command begins. */
 function kubectlArguments(words: readonly string[], isAfterVerb: boolean): KubectlArguments {
-  const kept: string[] = []
-  const options: Record<string, string> = {}
+  const remaining = [...words]
+  const options: KubectlOption[] = []
   let operand: string | undefined
-  for (let i = 0; i < words.length; i++) {
-    if (KUBECTL_EXEC_SWITCH.test(words[i]!)) continue
-    const word = words[i]!.replace(/^-[itq]+(?=[a-z])/, '-')
-    if (isAfterVerb && (word === '--' || (operand !== undefined && !word.startsWith('-')))) break
-    const [, flag, attached] = /^(--[^=]*|-.)=?(.+)?/.exec(word) ?? []
-    if (flag === undefined) {
-      operand = word.replace(SLOT, '')
-      continue
-    }
-    const separate = attached === undefined && !KUBECTL_SWITCH.test(flag) ? [words[++i] ?? ''] : []
-    const name = (LONG_NAMES[flag] ?? flag).slice(2)
-    if (name === 'container' || name === 'namespace' || name === 'context') options[name] = attached ?? separate[0]!
-    if (!KUBECTL_EXEC_OPTIONS.includes(name)) kept.push(word, ...separate)
+  while (remaining.length > 0) {
+    const next = remaining.shift()!
+    if (KUBECTL_EXEC_SWITCH.test(next)) continue
+    const word = next.replace(/^-[itq]+(?=[a-z])/, '-')
+    const startsCommand = word === '--' || (operand !== undefined && !word.startsWith('-'))
+    if (isAfterVerb && startsCommand) break
+
+    const option = takeOption(word, remaining)
+    if (option === undefined) operand = word.replace(SLOT, '')
+    else options.push(option)
   }
-  return { kept, options, operand }
+
+  const selectors = options.filter(({ name }) => ['container', 'namespace', 'context'].includes(name))
+  return {
+    kept: options.filter(({ name }) => !KUBECTL_EXEC_OPTIONS.includes(name)).flatMap((option) => option.words),
+    options: Object.fromEntries(selectors.map(({ name, value }) => [name, value])),
+    operand,
+  }
+}
+
+interface KubectlOption {
+  /** The long name, without its dashes. */
+  readonly name: string
+  readonly value: string | undefined
+  readonly words: readonly string[]
+}
+
+/** Undefined if `word` is not an option. A value in a separate word is removed from `remaining`. */
+function takeOption(word: string, remaining: string[]): KubectlOption | undefined {
+  const [, flag, attached] = /^(--[^=]*|-.)=?(.+)?/.exec(word) ?? []
+  if (flag === undefined) return undefined
+  const name = (LONG_NAMES[flag] ?? flag).slice(2)
+  if (attached !== undefined || KUBECTL_SWITCH.test(flag)) return { name, value: attached, words: [word] }
+  const value = remaining.shift() ?? ''
+  return { name, value, words: [word, value] }
 }
 
 export interface ContainerLog {

@@ -18,7 +18,11 @@ const MAX_DETAIL = 200
 
 /** Formats the details that are present in parentheses. A message of the platform can be long and have several lines. */
 export function detailsText(...details: readonly unknown[]): string {
-  const present = details.flatMap((one) => (typeof one === 'string' && one.trim() !== '' ? [one.trim()] : []))
-  const short = present.map((one) => one.replace(/\s+/g, ' ').replace(new RegExp(`(?<=^.{${MAX_DETAIL}}).+`), '…'))
+  const present = details.flatMap((detail) =>
+    typeof detail === 'string' && detail.trim() !== '' ? [detail.trim()] : [],
+  )
+  const short = present.map((detail) =>
+    detail.replace(/\s+/g, ' ').replace(new RegExp(`(?<=^.{${MAX_DETAIL}}).+`), '…'),
+  )
   return short.length === 0 ? '' : ` (${short.join(', ')})`
 }

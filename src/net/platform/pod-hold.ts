@@ -36,8 +36,15 @@ export const podNamesOf = (pods: readonly SetPod[]): readonly string[] => pods.m
 const isOrdered = ({ object }: PodSet): boolean => object.spec?.podManagementPolicy !== 'Parallel'
 const annotationsOf = ({ object }: PodSet): Readonly<Record<string, string>> => object.metadata?.annotations ?? {}
 
+interface Moves {
+  readonly stopping: readonly SetPod[]
+  readonly waking: readonly SetPod[]
+  /** The pods without whose readiness the controller would not create those again. */
+  readonly mustBeReady: readonly SetPod[]
+}
+
 /** A pod that sleeps without a record was created while the template slept, and is always released. */
-function movesOf(set: PodSet, { hold = [], release = [] }: HoldGoal) {
+function movesOf(set: PodSet, { hold = [], release = [] }: HoldGoal): Moves {
   const isStray = (pod: SetPod): boolean => set.isOpen && pod.sleeps && !pod.isRecorded
   const isLeftOver = (pod: SetPod): boolean => (isStray(pod) || pod.isReturning) && !hold.includes(pod.name)
   const stopping = set.pods.filter((pod) => hold.includes(pod.name) && !pod.sleeps)
@@ -60,6 +67,7 @@ export function holdSteps(set: PodSet, goal: HoldGoal): readonly HoldStep[] {
   const needsHistory = set.templateSleeps && !(ORIGINAL in annotationsOf(set))
   // The original template has to be read before it can be recorded.
   if (needsHistory && !isManual) return [rollBack(set)]
+
   const { stopping, waking, mustBeReady } = movesOf(set, goal)
   const blockers = blockersOf(set, goal)
   const restarted = blockers.filter((pod) => pod.sleeps || restart.includes(pod.name))
@@ -71,6 +79,7 @@ export function holdSteps(set: PodSet, goal: HoldGoal): readonly HoldStep[] {
   const asleep = woken.filter((pod) => !pod.isReturning || recreated.length > 0)
   // A held pod that is ready gets connections, and counts for a disruption budget, so it keeps its probe if it can.
   const dropsProbes = recreated.some((pod) => mustBeReady.includes(pod))
+
   return [
     ...(needsHistory ? [rollBack(set)] : []),
     ...blockers.filter((pod) => !restarted.includes(pod)).map(waitUntil('ready')),
@@ -147,6 +156,7 @@ function sleepSteps(
   const record = (value: string | null): object => ({ metadata: { annotations: { [ORIGINAL]: value } } })
   const restore = patch(set, { ...record(null), ...template(attempt(() => JSON.parse(original))) })
   if (pods.length === 0) return saved === undefined ? [] : [restore]
+
   const sleeping = (set.object.spec?.template?.spec?.containers ?? []).map(({ name }) => ({
     name,
     ...(name === set.container && NO_SERVER),

@@ -87,56 +87,107 @@ export function podText({ name, options }: Container, config: KubeConfig | undef
 export function containerName({ metadata, spec }: Pod, { options }: Container): string | undefined {
   const names = spec?.containers?.map(({ name }) => name) ?? []
   const preferred = metadata?.annotations?.['kubectl.kubernetes.io/default-container']
-  return options.container ?? names.find((one) => one === preferred) ?? names[0]
+  return options.container ?? names.find((name) => name === preferred) ?? names[0]
 }
+
+interface PodVerdict {
+  readonly state: PlatformState['state']
+  /** Continues a sentence whose subject is the pod. */
+  readonly predicate: string
+  readonly remedy?: string
+}
+
+const describeCommand = ({ command, name }: Container): string => command('describe', 'pod', name).text
 
 /** `subject` is the result of `podText`. */
 export function judgePod(pod: Pod, container: Container, subject: string, nowMs: number = Date.now()): PlatformState {
-  const { metadata, spec, status = {} } = pod
-  const { phase, conditions = [], containerStatuses = [], initContainerStatuses = [] } = status
-  const describe = container.command('describe', 'pod', container.name).text
-  const result = (state: PlatformState['state'], what: string, remedy?: string): PlatformState => ({
+  const { state, predicate, remedy } = wholePodVerdict(pod, container) ?? containerVerdict(pod, container, nowMs)
+  return {
     state,
-    reason: `${subject} ${what}`,
-    remedy: remedy ?? `For the events of the pod, run: ${describe}`,
-  })
+    reason: `${subject} ${predicate}`,
+    remedy: remedy ?? `For the events of the pod, run: ${describeCommand(container)}`,
+  }
+}
+
+/** Undefined if the verdict depends on the status of the member's container. */
+function wholePodVerdict(pod: Pod, container: Container): PodVerdict | undefined {
+  const { spec, status = {} } = pod
   const name = containerName(pod, container)
-  if (!spec?.containers?.some((one) => one.name === name)) {
-    return result('unknown', `has no container ${name ?? ''}`, `Correct -c in exec. For the names, run: ${describe}`)
+  if (!spec?.containers?.some((candidate) => candidate.name === name)) {
+    const remedy = `Correct -c in exec. For the names, run: ${describeCommand(container)}`
+    return { state: 'unknown', predicate: `has no container ${name ?? ''}`, remedy }
   }
   // The containers of a node that has lost the API server keep running.
-  if (phase === 'Unknown' || status.reason === 'NodeLost') {
-    return result('unknown', `is on node ${spec?.nodeName}, which does not report`)
+  if (status.phase === 'Unknown' || status.reason === 'NodeLost') {
+    return { state: 'unknown', predicate: `is on node ${spec.nodeName}, which does not report` }
   }
-  if (phase === 'Failed' && status.reason) {
-    return result('down', `has failed${detailsText(status.reason, status.message)}`)
+  if (status.phase === 'Failed' && status.reason) {
+    return { state: 'down', predicate: `has failed${detailsText(status.reason, status.message)}` }
   }
-  const own = containerStatuses.find((one) => one.name === name)
-  const { running, waiting, terminated } = own?.state ?? {}
-  const exit = terminated ?? own?.lastState?.terminated
-  const exitText = exit === undefined ? '' : terminationText(exit, own?.restartCount)
-  const logs = logsCommand(container, ...(terminated || !exit ? [] : ['--previous'])).text
-  const afterExit =
-    exit?.reason === 'OOMKilled'
-      ? `Raise the memory limit of the container, or lower the heap. For the limit, run: ${describe}`
-      : exit?.exitCode === SIGTERM_EXIT_CODE || START_FAILURES.includes(exit?.reason ?? '')
-        ? `Check the probes, command and mounts of the container. For its events, run: ${describe}`
-        : `To find the cause and repair the data, see "${REPAIR_A_POD}". For the log, run: ${logs}`
-  if (running !== undefined) {
-    // The time stamp is the end of the grace period, at which a node that reports has killed the container.
-    if (Date.parse(metadata?.deletionTimestamp ?? '') < nowMs) {
-      return result('unknown', `was deleted, but node ${spec.nodeName} has not reported its end`)
-    }
-    if (exit !== undefined && !own!.ready) {
-      return result('running', `has restarted and is not ready${exitText}`, afterExit)
-    }
-    return result('running', `runs on node ${spec?.nodeName}`, `Read the server log: ${logsCommand(container).text}`)
+  return undefined
+}
+
+function containerVerdict(pod: Pod, container: Container, nowMs: number): PodVerdict {
+  const { status = {} } = pod
+  const { phase = '', containerStatuses = [] } = status
+  const name = containerName(pod, container)
+  const own = containerStatuses.find((candidate) => candidate.name === name)
+  if (own?.state?.running !== undefined) return runningVerdict(pod, own, container, nowMs)
+  if (own?.state?.terminated !== undefined) return { state: 'down', ...afterExit('has exited', own, container) }
+
+  const waiting = own?.state?.waiting
+  if (waiting?.reason === 'CrashLoopBackOff') {
+    return { state: 'down', ...afterExit('is in CrashLoopBackOff', own!, container) }
   }
-  if (terminated !== undefined) return result('down', `has exited${exitText}`, afterExit)
-  if (waiting?.reason === 'CrashLoopBackOff') return result('down', `is in CrashLoopBackOff${exitText}`, afterExit)
-  if (waiting === undefined && phase !== 'Pending' && phase !== 'Failed' && phase !== 'Succeeded') {
-    return result('unknown', `reports no state for container ${name}`)
+  if (waiting === undefined && !['Pending', 'Failed', 'Succeeded'].includes(phase)) {
+    return { state: 'unknown', predicate: `reports no state for container ${name}` }
   }
+  return waitingVerdict(status, waiting)
+}
+
+function runningVerdict(
+  { metadata, spec }: Pod,
+  own: ContainerStatus,
+  container: Container,
+  nowMs: number,
+): PodVerdict {
+  // The time stamp is the end of the grace period, at which a node that reports has killed the container.
+  if (Date.parse(metadata?.deletionTimestamp ?? '') < nowMs) {
+    return { state: 'unknown', predicate: `was deleted, but node ${spec?.nodeName} has not reported its end` }
+  }
+  if (lastExitOf(own) !== undefined && !own.ready) {
+    return { state: 'running', ...afterExit('has restarted and is not ready', own, container) }
+  }
+  const remedy = `Read the server log: ${logsCommand(container).text}`
+  return { state: 'running', predicate: `runs on node ${spec?.nodeName}`, remedy }
+}
+
+const lastExitOf = ({ state, lastState }: ContainerStatus): Termination | undefined =>
+  state?.terminated ?? lastState?.terminated
+
+/** Adds the details of the container's last exit, and the remedy for it. */
+function afterExit(predicate: string, own: ContainerStatus, container: Container): Omit<PodVerdict, 'state'> {
+  const exit = lastExitOf(own)
+  const details = exit === undefined ? '' : terminationText(exit, own.restartCount)
+  return { predicate: predicate + details, remedy: exitRemedy(own, container) }
+}
+
+function exitRemedy(own: ContainerStatus, container: Container): string {
+  const exit = lastExitOf(own)
+  const describe = describeCommand(container)
+  if (exit?.reason === 'OOMKilled') {
+    return `Raise the memory limit of the container, or lower the heap. For the limit, run: ${describe}`
+  }
+  if (exit?.exitCode === SIGTERM_EXIT_CODE || START_FAILURES.includes(exit?.reason ?? '')) {
+    return `Check the probes, command and mounts of the container. For its events, run: ${describe}`
+  }
+  const isFromEarlierRun = exit && !own.state?.terminated
+  const logs = isFromEarlierRun ? logsCommand(container, '--previous') : logsCommand(container)
+  return `To find the cause and repair the data, see "${REPAIR_A_POD}". For the log, run: ${logs.text}`
+}
+
+function waitingVerdict(status: NonNullable<Pod['status']>, waiting: Cause | undefined): PodVerdict {
+  const { phase, conditions = [], initContainerStatuses = [] } = status
   // The init containers after the one that is stuck wait with PodInitializing. A sidecar that works is ready.
   const init = initContainerStatuses.findLast(
     ({ ready, state }) => !ready && state?.terminated?.exitCode !== 0 && state?.waiting?.reason !== 'PodInitializing',
@@ -145,7 +196,7 @@ export function judgePod(pod: Pod, container: Container, subject: string, nowMs:
   const unscheduled = conditions.find(({ type, status: value }) => type === 'PodScheduled' && value === 'False')
   const { reason, message } = unscheduled ?? waiting ?? {}
   const details = initReason ? detailsText(`init container ${init!.name}: ${initReason}`) : detailsText(reason, message)
-  return result('down', `is ${phase === 'Running' ? 'waiting' : phase}${details}`)
+  return { state: 'down', predicate: `is ${phase === 'Running' ? 'waiting' : phase}${details}` }
 }
 
 function terminationText({ reason, exitCode }: Termination, restarts = 0): string {

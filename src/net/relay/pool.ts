@@ -10,6 +10,7 @@ import { Relay } from './relay.ts'
 export const MAX_RELAYS = 6
 /** A connection that lasts longer than this, plus a few round trips, is treated as a session or a stalled query. */
 const LONG_LIVED_MS = 300
+const LONG_LIVED_ROUND_TRIPS = 4
 const IDLE_MS = 30_000
 /** A rolling restart polls a member five times a second, even while its container is down. */
 const RETRY_MS = 1000
@@ -97,7 +98,8 @@ export class RelayPool {
     if (this.#waiters.length === 0 || this.#isStarting || this.#relays.size >= MAX_RELAYS) return
     const now = performance.now()
     if (this.#failure !== undefined && now - this.#failure.at < RETRY_MS) return this.#failAll(this.#failure.why)
-    const waitMs = this.isRunning ? this.#lastUsedAt + LONG_LIVED_MS + 4 * this.delayMs - now : 0
+    const longLivedAt = this.#lastUsedAt + LONG_LIVED_MS + LONG_LIVED_ROUND_TRIPS * this.delayMs
+    const waitMs = this.isRunning ? longLivedAt - now : 0
     if (waitMs > 0) this.#recheck = setTimeout(() => this.#dispatch(), waitMs).unref()
     else this.#start()
   }

@@ -10,6 +10,7 @@
  * then, and only without `cut`, which says that the server did not end it. If zkops abandons a connection, the relay is
  * stopped, and its last report shows whether the server or the route was silent.
  */
+
 import type { ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { EventEmitter } from 'node:events'
@@ -19,9 +20,10 @@ import { quoted } from '../../support/shell-words.ts'
 import { ensureWatchdog, GRACE_MS } from '../../support/watchdog.ts'
 import { type Executor, throughExec } from '../remote/command.ts'
 import { spawnGroup } from '../remote/process-group.ts'
-import { lastLines, type Supervision, supervise } from '../remote/run.ts'
+import { lastLines } from '../remote/run.ts'
 import { packagedScript } from '../remote/script.ts'
 import { openSession, type Session } from '../remote/shared-ssh.ts'
+import { type Supervision, supervise } from '../remote/supervise.ts'
 import type { Transport, TransportUse } from '../transport.ts'
 import { RelayedSocket } from './relayed-socket.ts'
 
@@ -134,7 +136,10 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
 
   /** A relay keeps the process alive only while it has a connection. During startup, a waiter's timer does that. */
   #keepProcessAlive(keep: boolean): void {
-    for (const handle of [this.#child, ...this.#pipes]) handle?.[keep ? 'ref' : 'unref']()
+    for (const handle of [this.#child, ...this.#pipes]) {
+      if (keep) handle?.ref()
+      else handle?.unref()
+    }
   }
 
   #onOutput(bytes: Buffer): void {
@@ -202,9 +207,13 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
     const errors = `${this.#errors}${this.#partialLine}${lost}`
     this.#endSession(false)
     const printed = lastLines(errors) || lastLines(this.#banner ?? '')
-    const status = code === null ? 'it was killed' : code === 0 ? 'it was cut off' : `exit code ${code}`
-    this.#fail(printed.replaceAll(this.#mark, '').trim() || status)
+    this.#fail(printed.replaceAll(this.#mark, '').trim() || exitText(code))
     clearTimeout(this.#timer)
     for (const pipe of this.#pipes) pipe.destroy()
   }
+}
+
+function exitText(code: number | null): string {
+  if (code === null) return 'it was killed'
+  return code === 0 ? 'it was cut off' : `exit code ${code}`
 }

@@ -94,7 +94,8 @@ export class RelayedSocket extends Duplex implements Transport {
     this.isFinished = true
     this.#output.resume()
     // The end of the connection is a part of the response to a request.
-    const isLate = this.#deliveredBytes < this.#size || (this.#isRequest && this.destroyed && !this.wasCut)
+    const hasMissedEnd = this.#isRequest && this.destroyed && !this.wasCut
+    const isLate = this.#deliveredBytes < this.#size || hasMissedEnd
     this.#setFault(isLate ? new RelayError(this.#where, LATE) : null)
     if (!this.destroyed) this.push(null)
   }

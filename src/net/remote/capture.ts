@@ -29,7 +29,8 @@ export async function capture(
   const problem = await runCommand(command, { timeoutMs, signal, onOutput, outputWaitMs: OUTPUT_WAIT_MS }).then(
     ({ exitCode, stderr, stdout }) => {
       if (exitCode === 0) return undefined
-      return `${command.text} failed: ${lastLines(stderr) || lastLines(String(stdout)) || `exit code ${exitCode}`}`
+      const cause = lastLines(stderr) || lastLines(String(stdout)) || `exit code ${exitCode}`
+      return `${command.text} failed: ${cause}`
     },
     (error: Error) => {
       timedOut = isCode(error, 'server.timeout')

@@ -57,9 +57,10 @@ export function throughExec(shell: string, exec: string | null, values: CommandV
   if (exec === null) return { program: 'sh', args: ['-c', shell], text: shell }
   if (values.execProblem !== undefined) {
     // The message is one encoded word, so that nothing in it is taken for a part of the command.
-    const report = `printf '${[...Buffer.from(values.execProblem)].map((byte) => `\\${byte.toString(8)}`).join('')}' >&2`
-    return { program: 'sh', args: ['-c', `${report}; exit 1`], text: exec }
+    const escapes = [...Buffer.from(values.execProblem)].map((byte) => `\\${byte.toString(8)}`).join('')
+    return { program: 'sh', args: ['-c', `printf '${escapes}' >&2; exit 1`], text: exec }
   }
+
   const template = withShell(splitWords(exec))
   const argument = DIRECT_EXEC.test(template.join(' ')) && template.at(-1) === '{command}' ? shell : quoted(shell)
   const words = template.map((word) =>
@@ -76,7 +77,8 @@ export function throughExec(shell: string, exec: string | null, values: CommandV
 function withShell(words: readonly string[]): readonly string[] {
   const [, tool, dashes] = WITHOUT_PROGRAM.exec(words.join(' ')) ?? []
   if (tool === undefined) return words
-  return [...words, ...(/kubectl|oc$/.test(tool) && dashes === undefined ? ['--'] : []), 'sh', '-c']
+  const needsDashes = /kubectl|oc$/.test(tool) && dashes === undefined
+  return needsDashes ? [...words, '--', 'sh', '-c'] : [...words, 'sh', '-c']
 }
 
 const WITHOUT_PROGRAM =

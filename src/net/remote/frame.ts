@@ -114,36 +114,49 @@ export class FrameReader {
   }
 
   finish(): Frame {
-    const terminal = this.#state === 'terminal'
     const raw = this.isOpen ? this.text() : ''
-    const normalizeNewlines = (text: string): string => (terminal ? text.replaceAll('\r\n', '\n') : text)
-    const line = terminal ? '\r\n' : '\n'
+    const line = this.#lineEnding
     const end = new RegExp(`${line}${this.#mark} exit (\\d+)${line}([^]*)${line}${this.#mark} end`).exec(raw)
     const output = raw.slice(0, end?.index)
-    const stdout = Buffer.from(normalizeNewlines(output), 'latin1')
+    const stdout = Buffer.from(this.#normalizeNewlines(output), 'latin1')
     this.#onOutput?.(stdout)
+
+    const sections = this.#sectionsOf(output)
+    if (end === null) sections.pop()
+    return {
+      exitCode: end === null ? null : Number(end[1]),
+      stdout,
+      stderr: utf8(this.#normalizeNewlines(end?.[2] ?? '')),
+      sections,
+      terminal: this.#state === 'terminal' || this.#hasRawTerminal,
+    }
+  }
+
+  get #lineEnding(): string {
+    return this.#state === 'terminal' ? '\r\n' : '\n'
+  }
+
+  #normalizeNewlines(text: string): string {
+    return this.#state === 'terminal' ? text.replaceAll('\r\n', '\n') : text
+  }
+
+  #sectionsOf(output: string): Section[] {
+    const line = this.#lineEnding
     // Bash writes line by line, so the headers of concurrent jobs can share one line ending.
     const headers = [
       ...output.matchAll(new RegExp(`${line}${this.#mark} ([\\w.-]+) ?([^\\n]{0,8192}?)(?=${line})`, 'g')),
     ]
     const sections: Section[] = []
-    for (const [i, { 0: header, 1: kind, 2: detail, index }] of headers.entries()) {
-      const start = index + header.length + line.length
-      const body = normalizeNewlines(output.slice(start, headers[i + 1]?.index))
+    for (const [i, match] of headers.entries()) {
+      const [header, kind, detail] = match
+      const start = match.index + header.length + line.length
+      const body = this.#normalizeNewlines(output.slice(start, headers[i + 1]?.index))
       const arrivedMs = this.#arrivals.find((arrival) => arrival.end >= start)?.timeMs ?? Date.now()
       const current = kind === 'error' ? sections.pop() : undefined
       if (current === undefined) sections.push({ kind: kind!, detail: utf8(detail!), body, arrivedMs })
       else sections.push({ ...current, error: utf8(body).trim() || `exit code ${detail}` })
     }
-    if (end === null) sections.pop()
-    const stderr = utf8(normalizeNewlines(end?.[2] ?? ''))
-    return {
-      exitCode: end === null ? null : Number(end[1]),
-      stdout,
-      stderr,
-      sections,
-      terminal: terminal || this.#hasRawTerminal,
-    }
+    return sections
   }
 
   #open(): void {

@@ -22,6 +22,7 @@ export async function* outputStream(
   let wake = (): void => {}
   let resume = (): void => {}
   let hasEnded = false
+
   signal.throwIfAborted()
   onAbort(signal, abort)
   const ended = run({
@@ -31,12 +32,18 @@ export async function* outputStream(
       pieces.push(piece)
       wake()
     },
-    backlog: () => (pieces.length < MAX_QUEUED_PIECES ? undefined : new Promise((resolve) => (resume = resolve))),
+    backlog() {
+      if (pieces.length < MAX_QUEUED_PIECES) return undefined
+      return new Promise((resolve) => {
+        resume = resolve
+      })
+    },
   })
   const settled = Promise.allSettled([ended]).then(() => {
     hasEnded = true
     wake()
   })
+
   const stall = (): void => stop.abort(new ZkopsError('server.timeout', `no output for ${scriptTimeoutMs() / 1000} s`))
   try {
     for (;;) {
@@ -44,7 +51,9 @@ export async function* outputStream(
       if (hasEnded) return await ended
       resume()
       const timer = setTimeout(stall, scriptTimeoutMs())
-      await new Promise<void>((resolve) => (wake = resolve))
+      await new Promise<void>((resolve) => {
+        wake = resolve
+      })
       clearTimeout(timer)
     }
   } finally {

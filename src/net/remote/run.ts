@@ -5,7 +5,7 @@
  * 2. Only the end of its output is kept.
  * 3. It is finished when the process exits, even if a child keeps the output open. On timeout or interruption, the
  *    whole process group is terminated. A process that cannot be killed is not awaited.
- * 4. One of zkops's own scripts is finished when its output is complete, and is ended as described below.
+ * 4. One of zkops's own scripts is finished when its output is complete, and is ended as supervise.ts describes.
  */
 
 import type { ChildProcess } from 'node:child_process'
@@ -14,57 +14,11 @@ import type { Readable } from 'node:stream'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { onAbort } from '../../support/on-abort.ts'
-import { closeAndWait, onShutdown } from '../../support/shutdown.ts'
-import { cleanUpAfterExit, ensureWatchdog, GRACE_MS } from '../../support/watchdog.ts'
+import { ensureWatchdog } from '../../support/watchdog.ts'
 import type { Invocation, MemberCommand } from './command.ts'
 import { commandStarter, killGroup, spawnGroup } from './process-group.ts'
 import { openSession } from './shared-ssh.ts'
-
-export interface Supervision {
-  /** Closes the input, and kills the process group unless the script ends within the grace period. */
-  stop(): void
-  /** The script has reported its end. */
-  spare(): void
-}
-
-const running = new Set<ChildProcess>()
-const closeAll = (): Promise<unknown> => Promise.all([...running].map(closeAndWait))
-
-/**
- * Ends the `exec` processes that zkops no longer needs, also if zkops is killed.
- *
- * A script ends by itself once its pipes are closed, and then reaps its children. A signal could leave them to a process 1
- * that reaps nothing, so the process group is killed only after a grace period. An `exec` whose script has ended is never
- * killed: an ssh that a wrapper has started may carry the user's other sessions.
- *
- * `child` must lead a process group of its own.
- */
-export function supervise(child: ChildProcess): Supervision {
-  const { pid } = child
-  if (pid === undefined) return { stop() {}, spare() {} }
-  const release = cleanUpAfterExit({ pid })
-  let isSpared = false
-  let kill: NodeJS.Timeout | undefined
-  const spare = (): void => {
-    isSpared = true
-    clearTimeout(kill)
-    release()
-  }
-  running.add(child)
-  onShutdown(closeAll)
-  child.once('exit', () => {
-    running.delete(child)
-    spare()
-  })
-  return {
-    spare,
-    stop() {
-      child.stdin?.destroy()
-      child.unref()
-      if (!isSpared) kill ??= setTimeout(killGroup, GRACE_MS, pid, 'SIGKILL').unref()
-    },
-  }
-}
+import { supervise } from './supervise.ts'
 
 export interface RunOptions {
   readonly timeoutMs: number
@@ -96,6 +50,8 @@ const DRAIN_MS = 100
 const KILL_AFTER_MS = 3000
 /** An ssh that a wrapper has made the master of a shared connection exits only with the last session. */
 const LINGER_MS = 1000
+const SUMMARY_LINES = 2
+const MAX_SUMMARY_CHARS = 300
 
 /** Throws `environment.command` if the command cannot be started, `server.timeout` and `interrupted`. */
 export async function runCommand(command: MemberCommand, options: RunOptions): Promise<CommandResult> {
@@ -107,6 +63,7 @@ export async function runCommand(command: MemberCommand, options: RunOptions): P
   const timer = setTimeout(() => limit.abort(timeoutError), timeoutMs)
   const abort = () => limit.abort(signal.reason)
   onAbort(signal, abort)
+
   try {
     const session = await openSession(command, limit.signal)
     let child: ChildProcess | undefined
@@ -154,38 +111,35 @@ async function awaitCommand(
   const { pid } = child
   if (pid === undefined) throw notStarted(text, await startError(child))
   const script = options.isComplete && supervise(child)
-  const out = tail(KEEP_BYTES)
-  const errors = tail(KEEP_BYTES)
-  const all = tail(KEEP_BYTES)
-  child.stdout!.on('data', out.add)
-  child.stderr!.on('data', errors.add)
-  for (const stream of [child.stdout!, child.stderr!]) stream.on('data', all.add)
+  const recordedOutput = recordOutput(child)
   const outputClosed = new Promise((resolve) => child.stdout!.once('close', resolve))
   const closed = new Promise((resolve) => child.once('close', resolve))
   const ended = new Promise<number | null>((resolve) => child.once('exit', resolve))
-  let why: unknown
-  let kill: NodeJS.Timeout | undefined
+
+  let failure: unknown
+  let killTimer: NodeJS.Timeout | undefined
   let abandon = () => {}
   const abandoned = new Promise<null>((resolve) => {
     abandon = () => resolve(null)
   })
-  let linger: NodeJS.Timeout | undefined
-  const end = (reason: unknown) => {
-    why ??= reason
+  let lingerTimer: NodeJS.Timeout | undefined
+  const terminate = (reason: unknown) => {
+    failure ??= reason
     if (script !== undefined) return abandon()
     killGroup(pid, 'SIGTERM')
-    kill ??= setTimeout(() => {
+    killTimer ??= setTimeout(() => {
       killGroup(pid, 'SIGKILL')
       // A process in uninterruptible disk wait ignores SIGKILL.
       child.unref()
       setTimeout(abandon, DRAIN_MS)
     }, KILL_AFTER_MS)
   }
+
   child.stdout!.on('data', (piece: Buffer) => {
     try {
-      if (why === undefined) options.onOutput?.(piece)
+      if (failure === undefined) options.onOutput?.(piece)
     } catch (error) {
-      end(error)
+      terminate(error)
     }
     // After the exit, the rest is read at once, because the wait for it is limited.
     const backlog = child.exitCode === null ? options.backlog?.() : undefined
@@ -193,12 +147,13 @@ async function awaitCommand(
       child.stdout!.pause()
       void backlog.then(() => child.stdout!.resume())
     }
-    if (linger !== undefined || !options.isComplete?.()) return
+    if (lingerTimer !== undefined || !options.isComplete?.()) return
     script?.spare()
     clearTimeout(timer)
-    linger = setTimeout(abandon, LINGER_MS)
+    lingerTimer = setTimeout(abandon, LINGER_MS)
   })
-  const abort = () => end(signal.reason)
+
+  const abort = () => terminate(signal.reason)
   onAbort(signal, abort)
   let source: Readable | undefined
   const drain = new AbortController()
@@ -206,23 +161,24 @@ async function awaitCommand(
     if (signal.aborted) abort()
     // A command may exit without reading all of its input.
     child.stdin?.on('error', () => {})
-    if (typeof input === 'function') source = input().on('error', end)
+    if (typeof input === 'function') source = input().on('error', terminate)
     else child.stdin?.end(input)
     source?.pipe(child.stdin!)
+
     const exitCode = await Promise.race([ended, abandoned])
     await Promise.race([closed, sleep(DRAIN_MS, undefined, { signal: drain.signal }).catch(() => {})])
-    if (why !== undefined) throw why
-    const outputWaitMs = linger === undefined ? (options.outputWaitMs ?? 0) : 0
+    if (failure !== undefined) throw failure
+    const outputWaitMs = lingerTimer === undefined ? (options.outputWaitMs ?? 0) : 0
     await Promise.race([outputClosed, sleep(outputWaitMs, undefined, { ref: false })])
     // On a busy machine the timers can fire before the event loop has read the pipes.
     await setImmediate()
-    if (why !== undefined && options.onOutput !== undefined) throw why
-    return { exitCode, stdout: out.bytes(), stderr: errors.bytes().toString(), output: all.bytes().toString() }
+    if (failure !== undefined && options.onOutput !== undefined) throw failure
+    return { exitCode, ...recordedOutput() }
   } finally {
     drain.abort()
-    clearTimeout(linger)
+    clearTimeout(lingerTimer)
     source?.destroy()
-    kill?.unref()
+    killTimer?.unref()
     script?.stop()
     signal.removeEventListener('abort', abort)
     child.stdout?.destroy()
@@ -230,9 +186,20 @@ async function awaitCommand(
   }
 }
 
+/** Starts to keep the end of a process's output, and returns a function that reads it. */
+function recordOutput(child: ChildProcess): () => Omit<CommandResult, 'exitCode'> {
+  const out = tail(KEEP_BYTES)
+  const errors = tail(KEEP_BYTES)
+  const all = tail(KEEP_BYTES)
+  child.stdout!.on('data', out.add)
+  child.stderr!.on('data', errors.add)
+  for (const stream of [child.stdout!, child.stderr!]) stream.on('data', all.add)
+  return () => ({ stdout: out.bytes(), stderr: errors.bytes().toString(), output: all.bytes().toString() })
+}
+
 /** The last lines of error output, joined into one short line. */
 export function lastLines(text: string): string {
-  return text.trim().split(/\r?\n/).slice(-2).join('; ').slice(-300)
+  return text.trim().split(/\r?\n/).slice(-SUMMARY_LINES).join('; ').slice(-MAX_SUMMARY_CHARS)
 }
 
 /** execa reports the error as the result of its process. */

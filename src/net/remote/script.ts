@@ -5,6 +5,7 @@
  * that argument into a URL, which proxies limit to 8 KiB. A long script therefore goes to standard input. If the
  * executor forwards none, the script is sent again as an argument, compressed if the member can decompress it.
  */
+
 import { randomBytes } from 'node:crypto'
 import { gzipSync } from 'node:zlib'
 import { isCode, ZkopsError } from '../../support/errors.ts'
@@ -14,7 +15,7 @@ import { exactSizeText } from '../../support/size.ts'
 import { containerOf } from '../platform/container.ts'
 import { type Executor, SUDO_EXEC, throughExec } from './command.ts'
 import { type Frame, FrameReader, wrapInFrame } from './frame.ts'
-import { lastLines, type RunOptions, runCommand } from './run.ts'
+import { type CommandResult, lastLines, type RunOptions, runCommand } from './run.ts'
 import { execTimeoutMs, scriptTimeoutMs } from './time-limit.ts'
 
 export interface ScriptOptions {
@@ -73,12 +74,14 @@ export async function runScript(executor: Executor, script: string, options: Scr
     const temporary = await temporaryFor(executor, options.signal)
     return runScript({ ...executor, reachesStopped: false }, script, { ...options, temporary })
   }
+
   const { args = [], input } = options
   const program = args.length === 0 ? script : `set -- ${args.map(quoted).join(' ')}\n${script}`
   const encoded = new URLSearchParams({ command: quoted(wrapInFrame(program, '')) }).toString()
   if (executor.exec === null || input !== undefined || encoded.length <= MAX_ENCODED_BYTES) {
     return send(executor, program, 'argument', options)
   }
+
   const key = throughExec('', executor.exec, executor).text
   const result = await send(executor, program, fallbacks.get(key) ?? 'stdin', options)
   const resend = result.sections.find(({ kind }) => kind === 'resend')
@@ -115,13 +118,14 @@ async function send(
 ): Promise<ScriptResult> {
   const { signal, maxBytes = MAX_BYTES } = options
   const timeoutMs = scriptTimeoutMs(options.timeoutMs)
-  const { name = `the exec command of server ${executor.id}` } = options
+  const name = executorName(executor, options)
   const mark = `zkops${randomBytes(8).toString('hex')}`
   const { code, input = options.input } = loader(program, transport, mark)
   const shell = `sh -c ${quoted(wrapInFrame(code, mark))}`
   const container = (options.temporary ?? input) === undefined ? undefined : containerOf(executor)
   const invocation = container?.enter(shell, options.temporary) ?? throughExec(shell, executor.exec, executor)
   const command = { ...invocation, text: name }
+
   const reader = new FrameReader(mark, options.onOutput)
   const tooLong = new ZkopsError('input.too-long', `the output exceeds ${exactSizeText(maxBytes)}`)
   const onOutput = (piece: Buffer): void => {
@@ -145,12 +149,31 @@ async function send(
     if (error === tooLong || isCode(error, 'server.timeout')) return error as ZkopsError
     throw error
   })
+
   const frame = reader.finish()
   const result = (failure?: ZkopsError): ScriptResult => ({ ...frame, failure, startedMs })
-  const unusable = (problem: string, hint: string): ScriptResult =>
-    result(new ZkopsError('refused.executor', `${name} does not ${problem}`, { hint }))
   if (outcome instanceof ZkopsError) return result(outcome)
   if (frame.exitCode !== null) return result()
+  return result(await explainIncompleteFrame(executor, { outcome, reader, mark }, options))
+}
+
+const executorName = ({ id }: Executor, { name }: ScriptOptions): string => name ?? `the exec command of server ${id}`
+
+/** An `exec` that has ended before the end of its script's frame. */
+interface IncompleteRun {
+  readonly outcome: CommandResult
+  readonly reader: FrameReader
+  readonly mark: string
+}
+
+async function explainIncompleteFrame(
+  executor: Executor,
+  { outcome, reader, mark }: IncompleteRun,
+  options: ScriptOptions,
+): Promise<ZkopsError> {
+  const unusable = (problem: string, hint: string): ZkopsError =>
+    new ZkopsError('refused.executor', `${executorName(executor, options)} does not ${problem}`, { hint })
+
   // A shell that receives the quoted script treats it as the name of a program.
   if (outcome.exitCode === NOT_FOUND && executor.exec?.includes('{command}') && outcome.stderr.includes(mark)) {
     const hint = 'Remove {command} from exec: it is needed only where a second shell splits the arguments, as with ssh.'
@@ -159,21 +182,23 @@ async function send(
   if (outcome.exitCode !== 0) {
     // The output of the script itself is never shown, because it may contain secrets.
     const printed = lastLines(outcome.stderr) || (reader.isOpen ? '' : lastLines(reader.text()))
-    const why = printed || `exit code ${outcome.exitCode}`
-    if (options.temporary !== undefined) {
-      return result(
-        new ZkopsError('stopped.command', `the temporary container of server ${executor.id} failed: ${why}`),
-      )
-    }
-    const { askPlatform } = await import('../platform/ask.ts')
-    const platform = await askPlatform(executor, why, { timeoutMs: execTimeoutMs(0), signal })
-    const message = `${name} failed: ${platform?.reason ?? why}`
-    const ExecError = platform?.state === 'missing' ? MissingContainerError : ZkopsError
-    return result(new ExecError('stopped.command', message, { hint: platform?.remedy }))
+    return execFailure(executor, printed || `exit code ${outcome.exitCode}`, options)
   }
   if (reader.isOpen) {
     const hint = 'Retry. If this happens again, remove whatever filters the output of exec.'
     return unusable('preserve the output of a command: it was cut off', hint)
   }
   return unusable('preserve the quoting or the output of a command', QUOTING_HINT)
+}
+
+/** The platform of a pod or container may know a better reason than `why`. */
+async function execFailure(executor: Executor, why: string, options: ScriptOptions): Promise<ZkopsError> {
+  if (options.temporary !== undefined) {
+    return new ZkopsError('stopped.command', `the temporary container of server ${executor.id} failed: ${why}`)
+  }
+  const { askPlatform } = await import('../platform/ask.ts')
+  const platform = await askPlatform(executor, why, { timeoutMs: execTimeoutMs(0), signal: options.signal })
+  const message = `${executorName(executor, options)} failed: ${platform?.reason ?? why}`
+  const ExecError = platform?.state === 'missing' ? MissingContainerError : ZkopsError
+  return new ExecError('stopped.command', message, { hint: platform?.remedy })
 }

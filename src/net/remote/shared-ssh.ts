@@ -50,6 +50,7 @@ export async function openSession(invocation: Invocation, signal: AbortSignal): 
     if (current.get(key) !== connection) closeIfUnused(connection)
   }
   count(connection, 1)
+
   const deadline = performance.now() + timeLimitMs(command)
   while (connection.state === 'opening' && !signal.aborted && performance.now() < deadline) await sleep(POLL_MS)
   const { state } = connection
@@ -61,6 +62,7 @@ export async function openSession(invocation: Invocation, signal: AbortSignal): 
       end: (isSilent) => leave(isSilent && performance.now() - startedAt > SILENT_MS),
     }
   }
+
   leave(state === 'opening' && (!signal.aborted || startedAt - connection.startedAt > SILENT_MS))
   signal.throwIfAborted()
   if (state === 'opening') return unchanged(failure('', TIMED_OUT))

@@ -40,6 +40,7 @@ export function parseSsh({ program, args }: Invocation): SshCommand | undefined 
     if (own === null) return undefined
     wrappers.push(words.splice(0, own[0].split('\0').length))
   }
+
   const ssh = words.shift()!
   const before = takeOptions(words)
   const hasEnded = takeDashes(words)
@@ -47,12 +48,19 @@ export function parseSsh({ program, args }: Invocation): SshCommand | undefined 
   // ssh also accepts options after the destination.
   const after = hasEnded ? [] : takeOptions(words)
   if (!hasEnded) takeDashes(words)
-  if (before === undefined || after === undefined || destination === undefined || words.length === 0) return undefined
+  if (before === undefined || after === undefined) return undefined
+  if (destination === undefined || words.length === 0) return undefined
+
   const options = [...before, ...after].filter(([flag]) => !SHARING_FLAGS.includes(flag))
   return { wrappers, ssh, options, destination, remote: words }
 }
 
-const takeDashes = (words: string[]): boolean => words[0] === '--' && words.shift() !== undefined
+/** Removes a leading `--` from `words`, and returns whether there was one. */
+function takeDashes(words: string[]): boolean {
+  if (words[0] !== '--') return false
+  words.shift()
+  return true
+}
 
 /** Removes the leading options from `words`. Undefined if one is unknown, or makes ssh do more than run a command. */
 function takeOptions(words: string[]): readonly Option[] | undefined {
@@ -117,7 +125,8 @@ export function unsharedProxy(command: SshCommand, config: string): string | und
 export function fastCiphers(config: string): readonly string[] {
   const ciphers = settingOf(config, 'ciphers')?.split(',') ?? []
   if (!ciphers[0]?.startsWith('chacha20')) return []
-  return [`Ciphers=${[...new Set([...ciphers.filter((name) => name.includes('-gcm')), ...ciphers])].join(',')}`]
+  const reordered = new Set([...ciphers.filter((name) => name.includes('-gcm')), ...ciphers])
+  return [`Ciphers=${[...reordered].join(',')}`]
 }
 
 export const settingOf = (config: string, name: string): string | undefined =>
@@ -127,13 +136,12 @@ export const settingOf = (config: string, name: string): string | undefined =>
 function jumpCommand(command: SshCommand, jumps: readonly string[]): string {
   const [, user, host, port] = /^(?:ssh:\/\/)?(?:(.*)@)?\[?(.*?)\]?(?::(\d+))?$/.exec(jumps.at(-1)!)!
   const earlier = jumps.slice(0, -1)
-  const words = [
-    ...[command.ssh, '-o', 'ControlPath=none'],
-    ...(command.options.findLast(([flag]) => flag === '-F') ?? []),
-    ...(user === undefined ? [] : ['-l', user]),
-    ...(port === undefined ? [] : ['-p', port]),
-    ...(earlier.length === 0 ? [] : ['-o', `ProxyCommand=${jumpCommand(command, earlier)}`]),
-  ]
+  const configOption = command.options.findLast(([flag]) => flag === '-F') ?? []
+  const words = [command.ssh, '-o', 'ControlPath=none', ...configOption]
+  if (user !== undefined) words.push('-l', user)
+  if (port !== undefined) words.push('-p', port)
+  if (earlier.length > 0) words.push('-o', `ProxyCommand=${jumpCommand(command, earlier)}`)
+
   const literal = (word: string): string => quoted(word).replaceAll('%', '%%')
   return `${words.map(literal).join(' ')} -W '[%h]:%p' -- ${literal(host!)}`
 }

@@ -114,13 +114,19 @@ export class SshConnection {
   #execute(invocation: Invocation, isShortLived: boolean): Promise<string> {
     const child = spawnGroup(invocation, 'ignore', isShortLived)
     const release = child.pid === undefined ? undefined : cleanUpAfterExit({ pid: child.pid, needsSignal: true })
-    const pipes = [child.stdout, child.stderr] as [Socket, Socket]
+    const stdout = child.stdout as Socket
+    const stderr = child.stderr as Socket
     let output = ''
     this.#process = child
     this.errors = ''
-    pipes[0].setEncoding('utf8').on('data', (text) => (output = `${output}${text}`.slice(-MAX_OUTPUT_CHARS)))
-    pipes[1].setEncoding('utf8').on('data', (text) => (this.errors = `${this.errors}${text}`.slice(-MAX_OUTPUT_CHARS)))
-    for (const handle of [child, ...pipes]) handle.unref()
+    stdout.setEncoding('utf8').on('data', (text) => {
+      output = `${output}${text}`.slice(-MAX_OUTPUT_CHARS)
+    })
+    stderr.setEncoding('utf8').on('data', (text) => {
+      this.errors = `${this.errors}${text}`.slice(-MAX_OUTPUT_CHARS)
+    })
+    for (const handle of [child, stdout, stderr]) handle.unref()
+
     return new Promise((done) => {
       child.on('error', () => done(''))
       child.once('close', () => done(output))

@@ -32,6 +32,7 @@ const CLOSE_MS = { responsive: 2000, stalled: 100 } as const
 const MAX_INTERRUPTED_LOGINS = 3
 /** A shorter-lived connection counts as a failed attempt, so that the backoff increases. */
 const STABLE_MS = 1000
+const MIN_ATTEMPT_MS = 1000
 
 /** The connections whose sessions must be closed if the process exits early, for example on a closed pipe. */
 const attached = new Set<Connection>()
@@ -182,20 +183,28 @@ export class Client {
     const quietRounds = causedByRequest ? 1 : 0
     for (let round = 0; !signal.aborted; round++) {
       if (round === quietRounds) onConnection?.({ type: 'lost', message })
-      if (this.#pauses++ > 0) await sleep(backoffMs(this.#pauses - 2), undefined, { signal })
+      const pauses = this.#pauses++
+      if (pauses > 0) await sleep(backoffMs(pauses - 1), undefined, { signal })
       // A server that was replaced may have a new address.
       if (round > 0) this.#addresses = await addressesFor(this.#options).catch(() => this.#addresses)
-      const after = this.#addresses.indexOf(previous) + 1
-      for (const address of [...this.#addresses.slice(after), ...this.#addresses.slice(0, after)]) {
-        const handshake = signal.aborted ? undefined : await this.#resume(address, round)
-        if (handshake === undefined) continue
-        const { connection, granted } = handshake
-        const announced = round >= quietRounds
-        onConnection?.({ type: 'restored', server: connection.where, readOnly: granted.readOnly, announced })
-        this.#attach(handshake)
-        return
-      }
+      if (await this.#tryServers(previous, round, round >= quietRounds)) return
     }
+  }
+
+  /** Tries each server once, beginning after `previous`. Returns whether one of them has resumed the session. */
+  async #tryServers(previous: Address, round: number, announced: boolean): Promise<boolean> {
+    const { signal } = this.#over
+    const { onConnection } = this.#options
+    const after = this.#addresses.indexOf(previous) + 1
+    for (const address of [...this.#addresses.slice(after), ...this.#addresses.slice(0, after)]) {
+      const handshake = signal.aborted ? undefined : await this.#resume(address, round)
+      if (handshake === undefined) continue
+      const { connection, granted } = handshake
+      onConnection?.({ type: 'restored', server: connection.where, readOnly: granted.readOnly, announced })
+      this.#attach(handshake)
+      return true
+    }
+    return false
   }
 
   /** Returns undefined if the next server should be tried. Throws if the session cannot continue. */
@@ -204,7 +213,7 @@ export class Client {
     const readOnly = this.#options.readOnly === true && (round > 0 || this.granted.readOnly)
     const request = { ...(this.#durable ? this.granted : NEW_SESSION), timeoutMs, readOnly, lastZxid: this.#lastZxid }
     const attempt = new AbortController()
-    const attemptMs = Math.max(1000, Math.min(timeoutMs, this.#options.timeoutMs) / this.#addresses.length)
+    const attemptMs = Math.max(MIN_ATTEMPT_MS, Math.min(timeoutMs, this.#options.timeoutMs) / this.#addresses.length)
     const timer = setTimeout(() => attempt.abort(), attemptMs)
     const { signal } = this.#over
     const handshake = await performHandshake(address, request, this.#options, AbortSignal.any([signal, attempt.signal]))
@@ -233,17 +242,23 @@ export class Client {
       signal.throwIfAborted()
       return true
     } catch (error) {
-      const transient = isInterruptedLogin(error)
-        ? ++this.#interruptedLogins < MAX_INTERRUPTED_LOGINS
-        : isTransient(error) || isCode(error, 'server.answer', 'server.unimplemented')
-      if (transient) connection.end(connection.lost('the session could not be resumed'))
-      else close()
-      if (!transient) throw error
+      if (!this.#mayRetryAfter(error)) {
+        close()
+        throw error
+      }
+      connection.end(connection.lost('the session could not be resumed'))
       return false
     } finally {
       clearTimeout(timer)
       signal.removeEventListener('abort', close)
     }
+  }
+
+  /** Counts an interrupted login, of which only a few are tolerated in a row. */
+  #mayRetryAfter(error: unknown): boolean {
+    if (!isInterruptedLogin(error)) return isTransient(error) || isCode(error, 'server.answer', 'server.unimplemented')
+    this.#interruptedLogins++
+    return this.#interruptedLogins < MAX_INTERRUPTED_LOGINS
   }
 }
 

@@ -93,9 +93,8 @@ export class Connection {
         this.end(connected ? this.lost(error.message) : error)
       } else if (!connected) {
         this.end(new ConnectError('server.refused', this.where, code ?? error.message, { cause: error }))
-      }
-      // With TLS 1.3 a server rejects our certificate only after our side of the handshake.
-      else if (secure && !this.#greeted) {
+      } else if (secure && !this.#greeted) {
+        // With TLS 1.3 a server rejects our certificate only after our side of the handshake.
         this.end(tlsError(this.where, error))
       } else {
         this.end(this.lost(code ?? error.message))

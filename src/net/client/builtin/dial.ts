@@ -1,4 +1,5 @@
 /* Finds a server that grants a new session, or that resumes an existing one. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { FormatError } from '../../../formats/errors.ts'
 import { REPLY_HEADER_BYTES, replyHeader, requestFrame } from '../../../formats/wire/frames.ts'
@@ -10,6 +11,7 @@ import { onAbort } from '../../../support/on-abort.ts'
 import { RelayError } from '../../transport.ts'
 import { missingTls, noSession, refused } from '../connect-errors.ts'
 import { type Address, parseEndpoints, resolveEndpoints } from '../resolve.ts'
+import { DEFAULT_SESSION_TIMEOUT_MS } from '../settings.ts'
 import type { SessionOptions } from '../types.ts'
 import { type Connection, connectTo } from './connection.ts'
 
@@ -24,6 +26,8 @@ export interface GrantedSession {
 
 /** The next server is also tried if the previous one has not answered after this time. */
 const HEDGE_MS = 1000
+const FIRST_BACKOFF_MS = 50
+const MAX_BACKOFF_MS = 1000
 
 const NOT_READ_ONLY = -119
 const FINAL_ERROR_CODES = ['server.refused', 'server.tls', 'server.answer', 'server.closed']
@@ -38,7 +42,7 @@ export function abandonSession(connection: Connection, why: string): void {
 }
 
 /** The pause after a round in which no server answered. */
-export const backoffMs = (round: number): number => Math.min(1000, 50 * 2 ** round)
+export const backoffMs = (round: number): number => Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** round)
 
 /** Shuffles the addresses to spread clients across servers. Throws `usage`, `server.unresolvable`. */
 export async function addressesFor({ connect, routes }: SessionOptions): Promise<readonly Address[]> {
@@ -61,6 +65,7 @@ export async function performHandshake(
     throw isLate ? new ZkopsError('server.timeout', `${hostPort(address)} did not answer`) : error
   })
   routeLog?.attempted(connection.fault)
+
   const abandon = (): void => {
     // The server may still grant the session, which would then remain open until it expires.
     if (request.sessionId === 0n) connection.send(CLOSE_FRAME)
@@ -84,11 +89,10 @@ export async function performHandshake(
       return { connection, granted }
     }
     if (granted.timeoutMs > 0) connection.send(CLOSE_FRAME)
-    throw request.sessionId === 0n
-      ? new ZkopsError('server.closed', `${connection.where} did not grant a session`)
-      : new ZkopsError('server.session-expired', `the session expired before ${connection.where} could resume it`, {
-          hint: 'Check the network and the ensemble, and retry.',
-        })
+    if (request.sessionId === 0n) throw new ZkopsError('server.closed', `${connection.where} did not grant a session`)
+    throw new ZkopsError('server.session-expired', `the session expired before ${connection.where} could resume it`, {
+      hint: 'Check the network and the ensemble, and retry.',
+    })
   } catch (error) {
     const failure = error instanceof FormatError ? connection.invalid(error) : (error as ZkopsError)
     connection.end(failure)
@@ -107,7 +111,9 @@ export async function dialNew(addresses: readonly Address[], options: DialOption
   const timer = setTimeout(() => controller.abort(noSession(options, why)), timeoutMs)
   if (tls == null) {
     missingTls(addresses, options, signal).then(
-      (error) => error !== null && controller.abort(error),
+      (error) => {
+        if (error !== null) controller.abort(error)
+      },
       () => {},
     )
   }
@@ -115,7 +121,7 @@ export async function dialNew(addresses: readonly Address[], options: DialOption
     for (let round = 0; ; round++) {
       // A read-only server may be stale, so it is accepted only after a round without any other.
       const readOnly = options.readOnly === true && round > 0
-      const request = { ...NEW_SESSION, timeoutMs: options.sessionTimeoutMs ?? 10_000, readOnly }
+      const request = { ...NEW_SESSION, timeoutMs: options.sessionTimeoutMs ?? DEFAULT_SESSION_TIMEOUT_MS, readOnly }
       const outcome = await firstToGrant(addresses, timeoutMs, signal, (address, attempt) =>
         performHandshake(address, request, options, attempt),
       )
@@ -144,13 +150,14 @@ async function finalError(
   const { connect, tls } = options
   const error = errors.find(({ code }) => code !== 'server.refused')
   if (error === undefined) {
-    const failedRelay = errors.find((one) => one instanceof RelayError)
+    const failedRelay = errors.find((failure) => failure instanceof RelayError)
     if (failedRelay !== undefined) return failedRelay
     const cause = errors[0]!.cause as Error
     return refused(connect, systemErrorCode(cause) ?? cause.message)
   }
+  if (tls != null) return error
   // The invalid response may have been a TLS alert.
-  return (tls == null ? await missingTls(addresses, options, signal, 0).catch(() => null) : null) ?? error
+  return (await missingTls(addresses, options, signal, 0).catch(() => null)) ?? error
 }
 
 /**
@@ -178,7 +185,8 @@ function firstToGrant(
     }
     const failed = (error: unknown): void => {
       if (!isKind(error, 'server')) return reject(error)
-      if (errors.push(error) === addresses.length || signal.aborted) return resolve(errors)
+      errors.push(error)
+      if (errors.length === addresses.length || signal.aborted) return resolve(errors)
       // That server may be about to serve again, so it must be retried even while another has not responded.
       if (isCode(error, 'server.connection-loss') && !combined.aborted) {
         graceTimer ??= setTimeout(resolve, timeoutMs / 2, errors)

@@ -3,6 +3,7 @@ import { PING } from '../../../formats/wire/requests.ts'
 import type { Connection } from './connection.ts'
 
 const PING_FRAME = requestFrame(XID.ping, PING)
+const CHECKS_PER_TIMEOUT = 12
 
 /**
  * Pings after a quarter of the session timeout without a request. Ends a silent connection after two thirds of it, which
@@ -12,12 +13,13 @@ export function startHeartbeat(connection: Connection, timeoutMs: number): NodeJ
   const beat = (): void => {
     const now = performance.now()
     const silentMs = now - connection.heardAt
-    if (silentMs > (timeoutMs * 2) / 3 && now - (connection.waitingSince ?? now) > timeoutMs / 3) {
+    const unansweredMs = now - (connection.waitingSince ?? now)
+    if (silentMs > (timeoutMs * 2) / 3 && unansweredMs > timeoutMs / 3) {
       connection.end(connection.lost(`no response for ${Math.round(silentMs)} ms`))
     } else if (now - connection.sentAt > timeoutMs / 4) {
       connection.send(PING_FRAME)
     }
   }
   // Pending input is read first, so that a pause of this process is not blamed on the server.
-  return setInterval(() => setImmediate(beat), timeoutMs / 12)
+  return setInterval(() => setImmediate(beat), timeoutMs / CHECKS_PER_TIMEOUT)
 }

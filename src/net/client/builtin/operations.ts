@@ -5,7 +5,7 @@ import { multiStat } from '../../../formats/wire/multi-stat.ts'
 import * as wire from '../../../formats/wire/requests.ts'
 import { type ErrorCode, isCode } from '../../../support/errors.ts'
 import { CONFIG, configOf } from '../config.ts'
-import { BatchRefused, errorCodeOf, MultiError, serverError } from '../errors.ts'
+import { BAD_ARGUMENTS, errorCodeOf, MultiError, serverError } from '../errors.ts'
 import { readSingly, statSingly } from '../fallbacks.ts'
 import { clientSettings } from '../settings.ts'
 import type {
@@ -19,87 +19,10 @@ import type {
   Session,
   SessionOptions,
 } from '../types.ts'
+import { Batches } from './batches.ts'
 import { Client } from './client.ts'
+import type { RequestQueue } from './queue.ts'
 
-/** After throttling, the batch size doubles once this many consecutive batches have succeeded. */
-const BATCHES_BEFORE_GROWTH = 2
-/** Parts are formed only when they are sent, so that a new batch size applies immediately. */
-const PARTS_IN_FLIGHT = 4
-/** At size 1, this many ordinary requests count as one part. */
-const SINGLES = 16
-
-export interface BatchRead<Op, Result> {
-  together(ops: readonly Op[]): Promise<readonly Result[]>
-  singly(ops: readonly Op[]): Promise<readonly Result[]>
-  /** Whether an operation failed for a reason other than the state of its znode. */
-  isFailure(result: Result): boolean
-}
-
-/**
- * Sends the operations of a multiRead in batches that the server accepts. Its limits (multiRead.maxOps and
- * multiRead.maxResponseBytes) cannot be queried, so each rejection halves the batch size, down to single requests.
- */
-class Batches {
-  #size = Number.POSITIVE_INFINITY
-  /** The batch size after the last rejection that was not caused by overload. */
-  #limit = Number.POSITIVE_INFINITY
-  /** The server logs each such rejection, so larger batches are retried with increasing backoff. */
-  #limitBackoff = 16
-  #served = 0
-
-  /** Returns one result per operation, in order. */
-  async read<Op, Result>(ops: readonly Op[], reader: BatchRead<Op, Result>): Promise<readonly Result[]> {
-    if (ops.length <= this.#size) return this.#readPart(ops, reader)
-    const parts: (readonly Result[])[] = []
-    let from = 0
-    const work = async (): Promise<void> => {
-      while (from < ops.length) {
-        const part = ops.slice(from, (from += this.#size === 1 ? SINGLES : this.#size))
-        const index = parts.push([]) - 1
-        parts[index] = await this.#readPart(part, reader)
-      }
-    }
-    await Promise.all(Array.from({ length: PARTS_IN_FLIGHT }, work))
-    return parts.flat()
-  }
-
-  async #readPart<Op, Result>(ops: readonly Op[], reader: BatchRead<Op, Result>): Promise<readonly Result[]> {
-    const size = this.#size
-    let results: readonly Result[]
-    try {
-      results = await (size === 1 ? reader.singly(ops) : reader.together(ops))
-    } catch (error) {
-      if (isCode(error, 'server.unimplemented') && size > 1) return reader.singly(ops)
-      if (!(error instanceof BatchRefused)) throw error
-      const half = Math.ceil(ops.length / 2)
-      if (ops.length === 1) return reader.singly(ops)
-      this.#shrink(half, error)
-      return [...(await this.read(ops.slice(0, half), reader)), ...(await this.read(ops.slice(half), reader))]
-    }
-    if (ops.length >= size && size === this.#size) this.#grow()
-    if (size === 1 || !results.some(reader.isFailure)) return results
-    return Promise.all(
-      results.map(async (one, i) => (reader.isFailure(one) ? (await reader.singly([ops[i]!]))[0]! : one)),
-    )
-  }
-
-  #shrink(size: number, error: BatchRefused): void {
-    if (size >= this.#size) return
-    this.#size = size
-    this.#served = 0
-    if (error.code === 'server.throttled') return
-    this.#limit = size
-    this.#limitBackoff *= 2
-  }
-
-  #grow(): void {
-    if (++this.#served < (this.#size < this.#limit ? BATCHES_BEFORE_GROWTH : this.#limitBackoff)) return
-    this.#size = this.#size < this.#limit ? Math.min(this.#limit, this.#size * 2) : this.#size * 2
-    this.#served = 0
-  }
-}
-
-const BAD_ARGUMENTS = -8
 const NO_NODE = -101
 const ABSENT: readonly ErrorCode[] = ['server.no-node', 'server.no-auth']
 /** Matches relative paths and those with an empty or relative segment. Servers check this only for some requests. */
@@ -119,14 +42,12 @@ function operationsOf(client: Client): Session {
       ? Promise.reject(serverError(BAD_ARGUMENTS, what, path))
       : queue.submit({ request, what, path, onReply })
   const batches = new Batches()
-  const sendBatch = <T>(request: wire.Request<T>, first: string, count: number): Promise<T> =>
-    queue.submit({ request, what: 'read', path: subjectOf(first, count), batch: true })
   /** `missing` is the kind of watch that the server sets if the znode does not exist. */
   const watchRegistrar = (path: string, onEvent: OnEvent | undefined, kind: wire.WatchKind, missing?: wire.WatchKind) =>
     onEvent &&
     ((error: number): void => {
-      const set = error === 0 ? kind : error === NO_NODE ? missing : undefined
-      if (set !== undefined) watches.add(set, path, onEvent)
+      if (error === 0) watches.add(kind, path, onEvent)
+      else if (error === NO_NODE && missing !== undefined) watches.add(missing, path, onEvent)
     })
 
   const session: Session = {
@@ -166,45 +87,69 @@ function operationsOf(client: Client): Session {
     config: async () => configOf((await send('read', CONFIG, wire.getData(CONFIG, false))).data),
     reconfig: async ({ joining, leaving, members, version }) =>
       configOf(await send('reconfigure', CONFIG, wire.reconfig(joining, leaving, members, version))),
-    async multi(ops) {
-      if (ops.length === 0) return []
-      ops.forEach(checkOp)
-      const path = subjectOf(ops[0]!.path, ops.length)
-      const results = await queue.submit({ request: multi(ops), what: 'change', path })
-      if (results.every((result) => result.type !== 'failure')) return results
-      // The first operation that has an error code caused the rollback.
-      const errors = results.map((result) => (result.type === 'failure' ? result.error : 0))
-      const index = Math.max(0, errors.findIndex(Boolean))
-      throw new MultiError(index, serverError(errors[index], VERBS[ops[index]!.type], ops[index]!.path))
-    },
-    async multiRead(ops) {
-      if (ops.length === 0) return []
-      const malformed = ops.find(({ path }) => MALFORMED.test(path))
-      if (malformed !== undefined) throw serverError(BAD_ARGUMENTS, 'read', malformed.path)
-      if (queue.lacks(MULTI_READ)) return readSingly(session, ops)
-      return batches.read<ReadOp, ReadResult>(ops, {
-        together: async (part) =>
-          (await sendBatch(multiRead(part), part[0]!.path, part.length)).map((one) =>
-            one.type === 'failure' ? errorResult(one) : one,
-          ),
-        singly: (part) => readSingly(session, part),
-        isFailure: (one) => one.type === 'error' && !ABSENT.includes(one.code),
-      })
-    },
-    async multiStat(paths) {
-      if (paths.length === 0) return []
-      if (queue.lacks(MULTI_READ)) return statSingly(session, paths)
-      return batches.read<string, LazyStat | ErrorCode>(paths, {
-        together: async (part) =>
-          (await sendBatch(multiStat(part), part[0]!, part.length)).map((one) =>
-            typeof one === 'number' ? errorCodeOf(one) : one,
-          ),
-        singly: (part) => statSingly(session, part),
-        isFailure: (one) => typeof one === 'string' && !ABSENT.includes(one),
-      })
-    },
+    multi: (ops) => sendMulti(queue, ops),
+    multiRead: (ops) => readInBatches({ session, queue, batches }, ops),
+    multiStat: (paths) => statInBatches({ session, queue, batches }, paths),
   }
   return session
+}
+
+async function sendMulti(queue: RequestQueue, ops: readonly MultiOp[]): ReturnType<Session['multi']> {
+  if (ops.length === 0) return []
+  ops.forEach(checkOp)
+  const path = subjectOf(ops[0]!.path, ops.length)
+  const results = await queue.submit({ request: multi(ops), what: 'change', path })
+  if (results.every((result) => result.type !== 'failure')) return results
+
+  // The first operation that has an error code caused the rollback.
+  const errors = results.map((result) => (result.type === 'failure' ? result.error : 0))
+  const index = Math.max(0, errors.findIndex(Boolean))
+  throw new MultiError(index, serverError(errors[index], VERBS[ops[index]!.type], ops[index]!.path))
+}
+
+interface BatchSender {
+  /** Sends single requests where the server accepts no batch. */
+  readonly session: Session
+  readonly queue: RequestQueue
+  readonly batches: Batches
+}
+
+function sendBatch<T>(queue: RequestQueue, request: wire.Request<T>, first: string, count: number): Promise<T> {
+  return queue.submit({ request, what: 'read', path: subjectOf(first, count), batch: true })
+}
+
+async function readInBatches(
+  { session, queue, batches }: BatchSender,
+  ops: readonly ReadOp[],
+): Promise<readonly ReadResult[]> {
+  if (ops.length === 0) return []
+  const malformed = ops.find(({ path }) => MALFORMED.test(path))
+  if (malformed !== undefined) throw serverError(BAD_ARGUMENTS, 'read', malformed.path)
+  if (queue.lacks(MULTI_READ)) return readSingly(session, ops)
+  return batches.read<ReadOp, ReadResult>(ops, {
+    async together(part) {
+      const results = await sendBatch(queue, multiRead(part), part[0]!.path, part.length)
+      return results.map((result) => (result.type === 'failure' ? errorResult(result) : result))
+    },
+    singly: (part) => readSingly(session, part),
+    isFailure: (result) => result.type === 'error' && !ABSENT.includes(result.code),
+  })
+}
+
+async function statInBatches(
+  { session, queue, batches }: BatchSender,
+  paths: readonly string[],
+): Promise<readonly (LazyStat | ErrorCode)[]> {
+  if (paths.length === 0) return []
+  if (queue.lacks(MULTI_READ)) return statSingly(session, paths)
+  return batches.read<string, LazyStat | ErrorCode>(paths, {
+    async together(part) {
+      const results = await sendBatch(queue, multiStat(part), part[0]!, part.length)
+      return results.map((result) => (typeof result === 'number' ? errorCodeOf(result) : result))
+    },
+    singly: (part) => statSingly(session, part),
+    isFailure: (result) => typeof result === 'string' && !ABSENT.includes(result),
+  })
 }
 
 const MULTI_READ = multiRead([])
@@ -218,7 +163,8 @@ function subjectOf(first: string, count: number): string {
 /** The name of a sequential znode may be empty, because the server appends the number. */
 function isValidCreate(path: string, mode: CreateMode, ttlMs: number | undefined): boolean {
   if (MALFORMED.test(mode.endsWith('sequential') ? `${path}0` : path)) return false
-  return ttlMs === undefined || (Number.isSafeInteger(ttlMs) && (mode === 'persistent' || mode === 'sequential'))
+  if (ttlMs === undefined) return true
+  return Number.isSafeInteger(ttlMs) && (mode === 'persistent' || mode === 'sequential')
 }
 
 function checkOp(op: MultiOp, index: number): void {

@@ -5,12 +5,21 @@
  * - A request times out if no reply at all arrives for `timeoutMs`, so a long queue or a large reply does not fail it.
  * - After a lost connection or a throttled reply, reads are sent again and writes never are.
  */
+
 import { FormatError } from '../../../formats/errors.ts'
 import { juteReader } from '../../../formats/jute/reader.ts'
 import { REPLY_HEADER_BYTES, type ReplyHeader, requestFrame } from '../../../formats/wire/frames.ts'
 import { isOptional, isWrite, type Request } from '../../../formats/wire/requests.ts'
 import { isCode, ZkopsError } from '../../../support/errors.ts'
-import { BatchRefused, failedTo, noAnswer, outcomeUnknown, serverError, stillThrottled } from '../errors.ts'
+import {
+  BAD_ARGUMENTS,
+  BatchRefused,
+  failedTo,
+  noAnswer,
+  outcomeUnknown,
+  serverError,
+  stillThrottled,
+} from '../errors.ts'
 import type { SessionOptions } from '../types.ts'
 import type { Call, Submission } from './call.ts'
 import type { Connection } from './connection.ts'
@@ -27,7 +36,6 @@ const MAX_LOSSES_WITH_FALLBACK = 2
 /** A timer that is this late shows that the process was blocked or suspended. */
 const PAUSE_MS = 1000
 const UNIMPLEMENTED = -6
-const BAD_ARGUMENTS = -8
 const THROTTLED = -127
 
 export class RequestQueue {
@@ -96,7 +104,9 @@ export class RequestQueue {
     this.#flushing = true
     process.nextTick(() => {
       this.#flushing = false
-      while (this.#connection?.congested === false && this.#sendSome(this.#connection));
+      while (this.#connection?.congested === false) {
+        if (!this.#sendSome(this.#connection)) break
+      }
     })
   }
 
@@ -154,12 +164,16 @@ export class RequestQueue {
     const isOutcomeUnknown = sent.some(({ request }) => isWrite(request))
     const [first] = sent
     const lost = isCode(error, 'server.connection-loss')
-    const losses = first === undefined ? 0 : ++first.losses
+    if (first !== undefined) first.losses++
+    const losses = first?.losses ?? 0
+
     const isUnconfirmedType = this.#probing && (first === undefined || !this.#everSupported.has(first.request.type))
     // ClickHouse Keeper closes the connection without a reply if it does not know a request.
     const isUnsupported = isUnconfirmedType && lost && losses >= MAX_LOSSES_WITH_FALLBACK && !isOutcomeUnknown
     if (isUnsupported) this.#unsupported.add(first!.request.type)
-    const isExhausted = !isUnsupported && (!lost || losses >= (first?.batch ? MAX_LOSSES_WITH_FALLBACK : MAX_LOSSES))
+    const maxLosses = first?.batch ? MAX_LOSSES_WITH_FALLBACK : MAX_LOSSES
+    const isExhausted = !isUnsupported && (!lost || losses >= maxLosses)
+
     this.#connection = undefined
     this.#lastLoss = error
     this.#probing = false
@@ -167,18 +181,28 @@ export class RequestQueue {
     this.#sent.clear()
     this.#waiting = []
     this.#next = 0
+
+    this.#requeueSent(sent, isExhausted ? first : undefined, error)
+    this.#requeueWaiting(waiting, isOutcomeUnknown, error)
+    return isUnconfirmedType || isCode(error, 'server.reply-too-large')
+  }
+
+  /** Reads are sent again, except for `exhausted`, which has probably caused the disconnects. */
+  #requeueSent(sent: readonly Call[], exhausted: Call | undefined, error: ZkopsError): void {
     for (const call of sent) {
       if (isWrite(call.request)) call.reject(outcomeUnknown(failedTo(call.what, call.path, error)))
-      else if (call !== first || !isExhausted) this.#waiting.push(call)
+      else if (call !== exhausted) this.#waiting.push(call)
       else if (call.batch) call.reject(new BatchRefused(error))
       else call.reject(failedTo(call.what, call.path, error))
     }
+  }
+
+  #requeueWaiting(waiting: readonly Call[], isOutcomeUnknown: boolean, error: ZkopsError): void {
     for (const call of waiting) {
       // A later write may depend on the one whose outcome is unknown.
       if (isOutcomeUnknown && isWrite(call.request)) call.reject(failedTo(call.what, call.path, error))
       else this.#waiting.push(call)
     }
-    return isUnconfirmedType || isCode(error, 'server.reply-too-large')
   }
 
   /** Fails all requests, including later ones. With `certain`, writes in flight are not reported as unknown. */
@@ -224,12 +248,17 @@ export class RequestQueue {
       }
       this.#next++
     }
+    this.#compactWaiting()
+    if (bytes > 0) connection.send(frames.length === 1 ? frames[0]! : Buffer.concat(frames, bytes))
+    return bytes > 0
+  }
+
+  /** Handled requests are removed only when they are half of the list, which keeps the cost per request constant. */
+  #compactWaiting(): void {
     if (this.#next * 2 >= this.#waiting.length) {
       this.#waiting.splice(0, this.#next)
       this.#next = 0
     }
-    if (bytes > 0) connection.send(frames.length === 1 ? frames[0]! : Buffer.concat(frames, bytes))
-    return bytes > 0
   }
 
   #progress(): void {

@@ -5,6 +5,7 @@ import type { OnEvent, WatchEvent } from '../types.ts'
 
 /** Keeps each setWatches request far below jute.maxbuffer. */
 const REQUEST_BYTES = 128 << 10
+const STRING_LENGTH_BYTES = 4
 
 const FIRED_BY: Readonly<Record<WatchEvent['type'], readonly WatchKind[]>> = {
   created: ['data', 'exist'],
@@ -47,9 +48,10 @@ function* batches(paths: readonly string[]): Generator<readonly string[]> {
   let from = 0
   let bytes = 0
   for (const [i, path] of paths.entries()) {
-    bytes += 4 + Buffer.byteLength(path)
+    bytes += STRING_LENGTH_BYTES + Buffer.byteLength(path)
     if (bytes < REQUEST_BYTES && i < paths.length - 1) continue
     yield paths.slice(from, i + 1)
-    ;[from, bytes] = [i + 1, 0]
+    from = i + 1
+    bytes = 0
   }
 }

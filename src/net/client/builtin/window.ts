@@ -39,7 +39,8 @@ export class Window {
   admits(call: Call, timeoutMs: number): boolean {
     if (call.window > 1) return true
     const now = performance.now()
-    if (this.#streak++ === 0) this.#streakSince = now
+    if (this.#streak === 0) this.#streakSince = now
+    this.#streak++
     call.throttledAt ??= now
     if (now - Math.min(call.throttledAt, this.#streakSince) > timeoutMs) return false
     const open = (): void => {

@@ -15,10 +15,15 @@ import { onAbort } from '../../../support/on-abort.ts'
 import { missingTls, noSession, refused } from '../connect-errors.ts'
 import { errorCodeOf, noAnswer, serverError } from '../errors.ts'
 import { parseEndpoints, probeConnectFailure, resolveEndpoints } from '../resolve.ts'
+import { DEFAULT_SESSION_TIMEOUT_MS } from '../settings.ts'
 import type { OpenSession, SessionOptions } from '../types.ts'
 import { companionOf } from './companion.ts'
 import { loadNativeClient, type NativeClient } from './load.ts'
 import { operationsOf, type Run } from './operations.ts'
+
+/** The addon closes a session with a state of its own. That of an expired session equals the server's error code. */
+const AUTH_FAILED_STATE = -113
+const AUTH_FAILED_ERROR = -115
 
 /** Throws as withSession does. */
 export async function openNative(options: SessionOptions): Promise<OpenSession> {
@@ -30,7 +35,7 @@ export async function openNative(options: SessionOptions): Promise<OpenSession> 
   const client = new Client({
     // The addon accepts IPv6 addresses only without brackets.
     connect: addresses.map(({ host, port }) => `${host}:${port}`).join(','),
-    timeout: options.sessionTimeoutMs ?? 10_000,
+    timeout: options.sessionTimeoutMs ?? DEFAULT_SESSION_TIMEOUT_MS,
     host_order_deterministic: false,
     // By default the addon closes the session when a reply takes more than ten reads. Deadlines bound the wait instead.
     response_counter_limit: 2 ** 31 - 1,
@@ -94,10 +99,10 @@ async function detectRefusal(
 function waitForSessionLoss(client: NativeClient, { connect }: SessionOptions): Promise<ZkopsError> {
   return new Promise((resolve) => {
     client.on('close', (_client, code) => {
-      // These are the addon's own states: -112 is expired, and -113 is authentication failed.
       if (code === 0) return
-      const errorCode = errorCodeOf(code === -113 ? -115 : Number(code))
-      const description = code === -113 ? 'rejected the credentials' : 'closed the session'
+      const isAuthFailure = code === AUTH_FAILED_STATE
+      const errorCode = errorCodeOf(isAuthFailure ? AUTH_FAILED_ERROR : Number(code))
+      const description = isAuthFailure ? 'rejected the credentials' : 'closed the session'
       resolve(new ZkopsError(errorCode, `${connect} ${description} (code ${code})`))
     })
   })

@@ -48,7 +48,9 @@ function digestExchange(login: DigestLogin, host: string, cnonce: string): SaslE
         exchange.complete = true
         return null
       }
-      const [realm = '', nonce] = [fields.get('realm'), fields.get('nonce')]
+
+      const realm = fields.get('realm') ?? ''
+      const nonce = fields.get('nonce')
       if (nonce === undefined) {
         const hint = 'Check that the server uses DigestLoginModule in the Server section of its JAAS file.'
         throw loginFailed(NAME, host, 'the server sent an invalid challenge', hint)

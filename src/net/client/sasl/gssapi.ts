@@ -109,6 +109,20 @@ async function canonicalName(host: string): Promise<string> {
 function gssExchange(gss: Gss, first: GssReply, host: string): SaslExchange {
   const { context } = first
   let state: 'new' | 'requested' | 'established' | 'finished' = 'new'
+
+  async function advance(token: string): Promise<GssReply> {
+    const send = (call: 'step' | 'finish'): Promise<GssReply> =>
+      gss({ call, context, token }).catch((error) => throwUnverified(error, host))
+    if (state === 'established') {
+      const reply = await send('finish')
+      state = 'finished'
+      return reply
+    }
+    const reply = state === 'new' ? first : await send('step')
+    state = reply.established ? 'established' : 'requested'
+    return reply
+  }
+
   const exchange = {
     complete: false,
     async step(challenge: Buffer | null): Promise<Buffer | null> {
@@ -117,11 +131,7 @@ function gssExchange(gss: Gss, first: GssReply, host: string): SaslExchange {
         return null
       }
       if (state === 'requested' && !challenge?.length) throw saslDisabled(NAME, host)
-      const call = state === 'established' ? 'finish' : 'step'
-      const token = challenge?.toString('base64') ?? ''
-      const reply =
-        state === 'new' ? first : await gss({ call, context, token }).catch((error) => throwUnverified(error, host))
-      state = call === 'finish' ? 'finished' : reply.established ? 'established' : 'requested'
+      const reply = await advance(challenge?.toString('base64') ?? '')
       return Buffer.from(reply.token ?? '', 'base64')
     },
   }

@@ -5,6 +5,7 @@ import { GSS_TIMEOUT } from './gss-process.ts'
 import type { KerberosLogin } from './gssapi.ts'
 
 type Attempt = Pick<KerberosLogin, 'principal' | 'keytab' | 'ticketCache' | 'krb5Config'>
+type Explanation = readonly [why: string, hint: string]
 
 export const isUnknownService = (message: string): boolean =>
   /Server (\S+ )?not found in Kerberos database|LOOKING_UP_SERVER|UNKNOWN_SERVER/.test(message)
@@ -17,8 +18,7 @@ export function kerberosError(message: string, attempt: Attempt, services: reado
   return new ZkopsError('environment.kerberos', `cannot log in with Kerberos${subject}: ${why}`, { hint })
 }
 
-function explain(detail: string, attempt: Attempt, services: readonly string[]): readonly [why: string, hint: string] {
-  const { principal, keytab, ticketCache } = attempt
+function explain(detail: string, attempt: Attempt, services: readonly string[]): Explanation {
   const config = attempt.krb5Config ?? process.env.KRB5_CONFIG ?? '/etc/krb5.conf'
   const checkKdc = `Check that the KDC is running and that ${config} lists it. KRB5_CONFIG selects another file.`
   if (detail === GSS_TIMEOUT) return ['the KDC did not respond in time', `${checkKdc} For a slow KDC, raise --timeout.`]
@@ -38,15 +38,23 @@ function explain(detail: string, attempt: Attempt, services: readonly string[]):
     return ['the KDC does not know this principal', 'Correct the principal in the JAAS file.']
   }
   if (/Clock skew/i.test(detail)) return [detail, 'Synchronize the clocks of this host and the KDC.']
-  if (keytab !== null) {
-    const list = `List its keys with: klist -k ${quoted(keytab)}`
-    if (/Preauthentication failed|Password incorrect|integrity check failed/i.test(detail)) {
-      return [`the KDC rejected the key in ${keytab}`, `Export a current keytab. ${list}`]
-    }
-    const absent = /No Kerberos credentials|no suitable keys|Can't find client principal|Key table entry/i.test(detail)
-    return [absent ? `the keytab ${keytab} has no key for this principal` : detail, `Check the keytab. ${list}`]
+  return attempt.keytab === null ? explainTicket(detail, attempt) : explainKeytab(detail, attempt.keytab)
+}
+
+function explainKeytab(detail: string, keytab: string): Explanation {
+  const list = `List its keys with: klist -k ${quoted(keytab)}`
+  if (/Preauthentication failed|Password incorrect|integrity check failed/i.test(detail)) {
+    return [`the KDC rejected the key in ${keytab}`, `Export a current keytab. ${list}`]
   }
-  const kinit = `kinit${ticketCache === null ? '' : ` -c ${quoted(ticketCache)}`}${principal === null ? '' : ` ${quoted(principal)}`}`
+  const absent = /No Kerberos credentials|no suitable keys|Can't find client principal|Key table entry/i.test(detail)
+  return [absent ? `the keytab ${keytab} has no key for this principal` : detail, `Check the keytab. ${list}`]
+}
+
+function explainTicket(detail: string, { principal, ticketCache }: Attempt): Explanation {
+  let kinit = 'kinit'
+  if (ticketCache !== null) kinit += ` -c ${quoted(ticketCache)}`
+  if (principal !== null) kinit += ` ${quoted(principal)}`
+
   if (/expired/i.test(detail)) return ['the ticket has expired', `Get a new ticket with: ${kinit}`]
   const absent = /No Kerberos credentials|No credentials cache|Can't find client principal|does not match/i.test(detail)
   return [absent ? `there is no ticket in the ticket cache (${detail})` : detail, `Get a ticket with: ${kinit}`]

@@ -1,0 +1,86 @@
+import { isCode } from '../../../support/errors.ts'
+import { BatchRefused } from '../errors.ts'
+
+/** After throttling, the batch size doubles once this many consecutive batches have succeeded. */
+const BATCHES_BEFORE_GROWTH = 2
+/** Parts are formed only when they are sent, so that a new batch size applies immediately. */
+const PARTS_IN_FLIGHT = 4
+/** At size 1, this many ordinary requests count as one part. */
+const SINGLES = 16
+/** The number of successful batches before a size that the server has rejected is tried again. Each rejection doubles it. */
+const INITIAL_LIMIT_BACKOFF = 16
+
+interface BatchRead<Op, Result> {
+  together(ops: readonly Op[]): Promise<readonly Result[]>
+  singly(ops: readonly Op[]): Promise<readonly Result[]>
+  /** Whether an operation failed for a reason other than the state of its znode. */
+  isFailure(result: Result): boolean
+}
+
+/**
+ * Sends the operations of a multiRead in batches that the server accepts. Its limits (multiRead.maxOps and
+ * multiRead.maxResponseBytes) cannot be queried, so each rejection halves the batch size, down to single requests.
+ */
+export class Batches {
+  #size = Number.POSITIVE_INFINITY
+  /** The batch size after the last rejection that was not caused by overload. */
+  #limit = Number.POSITIVE_INFINITY
+  /** The server logs each such rejection, so larger batches are retried with increasing backoff. */
+  #limitBackoff = INITIAL_LIMIT_BACKOFF
+  #served = 0
+
+  /** Returns one result per operation, in order. */
+  async read<Op, Result>(ops: readonly Op[], reader: BatchRead<Op, Result>): Promise<readonly Result[]> {
+    if (ops.length <= this.#size) return this.#readPart(ops, reader)
+    const parts: (readonly Result[])[] = []
+    let from = 0
+    const work = async (): Promise<void> => {
+      while (from < ops.length) {
+        const length = this.#size === 1 ? SINGLES : this.#size
+        const part = ops.slice(from, from + length)
+        from += length
+        const index = parts.push([]) - 1
+        parts[index] = await this.#readPart(part, reader)
+      }
+    }
+    await Promise.all(Array.from({ length: PARTS_IN_FLIGHT }, work))
+    return parts.flat()
+  }
+
+  async #readPart<Op, Result>(ops: readonly Op[], reader: BatchRead<Op, Result>): Promise<readonly Result[]> {
+    const size = this.#size
+    let results: readonly Result[]
+    try {
+      results = await (size === 1 ? reader.singly(ops) : reader.together(ops))
+    } catch (error) {
+      if (isCode(error, 'server.unimplemented') && size > 1) return reader.singly(ops)
+      if (!(error instanceof BatchRefused)) throw error
+      const half = Math.ceil(ops.length / 2)
+      if (ops.length === 1) return reader.singly(ops)
+      this.#shrink(half, error)
+      return [...(await this.read(ops.slice(0, half), reader)), ...(await this.read(ops.slice(half), reader))]
+    }
+    if (ops.length >= size && size === this.#size) this.#grow()
+    if (size === 1 || !results.some(reader.isFailure)) return results
+    return Promise.all(
+      results.map(async (result, i) => (reader.isFailure(result) ? (await reader.singly([ops[i]!]))[0]! : result)),
+    )
+  }
+
+  #shrink(size: number, error: BatchRefused): void {
+    if (size >= this.#size) return
+    this.#size = size
+    this.#served = 0
+    if (error.code === 'server.throttled') return
+    this.#limit = size
+    this.#limitBackoff *= 2
+  }
+
+  #grow(): void {
+    this.#served++
+    const isBelowLimit = this.#size < this.#limit
+    if (this.#served < (isBelowLimit ? BATCHES_BEFORE_GROWTH : this.#limitBackoff)) return
+    this.#size = isBelowLimit ? Math.min(this.#limit, this.#size * 2) : this.#size * 2
+    this.#served = 0
+  }
+}
