@@ -5,6 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { hasInventory } from '../config/inventory/target.ts'
+import { SESSION_SERVER_IDS } from '../net/client/session-id.ts'
 import { resample } from '../net/observe/ensemble.ts'
 import { sameHost } from '../net/observe/identify.ts'
 import { isKeeper } from '../net/observe/keeper.ts'
@@ -39,6 +40,8 @@ export interface AssessOptions extends FoundOptions {
   readonly triesPlainPort?: boolean
 }
 
+const ASSUMED_TICK_MS = 2000
+
 /** Throws `input.*`, and if a login fails. Members that do not respond are part of the result. */
 export async function assessEnsemble(found: FoundTarget, options: AssessOptions): Promise<ObservedTarget> {
   const { target } = found
@@ -48,49 +51,73 @@ export async function assessEnsemble(found: FoundTarget, options: AssessOptions)
   const depth = { thorough: true, ownLists: !polling && server === undefined }
   const observed = await observeFound(found, { login: () => storedLogin(target), ...options, access, ...depth })
   if (observed.writeHazard !== undefined) return observed
-  const distinct = polling
-    ? observed.overview.members
-    : await identifyDuplicates(await dropAliases(observed.overview.members, access), access)
-  const queried = await Promise.all(
-    (await markTlsProblems(distinct, access)).map((one) =>
-      options.triesPlainPort ? orAtPlainPort(one, target, access) : one,
-    ),
-  )
+
+  const queried = await examineMembers(observed.overview.members, target, access, options)
   const reported = observed.overview.membership
   const hasOnlyInventory = hasInventory(target) && reported === null && !queried.some(isInQuorum)
-  const isElecting = queried.some((member) => ['looking', 'read-only'].includes(stateOf(member)) && !isKeeper(member))
-  const stored =
-    hasOnlyInventory && isElecting && readsFiles && server === undefined
-      ? await (await import('./stored-membership.ts')).storedMembership(queried, target, signal)
-      : null
+  const needsStored = hasOnlyInventory && readsFiles && server === undefined && queried.some(isElecting)
+  const stored = needsStored ? await readStoredMembership(queried, target, signal) : null
+
   const rules = stored ?? quorumRules(observed.overview, target)
   const sampled = markUnreachable(withMissingContainers(queried), rules, false)
-  const witness = server === undefined ? quorumWitness(sampled, rules) : undefined
-  const checked =
-    witness === undefined || polling
-      ? { members: sampled, confirmed: witness !== undefined && !sampled.some(isStalled) }
-      : await confirmQuorum(witness, sampled, rules, access)
+  const checked = await checkQuorum(sampled, rules, access, options)
   const marked = markUnreachable(checked.members, rules, checked.confirmed)
   // The inventory may still list a server that a reconfig has removed. It is not a fault if that server is down.
   const current = marked.filter((member) => !isFormerMember(member, rules))
   const members = server === undefined ? markCutOff(current, rules) : marked
   const tookMs = performance.now() - started
+
   if (testLogin && (target.sasl ?? target.admin) !== undefined) {
-    await (await import('./verify-login.ts')).verifyLogins(members, access)
+    const { verifyLogins } = await import('./verify-login.ts')
+    await verifyLogins(members, access)
   }
+
   const direct = overviewOf({ ...observed.overview, membership: reported ?? stored, members, tookMs })
-  const isDiscovered = rules !== null && stored === null
-  const unlisted = isDiscovered ? 0 : Math.max(0, direct.quorum.voters - votingMembers(members, rules).length)
-  const votes = votesOf(members, rules, unlisted)
-  const rulesKnown = target.source.kind === 'config' || (rules !== null && rules.from !== 'voting-view')
+  const votes = votesOf(members, rules, unlistedVoters(direct, rules, stored))
   const overview: Overview = {
     ...direct,
     ...votes,
     hasQuorum: checked.confirmed || votes.quorum.serving >= votes.quorum.needed,
-    majorityAssumed: direct.isEnsemble && !rulesKnown,
+    majorityAssumed: direct.isEnsemble && !areRulesKnown(rules, target),
     votersAssumed: hasOnlyInventory && stored === null,
   }
   return { ...observed, overview, tookMs }
+}
+
+async function readStoredMembership(
+  members: readonly ObservedMember[],
+  target: Target,
+  signal: AbortSignal,
+): Promise<Membership | null> {
+  const { storedMembership } = await import('./stored-membership.ts')
+  return storedMembership(members, target, signal)
+}
+
+/** The number of voters that were not queried. Discovery queries all those of a membership that a server reports. */
+function unlistedVoters({ quorum, members }: Overview, rules: Membership | null, stored: Membership | null): number {
+  const isDiscovered = rules !== null && stored === null
+  return isDiscovered ? 0 : Math.max(0, quorum.voters - votingMembers(members, rules).length)
+}
+
+/** A voting view has no groups or weights. */
+function areRulesKnown(rules: Membership | null, { source }: Target): boolean {
+  return source.kind === 'config' || (rules !== null && rules.from !== 'voting-view')
+}
+
+const isElecting = (member: ObservedMember): boolean =>
+  ['looking', 'read-only'].includes(stateOf(member)) && !isKeeper(member)
+
+/** Follows up on the first sample: finds addresses that lead to the same server, and failures that TLS explains. */
+async function examineMembers(
+  members: readonly ObservedMember[],
+  target: Target,
+  access: ObserveOptions,
+  { polling, triesPlainPort }: AssessOptions,
+): Promise<readonly ObservedMember[]> {
+  const distinct = polling ? members : await identifyDuplicates(await dropAliases(members, access), access)
+  const marked = await markTlsProblems(distinct, access)
+  if (!triesPlainPort) return marked
+  return Promise.all(marked.map((member) => orAtPlainPort(member, target, access)))
 }
 
 /** Checks run unattended, so they never prompt for a password. */
@@ -126,8 +153,11 @@ async function dropAliases(
   return Promise.all(
     members.map(async (member): Promise<ObservedMember> => {
       const { address, answer } = member
-      const id = address.guessed && answer?.id === null && !isKeeper(member) ? await trySession(address, options) : null
-      if (typeof id !== 'number' || address.id === null || id === address.id % 256) return member
+      const mayBeAlias = address.guessed && answer?.id === null && !isKeeper(member)
+      if (!mayBeAlias) return member
+
+      const id = await trySession(address, options)
+      if (typeof id !== 'number' || address.id === null || id === address.id % SESSION_SERVER_IDS) return member
       const message = `${addressKey(address)} answers as server ${id}`
       return { address, answer: null, failures: [{ source: 'client', code: 'server.other', message }] }
     }),
@@ -147,9 +177,12 @@ async function identifyDuplicates(
   return Promise.all(
     members.map(async (member): Promise<ObservedMember> => {
       const { address, answer } = member
-      if (answer?.id !== null || address.id === null || address.id > 255 || isKeeper(member)) return member
-      if (!isInQuorum(member)) return member
-      if (!(await Promise.all(members.map((other) => isSameServer(member, other)))).includes(true)) return member
+      if (answer?.id !== null) return member
+      const fitsSessionId = address.id !== null && address.id < SESSION_SERVER_IDS
+      if (!fitsSessionId || isKeeper(member) || !isInQuorum(member)) return member
+
+      const matches = await Promise.all(members.map((other) => isSameServer(member, other)))
+      if (!matches.includes(true)) return member
       const id = await trySession(address, options)
       return typeof id === 'number' ? { ...member, answer: { ...answer, id } } : member
     }),
@@ -165,14 +198,15 @@ export function markTlsProblems(
   return Promise.all(
     members.map(async (member): Promise<ObservedMember> => {
       const { address, answer, failures } = member
-      const at = clientEndpoint({ address, tls: options.tls })
+      const endpoint = clientEndpoint({ address, tls: options.tls })
       const { code = '', stalled = false } = failures.at(-1) ?? {}
       // Some TLS servers wait for more input after a plaintext four-letter command.
-      const suspect = ['server.tls', 'server.answer'].includes(code) || (stalled && allSilent && at?.tls === null)
-      if (answer !== null || at === null || !suspect) return member
+      const mayAwaitHandshake = stalled && allSilent && endpoint?.tls === null
+      const suspect = ['server.tls', 'server.answer'].includes(code) || mayAwaitHandshake
+      if (answer !== null || endpoint === null || !suspect) return member
       const { diagnoseTls } = await import('../net/tls-diagnosis.ts')
       const timeoutMs = options.timeoutMs / 3
-      const problem = await diagnoseTls({ host: address.host, ...at }, { ...options, timeoutMs })
+      const problem = await diagnoseTls({ host: address.host, ...endpoint }, { ...options, timeoutMs })
       if (problem === null) return member
       return {
         ...member,
@@ -186,6 +220,18 @@ export function markTlsProblems(
 interface QuorumCheck {
   readonly members: readonly ObservedMember[]
   readonly confirmed: boolean
+}
+
+async function checkQuorum(
+  members: readonly ObservedMember[],
+  rules: Membership | null,
+  access: ObserveOptions,
+  { server, polling }: AssessOptions,
+): Promise<QuorumCheck> {
+  const witness = server === undefined ? quorumWitness(members, rules) : undefined
+  if (witness === undefined) return { members, confirmed: false }
+  if (polling) return { members, confirmed: !members.some(isStalled) }
+  return confirmQuorum(witness, members, rules, access)
 }
 
 /** A member keeps its role for a short time after the quorum is lost, so one response is not enough. */
@@ -207,7 +253,7 @@ async function confirmQuorum(
     }
   }
   // The leader checks its quorum once per tick.
-  const tickMs = Number(witness.answer?.settings.get('tickTime')) || 2000
+  const tickMs = Number(witness.answer?.settings.get('tickTime')) || ASSUMED_TICK_MS
   await sleep(Math.min(tickMs, options.timeoutMs), undefined, { signal: options.signal })
   const later = await resample(members, options)
   return { members: later, confirmed: quorumWitness(later, rules) !== undefined }

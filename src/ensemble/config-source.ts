@@ -77,7 +77,8 @@ export function regeneratedFrom(facts: string, recreated: boolean): string | und
 
 /** Explains why an edit would be lost and where to make it instead. `recreated`: a restart creates a new container. */
 export function regenerationOf(facts: string, recreated: boolean): Regeneration | undefined {
-  const [file = '', source, image] = ['file', 'source', 'image'].map((name) => factOf(facts, name))
+  const source = factOf(facts, 'source')
+  const image = factOf(facts, 'image')
   const place = IMAGES[image ?? '']
   if (image === 'pravega' || image === 'strimzi' || image === 'confluent') {
     return { reason: 'is regenerated at every start', remedy: `Edit ${place}` }
@@ -88,8 +89,37 @@ export function regenerationOf(facts: string, recreated: boolean): Regeneration 
       remedy: 'Edit the ConfigMap or the host file that is mounted there',
     }
   }
+
+  const mount = innermostMount(facts)
+  const mounted = mountedFileRegeneration(factOf(facts, 'file') ?? '', mount)
+  if (mounted !== undefined) return mounted
+
+  const isEphemeral = mount.point === '/' || EPHEMERAL_VOLUME.test(mount.root)
+  const hasNoConfigVolume = image === 'bitnami' || image === 'pulsar'
+  const isLost = hasNoConfigVolume || (isEphemeral && factOf(facts, 'host') !== hostname())
+  if (!recreated || !isLost) return undefined
+  return {
+    reason: 'is not on a persistent volume and is regenerated with the container',
+    remedy: `Edit ${place ?? 'the ConfigMap, Helm values or environment variables of the container'}`,
+  }
+}
+
+/** An emptyDir of Kubernetes, or an anonymous volume of Docker. */
+const EPHEMERAL_VOLUME = /kubernetes\.io~empty-dir|\/volumes\/[0-9a-f]{64}(\/|$)/
+
+interface Mount {
+  readonly point: string | undefined
+  readonly options: string
+  readonly root: string
+}
+
+function innermostMount(facts: string): Mount {
   const mounts = factsOf(facts, 'mount').map((line) => line.split(' '))
   const [point, options = '', root = ''] = mounts.sort(([a], [b]) => a!.length - b!.length).at(-1) ?? []
+  return { point, options, root }
+}
+
+function mountedFileRegeneration(file: string, { point, options, root }: Mount): Regeneration | undefined {
   if (/kubernetes\.io~(configmap|secret|projected)/.test(root) || /\/\.\.\d{4}_[\d_.]+\//.test(file)) {
     return {
       reason: 'is mounted from a ConfigMap or Secret',
@@ -102,12 +132,5 @@ export function regenerationOf(facts: string, recreated: boolean): Regeneration 
       remedy: 'Edit the file where it is mounted from',
     }
   }
-  const ephemeral = point === '/' || /kubernetes\.io~empty-dir|\/volumes\/[0-9a-f]{64}(\/|$)/.test(root)
-  // These two images declare no volume for their configuration.
-  const isLost = image === 'bitnami' || image === 'pulsar' || (ephemeral && factOf(facts, 'host') !== hostname())
-  if (!recreated || !isLost) return undefined
-  return {
-    reason: 'is not on a persistent volume and is regenerated with the container',
-    remedy: `Edit ${place ?? 'the ConfigMap, Helm values or environment variables of the container'}`,
-  }
+  return undefined
 }

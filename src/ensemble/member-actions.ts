@@ -82,25 +82,7 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
   const supplied = exec !== undefined || target.servers.some(({ restart, start }) => restart !== null || start !== null)
   const sandbox = supplied ? null : await findSandbox(members)
   const observed = new Map<number, Supervisor>()
-  const inventoryServer = (member: ActionMember) => target.servers.find(({ id }) => id === member.id)
-  const writtenFor = (member: ActionMember): WrittenCommands =>
-    exec === undefined
-      ? (inventoryServer(member) ?? NO_COMMANDS)
-      : { ...NO_COMMANDS, restart: { command: exec, where: 'here' } }
-
-  function subjectOf(member: ActionMember): Subject {
-    const { timeoutMs } = options
-    const executor = { ...valuesOf(member, options), exec: inventoryServer(member)?.exec ?? null }
-    const { dataDir, dataLogDir } = executor
-    const locator = {
-      port: member.clientPort,
-      dataDir: dataDir ?? member.dataDir,
-      dataLogDir: dataLogDir ?? member.dataLogDir,
-    }
-    const written = writtenFor(member)
-    const commands = exec === undefined ? withStopAndStart(written, containerOf(executor) !== undefined) : written
-    return { executor, timeoutMs, locator, commands, responds: member.up === true }
-  }
+  const subjectOf = (member: ActionMember): Subject => memberSubject(member, options)
 
   function supervisor(member: ActionMember): Supervisor {
     if (sandbox === null) return observed.get(member.id) ?? { ...UNOBSERVED, ...writtenActions(subjectOf(member)) }
@@ -110,7 +92,7 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
 
   function hasHost(member: ActionMember): boolean {
     if (sandbox !== null) return false
-    return inventoryServer(member)?.exec != null || (exec === undefined && isLocalHost(member.host))
+    return inventoryServer(member, options)?.exec != null || (exec === undefined && isLocalHost(member.host))
   }
 
   return {
@@ -140,26 +122,53 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
         `Set restart (or stop and start) in zkops.yaml, or ${flag}`,
       )
     },
-    executor(member, purpose) {
-      const written = writtenFor(member)
-      const restarting = written.restart === null ? (['stop', 'start'] as const) : (['restart'] as const)
-      const commands = (purpose === 'stop' ? (['stop', 'disable'] as const) : restarting).flatMap((verb) => {
-        const command = written[verb]
-        return command === null ? [] : [{ ...command, verb }]
-      })
-      const ownExec = inventoryServer(member)?.exec ?? null
-      for (const { command, where } of commands) {
-        refuseLiteralSecret(where === 'here' ? command : `${ownExec ?? ''} ${command}`)
-      }
-      return { exec: ownExec, values: valuesOf(member, options), commands, overridden: exec !== undefined }
-    },
+    executor: (member, purpose) => memberExecutor(member, purpose, options),
     isLocal: ({ host }) => ownNames().has(host),
   }
 }
 
+function inventoryServer(member: ActionMember, { target }: ActionOptions): Target['servers'][number] | undefined {
+  return target.servers.find(({ id }) => id === member.id)
+}
+
+function writtenCommands(member: ActionMember, options: ActionOptions): WrittenCommands {
+  if (options.exec !== undefined) return { ...NO_COMMANDS, restart: { command: options.exec, where: 'here' } }
+  return inventoryServer(member, options) ?? NO_COMMANDS
+}
+
+function memberSubject(member: ActionMember, options: ActionOptions): Subject {
+  const { exec, timeoutMs } = options
+  const executor = { ...valuesOf(member, options), exec: inventoryServer(member, options)?.exec ?? null }
+  const { dataDir, dataLogDir } = executor
+  const locator = {
+    port: member.clientPort,
+    dataDir: dataDir ?? member.dataDir,
+    dataLogDir: dataLogDir ?? member.dataLogDir,
+  }
+  const written = writtenCommands(member, options)
+  const commands = exec === undefined ? withStopAndStart(written, containerOf(executor) !== undefined) : written
+  return { executor, timeoutMs, locator, commands, responds: member.up === true }
+}
+
+function memberExecutor(member: ActionMember, purpose: 'restart' | 'stop', options: ActionOptions): Executor {
+  const written = writtenCommands(member, options)
+  const restarting = written.restart === null ? (['stop', 'start'] as const) : (['restart'] as const)
+  const commands = (purpose === 'stop' ? (['stop', 'disable'] as const) : restarting).flatMap((verb) => {
+    const command = written[verb]
+    return command === null ? [] : [{ ...command, verb }]
+  })
+
+  const ownExec = inventoryServer(member, options)?.exec ?? null
+  for (const { command, where } of commands) {
+    refuseLiteralSecret(where === 'here' ? command : `${ownExec ?? ''} ${command}`)
+  }
+  return { exec: ownExec, values: valuesOf(member, options), commands, overridden: options.exec !== undefined }
+}
+
 /** Undefined if the supervisor cannot restart its server. */
 export function restartActions({ restart, stop, start }: Supervisor): readonly MemberAction[] | undefined {
-  return restart === undefined ? stop && start && [stop, start] : [restart]
+  if (restart !== undefined) return [restart]
+  return stop && start ? [stop, start] : undefined
 }
 
 const whyOf = ({ doubt }: Supervisor): string => doubt ?? 'no command is configured'
@@ -179,7 +188,7 @@ export function noServiceRefusal(name: string, { doubt }: Pick<Supervisor, 'doub
 
 function valuesOf(member: ActionMember, { target, members, to }: ActionOptions): CommandValues {
   const { id, host, dataDir, dataLogDir } = member
-  const server = target.servers.find((one) => one.id === id)
+  const server = target.servers.find((listed) => listed.id === id)
   // A path that a server reports is used only if it needs no quoting, because ssh passes it to a second shell.
   const supplied = (directory: string | null) => (directory !== null && PLAIN_WORD.test(directory) ? directory : null)
   return {
@@ -201,6 +210,8 @@ async function findSandbox(members: readonly ActionMember[]): Promise<SandboxSpe
   if (members.length === 0 || !members.every(({ host }) => localNames.has(host))) return null
   const { listSandboxes } = await import('../sandbox/state.ts')
   const containsMembers = ({ servers }: SandboxSpec) =>
-    members.every(({ id, clientPort }) => servers.some((one) => one.id === id && one.clientPort === clientPort))
+    members.every(({ id, clientPort }) =>
+      servers.some((server) => server.id === id && server.clientPort === clientPort),
+    )
   return (await listSandboxes()).find(containsMembers) ?? null
 }

@@ -11,8 +11,11 @@ export function memberCommand(
   target: CommandTarget | undefined,
   id: number | null,
 ): string | undefined {
-  const server = target?.servers.find((one, _, { length }) => one.id === id || (!id && length === 1))
-  return server?.exec ? `zkops ${command}${target!.flags} --member ${server.id}` : undefined
+  if (target === undefined) return undefined
+  const { servers, flags } = target
+  const isStandalone = !id && servers.length === 1
+  const server = isStandalone ? servers[0] : servers.find((listed) => listed.id === id)
+  return server?.exec ? `zkops ${command}${flags} --member ${server.id}` : undefined
 }
 
 /** The command that prepares the target for reconfig. It creates a superuser only if it can reach the members' hosts. */

@@ -27,6 +27,7 @@ export interface MemberHost {
   probeInput(): Promise<InputFault | undefined>
 }
 
+/** Exit codes of `readScript`. */
 const MISSING = 3
 const TOO_LARGE = 4
 
@@ -46,16 +47,17 @@ export function memberHost(exec: string | null, values: CommandValues, signal: A
       input,
     })
     if (failure === undefined) return { exitCode: exitCode!, stdout, problem: lastLines(stderr) }
-    throw failure.code === 'server.timeout'
-      ? new ZkopsError('stopped.command', failure.message, { cause: failure })
-      : failure
+    if (failure.code !== 'server.timeout') throw failure
+    throw new ZkopsError('stopped.command', failure.message, { cause: failure })
   }
   const read: MemberHost['read'] = async (file) => {
     const { exitCode, stdout } = await run(readScript(file))
     if (exitCode === TOO_LARGE) throw tooLarge(file, LIMITS.configuration)
     if (exitCode !== 0) return exitCode === MISSING ? 'missing' : 'denied'
-    const start = stdout.indexOf('\n') + 1
-    if (Number(stdout.toString('latin1', 0, start)) === stdout.length - start) return stdout.subarray(start)
+
+    const contentStart = stdout.indexOf('\n') + 1
+    const size = Number(stdout.toString('latin1', 0, contentStart))
+    if (size === stdout.length - contentStart) return stdout.subarray(contentStart)
     throw new ZkopsError('refused.executor', `${file} of server ${values.id} changed while it was read`, {
       hint: 'Retry. If this happens again, remove whatever filters or adds to the output of exec.',
     })

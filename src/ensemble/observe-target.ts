@@ -44,13 +44,21 @@ export interface FoundOptions extends Omit<ObserveOptions, keyof Access | 'disco
 export async function observeFound(found: FoundTarget, request: FoundOptions): Promise<ObservedTarget> {
   const { server, knownMembers, query, known, observers, thorough, login, ownLists, keeper, access, signal } = request
   const { target } = found
-  const all = known?.members.map(({ address: endpoint }) => endpoint) ?? memberAddressesOf(target)
+  const addresses = known?.members.map(({ address: endpoint }) => endpoint) ?? memberAddressesOf(target)
   const idAt = (address: MemberAddress) => address.id ?? knownMembers?.[addressKey(address)]?.id
-  const one = all.find((address) => server !== undefined && address.peerHost === undefined && idAt(address) === server)
+  const selected = addresses.find(
+    (address) => server !== undefined && address.peerHost === undefined && idAt(address) === server,
+  )
+
   const options = { ...(access ?? (await accessOf(target))), knownMembers, query, observers, ownLists, keeper, signal }
-  const discover = one === undefined && known === undefined
+  const discover = selected === undefined && known === undefined
   const sessions = { thorough, login, writeHazard: request.writeHazard }
-  const observed = await observeEnsemble(one === undefined ? all : [one], { ...options, ...sessions, discover })
+  const observed = await observeEnsemble(selected === undefined ? addresses : [selected], {
+    ...options,
+    ...sessions,
+    discover,
+  })
+
   const complete = observed.membership?.from === 'voting-view' ? null : observed.membership
   const membership = complete ?? known?.membership ?? observed.membership
   const overview = overviewOf({ ...observed, membership })

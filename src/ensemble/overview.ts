@@ -45,7 +45,8 @@ export function votingMembers(
   members: readonly ObservedMember[],
   membership: Ensemble | null,
 ): readonly ObservedMember[] {
-  const unique = [...members.filter(isServingVoter), ...members.filter((member) => !isServingVoter(member))].filter(
+  const servingFirst = [...members.filter(isServingVoter), ...members.filter((member) => !isServingVoter(member))]
+  const unique = servingFirst.filter(
     (member, i, all) => !voterId(member) || all.findIndex((other) => voterId(other) === voterId(member)) === i,
   )
   if (membership === null) {
@@ -102,8 +103,8 @@ export function votesOf(members: readonly ObservedMember[], membership: Ensemble
   const voters = membership === null ? (leader?.get('quorum_size') ?? voting.length) : votersOf(membership).length
   const isAlone = members.length === 1 && voters === 1 && stateOf(members[0]!) === 'standalone'
   const servingVoters = isAlone ? voting : voting.filter(isServingVoter).slice(0, keeperLimit(members))
-  const sid = (member: ObservedMember) => BigInt(voterId(member) ?? -1)
-  const weight = (member: ObservedMember) => Number(membership?.weights.get(sid(member)) ?? 1)
+
+  const weight = (member: ObservedMember) => Number(membership?.weights.get(serverIdOf(member)) ?? 1)
   // The leader does not report which voters are synced, so those with the lowest weights are assumed.
   const hidden = voting.filter((member) => stateOf(member) === 'unknown').sort((a, b) => weight(a) - weight(b))
   const seen = servingVoters.length
@@ -111,16 +112,16 @@ export function votesOf(members: readonly ObservedMember[], membership: Ensemble
   const syncedCount = syncedVoters(members, membership)
   // The members' own responses are more recent than the leader's count of them.
   const serving = unseen === 0 || syncedCount === null ? seen : Math.min(Math.max(seen, syncedCount), seen + unseen)
+
   const activeVoters = [...servingVoters, ...hidden.slice(0, serving - seen)]
-  const required =
-    membership === null || membership.groups.size === 0
-      ? Math.floor(voters / 2) + 1
-      : serving - spareVoters(membership, new Set(activeVoters.map(sid)))
+  const activeIds = new Set(activeVoters.map(serverIdOf))
+  const hasGroups = membership !== null && membership.groups.size > 0
+  const required = hasGroups ? serving - spareVoters(membership, activeIds) : Math.floor(voters / 2) + 1
   // Each member uses its own server list in elections, so a failure is tolerated only if every list tolerates it.
-  const groups = listGroups(servingVoters)
-  const spareCounts =
-    groups.length < 2 ? [] : groups.map(({ list }) => spareVoters(list, new Set(activeVoters.map(sid))))
+  const lists = listGroups(servingVoters)
+  const spareCounts = lists.length < 2 ? [] : lists.map(({ list }) => spareVoters(list, activeIds))
   const needed = Math.max(required, ...spareCounts.map((spare) => serving - Math.max(0, spare)))
+
   const weightless = membership?.groups.size ? activeVoters.filter((member) => weight(member) === 0).length : 0
   return {
     quorum: {
@@ -134,6 +135,8 @@ export function votesOf(members: readonly ObservedMember[], membership: Ensemble
     moreVoters: membership === null && leader?.get('quorum_size') === undefined && isIncomplete(members),
   }
 }
+
+const serverIdOf = (member: ObservedMember): bigint => BigInt(voterId(member) ?? -1)
 
 /** Returns text such as `2 are needed`, to follow the number of serving voters in a message. */
 export function neededText({ needed, weightless = 0 }: QuorumView): string {

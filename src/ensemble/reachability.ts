@@ -32,27 +32,51 @@ export function markUnreachable(
   const voting = votingMembers(members, membership)
   const observers = members.filter(({ address }) => address.role === 'observer')
   const mayServe = (member: ObservedMember): boolean => {
-    const votes = voting.includes(member)
-    // The platform is doubted only if no other unresponsive member can account for the quorum or the leader's count.
-    if (isStopped(member) && (votes ? voting : observers).some((other) => isSilent(other) && !isStopped(other))) {
-      return false
+    if (voting.includes(member)) {
+      return mayVoterServe(member, voting, syncedVoters(members, membership), quorumConfirmed)
     }
-    if (votes && quorumConfirmed) return true
-    if (isStalled(member) || (!votes && !observers.includes(member))) return false
-    const synced = votes ? syncedVoters(members, membership) : syncedObservers(members)
-    // An observer may follow an observer master whose count cannot be read from here.
-    if (member.address.loopbackOnly && (synced === null || !votes)) return true
-    // The leader keeps counting a frozen member until syncLimit expires.
-    const accounted = (votes ? voting : observers).filter((other) =>
-      isSilent(other) ? isStalled(other) : isSynced(other),
-    )
-    return synced !== null && synced > accounted.length
+    return observers.includes(member) && mayObserverServe(member, observers, syncedObservers(members))
   }
   return members.map((member) => {
     if (!isSilent(member) || member.unreachable !== undefined) return member
     const isUnknown = stateOf(member) === 'unknown' || routeFailureOf(member) !== undefined
     return isUnknown || mayServe(member) ? { ...member, unreachable: 'network' } : member
   })
+}
+
+/** `synced` is the leader's count of voters, or null if it is not reported. */
+function mayVoterServe(
+  member: ObservedMember,
+  voters: readonly ObservedMember[],
+  synced: number | null,
+  quorumConfirmed: boolean,
+): boolean {
+  if (isCertainlyStopped(member, voters)) return false
+  if (quorumConfirmed) return true
+  if (isStalled(member)) return false
+  if (synced === null) return member.address.loopbackOnly === true
+  return synced > accountedFor(voters)
+}
+
+function mayObserverServe(
+  member: ObservedMember,
+  observers: readonly ObservedMember[],
+  synced: number | null,
+): boolean {
+  if (isCertainlyStopped(member, observers) || isStalled(member)) return false
+  // An observer may follow an observer master whose count cannot be read from here.
+  if (member.address.loopbackOnly) return true
+  return synced !== null && synced > accountedFor(observers)
+}
+
+/** The platform is doubted only if no other unresponsive member can account for the quorum or the leader's count. */
+function isCertainlyStopped(member: ObservedMember, peers: readonly ObservedMember[]): boolean {
+  return isStopped(member) && peers.some((other) => isSilent(other) && !isStopped(other))
+}
+
+/** How many of `peers` the leader is known to count. It keeps counting a frozen member until syncLimit expires. */
+function accountedFor(peers: readonly ObservedMember[]): number {
+  return peers.filter((peer) => (isSilent(peer) ? isStalled(peer) : isSynced(peer))).length
 }
 
 /** If this host may have lost its own network, unreachable members are marked as unknown instead of down. */

@@ -10,6 +10,8 @@ import { isAccessible, readStart } from '../support/file-status.ts'
 
 /** The KDC gets less time than the connection, so that a KDC timeout is not reported as a server timeout. */
 const KDC_SHARE = 0.7
+/** The first two bytes of a keytab, in both versions of the format. */
+const KEYTAB_MAGICS = ['0501', '0502']
 
 /** Throws `input.*`. */
 export async function saslMechanism(
@@ -21,9 +23,10 @@ export async function saslMechanism(
   const { principal, ticketCache } = login
   const defaultKeytab = process.env.KRB5_KTNAME?.replace(/^FILE:/, '') ?? '/etc/krb5.keytab'
   const path = login.keytab === null ? null : resolve(resolveFrom(file, login.keytab.path ?? defaultKeytab))
-  const useCache =
-    path === null || (ticketCache !== null && (principal === null || !isAccessible(path, constants.R_OK)))
+  const canUseKeytab = (keytab: string): boolean => principal !== null && isAccessible(keytab, constants.R_OK)
+  const useCache = path === null || (ticketCache !== null && !canUseKeytab(path))
   if (!useCache) checkKeytab(path, file)
+
   const { gssapi } = await import('../net/client/sasl/gssapi.ts')
   const source = useCache
     ? { keytab: null, ticketCache: ticketCache?.name ?? null }
@@ -35,7 +38,7 @@ export async function saslMechanism(
 function checkKeytab(file: string, jaas: string): void {
   const hint = `Correct keyTab in ${jaas}, or run zkops as a user who may read the keytab.`
   try {
-    if (['0501', '0502'].includes(readStart(file, 2).toString('hex'))) return
+    if (KEYTAB_MAGICS.includes(readStart(file, 2).toString('hex'))) return
   } catch (error) {
     const cause = fileError(error, file)
     if (!(cause instanceof ZkopsError)) throw cause

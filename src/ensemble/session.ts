@@ -83,7 +83,8 @@ export async function withLiveSession<T>(
     }),
   ).catch(async (error) => {
     if (readOnly || !isCode(error, 'server.timeout', 'server.connection-loss')) throw error
-    throw (await (await import('../net/client/read-only.ts')).readOnlyError(connect, opened)) ?? error
+    const { readOnlyError } = await import('../net/client/read-only.ts')
+    throw (await readOnlyError(connect, opened)) ?? error
   })
 }
 

@@ -23,7 +23,10 @@ export function sharedDifferences(members: readonly ObservedMember[]): SharedSet
   const reporting = (key: string) => members.filter(({ answer }) => answer?.settings.has(key))
   const keys = SHARED_SETTINGS.filter((key) => reporting(key).length > 0)
   const differences = keys.flatMap((key) => {
-    const [first, ...others] = reporting(key).map((one) => ({ id: idOf(one), value: one.answer!.settings.get(key) }))
+    const [first, ...others] = reporting(key).map((member) => ({
+      id: idOf(member),
+      value: member.answer!.settings.get(key),
+    }))
     const other = others.find(({ value }) => value !== first!.value)
     return other ? `${key} is ${first!.value} on server ${first!.id} and ${other.value} on server ${other.id}` : []
   })

@@ -18,7 +18,8 @@ export async function storedMembership(
     const server = servers.find(({ id }) => id === idOf(member))
     if (member.answer === null || server?.exec == null) return []
     const survey = await surveyMember(member, server, execTimeoutMs(timeoutMs), signal)
-    return ['why' in survey ? [] : (storedList(server.id, survey) ?? [])].flat()
+    const list = 'why' in survey ? undefined : storedList(server.id, survey)
+    return list === undefined ? [] : [list]
   })
   return newestList((await Promise.all(lists)).flat())
 }

@@ -34,17 +34,19 @@ async function identify(executor: Executor, signal: AbortSignal): Promise<Probe>
   const { id, host: address, config, dataDir, exec } = executor
   const host = memberHost(exec, executor, signal)
   const configured = await configuredDirectories(host, config)
-  const directories = [...new Set([dataDir, configured.dataDir])].filter((one) => one !== null)
+  const directories = [...new Set([dataDir, configured.dataDir])].filter((directory) => directory !== null)
   if (directories.length === 0 && config !== null) {
     // A relative dataDir is resolved against the server's working directory, which the survey determines.
     const { survey, failure } = await surveyHost(executor, { signal })
     if (failure !== undefined) return { state: 'unknown', detail: failure.message }
     if (survey?.dataDir !== undefined) directories.push(survey.dataDir.path)
   }
+
   const ids = await Promise.all(directories.map((directory) => readMyId(host, directory)))
   const other = ids.findIndex((found) => found !== undefined && found !== id)
   if (other >= 0) return { state: 'wrong', detail: `server ${ids[other]}, according to ${directories[other]}/myid` }
   if (ids.includes(id)) return { state: 'verified', detail: 'myid matches' }
+
   const name = (await host.run('uname -n')).stdout.toString().trim()
   const label = (text: string) => text.split('.')[0]!.toLowerCase()
   const matches = label(name) === label(address) || (name === hostname() && isLocalHost(address))
@@ -123,7 +125,8 @@ function routesOf(member: Member, { actions, members, purpose, signal }: Executo
       probe: () => probeExecutor(exec, values, signal),
     })
   }
-  const hosts = members.map((one) => actions.executor(one, purpose).values)
+
+  const hosts = members.map((peer) => actions.executor(peer, purpose).values)
   for (const command of commands.filter(({ where }) => where === 'here' || exec === null)) {
     const found = podCommandOf(memberCommand(command, null, values).text)
     if (found === undefined || (words.includes(found.pod) && !overridden)) continue
@@ -151,32 +154,45 @@ function routesOf(member: Member, { actions, members, purpose, signal }: Executo
 const namesOwnPod = (template: string, { id, ordinal }: CommandValues): boolean =>
   /\{(pod|ordinal)\}/.test(template) && ordinal === id - 1
 
+const usesKubernetes = ({ template }: Route): boolean => /\b(kubectl|oc)\s/.test(template)
+
+const podAdvice = (route: Route): string =>
+  usesKubernetes(route) && route.template.includes('{id}') ? ` ${POD_HINT}` : ''
+
+function refuse({ member }: Route, code: CodeName<'refused'>, why: string): Judgement {
+  return { refused: refusal(code, why, { server: member.id }), findings: [] }
+}
+
 async function judgeRoute(route: Route, options: ExecutorOptions): Promise<Judgement> {
-  const { member, subject, required, plausible, template } = route
+  const { member, subject, required } = route
   const result = await route.probe()
-  const kubernetes = /\b(kubectl|oc)\s/.test(template)
-  const advice = kubernetes && template.includes('{id}') ? ` ${POD_HINT}` : ''
-  const refuse = (code: CodeName<'refused'>, why: string): Judgement => ({
-    refused: refusal(code, why, { server: member.id }),
-    findings: [],
-  })
-  if (result.state === 'broken') return refuse('executor', result.detail)
+  if (result.state === 'broken') return refuse(route, 'executor', result.detail)
+
   // A stopped container cannot be entered, so the same command is also tried on the members that are up.
-  const peers = !member.up && (kubernetes || result.state === 'unreachable') ? await probePeers(route, options) : []
+  const needsPeers = !member.up && (usesKubernetes(route) || result.state === 'unreachable')
+  const peers = needsPeers ? await probePeers(route, options) : []
+  const advice = podAdvice(route)
   const wrong = [{ subject, ...result }, ...peers].find(({ state }) => state === 'wrong')
   if (wrong !== undefined) {
     const fix = advice || " Correct the command, that server's config and dataDir in zkops.yaml, or an edited myid."
-    return refuse('wrong-member', `${wrong.subject} reaches ${wrong.detail}.${fix}`)
+    return refuse(route, 'wrong-member', `${wrong.subject} reaches ${wrong.detail}.${fix}`)
   }
   if (result.state === 'unreachable' && required) {
     const lost = member.up ? '' : ' If that host is lost, see: zkops help replace-a-dead-disk'
     const fix = `Correct exec in zkops.yaml: it must run a shell command without a prompt.${advice}${lost}`
-    return refuse('executor', `${result.detail}. ${fix}`)
+    return refuse(route, 'executor', `${result.detail}. ${fix}`)
   }
+  return judgeIdentity(route, result, peers, options)
+}
+
+/** For a route that is not known to be wrong: passes it if it is verified, and warns if it is likely or accepted. */
+function judgeIdentity(route: Route, result: Probe, peers: readonly Probe[], options: ExecutorOptions): Judgement {
+  const { member, subject, plausible } = route
   const unverified = peers.find(({ state }) => state !== 'verified' && state !== 'inferred')
   // An only server needs no myid, and shares its host with no other member.
   const isVerified = result.state === 'verified' || (result.state === 'inferred' && options.members.length === 1)
   if (isVerified && unverified === undefined) return { refused: null, findings: [] }
+
   const message = `cannot verify that ${subject} reaches that server: ${(unverified ?? result).detail}`
   const inferred = unverified === undefined && (result.state === 'inferred' || peers.length > 0)
   if (plausible || inferred || options.accept?.includes(RISK)) {
@@ -186,7 +202,11 @@ async function judgeRoute(route: Route, options: ExecutorOptions): Promise<Judge
     }
   }
   const accept = options.accept === undefined ? '' : `, or pass --accept ${RISK}`
-  return refuse(RISK, `${message}.${advice} Make myid readable through exec and dataDir in zkops.yaml${accept}`)
+  return refuse(
+    route,
+    RISK,
+    `${message}.${podAdvice(route)} Make myid readable through exec and dataDir in zkops.yaml${accept}`,
+  )
 }
 
 function probePeers({ template }: Route, options: ExecutorOptions): Promise<(Probe & Pick<Route, 'subject'>)[]> {
@@ -222,7 +242,10 @@ export const entersContainer = (exec: string | null): boolean =>
 function nestedFindings(selected: readonly Member[], { actions, purpose }: ExecutorOptions): readonly Finding[] {
   const nested = selected.filter((member) => {
     const { exec, commands } = actions.executor(member, purpose)
-    return entersContainer(exec) && commands.some((one) => one.where === 'member' && CONTAINER_TOOL.test(one.command))
+    return (
+      entersContainer(exec) &&
+      commands.some((written) => written.where === 'member' && CONTAINER_TOOL.test(written.command))
+    )
   })
   if (nested.length === 0) return []
   const names = nameList(nested.map(({ id }) => String(id)))

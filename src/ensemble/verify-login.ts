@@ -25,9 +25,9 @@ export async function verifyLogins(members: readonly ObservedMember[], options: 
   const serving = members.filter((member) => acceptsWrites(stateOf(member)))
   let problem = 'no member accepts sessions'
   for (const member of serving.slice(0, MAX_ATTEMPTS)) {
-    const at = sessionEndpoint(member, tls)
-    if (at === null) continue
-    const connect = hostPort({ host: member.address.host, port: at.port })
+    const endpoint = sessionEndpoint(member, tls)
+    if (endpoint === null) continue
+    const connect = hostPort({ host: member.address.host, port: endpoint.port })
     try {
       return await withSession({ connect, timeoutMs, tls, sasl, routes, ...(signal && { signal }) }, async () => {})
     } catch (error) {

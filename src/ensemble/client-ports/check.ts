@@ -97,7 +97,8 @@ async function probePort(
 }
 
 function loadOf({ member, fileSetting }: PortSources, later: ObservedMember): ServerLoad {
-  const [before, after] = [member, later].map(({ answer }) => answer?.metrics.get('connection_rejected'))
+  const before = member.answer?.metrics.get('connection_rejected')
+  const after = later.answer?.metrics.get('connection_rejected')
   const perClient = member.answer?.settings.get('maxClientCnxns') ?? fileSetting?.('maxClientCnxns')
   const limits = [perClient ?? DEFAULT_MAX_CLIENT_CNXNS, fileSetting?.('maxCnxns')].map(Number)
   return {

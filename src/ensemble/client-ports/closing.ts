@@ -36,7 +36,7 @@ export function keepsPort(kind: ClientPortKind, id: number, current: Member, nex
   const key = PORT_KEYS[kind]
   if (entryPort(kind, id, next) !== undefined) return true
   const isChanged = [key, `${key}Address`].some(
-    (one) => settingOf(current, one)?.value !== settingOf(next.config, one)?.value,
+    (setting) => settingOf(current, setting)?.value !== settingOf(next.config, setting)?.value,
   )
   return !isChanged && (next.list === undefined || settingOf(next.config, key) !== undefined)
 }
@@ -65,7 +65,8 @@ export const entryOpensPlainPort = ({ id, next }: PortChange): boolean =>
 function lostPorts(change: PortChange): readonly Omit<ClosedPort, 'isQueried'>[] {
   const { id, address, answer, current, next } = change
   const kind = address.clientPort === null ? 'tls' : 'plain'
-  const [port, nextPort = port] = [current, next].map((files) => portIn(kind, id, files))
+  const port = portIn(kind, id, current)
+  const nextPort = portIn(kind, id, next) ?? port
   const isMoved = answer !== null && port === (address.clientPort ?? address.securePort) && nextPort !== port
   return isMoved ? [{ kind, port }] : closedPorts(change).filter(({ isQueried }) => isQueried)
 }
@@ -75,15 +76,23 @@ export function closingRefusal(changes: readonly PortChange[], memberCount: numb
   const lost = changes.flatMap((change) => lostPorts(change).map((closed) => ({ ...change, ...closed })))
   const first = lost.find(({ answer }) => answer?.via !== 'admin' || lost.length === memberCount)
   if (first === undefined) return null
+
   const { id, kind, port, next } = first
+  const evidence = { server: id, file: next.config.file }
+  if (portIn(kind, id, next) === undefined) {
+    const remedy = closedPortRemedy(kind, id, next)
+    const why = `the restart would close port ${port} of server ${id}, on which zkops reaches it. ${remedy}. See: zkops help secure-an-ensemble`
+    return refusal('config', why, evidence)
+  }
+
+  const field = kind === 'plain' ? 'client' : 'secure'
+  const why = `zkops cannot follow server ${id} to another client port. Give the clients both ports, then go one member at a time: edit its zoo.cfg, restart it, set its ports.${field} in zkops.yaml, and wait until zkops health check passes`
+  return refusal('config', why, evidence)
+}
+
+function closedPortRemedy(kind: ClientPortKind, id: number, next: Files): string {
   const other = portIn(kind === 'plain' ? 'tls' : 'plain', id, next)
-  const remedy =
-    other === undefined
-      ? 'The server would have no client port left. Open another one first'
-      : kind === 'plain'
-        ? `Once its TLS port is open, set tls and "ports: {secure: ${other}}" in zkops.yaml, or connect to that port with --tls-ca, --tls-cert and --tls-key`
-        : `Once port ${other} is open, connect to it without the TLS settings`
-  const why = `the restart would close port ${port} of server ${id}, on which zkops reaches it. ${remedy}. See: zkops help secure-an-ensemble`
-  const moved = `zkops cannot follow server ${id} to another client port. Give the clients both ports, then go one member at a time: edit its zoo.cfg, restart it, set its ports.${kind === 'plain' ? 'client' : 'secure'} in zkops.yaml, and wait until zkops health check passes`
-  return refusal('config', portIn(kind, id, next) === undefined ? why : moved, { server: id, file: next.config.file })
+  if (other === undefined) return 'The server would have no client port left. Open another one first'
+  if (kind === 'tls') return `Once port ${other} is open, connect to it without the TLS settings`
+  return `Once its TLS port is open, set tls and "ports: {secure: ${other}}" in zkops.yaml, or connect to that port with --tls-ca, --tls-cert and --tls-key`
 }

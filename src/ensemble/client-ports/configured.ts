@@ -34,39 +34,87 @@ export interface PortSources {
 export const PORT_KEYS = { plain: 'clientPort', tls: 'secureClientPort' } as const
 export const PORT_KINDS: readonly ClientPortKind[] = ['plain', 'tls']
 
+type ExposedPort = Pick<ClientPort, 'port' | 'exposure'>
+
+/** The port on which zkops has queried the member. */
+interface QueriedPort {
+  readonly kind: ClientPortKind
+  readonly port: number | null
+  /** The number was guessed, and no reply has confirmed it. */
+  readonly isGuess: boolean
+}
+
 export function configuredPorts(sources: PortSources): readonly ClientPort[] {
-  const { member, inventory, isContainer = false } = sources
-  const { host, clientPort, securePort, guessed, loopbackOnly } = member.address
-  const isRelayed = member.answer?.relay !== undefined
-  const isBehindContainer = isContainer && !isRelayed
-  const own = { plain: listenerOf('plain', sources), tls: listenerOf('tls', sources) }
-  const queried: ClientPortKind = clientPort === null ? 'tls' : 'plain'
-  const queriedPort = clientPort ?? securePort
-  const isGuess = guessed === true && !hasAnswered(member)
-  const isMapped = !isGuess && own[queried] !== undefined && PORT_KINDS.every((kind) => own[kind]?.port !== queriedPort)
-  return PORT_KINDS.flatMap((kind): readonly ClientPort[] => {
-    const at = (port: number, exposure: Exposure): readonly ClientPort[] => [{ kind, host, port, exposure }]
-    const listener = own[kind]
-    const listed = kind === 'plain' ? inventory?.client : inventory?.secure
-    if (kind === 'plain' && listed === null) return []
-    // An inventory that names only a TLS port still has the default plaintext port.
-    const isDefault = kind === 'plain' && listed === DEFAULT_PORTS.client && inventory?.secure != null
-    const given = kind === queried && !isGuess ? queriedPort : listed
-    if (kind === queried && given != null && hasAnswered(member)) return at(given, 'required')
-    if (given != null && !isDefault && !loopbackOnly) return at(given, isBehindContainer ? 'expected' : 'required')
-    if (listener === undefined) {
-      const presumed = given ?? (kind === queried ? queriedPort : null)
-      return presumed === null || member.answer?.settings.has(PORT_KEYS[kind]) ? [] : at(presumed, 'possible')
-    }
-    const binding = listener.host === undefined || listener.host === host ? 'wildcard' : hostKind(listener.host)
-    if (isMapped || (binding === 'loopback' && hostKind(host) !== 'loopback' && !isRelayed)) {
-      return at(listener.port, 'none')
-    }
-    if (isBehindContainer) return at(listener.port, kind === queried ? 'expected' : 'possible')
-    const isBindingKnown = !listener.isUncertain && (kind === queried || sources.fileSetting !== undefined)
-    return at(listener.port, isBindingKnown && binding === 'wildcard' ? 'required' : 'expected')
+  const { host } = sources.member.address
+  return PORT_KINDS.flatMap((kind) => {
+    if (kind === 'plain' && sources.inventory?.client === null) return []
+    const exposed = confirmedOrListedPort(kind, sources) ?? inferredPort(kind, sources)
+    return exposed === undefined ? [] : [{ kind, host, ...exposed }]
   })
 }
+
+function queriedPortOf(member: ObservedMember): QueriedPort {
+  const { clientPort, securePort, guessed } = member.address
+  return {
+    kind: clientPort === null ? 'tls' : 'plain',
+    port: clientPort ?? securePort,
+    isGuess: guessed === true && !hasAnswered(member),
+  }
+}
+
+/** The number in the member's address, or else in the inventory. */
+function givenPort(kind: ClientPortKind, { member, inventory }: PortSources): number | null | undefined {
+  const queried = queriedPortOf(member)
+  if (kind === queried.kind && !queried.isGuess) return queried.port
+  return kind === 'plain' ? inventory?.client : inventory?.secure
+}
+
+function confirmedOrListedPort(kind: ClientPortKind, sources: PortSources): ExposedPort | undefined {
+  const { member, inventory } = sources
+  const port = givenPort(kind, sources)
+  if (port == null) return undefined
+  if (kind === queriedPortOf(member).kind && hasAnswered(member)) return { port, exposure: 'required' }
+
+  // An inventory that names only a TLS port still has the default plaintext port.
+  const isDefault = kind === 'plain' && inventory?.client === DEFAULT_PORTS.client && inventory.secure != null
+  if (isDefault || member.address.loopbackOnly) return undefined
+  return { port, exposure: isBehindContainer(sources) ? 'expected' : 'required' }
+}
+
+/** The port that the server is configured with, or else one that it has not ruled out. */
+function inferredPort(kind: ClientPortKind, sources: PortSources): ExposedPort | undefined {
+  const listener = listenerOf(kind, sources)
+  if (listener !== undefined) return { port: listener.port, exposure: exposureOf(listener, kind, sources) }
+
+  const queried = queriedPortOf(sources.member)
+  const port = givenPort(kind, sources) ?? (kind === queried.kind ? queried.port : null)
+  const isReportedClosed = sources.member.answer?.settings.has(PORT_KEYS[kind])
+  return port === null || isReportedClosed ? undefined : { port, exposure: 'possible' }
+}
+
+function exposureOf(listener: Listener, kind: ClientPortKind, sources: PortSources): Exposure {
+  const { member } = sources
+  const { host } = member.address
+  const binding = listener.host === undefined || listener.host === host ? 'wildcard' : hostKind(listener.host)
+  const isRemoteLoopback = binding === 'loopback' && hostKind(host) !== 'loopback' && !isRelayed(member)
+  if (isMapped(sources) || isRemoteLoopback) return 'none'
+
+  const isQueried = kind === queriedPortOf(member).kind
+  if (isBehindContainer(sources)) return isQueried ? 'expected' : 'possible'
+  const isBindingKnown = !listener.isUncertain && (isQueried || sources.fileSetting !== undefined)
+  return isBindingKnown && binding === 'wildcard' ? 'required' : 'expected'
+}
+
+/** Whether zkops reaches the member on a port number that the server itself does not listen on. */
+function isMapped(sources: PortSources): boolean {
+  const queried = queriedPortOf(sources.member)
+  if (queried.isGuess || listenerOf(queried.kind, sources) === undefined) return false
+  return PORT_KINDS.every((kind) => listenerOf(kind, sources)?.port !== queried.port)
+}
+
+const isRelayed = ({ answer }: ObservedMember): boolean => answer?.relay !== undefined
+
+const isBehindContainer = ({ member, isContainer = false }: PortSources): boolean => isContainer && !isRelayed(member)
 
 /** Whether the client port at which the member was queried has replied. */
 export const hasAnswered = ({ answer }: ObservedMember): boolean =>

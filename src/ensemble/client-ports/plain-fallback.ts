@@ -10,10 +10,13 @@ export async function orAtPlainPort(
   options: ObserveOptions,
 ): Promise<ObservedMember> {
   const { address, answer, unreachable } = member
-  if (answer !== null || address.clientPort !== null || unreachable === 'tls' || routeFailureOf(member)) return member
+  const hasFailedOnTlsPort = answer === null && address.clientPort === null
+  if (!hasFailedOnTlsPort || unreachable === 'tls' || routeFailureOf(member)) return member
+
   const clientPort = servers.find(({ id }) => id === address.id)?.ports.client ?? null
   const sharing = servers.filter(({ clientHost, ports }) => clientHost === address.host && ports.client === clientPort)
   if (clientPort === null || clientPort === address.securePort || sharing.length !== 1) return member
+
   const plain = await observeMember({ ...address, clientPort }, { ...options, timeoutMs: options.timeoutMs / 2 })
   // A standalone server reports the id 0.
   return plain.answer !== null && (plain.answer.id || address.id) === address.id ? plain : member

@@ -36,16 +36,21 @@ export interface Probe {
 export async function probeCommand({ host, port, tls }: Endpoint, options: ExchangeOptions): Promise<Probe> {
   try {
     const reply = await fourLetterCommand(host, port, 'srvr', { ...options, tls })
-    return { outcome: reply === '' ? 'closed' : isZooKeeper(reply) ? 'answered' : 'foreign' }
+    if (reply === '') return { outcome: 'closed' }
+    return { outcome: isZooKeeper(reply) ? 'answered' : 'foreign' }
   } catch (error) {
     if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
-    if (error.code === 'server.tls') return { outcome: 'mismatch', detail: error.message }
-    if (error.code !== 'server.timeout') {
-      return connectFailure(error.message, error instanceof RelayError ? error : error.cause)
-    }
-    const awaited = error instanceof StalledError ? 'reply' : 'connection'
-    return { outcome: 'silent', detail: `no ${awaited} within ${options.timeoutMs} ms` }
+    return commandFailure(error, options)
   }
+}
+
+function commandFailure(error: ZkopsError, options: ExchangeOptions): Probe {
+  if (error.code === 'server.tls') return { outcome: 'mismatch', detail: error.message }
+  if (error.code !== 'server.timeout') {
+    return connectFailure(error.message, error instanceof RelayError ? error : error.cause)
+  }
+  const awaited = error instanceof StalledError ? 'reply' : 'connection'
+  return { outcome: 'silent', detail: `no ${awaited} within ${options.timeoutMs} ms` }
 }
 
 export interface TlsProbeOptions extends ExchangeOptions {

@@ -30,7 +30,9 @@ export function clientsOf(
   const earlier = new Map(before.map(({ member, ...rest }) => [member, rest]))
   const rated = now.flatMap(({ member, atMs, connections }) => {
     const previous = earlier.get(member)
-    const counts = new Map(previous?.connections.map((one) => [`${one.address} ${one.port}`, one.received]))
+    const counts = new Map(
+      previous?.connections.map((connection) => [`${connection.address} ${connection.port}`, connection.received]),
+    )
     const seconds = (atMs - (previous?.atMs ?? atMs)) / 1000
     return connections.map(({ address, port, queued, received }) => {
       const growth = received - (counts.get(`${address} ${port}`) ?? Infinity)
@@ -38,12 +40,15 @@ export function clientsOf(
     })
   })
   return [...groupBy(rated, ({ address }) => address)]
-    .map(([address, own]) => ({
+    .map(([address, connections]) => ({
       address,
-      connections: own.length,
-      members: [...new Set(own.map(({ member }) => member))].sort(),
-      queued: own.reduce((sum, { queued }) => sum + queued, 0),
-      requestsPerS: own.reduce<number | null>((sum, { rate }) => (rate === null ? sum : (sum ?? 0) + rate), null),
+      connections: connections.length,
+      members: [...new Set(connections.map(({ member }) => member))].sort(),
+      queued: connections.reduce((sum, { queued }) => sum + queued, 0),
+      requestsPerS: connections.reduce<number | null>(
+        (sum, { rate }) => (rate === null ? sum : (sum ?? 0) + rate),
+        null,
+      ),
     }))
     .sort((a, b) => b.connections - a.connections || (a.address < b.address ? -1 : 1))
 }

@@ -36,14 +36,17 @@ export async function queryEnsemble(options: LiveOptions, signal: AbortSignal): 
   const observed = await observeFound(found, { access: query, keeper: true, signal })
   const members = addressableMembers(observed.overview)
   const isComplete = areAllMembersKnown(observed)
-  const one: QueryableEnsemble['one'] = async (member, request) => ({ member, ...(await request(member, query)) })
+  const queryMember: QueryableEnsemble['one'] = async (member, request) => ({
+    member,
+    ...(await request(member, query)),
+  })
   return {
     ...observed,
     findings: isComplete ? observed.findings : [...observed.findings, membersUnknown(members.length)],
     members,
     isComplete,
-    all: (request) => mapConcurrent(members, CONCURRENCY, (member) => one(member, request)),
-    one,
+    all: (request) => mapConcurrent(members, CONCURRENCY, (member) => queryMember(member, request)),
+    one: queryMember,
   }
 }
 

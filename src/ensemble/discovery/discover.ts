@@ -82,7 +82,9 @@ export async function baseOfThisHost(options: Options): Promise<TargetBase | und
     return isOwnPort ? defaultPort : baseOfAddress(LOCAL, options)
   }
   if (server !== undefined) return baseOfAddress(LOCAL, options)
-  if (!(await (await import('../../net/listening.ts')).isListening('localhost', port, PROBE_MS, null))) return undefined
+
+  const { isListening } = await import('../../net/listening.ts')
+  if (!(await isListening('localhost', port, PROBE_MS, null))) return undefined
   const description = `localhost:${port}, because this host shows no installation`
   reportChosenTarget({ description, isImplicit: true, lacksRoot: false })
   return defaultPort

@@ -1,4 +1,4 @@
-/* The running servers of this machine, as discover.sh reports them. A shell would take a fifth of a status. */
+/* The running servers of this machine, as discover.sh reports them. Starting a shell would slow down `zkops status`. */
 import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { dirname, resolve } from 'node:path'
@@ -10,7 +10,7 @@ import { type HostReport, parseReport, type ReportSection } from './report.ts'
 
 const section = (kind: string, detail = '', body = ''): ReportSection => ({ kind, detail, body })
 
-/** It resolves no names. */
+/** Unlike the script, this does not resolve the members' names. */
 export function localReport(): HostReport {
   return parseReport([
     section('host', hostname()),

@@ -78,9 +78,7 @@ function serverOf(sections: readonly ReportSection[], ownPlacement: string): Fou
   const process = sectionOf(sections, 'process')
   const placement = sectionOf(sections, 'placement')?.body ?? ''
   const id = /^\s*\+?(\d{1,15})(\s|$)/.exec(myid?.body ?? '')?.[1]
-  // A missing dynamic file is a fault of the server, which the doctor must be able to examine.
-  const deniedDynamic = dynamic?.status === 'denied' ? dynamic : undefined
-  const unread = config.status === 'read' ? deniedDynamic : config
+  const unread = unreadFile(config, dynamic)
   const withoutData = myid?.status === 'denied' ? 'denied' : 'none'
   return {
     origin: origin as FoundServer['origin'],
@@ -95,6 +93,12 @@ function serverOf(sections: readonly ReportSection[], ownPlacement: string): Fou
     data: id !== undefined || sectionOf(sections, 'data') !== undefined ? 'present' : withoutData,
     resolved: resolvedIn(sectionOf(sections, 'resolved')?.body ?? ''),
   }
+}
+
+function unreadFile(config: FileReading, dynamic: FileReading | undefined): FileReading | undefined {
+  if (config.status !== 'read') return config
+  // A missing dynamic file is a fault of the server, which the doctor must be able to examine.
+  return dynamic?.status === 'denied' ? dynamic : undefined
 }
 
 /** zkServer.sh passes its default configuration as BIN/../conf/zoo.cfg. */

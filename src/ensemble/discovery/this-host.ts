@@ -42,16 +42,23 @@ export async function askThisHost(address: HostAddress, search: Search): Promise
 export function describeLocal({ server, report }: Sighted): string {
   const id = server.settings?.ensemble.servers.size ? memberIdOf({ server, report }) : undefined
   const isStopped = server.process === undefined && !report.hidesProcesses
-  const details = [server.config || `process ${server.process?.pid}`, ...(isStopped ? ['not running'] : [])]
-  const hidden = [
-    server.unread?.status === 'denied' ? 'configuration' : [],
-    server.process === undefined && report.hidesProcesses ? 'process' : [],
-    server.data === 'denied' ? 'data files' : [],
-  ].flat()
+  const details = [server.config || `process ${server.process?.pid}`]
+  if (isStopped) details.push('not running')
+
+  const hidden = hiddenFromUser({ server, report })
   const withSudo = hidden.length === 0 || report.isRoot ? '' : `; sudo would also show its ${hidden.join(' and ')}`
   const container = report.servers.find((other) => other.container !== undefined)?.container
   const other = container === undefined ? '' : `, not the one in ${container}`
-  return `${id === undefined ? 'the server' : `server ${id}`} on this host (${details.join(', ')})${other}${withSudo}`
+  const name = id === undefined ? 'the server' : `server ${id}`
+  return `${name} on this host (${details.join(', ')})${other}${withSudo}`
+}
+
+function hiddenFromUser({ server, report }: Sighted): readonly string[] {
+  const hidden: string[] = []
+  if (server.unread?.status === 'denied') hidden.push('configuration')
+  if (server.process === undefined && report.hidesProcesses) hidden.push('process')
+  if (server.data === 'denied') hidden.push('data files')
+  return hidden
 }
 
 /** An address of the ensemble, if its members are on several hosts. */

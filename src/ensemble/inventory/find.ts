@@ -24,7 +24,8 @@ function refuseForeign(file: string, { SUDO_UID }: SearchContext['environment'])
   const own = process.getuid?.()
   const { uid, mode } = statSync(file)
   const trusted = own === undefined || [0, own, SUDO_UID === undefined ? own : Number(SUDO_UID)].includes(uid)
-  if (trusted && (mode & 0o002) === 0) return
+  const isWorldWritable = (mode & 0o002) !== 0
+  if (trusted && !isWorldWritable) return
   const why = trusted ? 'the file is world-writable' : 'the file belongs to another user'
   throw new ZkopsError('refused.foreign-inventory', `refusing to use ${file} automatically: ${why}`, {
     file,

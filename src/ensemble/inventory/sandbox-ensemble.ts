@@ -6,7 +6,7 @@ import { listSandboxes, type SandboxSpec, type ServerSpec, stateFile } from '../
 export async function sandboxEnsemble(
   name: string,
 ): Promise<{ readonly file: string; readonly ensemble: InventoryEnsemble } | undefined> {
-  const spec = (await listSandboxes()).find((one) => one.name === name)
+  const spec = (await listSandboxes()).find((sandbox) => sandbox.name === name)
   if (spec === undefined) return undefined
   const servers = spec.servers.map((server) => inventoryServer(spec, server))
   const auth = { user: 'super', passwordFile: passwordFile(spec) }

@@ -150,10 +150,10 @@ async function selectedBase(options: LiveOptions, search: SearchContext): Promis
 async function hostBase(options: LiveOptions, { environment }: SearchContext): Promise<FoundBase> {
   const base = environment.ZKOPS_NO_LOCAL ? undefined : await (await discovery()).baseOfThisHost(options)
   if (base !== undefined) return { base, findings: [] }
-  const looked = environment.ZKOPS_NO_LOCAL ? '' : 'No server runs or is installed on this host. '
+  const hostNote = environment.ZKOPS_NO_LOCAL ? '' : 'No server runs or is installed on this host. '
   throw new NoTargetError('usage', 'no servers specified', {
     missing: 'argument',
-    hint: `${looked}Pass --connect with host:port, ssh://HOST, docker://NAME or kubectl://POD, or save that address: zkops init ADDRESS`,
+    hint: `${hostNote}Pass --connect with host:port, ssh://HOST, docker://NAME or kubectl://POD, or save that address: zkops init ADDRESS`,
   })
 }
 

@@ -73,7 +73,9 @@ export function relayedChain(
       if (sent) return
       sent = true
       relay(chunk).then(
-        (reply) => wire.push(reply) && wire.push(null),
+        (reply) => {
+          if (wire.push(reply)) wire.push(null)
+        },
         (error) => wire.destroy(error),
       )
     },

@@ -61,29 +61,33 @@ export function judgeHandshakes(
     const { member, why, remedy } = group[0]!
     const peers = [...new Set(group.map(({ peer }) => peer))].sort((a, b) => a - b)
     const after = judgePairs(evidence, [...restarted, member], now)
+    const stores = storesOf(evidence.find(({ id }) => id === member)!)
+    const persists = after.problems.some((problem) => problem.member === member)
     return {
       member,
       peers,
       remedy,
       message: `server ${member} ${why}, so its connections with ${nameList(peers.map(String))} would fail`,
-      repairedByRestart:
-        storesOf(evidence.find(({ id }) => id === member)!).every((store) => store?.certificates) &&
-        !after.problems.some((one) => one.member === member),
+      repairedByRestart: stores.every((store) => store?.certificates) && !persists,
     }
   })
   return { ...report, faults }
 }
 
-function judgePairs(evidence: readonly QuorumTls[], restarted: readonly number[], now: number) {
+type PairReport = Omit<HandshakeReport, 'faults'> & { readonly problems: readonly PairProblem[] }
+
+function judgePairs(evidence: readonly QuorumTls[], restarted: readonly number[], now: number): PairReport {
   const ends = evidence.map((member) => (restarted.includes(member.id) ? afterRestart(member) : running(member)))
   const unchecked = new Map(ends.flatMap(({ member, unknown }) => (unknown ? [[member.id, unknown] as const] : [])))
   const live = ends.filter((end) => end.restarted || end.member.port !== null)
   const pairs = live.flatMap((from) =>
     live.filter((to) => connects(from.member, to.member)).map((to) => ({ from, to })),
   )
+
   const judged = pairs.map(({ from, to }) => ({ from, to, problems: problemsOf(from, to, now) }))
   const passed = judged.filter(({ from, to, problems }) => problems.length === 0 && !from.unknown && !to.unknown).length
   const all = judged.flatMap(({ problems }) => problems)
+
   const warnings = new Map<number, string>()
   for (const { member, why, remedy } of all.filter(({ answer }) => answer === 'unknown')) {
     if (!unchecked.has(member)) unchecked.set(member, `it ${why}`)
@@ -93,17 +97,20 @@ function judgePairs(evidence: readonly QuorumTls[], restarted: readonly number[]
 }
 
 /** An observer with the higher id opens the connection itself, and observers do not connect to each other. */
-const connects = (from: QuorumTls, to: QuorumTls): boolean =>
-  from !== to && (to.votes || (from.votes && to.id < from.id))
+function connects(from: QuorumTls, to: QuorumTls): boolean {
+  if (from === to) return false
+  return to.votes || (from.votes && to.id < from.id)
+}
 
 const AMBIGUOUS_PROTOCOL_REASON = 'with portUnification, a probe does not show whether it connects with TLS'
 const UNKNOWN_ENDPOINT = { dials: null, accepts: null }
 
 /** The key store and trust store that a member with quorum TLS needs. */
-const storesOf = ({ disk }: QuorumTls): readonly (MemberStore | undefined)[] =>
-  disk !== null && !disk.sslQuorum && !disk.portUnification
-    ? []
-    : (['keyStore', 'trustStore'] as const).map((role) => storeFor(disk?.stores ?? [], 'server', role))
+function storesOf({ disk }: QuorumTls): readonly (MemberStore | undefined)[] {
+  if (disk !== null && !disk.sslQuorum && !disk.portUnification) return []
+  const stores = disk?.stores ?? []
+  return [storeFor(stores, 'server', 'keyStore'), storeFor(stores, 'server', 'trustStore')]
+}
 
 function afterRestart(member: QuorumTls): Endpoint {
   const { disk } = member
@@ -123,18 +130,11 @@ function running(member: QuorumTls): Endpoint {
   const trusted = storeFor(disk?.stores ?? [], 'server', 'trustStore')?.certificates ?? null
   if (port.protocol === 'unseen') return { ...known, unknown: 'its election port did not answer a handshake' }
   if (port.protocol === 'plain') return { ...known, dials: 'plaintext', accepts: ['plaintext'], unknown: undefined }
-  return {
-    ...known,
-    // If a port accepts both TLS and plaintext, the protocol of the server's outgoing connections is unknown.
-    dials: port.protocol === 'tls' ? 'TLS' : null,
-    accepts: port.protocol === 'tls' ? ['TLS'] : ['TLS', 'plaintext'],
-    unknown:
-      trusted === null
-        ? 'its trust store cannot be read'
-        : port.protocol === 'both'
-          ? AMBIGUOUS_PROTOCOL_REASON
-          : undefined,
-  }
+
+  const unknown = trusted === null ? 'its trust store cannot be read' : undefined
+  if (port.protocol === 'tls') return { ...known, dials: 'TLS', accepts: ['TLS'], unknown }
+  // If a port accepts both TLS and plaintext, the protocol of the server's outgoing connections is unknown.
+  return { ...known, dials: null, accepts: ['TLS', 'plaintext'], unknown: unknown ?? AMBIGUOUS_PROTOCOL_REASON }
 }
 
 const presented = ({ port }: QuorumTls): Certificates | null =>
@@ -142,17 +142,30 @@ const presented = ({ port }: QuorumTls): Certificates | null =>
 
 function problemsOf(from: Endpoint, to: Endpoint, now: number): readonly PairProblem[] {
   if (from.dials !== null && to.accepts !== null && !to.accepts.includes(from.dials)) {
-    const [mismatched, other] = to.restarted && !from.restarted ? [to, from] : [from, to]
-    const text = `${mismatched.restarted ? 'would use' : 'uses'} ${mismatched.dials} for quorum traffic, unlike its peers (sslQuorum)`
-    return [blame(mismatched, other, text)]
+    return [to.restarted && !from.restarted ? protocolMismatch(to, from) : protocolMismatch(from, to)]
   }
-  if (from.dials === 'plaintext' || (from.dials === null && !to.restarted)) return []
-  if (from.dials === null && to.accepts?.includes('plaintext') !== false) return []
+  const requiresTlsAfterRestart = to.restarted && to.accepts?.includes('plaintext') === false
+  const usesTls = from.dials === 'TLS' || (from.dials === null && requiresTlsAfterRestart)
+  if (!usesTls) return []
   return [...verify(to, 'server', from, now), ...verify(from, 'client', to, now)]
+}
+
+function protocolMismatch(culprit: Endpoint, peer: Endpoint): PairProblem {
+  const verb = culprit.restarted ? 'would use' : 'uses'
+  return blame(culprit, peer, `${verb} ${culprit.dials} for quorum traffic, unlike its peers (sslQuorum)`)
 }
 
 function blame(culprit: Endpoint, peer: Endpoint, why: string, cause?: Problem): PairProblem {
   return { answer: 'no', ...cause, member: culprit.member.id, peer: peer.member.id, why }
+}
+
+/** The CA certificates with which `verifier` checks the `side` certificate of a peer that now presents `current`. */
+function trustedBy(verifier: Endpoint, side: Side, current: Certificates | null): Certificates | null {
+  const ownSide = side === 'server' ? 'client' : 'server'
+  const stored = storeFor(verifier.member.disk?.stores ?? [], ownSide, 'trustStore')?.certificates ?? null
+  if (verifier.restarted || stored === null || current === null) return stored
+  // If the store on disk rejects a running peer, it is probably not the store in memory.
+  return isTrusted(current, stored) ? stored : null
 }
 
 function verify(owner: Endpoint, side: Side, verifier: Endpoint, now: number): readonly PairProblem[] {
@@ -160,17 +173,15 @@ function verify(owner: Endpoint, side: Side, verifier: Endpoint, now: number): r
   const loaded = allOf(owner.restarted ? stores.map(({ verdict }) => verdict) : [])
   if (loaded.answer === 'no') return [blame(owner, verifier, `could not load its TLS stores (${loaded.why})`, loaded)]
   const gaps = loaded.answer === 'yes' ? [] : [blame(owner, verifier, `has an unverified store, ${loaded.why}`, loaded)]
+
   const keyStore = storeFor(stores, side, 'keyStore')
   // A port does not present the separate certificate for outgoing connections.
   const current = keyStore?.sides.includes('server') === false ? null : presented(owner.member)
   const chain = owner.restarted ? keyStore?.certificates : current
   if (chain?.[0] === undefined) return gaps
+
   const { disk } = verifier.member
-  const stored =
-    storeFor(disk?.stores ?? [], side === 'server' ? 'client' : 'server', 'trustStore')?.certificates ?? null
-  // If the store on disk rejects a running peer, it is probably not the store in memory.
-  const trusted =
-    verifier.restarted || stored === null || current === null || isTrusted(current, stored) ? stored : null
+  const trusted = trustedBy(verifier, side, current)
   const view = { policy: disk?.policy ?? BASIC_POLICY, trusted, peer: disk?.peers.get(owner.member.id) }
   const problem = worstOf(judgePeer(chain, side, view, now))
   if (problem.answer === 'yes') return gaps

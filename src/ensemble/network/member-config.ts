@@ -1,8 +1,10 @@
 /* The settings of a member's zoo.cfg that decide which of its ports are probed, and how. */
+
 import { loadMember } from '../../config/files/load.ts'
 import { type Member, settingOf } from '../../config/member.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { nullOnFailure } from '../../support/errors.ts'
+import { MAX_PORT } from '../../support/host-address.ts'
 import { memberHost } from '../member-host.ts'
 
 /** Reads zoo.cfg through `exec`. Null if `exec` or `config` is unset or the read fails. Throws `interrupted`. */
@@ -19,5 +21,5 @@ export const isEnabled = (config: Member | null, key: string): boolean =>
 /** An observer with this setting connects to that port of the voters, and never to a quorum port. */
 export function observerMasterPortOf(config: Member | null): number | undefined {
   const port = Number(config === null ? undefined : settingOf(config, 'observerMasterPort')?.value)
-  return Number.isInteger(port) && port > 0 && port < 65_536 ? port : undefined
+  return Number.isInteger(port) && port > 0 && port <= MAX_PORT ? port : undefined
 }

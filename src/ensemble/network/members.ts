@@ -10,7 +10,7 @@ export function networkMembers({ members, membership }: Overview, { servers }: T
   return members.map((member): NetworkMember => {
     const id = idOf(member)
     const line = id === null ? undefined : membership?.servers.get(BigInt(id))
-    const server = servers.find((one) => one.id === id)
+    const server = servers.find((listed) => listed.id === id)
     const { host, clientPort, securePort, role } = member.address
     const port = clientPort ?? securePort ?? (line === undefined ? null : entryClientAddress(line).port)
     return {

@@ -56,9 +56,9 @@ function sharedAddresses({ member, links, preferred, listeners }: MemberProbe): 
     const address = addressOf(host)
     const duplicate = open
       .slice(0, i)
-      .find((one) => one.to !== to && one.number === number && addressOf(one.host) === address)
-    const isOwn =
-      number === member.electionPort && (own.includes(address) || (isLoopback(address) && listeners?.some(isWildcard)))
+      .find((earlier) => earlier.to !== to && earlier.number === number && addressOf(earlier.host) === address)
+    const reachesOwnWildcard = isLoopback(address) && listeners?.some(isWildcard)
+    const isOwn = number === member.electionPort && (own.includes(address) || reachesOwnWildcard)
     if (duplicate === undefined && !isOwn) return []
     const where = duplicate === undefined ? 'its own address' : `the same address as ${duplicate.host},`
     return [{ from: member.id, to: Number(to), problem: `resolves ${host} to ${where} ${address}`, unbound: false }]
@@ -89,8 +89,8 @@ export async function misdirectedLinks(
   const seen = new Map(probes.map((probe) => [probe, probe.sockets]))
   const faults: PathFault[] = []
   // Traces run one at a time, so that one connection is not taken for another.
-  for (const same of groupBy(doubts, ({ link, address }) => `${link.to} ${address}`).values()) {
-    const { from, to, link, address } = same[0]!
+  for (const group of groupBy(doubts, ({ link, address }) => `${link.to} ${address}`).values()) {
+    const { from, to, link, address } = group[0]!
     const sockets = await traceConnection(
       from.member.executor!,
       { host: address, port: link.number },
@@ -98,7 +98,7 @@ export async function misdirectedLinks(
       signal,
     )
     if (sockets === undefined) continue
-    if (!hasNewConnection(seen.get(to)!, sockets, link.number)) faults.push(...same.map(faultOf))
+    if (!hasNewConnection(seen.get(to)!, sockets, link.number)) faults.push(...group.map(faultOf))
     seen.set(to, [...seen.get(to)!, ...sockets])
   }
   return faults
@@ -113,13 +113,12 @@ function doubtsOf(from: MemberProbe, probes: readonly MemberProbe[]): readonly D
     const to = probes.find(({ member }) => String(member.id) === link.to)
     if (link.outcome !== 'open' || to?.listeners == null || link.number !== to.member.electionPort) return []
     // The host of a container listens on a published port, but has no sockets for the connections that it forwards.
-    if (to.sockets.length === 0 && to.listeners.some((one) => hostKind(one) === 'wildcard')) return []
+    if (to.sockets.length === 0 && to.listeners.some((listener) => hostKind(listener) === 'wildcard')) return []
     const own = [...to.listeners, ...to.sockets.map(({ local }) => local.host)]
     const address = normalizeHost(from.preferred.get(link.host) ?? link.host)
     const isDirect = from.sockets.some(({ remote }) => hostKind(remote.host) === 'other' && own.includes(remote.host))
-    return !own.includes(address) && (isDirect || from.member.hasChanged(to.member.id))
-      ? [{ from, to, link, address }]
-      : []
+    const isDoubted = !own.includes(address) && (isDirect || from.member.hasChanged(to.member.id))
+    return isDoubted ? [{ from, to, link, address }] : []
   })
 }
 

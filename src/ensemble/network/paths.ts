@@ -68,6 +68,7 @@ async function probe(members: readonly PathMember[], options: PathOptions): Prom
     if (typeof result === 'string') unchecked.set(members[i]!.id, result)
     return typeof result === 'string' || result === null ? [] : [result]
   })
+
   const tried = probes.flatMap(({ links }) => links)
   const passed: ProbedLink[] = []
   const faults: PathFault[] = []
@@ -77,17 +78,18 @@ async function probe(members: readonly PathMember[], options: PathOptions): Prom
     const index = members.findIndex(({ id }) => String(id) === link.to)
     const from = Number(link.from)
     const to = members[index]!
-    const working = links.find((one) => isUsable(one, to))
+    const working = links.find((candidate) => isUsable(candidate, to))
     if (working !== undefined) {
       passed.push(working)
     } else if (link.outcome === 'failed') {
       unchecked.set(from, `the probe failed: ${link.detail}`)
-    } else if (to.assumed && !tried.some((one) => one.to === link.to && one.outcome === 'open')) {
+    } else if (to.assumed && !tried.some((other) => other.to === link.to && other.outcome === 'open')) {
       unchecked.set(from, `server ${to.id} does not report its addresses, and those in zkops.yaml do not respond`)
     } else {
       faults.push(faultOf(link, results[index]!))
     }
   }
+
   const names = await nameFaults(probes)
   const misdirected = await misdirectedLinks(probes, names, options.signal)
   return { passed, faults: [...faults, ...masterFaults(probes, members), ...names], misdirected, unchecked }
@@ -111,10 +113,12 @@ function masterFaults(probes: readonly MemberProbe[], members: readonly PathMemb
 }
 
 function faultOf({ from, to, port, host, number, outcome }: ProbedLink, target: MemberResult): PathFault {
-  const onLoopback = typeof target === 'object' && target?.listeners?.every((one) => hostKind(one) === 'loopback')
-  const unbound =
-    port === 'election' && outcome === 'refused' && (target === SETUP_GAPS.noListener || onLoopback === true)
-  const cause = !unbound ? '' : ` (server ${to} ${onLoopback ? 'is bound to a loopback address' : 'is not listening'})`
+  const onLoopback =
+    typeof target === 'object' && target?.listeners?.every((address) => hostKind(address) === 'loopback')
+  const lacksListener = target === SETUP_GAPS.noListener || onLoopback === true
+  const unbound = port === 'election' && outcome === 'refused' && lacksListener
+  const listenerState = onLoopback ? 'is bound to a loopback address' : 'is not listening'
+  const cause = unbound ? ` (server ${to} ${listenerState})` : ''
   const problem = `cannot reach the ${port} port ${hostPort({ host, port: number })}: ${OUTCOME_TEXT[outcome]}${cause}`
   return { from: Number(from), to: Number(to), problem, unbound }
 }
@@ -131,10 +135,12 @@ async function probeMember(
   const peers = members.filter((to) => to !== member && needs(member, to))
   if (peers.length === 0) return null
   if (member.executor === null) return SETUP_GAPS.noExec
+
   const config = member.votes ? null : await member.nextConfig()
   const masterPort = observerMasterPortOf(config === null ? null : loadMember('zoo.cfg', config).member)
   const links = peers.flatMap((to) => linksTo(member, to, masterPort))
   if (links.length === 0) return 'the quorum and election ports are unknown'
+
   const hosts = [...member.addressesOf(member.id), ...links].map(({ host }) => host)
   const names = [...new Set(hosts)].filter((host) => isIP(unbracketed(host)) === 0)
   const result = await probeFrom(member.executor, { links, names, ownPort: member.electionPort, timeoutMs, signal })
@@ -146,12 +152,12 @@ async function probeMember(
 function linksTo(from: PathMember, to: PathMember, masterPort: number | undefined): readonly Link[] {
   const ends = { from: String(from.id), to: String(to.id) }
   const learnerPort: Link['port'] = masterPort === undefined ? 'quorum' : 'observer-master'
-  return from
-    .addressesOf(to.id)
-    .flatMap(({ host, quorumPort, electionPort }): Link[] => [
-      ...(electionPort === null ? [] : [{ ...ends, port: 'election', host, number: electionPort } as const]),
-      ...(to.votes ? [{ ...ends, port: learnerPort, host, number: masterPort ?? quorumPort }] : []),
-    ])
+  const links: Link[] = []
+  for (const { host, quorumPort, electionPort } of from.addressesOf(to.id)) {
+    if (electionPort !== null) links.push({ ...ends, port: 'election', host, number: electionPort })
+    if (to.votes) links.push({ ...ends, port: learnerPort, host, number: masterPort ?? quorumPort })
+  }
+  return links
 }
 
 /** One sentence for all members that have the same problem. */

@@ -43,6 +43,7 @@ export interface ProbeResult {
 
 /** The time that `exec` may take to reach a member and return. */
 export const EXEC_MS = 10_000
+const MAX_OUTPUT_BYTES = 1 << 20
 
 /** `failed` says why the script could not be run. Throws `interrupted`. */
 export async function probeFrom(
@@ -55,7 +56,8 @@ export async function probeFrom(
   const ports = links.flatMap(({ port, number }) => (port === 'election' ? [number] : []))
   const own = ownPort === undefined ? [] : [listenerScript(ownPort), socketScript([...new Set([ownPort, ...ports])])]
   const script = [...own, probeScript(links, names, timeoutMs)].join('\n')
-  const limits = { timeoutMs: Math.min(timeoutMs * 2 + EXEC_MS, MAX_WAIT_MS), maxBytes: 1 << 20, signal }
+
+  const limits = { timeoutMs: Math.min(timeoutMs * 2 + EXEC_MS, MAX_WAIT_MS), maxBytes: MAX_OUTPUT_BYTES, signal }
   const { sections, failure } = await runScript(server, script, limits).catch((error) => {
     if (!(error instanceof ZkopsError) || signal.aborted) throw error
     return { sections: [], failure: error }
@@ -64,6 +66,7 @@ export async function probeFrom(
   if (sections.some(({ kind }) => kind === 'toolless')) {
     return { failed: SETUP_GAPS.noProbe }
   }
+
   const resolved = names.map((name, i) => [name, readAddresses(sections, i)] as const)
   return {
     links: links.map((link, i) => ({ ...link, ...readPort(sections, i) })),
@@ -96,7 +99,9 @@ export async function traceConnection(
   const startedMs = Date.now()
   try {
     const isConnected = await new Promise<boolean>((resolve, reject) => {
-      const onText = (text: string): void => void (text.includes(CONNECTED) && resolve(true))
+      const onText = (text: string): void => {
+        if (text.includes(CONNECTED)) resolve(true)
+      }
       runScript(from, HOLD_SCRIPT, { ...hold, onText }).then(() => resolve(false), reject)
     })
     if (!isConnected) return undefined

@@ -75,7 +75,8 @@ async function portOf(member: TlsMember, host: MemberHost | null, options: Reach
   const direct = await probeElectionPort(election, { ...options, expectsTls, silenceMs: SILENCE_MS })
   if (direct.protocol !== 'unseen' || host === null || !expectsTls) return direct
   const served = await relayedChain(election, host, options)
-  return served.state === 'tls' ? { protocol: unified ? 'both' : 'tls', served } : direct
+  if (served.state !== 'tls') return direct
+  return { protocol: unified ? 'both' : 'tls', served }
 }
 
 async function diskOf(
@@ -88,7 +89,7 @@ async function diskOf(
   const planned = members.flatMap(({ entry }) => entry ?? [])
   const [stores, peers] = await Promise.all([
     readStores(config, release, host, 'ssl.quorum.'),
-    resolvePeers([config, ...members.flatMap((one) => one.config ?? [])], host, signal, planned),
+    resolvePeers([config, ...members.flatMap((member) => member.config ?? [])], host, signal, planned),
   ])
   const sslQuorum = isEnabled(config, 'sslQuorum')
   const portUnification = isEnabled(config, 'portUnification')

@@ -61,7 +61,7 @@ export function probeScript(
 }
 
 function reportOf(sections: Sections, kind: string, index: number): { status: number; text: string } | undefined {
-  const section = sections.find((one) => one.kind === kind && one.detail.startsWith(`${index} `))
+  const section = sections.find((candidate) => candidate.kind === kind && candidate.detail.startsWith(`${index} `))
   const [, status, text] = /^\d+ (\d{1,3})(?: |$)(.*)/.exec(section?.detail ?? '') ?? []
   return status === undefined ? undefined : { status: Number(status), text: text! }
 }
@@ -142,10 +142,13 @@ export function readSockets(sections: Sections): readonly Socket[] {
   })
 }
 
+const IPV4_BYTES = 4
+const IPV4_MAPPED_PREFIX = '00000000000000000000ffff'
+
 /** The kernel prints 32-bit words in host byte order, which is assumed to be little-endian. */
 function addressOf(hex: string): string {
   const bytes = Buffer.from(hex, 'hex').swap32()
   const text = bytes.toString('hex')
-  if (bytes.length === 4 || text.startsWith('00000000000000000000ffff')) return bytes.subarray(-4).join('.')
+  if (bytes.length === IPV4_BYTES || text.startsWith(IPV4_MAPPED_PREFIX)) return bytes.subarray(-IPV4_BYTES).join('.')
   return normalizeHost(text.match(/.{4}/g)!.join(':'))
 }

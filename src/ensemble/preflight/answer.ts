@@ -96,7 +96,7 @@ export function no(fault: Fault, problem: string, remedy: Remedy): FaultOutcome 
 /** The refusal for the first fault that is neither tolerated nor accepted. A server that must not stop comes first. */
 export function firstRefusal(answers: readonly Answer[], accept: readonly string[]): Refusal | null {
   const open = answers
-    .filter((one): one is FailedAnswer => one.answer === 'no')
+    .filter((outcome): outcome is FailedAnswer => outcome.answer === 'no')
     .filter(({ fault, tolerated }) => !tolerated && (fault === 'empty-data' || !accept.includes(fault)))
   const first = open.find(({ stop }) => stop !== undefined) ?? open[0]
   if (first === undefined) return null
@@ -126,7 +126,7 @@ const serversOf = (answers: readonly Answer[]): readonly string[] => [
 
 /** Names what was examined if all answers pass, or returns undefined. All preflight success messages use this. */
 export function examinedIfPassed(answers: readonly Answer[]): string | undefined {
-  const passed = answers.filter((one) => one.answer === 'yes').filter(({ warning }) => warning === undefined)
+  const passed = answers.filter((outcome) => outcome.answer === 'yes').filter(({ warning }) => warning === undefined)
   if (passed.length === 0 || passed.length < answers.length) return undefined
   const ids = serversOf(passed)
   return ids.length > 0 ? nameList(ids) : passed.flatMap(({ examined }) => examined).join(', ')
@@ -134,7 +134,7 @@ export function examinedIfPassed(answers: readonly Answer[]): string | undefined
 
 /** The servers whose answer is unknown, with the reasons: `servers 1, 2 (reason); server 3 (reason)`. */
 export function unknownText(answers: readonly Answer[]): string {
-  const unknowns = answers.filter((one) => one.answer === 'unknown')
+  const unknowns = answers.filter((outcome) => outcome.answer === 'unknown')
   return [...groupBy(unknowns, ({ why }) => why)]
     .map(([why, group]) => (serversOf(group).length === 0 ? why : `${nameList(serversOf(group))} (${why})`))
     .join('; ')

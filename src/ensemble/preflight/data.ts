@@ -44,10 +44,10 @@ function configuredDirectories({ survey, next }: DataEvidence): readonly CheckIt
 }
 
 /** A server that does not respond is standalone if its zoo.cfg has no server list. */
-export const roleOf = ({ answer, next }: Pick<DataEvidence, 'answer' | 'next'>): Role =>
-  (answer === null ? typeof next !== 'string' && next.list === null : answer.state === 'standalone')
-    ? 'standalone'
-    : 'quorum'
+export function roleOf({ answer, next }: Pick<DataEvidence, 'answer' | 'next'>): Role {
+  if (answer !== null) return answer.state === 'standalone' ? 'standalone' : 'quorum'
+  return typeof next !== 'string' && next.list === null ? 'standalone' : 'quorum'
+}
 
 const nextDirectories = (evidence: DataEvidence): Record<'snapshots' | 'logs', Directory | undefined> =>
   directoriesByUse(evidence.release, roleOf(evidence), evidence.survey.dataDir, evidence.survey.dataLogDir)
@@ -55,11 +55,33 @@ const nextDirectories = (evidence: DataEvidence): Record<'snapshots' | 'logs', D
 /** The two version-2 directories as the server would use them. Undefined if one cannot be listed. */
 function versionDirectoriesOf(evidence: DataEvidence): Record<'snapshots' | 'logs', DirectoryListing> | undefined {
   const next = nextDirectories(evidence)
-  const [snapshots, logs] = [next.snapshots, next.logs].map((directory): DirectoryListing | undefined => {
-    const names = directory?.dataFiles?.map(({ name }) => name)
-    return names && { path: posix.join(directory!.path, 'version-2'), state: 'there', names }
-  })
+  const snapshots = versionListing(next.snapshots)
+  const logs = versionListing(next.logs)
   return snapshots && logs && { snapshots, logs }
+}
+
+function versionListing(directory: Directory | undefined): DirectoryListing | undefined {
+  const names = directory?.dataFiles?.map(({ name }) => name)
+  return names && { path: posix.join(directory!.path, 'version-2'), state: 'there', names }
+}
+
+/** Compares the directory that the server uses with that of its next start. Undefined if either is unknown. */
+function compareDirectory(evidence: DataEvidence, key: (typeof KEYS)[number]): Outcome | 'same' | undefined {
+  const { id, survey } = evidence
+  const used = pathInUse(evidence, key)
+  const next = nextDirectories(evidence)[key === 'dataDir' ? 'snapshots' : 'logs']
+  if (used === undefined || next === undefined) return undefined
+  if (posix.resolve(used) === posix.resolve(next.path)) return 'same'
+
+  const before = dataNames(survey.directories.find(({ path }) => path === used))
+  const after = dataNames(next)
+  if (before === undefined || after === undefined) return undefined
+  // Two paths that contain the same files are treated as the same directory.
+  if (before.every((name) => after.includes(name))) return 'same'
+
+  const setting = survey.dataDir === survey.dataLogDir ? 'dataDir' : key
+  const problem = `server ${id} would switch its ${setting} from ${used} to ${next.path}, and lose the transactions it acknowledged`
+  return no('moved-data', problem, MOVE_DATA)
 }
 
 /**
@@ -67,54 +89,55 @@ function versionDirectoriesOf(evidence: DataEvidence): Record<'snapshots' | 'log
  * acknowledged, a leader that lacks committed ones can be elected. `stop` says whether those files are complete.
  */
 export function judgeDataDirectory(evidence: DataEvidence, stop: StopVerdict): Outcome {
-  const { id, answer, survey } = evidence
-  const compared = KEYS.map((key) => {
-    const used = pathInUse(evidence, key)
-    const next = nextDirectories(evidence)[key === 'dataDir' ? 'snapshots' : 'logs']
-    if (used === undefined || next === undefined) return undefined
-    if (posix.resolve(used) === posix.resolve(next.path)) return 'same'
-    const [before, after] = [survey.directories.find(({ path }) => path === used), next].map(dataNames)
-    if (before === undefined || after === undefined) return undefined
-    // Two paths that contain the same files are treated as the same directory.
-    if (before.every((name) => after.includes(name))) return 'same'
-    const problem = `server ${id} would switch its ${survey.dataDir === survey.dataLogDir ? 'dataDir' : key} from ${used} to ${next.path}, and lose the transactions it acknowledged`
-    return no('moved-data', problem, MOVE_DATA)
-  })
-  const moved = compared.find((one) => typeof one === 'object')
-  if (moved !== undefined) return moved
+  const { id, survey } = evidence
+  const dataDirChange = compareDirectory(evidence, 'dataDir')
+  const logDirChange = compareDirectory(evidence, 'dataLogDir')
+  if (typeof dataDirChange === 'object') return dataDirChange
+  if (typeof logDirChange === 'object') return logDirChange
+
   const versionDirs = versionDirectoriesOf(evidence)
   const isStandalone = roleOf(evidence) === 'standalone'
   if (versionDirs === undefined || (!isStandalone && survey.dataDir?.myid !== id)) return unknown(NOT_LISTED)
+
   const checkItems = [
     ...configuredDirectories(evidence),
     { subject: 'the files in use', gap: stop.answer === 'yes' ? undefined : stop.why },
   ]
   if (!hasData(survey.dataDir) && !hasData(survey.dataLogDir)) {
-    // A 3.4 server has no files until the first transaction, and a standalone server that is down has nothing to lose.
-    const isNew = answer !== null && (stop.answer === 'yes' || answer.zxid === 0n)
-    if (isNew || isStandalone) return passIfExamined(checkItems)
+    // A standalone server that is down has nothing to lose.
+    if (isNewServer(evidence, stop) || isStandalone) return passIfExamined(checkItems)
     return no(
       'empty-data',
       `the data directory of server ${id} is empty: it has lost the transactions it acknowledged`,
       'Check the mount of its data directory. If the files are lost, see: zkops help replace-a-dead-disk',
     )
   }
+
   const hasLogs = logsIn(versionDirs.logs, true).length > 0
   if (!hasLogs && logsIn(versionDirs.snapshots, true).length > 0) {
     const problem = `server ${id} has no transaction log in ${versionDirs.logs.path}, and would lose the transactions it acknowledged`
     return no('moved-data', problem, `Check dataLogDir. ${MOVE_DATA}`)
   }
-  // A member that was synced by a snapshot has no log until the next transaction.
-  const isInSnapshot =
-    answer?.zxid != null && answer.zxid <= (snapshotsIn(versionDirs.snapshots, true)[0]?.nameZxid ?? 0n)
-  // Files in a directory that the server does not use may be an old copy.
-  const isUnchanged = survey.process?.startedAtMs !== undefined && !predatesConfig(survey)
-  const isStopped = answer === null && survey.state === 'absent'
-  const isCurrent = compared[1] === 'same' || isUnchanged || (hasLogs ? isStopped : isInSnapshot)
+
+  const isCurrent = logDirChange === 'same' || areFilesCurrent(evidence, versionDirs.snapshots, hasLogs)
   return passIfExamined([
     ...checkItems,
     checkItem(versionDirs.logs.path, isCurrent, 'the server does not report its directories'),
   ])
+}
+
+/** A 3.4 server has no files until the first transaction. */
+function isNewServer({ answer }: DataEvidence, stop: StopVerdict): boolean {
+  return answer !== null && (stop.answer === 'yes' || answer.zxid === 0n)
+}
+
+/** For a server that does not report its directories. Files in a directory that it does not use may be an old copy. */
+function areFilesCurrent({ answer, survey }: DataEvidence, snapshots: DirectoryListing, hasLogs: boolean): boolean {
+  const runsWithThisConfig = survey.process?.startedAtMs !== undefined && !predatesConfig(survey)
+  if (runsWithThisConfig) return true
+  if (hasLogs) return answer === null && survey.state === 'absent'
+  // A member that was synced by a snapshot has no log until the next transaction.
+  return answer?.zxid != null && answer.zxid <= (snapshotsIn(snapshots, true)[0]?.nameZxid ?? 0n)
 }
 
 /** Applies the startup checks that need only file names, file modes and the epochs. */
@@ -124,6 +147,7 @@ export function judgeDataFiles(evidence: DataEvidence): Outcome {
   // The settings decide which directories are used, and whether logs alone are enough.
   if (typeof next === 'string') return unknown(next)
   if (versionDirs === undefined) return unknown(NOT_LISTED)
+
   const settings = loaderSettings(release, roleOf(evidence), propertiesOf(next))
   const doctor = `Run "zkops data doctor --config ${next.config.file} --zookeeper ${release.name}" on that host`
   const rejected = (cause: string, remedy = doctor): Outcome =>
@@ -143,12 +167,14 @@ export function judgeDataFiles(evidence: DataEvidence): Outcome {
   if (snapshots.length === 0 && needsSnapshot(logs, settings)) {
     return rejectedByRelease(`${versionDirs.snapshots.path} has no snapshot, but there are log entries`)
   }
+
   const reads = judgeReads(startOf(evidence)!)
   const unreadable = reads.obstacles.find(({ effect }) => effect !== 'risk')
   if (unreadable !== undefined) return rejected(unreadable.problem, accessRemedy(reads, survey, 'Correct the owner'))
   const snapshot = snapshots.find(({ file }) => !reads.obstacles.some(({ path }) => path === file))
   const checkItems = [...configuredDirectories(evidence), ...gapsOf(reads)]
   if (settings.role === 'standalone') return passIfExamined(checkItems)
+
   // The epoch files are read after the server's zxid, but before the listing, which an election may have changed.
   const fallbackZxid = survey.state === 'absent' ? (snapshot?.nameZxid ?? 0n) : 0n
   // The epoch files are in the snapshot directory, but the survey reads them only from dataDir.
@@ -188,12 +214,14 @@ export function judgeDisks(evidence: DataEvidence, target: CommandTarget | undef
   const obstacle = writes.obstacles.find(({ effect, space }) => effect !== 'risk' || space !== undefined)
   if (obstacle !== undefined) {
     const purge = memberCommand('data purge --keep 3', target, id)
+    const command = purge ? `"${purge}"` : '"zkops data purge" on that host'
     const remedy =
       obstacle.space === undefined
         ? accessRemedy(writes, survey, 'Make the directory writable')
-        : `Free space first, for example with ${purge ? `"${purge}"` : '"zkops data purge" on that host'}`
+        : `Free space first, for example with ${command}`
     return no('disk', `server ${id} ${obstacle.problem}`, remedy)
   }
+
   const bytes = answer?.metrics.get('approximate_data_size') ?? 0
   const free = Math.min(...[start.snapshots, start.logs].flatMap(({ disk }) => disk?.freeBytes ?? []))
   const warning = free < bytes ? `server ${id} has ${free} bytes free and ${bytes} bytes of data` : undefined

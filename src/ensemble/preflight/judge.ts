@@ -62,33 +62,39 @@ export function judgeMember(
   const { id, votes, answer, release, survey, storesMembership } = evidence
   const next = nextStartFor(evidence)
   const stop = judgeStop(evidence, members, answer?.membership ?? evidence.expected)
+
   const withConfig = (judge: (next: NextStart) => Outcome): Outcome =>
     typeof next === 'string' ? unknown(next) : judge(next)
   const isStoppedStandalone = answer === null && roleOf({ answer, next }) === 'standalone' && hasData(survey?.dataDir)
   const isOwn = survey !== undefined && (seesOwnFiles({ id, answer, survey }) || isStoppedStandalone)
-  const withData = (judge: (evidence: DataEvidence) => Outcome): Outcome =>
-    isOwn
-      ? judge({ ...evidence, survey, next })
-      : unknown(typeof next === 'string' ? next : 'its data directory was not found')
+  const withData = (judge: (evidence: DataEvidence) => Outcome): Outcome => {
+    if (isOwn) return judge({ ...evidence, survey, next })
+    return unknown(typeof next === 'string' ? next : 'its data directory was not found')
+  }
+
   const outcomes: Partial<Record<Question, Outcome>> = {
     access:
       isOwn && survey.configSource !== 'guessed'
         ? judgeAccess(id, survey, next, release)
-        : withConfig((one) => judgeAccess(id, one.survey, one, release)),
-    config: withConfig((one) => judgeConfig(one, id, release, myidOf(evidence, one.survey))),
-    membership: withConfig((one) => judgeMembership(evidence, one)),
-    launcher: withConfig((one) => judgeLauncher(id, one)),
-    disk: withData((one) => judgeDisks(one, target)),
-    ...(votes && { 'data-directory': withData((one) => judgeDataDirectory(one, stop)) }),
+        : withConfig((start) => judgeAccess(id, start.survey, start, release)),
+    config: withConfig((start) => judgeConfig(start, id, release, myidOf(evidence, start.survey))),
+    membership: withConfig((start) => judgeMembership(evidence, start)),
+    launcher: withConfig((start) => judgeLauncher(id, start)),
+    disk: withData((data) => judgeDisks(data, target)),
+    ...(votes && { 'data-directory': withData((data) => judgeDataDirectory(data, stop)) }),
     'data-files': withData(judgeDataFiles),
   }
   if (stop.answer === 'no') {
     Object.assign(outcomes, mustNotStop(evidence, stop, outcomes['data-files']!, target?.flags ?? ''))
   }
   if (storesMembership || (typeof next !== 'string' && migratesToDynamicFile(next, release))) {
-    outcomes['config-directory'] = withConfig((one) => judgeConfigDirectory(id, one))
+    outcomes['config-directory'] = withConfig((start) => judgeConfigDirectory(id, start))
   }
-  return Object.entries(outcomes).map(([question, one]) => ({ ...one, question: question as Question, server: id }))
+  return Object.entries(outcomes).map(([question, outcome]) => ({
+    ...outcome,
+    question: question as Question,
+    server: id,
+  }))
 }
 
 /** The loss of the only copy cannot be accepted, and neither can the vote of an empty member. */
@@ -99,7 +105,8 @@ function mustNotStop(
   flags: string,
 ): Partial<Record<Question, Outcome>> {
   const isFinal = stop.isOnlyCopy || !survey!.directories.some(hasData)
-  const fault = isFinal ? 'empty-data' : files.answer === 'no' ? files.fault : 'moved-data'
+  const acceptableFault = files.answer === 'no' ? files.fault : 'moved-data'
+  const fault = isFinal ? 'empty-data' : acceptableFault
   const { problem, remedy } = stopWarning(`server ${id}`, stop, `${flags} --member ${id}`)
   return {
     'data-directory': { ...no(fault, problem, remedy), stop },

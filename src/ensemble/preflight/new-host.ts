@@ -38,11 +38,11 @@ export function requiredPorts(config: Member, entry: ServerLine, release: Releas
 }
 
 export function newHostRefusal(needs: HostNeeds, host: NewHost | string, expected: Occupancy): Refusal | null {
-  const [code, problem] =
-    typeof host === 'string'
-      ? ['executor' as const, `cannot be reached: ${host}`]
-      : (faultOf(needs, host, expected) ?? [])
-  return code === undefined ? null : refusal(code, `${needs.name} ${problem}`)
+  if (typeof host === 'string') return refusal('executor', `${needs.name} cannot be reached: ${host}`)
+  const fault = faultOf(needs, host, expected)
+  if (fault === undefined) return null
+  const [code, problem] = fault
+  return refusal(code, `${needs.name} ${problem}`)
 }
 
 type Fault = readonly [code: CodeName<'refused'>, problem: string] | undefined
@@ -132,12 +132,15 @@ function missingResource({ confDir, dataDir, logDir, ports, snapshotBytes }: Hos
     ]
   }
   if (host.readOnly !== undefined) return ['not-writable', `cannot write ${host.readOnly}. Check its mount`]
+
   // A server writes a second snapshot when it has synced.
-  const needed = [MIB, MIB + 2 * snapshotBytes + (logDir === dataDir ? LOG_BYTES : 0), LOG_BYTES]
-  const short = needed.findIndex((bytes, i) => host.freeBytes[i]! < bytes)
-  if (short < 0) return undefined
-  return [
-    'disk',
-    `has too little space in ${[confDir, dataDir, logDir][short]}: ${mib(host.freeBytes[short]!)} is free, and ${mib(needed[short]!)} is needed`,
+  const dataBytes = MIB + 2 * snapshotBytes + (logDir === dataDir ? LOG_BYTES : 0)
+  const disks = [
+    { path: confDir, needed: MIB, free: host.freeBytes[0]! },
+    { path: dataDir, needed: dataBytes, free: host.freeBytes[1]! },
+    { path: logDir, needed: LOG_BYTES, free: host.freeBytes[2]! },
   ]
+  const full = disks.find(({ needed, free }) => free < needed)
+  if (full === undefined) return undefined
+  return ['disk', `has too little space in ${full.path}: ${mib(full.free)} is free, and ${mib(full.needed)} is needed`]
 }

@@ -39,6 +39,7 @@ export function nextStartOf(id: number, survey: Survey | undefined, newConfig?: 
   if (onDisk === undefined || survey.configSource === 'guessed') return SETUP_GAPS.noConfig
   const bytes = newConfig ?? bytesOf(onDisk)
   if (bytes === undefined) return `cannot read ${onDisk.path}`
+
   const file = onDisk.path
   const properties = parseProperties(bytes)
   const staticSettings = settingsOf(file, properties)
@@ -47,6 +48,7 @@ export function nextStartOf(id: number, survey: Survey | undefined, newConfig?: 
   const dynamic = dynamicFile === undefined ? null : dynamicOf(dynamicFile, survey)
   const stored = dynamic == null || dynamic === 'missing' ? undefined : settingsOf(dynamicFile!, dynamic)
   const entries = dynamic === null ? staticSettings : stored
+
   const flags = [...systemProperties([...survey.launcherFlags, ...survey.flags])]
   const config: Member = {
     file,

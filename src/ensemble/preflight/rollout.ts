@@ -45,7 +45,8 @@ export function judgeRollout(members: readonly RolloutMember[], from: Membership
   )
   const to = [...files.values()].find((list) => isDeployed(list, members, from))
   if (to === undefined) return {}
-  const others = members.flatMap(({ id, running }) =>
+
+  const outdated = members.flatMap(({ id, running }) =>
     running !== null && to.servers.has(BigInt(id)) && listChange(to, running) !== undefined ? [{ id, running }] : [],
   )
   const change = { from: quorumList(completeVotingView(from, to)), to: quorumList(to), leader }
@@ -53,18 +54,20 @@ export function judgeRollout(members: readonly RolloutMember[], from: Membership
   if (listChange(to, from) === undefined) {
     if (from.from === 'file') return judgeNewcomers(members, to)
     // The leader already uses the new list, so each restart only brings another member in line with it.
-    const order = [...new Set([...others.map(({ id }) => id), ...ids.filter((id) => id !== leader), leader])]
-    return others.length === 0 ? {} : { rollout: { from, to, order, files } }
+    const order = [...new Set([...outdated.map(({ id }) => id), ...ids.filter((id) => id !== leader), leader])]
+    return outdated.length === 0 ? {} : { rollout: { from, to, order, files } }
   }
-  const alsoRunning = others.map(({ running }) => quorumList(completeVotingView(running, to)))
+
+  const alsoRunning = outdated.map(({ running }) => quorumList(completeVotingView(running, to)))
   const verdict = judgeRollingChange({ ...change, alsoRunning })
   const steps = verdict.safe ? verdict.order.filter(({ action, id }) => action !== 'stop' || id === leader) : undefined
   const order = steps?.map(({ id }) => id) ?? [...ids.filter((id) => id !== leader), leader]
   const rollout = { from: completeVotingView(from, to), to, order, files }
   if (verdict.safe) return { rollout }
+
   const fault = unsafe(verdict, listText(change.from), listText(change.to))
   // A list with both a dead voter and its replacement has no quorum while a third voter restarts.
-  const isDown = (id: bigint): boolean => !members.some((one) => one.answers && BigInt(one.id) === id)
+  const isDown = (id: bigint): boolean => !members.some((member) => member.answers && BigInt(member.id) === id)
   const dead = votersOf(from).find(({ id }) => !to.servers.has(id) && isDown(id))
   if (dead === undefined || votersOf(to).every(({ id }) => from.servers.has(id))) return { rollout, unsafe: fault }
   const replacementHint = `If server ${dead.id} is lost for good, restore the old list and give its id to the new host. Otherwise start it`
@@ -106,6 +109,7 @@ function judgeNewcomers(members: readonly RolloutMember[], to: Membership): Roll
     !predatesConfig(survey) &&
     localTime(survey, survey.files.myid?.modifiedMs) > oldestStart + SLACK_MS
   const newcomers = members.filter(isNewcomer).map(({ id }) => id)
+
   const next = quorumList(to)
   if (newcomers.length === 0 || next.groups.size > 0) return {}
   const old = { ...next, servers: new Map([...next.servers].filter(([id]) => !newcomers.includes(id))) }

@@ -1,6 +1,7 @@
 /* Compares a server list on disk with one that is in use. Pure. */
+
 import { isIP } from 'node:net'
-import { type Ensemble, peerAddress } from '../../config/ensemble.ts'
+import { type Ensemble, peerAddress, type ServerLine } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import type { Membership as QuorumList } from '../../quorum/quorum.ts'
@@ -49,19 +50,25 @@ export function addressChanges(
   // The reported addresses come from the server's own file only if the list is static.
   if (running.version || running.from === 'file') return []
   return [...deployed.servers].flatMap(([id, { addresses }]) => {
-    const pair = [addresses, running.servers.get(id)?.addresses ?? addresses]
-    const names = pair.flat().map(({ host }) => unbracketed(host))
-    const isMixed = new Set(names.map((name) => isIP(name) === 0)).size > 1
-    const isUncertain = isMixed || names.some((name) => hostKind(name) === 'wildcard')
-    const portsOnly = hosts === 'none' || (hosts === 'certain' && isUncertain)
-    const text = (all: typeof addresses): string => all.map(peerAddress).sort().join('|')
-    const [deployedText, runningText] = pair.map((all) =>
-      text(portsOnly ? all.map((one) => ({ ...one, host: '' })) : all),
-    )
-    return deployedText === runningText
-      ? []
-      : [{ key: `server.${id}`, deployed: text(pair[0]!), running: text(pair[1]!) }]
+    const inUse = running.servers.get(id)?.addresses ?? addresses
+    const portsOnly = hosts === 'none' || (hosts === 'certain' && !areHostsComparable([...addresses, ...inUse]))
+    const comparedText = portsOnly ? portsText : addressesText
+    if (comparedText(addresses) === comparedText(inUse)) return []
+    return [{ key: `server.${id}`, deployed: addressesText(addresses), running: addressesText(inUse) }]
   })
+}
+
+type Addresses = ServerLine['addresses']
+
+const addressesText = (addresses: Addresses): string => addresses.map(peerAddress).sort().join('|')
+
+const portsText = (addresses: Addresses): string =>
+  addressesText(addresses.map((address) => ({ ...address, host: '' })))
+
+function areHostsComparable(addresses: Addresses): boolean {
+  const names = addresses.map(({ host }) => unbracketed(host))
+  const mixesNamesAndIps = new Set(names.map((name) => isIP(name) === 0)).size > 1
+  return !mixesNamesAndIps && !names.some((name) => hostKind(name) === 'wildcard')
 }
 
 /**
@@ -73,7 +80,8 @@ export function listChange(
   running: Membership,
   hosts: HostComparison = 'none',
 ): string | undefined {
-  const [next, now] = [deployed, completeVotingView(running, deployed)].map((list) => listText(quorumList(list)))
+  const next = listText(quorumList(deployed))
+  const now = listText(quorumList(completeVotingView(running, deployed)))
   if (next !== now) return `the servers ${next} instead of ${now}`
   const [moved] = addressChanges(deployed, running, hosts)
   return moved && `${moved.key}=${moved.deployed} instead of ${moved.running}`

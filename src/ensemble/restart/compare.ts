@@ -42,11 +42,11 @@ export const unknown = (why: string): Comparison => ({ answer: 'unknown', why })
 /** A port that the change adds or moves need not be reachable from here, but must not fail its handshakes. */
 export function comparePorts(before: NonNullable<Baseline['ports']>, after: readonly PortAnswer[]): Comparison {
   const failing = after.filter((port) => port.answer !== 'yes')
-  const broken = failing.find((port) =>
-    before[port.kind] === undefined
-      ? port.answer === 'no' && port.fault === 'handshake'
-      : before[port.kind] && port.probe.outcome !== 'untested',
-  )
+  const broken = failing.find((port) => {
+    const hasWorked = before[port.kind]
+    if (hasWorked === undefined) return port.answer === 'no' && port.fault === 'handshake'
+    return hasWorked && port.probe.outcome !== 'untested'
+  })
   if (broken !== undefined) return different(`its ${broken.why}`)
   if (failing[0] !== undefined) return unknown(failing[0].why)
   const isComplete = after.length > 0 && Object.keys(before).every((kind) => after.some((port) => port.kind === kind))
@@ -89,5 +89,6 @@ export function compareData(before: DataSample, after: DataSample, peers: readon
 function hasLostChildren(old: ParentStat, now: ParentStat): boolean {
   if (now.czxid !== old.czxid) return false
   const hasNoDeletion = BigInt(now.pzxid) <= BigInt(old.pzxid)
-  return (now.numChildren < old.numChildren && hasNoDeletion) || ((now.cversion - old.cversion) | 0) < 0
+  const hasLowerVersion = ((now.cversion - old.cversion) | 0) < 0
+  return (now.numChildren < old.numChildren && hasNoDeletion) || hasLowerVersion
 }

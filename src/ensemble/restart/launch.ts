@@ -91,7 +91,9 @@ function compareUser(before: NonNullable<Launch['user']>, { process }: Survey): 
   const uid = process?.uid
   if (uid === undefined) return unknown(SETUP_GAPS.noProcess)
   if (before === 'unprivileged') return uid === 0 ? different('it runs as root, which does not own its files') : SAME
-  return uid === before ? SAME : different(`it runs as ${uid === 0 ? 'root' : `uid ${uid}`} instead of uid ${before}`)
+  if (uid === before) return SAME
+  const user = uid === 0 ? 'root' : `uid ${uid}`
+  return different(`it runs as ${user} instead of uid ${before}`)
 }
 
 function compareFlags(before: NonNullable<Launch['flags']>, survey: Survey): Comparison {
@@ -157,18 +159,11 @@ function comparePeerFlags(
   const all = [own, ...peers]
   const names = [...new Set(all.flatMap(({ survey }) => [...sharedProperties(survey!.flags, votes).keys()]))]
   const [config, ...peerConfigs] = all.map(runningConfigOf)
-  const meaningIn = (member: Member, key: string): string | null =>
-    key.startsWith('jute.maxbuffer')
-      ? String(numberOf(member, key, release))
-      : comparedValue(member, key, release).meaning
   if (names.length > 0 && [config, ...peerConfigs].includes(undefined)) return unknown(SETUP_GAPS.noConfig)
+
   const differing = names.filter((name) =>
-    peerConfigs.every((peer) => meaningIn(peer!, keyOf(name)) !== meaningIn(config!, keyOf(name))),
+    peerConfigs.every((peer) => meaningIn(peer!, keyOf(name), release) !== meaningIn(config!, keyOf(name), release)),
   )
-  const flagOf = ({ survey }: SurveyedLaunch, name: string): string | undefined => {
-    const value = systemProperties(survey!.flags).get(name)
-    return value === undefined ? undefined : flagText(name, value)
-  }
   const certain = differing.filter((name) =>
     all.every((member) => member.survey!.flagsComplete || flagOf(member, name)),
   )
@@ -176,6 +171,7 @@ function comparePeerFlags(
     const isComplete = all.every(({ survey }) => survey!.flagsComplete)
     return isComplete ? SAME : unknown(SETUP_GAPS.noEnvironment)
   }
+
   const texts = certain.map((name) => {
     const ownFlag = flagOf(own, name)
     const peerFlag = peers.map((peer) => flagOf(peer, name)).find(Boolean)
@@ -183,6 +179,16 @@ function comparePeerFlags(
     return ownFlag === peerFlag ? `with another value of -D${name}` : `with ${ownFlag}`
   })
   return different(`it runs ${texts.join(' and ')}, unlike ${namesOf(peers)}`)
+}
+
+function meaningIn(member: Member, key: string, release: Release): string | null {
+  if (key.startsWith('jute.maxbuffer')) return String(numberOf(member, key, release))
+  return comparedValue(member, key, release).meaning
+}
+
+function flagOf({ survey }: SurveyedLaunch, name: string): string | undefined {
+  const value = systemProperties(survey!.flags).get(name)
+  return value === undefined ? undefined : flagText(name, value)
 }
 
 /** The zoo.cfg with the flags of the process alone, because a setting can be in either. */

@@ -33,14 +33,17 @@ export async function readParents(session: Session, paths?: readonly string[]): 
     // A starting server changes /zookeeper without a transaction.
     return (await session.children(path)).names
       .map((name) => posix.join(path, name))
-      .filter((one) => one !== '/zookeeper')
+      .filter((child) => child !== '/zookeeper')
   }
-  for (let level = paths ?? ['/'], left = MAX_ZNODES; level.length > 0; ) {
+
+  let level = paths ?? ['/']
+  let remaining = MAX_ZNODES
+  while (level.length > 0) {
     const children = await Promise.all(
       level.map((path) => visit(path).catch(ignoreCodes('server.no-node', 'server.no-auth'))),
     )
-    left -= level.length
-    level = children.flatMap((names) => names ?? []).slice(0, left)
+    remaining -= level.length
+    level = children.flatMap((names) => names ?? []).slice(0, remaining)
   }
   return parents
 }

@@ -38,9 +38,9 @@ function outcomeOf(
 }
 
 /** Completes the command in an answer's remedy with the flags that select the ensemble. */
-export function forEnsemble(one: Answer, flags: string | undefined): Answer {
-  if (one.answer === 'no') return { ...one, remedy: withFlags(one.remedy, flags) }
-  return { ...one, warning: one.warning && withFlags(one.warning, flags) }
+export function forEnsemble(outcome: Answer, flags: string | undefined): Answer {
+  if (outcome.answer === 'no') return { ...outcome, remedy: withFlags(outcome.remedy, flags) }
+  return { ...outcome, warning: outcome.warning && withFlags(outcome.warning, flags) }
 }
 
 /** A timeout is not a limit of the setup, so a change does not go ahead without the answer. */
@@ -61,25 +61,29 @@ export async function checkClientStores(
   const { id, release, answer, observed } = member
   const next = nextStartFor(member)
   if (typeof next === 'string' || !servesClientTls(next, release)) return []
+
   const stores = await readStores(next.config, release, remoteHost(member.executor, signal), 'ssl.')
   const caller = callerOf(await tlsMaterial(tls))
   const keyStore = storeFor(stores, 'server', 'keyStore')
   const chain = keyStore?.certificates
   const server = verifierOfCaller({ id, config: next.config, stores }, release)
-  const ofServer = chain ? judgePeer(chain, 'server', callerVerifier(caller, observed.address.host), Date.now()) : []
-  const ofCaller = caller.chain.length > 0 ? judgePeer(caller.chain, 'client', server, Date.now()) : []
+  const serverProblems = chain
+    ? judgePeer(chain, 'server', callerVerifier(caller, observed.address.host), Date.now())
+    : []
+  const callerProblems = caller.chain.length > 0 ? judgePeer(caller.chain, 'client', server, Date.now()) : []
   const verdict = allOf([
     keyStore?.verdict ?? undecided('missing', 'ssl.keyStore.location is not set'),
     ...stores.map((store) => store.verdict),
-    ...ofServer.map((problem) => ({
+    ...serverProblems.map((problem) => ({
       ...problem,
       why: `the certificate in ${keyStore!.location.value} ${problem.why}`,
     })),
     // The other faults of the caller's certificate do not depend on the member's files.
-    ...ofCaller
+    ...callerProblems
       .filter(({ fault }) => fault === 'untrusted')
       .map((problem) => ({ ...problem, why: `with ${server.file}, the client certificate of zkops ${problem.why}` })),
   ])
+
   const timeout = verdict.answer === 'no' ? undefined : timeoutOf(id, stores, 'client-port')
   const isAboutCaller = verdict.answer === 'no' && ['untrusted', 'host'].includes(verdict.fault)
   const clients = isAboutCaller ? 'clients that have the TLS settings of zkops' : 'clients'
@@ -100,8 +104,10 @@ export async function checkLogins(
   return members.flatMap((member, i) => {
     const own = all[i]
     if (own === undefined || !ids.includes(member.id)) return []
-    const peers = all.filter((one) => one !== own).map((one) => one ?? { ...own, jaas: undefined })
-    const outcomes = judgeLogins(own, peers).map((one) => outcomeOf(member, one, 'login', '', one.isRequired))
+    const peers = all.filter((peer) => peer !== own).map((peer) => peer ?? { ...own, jaas: undefined })
+    const outcomes = judgeLogins(own, peers).map((verdict) =>
+      outcomeOf(member, verdict, 'login', '', verdict.isRequired),
+    )
     return outcomes.map((outcome): Answer => ({ ...outcome, question: 'logins', server: member.id }))
   })
 }

@@ -55,9 +55,9 @@ async function readRemoteStore(config: Member, store: ConfiguredStore, host: Mem
   const setting = (key: string): string => settingOf(config, `${store.name}.${key}`)?.value ?? ''
   const holdsKey = configuredStores(config).some(({ role, location }) => role === 'keyStore' && location.value === file)
   const args = [file, setting('passwordPath'), holdsKey ? 'key' : ''].map(quoted).join(' ')
-  const text = (
-    await host.run(`set -- ${args}\n${packagedScript('store')}`, `${setting('password')}\n`)
-  ).stdout.toString()
+  const { stdout } = await host.run(`set -- ${args}\n${packagedScript('store')}`, `${setting('password')}\n`)
+
+  const text = stdout.toString()
   const [answer, detail = ''] = text.split(/\s/, 2)
   if (answer === 'missing') return unread(answer, 'the file', detail)
   if (answer === 'password-file') return unread(answer, `the file named by ${store.name}.passwordPath`, detail)

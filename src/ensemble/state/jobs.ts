@@ -9,6 +9,8 @@ import type { HealthState, Job, StoredRun } from './state.ts'
 /** The job of a state file that an earlier release wrote. */
 const PLAIN: Job = { output: 'plain', settings: '' }
 const MAX_JOBS = 32
+const PLAIN_LIFETIME_MS = 1.5 * DAY_MS
+const JOB_LIFETIME_MS = 40 * DAY_MS
 
 const isRunOf = ({ job = PLAIN }: StoredRun, { output, settings }: Job): boolean =>
   job.output === output && job.settings === settings
@@ -35,7 +37,8 @@ export const withAllEvents = (state: HealthState): HealthState => ({
 
 /** The runs to keep beside a new one. Plain checks are mostly manual, so they expire early and are dropped first. */
 export function otherJobs(state: HealthState, job: Job, now: number): readonly StoredRun[] {
-  const lifetimeMs = (run: StoredRun): number => ((run.job ?? PLAIN).output === 'plain' ? 1.5 : 40) * DAY_MS
+  const lifetimeMs = (run: StoredRun): number =>
+    (run.job ?? PLAIN).output === 'plain' ? PLAIN_LIFETIME_MS : JOB_LIFETIME_MS
   const expiry = (run: StoredRun): number => Date.parse(run.at) + lifetimeMs(run)
   const others = runsIn(state).filter((run) => !isRunOf(run, job) && expiry(run) > now)
   return others.sort((a, b) => expiry(b) - expiry(a)).slice(0, MAX_JOBS)

@@ -7,6 +7,7 @@ import { chmod, mkdir, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { putOwnFile } from '../../io/replace-file.ts'
 import type { MemberAddress } from '../../net/observe/model.ts'
+import { DAY_MS } from '../../support/duration.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { userName } from '../../support/user.ts'
 import { findTarget, type LiveOptions, type Target } from '../inventory/target.ts'
@@ -57,7 +58,9 @@ export type WindowScope =
       readonly state: string
     }
 
-const MAX_WINDOW_MS = 7 * 86_400_000
+const MAX_WINDOW_MS = 7 * DAY_MS
+
+const isShared = ({ addresses }: StoredWindow): boolean => addresses.length > 0
 
 /** If neither `forMs` nor `end` is set, only reports the current window. Throws `usage` and `stopped.output`. */
 export async function silenceHealth(options: SilenceOptions): Promise<SilenceResult> {
@@ -65,44 +68,52 @@ export async function silenceHealth(options: SilenceOptions): Promise<SilenceRes
   const { target } = await findTarget(options)
   const ensemble = targetName(target)
   const state = stateFileFor(target, options.state)
-  const stored = (await windowsOf(target, state)).filter(
-    (one) => one.addresses.length > 0 || one.file === `${state}.silence`,
-  )
-  if (state === undefined && !shared && (forMs !== undefined || stored.length === 0)) {
+  const windows = await windowsOf(target, state)
+  const stored = windows.filter((window) => isShared(window) || window.file === `${state}.silence`)
+  const needsScope = forMs !== undefined || stored.length === 0
+  if (state === undefined && !shared && needsScope) {
     throw new ZkopsError('usage', `cannot determine which checks of ${ensemble} the maintenance window is for`, {
       hint: 'Pass --shared for all checks on this host, or the --state of one check, or select an ensemble from zkops.yaml.',
     })
   }
+
   const addresses = shared || state === undefined ? windowAddresses(target) : []
   const file = addresses.length > 0 ? sharedFileOf(addresses) : silenceFileOf(state!)
   const scopeOf = (listed: readonly string[]): WindowScope =>
     listed.length > 0 ? { shared: true, addresses: listed } : { shared: false, state: state! }
-  if (end) await endWindows(stored, target, file)
-  if (end || forMs === undefined) {
-    const active = end ? undefined : latest(stored)
+  if (end) {
+    await endWindows(stored, target, file)
+    return { ensemble, file, silence: null, scope: null }
+  }
+  if (forMs === undefined) {
+    const active = latest(stored)
     if (active === undefined) return { ensemble, file, silence: null, scope: null }
     return { ensemble, file: active.file, silence: active.silence, scope: scopeOf(active.addresses) }
   }
+
+  const silence = newSilence(forMs, why)
+  // Replacing a shared window with a private one would end it for the other users' checks.
+  const current = latest(stored.filter(isShared))
+  const next = shared || current === undefined ? { file, addresses } : current
+  await writeWindow(next.file, silence, next.addresses, target)
+  const replaced = stored.filter((window) => window.file !== next.file)
+  await endWindows(replaced, target)
+  return { ensemble, file: next.file, silence, scope: scopeOf(next.addresses) }
+}
+
+/** Throws `usage`. */
+function newSilence(forMs: number, why: string | undefined): Silence {
   if (why === undefined || why.trim() === '') {
     throw new ZkopsError('usage', '--for requires --why with the reason for the maintenance window')
   }
   if (forMs > MAX_WINDOW_MS) throw new ZkopsError('usage', 'a maintenance window cannot be longer than seven days')
   const now = Date.now()
-  const silence = {
+  return {
     from: new Date(now).toISOString(),
     until: new Date(now + forMs).toISOString(),
     why: why.trim(),
     by: userName(),
   }
-  // Replacing a shared window with a private one would end it for the other users' checks.
-  const current = latest(stored.filter((one) => one.addresses.length > 0))
-  const next = shared || current === undefined ? { file, addresses } : current
-  await writeWindow(next.file, silence, next.addresses, target)
-  await endWindows(
-    stored.filter((one) => one.file !== next.file),
-    target,
-  )
-  return { ensemble, file: next.file, silence, scope: scopeOf(next.addresses) }
 }
 
 async function writeWindow(

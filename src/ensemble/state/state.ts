@@ -10,6 +10,7 @@ import { dirname, join } from 'node:path'
 import { counterOf, epochOf } from '../../formats/zxid.ts'
 import { putFile } from '../../io/replace-file.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
+import { HOUR_MS } from '../../support/duration.ts'
 import { attempt, systemErrorCode } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { LIMITS, readTextFile } from '../../support/limits.ts'
@@ -189,10 +190,10 @@ const isAlert = (value: unknown): boolean =>
 const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null
 
-const isMapOf = (value: unknown, isValid: (one: unknown) => boolean): boolean =>
+const isMapOf = (value: unknown, isValid: (element: unknown) => boolean): boolean =>
   isMap(value) && Object.values(value).every(isValid)
 
-const isListOf = (value: unknown, isValid: (one: unknown) => boolean): boolean =>
+const isListOf = (value: unknown, isValid: (element: unknown) => boolean): boolean =>
   Array.isArray(value) && value.every(isValid)
 
 const isTimestamp = (value: unknown): boolean => typeof value === 'string' && !Number.isNaN(Date.parse(value))
@@ -205,15 +206,15 @@ function isStoredSample(value: unknown): boolean {
 }
 
 const isGrowth = (value: unknown): boolean =>
-  isListOf(value, (one) => isMap(one) && isTimestamp(one.since) && typeof one.by === 'number')
+  isListOf(value, (growth) => isMap(growth) && isTimestamp(growth.since) && typeof growth.by === 'number')
 
 const isPoint = (value: unknown): boolean => isMap(value) && isTimestamp(value.at) && isMapOf(value.members, isMap)
 
-const isEvent = (value: unknown): boolean =>
-  isMap(value) &&
-  isTimestamp(value.at) &&
-  (value.severity === 'warning' || value.severity === 'error') &&
-  [value.code, value.message, value.member ?? '', value.remedy ?? ''].every((text) => typeof text === 'string')
+function isEvent(value: unknown): boolean {
+  if (!isMap(value) || !isTimestamp(value.at)) return false
+  if (value.severity !== 'warning' && value.severity !== 'error') return false
+  return [value.code, value.message, value.member ?? '', value.remedy ?? ''].every((text) => typeof text === 'string')
+}
 
 const isBreach = (value: unknown): boolean => isMap(value) && isTimestamp(value.since) && typeof value.runs === 'number'
 
@@ -233,13 +234,14 @@ export function stateFileOf(ensemble: string, env = process.env): string {
 
 const TREND_METRICS = ['approximate_data_size', 'znode_count', 'ephemerals_count', 'watch_count'] as const
 
-const SAMPLE_INTERVAL_MS = 3_600_000
-const MAX_POINTS = 168
+const SAMPLE_INTERVAL_MS = HOUR_MS
+/** One week of samples. */
+const MAX_POINTS = 7 * 24
 
 /** A sample of the members' sizes, for forecasts. */
 export function trendPoint({ at, members }: Overview): TrendPoint {
-  const sizes = members.flatMap((one) =>
-    one.answer ? [[memberKey(one), storedNumbers(one.answer, TREND_METRICS)]] : [],
+  const sizes = members.flatMap((member) =>
+    member.answer ? [[memberKey(member), storedNumbers(member.answer, TREND_METRICS)]] : [],
   )
   return { at: at.toISOString(), members: Object.fromEntries(sizes) }
 }

@@ -58,7 +58,9 @@ export function normalizedAddress(address: string): string {
 export function readWindow(file: string, at: Date): StoredWindow {
   try {
     const { from, until, why, by, addresses } = JSON.parse(readTextFile(file, LIMITS.state))
-    const stored = [from, until, why, by].every((one) => typeof one === 'string') ? { from, until, why, by } : undefined
+    const stored = [from, until, why, by].every((field) => typeof field === 'string')
+      ? { from, until, why, by }
+      : undefined
     const state = stored && Date.parse(until) > at.getTime() ? { silence: stored } : { silence: null, expired: stored }
     return { file, ...state, problem: null, addresses: Array.isArray(addresses) ? addresses : [] }
   } catch (error) {
@@ -73,7 +75,9 @@ export async function sharedWindows(addresses: readonly string[], at: Date): Pro
     (names) => names.filter((name) => name.endsWith('.silence')).map((name) => readWindow(join(directory, name), at)),
     (error) => [unreadable(directory, systemErrorCode(error))],
   )
-  return windows.filter((one) => one.problem !== null || one.addresses.some((address) => addresses.includes(address)))
+  return windows.filter(
+    (window) => window.problem !== null || window.addresses.some((address) => addresses.includes(address)),
+  )
 }
 
 function unreadable(file: string, code: string | undefined): StoredWindow {

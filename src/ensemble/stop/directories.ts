@@ -46,14 +46,18 @@ export function seesOwnFiles({ id, answer, survey }: SurveyedServer): boolean {
   return isIdentified && directories.some((directory) => isVisible(directory, survey))
 }
 
+function directoryInUse(server: SurveyedServer, key: 'dataDir' | 'dataLogDir'): Directory | undefined {
+  const used = pathInUse(server, key)
+  if (used === undefined) return undefined
+  return server.survey.directories.find(({ path }) => posix.resolve(path) === posix.resolve(used))
+}
+
 export function directoriesInUse(server: SurveyedServer, release: Release): UsedDirectories | undefined {
   const { survey, answer } = server
   const role = answer?.state === 'standalone' ? 'standalone' : 'quorum'
   const configured = directoriesByUse(release, role, survey.dataDir, survey.dataLogDir)
-  const [usedSnapshots, usedLogs] = (['dataDir', 'dataLogDir'] as const).map((key) => {
-    const used = pathInUse(server, key)
-    return survey.directories.find(({ path }) => used !== undefined && posix.resolve(path) === posix.resolve(used))
-  })
+  const usedSnapshots = directoryInUse(server, 'dataDir')
+  const usedLogs = directoryInUse(server, 'dataLogDir')
   const observed = usedSnapshots ?? (configured.snapshots === configured.logs ? usedLogs : undefined)
   const snapshots = observed ?? configured.snapshots
   const logs = usedLogs ?? configured.logs

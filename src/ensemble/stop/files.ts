@@ -55,6 +55,8 @@ interface Chain {
 
 /** The highest znode count that a new server reports. */
 const SYSTEM_ZNODES = 5
+/** The zxid of a new ensemble after its first election. */
+const FIRST_EPOCH_ZXID = 1n << 32n
 
 /** Whether the server reports that it has no persistent znode of an application. */
 export const hasEmptyTree = (answer: MemberResponse | null | undefined): boolean =>
@@ -70,6 +72,7 @@ export function judgeFiles(evidence: FileEvidence): FilesVerdict {
   const zxid = servedZxid(answer)
   // A process that is only starting has nothing in memory that it did not read from its files.
   if (zxid === undefined && !survey.process?.openLogs.length) return { answer: 'unknown', why: 'its zxid is unknown' }
+
   // A file that stat could not examine is listed without a size and a time.
   const snapshot = filesOf(used.snapshots, 'snapshot').find(({ file }) => !(file.bytes === 0 && file.modifiedMs > 0))
   const chain = { used, snapshot, logs: filesOf(used.logs, 'log'), zxid }
@@ -77,6 +80,7 @@ export function judgeFiles(evidence: FileEvidence): FilesVerdict {
     lostOpenLog(survey, chain) ??
     (snapshot === undefined ? missingSnapshot(evidence, chain) : missingLog(evidence, chain, snapshot)) ??
     (loaded && shortfall(loaded, zxid))
+
   if (why === undefined) {
     const isChecked = (loaded !== undefined && zxid !== undefined) || hasCurrentLog(survey, chain)
     return isChecked ? { answer: 'yes' } : { answer: 'unknown', why: 'its current transaction log was not identified' }
@@ -157,7 +161,9 @@ function shortfall(loaded: Loaded, zxid: bigint | undefined): string | undefined
 function hasCurrentLog({ process, paths }: Survey, { used: { logs }, snapshot, zxid }: Chain): boolean {
   // Without a snapshot and a log, this point is reached only by a server that has had no transaction.
   const isNew = snapshot === undefined && filesOf(logs, 'log').length === 0
-  if (process?.openLogs.length || isNew || zxid === 0n || zxid === 1n << 32n || zxid === snapshot?.zxid) return true
+  const hasNothingToLog = zxid === 0n || zxid === FIRST_EPOCH_ZXID || zxid === snapshot?.zxid
+  if (process?.openLogs.length || isNew || hasNothingToLog) return true
+
   const writtenMs = Math.max(process?.startedAtMs ?? 0, ...logs.dataFiles!.map(({ modifiedMs }) => modifiedMs))
   return (paths.get(logs.store.path)?.changedMs ?? Infinity) <= writtenMs + SLACK_MS
 }

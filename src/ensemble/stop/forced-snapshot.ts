@@ -19,6 +19,9 @@ export interface SnapshotMember extends StopEvidence {
 }
 
 const DEFAULT_SNAP_COUNT = 100_000
+/** A server raises a lower snapCount to this. */
+const MIN_SNAP_COUNT = 2
+const MIN_WRITES_PER_SNAPSHOT = 1000
 /** The first snapshot can begin before the last records of the old log are applied, so a second one may be needed. */
 const SNAPSHOTS = 2
 const FAILED_WRITE_BYTES = 80
@@ -29,12 +32,12 @@ const MAX_COUNTER = 0xffff_ffffn
 export function snapCountOf({ id, survey, release }: SnapshotMember): number {
   const next = nextStartOf(id, survey)
   const configured = typeof next === 'string' ? null : numberOf(next.config, 'snapCount', release)
-  return Math.max(2, configured ?? DEFAULT_SNAP_COUNT)
+  return Math.max(MIN_SNAP_COUNT, configured ?? DEFAULT_SNAP_COUNT)
 }
 
 /** The limit allows for one more snapshot, because a server skips one while another is being written. */
 export const maxFailedWrites = (members: readonly SnapshotMember[]): number =>
-  (SNAPSHOTS + 1) * Math.max(1000, ...members.map(snapCountOf))
+  (SNAPSHOTS + 1) * Math.max(MIN_WRITES_PER_SNAPSHOT, ...members.map(snapCountOf))
 
 export const isServing = (member: Pick<SnapshotMember, 'answer'>): boolean =>
   member.answer?.state === 'standalone' || isInQuorum(member)
@@ -44,7 +47,7 @@ export const missingStores = ({ used }: SnapshotMember): readonly Directory[] =>
 
 /** A member outside the quorum cannot be saved, but must not keep the others from it. */
 export function membersToSave<M extends SnapshotMember>(unsaved: readonly M[], selected: readonly M[]): readonly M[] {
-  return unsaved.some(isServing) ? unsaved.filter((one) => isServing(one) || selected.includes(one)) : unsaved
+  return unsaved.some(isServing) ? unsaved.filter((member) => isServing(member) || selected.includes(member)) : unsaved
 }
 
 /** `unsaved` are those of `members` that need the snapshot, and `writes` is the number that may still be sent. */
@@ -63,7 +66,7 @@ export function snapshotRefusal(
   return [
     ...unsaved.map((member) => stateRefusal(member, writes)),
     ...members.filter(isServing).map((member) => diskRefusal(member, writes)),
-  ].find((one) => one !== undefined)
+  ].find((refused) => refused !== undefined)
 }
 
 function stateRefusal(member: SnapshotMember, writes: number): Refusal | undefined {
@@ -96,21 +99,29 @@ function diskRefusal({ id, answer, used }: SnapshotMember, writes: number): Refu
   const isShared = used.snapshots.disk?.totalBytes === used.logs.disk?.totalBytes
   const forSnapshots = SNAPSHOTS * snapshotBytes
   const forLogs = FAILED_WRITE_BYTES * writes
+
   for (const directory of [used.snapshots, used.logs]) {
-    const { store, disk } = directory
-    if (store.writable.answer === 'no' && !store.isMissing) {
-      return refusal(
-        'disk',
-        `server ${id} cannot write to ${store.path}, and would exit: ${store.writable.why}. Make it writable`,
-      )
-    }
-    const needed = isShared ? forSnapshots + forLogs : directory === used.logs ? forLogs : forSnapshots
-    // Each round creates a snapshot and a log.
-    const lacksInodes = (disk?.freeInodes ?? Infinity) < 2 * (SNAPSHOTS + 1)
-    if (lacksInodes || (disk?.freeBytes ?? Infinity) < needed) {
-      const shortage = lacksInodes ? 'too few free inodes' : `${disk!.freeBytes} bytes free, but needs up to ${needed}`
-      return refusal('disk', `server ${id} could exit, because ${store.path} has ${shortage}. Free space there`)
-    }
+    const ownBytes = directory === used.logs ? forLogs : forSnapshots
+    const refused = directoryRefusal(id, directory, isShared ? forSnapshots + forLogs : ownBytes)
+    if (refused !== undefined) return refused
+  }
+  return undefined
+}
+
+/** `needed` is the number of bytes that may be written to the directory's disk. */
+function directoryRefusal(id: number, { store, disk }: Directory, needed: number): Refusal | undefined {
+  if (store.writable.answer === 'no' && !store.isMissing) {
+    return refusal(
+      'disk',
+      `server ${id} cannot write to ${store.path}, and would exit: ${store.writable.why}. Make it writable`,
+    )
+  }
+
+  // Each round creates a snapshot and a log.
+  const lacksInodes = (disk?.freeInodes ?? Infinity) < 2 * (SNAPSHOTS + 1)
+  if (lacksInodes || (disk?.freeBytes ?? Infinity) < needed) {
+    const shortage = lacksInodes ? 'too few free inodes' : `${disk!.freeBytes} bytes free, but needs up to ${needed}`
+    return refusal('disk', `server ${id} could exit, because ${store.path} has ${shortage}. Free space there`)
   }
   return undefined
 }

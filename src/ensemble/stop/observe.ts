@@ -57,7 +57,9 @@ export async function surveyRunning(
   const result = isReachable
     ? await surveyMember(observed, server, execTimeoutMs(timeoutMs), signal)
     : { why: 'it is on another host, and has no exec in zkops.yaml' }
-  const [survey, failure] = 'why' in result ? [undefined, result.why] : [result, undefined]
+  const survey = 'why' in result ? undefined : result
+  const failure = 'why' in result ? result.why : undefined
+
   const id = idOf(observed) ?? (answer?.state === 'standalone' ? 0 : (survey?.dataDir?.myid ?? 0))
   const evidence = evidenceOf(id, answer, survey)
   const surveyed = survey && { id, answer, survey }
@@ -71,11 +73,15 @@ export async function observeLocalServer({ config }: LocalServer, signal: AbortS
   const myid = member && memberId(member)
   const own = base?.servers.find(({ id }) => BigInt(id) === myid)
   // A TLS port needs credentials, and would log a failed handshake.
-  const at = base?.servers.length ? own && { host: own.clientHost, port: own.ports.client } : base?.connect[0]
+  const endpoint = base?.servers.length ? own && { host: own.clientHost, port: own.ports.client } : base?.connect[0]
   const answer =
-    at?.port == null ? null : await query({ ...NO_ADDRESS, host: at.host, clientPort: at.port }, NO_ACCESS, signal)
+    endpoint?.port == null
+      ? null
+      : await query({ ...NO_ADDRESS, host: endpoint.host, clientPort: endpoint.port }, NO_ACCESS, signal)
+
   const id = Number(myid ?? 0)
-  const [dataDir = null, dataLogDir = null] = ['dataDir', 'dataLogDir'].map((key) => answer?.settings.get(key))
+  const dataDir = answer?.settings.get('dataDir') ?? null
+  const dataLogDir = answer?.settings.get('dataLogDir') ?? null
   const executor = { id, host: 'localhost', zone: null, exec: null, config, dataDir, dataLogDir }
   return evidenceOf(id, answer, (await surveyHost(executor, { signal, timeoutMs: SURVEY_TIMEOUT_MS })).survey)
 }
@@ -83,10 +89,9 @@ export async function observeLocalServer({ config }: LocalServer, signal: AbortS
 /** Null if the member does not respond. Throws `usage` and `input.*`. */
 export async function queryMember(live: LiveOptions, id: number, signal: AbortSignal): Promise<MemberResponse | null> {
   const { target } = await findTarget(live)
-  const address = memberAddressesOf(target).find((one) => one.id === id)
-  return address === undefined
-    ? null
-    : query(address, { tls: await tlsMaterial(target.tls), routes: routesOf(target) }, signal)
+  const address = memberAddressesOf(target).find((member) => member.id === id)
+  if (address === undefined) return null
+  return query(address, { tls: await tlsMaterial(target.tls), routes: routesOf(target) }, signal)
 }
 
 async function query(

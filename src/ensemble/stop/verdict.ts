@@ -35,6 +35,7 @@ export function judgeStop(
   if (state === 'observing' || (!member.votes && state !== 'standalone')) return { answer: 'yes' }
   const files = filesVerdict(member)
   if (files.answer !== 'no') return files
+
   const others = members.filter(({ id, votes }) => votes && id !== member.id)
   const copies = others.filter((other) => isInQuorum(other) && filesVerdict(other).answer === 'yes')
   const isQuorum =

@@ -20,7 +20,9 @@ function mayCreateLog(member: ObservedMember, { sasl }: Target, opensSessions: b
   const { answer } = member
   if (answer?.state === 'standalone') return opensSessions
   if (answer?.state !== 'leading' || answer.zxid === null || counterOf(answer.zxid) > 0n) return false
-  return opensSessions || sasl !== undefined || (answer.membership?.from !== 'conf' && hasConfigZnode(member))
+  if (opensSessions || sasl !== undefined) return true
+  // Without the output of conf, the membership is read in a session.
+  return answer.membership?.from !== 'conf' && hasConfigZnode(member)
 }
 
 /** Returns the warning if a session could end a server. */
@@ -31,11 +33,12 @@ export async function writeHazard(
 ): Promise<string | undefined> {
   if (!members.some((member) => mayCreateLog(member, target, opensSessions))) return undefined
   if (!includeLocal && target.servers.every(({ exec }) => exec === null)) return undefined
+
   const { surveyRunning } = await import('./observe.ts')
   const { isServing, missingStores } = await import('./forced-snapshot.ts')
   const { judgeStop, stopWarning } = await import('./verdict.ts')
   const surveyed = await Promise.all(
-    members.filter(isServing).map((one) => surveyRunning(one, target, { includeLocal, signal })),
+    members.filter(isServing).map((member) => surveyRunning(member, target, { includeLocal, signal })),
   )
   for (const member of surveyed) {
     if (missingStores(member).length === 0 || member.survey?.process?.openLogs.length) continue

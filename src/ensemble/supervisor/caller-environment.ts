@@ -54,13 +54,8 @@ function withoutLauncher(server: Environment, confDir: string | undefined): Reco
   // Both launchers find their libraries relative to their own directory.
   const isOwn = (entry: string): boolean => entry === confDir || entry.includes('/bin/../')
   if (classPath) {
-    replace(
-      'CLASSPATH',
-      classPath
-        .split(':')
-        .filter((entry) => !isOwn(entry))
-        .join(':'),
-    )
+    const callerEntries = classPath.split(':').filter((entry) => !isOwn(entry))
+    replace('CLASSPATH', callerEntries.join(':'))
   }
   return caller
 }

@@ -27,10 +27,10 @@ export function whyUnseen({ state, process, files }: Survey, responds: boolean):
 /** For a stopped server, `script` is only a candidate: nothing else claims it. */
 export function chooseSupervisor(installation: Installation, isRunning: boolean): Choice {
   if (installation.unitsProblem !== undefined) return unknown(`systemd cannot be asked: ${installation.unitsProblem}`)
-  return isRunning ? ofRunning(installation) : ofStopped(installation)
+  return isRunning ? supervisorOfRunning(installation) : supervisorOfStopped(installation)
 }
 
-function ofRunning(installation: Installation): Choice {
+function supervisorOfRunning(installation: Installation): Choice {
   const { units, undecidedUnits, initScript, launcher, pidFile, parent } = installation
   const unit = units.find(({ hasServer }) => hasServer)
   if (unit !== undefined) return { kind: 'systemd', unit }
@@ -50,7 +50,7 @@ function ofRunning(installation: Installation): Choice {
   return isLaunched ? { kind: 'script', launcher } : unknown('no unit or start script is known to run it')
 }
 
-function ofStopped({ units, undecidedUnits, initScript, launcher }: Installation): Choice {
+function supervisorOfStopped({ units, undecidedUnits, initScript, launcher }: Installation): Choice {
   const preferences = [units, units.filter((unit) => !isAtRest(unit)), units.filter(({ isEnabled }) => isEnabled)]
   const [unit] = preferences.find((candidates) => candidates.length === 1) ?? []
   if (unit !== undefined) return { kind: 'systemd', unit }

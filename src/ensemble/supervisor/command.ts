@@ -18,6 +18,9 @@ export class CutShortError extends ZkopsError {}
 
 /** The exit code of systemctl for a start that failed or was refused. */
 const JOB_FAILED = 1
+const SIGNAL_EXIT_BASE = 128
+/** The number of lines from the end of a failed command's output that its error shows. */
+export const HINT_LINES = 3
 
 /**
  * Throws `usage` if the command contains a secret, or a placeholder without a value.
@@ -53,17 +56,21 @@ function failureOf(text: string, result: CommandResult, advice: readonly string[
   const exitText = exitCode === null ? 'was terminated by a signal' : `failed with exit code ${exitCode}`
   // The greeting of a login is on standard output, but so are the errors of some start scripts.
   const printed = /systemctl /.test(text) && stderr.trim() !== '' ? stderr : output
+  const lines = printed.trim().split(/\r?\n/).slice(-HINT_LINES)
+  const hint = [...lines, ...advice].join('\n').trim() || undefined
   const Failure = isCutShort(result) ? CutShortError : ZkopsError
-  return new Failure('stopped.command', `${text} ${exitText}`, {
-    hint: [...printed.trim().split(/\r?\n/).slice(-3), ...advice].join('\n').trim() || undefined,
-  })
+  return new Failure('stopped.command', `${text} ${exitText}`, { hint })
 }
 
 /** ssh exits with 255, and a shell reports a signal as 128 plus its number. Other tools say it only in their output. */
 function isCutShort({ exitCode, output }: CommandResult): boolean {
   const last = lastLines(output)
   if (/permission denied|could not resolve|connect to host|host key verification/i.test(last)) return false
-  return exitCode === null || exitCode > 128 || /closed by remote|connection (lost|reset)|broken pipe/i.test(last)
+  return (
+    exitCode === null ||
+    exitCode > SIGNAL_EXIT_BASE ||
+    /closed by remote|connection (lost|reset)|broken pipe/i.test(last)
+  )
 }
 
 /** A command that zkops has derived. Placeholders in it stay text. */

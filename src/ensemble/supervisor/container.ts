@@ -20,9 +20,11 @@ export async function containerSupervisor(
   const stopsInside = commands.stop?.where === 'member' || / exec /.test(commands.stop?.command ?? '')
 
   /** The engine decides, unless the server is stopped inside its container. */
-  async function sighting(own: AbortSignal): Promise<Sighting | undefined> {
-    const isAtRest = stopsInside ? undefined : await isStopped(executor, own)
-    if (isAtRest === undefined) return sightingOf({ ...subject, executor: { ...executor, reachesStopped: true } }, own)
+  async function sighting(sightingSignal: AbortSignal): Promise<Sighting | undefined> {
+    const isAtRest = stopsInside ? undefined : await isStopped(executor, sightingSignal)
+    if (isAtRest === undefined) {
+      return sightingOf({ ...subject, executor: { ...executor, reachesStopped: true } }, sightingSignal)
+    }
     return isAtRest ? 'absent' : 'runs'
   }
 
@@ -101,8 +103,8 @@ function withState(container: Container, actions: Actions, { executor }: Route):
     first ??= now
     const kind = containerStateOf(before, first, now)
     if (kind !== 'failed' && kind !== 'crash-loop') return { kind }
-    const what = kind === 'failed' ? `has exited with code ${now.State?.ExitCode}` : 'keeps restarting'
-    return { kind, reason: `Container ${container.name} ${what}. Its log: ${logsCommand(container).text}` }
+    const condition = kind === 'failed' ? `has exited with code ${now.State?.ExitCode}` : 'keeps restarting'
+    return { kind, reason: `Container ${container.name} ${condition}. Its log: ${logsCommand(container).text}` }
   }
 
   return {

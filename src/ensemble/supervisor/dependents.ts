@@ -41,15 +41,20 @@ export function withDependents(
   async function settle(signal: AbortSignal, waitMs: number): Promise<void> {
     const query = dependents.map((unit, i) => `section state.${i}; ${call('progress_of', unit)}`)
     const deadline = clock.now() + waitMs
-    for (let hasRetried = false; ; await clock.sleep(POLL_MS, signal)) {
+    let hasRetried = false
+    while (true) {
       const output = await askHost(route, query, { signal })
       const states = dependents.map((_, i) => output.lines(`state.${i}`)[0])
       const lagging = dependents.filter((_, i) => states[i] !== 'active')
       if (lagging.length === 0) return changeHost(route, 'remove a note', [findNote, 'rm -f "$note"'], { signal })
+
       const hasEnded = states.some((state) => state === 'failed' || state === 'inactive')
       if ((hasEnded && hasRetried) || clock.now() > deadline) throw dependentError(lagging, route)
-      if (hasEnded) await start(signal)
-      hasRetried ||= hasEnded
+      if (hasEnded) {
+        await start(signal)
+        hasRetried = true
+      }
+      await clock.sleep(POLL_MS, signal)
     }
   }
 

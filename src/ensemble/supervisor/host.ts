@@ -2,7 +2,7 @@
 import { utf8 } from '../../net/remote/frame.ts'
 import { packagedScript, runScript, type ScriptOptions } from '../../net/remote/script.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import type { Route } from './command.ts'
+import { HINT_LINES, type Route } from './command.ts'
 
 export interface HostOutput {
   /** The body of a section. Undefined if it is missing, or if its command has failed. */
@@ -43,6 +43,6 @@ export async function changeHost(
   const { exitCode, stderr } = await askHost(route, lines, { ...options, timeoutMs: route.timeoutMs })
   if (exitCode === 0) return
   throw new ZkopsError('stopped.command', `cannot ${what} on the host of server ${route.executor.id}`, {
-    hint: stderr.trim().split('\n').slice(-3).join('\n') || undefined,
+    hint: stderr.trim().split('\n').slice(-HINT_LINES).join('\n') || undefined,
   })
 }

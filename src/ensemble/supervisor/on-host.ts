@@ -35,7 +35,12 @@ export async function hostSupervisor(
     nullOnFailure(error)
     // Written commands may need no exec, and the checks of a change report an exec that it does need.
     const doubt = (error as Error).message
-    return { ...UNOBSERVED, ...writtenFirst(subject, {}), doubt, sighting: (own) => sightingOf(subject, own) }
+    return {
+      ...UNOBSERVED,
+      ...writtenFirst(subject, {}),
+      doubt,
+      sighting: (laterSignal) => sightingOf(subject, laterSignal),
+    }
   }
 }
 
@@ -46,6 +51,7 @@ async function observe(given: Subject, peers: readonly Subject[], signal: AbortS
   const config = given.executor.config ?? survey.files.config?.path ?? null
   const subject = { ...given, executor: { ...given.executor, config } }
   const { commands, executor } = subject
+
   const mayDerive = leavesToHost(commands, false)
   const derived: Derived = mayDerive ? await derive(survey, subject, peers, signal) : { unit: unitOf(survey) }
   const namedUnit = hasSystemd ? writtenUnit(commands, executor.id) : undefined
@@ -53,6 +59,7 @@ async function observe(given: Subject, peers: readonly Subject[], signal: AbortS
   const isOwnUnit = name !== undefined && name === derived.unit?.name
   const program = isOwnUnit ? derived.unit?.command[0] : undefined
   const facts = name === undefined ? undefined : await examineUnit(subject, name, program, signal)
+
   const fromHost = facts !== undefined && mayDerive ? asRoot(survey, facts.name, unitActions(facts, subject)) : derived
   const actions = withPidFileGuard(
     writtenFirst(subject, fromHost),
@@ -60,6 +67,7 @@ async function observe(given: Subject, peers: readonly Subject[], signal: AbortS
     facts === undefined,
     subject,
   )
+
   // An opaque command may itself supply what the unit lacks.
   const startsUnit = isOwnUnit && (mayDerive || namedUnit !== undefined)
   const obstacle = startsUnit ? unitObstacle(executor.id, facts!) : fromHost.obstacle
@@ -70,7 +78,7 @@ async function observe(given: Subject, peers: readonly Subject[], signal: AbortS
     doubt: fromHost.doubt,
     obstacle,
     stopObstacle: await sudoObstacle(subject, [commands.start, dependentsStart], signal),
-    sighting: (own) => sightingOf(subject, own),
+    sighting: (laterSignal) => sightingOf(subject, laterSignal),
   }
 }
 
@@ -140,7 +148,7 @@ async function fromScript(
   subject: Subject,
   signal: AbortSignal,
 ): Promise<Derived> {
-  const actions = scriptActions(launcher, launch, (own) => surveySubject(subject, own, true), subject)
+  const actions = scriptActions(launcher, launch, (laterSignal) => surveySubject(subject, laterSignal, true), subject)
   return { ...actions, obstacle: await scriptObstacle(launcher, launch, subject, signal) }
 }
 

@@ -15,8 +15,11 @@ export async function sudoObstacle(
   const { commands, executor } = subject
   async function isAllowed(command: ServerCommand | null): Promise<boolean | undefined> {
     const question = sudoQuestion(command)
-    return question && (await commandAction('start', question, subject).run(signal).catch(nullOnFailure)) !== null
+    if (question === undefined) return undefined
+    const result = await commandAction('start', question, subject).run(signal).catch(nullOnFailure)
+    return result !== null
   }
+
   const answers = await Promise.all(starts.map(isAllowed))
   const denied = starts.filter((_, i) => answers[i] === false).map((start) => start!.command)
   if (denied.length === 0 || (await isAllowed(commands.stop)) !== true) return undefined

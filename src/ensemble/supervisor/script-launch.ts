@@ -91,6 +91,7 @@ export async function launchOfStopped(
   const pidFile = survey.installation?.pidFile
   const uid = userOfStopped(survey, peers)
   if (config === undefined || uid === undefined) return 'it does not run, and its user is unknown'
+
   const directory = posix.dirname(config)
   const logDirectory =
     systemProperties(survey.flags).get('zookeeper.log.dir') ?? `${posix.dirname(launcher.path)}/../logs`
@@ -100,12 +101,14 @@ export async function launchOfStopped(
     `section output; ${call('ls', logDirectory)} | grep "^zookeeper.*[.]out\\$"`,
   ]
   const output = await askHost(route, lines, { signal })
+
   // Only a start in the background leaves a pid file or a file with the server's output.
   const wasDaemon = pidFile !== undefined || output.lines('output').length > 0 || peers.length > 0
   if (!wasDaemon) return 'it does not run, and nothing shows how it was started'
   if (output.detail('account') === undefined) return `it does not run, and uid ${uid} has no account`
   const login = parseEnvironment(output.text('environment') ?? '')
   if (login.PWD === undefined) return `it does not run, and the user of exec cannot act as uid ${uid}`
+
   const flags = flagsToBorrow(survey.flags, peers)
   const variable = launcher.kind === 'kafka' ? 'KAFKA_OPTS' : 'JVMFLAGS'
   const borrowed = flags.length === 0 ? {} : { [variable]: [login[variable] ?? [], flags].flat().join(' ') }
@@ -142,6 +145,8 @@ export function flagsToBorrow(own: readonly string[], peers: readonly Pick<Surve
   return [...first].flatMap(([name, flag]) => {
     const isMissing = name === '-Xmx' ? ownFlags.get(name) !== flag : !ownFlags.has(name)
     const isUnanimous = others.every((flags) => flags.get(name) === flag)
-    return isShared(name) && isMissing && isUnanimous && !/\s/.test(flag) ? [flag] : []
+    if (!isShared(name) || !isMissing || !isUnanimous) return []
+    // The launcher splits its variables at whitespace.
+    return /\s/.test(flag) ? [] : [flag]
   })
 }

@@ -44,7 +44,8 @@ const runsInside = ({ where }: ServerCommand, entersContainer: boolean): boolean
 export function leavesToHost({ restart, stop, start }: WrittenCommands, entersContainer: boolean): boolean {
   if (start !== null) return false
   if (!entersContainer) return restart === null
-  return stop === null && (restart === null || runsInside(restart, true) || USES_ENGINE.test(restart.command))
+  if (stop !== null) return false
+  return restart === null || runsInside(restart, true) || USES_ENGINE.test(restart.command)
 }
 
 /** The unit that the written commands start on the member, which may not be installed yet. */

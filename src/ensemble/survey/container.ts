@@ -25,6 +25,7 @@ const CONFIGURATION =
 const SHORT_ID_LENGTH = 12
 const TAR_BLOCK = 512
 const TAR_SIZE_OFFSET = 124
+const TAR_REGULAR_FILE = '0'
 
 export async function surveyContainer(
   executor: Executor,
@@ -78,7 +79,7 @@ export async function preludeOf(
   { container, inspected, run }: Inspection,
   config: string | null,
 ): Promise<string | ZkopsError> {
-  const { Id = '', Config, Args = [], Mounts = [] } = inspected
+  const { Id = '' } = inspected
   const changes = await run(container.engineCommand('container', 'diff', Id))
   const paths = (changes.text.match(/(?<=^[AC] )\/.*/gm) ?? [])
     .filter((path) => path === config || CONFIGURATION.test(path))
@@ -87,13 +88,23 @@ export async function preludeOf(
   const copies = await Promise.all(paths.map((path) => run(container.engineCommand('cp', `${Id}:${path}`, '-'))))
   const problem = [changes, ...copies].find((output) => output.problem !== undefined)?.problem
   if (problem !== undefined) return new ZkopsError('stopped.command', problem)
+
   const writes = paths.flatMap((path, i) => {
     const content = fileInTar(copies[i]!.text)
-    const file = quoted(path)
-    // In the image, the path may be a link into a volume.
-    const prepare = `mkdir -p ${quoted(posix.dirname(path))} && { [ ! -h ${file} ] || rm ${file}; }`
-    return content === undefined ? [] : [`${prepare} && printf '${printfFormat(content)}' >${file} || exit`]
+    return content === undefined ? [] : [writeCommand(path, content)]
   })
+  return [exportCommand(inspected, paths), ...writes].join('\n')
+}
+
+function writeCommand(path: string, content: Buffer): string {
+  const file = quoted(path)
+  // In the image, the path may be a link into a volume.
+  const prepare = `mkdir -p ${quoted(posix.dirname(path))} && { [ ! -h ${file} ] || rm ${file}; }`
+  return `${prepare} && printf '${printfFormat(content)}' >${file} || exit`
+}
+
+/** Exports the container's variables, and the facts that container.sh reads. `paths` are its changed files. */
+function exportCommand({ Config, Args = [], Mounts = [] }: Inspection['inspected'], paths: readonly string[]): string {
   const mounted = Mounts.map(({ Destination }) => Destination)
   const named =
     [...Args, ...paths, ...mounted].find((word) => /^\/(?:.*\/)?(?:zoo\.cfg|zookeeper\.properties)$/.test(word)) ?? ''
@@ -101,13 +112,13 @@ export async function preludeOf(
   const [user] = (Config?.User || 'root').split(':')
   const facts = [`container_args=${Args.join(' ')}`, `container_config=${named}`, `container_user=${user}`]
   const variables = [...inherited, ...facts]
-  return [`export ${variables.map(quoted).join(' ')}`, ...writes].join('\n')
+  return `export ${variables.map(quoted).join(' ')}`
 }
 
 /** The content of the first entry, if that is a regular file. A login banner and extended headers may precede it. */
 function fileInTar(archive: string): Buffer | undefined {
   const header = /([0-7]{11})[\0 ].{20}([0-7]).{100}ustar/s.exec(archive)
-  if (header?.[2] !== '0') return undefined
+  if (header?.[2] !== TAR_REGULAR_FILE) return undefined
   const start = header.index - TAR_SIZE_OFFSET + TAR_BLOCK
   return Buffer.from(archive.slice(start, start + Number.parseInt(header[1]!, 8)), 'latin1')
 }

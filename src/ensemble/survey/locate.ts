@@ -24,7 +24,9 @@ const TIMEOUT_MS = 60_000
 /** The inventory takes precedence over the configuration. A guessed configuration may be another server's. */
 function memberPaths(given: MemberPaths, survey: Survey | undefined): MemberPaths {
   const file = survey?.configSource === 'guessed' ? undefined : survey?.files.config
-  const [data, logs] = file?.status === 'read' ? [survey!.dataDir?.path, survey!.dataLogDir?.path] : []
+  const configured = file?.status === 'read' ? survey : undefined
+  const data = configured?.dataDir?.path
+  const logs = configured?.dataLogDir?.path
   const rootOf = (path: string | null): string | null =>
     path === null || path === data || path === logs ? path : withoutVersion(path)
   const dataDir = rootOf(given.dataDir) ?? data ?? null
@@ -47,12 +49,14 @@ export async function locateMember(
     if (failure !== undefined) throw failure
     return { ...memberPaths(given, survey), survey: survey! }
   }
+
   const { client, secure } = server.ports
   let located = await locate(client ?? secure)
   // The plaintext port may only be the inventory's default.
   if (located.config === null && client !== null && secure !== null) located = await locate(secure)
   // A container has one server, and may publish its client port under another number.
   if (located.config === null && containerOf(server) !== undefined) located = await locate('any')
+
   const { state, files, imageDirectories = [] } = located.survey
   const [dataDir, logs = null] = imageDirectories
   if (dataDir === undefined || state !== 'absent' || files.config?.status === 'read') return located
@@ -83,11 +87,13 @@ export async function locateDirectories(
       hint: 'Set dataDir or config for the server in zkops.yaml, and check that the user of exec can read them.',
     })
   }
+
   const myid = directoryAt(survey, dataDir)?.myid ?? id
   if (myid !== id) {
     const message = `the exec command of server ${id} reaches server ${myid}, according to ${dataDir}/myid`
     throw new ZkopsError('refused.executor', message, { hint: 'Correct exec or dataDir in zkops.yaml.' })
   }
+
   const unguided = await surveyUnguided(server, survey, signal)
   const conflict = directoryConflicts(server, { survey, unguided, isEdited: predatesConfig(survey) }).join('; ')
   if (conflict === '') return { ...located, dataDir }
@@ -130,5 +136,7 @@ export function mixesInstallations(given: MemberPaths, survey: Survey): boolean 
 export function whyUnknown({ files: { config } }: Survey): string {
   if (config === undefined) return 'no readable configuration on its host matches its myid and client port'
   if (config.status === 'read') return `${config.path} sets no dataDir that can be located`
-  return `${config.path} ${config.status === 'missing' ? 'does not exist' : 'cannot be read'}${config.error ? `: ${config.error}` : ''}`
+  const problem = config.status === 'missing' ? 'does not exist' : 'cannot be read'
+  const cause = config.error ? `: ${config.error}` : ''
+  return `${config.path} ${problem}${cause}`
 }

@@ -1,5 +1,5 @@
 /*
- * Parses the sections that templates/exec/survey.sh prints. See also permissions.ts.
+ * Parses the sections that templates/exec/survey.sh prints. See also directories.ts and permissions.ts.
  *
  *   clock NANOSECONDS, host NAME, zone OFFSET    the host's identity and the zone's possible names follow
  *   source inventory|matched|guessed             how the configuration was found
@@ -14,116 +14,48 @@
  *   absent                                       the files of a start that certainly do not exist
  *   listing DIRECTORY                            the output of ls
  */
-import type { DataFile } from '../../datadir/access/obstacles.ts'
-import { READ, SEARCH, UNKNOWN, WRITE } from '../../datadir/access/permissions.ts'
+
+import { READ } from '../../datadir/access/permissions.ts'
 import { accountFromId } from '../../datadir/access/server-user.ts'
-import { reservedBytesFor } from '../../datadir/access/space.ts'
 import { InstallationRecord } from '../../datadir/installation/record.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 import type { ScriptResult } from '../../net/remote/script.ts'
 import { LIMITS } from '../../support/limits.ts'
 import { installationOf } from '../installation/parse.ts'
+import { parseDirectories } from './directories.ts'
 import { flagsIn, variablesOf, withEnvironment } from './flags.ts'
 import {
   type ClockReading,
-  type Directory,
-  type DiskUsage,
   type ProcessState,
   type RemoteFile,
   type ServerProcess,
   SURVEYED_FILES,
   type Survey,
 } from './model.ts'
-import { inodeOf, type Permissions, permissionsOf } from './permissions.ts'
-
-/**
- * The directories in a survey. Each is a series of sections:
- *
- *   directory present|missing|denied PATH    its real path follows, and that of version-2 if that exists
- *   disk INODES FREE STATFS...               a line of df -Pk follows
- *   id                                       the content of myid follows
- *   files                                    "SIZE MODIFIED UID:GID:MODE:USER:NAME" for each file of version-2
- */
-function directoriesOf(sections: readonly Section[], permissions: Permissions): readonly Directory[] {
-  const starts = sections.flatMap(({ kind }, i) => (kind === 'directory' ? [i] : []))
-  return starts.map((start, i): Directory => {
-    const own = sections.slice(start, starts[i + 1])
-    const part = (kind: string): Section | undefined => own.find((section) => section.kind === kind)
-    const [, status, path = ''] = /^(\w+) (.*)/.exec(own[0]!.detail) ?? []
-    const [realPath, realStore] = utf8(own[0]!.body).split('\n').filter(Boolean)
-    const writable = realPath === undefined ? UNKNOWN : permissions.check(path, WRITE | SEARCH, { realPath })
-    const versioned = `${path}/version-2`
-    const mount = realPath === undefined ? undefined : permissions.mountOf(realStore ?? realPath)
-    const dataFiles = dataFilesOf(part('files'), versioned, mount?.isView ? realStore : undefined, permissions)
-    const myid = /^\s*\+?(\d+)(\s|$)/.exec(part('id')?.body ?? '')?.[1]
-    return {
-      path,
-      status: status === 'present' || status === 'missing' ? status : 'denied',
-      owner: permissions.inodes.get(path),
-      writable,
-      store:
-        realStore === undefined
-          ? // Without a listing, version-2 may exist and be hidden from the user of exec.
-            { path: versioned, ...(dataFiles === undefined ? { writable: UNKNOWN } : { isMissing: true, writable }) }
-          : {
-              path: versioned,
-              writable: permissions.check(versioned, WRITE | SEARCH, { realPath: realStore }),
-              listable: permissions.check(versioned, READ),
-            },
-      disk: diskOf(part('disk'), permissions.user?.uid),
-      realPath: realStore ?? realPath,
-      mountRoot: mount?.root,
-      isReadOnlyView: mount?.isView,
-      myid: myid === undefined ? undefined : Number(myid),
-      dataFiles,
-    }
-  })
-}
-
-function diskOf(section: Section | undefined, uid: number | undefined): DiskUsage | undefined {
-  const [, total, used, free] = /.*\s(\d{1,13})\s+(\d{1,13})\s+(\d{1,13})\s+\d+%\s/.exec(section?.body ?? '') ?? []
-  if (section === undefined || !(Number(total) > 0)) return undefined
-  const [inodes = 0, freeInodes, type = 0, bsize = 0, blocks = 0, bfree = 0, bavail = 0] = section.detail
-    .split(' ')
-    .map(Number)
-  return {
-    totalBytes: 1024 * Number(total),
-    usedBytes: 1024 * Number(used),
-    freeBytes: 1024 * Number(free),
-    reservedBytes: reservedBytesFor(uid, { type, bsize, blocks, bfree, bavail }),
-    freeInodes: inodes > 0 ? freeInodes : undefined,
-  }
-}
-
-/** If stat fails, as it does for a file that was just purged, every name is repeated without size and time. */
-function dataFilesOf(
-  section: Section | undefined,
-  directory: string,
-  realPath: string | undefined,
-  permissions: Permissions,
-): DataFile[] | undefined {
-  if (section === undefined || section.error !== undefined) return undefined
-  // ACLs on files are inherited from the directory, or set at the same time as the directory's.
-  const hasAcl = permissions.inodes.get(directory)?.hasAcl ?? true
-  const files = new Map<string, DataFile>()
-  const lines = utf8(section.body).matchAll(/^(\d+) (\d+) (\d*):(\d*):([0-7]*):([^:\n]*):(.+)$/gm)
-  for (const [, bytes, seconds, uid = '', gid = '', mode = '', user = '', name = ''] of lines) {
-    if (files.has(name)) continue
-    const inode = inodeOf([uid, gid, mode, user], hasAcl)
-    const may = (rights: number) =>
-      mode ? permissions.check(`${directory}/${name}`, rights, { inode, realPath }) : UNKNOWN
-    const modifiedMs = 1000 * Number(seconds)
-    const owner = uid === '' ? undefined : Number(uid)
-    files.set(name, { name, bytes: Number(bytes), modifiedMs, uid: owner, readable: may(READ), writable: may(WRITE) })
-  }
-  // Unparsable output does not mean that the directory is empty.
-  return files.size === 0 && section.body.trim() !== '' ? undefined : [...files.values()]
-}
+import { type Permissions, permissionsOf } from './permissions.ts'
 
 /** The kernel counts a process's start in hundredths of a second since the boot. */
 const TICK_MS = 10
 /** The position of the start time in /proc/PID/stat, counted from the state. */
 const START_FIELD = 19
+
+const CONFIG_SOURCES = ['inventory', 'matched', 'guessed'] as const
+
+/** Looks up sections by kind. All methods but `all` read the first one, and return an empty value if there is none. */
+interface SectionReader {
+  all(kind: string): readonly Section[]
+  detail(kind: string): string
+  text(kind: string): string
+  lines(kind: string): readonly string[]
+}
+
+function readerOf(sections: readonly Section[]): SectionReader {
+  const all = (kind: string): readonly Section[] => sections.filter((section) => section.kind === kind)
+  const detail = (kind: string): string => all(kind)[0]?.detail ?? ''
+  const text = (kind: string): string => utf8(all(kind)[0]?.body ?? '')
+  const lines = (kind: string): readonly string[] => text(kind).split('\n').filter(Boolean)
+  return { all, detail, text, lines }
+}
 
 interface ParseOptions {
   readonly assumesUser?: boolean | undefined
@@ -134,31 +66,28 @@ export function parseSurvey(
   { sections, startedMs }: Pick<ScriptResult, 'sections' | 'startedMs'>,
   { assumesUser = false, withInstallation = false }: ParseOptions = {},
 ): Survey {
-  const all = (kind: string): readonly Section[] => sections.filter((section) => section.kind === kind)
-  const detail = (kind: string): string => all(kind)[0]?.detail ?? ''
-  const text = (kind: string): string => utf8(all(kind)[0]?.body ?? '')
-  const lines = (kind: string): readonly string[] => text(kind).split('\n').filter(Boolean)
+  const reader = readerOf(sections)
+  const { all, detail, text, lines } = reader
   const files: Survey['files'] = Object.fromEntries(
     SURVEYED_FILES.flatMap((kind) => all(kind).map((section) => [kind, fileOf(section)])),
   )
   const launchers = all('launcher').map(fileOf)
   const launcherText = launchers.map(({ content }) => utf8(content).replace(/^[ \t]*[#;].*/gm, '')).join('\n')
   const variables = variablesOf(launcherText, lines('environment'))
-  const process = processOf(detail, text)
-  const record = new InstallationRecord(
-    all('installation')
-      .map(({ body }) => utf8(body))
-      .join('\n'),
-  )
+
+  const process = processOf(reader)
+  const recordParts = all('installation').map(({ body }) => utf8(body))
+  const record = new InstallationRecord(recordParts.join('\n'))
   const installation = installationOf(record, process && { pid: process.pid, words: lines('process') })
   const { jvm } = installation
   const launcherFlags =
     process === undefined
       ? (jvm?.flags ?? flagsIn(text('inherited') + launcherText, variables))
       : flagsIn(launcherText, variables)
+
   const paths = text('paths').split('\n')
   const permissions = permissionsOf(sections, record, paths.slice(1).filter(Boolean), assumesUser)
-  const directories = directoriesOf(sections, permissions)
+  const directories = parseDirectories(sections, permissions)
   const [configDir, dataDir, dataLogDir] = paths.map((wanted) => directories.find(({ path }) => path === wanted))
   const isEnvironmentRead = all('environment').some(({ error }) => error === undefined)
   return {
@@ -176,41 +105,50 @@ export function parseSurvey(
     launcherFlags,
     variables,
     launchers,
-    configSource: files.config && (['inventory', 'matched', 'guessed'] as const).find((s) => s === detail('source')),
+    configSource: files.config && CONFIG_SOURCES.find((source) => source === detail('source')),
     files,
     configDir,
     dataDir,
     dataLogDir,
     directories,
     imageDirectories: lines('image'),
-    paths: new Map(
-      [...permissions.inodes].map(([path, { changedMs }]) => [
-        path,
-        { changedMs, readable: permissions.check(path, READ) },
-      ]),
-    ),
+    paths: openedPaths(permissions),
     absent: lines('absent'),
-    logging: {
-      utcOffset: detail('zone'),
-      zoneNames: lines('zone'),
-      openFiles: lines('open').map((line) => ({
-        descriptor: Number.parseInt(line, 10),
-        path: line.replace(/^\d+ /, ''),
-      })),
-      configs: all('logging').map(fileOf),
-      listing: all('listing')
-        .map(({ detail, body }) => `${detail}:\n${utf8(body)}`)
-        .join('\n'),
-    },
+    logging: loggingFacts(reader),
+  }
+}
+
+function openedPaths(permissions: Permissions): Survey['paths'] {
+  return new Map(
+    [...permissions.inodes].map(([path, { changedMs }]) => [
+      path,
+      { changedMs, readable: permissions.check(path, READ) },
+    ]),
+  )
+}
+
+function loggingFacts({ all, detail, lines }: SectionReader): Survey['logging'] {
+  return {
+    utcOffset: detail('zone'),
+    zoneNames: lines('zone'),
+    openFiles: lines('open').map((line) => ({
+      descriptor: Number.parseInt(line, 10),
+      path: line.replace(/^\d+ /, ''),
+    })),
+    configs: all('logging').map(fileOf),
+    listing: all('listing')
+      .map(({ detail, body }) => `${detail}:\n${utf8(body)}`)
+      .join('\n'),
   }
 }
 
 function fileOf({ detail, body, error: failure }: Section): RemoteFile {
   const error = body.length > LIMITS.configuration.bytes ? 'the file exceeds 16 MiB' : failure
   const [, status, seconds, path = ''] = /^(\w+) (\d*) (.*)/.exec(detail) ?? []
+  const reported = status === 'read' || status === 'missing' ? status : 'denied'
   return {
     path,
-    status: error !== undefined ? 'failed' : status === 'read' || status === 'missing' ? status : 'denied',
+    status: error === undefined ? reported : 'failed',
     content: body,
     modifiedMs: seconds ? 1000 * Number(seconds) : undefined,
     error,
@@ -219,10 +157,11 @@ function fileOf({ detail, body, error: failure }: Section): RemoteFile {
 
 function stateOf(process: string, stat: string): ProcessState {
   if (process === 'absent') return 'absent'
-  return /^[Tt] /.test(stat) ? 'suspended' : /^[A-Z] /.test(stat) ? 'running' : 'unknown'
+  if (/^[Tt] /.test(stat)) return 'suspended'
+  return /^[A-Z] /.test(stat) ? 'running' : 'unknown'
 }
 
-function processOf(detail: (kind: string) => string, text: (kind: string) => string): ServerProcess | undefined {
+function processOf({ detail, text }: SectionReader): ServerProcess | undefined {
   if (!/^\d+$/.test(detail('process'))) return undefined
   const field = (name: string): number | undefined => {
     const digits = new RegExp(`^${name}\\s+(\\d+)`, 'm').exec(text('status'))?.[1]

@@ -52,19 +52,13 @@ export function permissionsOf(
 ): Permissions {
   const section = (kind: string): Section | undefined => sections.find((candidate) => candidate.kind === kind)
   const text = (kind: string): string => utf8(section(kind)?.body ?? '')
-  const acls = text('acls')
   const process = credentialsOf(text('status'))
   const mounts = text('mounts')
     .split('\n')
     .filter(Boolean)
     .map((line) => parseMount(line, process !== undefined))
-  const inodes = new Map<string, Inode & { changedMs: number }>()
-  for (const [, uid, gid, mode, changed, fileId, name, path] of text('owners').matchAll(
-    /^(\d+) (\d+) ([0-7]+) (\d+) (\S+) ([^:\n]*):(.*)/gm,
-  )) {
-    const inode = inodeOf([uid!, gid!, mode!, name!], acls.includes(` ${path}\n`))
-    inodes.set(path!, { ...inode, fileId, changedMs: 1000 * Number(changed) })
-  }
+  const inodes = parseInodes(text('owners'), text('acls'))
+
   const evidence = {
     process,
     services: servicesOf(record),
@@ -76,11 +70,8 @@ export function permissionsOf(
   // A server whose process is not seen may have other mounts than exec, or a launcher that changes the owners.
   const user = evidence.process !== undefined || assumesUser ? serverUserOf(evidence) : undefined
   const caller = accountFromId(section('grants')?.detail ?? '')
-  const grants = new Map(
-    text('grants')
-      .split('\n')
-      .map((line) => [line.slice(2), Number(line[0])]),
-  )
+  const grants = parseGrants(text('grants'))
+
   const mountOf = (realPath: string): Mount | undefined =>
     mounts
       .filter(({ point }) => `${realPath}/`.startsWith(`${point}/`))
@@ -104,6 +95,21 @@ export function permissionsOf(
       return permissionOf(user, view, path, rights, inodes.get(path) ?? inode)
     },
   }
+}
+
+function parseInodes(owners: string, acls: string): Permissions['inodes'] {
+  const inodes = new Map<string, Inode & { changedMs: number }>()
+  const lines = owners.matchAll(/^(\d+) (\d+) ([0-7]+) (\d+) (\S+) ([^:\n]*):(.*)/gm)
+  for (const [, uid, gid, mode, changed, fileId, name, path] of lines) {
+    const inode = inodeOf([uid!, gid!, mode!, name!], acls.includes(` ${path}\n`))
+    inodes.set(path!, { ...inode, fileId, changedMs: 1000 * Number(changed) })
+  }
+  return inodes
+}
+
+/** The rights of the exec user, by path. */
+function parseGrants(text: string): ReadonlyMap<string, number> {
+  return new Map(text.split('\n').map((line) => [line.slice(2), Number(line[0])]))
 }
 
 function servicesOf(record: InstallationRecord): readonly ServiceEvidence[] {

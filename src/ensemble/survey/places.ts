@@ -55,6 +55,7 @@ export function directoryConflicts(
     path === null ? undefined : (directoryAt(survey, path) ?? { path })
   const inventory = { source: 'the inventory', dataDir: placeOf(given.dataDir), dataLogDir: placeOf(given.dataLogDir) }
   const configured = configuredPlaces(survey)
+
   const configs = [survey, unguided].flatMap((host) =>
     host !== undefined && isComparable(host.dataDir, host) ? (configuredPlaces(host) ?? []) : [],
   )
@@ -65,6 +66,7 @@ export function directoryConflicts(
     needsProcess && isComparable(openLogs, survey)
       ? [...configs, { source: 'the running process', dataLogDir: openLogs }]
       : configs
+
   return SETTINGS.flatMap((setting) => {
     const claimant = inventory[setting] === undefined ? configured : inventory
     const claimed = claimant?.[setting]

@@ -60,6 +60,7 @@ async function runSurvey(
   const args = [String(id), String(port ?? ''), config ?? '', ...directories, ...switches, ...paths]
   const script = `${prelude}\n${surveyScript(containerOf(executor) !== undefined)}`
   const result = await runScript(executor, script, { ...options, args })
+
   const { failure, startedMs } = result
   const partial = diagnosis ? completeGroups(result.sections) : []
   const sections = failure === undefined ? result.sections : partial
@@ -68,6 +69,7 @@ async function runSurvey(
   const withInstallation = options.withInstallation || diagnosis
   const survey = hasHost ? parseSurvey({ sections, startedMs }, { assumesUser, withInstallation }) : undefined
   if (survey !== undefined || failure !== undefined || prelude === '') return { survey, failure }
+
   const message = `cannot copy the configuration of server ${id} into a temporary container: ${result.stderr}`
   return { survey, failure: new ZkopsError('stopped.command', message, { hint: 'Add "--user root" to exec.' }) }
 }

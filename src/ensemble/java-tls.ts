@@ -1,0 +1,112 @@
+/* Reads the key store and the trust store that the properties file of a Java client names. */
+import type { X509Certificate } from 'node:crypto'
+import { getCiphers } from 'node:tls'
+import type { JavaTls, StoreFile } from '../config/client/settings.ts'
+import { openKey, openStore } from '../config/files/open-store.ts'
+import { isJks } from '../formats/keystore/jks.ts'
+import type { TlsMaterial } from '../net/exchange.ts'
+import { ZkopsError } from '../support/errors.ts'
+import { LIMITS, readBounded } from '../support/limits.ts'
+import { sha256 } from '../support/sha256.ts'
+import { quoted } from '../support/shell-words.ts'
+
+type Role = 'key' | 'trust'
+
+/** Converts the key and trust stores of a Java client to TLS options. Nothing is written to disk. Throws `input.*`. */
+export function readJavaTls(tls: JavaTls): TlsMaterial {
+  const { keyStore, trustStore, verifyHostname, minVersion, maxVersion, cipherSuites } = tls
+  return {
+    verifyHostname,
+    minVersion,
+    maxVersion,
+    ciphers: opensslCiphers(cipherSuites),
+    ...(trustStore === null ? {} : readStore(trustStore, 'trust')),
+    ...(keyStore === null ? {} : readStore(keyStore, 'key')),
+  }
+}
+
+/** Key derivation is slow by design, so a store is opened again only if its content has changed. */
+const opened = new WeakMap<StoreFile, { readonly hash: string; readonly material: TlsMaterial }>()
+
+function readStore(store: StoreFile, role: Role): TlsMaterial {
+  const bytes = readBytes(store, role)
+  const hash = sha256(bytes)
+  const known = opened.get(store)
+  if (known?.hash === hash) return known.material
+  const material = role === 'key' ? identityIn(store, bytes) : trustedIn(store, bytes)
+  opened.set(store, { hash, material })
+  return material
+}
+
+function readBytes({ file, source }: StoreFile, role: Role): Buffer {
+  try {
+    return readBounded(file, LIMITS.certificate)
+  } catch (error) {
+    if (!(error instanceof ZkopsError)) throw error
+    const hint = `Check zookeeper.ssl.${role}Store.location in ${source}.`
+    throw new ZkopsError(error.code, `cannot read the ${role} store: ${error.message}`, { file, hint })
+  }
+}
+
+/** Trailing spaces in a properties file are easy to miss, so the trimmed password is tried too. */
+function withPassword<T extends { readonly state: string }>(store: StoreFile, open: (password: string) => T): T {
+  const password = store.password() ?? ''
+  const result = open(password)
+  return result.state === 'password' && password !== password.trim() ? open(password.trim()) : result
+}
+
+function identityIn(store: StoreFile, bytes: Buffer): TlsMaterial {
+  const identity = withPassword(store, (password) => openKey(bytes, password, store.keyPassword()))
+  if (identity.state !== 'opened') throw unusable(store, 'key', identity)
+  return { cert: pemOf(identity.chain), key: identity.key.export({ format: 'pem', type: 'pkcs8' }) }
+}
+
+function trustedIn(store: StoreFile, bytes: Buffer): TlsMaterial {
+  // The password of a JKS store protects only its integrity and its private keys.
+  const unchecked = isJks(bytes) && store.password() === null
+  const result = withPassword(store, (password) => openStore(bytes, password, unchecked))
+  if (result.state !== 'opened') throw unusable(store, 'trust', result)
+  // Java ignores the certificates of a PKCS12 store that openssl wrote, but the intent is clear.
+  const certificates = result.kind === 'JKS' ? result.trusted : result.certificates
+  if (certificates.length === 0) throw unusable(store, 'trust', { state: 'empty', why: 'it contains no certificate' })
+  // Java accepts any certificate in the store as a trust anchor, not only a root.
+  return { ca: pemOf(certificates), allowPartialTrustChain: true }
+}
+
+const pemOf = (certificates: readonly X509Certificate[]): string => certificates.map(String).join('')
+
+function unusable(
+  store: StoreFile,
+  role: Role,
+  { state, why, hint }: { readonly state: string; readonly why: string; readonly hint?: string },
+): ZkopsError {
+  const { file, source } = store
+  const key = `zookeeper.ssl.${role}Store`
+  const unset = store.password() === null
+  const error = (why: string, hint: string): ZkopsError =>
+    new ZkopsError('input.tls', `cannot use the ${role} store ${file}: ${why}`, { file, hint })
+  if (state === 'password') {
+    return error(unset ? 'it needs a password' : 'the password is incorrect', `Set ${key}.password in ${source}.`)
+  }
+  if (state === 'key-password') return error(why, `Set zookeeper.ssl.key.password in ${source}.`)
+  return error(why, hint === undefined ? `Check ${key}.location in ${source}.` : `${hint} ${quoted(file)}`)
+}
+
+/** Translates IANA names such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384. Names for TLS 1.3 are the same in OpenSSL. */
+function opensslName(suite: string): string {
+  if (!suite.includes('_WITH_')) return suite
+  return suite
+    .replace(/^TLS_(RSA_)?|WITH_|CBC_|(?<=POLY1305)_SHA256/g, '')
+    .replace('AES_', 'AES')
+    .replaceAll('_', '-')
+}
+
+function opensslCiphers(suites: readonly string[]): string | undefined {
+  if (suites.length === 0) return undefined
+  const names = suites.map(opensslName)
+  const supported = names.filter((name) => getCiphers().includes(name.toLowerCase()))
+  if (supported.length > 0) return supported.join(':')
+  throw new ZkopsError('input.tls', `none of the configured cipher suites is supported: ${suites.join(', ')}`, {
+    hint: 'Correct or remove zookeeper.ssl.ciphersuites in the client configuration.',
+  })
+}

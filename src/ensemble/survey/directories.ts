@@ -1,0 +1,103 @@
+/*
+ * Parses the directories in a survey. Each is a series of sections:
+ *
+ *   directory present|missing|denied PATH    its real path follows, and that of version-2 if that exists
+ *   disk INODES FREE STATFS...               a line of df -Pk follows
+ *   id                                       the content of myid follows
+ *   files                                    "SIZE MODIFIED UID:GID:MODE:USER:NAME" for each file of version-2
+ */
+import type { DataFile } from '../../datadir/access/obstacles.ts'
+import { READ, SEARCH, UNKNOWN, WRITE } from '../../datadir/access/permissions.ts'
+import { reservedBytesFor } from '../../datadir/access/space.ts'
+import { type Section, utf8 } from '../../net/remote/frame.ts'
+import type { Directory, DiskUsage } from './model.ts'
+import { inodeOf, type Permissions } from './permissions.ts'
+
+const KIB = 1024
+
+export function parseDirectories(sections: readonly Section[], permissions: Permissions): readonly Directory[] {
+  const starts = sections.flatMap(({ kind }, i) => (kind === 'directory' ? [i] : []))
+  return starts.map((start, i) => directoryOf(sections.slice(start, starts[i + 1]), permissions))
+}
+
+function directoryOf(sections: readonly Section[], permissions: Permissions): Directory {
+  const part = (kind: string): Section | undefined => sections.find((section) => section.kind === kind)
+  const { detail, body } = sections[0]!
+  const [, status, path = ''] = /^(\w+) (.*)/.exec(detail) ?? []
+  const [realPath, realStore] = utf8(body).split('\n').filter(Boolean)
+
+  const writable = realPath === undefined ? UNKNOWN : permissions.check(path, WRITE | SEARCH, { realPath })
+  const versioned = `${path}/version-2`
+  const mount = realPath === undefined ? undefined : permissions.mountOf(realStore ?? realPath)
+  const dataFiles = dataFilesOf(part('files'), versioned, mount?.isView ? realStore : undefined, permissions)
+  const myid = /^\s*\+?(\d+)(\s|$)/.exec(part('id')?.body ?? '')?.[1]
+  return {
+    path,
+    status: status === 'present' || status === 'missing' ? status : 'denied',
+    owner: permissions.inodes.get(path),
+    writable,
+    store:
+      realStore === undefined
+        ? unseenStore(versioned, dataFiles !== undefined, writable)
+        : existingStore(versioned, realStore, permissions),
+    disk: diskOf(part('disk'), permissions.user?.uid),
+    realPath: realStore ?? realPath,
+    mountRoot: mount?.root,
+    isReadOnlyView: mount?.isView,
+    myid: myid === undefined ? undefined : Number(myid),
+    dataFiles,
+  }
+}
+
+/** Without a listing, version-2 may exist and be hidden from the user of exec. `writable` is that of its parent. */
+function unseenStore(path: string, isListed: boolean, writable: Directory['writable']): Directory['store'] {
+  return isListed ? { path, isMissing: true, writable } : { path, writable: UNKNOWN }
+}
+
+function existingStore(path: string, realPath: string, permissions: Permissions): Directory['store'] {
+  return {
+    path,
+    writable: permissions.check(path, WRITE | SEARCH, { realPath }),
+    listable: permissions.check(path, READ),
+  }
+}
+
+function diskOf(section: Section | undefined, uid: number | undefined): DiskUsage | undefined {
+  const [, total, used, free] = /.*\s(\d{1,13})\s+(\d{1,13})\s+(\d{1,13})\s+\d+%\s/.exec(section?.body ?? '') ?? []
+  if (section === undefined || !(Number(total) > 0)) return undefined
+  const [inodes = 0, freeInodes, type = 0, bsize = 0, blocks = 0, bfree = 0, bavail = 0] = section.detail
+    .split(' ')
+    .map(Number)
+  return {
+    totalBytes: KIB * Number(total),
+    usedBytes: KIB * Number(used),
+    freeBytes: KIB * Number(free),
+    reservedBytes: reservedBytesFor(uid, { type, bsize, blocks, bfree, bavail }),
+    freeInodes: inodes > 0 ? freeInodes : undefined,
+  }
+}
+
+/** If stat fails, as it does for a file that was just purged, every name is repeated without size and time. */
+function dataFilesOf(
+  section: Section | undefined,
+  directory: string,
+  realPath: string | undefined,
+  permissions: Permissions,
+): DataFile[] | undefined {
+  if (section === undefined || section.error !== undefined) return undefined
+  // ACLs on files are inherited from the directory, or set at the same time as the directory's.
+  const hasAcl = permissions.inodes.get(directory)?.hasAcl ?? true
+  const files = new Map<string, DataFile>()
+  const lines = utf8(section.body).matchAll(/^(\d+) (\d+) (\d*):(\d*):([0-7]*):([^:\n]*):(.+)$/gm)
+  for (const [, bytes, seconds, uid = '', gid = '', mode = '', user = '', name = ''] of lines) {
+    if (files.has(name)) continue
+    const inode = inodeOf([uid, gid, mode, user], hasAcl)
+    const may = (rights: number) =>
+      mode ? permissions.check(`${directory}/${name}`, rights, { inode, realPath }) : UNKNOWN
+    const modifiedMs = 1000 * Number(seconds)
+    const owner = uid === '' ? undefined : Number(uid)
+    files.set(name, { name, bytes: Number(bytes), modifiedMs, uid: owner, readable: may(READ), writable: may(WRITE) })
+  }
+  // Unparsable output does not mean that the directory is empty.
+  return files.size === 0 && section.body.trim() !== '' ? undefined : [...files.values()]
+}
