@@ -184,6 +184,7 @@ export function readBundle(directory: string): Bundle {
       file,
       hint: `Collect it again, or pass its logs, such as ${join(directory, 'server-1/logs')}.`,
     })
+
   const content = readTextFile(file, LIMITS.state)
   const json: unknown = attempt(() => JSON.parse(content))
   if (!isRecord(json) || json.zkopsBundle === undefined) throw damaged(`${BUNDLE_MANIFEST} is not a manifest`)
@@ -195,8 +196,10 @@ export function readBundle(directory: string): Bundle {
       { file, hint: 'Use the version of zkops that wrote the bundle, or a later one.' },
     )
   }
+
   const invalid = Object.keys(FIELDS).find((name) => !FIELDS[name]!(json[name]))
   if (invalid !== undefined) throw damaged(`invalid field "${invalid}" in ${BUNDLE_MANIFEST}`)
+
   const manifest = json as unknown as Manifest
   const copies = manifest.members.flatMap(({ id, files, logs }) => [
     ...files.flatMap(({ kind, status }) => (status === 'read' ? copyOf(id, kind) : [])),
@@ -204,6 +207,7 @@ export function readBundle(directory: string): Bundle {
   ])
   const missing = copies.find((copy) => !lstatSync(join(directory, copy), { throwIfNoEntry: false })?.isFile())
   if (missing !== undefined) throw damaged(`${missing} is missing`)
+
   const findings = manifest.health.findings.map((finding) =>
     finding.zxid === undefined ? finding : { ...finding, zxid: BigInt(finding.zxid) },
   )

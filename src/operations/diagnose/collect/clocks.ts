@@ -13,9 +13,10 @@ export function clockOffsets(readings: readonly (ClockReading | undefined)[]): r
   const clocks = [{ minMs: 0, maxMs: 0 }, ...readings.filter((reading) => reading !== undefined)]
   const support = (clock: ClockReading): number => clocks.filter((other) => agree(clock, other)).length
   const reference = clocks.reduce((best, clock) => (support(clock) > support(best) ? clock : best))
-  return readings.map((reading) =>
-    reading === undefined ? null : agree(reading, reference) ? 0 : reading.minMs - reference.minMs,
-  )
+  return readings.map((reading) => {
+    if (reading === undefined) return null
+    return agree(reading, reference) ? 0 : reading.minMs - reference.minMs
+  })
 }
 
 function agree(a: ClockReading, b: ClockReading): boolean {
@@ -37,6 +38,6 @@ export function logZone(
       .map((text) => (text ?? '').replace(/^:|^.*zoneinfo\/(?:posix\/)?/g, ''))
       .filter((name) => timeZoneOf(name))
   const current = timeZoneOf(utcOffset)?.(nowMs)
-  const name = names(jvmZones)[0] ?? names(hostZones).find((one) => timeZoneOf(one)!(nowMs) === current)
+  const name = names(jvmZones)[0] ?? names(hostZones).find((zone) => timeZoneOf(zone)!(nowMs) === current)
   return name?.replace(/^Etc\/UTC$/, 'UTC') ?? (current === undefined ? null : offsetName(current))
 }

@@ -61,10 +61,12 @@ export async function collectBundle({
   if (save !== undefined) checkTarget(save)
   const { target } = await findTarget(live)
   const ensemble = collectableName(target)
+
   ensureWatchdog()
   const { directory } = await temporaryDirectory('zkops-bundle-')
   registerTemporaryName(directory, save ?? ensemble)
   progress.start(`collecting from the members of ${ensemble}`, target.servers.length, 'items')
+
   const surveyLimits = { timeoutMs: live.timeoutMs ?? SURVEY_TIMEOUT_MS, signal }
   // Run the health check before reading the logs, so that the logs cover the time of the check.
   const [health, ...all] = await Promise.all([
@@ -75,22 +77,24 @@ export async function collectBundle({
         : surveyMember(server, surveyLimits),
     ),
   ])
-  const surveyed = all.map((one) => rejectDuplicateServer(one, all))
+  const surveyed = all.map((member) => rejectDuplicateServer(member, all))
   const offsets = clockOffsets(surveyed.map(({ survey }) => survey?.clock))
+
   const timeoutMs = live.timeoutMs ?? LOGS_TIMEOUT_MS
   const writer = bundleWriter(directory, all.flatMap(secretsOf))
   const request = { writer, sinceMs: since, logBytes: LOG_BYTES, timeoutMs, signal }
   let done = 0
   const members = await Promise.all(
-    surveyed.map(async (one, i) => {
-      const member = await collectMember(one, request)
+    surveyed.map(async (surveyedMember, i) => {
+      const member = await collectMember(surveyedMember, request)
       progress.update(++done)
-      const { state = 'unknown', platform } = checkedMember(one.server, health) ?? {}
+      const { state = 'unknown', platform } = checkedMember(surveyedMember.server, health) ?? {}
       const process = state === 'down' && platform?.state === 'down' ? 'absent' : member.process
       const answered = state !== 'down' && state !== 'unknown'
       return { ...member, process, platform, answered, clockOffsetMs: offsets[i] ?? null }
     }),
   )
+
   const observed = surveyed.map(({ server }) => observedState(server, health))
   const ids = surveyed.flatMap(({ server, problem }) => (problem === undefined ? [server.id] : []))
   const zxids = await lastZxids({ live, observed, ids, timeoutMs, signal, progress })
@@ -108,6 +112,7 @@ export async function collectBundle({
       members: observed,
     },
   }
+
   writer.manifest(manifest)
   if (save !== undefined) await saveBundle(directory, save)
   progress.finish()

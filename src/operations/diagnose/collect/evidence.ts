@@ -4,13 +4,19 @@ import { join } from 'node:path'
 import type { Member } from '../../../serverlog/members.ts'
 import type { Draft } from '../draft.ts'
 import type { LogOrigin } from '../logs.ts'
-import { type LiveState, presentOf } from '../present.ts'
+import { type LiveState, type ObservedState, presentOf } from '../present.ts'
 import type { HostFacts } from '../recovery/evidence.ts'
 import type { DiagnosedLog, DiagnosisFinding } from '../result.ts'
 import { type Bundle, contentOf, listingOf, readBundle, type SavedHealth } from './bundle.ts'
-import { collectionNotes, hostFindings, myidOf } from './host-findings.ts'
+import { hostFindings, myidOf } from './host-findings.ts'
 import { type BundleLint, lintBundle } from './lint.ts'
+import { collectionNotes } from './notes.ts'
 import type { CollectedMember, Collection } from './result.ts'
+
+const EPOCH_IN_FILE_NAME = /(?<=\b(?:log|snapshot)\.)[\da-f]+(?=[\da-f]{8}\b)/g
+const FILE_WITH_TRANSACTIONS = /\b(?:log|snapshot)\.[1-9a-f]/
+/** The program in a log source such as "kubectl logs". */
+const CONTAINER_TOOL = /^[\w-]+(?= logs\b)/
 
 export interface BundleEvidence {
   readonly collections: readonly Collection[]
@@ -51,14 +57,14 @@ export function openBundles(directories: readonly string[]): BundleEvidence {
 
 function hostFacts(bundle: Bundle, member: CollectedMember): HostFacts {
   const listing = member.directories?.every(({ status }) => status === 'present') ? listingOf(bundle, member) : ''
-  const epochs: readonly string[] = listing.match(/(?<=\b(?:log|snapshot)\.)[\da-f]+(?=[\da-f]{8}\b)/g) ?? []
+  const epochs: readonly string[] = listing.match(EPOCH_IN_FILE_NAME) ?? []
   return {
     ...member,
-    container: member.logs.flatMap(({ source }) => /^[\w-]+(?= logs\b)/.exec(source) ?? [])[0],
+    container: member.logs.flatMap(({ source }) => CONTAINER_TOOL.exec(source) ?? [])[0],
     epoch: Number.parseInt(contentOf(bundle, member, 'currentEpoch') ?? '', 10),
     dataEpoch: epochs.reduce((highest, hex) => Math.max(highest, Number.parseInt(hex, 16)), 0),
     lastZxid: member.lastZxid === undefined ? undefined : BigInt(member.lastZxid),
-    hasData: listing === '' ? undefined : /\b(?:log|snapshot)\.[1-9a-f]/.test(listing),
+    hasData: listing === '' ? undefined : FILE_WITH_TRANSACTIONS.test(listing),
   }
 }
 
@@ -66,9 +72,10 @@ function hostFacts(bundle: Bundle, member: CollectedMember): HostFacts {
 function presentIn({ collectedAt, health, members }: Bundle): LiveState {
   const hasFinding = (id: number): boolean =>
     health.findings.some(({ member, severity }) => member === String(id) && severity !== 'info')
-  const inferred = members.map(({ id, host, answered }) => {
-    const state = !answered ? 'down' : health.status === 'critical' || hasFinding(id) ? undefined : 'serving'
-    return { id, host, state } as const
+  const inferred = members.map(({ id, host, answered }): ObservedState => {
+    if (!answered) return { id, host, state: 'down' }
+    const isDoubtful = health.status === 'critical' || hasFinding(id)
+    return { id, host, state: isDoubtful ? undefined : 'serving' }
   })
   return presentOf(
     { at: collectedAt, hasQuorum: health.hasQuorum ?? null, members: health.members ?? inferred },
@@ -84,10 +91,12 @@ function originsOf(bundle: Bundle): (readonly [string, LogOrigin])[] {
     logs.map(({ file, source, timeZone }) => {
       // Peers identify a member by its myid, unless another member has the same id.
       const isUnique = myids[i] !== null && myids.filter((myid) => myid === myids[i]).length === 1
+      const ownId = isUnique ? Number(myids[i]) : listed
       const readers = members.filter(
-        (one) => one.hostname === hostname && one.logs.some((log) => log.source === source),
+        (other) => other.hostname === hostname && other.logs.some((log) => log.source === source),
       )
-      const id = hostname !== null && readers.length > 1 ? undefined : isUnique ? Number(myids[i]) : listed
+      const isSharedLog = hostname !== null && readers.length > 1
+      const id = isSharedLog ? undefined : ownId
       return [join(directory, file), { id, timeZone, clockOffsetMs: clockOffsetMs ?? 0, year }] as const
     }),
   )

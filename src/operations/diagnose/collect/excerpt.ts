@@ -43,20 +43,28 @@ function cut(log: RawLog, period: Period): { excerpt: Excerpt; lines: readonly s
   const lines = log.text.split('\n')
   const year = new Date(period.nowMs).getUTCFullYear()
   const parse = (line: string): LogLine => parseLine(line, () => year)
+
   const last = lines.findLastIndex((line) => !Number.isNaN(parse(line).clock))
   const timeZone = zoneOf(last === -1 ? undefined : parse(lines[last]!), modifiedMs, period.timeZone)
   const zone = timeZoneOf(timeZone ?? 'UTC')!
+
   const sinceClock = period.sinceMs + zone(period.sinceMs)
   const first = lines.findIndex((line) => {
     const { clock, offset } = parse(line)
     return Number.isNaN(offset) ? clock >= sinceClock : clock - offset >= period.sinceMs
   })
+
   const { clock = Number.NaN, offset = Number.NaN } = last === -1 ? {} : parse(lines[last]!)
-  const endMs = modifiedMs ?? (clock - (Number.isNaN(offset) ? zone(clock) : offset) || period.nowMs)
+  const lastRecordMs = (): number => clock - (Number.isNaN(offset) ? zone(clock) : offset)
+  const endMs = modifiedMs ?? (lastRecordMs() || period.nowMs)
+
   // The JVM and the start script print their errors without a timestamp.
   const undated = endMs >= period.sinceMs ? last + 1 : lines.length
-  const keepsAllLines = first !== -1 && lines.slice(0, first).every((line) => Number.isNaN(parse(line).clock))
-  const from = keepsAllLines ? 0 : first === -1 ? undated : first
+  let from = undated
+  if (first !== -1) {
+    const hasOlderRecord = lines.slice(0, first).some((line) => !Number.isNaN(parse(line).clock))
+    from = hasOlderRecord ? first : 0
+  }
   const text = lines.slice(from).join('\n')
   return {
     excerpt: { source, name, text, isTruncated: log.isTruncated && from === 0, timeZone, isOlder: false },

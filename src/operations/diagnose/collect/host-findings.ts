@@ -1,6 +1,6 @@
 /* Findings from the state of the members' hosts. */
 
-import { join, posix } from 'node:path'
+import { posix } from 'node:path'
 import { DEFAULT_RELEASE_LINE, releaseOf } from '../../../config/release.ts'
 import { type ListedDirectories, parseListing } from '../../../datadir/access/ls-listing.ts'
 import { judgeStart } from '../../../datadir/access/obstacles.ts'
@@ -9,83 +9,18 @@ import { numberIn } from '../../../datadir/startup/epoch/files.ts'
 import { simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
 import { DATA_FINDINGS } from '../../../datadir/startup/findings.ts'
 import { epochIn } from '../../../ensemble/survey/epochs.ts'
-import { POD_PERMISSIONS } from '../../../net/platform/model.ts'
 import { SERVER_LOG_FINDINGS } from '../../../serverlog/findings.ts'
 import { type Finding, findingFactory } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import type { Draft } from '../draft.ts'
-import { incomplete } from '../inputs.ts'
 import { areServing } from '../present.ts'
-import { listText, secondsText } from '../problem.ts'
-import type { DiagnosisFinding, Present } from '../result.ts'
+import { listText } from '../problem.ts'
+import type { Present } from '../result.ts'
 import { type Bundle, contentOf, listingOf, type MemberFile } from './bundle.ts'
-import { collectFinding } from './findings.ts'
-import { unrecognizedLogs } from './own-records.ts'
-import { type ProblemKind, problemsOf } from './problems.ts'
 import type { CollectedMember } from './result.ts'
 
 const knownFinding = findingFactory({ ...DATA_FINDINGS, ...SERVER_LOG_FINDINGS })
-
-const REMEDIES: ReadonlyMap<ProblemKind, string> = new Map([
-  [
-    'no-log',
-    "Set logs in the inventory (zkops help collect), or pass an earlier --since. Debian's package logs nothing until slf4j-log4j12.jar and log4j-1.2.jar are in the CLASSPATH of conf/environment.",
-  ],
-  ['no-record', 'Check what this source contains, and set logs in the inventory (zkops help collect).'],
-  ['wrong-config', 'Check exec and config of this server in the inventory.'],
-  [
-    'denied',
-    'Pass --sudo. In zkops.yaml, use an exec that can read the files, such as "ssh {host} sudo -n sh -c {command}".',
-  ],
-  ['log-disk-full', 'Free space on that disk. Faults since it filled up were not logged.'],
-  ['log-owner', "Make the server's user the owner of the file. The server opens it at its next start."],
-  ['no-exec', 'Set exec for this server in the inventory.'],
-  ['forbidden', POD_PERMISSIONS],
-  ['quoting', 'For ssh, use "exec: ssh {host}" or "exec: ssh {host} sudo -n sh -c {command}".'],
-  ['log-limit', 'Pass a later --since, or a longer --timeout.'],
-  ['log-cut-off', 'Collect again: the connection broke, or the container exited meanwhile.'],
-])
-
-/** Reports what the bundle lacks, and how its times were corrected. */
-export function collectionNotes(bundle: Bundle, recognized: ReadonlySet<string>): readonly DiagnosisFinding[] {
-  const { members, directory } = bundle
-  return members.flatMap((collected): DiagnosisFinding[] => {
-    const { id, host, logs, clockOffsetMs, platform } = collected
-    const problems = [...problemsOf(collected), ...unrecognizedLogs(bundle, collected, recognized)]
-    const name = `server ${id} (${host})`
-    const member = String(id)
-    // diagnose.not-running already says why a stopped container cannot be entered.
-    const notes = problems.map((problem) => {
-      const message = `the evidence of ${name} is incomplete: ${problem.message}`
-      if (problem.kind === 'other-host') {
-        const remedy = `Run: zkops diagnose --connect ${quoted(`ssh://${host}`)} --sudo`
-        return collectFinding('diagnose.not-collected', collected.answered ? 'info' : 'warning', message, {
-          member,
-          remedy,
-        })
-      }
-      const severity = platform?.state === 'down' && problem.execFailed ? 'info' : 'warning'
-      const remedy = REMEDIES.get(problem.kind) ?? platform?.remedy
-      return collectFinding('diagnose.not-collected', severity, message, { member, remedy })
-    })
-    if (clockOffsetMs) {
-      const difference = `${secondsText(Math.abs(clockOffsetMs))} ${clockOffsetMs > 0 ? 'ahead' : 'behind'}`
-      const message = `the clock of ${name} is ${difference}; its log times were corrected`
-      notes.push(collectFinding('diagnose.clock-offset', 'info', message, { member, evidence: { clockOffsetMs } }))
-    }
-    const partial = logs.flatMap(({ file, source, truncated, older }) => {
-      const message = older
-        ? `${name} has logged nothing in the period, so the last lines of ${source} were collected`
-        : `only the end of ${source} on ${name} was collected, because of the size limit`
-      const remedy = 'Copy the log from the member and pass it to zkops diagnose to include its earlier part.'
-      return older || truncated ? incomplete('info', message, join(directory, file), remedy) : []
-    })
-    const quiet = logs.length + problems.length === 0 ? [`the logs of ${name} have nothing from the period`] : []
-    partial.push(...quiet.map((message) => incomplete('info', message, undefined, 'Pass an earlier --since.')))
-    return [...notes.map((note): DiagnosisFinding => ({ ...note, source: 'input' })), ...partial]
-  })
-}
 
 export function hostFindings(bundle: Bundle, present: Present): readonly Draft[] {
   const memberFindings = bundle.members.flatMap((member) => {
@@ -121,7 +56,9 @@ function duplicateIds(bundle: Bundle): readonly Finding[] {
     const wrong = duplicates.filter(({ id }) => BigInt(id) !== myid)
     const expected = listText(wrong.map(({ id, host }) => `${host} as server ${id}`))
     const message = `the myid files of ${listText(duplicates.map(({ host }) => host))} have the same id, ${myid}; the inventory lists ${expected}`
-    const corrections = wrong.map((one) => `${one.id} to ${sourceOf(one, 'myid')} on ${one.host}`)
+    const corrections = wrong.map(
+      (duplicate) => `${duplicate.id} to ${sourceOf(duplicate, 'myid')} on ${duplicate.host}`,
+    )
     const remedy = `If the inventory is right, write ${listText(corrections)}.`
     const member = String(wrong[0]?.id ?? myid)
     return [knownFinding('diagnose.duplicate-id', 'error', message, { member, remedy })]
@@ -143,9 +80,10 @@ function accessFaults(bundle: Bundle, member: CollectedMember, isServing: boolea
   // Bundles of earlier releases store no verdict, but the listing and the free space.
   const findings = member.access ?? accessFindings(member.id, parseListing(listingOf(bundle, member), member))
   return findings.flatMap((finding): Finding[] => {
-    const isSpace = finding.code === 'data.disk-full'
-    const severity = member.answered ? 'warning' : isSpace ? 'error' : finding.severity
-    return isServing && !isSpace ? [] : [{ ...finding, severity }]
+    const isDiskFull = finding.code === 'data.disk-full'
+    if (isServing && !isDiskFull) return []
+    if (member.answered) return [{ ...finding, severity: 'warning' }]
+    return [{ ...finding, severity: isDiskFull ? 'error' : finding.severity }]
   })
 }
 

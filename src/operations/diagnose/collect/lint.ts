@@ -59,16 +59,19 @@ function judgeMember(
   const copy = (kind: MemberFile): string => join(directory, copyOf(collected.id, kind))
   const bytes = readBytes(copy('config'))
   if (statusOf('config') !== 'read' || typeof bytes === 'string') return []
+
   const settings = keysOf(bytes)
   const dynamicFile = settings.get('dynamicConfigFile')
   const isKnown = (kind: MemberFile): boolean => statusOf(kind) === 'read' || statusOf(kind) === 'missing'
   if (dynamicFile !== undefined && !isKnown('dynamic')) return []
+
   const copies = new Map([[`${settings.get('dataDir')}/myid`, copy('myid')]])
   if (dynamicFile !== undefined) copies.set(dynamicFile, copy('dynamic'))
   // The manifest stores each argument intact, whereas a shell would split a java.env argument that contains spaces.
   const javaEnv = join(directory, memberDirectory(collected.id), 'java.env')
   const jvm = collected.jvmFlags.length === 0 ? undefined : parseJvmFlags(javaEnv, collected.jvmFlags)
   const loaded = loadMember(copy('config'), undefined, copies, jvm)
+
   const hasMyid = isKnown('myid')
   const view = {
     ...loaded.view,

@@ -4,6 +4,12 @@ import { expand, systemProperties } from '../../../ensemble/survey/flags.ts'
 import type { Survey } from '../../../ensemble/survey/model.ts'
 import { utf8 } from '../../../net/remote/frame.ts'
 
+/** A pattern such as %d{yyyy-MM-dd}, or an unresolved variable in the file name. */
+const ROTATION_PLACEHOLDER = /%\w+(?:\{[^}]*\})?|\$\{[^}/]*\}(?!.*\/)/g
+const XML_COMMENT = /<!--[\s\S]*?(?:-->|$)/g
+const UNIT_OUTPUT_FILE = /(?<=^Standard(?:Output|Error)=(?:file|append|truncate):).*/gm
+const MAX_PATH_LENGTH = 4096
+
 /** Files in log directories that are not server logs. Audit logs, traces and JVM dumps can contain znode data. */
 export const NOT_SERVER_LOGS = [
   '/version-2/',
@@ -56,9 +62,7 @@ function outputsOf({ logging, launchers }: Survey): Record<'open' | 'redirected'
   const open = logging.openFiles
     .filter(({ descriptor, path }) => (descriptor <= 2 || LOG_NAME.test(path)) && !/^\/(dev|proc|sys)\//.test(path))
     .map(({ path }) => path.replace(/ \(deleted\)$/, ''))
-  const redirected = launchers.flatMap(
-    ({ content }) => utf8(content).match(/(?<=^Standard(?:Output|Error)=(?:file|append|truncate):).*/gm) ?? [],
-  )
+  const redirected = launchers.flatMap(({ content }) => utf8(content).match(UNIT_OUTPUT_FILE) ?? [])
   return { open, redirected }
 }
 
@@ -81,7 +85,7 @@ function logDirectories(survey: Survey): readonly string[] {
 function appenderFiles(survey: Survey): readonly string[] {
   const [logDirectory] = logDirectories(survey)
   return survey.logging.configs.flatMap(({ content }) => {
-    const text = utf8(content).replace(/<!--[\s\S]*?(?:-->|$)/g, '')
+    const text = utf8(content).replace(XML_COMMENT, '')
     const values = new Map(survey.variables)
     for (const match of text.matchAll(PROPERTY)) {
       const [name, value] = match.slice(1).filter((part) => part !== undefined)
@@ -96,10 +100,8 @@ function appenderFiles(survey: Survey): readonly string[] {
       // Kafka's logging configuration has additional appenders that only brokers use.
       if (/kafka\.logs\.dir/.test(template)) return []
       return [values, declared].flatMap((known) => {
-        const path = expand(expand(template, known).slice(0, 4096), known)
-        return absolute(path, survey.process?.cwd).map((file) =>
-          literal(file).replace(/%\w+(?:\{[^}]*\})?|\$\{[^}/]*\}(?!.*\/)/g, '*'),
-        )
+        const path = expand(expand(template, known).slice(0, MAX_PATH_LENGTH), known)
+        return absolute(path, survey.process?.cwd).map((file) => literal(file).replace(ROTATION_PLACEHOLDER, '*'))
       })
     })
   })

@@ -13,7 +13,7 @@ import { type Excerpt, excerptsOf } from './excerpt.ts'
 import { deniedProblem, readProblem, surveyProblem } from './failures.ts'
 import { accessFindings } from './host-findings.ts'
 import { type CollectionProblem, type StoredMember, storedProblems } from './problems.ts'
-import { type LogRequest, NO_LOGS, readLogs } from './read-logs.ts'
+import { type LogRequest, NO_LOGS, type RawLogs, readLogs } from './read-logs.ts'
 import { commandSecrets, knownSecrets } from './redact.ts'
 import type { CollectedDirectory, CollectedDisk, CollectedFile, CollectedLog } from './result.ts'
 import type { BundleWriter } from './writer.ts'
@@ -32,6 +32,7 @@ export interface MemberRequest extends LogRequest {
 }
 
 const MAX_NUMBER_BYTES = 64
+const MAX_NAME_LENGTH = 100
 const NO_EXEC: CollectionProblem = { kind: 'no-exec', message: 'the inventory has no exec' }
 const NO_LOG: CollectionProblem = { kind: 'no-log', message: 'no log was found' }
 
@@ -80,17 +81,14 @@ export async function collectMember(
   const timeZone = survey === undefined ? null : zoneOf(survey, nowMs)
   const keepsLastLines = survey?.state !== 'running'
   const excerpts = excerptsOf(raw.logs, { sinceMs: request.sinceMs + aheadMs, nowMs, timeZone, keepsLastLines })
+
   const jvmFlags = survey?.flags ?? []
   const listing = survey?.logging.listing
   if (listing) writer.text(`${memberDirectory(id)}/data-files.txt`, Buffer.from(listing).toString('latin1'))
   if (jvmFlags.length > 0) writer.javaEnv(`${memberDirectory(id)}/java.env`, jvmFlags)
+
   const pidFile = survey?.installation?.pidFile
-  const problems = [
-    ...(problem === undefined ? [] : [problem]),
-    ...raw.problems,
-    ...(survey === undefined || raw.isFound || raw.problems.length > 0 ? [] : [NO_LOG]),
-    ...(survey === undefined || problem !== undefined ? [] : unreadFiles(survey)),
-  ]
+  const problems = memberProblems(survey, problem, raw)
   return {
     id,
     host,
@@ -108,16 +106,33 @@ export async function collectMember(
   }
 }
 
+function memberProblems(
+  survey: Survey | undefined,
+  surveyFailure: CollectionProblem | undefined,
+  logs: RawLogs,
+): readonly CollectionProblem[] {
+  const problems = surveyFailure === undefined ? [] : [surveyFailure]
+  problems.push(...logs.problems)
+  if (survey === undefined) return problems
+  if (!logs.isFound && logs.problems.length === 0) problems.push(NO_LOG)
+  if (surveyFailure === undefined) problems.push(...unreadFiles(survey))
+  return problems
+}
+
 function disksOf({ dataDir, dataLogDir }: Survey): readonly CollectedDisk[] {
-  return [...new Set([dataDir, dataLogDir])].flatMap((one) =>
-    one?.disk ? [{ directory: one.path, totalBytes: one.disk.totalBytes, freeBytes: one.disk.freeBytes }] : [],
+  return [...new Set([dataDir, dataLogDir])].flatMap((directory) =>
+    directory?.disk
+      ? [{ directory: directory.path, totalBytes: directory.disk.totalBytes, freeBytes: directory.disk.freeBytes }]
+      : [],
   )
 }
 
 function directoriesOf({ dataDir, dataLogDir }: Survey): readonly CollectedDirectory[] {
+  const separateLogDir = dataLogDir?.path === dataDir?.path ? undefined : dataLogDir
   return (['dataDir', 'dataLogDir'] as const).flatMap((setting) => {
-    const one = setting === 'dataDir' ? dataDir : dataLogDir?.path === dataDir?.path ? undefined : dataLogDir
-    return one === undefined ? [] : [{ setting, path: one.path, status: one.status, owner: one.owner?.user ?? null }]
+    const directory = setting === 'dataDir' ? dataDir : separateLogDir
+    if (directory === undefined) return []
+    return [{ setting, path: directory.path, status: directory.status, owner: directory.owner?.user ?? null }]
   })
 }
 
@@ -152,7 +167,7 @@ function writeFiles(writer: BundleWriter, id: number, { files }: Survey): readon
 function writeLogs(writer: BundleWriter, id: number, excerpts: readonly Excerpt[]): readonly CollectedLog[] {
   const names = new Set<string>()
   return excerpts.map(({ source, name, text, timeZone, isTruncated, isOlder }) => {
-    const safe = name.slice(-100).replace(/[^\w.-]|^\W|^$/g, '_')
+    const safe = name.slice(-MAX_NAME_LENGTH).replace(/[^\w.-]|^\W|^$/g, '_')
     let unique = safe
     for (let n = 2; names.has(unique.toLowerCase()); n++) unique = `${safe}-${n}`
     names.add(unique.toLowerCase())

@@ -15,10 +15,14 @@ const CONSOLE =
   /^(?:Error: Could not create the Java|Error occurred during initialization of VM|Error: JAVA_HOME is not set|(?:Terminating due to )?java\.lang\.OutOfMemoryError|# (?:A fatal error has been detected by|There is insufficient memory for) the Java|nohup: .*java|\S*zk(?:Server|Env)\.sh: |\S+ ?: .* org\.apache\.zookeeper\.server\.\S*Main\b|Starting zookeeper \.\.\. )/
 const SUPERVISOR = / systemd$/
 
+/** Only the presence of a timestamp matters here. */
+const anyYear = (): number => 2000
+
 function isOwnRecord(line: LogLine): boolean {
   const { text, isStamped } = line
   const isRecord = isStamped || levelOf(text) !== undefined || isFrame(text)
-  return (isRecord && (isServerText(text) || QUIET_SERVER.test(text))) || isBanner(line) || CONSOLE.test(text)
+  const isServerRecord = isRecord && (isServerText(text) || QUIET_SERVER.test(text))
+  return isServerRecord || isBanner(line) || CONSOLE.test(text)
 }
 
 /**
@@ -29,7 +33,7 @@ export function ownRecords(log: string, own: Set<string> = new Set()): string {
   const lines = log.split('\n')
   let program = ''
   const programs = lines.map((raw) => {
-    const line = parseLine(raw, () => 2000)
+    const line = parseLine(raw, anyYear)
     if (line.tag !== '') program = withoutPid(line.tag)
     if (!own.has(program) && isOwnRecord(line)) own.add(program)
     return program
@@ -50,7 +54,7 @@ export function unrecognizedLogs(
     readFileSync(file, 'latin1')
       .split('\n')
       .some((raw) => {
-        const line = parseLine(raw, () => 2000)
+        const line = parseLine(raw, anyYear)
         return !Number.isNaN(line.clock) || isBanner(line)
       })
   const withoutRecords = logs.filter(({ file }) => !hasRecord(join(directory, file)))

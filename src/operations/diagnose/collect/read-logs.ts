@@ -78,20 +78,11 @@ export async function readLogs(
   const isUp = survey?.state === 'running'
   const container = (server.logs?.includes(CONTAINER) ?? true) ? containerOf(server) : undefined
   const sinceSeconds = Math.max(1, Math.ceil((Date.now() - request.sinceMs) / 1000))
-  const parts = await Promise.all([
-    ...(survey === undefined ? [] : [readOnHost(server, survey, request)]),
-    ...(container ? containerLogs(container, isUp ? sinceSeconds : undefined) : []).map(
-      async ({ source, name, command }): Promise<RawLogs> => {
-        const { text, problem, timedOut } = await capture(command, request, request.logBytes)
-        if (problem === undefined) {
-          return { logs: [rawLog(source, name, text, request.logBytes, undefined)], problems: [], isFound: true }
-        }
-        const isExpected = (survey === undefined || source.endsWith('--previous')) && NO_CONTAINER.test(problem)
-        if (isExpected) return NO_LOGS
-        return { ...NO_LOGS, problems: [{ kind: timedOut ? 'no-answer' : outputKind(problem), message: problem }] }
-      },
-    ),
-  ])
+  const onHost = survey === undefined ? [] : [readOnHost(server, survey, request)]
+  const periodSeconds = isUp ? sinceSeconds : undefined
+  const commands = container ? containerLogs(container, periodSeconds) : []
+  const parts = await Promise.all([...onHost, ...commands.map((command) => readContainerLog(command, survey, request))])
+
   // Between the starts of a crash loop, kubectl prints the same log with and without --previous.
   const logs = parts
     .flatMap((part) => part.logs)
@@ -104,6 +95,20 @@ export async function readLogs(
   return { logs, problems: [...distinct.values()], isFound }
 }
 
+async function readContainerLog(
+  { source, name, command }: ReturnType<typeof containerLogs>[number],
+  survey: Survey | undefined,
+  request: LogRequest,
+): Promise<RawLogs> {
+  const { text, problem, timedOut } = await capture(command, request, request.logBytes)
+  if (problem === undefined) {
+    return { logs: [rawLog(source, name, text, request.logBytes, undefined)], problems: [], isFound: true }
+  }
+  const isExpected = (survey === undefined || source.endsWith('--previous')) && NO_CONTAINER.test(problem)
+  if (isExpected) return NO_LOGS
+  return { ...NO_LOGS, problems: [{ kind: timedOut ? 'no-answer' : outputKind(problem), message: problem }] }
+}
+
 async function readOnHost(server: TargetServer, survey: Survey, request: LogRequest): Promise<RawLogs> {
   const sources = server.logs?.filter((source) => source !== CONTAINER) ?? logSources(survey)
   if (sources.length === 0) return NO_LOGS
@@ -112,6 +117,7 @@ async function readOnHost(server: TargetServer, survey: Survey, request: LogRequ
   const args = [String(since), latest, String(request.logBytes), NOT_SERVER_LOGS, ...sources]
   const options = { ...request, args, maxBytes: 6 * request.logBytes, name: 'exec' }
   const { sections, failure } = await runScript(server, packagedScript('logs'), options)
+
   const certain = certainSources(survey)
   const read = sections
     .flatMap(logOf)
@@ -120,6 +126,7 @@ async function readOnHost(server: TargetServer, survey: Survey, request: LogRequ
   const wasRead = (source: string): boolean => read.some((log) => log.source.replace(/^journalctl -u /, '') === source)
   const isOwn = (path: string): boolean =>
     wasRead(path) ? logs.some(({ source }) => source === path) : certain.has(path) || STOCK_NAME.test(path)
+
   const unread = sections.flatMap(({ kind, detail }) => (Object.hasOwn(UNREAD, kind) ? UNREAD[kind]!(detail) : []))
   const failed = sections.flatMap((section) =>
     logOf(section).flatMap(({ source }) =>
@@ -138,9 +145,10 @@ async function readOnHost(server: TargetServer, survey: Survey, request: LogRequ
 /** Explains why a source that appears empty may have content. */
 function hiddenSource({ kind, detail, error = '' }: Section): readonly CollectionProblem[] {
   if (kind === 'closed') return HOME.test(detail) ? [] : [deniedProblem(detail)]
-  if (kind !== 'empty' || error === '' || (NO_JOURNAL.test(error) && !JOURNAL_DENIED.test(error))) return []
+  if (kind !== 'empty' || error === '') return []
   const source = `the journal of ${detail}`
-  return [JOURNAL_DENIED.test(error) ? deniedProblem(source) : readProblem(source, lastLines(error))]
+  if (JOURNAL_DENIED.test(error)) return [deniedProblem(source)]
+  return NO_JOURNAL.test(error) ? [] : [readProblem(source, lastLines(error))]
 }
 
 function logOf({ kind, detail, body }: Section): readonly RawLog[] {
@@ -158,6 +166,7 @@ function rawLog(source: string, name: string, text: string, limit: number, modif
 }
 
 const FULL_KIB = 64
+const WRITABLE_BY_GROUP_OR_OTHERS = 0o022
 const ACCESS = /^(\d+) (\d+) (\d+) (\d+) (.*)/
 
 /** Logs that the server cannot write lack evidence. `isOwn` returns whether a file is a log of the server. */
@@ -179,12 +188,14 @@ function unwritableLogs(
         },
       ]
     }
-    const isShared = (Number.parseInt(mode!, 8) & 0o022) !== 0
+
+    const isShared = (Number.parseInt(mode!, 8) & WRITABLE_BY_GROUP_OR_OTHERS) !== 0
     // A supervisor that runs as root may write the file on behalf of the server.
     const isWritten =
       1000 * Number(modified) >= (process?.startedAtMs ?? Number.POSITIVE_INFINITY) ||
       launchers.some(({ content }) => content.includes(`:${path}`))
-    if (user === 0 || Number(uid) === user || isShared || isWritten) return []
+    const mayWrite = user === 0 || Number(uid) === user || isShared
+    if (mayWrite || isWritten) return []
     return [
       {
         kind: 'log-owner',

@@ -83,12 +83,21 @@ export function redactProperties(text: string): string {
     if (continues === undefined && /[#!]/.test(line[start] ?? '')) return '#'
     const { keyEnd, valueStart } = splitEntry(line.slice(start))
     const kind = continues ?? (isPublicSetting(line.slice(start, start + keyEnd)) ? 'plain' : 'secret')
-    const name = line.slice(0, start + valueStart)
-    const kept = continues !== undefined ? '' : name === line ? name.replace(/\\$/, '') : `${name}${REDACTED}`
-    continues = (line.length - line.replace(/\\+$/, '').length) % 2 === 1 ? kind : undefined
+    const kept = continues === undefined ? withoutValue(line, start + valueStart) : ''
+    continues = continuesOnNextLine(line) ? kind : undefined
     return kind === 'secret' ? kept : redactPatterns(line)
   }
   return text.replace(/([^\r\n]*)(\r\n|\r|\n|$)/g, (_, line: string, end: string) => `${redact(line)}${end}`)
+}
+
+function withoutValue(line: string, valueStart: number): string {
+  const name = line.slice(0, valueStart)
+  return name === line ? name.replace(/\\$/, '') : `${name}${REDACTED}`
+}
+
+function continuesOnNextLine(line: string): boolean {
+  const trailingBackslashes = line.length - line.replace(/\\+$/, '').length
+  return trailingBackslashes % 2 === 1
 }
 
 export function redactFlag(flag: string): string {

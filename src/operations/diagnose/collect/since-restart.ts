@@ -32,10 +32,12 @@ export async function loggedCause(
   try {
     const request = { ...limits, writer: bundleWriter(directory, secretsOf(surveyed)), sinceMs, logBytes: LOG_BYTES }
     const logs = (await collectMember(surveyed, request)).logs.filter(({ older }) => !older)
+
     const origin = { id: server.id, clockOffsetMs: 0, year: new Date().getUTCFullYear() }
     const origins = logs.map(({ file, timeZone }) => [join(directory, file), { ...origin, timeZone }] as const)
     const options = { timeZone: undefined, signal, progress: noProgress }
     const { history, completeSince } = await readServerLogs(findInputs([]), options, new Map(origins))
+
     const hasQuorumSasl = QUORUM_SASL.test(surveyed.survey?.files.config?.content ?? '')
     const cause = logFindings(history, leaderlessPeriods(history, completeSince), undefined)
       .map(({ finding }) => finding)
