@@ -36,6 +36,7 @@ export function journalSource(executor: Executor, unit: string, isCertain: boole
         ]
         missingLines = lines ?? Number.POSITIVE_INFINITY
       }
+
       const args = ['journal', '-u', unit, ...continuation]
       const output = outputStream(signal, async (stream) => {
         const { failure, exitCode, stderr } = await runScript(executor, packagedScript('log-stream'), {
@@ -45,7 +46,8 @@ export function journalSource(executor: Executor, unit: string, isCertain: boole
         })
         if (failure !== undefined) throw failure
         const isDenied = JOURNAL_DENIED.test(stderr)
-        if (!isCertain || (!isDenied && (exitCode === 0 || stderr.trim() === '' || NO_JOURNAL.test(stderr)))) return
+        const hasFailed = exitCode !== 0 && stderr.trim() !== '' && !NO_JOURNAL.test(stderr)
+        if (!isCertain || !(isDenied || hasFailed)) return
         throw new ZkopsError(
           'input.unreadable',
           `cannot read the journal of ${unit}: ${isDenied ? 'permission denied' : lastLines(stderr)}`,
@@ -69,6 +71,11 @@ interface Mark {
   readonly count: number
 }
 
+function advanceMark(mark: Mark, text: string | undefined, nanoseconds: bigint): Mark {
+  if (nanoseconds < mark.nanoseconds) return mark
+  return { text, nanoseconds, count: nanoseconds === mark.nanoseconds ? mark.count + 1 : 1 }
+}
+
 export function containerSource(container: Container, signal: AbortSignal): LogSource {
   const name = `${container.tool} logs`
   const isPod = container.platform === 'kubernetes'
@@ -79,10 +86,9 @@ export function containerSource(container: Container, signal: AbortSignal): LogS
   async function* readAfterMark(flags: readonly string[], isFirstRead: boolean): AsyncGenerator<string> {
     const start = mark
     // Compose 1 has no --since.
-    const since =
-      start.text === undefined || container.tool === 'docker-compose'
-        ? []
-        : [`--since${isPod ? '-time' : ''}=${start.text}`]
+    const hasSince = container.tool !== 'docker-compose'
+    const sinceFlag = isPod ? '--since-time' : '--since'
+    const since = hasSince && start.text !== undefined ? [`${sinceFlag}=${start.text}`] : []
     // Docker forwards the container's standard error to its own.
     const command = { ...logsCommand(container, '--timestamps', ...since, ...flags), text: name, mergesOutput: !isPod }
     const output = outputStream(signal, async (stream) => {
@@ -91,6 +97,7 @@ export function containerSource(container: Container, signal: AbortSignal): LogS
       if (exitCode === 0 || flags.includes('--previous')) return
       throw new ZkopsError('stopped.command', `${name} failed: ${lastLines(printed) || `exit code ${exitCode}`}`)
     })
+
     let repeated = start.count
     const isNew = (line: string): boolean => {
       const [, text, seconds, fraction = '', zone] = TIMESTAMP.exec(line) ?? []
@@ -99,9 +106,7 @@ export function containerSource(container: Container, signal: AbortSignal): LogS
       if (Number.isNaN(timeMs)) return isFirstRead
       const nanoseconds = BigInt(timeMs) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))
       if (nanoseconds < start.nanoseconds || (nanoseconds === start.nanoseconds && repeated-- > 0)) return false
-      if (nanoseconds >= mark.nanoseconds) {
-        mark = { text, nanoseconds, count: nanoseconds === mark.nanoseconds ? mark.count + 1 : 1 }
-      }
+      mark = advanceMark(mark, text, nanoseconds)
       return true
     }
     for await (const lines of linesOf(output)) {

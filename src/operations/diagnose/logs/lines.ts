@@ -51,6 +51,7 @@ export function lineParser(source: LogSource, { member, zone, secrets }: LineCon
   let above: LogLine | undefined
   let timeMs: number | undefined
   let level: Level = 'info'
+
   // Looking a named zone up takes far longer than parsing a line.
   let known = { step: Number.NaN, offset: 0 }
   const timeOf = ({ clock, offset }: LogLine): number => {
@@ -59,6 +60,13 @@ export function lineParser(source: LogSource, { member, zone, secrets }: LineCon
     if (step !== known.step) known = { step, offset: zone(clock - zone(clock)) }
     return clock - known.offset
   }
+  const beginRecord = (line: LogLine): void => {
+    if (!Number.isNaN(line.clock)) timeMs = timeOf(line)
+    // A line without any time is the rest of a message.
+    const unstated = Number.isNaN(line.clock) ? level : 'info'
+    level = levelOf(line.text) ?? (FAILURE.test(line.text) ? 'error' : unstated)
+  }
+
   return (part) => {
     const own = source.isCertain ? part.slice(0, -1) : ownRecords(part.slice(0, -1), ownPrograms)
     if (own === '') return []
@@ -70,10 +78,7 @@ export function lineParser(source: LogSource, { member, zone, secrets }: LineCon
     if (dated !== undefined) timeMs = timeOf(dated)
     return lines.map((line) => {
       if (above === undefined || !isContinuation(line) || startsRecord(line, above)) {
-        if (!Number.isNaN(line.clock)) timeMs = timeOf(line)
-        // A line without any time is the rest of a message.
-        const unstated = Number.isNaN(line.clock) ? level : 'info'
-        level = levelOf(line.text) ?? (FAILURE.test(line.text) ? 'error' : unstated)
+        beginRecord(line)
       }
       above = line
       return { member, source: source.name, timeMs: timeMs ?? source.modifiedMs ?? Date.now(), level, text: line.text }

@@ -37,6 +37,7 @@ export async function streamLogs(options: LogsOptions): Promise<void> {
     (id: number) =>
     (text: string): void =>
       options.onProblem(`server ${id}: ${redactLog(text, secrets)}`)
+
   const logs = new Map<number, MemberLog>()
   for (const member of members) {
     const { server, survey, problem, hasAccess } = member
@@ -46,10 +47,14 @@ export async function streamLogs(options: LogsOptions): Promise<void> {
     else problemOf(server.id)(problem?.message ?? 'the host was not reached')
   }
   if (logs.size === 0) throw new ZkopsError('server.refused', 'cannot reach the host of any member')
+
   let count = 0
   const print = async (batches: Batches): Promise<void> => {
     for await (const lines of batches) {
-      if (count < MANY_LINES && (count += lines.length) >= MANY_LINES) limitHeapGrowth()
+      if (count < MANY_LINES) {
+        count += lines.length
+        if (count >= MANY_LINES) limitHeapGrowth()
+      }
       options.onLines(lines)
     }
   }
@@ -64,6 +69,7 @@ export async function streamLogs(options: LogsOptions): Promise<void> {
     else options.onSources(id, [...found])
   }
   if (!options.follow) return
+
   // Each member is polled on its own, so that a host that hangs does not hold back the others.
   const follow = async (log: MemberLog): Promise<never> => {
     for (;;) {
@@ -83,6 +89,7 @@ async function surveyMembers({ live, ids, signal }: LogsOptions): Promise<readon
       `the ensemble has no server ${unknown}: its ids are ${servers.map(({ id }) => id).join(', ')}`,
     )
   }
+
   // On a member, the peers are known but not reached.
   const byDefault =
     source.kind === 'host' && source.ownId !== undefined
@@ -100,6 +107,7 @@ async function surveyMembers({ live, ids, signal }: LogsOptions): Promise<readon
       },
     )
   }
+
   const surveyed = await Promise.all(
     wanted.map((server) => surveyMember(server, { timeoutMs: scriptTimeoutMs(), signal })),
   )
