@@ -65,7 +65,7 @@ export function memberFacts(faults: readonly Draft[], evidence: Evidence): reado
       ...member,
       ...(hostFacts?.hasData === undefined && loggedEpochs(ownFaults)),
       name: id === null ? host : `server ${id}`,
-      logged: servers.find((one) => one.id === id || all.length === 1),
+      logged: servers.find((server) => server.id === id || all.length === 1),
       listsNoPeer: entries === undefined ? undefined : hasPeers && entries <= 1,
       isOverruled: overruled.includes(id) && member.condition !== 'serving',
       faults: ownFaults,
@@ -83,6 +83,8 @@ function loggedEpochs(faults: readonly Draft[]): Pick<HostFacts, 'epoch' | 'data
   if (epoch === undefined || zxid === undefined) return undefined
   return { epoch: Number.parseInt(epoch, 16), dataEpoch: Number(epochOf(BigInt(zxid))), hasData: true }
 }
+
+export const isError = ({ severity }: Pick<Draft, 'severity'>): boolean => severity === 'error'
 
 export function isPod(id: number | null, { collected, hosts }: Evidence): boolean {
   const server = collected?.servers.find((candidate) => candidate.id === id)

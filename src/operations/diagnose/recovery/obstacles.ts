@@ -6,8 +6,15 @@ import { isSymptom } from '../order.ts'
 import { commandOn, type Evidence, isPod, type MemberFacts } from './evidence.ts'
 import { reasonOf, remedyStep, resolving, type Step } from './steps.ts'
 
-const OBSTACLE =
-  /^config\.(?!server-lists)|^data\.(?:config|disk-full|heap|missing|not-writable|other-id|owner-|read-only|unlistable|unreadable)|^diagnose\.(?:bind-|client-port|duplicate-id|host-dark|loopback|open-files|out-of-memory|port-in-use|start-failed|thread-limit)|^health\.(?:client-port|next-start)/
+const FILE_FAULT = /^(?:data|log|epoch)\./
+
+const OBSTACLES = [
+  /^config\.(?!server-lists)/,
+  /^data\.(?:config|disk-full|heap|missing|not-writable|other-id|owner-|read-only|unlistable|unreadable)/,
+  /^diagnose\.(?:bind-|client-port|duplicate-id|host-dark|loopback|port-in-use)/,
+  /^diagnose\.(?:open-files|out-of-memory|start-failed|thread-limit)/,
+  /^health\.(?:client-port|next-start)/,
+]
 const ACCESS = /^data\.(?:not-writable|unreadable|missing)/
 /** The log, the host, lint and the health check have their own names for one fault. */
 const SAME_FAULT = [
@@ -17,14 +24,16 @@ const SAME_FAULT = [
   /^(?:jvm-options|config\.jvm-flag-invalid)$/,
 ]
 
-export const isObstacle = ({ code, variant }: Draft): boolean => OBSTACLE.test(code) || variant === 'own-name'
+const isObstacleCode = (code: string): boolean => OBSTACLES.some((pattern) => pattern.test(code))
+
+export const isObstacle = ({ code, variant }: Draft): boolean => isObstacleCode(code) || variant === 'own-name'
 
 const isMovedData = (fault: Draft): boolean => fault.evidence?.fault === 'moved-data' && !forbidsStop(fault)
 
 /** The preflight reports files that the server cannot read, or would seek elsewhere, under the same name as damaged ones. */
 export function isDamage({ code, evidence, severity }: Draft, { access, faults }: MemberFacts): boolean {
   if (evidence?.fault === 'data-rejected') return !access?.length && !faults.some(isMovedData)
-  return severity === 'error' && /^(?:data|log|epoch)\./.test(code) && !OBSTACLE.test(code)
+  return severity === 'error' && FILE_FAULT.test(code) && !isObstacleCode(code)
 }
 
 export const damageOf = (member: MemberFacts): Draft | undefined =>
@@ -59,17 +68,26 @@ export function obstaclesOf(member: MemberFacts, evidence: Evidence): readonly S
 /** A consequence is left to the step for its cause. */
 function needsPerson(fault: Draft, member: MemberFacts, evidence: Evidence): boolean {
   const { code, source, severity, variant, consequenceOf } = fault
-  const { id, condition, faults, platform } = member
+  const { condition, faults } = member
   if (code === 'diagnose.not-running') {
-    // A pod is started again by itself, so something keeps it down. OOMKilled is the platform's own term.
-    const wouldRecur = isPod(id, evidence) || platform?.reason.includes('OOMKilled') === true
-    return condition === 'suspended' || isUnstartedPod(member, evidence) || (wouldRecur && !consequenceOf)
+    return staysDown(fault, member, evidence)
   }
   if (consequenceOf !== undefined || forbidsStop(fault) || isDamage(fault, member)) return false
   if (code === 'health.disk-usage') return faults.some((other) => other.code === 'data.disk-full')
+  if (isObstacle(fault)) return true
+
   // Whatever has ended the last process would end the next one, except for a signal and for what a resync removes.
   const hasEndedProcess = condition === 'down' && source === 'log' && severity === 'error' && !isSymptom(fault)
-  return isObstacle(fault) || (hasEndedProcess && variant !== 'killed' && code !== 'diagnose.leader-epoch-behind')
+  return hasEndedProcess && variant !== 'killed' && code !== 'diagnose.leader-epoch-behind'
+}
+
+/** Whether a start alone would not bring back a server that is not running. */
+function staysDown({ consequenceOf }: Draft, member: MemberFacts, evidence: Evidence): boolean {
+  const { id, condition, platform } = member
+  // A pod is started again by itself, so something keeps it down. OOMKilled is the platform's own term.
+  const wouldRecur = isPod(id, evidence) || platform?.reason.includes('OOMKilled') === true
+  if (condition === 'suspended' || isUnstartedPod(member, evidence)) return true
+  return wouldRecur && !consequenceOf
 }
 
 /** A pod without a log does not exist, or has not been scheduled. No repair can start it. */
@@ -83,6 +101,7 @@ function isGone({ code, source }: Draft, { condition, listsNoPeer, hasData, acce
   return ACCESS.test(code) && hasData === true && access?.length === 0
 }
 
+/** A key that is the same for all findings about one fault. */
 function subjectOf(fault: Draft, all: readonly Draft[]): unknown {
   const { code, source, variant = '', evidence } = fault
   const named = all.find((other) => other.code.startsWith('data.') && other.code !== 'data.config')

@@ -52,13 +52,15 @@ export function memberStep(action: keyof typeof ACTIONS, member: MemberFacts, wh
   const isOnly = action === 'repair' && present?.members.length === 1 && condition !== 'down'
   const hold = action === 'save' ? '' : holdFlag(id, 'data repair', evidence)
   const flags = (isOnly ? ' --accept downtime' : remedy) + hold
-  const local = faults.find((one) => one.source === 'doctor' && forbidsStop(one))?.next
+
+  const local = faults.find((fault) => fault.source === 'doctor' && forbidsStop(fault))?.next
   if (action === 'save' && local !== undefined) return { why, command: local }
   const command = memberCommand('data repair', collected, id)
   if (command !== undefined) return { why, command: command + flags, isNextFor: faults }
   if (bundleFlags !== undefined && target === undefined) {
     return ensembleStep(`data repair --member ${id}${flags}`, why, evidence)
   }
+
   const files = quoted(logged?.config?.startsWith('/') ? logged.config : 'zoo.cfg')
   const text = onHost
     .replaceAll('FILES', () => files)
@@ -93,17 +95,15 @@ export function reasonOf({ member, message }: Draft): string {
 }
 
 export function remedyStep(finding: Draft): Step {
-  const {
-    code,
-    source,
-    excerpt,
-    file = 'zoo.cfg',
-    key = basename(file),
-    remedy = `See "zkops explain ${code}".`,
-  } = finding
-  const detail =
-    source === 'lint' ? ` (${key})` : /start-failed|data\.config/.test(code) && excerpt ? ` (${excerpt})` : ''
-  return { why: reasonOf(finding) + detail, manual: remedy, resolves: [finding] }
+  const { code, remedy = `See "zkops explain ${code}".` } = finding
+  return { why: reasonOf(finding) + detailOf(finding), manual: remedy, resolves: [finding] }
+}
+
+/** The setting or the log message that a general remedy refers to. */
+function detailOf({ code, source, excerpt, file = 'zoo.cfg', key = basename(file) }: Draft): string {
+  if (source === 'lint') return ` (${key})`
+  const isGeneralFailure = /start-failed|data\.config/.test(code)
+  return isGeneralFailure && excerpt ? ` (${excerpt})` : ''
 }
 
 export function readingStep(finding: Draft): Step {
