@@ -34,7 +34,7 @@ export function absences({ members }: Present, hosts: readonly CollectedMember[]
     ...(byCondition.get('unreachable') ?? []).map(({ id, host }) => {
       const message = `server ${id} is running, but its client port on ${host} does not answer this machine`
       // This machine may intentionally have access to the AdminServer only.
-      const severity = hosts.some((one) => one.id === id && !one.answered) ? 'error' : 'warning'
+      const severity = hosts.some((collected) => collected.id === id && !collected.answered) ? 'error' : 'warning'
       return collectFinding('diagnose.client-port', severity, message, { member: String(id) })
     }),
   ].map((finding) => ({ ...finding, source: 'host' }))

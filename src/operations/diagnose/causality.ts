@@ -2,6 +2,15 @@
 import type { MemberEvent } from '../../serverlog/members.ts'
 import { lastTime, type Problem } from './problem.ts'
 
+const EFFECTS_OF_DUPLICATE_ID =
+  /bind-failed|port-in-use|fatal-error|lists-differ|isolated|peer-un|election-loop|no-leader/
+const UNLOADABLE_DATA = /^(log\.|data\.(epoch-unr|no-|heap))/
+/** A member keeps serving with these faults. */
+const LATENT_DAMAGE = /digest-mismatch|snapshot-failed/
+const CAUSES_OF_DAMAGE = /disk-full|log\.gap|no-valid-snapshot/
+const CAUSES_OF_SYNC = /sync-timeout|election-loop/
+const CAUSES_OF_EXPIRY = /sync-timeout|election-loop|no-leader|connection-limit|isolated/
+
 /** Ordered from causes to symptoms. Unlisted data faults have the same level as a failed start. */
 const LEVELS: readonly (readonly string[])[] = [
   ['data.disk-full', 'diagnose.out-of-memory', 'diagnose.open-files', 'diagnose.thread-limit', 'diagnose.duplicate-id'],
@@ -22,15 +31,27 @@ const LEVELS: readonly (readonly string[])[] = [
   ['diagnose.session-expiry', 'diagnose.client-on-election-port'],
   ['diagnose.log-flood', 'diagnose.foreign-protocol', 'diagnose.unknown-warning'],
 ]
+/** Indexes into LEVELS. The faults of the connection level may concern either clients or peers. */
+const LEVEL = { resources: 0, start: 1, connection: 5 }
+
+const CLIENT_TLS = /^client\.tls|wrong-protocol/
+const CLIENT_LOGIN = /^client\.sasl|no-auth|invalid-acl/
+const CLIENT_REFUSED = /^client\.(?:refused|status)/
+const CLIENT_DISCONNECTED =
+  /^client\.(?:closed|timeout|connect-timeout|status)|connection-loss|session-expired|no-leader/
+const SERVER_TLS = /\.tls/
+const SERVER_LOGIN = /\.sasl/
+/** The code of a failed start is matched with the prefix "start ". */
+const SERVER_DOWN = /^start |fatal-error|port-in-use|bind-failed|disk-full|out-of-memory|not-writable/
+/** Every fault except the listed ones, which do not interrupt the service. */
+const ANY_DISRUPTION = /^(?!.*(?:unknown-|log-flood|foreign|admin-port|digest-mismatch|snapshot-failed|lists-differ))/
+
 /** Maps client faults to the server faults that can cause them. Other client codes have no cause in a server log. */
 const CAUSES_OF_CLIENTS: readonly (readonly [effect: RegExp, cause: RegExp])[] = [
-  [/^client\.tls|wrong-protocol/, /\.tls/],
-  [/^client\.sasl|no-auth|invalid-acl/, /\.sasl/],
-  [/^client\.(?:refused|status)/, /^start |fatal-error|port-in-use|bind-failed|disk-full|out-of-memory|not-writable/],
-  [
-    /^client\.(?:closed|timeout|connect-timeout|status)|connection-loss|session-expired|no-leader/,
-    /^(?!.*(?:unknown-|log-flood|foreign|admin-port|digest-mismatch|snapshot-failed|lists-differ))/,
-  ],
+  [CLIENT_TLS, SERVER_TLS],
+  [CLIENT_LOGIN, SERVER_LOGIN],
+  [CLIENT_REFUSED, SERVER_DOWN],
+  [CLIENT_DISCONNECTED, ANY_DISRUPTION],
 ]
 const STALLS = /disk-full|out-of-memory|jvm-pause|slow-fsync/
 /** A stall is logged when it ends, so a cause can be logged after its consequence. */
@@ -45,9 +66,10 @@ const QUORUM_TRAFFIC =
 
 function levelOf({ code }: Problem): number {
   const level = LEVELS.findIndex((codes) => codes.includes(code))
-  return level === -1 ? 1 : level
+  return level === -1 ? LEVEL.start : level
 }
 
+/** A problem can cause only problems of a greater depth. The faults of clients follow those of all servers. */
 export function depthOf(problem: Problem): number {
   const { clientFault, kind } = problem.shown
   if (clientFault !== undefined) {
@@ -55,7 +77,7 @@ export function depthOf(problem: Problem): number {
   }
   // The side that rejects a certificate logs the reason.
   if (isRejection(problem)) return (affectsQuorum(problem) ? levelOf(problem) : LEVELS.length) + 0.5
-  return problem.stopsStart || kind === 'bind-failed' ? Math.min(1, levelOf(problem)) : levelOf(problem)
+  return problem.stopsStart || kind === 'bind-failed' ? Math.min(LEVEL.start, levelOf(problem)) : levelOf(problem)
 }
 
 function isRejection({ shown }: Problem): boolean {
@@ -65,7 +87,7 @@ function isRejection({ shown }: Problem): boolean {
 /** A failure between a client and a member does not disturb the quorum. */
 function affectsQuorum(problem: Problem): boolean {
   return (
-    levelOf(problem) !== 5 ||
+    levelOf(problem) !== LEVEL.connection ||
     problem.stopsStart === true ||
     problem.events.some(({ text }) => QUORUM_TRAFFIC.test(text))
   )
@@ -78,35 +100,41 @@ export function canCause(cause: Problem, effect: Problem): boolean {
   if (isRejection(effect)) return cause.code === (affectsQuorum(effect) ? 'diagnose.tls' : 'client.tls')
   if (effect.variant === 'left' && cause.shown.advice?.variant === 'follower-silent') return isSameMember
   if (effect.shown.member.isClient || cause.shown.member.isClient) return canAffectClient(cause, effect, isSameMember)
+  return canAffectServer(cause, effect, isSameMember)
+}
+
+function canAffectServer(cause: Problem, effect: Problem, isSameMember: boolean): boolean {
   if (!affectsQuorum(cause) || cause.code === 'diagnose.client-mismatch') return false
   // The leader also times out on a follower whose connection is blocked.
   if (effect.variant === 'quorum-port' && cause.code === 'diagnose.sync-timeout') return false
   if (cause.code === 'diagnose.unknown-error' && !isAtOnset(cause, effect)) return false
   if (cause.code === 'diagnose.duplicate-id') {
-    return /bind-failed|port-in-use|fatal-error|lists-differ|isolated|peer-un|election-loop|no-leader/.test(effect.code)
+    return EFFECTS_OF_DUPLICATE_ID.test(effect.code)
   }
   if (effect.stopsStart) {
-    return (
-      isSameMember && cause.code !== 'diagnose.open-files' && /^(log\.|data\.(epoch-unr|no-|heap))/.test(effect.code)
-    )
+    return isSameMember && cause.code !== 'diagnose.open-files' && UNLOADABLE_DATA.test(effect.code)
   }
+  return canAffectRunningServer(cause, effect, isSameMember)
+}
+
+function canAffectRunningServer(cause: Problem, effect: Problem, isSameMember: boolean): boolean {
   switch (effect.code) {
     case 'diagnose.fatal-error':
       return isSameMember || (effect.shown.kind === 'exited' && cause.shown.run.stream === effect.shown.run.stream)
     case 'diagnose.isolated':
-      return (isSameMember || levelOf(cause) === 5) && !/digest-mismatch|snapshot-failed/.test(cause.code)
+      return (isSameMember || levelOf(cause) === LEVEL.connection) && !LATENT_DAMAGE.test(cause.code)
     case 'diagnose.log-flood':
       return isSameMember
     case 'diagnose.jvm-pause':
-      return isSameMember && depthOf(cause) === 0
+      return isSameMember && depthOf(cause) === LEVEL.resources
     case 'data.digest-mismatch':
     case 'data.snapshot-failed':
-      return isSameMember && /disk-full|log\.gap|no-valid-snapshot/.test(cause.code)
+      return isSameMember && CAUSES_OF_DAMAGE.test(cause.code)
     case 'diagnose.sync-timeout':
       if (cause.code === 'diagnose.fatal-error') return !(cause.events[0]!.time > effect.shown.time + LOGGING_DELAY_MS)
       return STALLS.test(cause.code) || cause.code === 'diagnose.isolated'
     case 'diagnose.syncing':
-      return /sync-timeout|election-loop/.test(cause.code)
+      return CAUSES_OF_SYNC.test(cause.code)
     case 'diagnose.peer-unresolved':
     case 'diagnose.peer-unreachable':
       return (
@@ -115,11 +143,9 @@ export function canCause(cause: Problem, effect: Problem): boolean {
       )
     case 'diagnose.election-loop':
     case 'diagnose.no-leader':
-      return !/digest-mismatch|snapshot-failed/.test(cause.code)
+      return !LATENT_DAMAGE.test(cause.code)
     case 'diagnose.session-expiry':
-      return (
-        STALLS.test(cause.code) || /sync-timeout|election-loop|no-leader|connection-limit|isolated/.test(cause.code)
-      )
+      return STALLS.test(cause.code) || CAUSES_OF_EXPIRY.test(cause.code)
     default:
       return false
   }
@@ -129,11 +155,8 @@ function canAffectClient(cause: Problem, effect: Problem, isSameMember: boolean)
   const { clientFault } = effect.shown
   if (clientFault === undefined) return false
   if (cause.shown.member.isClient) {
-    return (
-      isSameMember &&
-      !cause.code.startsWith('server.') &&
-      (clientFault.category === 'result' || effect.code === 'client.closed')
-    )
+    const isFollowUp = clientFault.category === 'result' || effect.code === 'client.closed'
+    return isSameMember && !cause.code.startsWith('server.') && isFollowUp
   }
   const name = `${cause.stopsStart ? 'start ' : ''}${cause.code}`
   return CAUSES_OF_CLIENTS.some(([effects, causes]) => effects.test(effect.code) && causes.test(name))
@@ -153,8 +176,13 @@ function overlaps(cause: Problem, effect: Problem): boolean {
   if (cause.recovery !== undefined && !isDelayedEffect) {
     if (isOngoing(effect) || effectStart.time > cause.recovery.time + LOGGING_DELAY_MS) return false
   }
-  const lead = isStall(causeStart) ? causeStart.value : causeStart.kind === 'out-of-memory' ? COINCIDENCE_MS : 0
-  return !(causeStart.time - lead > (effect.recovery?.time ?? Number.NaN) + LOGGING_DELAY_MS)
+  return !(onsetOf(causeStart) > (effect.recovery?.time ?? Number.NaN) + LOGGING_DELAY_MS)
+}
+
+/** A stall or a lack of memory begins some time before it is logged. */
+function onsetOf(event: MemberEvent): number {
+  if (isStall(event)) return event.time - event.value
+  return event.kind === 'out-of-memory' ? event.time - COINCIDENCE_MS : event.time
 }
 
 export function isLongStall({ shown }: Problem): boolean {
@@ -166,7 +194,8 @@ function isStall({ kind }: MemberEvent): boolean {
 }
 
 export function isOngoing({ recovery, severity, peer }: Problem): boolean {
-  return recovery === undefined && (severity === 'error' || (severity === 'warning' && peer !== undefined))
+  if (recovery !== undefined) return false
+  return severity === 'error' || (severity === 'warning' && peer !== undefined)
 }
 
 export function coincides(cause: Problem, effect: Problem): boolean {

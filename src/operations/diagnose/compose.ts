@@ -22,9 +22,9 @@ export interface Parts {
 export function compose(parts: Parts): readonly Draft[] {
   const { logs, hosts, directories, lint, configs, health, notes, present } = parts
   const confirmed = new Set<Finding>()
-  const fromLogs = logs.map((one) => {
-    const examined = directories.find(({ member }) => member === one.member)
-    return examined === undefined ? one : { ...one, finding: confirmWithDoctor(one, examined, confirmed) }
+  const fromLogs = logs.map((log) => {
+    const examined = directories.find(({ member }) => member === log.member)
+    return examined === undefined ? log : { ...log, finding: confirmWithDoctor(log, examined, confirmed) }
   })
   const next = ['zkops config lint', ...configs.map(quoted)].join(' ')
   const others: readonly Draft[] = [

@@ -19,7 +19,8 @@ export function departedMembers({ members, departures, end }: History): readonly
     const message = confirmed
       ? `server ${peer} left the quorum${atTime(shown.time)} and has not returned in ${secondsText(end - shown.time)}`
       : `${namesOf(events)} lost the connection to server ${peer}${atTime(shown.time)}; only the log of the leader shows whether it left the quorum`
-    const [severity, suspect] = [confirmed ? 'warning' : 'info', members.find(({ id }) => id === peer)] as const
+    const severity = confirmed ? 'warning' : 'info'
+    const suspect = members.find(({ id }) => id === peer)
     return [{ code: shown.code!, variant: 'left', severity, message, remedy: REMEDY, events, shown, peer, suspect }]
   })
 }
@@ -33,9 +34,9 @@ function transitionsOf({ states }: Member): readonly MemberEvent[] {
 function isFinalDeparture({ member, peer, time }: MemberEvent, members: readonly Member[]): boolean {
   const state = transitionsOf(member).at(-1)
   if (state !== undefined && !(state.kind === 'serving' && state.time < time)) return false
-  return members.every(({ id, votes, lastTime, states }) =>
-    id === peer
-      ? lastTime < time + ELECTION_MS && states.every((own) => own.time <= time)
-      : !(votes.get(peer!)! >= time),
-  )
+  return members.every(({ id, votes, lastTime, states }) => {
+    if (id === peer) return lastTime < time + ELECTION_MS && states.every((own) => own.time <= time)
+    const hasLaterVote = votes.get(peer!)! >= time
+    return !hasLaterVote
+  })
 }

@@ -25,6 +25,12 @@ export interface ExaminedDirectory extends DiagnosedDirectory {
   readonly command: string
 }
 
+export interface ExaminedDirectories {
+  readonly examined: readonly ExaminedDirectory[]
+  /** The reasons why other directories were not examined. */
+  readonly findings: readonly DiagnosisFinding[]
+}
+
 interface Candidate {
   readonly directory: string
   readonly config?: string | undefined
@@ -41,7 +47,7 @@ export interface DirectoryOptions extends TaskContext {
 export async function examineDirectories(
   inputs: Inputs,
   { members, suspects, ...context }: DirectoryOptions,
-): Promise<{ examined: readonly ExaminedDirectory[]; findings: readonly DiagnosisFinding[] }> {
+): Promise<ExaminedDirectories> {
   const examined: ExaminedDirectory[] = []
   const findings: DiagnosisFinding[] = []
   const covered = new Set<string>()
@@ -54,38 +60,19 @@ export async function examineDirectories(
     ...inputs.configs.flatMap(candidatesFromConfig),
     ...suspects.flatMap(namedInLog),
   ]
-  const dataDirs = stores.filter((store) => !isLogsOnly(store)).length
-  for (const { directory, config, foundIn, member: named } of candidates) {
-    if (covered.has(canonical(directory)) || (named !== undefined && examined.some(({ member }) => member === named))) {
-      continue
-    }
+  const isExamined = ({ directory, member }: Candidate): boolean =>
+    covered.has(canonical(directory)) || (member !== undefined && examined.some((other) => other.member === member))
+  const passed = { members, stores, dataDirCount: stores.filter((store) => !isLogsOnly(store)).length }
+
+  for (const candidate of candidates) {
+    if (isExamined(candidate)) continue
+    const { directory } = candidate
     try {
-      const found = resolveLayout({ directory, config })
-      const id = resolveMyid(found).value
-      // The same path on this machine may belong to another member.
-      if (named !== undefined && id !== named.id && !(named.id === null && named.role === 'standalone')) continue
-      const member = named ?? memberOf(found, id, members, dataDirs <= 1)
-      const logDir = logDirOf(found, member, dataDirs === 1 ? stores.filter(isLogsOnly) : [])
-      const layout = logDir === undefined ? found : resolveLayout({ directory, config, logDir })
-      if (covered.has(canonical(layout.dataDir.value))) continue
-      for (const path of [directory, layout.dataDir.value, layout.dataLogDir.value]) covered.add(canonical(path))
-      const server = nearestRelease(member?.version ?? '')?.name
-      const role = member?.role
-      const given = { dir: directory, config, logDir, server, role, jvmFlags: [] }
-      const result = await diagnose({ ...context, ...given, peers: [] })
-      const { outcome, server: release } = result.prediction
-      examined.push({
-        directory,
-        server: member?.id ?? (id !== null && id >= 0 ? id : null),
-        foundIn,
-        release,
-        outcome,
-        member,
-        result,
-        isHealthy: isHealthyResult(result),
-        logs: layout.logs,
-        command: doctorCommand(given),
-      })
+      const located = locate(candidate, passed)
+      if (located === undefined || covered.has(canonical(located.layout.dataDir.value))) continue
+      const { dataDir, dataLogDir } = located.layout
+      for (const path of [directory, dataDir.value, dataLogDir.value]) covered.add(canonical(path))
+      examined.push(await runDoctor(candidate, located, context))
     } catch (error) {
       if (!isKind(error, 'input')) throw error
       findings.push(
@@ -94,6 +81,59 @@ export async function examineDirectories(
     }
   }
   return { examined, findings }
+}
+
+/** What the arguments of the diagnosis contain. */
+interface Passed {
+  readonly members: readonly Member[]
+  readonly stores: readonly string[]
+  readonly dataDirCount: number
+}
+
+interface Located {
+  readonly myid: number | null
+  readonly member: Member | undefined
+  readonly logDir: string | undefined
+  readonly layout: Layout
+}
+
+/** Finds the member and the log directory. Undefined if a path from a log belongs to another member on this machine. */
+function locate(
+  { directory, config, member: named }: Candidate,
+  { members, stores, dataDirCount }: Passed,
+): Located | undefined {
+  const found = resolveLayout({ directory, config })
+  const myid = resolveMyid(found).value
+  const acceptsAnyId = named === undefined || (named.id === null && named.role === 'standalone')
+  if (!acceptsAnyId && myid !== named.id) return undefined
+
+  const member = named ?? memberOf(found, myid, members, dataDirCount <= 1)
+  const logDir = logDirOf(found, member, dataDirCount === 1 ? stores.filter(isLogsOnly) : [])
+  const layout = logDir === undefined ? found : resolveLayout({ directory, config, logDir })
+  return { myid, member, logDir, layout }
+}
+
+async function runDoctor(
+  { directory, config, foundIn }: Candidate,
+  { myid, member, logDir, layout }: Located,
+  context: TaskContext,
+): Promise<ExaminedDirectory> {
+  const server = nearestRelease(member?.version ?? '')?.name
+  const given = { dir: directory, config, logDir, server, role: member?.role, jvmFlags: [] }
+  const result = await diagnose({ ...context, ...given, peers: [] })
+  const { outcome, server: release } = result.prediction
+  return {
+    directory,
+    server: member?.id ?? (myid !== null && myid >= 0 ? myid : null),
+    foundIn,
+    release,
+    outcome,
+    member,
+    result,
+    isHealthy: isHealthyResult(result),
+    logs: layout.logs,
+    command: doctorCommand(given),
+  }
 }
 
 function isLogsOnly(directory: string): boolean {
@@ -135,7 +175,9 @@ function memberOf(
   const byPath = possible.filter(
     (member) => member.dataDir !== undefined && resolve(dataDir.value).endsWith(member.dataDir),
   )
-  return byId ?? (byPath.length === 1 ? byPath[0] : isOnly && members.length === 1 ? possible[0] : undefined)
+  if (byId !== undefined) return byId
+  if (byPath.length === 1) return byPath[0]
+  return isOnly && members.length === 1 ? possible[0] : undefined
 }
 
 /** The dataLogDir from the log, relocated like the dataDir, or else the only transaction log directory passed. */

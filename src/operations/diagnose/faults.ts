@@ -40,8 +40,9 @@ interface Fault {
 }
 
 const MASS_EXPIRY_SESSIONS = 10
-const REPEATED_EXPIRY = { times: 3, gapMs: 4000, clients: 3 }
 const HARMLESS: ReadonlySet<string> = new Set(['diagnose.admin-port-in-use', 'diagnose.foreign-protocol'])
+/** The records of one fault are at most this far apart. */
+const SAME_FAULT_MS = 60_000
 const BRIEF_LAG = { transactions: 1000, refusals: 2 }
 const durationText = (ms: number): string => (ms > 0 ? ` for up to ${secondsText(ms)}` : '')
 
@@ -111,57 +112,45 @@ export function runtimeFaults(history: History): readonly Problem[] {
   const isFault = ({ kind, value }: MemberEvent): boolean => kind in FAULTS && !(value < (FAULTS[kind]!.threshold ?? 0))
   const keyOf = (event: MemberEvent): string =>
     `${event.kind} ${event.code} ${event.advice?.phrase} ${isStaleSnapshotDigest(event)}`
-  const followerOf = ({ peer }: MemberEvent): Member | undefined => members.find(({ id }) => id === peer)
   // A leader keeps its role when it drops a follower, so that incident ends when the follower serves again.
-  const endOf = (event: MemberEvent): Recovery | undefined =>
-    recoveryAfter(event) ?? (followerOf(event) && recoveryAfter({ ...event, member: followerOf(event)! }))
+  const endOf = (event: MemberEvent): Recovery | undefined => {
+    const follower = peerOf(event, members)
+    return recoveryAfter(event) ?? (follower && recoveryAfter({ ...event, member: follower }))
+  }
+
   const incidents = [...groupBy(withoutVague(history.events.filter(isFault)), keyOf).values()].flatMap((all) => {
     if (!recurs(all[0]!) || all[0]!.kind === 'foreign-protocol') return incidentsOf(all, endOf)
     const endOrPause = (event: MemberEvent): Recovery => endOf(event) ?? { text: '', time: event.until + MAX_PAUSE_MS }
     return incidentsOf(all, endOrPause, rhythmOf(all)?.since)
   })
-  return incidents.flatMap((events): Problem[] => {
-    if (isOccasionalProbe(events)) return []
-    const { kind, code, advice } = events[0]!
-    const { describe, severity = 'warning' } = FAULTS[kind]!
-    const worst = events.reduce((max, event) => (event.value > max.value ? event : max))
-    const recovery = recoveryOfAll(events, endOf)
-    const suspect = /leader-silent|joining/.test(advice?.variant ?? '') ? leaderAt(members, worst) : followerOf(worst)
-    const message = `${namesOf(events)} ${adviceText(worst) ?? describe(worst, events)}${otherSide(events, suspect, history)}`
-    const isFatal = kind === 'data-error' && code !== 'data.snapshot-failed' && code !== 'data.unreadable'
-    const isHarmless =
-      HARMLESS.has(code!) || advice?.variant === 'feature-probe' || isBriefLag(events) || isStaleSnapshotDigest(worst)
-    const afterRecovery = code === 'diagnose.peer-unresolved' ? 'info' : 'warning'
-    const grade = isHarmless ? 'info' : recovery !== undefined ? afterRecovery : isFatal ? 'error' : severity
-    return [{ code: code!, severity: grade, message, events, shown: worst, recovery, suspect, recurs: recurs(worst) }]
-  })
+  return incidents
+    .filter((events) => !isOccasionalProbe(events))
+    .map((events) => faultProblem(events, recoveryOfAll(events, endOf), history))
 }
 
-/** A single expiry is routine. A client that returns with an expired session again and again has a fault of its own. */
-export function expiringClients({ events }: History): readonly Problem[] {
-  const returns = events.filter(({ kind, subject }) => kind === 'session-invalid' && subject !== undefined)
-  return [...groupBy(returns, ({ subject }) => subject!.replace(/:\d+$/, ''))]
-    .flatMap(([client, own]): Problem[] => {
-      const times = seriesOf(own, REPEATED_EXPIRY.gapMs).length
-      if (times < REPEATED_EXPIRY.times) return []
-      const shown = own.at(-1)!
-      const expiry = events.findLast(({ kind, time }) => kind === 'session-expired' && time <= shown.time)
-      const timeout = /timeout of (\d+)ms/.exec(expiry?.text ?? '')?.[1]
-      const message = `${client} returned ${times} times with an expired session${timeout ? ` (last timeout: ${timeout} ms)` : ''}: check that client for pauses and network loss`
-      return [
-        {
-          code: 'diagnose.session-expiry',
-          variant: 'one-client',
-          severity: 'info',
-          message,
-          events: own,
-          shown,
-          recurs: true,
-        },
-      ]
-    })
-    .sort((a, b) => b.events.length - a.events.length)
-    .slice(0, REPEATED_EXPIRY.clients)
+function peerOf({ peer }: MemberEvent, members: readonly Member[]): Member | undefined {
+  return members.find(({ id }) => id === peer)
+}
+
+function faultProblem(events: readonly MemberEvent[], recovery: Recovery | undefined, history: History): Problem {
+  const { kind, code, advice } = events[0]!
+  const worst = events.reduce((max, event) => (event.value > max.value ? event : max))
+  const blamesLeader = /leader-silent|joining/.test(advice?.variant ?? '')
+  const suspect = blamesLeader ? leaderAt(history.members, worst) : peerOf(worst, history.members)
+  const description = adviceText(worst) ?? FAULTS[kind]!.describe(worst, events)
+  const message = `${namesOf(events)} ${description}${otherSide(events, suspect, history)}`
+  const severity = severityOf(events, worst, recovery)
+  return { code: code!, severity, message, events, shown: worst, recovery, suspect, recurs: recurs(worst) }
+}
+
+function severityOf(events: readonly MemberEvent[], worst: MemberEvent, recovery: Recovery | undefined): Severity {
+  const { kind, code, advice } = events[0]!
+  const isHarmless =
+    HARMLESS.has(code!) || advice?.variant === 'feature-probe' || isBriefLag(events) || isStaleSnapshotDigest(worst)
+  if (isHarmless) return 'info'
+  if (recovery !== undefined) return code === 'diagnose.peer-unresolved' ? 'info' : 'warning'
+  const isFatal = kind === 'data-error' && code !== 'data.snapshot-failed' && code !== 'data.unreadable'
+  return isFatal ? 'error' : (FAULTS[kind]!.severity ?? 'warning')
 }
 
 /** Names the member or the clients to examine, which the message itself does not show. */
@@ -180,7 +169,7 @@ function otherSide(events: readonly MemberEvent[], suspect: Member | undefined, 
   if (kind !== 'session-expired') return ''
   const end = lastTime(events) + QUIET_MS
   const returns = history.events.filter(
-    (one) => one.kind === 'session-invalid' && !(one.until < time || one.time > end),
+    (event) => event.kind === 'session-invalid' && !(event.until < time || event.time > end),
   )
   return sentence(returns, 'then tried to resume an expired session')
 }
@@ -226,7 +215,7 @@ function survival(event: MemberEvent, endsWith: 'service' | 'rejoin'): Recovery 
   if (event.kind === 'data-error' && event.code !== 'data.not-writable') return undefined
   const { member, kind, order, until } = event
   const later = statesAfter(event)
-  const relapse = member.events.find((one) => one.kind === kind && one.order > order)
+  const relapse = member.events.find((other) => other.kind === kind && other.order > order)
   const end = relapse?.time ?? member.lastTime
   const lasts = (from: number, next: MemberEvent | undefined): boolean =>
     Math.min(next?.time ?? end, end) - from > QUIET_MS
@@ -267,7 +256,7 @@ function withoutVague(events: readonly MemberEvent[]): readonly MemberEvent[] {
       .get(topicOf(event))
       ?.some(
         ({ run, time, until }) =>
-          run.stream === event.run.stream && !(event.time < time - 60_000 || event.time > until + 60_000),
+          run.stream === event.run.stream && !(event.time < time - SAME_FAULT_MS || event.time > until + SAME_FAULT_MS),
       ) ?? false
   return events.filter((event) => !isVague(event) || !isExplained(event))
 }
@@ -277,6 +266,7 @@ function isBriefLag(events: readonly MemberEvent[]): boolean {
   const isMinorLag = ({ kind, member, value }: MemberEvent): boolean =>
     kind === 'client-ahead' && member.role === 'quorum' && value > 0 && value < BRIEF_LAG.transactions
   return (
-    events.every(isMinorLag) && seriesOf(events, MAX_PAUSE_MS).every((one) => occurrences(one) <= BRIEF_LAG.refusals)
+    events.every(isMinorLag) &&
+    seriesOf(events, MAX_PAUSE_MS).every((series) => occurrences(series) <= BRIEF_LAG.refusals)
   )
 }

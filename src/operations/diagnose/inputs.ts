@@ -17,6 +17,10 @@ import { fileError, systemErrorCode } from '../../support/errors.ts'
 import type { Severity } from '../../support/finding.ts'
 import type { DiagnosisFinding } from './result.ts'
 
+const GZIP_MAGIC = '\x1f\x8b'
+const JOURNAL_MAGIC = 'LPKSHHRH'
+const DATA_MAGIC = /^ZK(?:LG|SN)\0/
+
 export interface Inputs {
   readonly logs: string[]
   readonly configs: string[]
@@ -54,89 +58,124 @@ export function incomplete(severity: Severity, message: string, file?: string, r
 
 /** Throws `input.missing` and `input.unreadable` for an argument. */
 export function findInputs(paths: readonly string[]): Inputs {
-  const inputs: Inputs = { logs: [], configs: [], dataDirectories: [], bundles: [], named: new Set(), findings: [] }
-  const seen = new Set<string>()
-  let entries = 0
-  const add = (list: string[], path: string): void => {
-    const key = `${list === inputs.dataDirectories} ${path === '-' ? path : canonical(path)}`
-    if (!seen.has(key)) list.push(path)
-    seen.add(key)
-  }
-  const addFile = (file: string, isArgument: boolean): void => {
-    const name = basename(file)
-    if (name === BUNDLE_MANIFEST) return add(inputs.bundles, dirname(file))
-    if (!isArgument && NOT_A_LOG.test(name) && !CONFIG_NAME.test(name)) return
-    const kind = kindOf(file, isArgument)
-    if (kind === 'data') {
-      add(inputs.dataDirectories, storeAt(dirname(file)).root)
-    } else if (kind === 'config') {
-      add(inputs.configs, file)
-    } else if (kind === 'log') {
-      add(inputs.logs, file)
-      if (isArgument || LOG_NAME.test(name)) inputs.named.add(file)
-    } else if (kind !== 'other') {
-      inputs.findings.push(kind)
-    }
-  }
-  const walk = (directory: string, depth: number): void => {
-    const listed = entriesOf(directory, depth === 0, inputs)
-    if (listed.some(({ name }) => name === BUNDLE_MANIFEST)) return add(inputs.bundles, directory)
-    for (const entry of listed.toSorted((a, b) => searchOrder(a) - searchOrder(b))) {
-      if (++entries > MAX_ENTRIES) return
-      const path = join(directory, entry.name)
-      if (entry.name === VERSION_DIR) {
-        add(inputs.dataDirectories, directory)
-      } else if (entry.isFile() || (entry.isSymbolicLink() && statOf(path)?.isFile())) {
-        addFile(path, false)
-      } else if (
-        entry.isDirectory() &&
-        depth < MAX_DEPTH &&
-        !SKIPPED_DIRECTORY.test(entry.name) &&
-        !VIRTUAL_DIRECTORY.test(canonical(path))
-      ) {
-        walk(path, depth + 1)
-      }
-    }
-  }
-  for (const path of paths) {
-    const stats = path === '-' ? undefined : statOrThrow(path)
-    if (stats?.isDirectory()) {
-      if (basename(canonical(path)) === VERSION_DIR) add(inputs.dataDirectories, storeAt(path).root)
-      else walk(path, 0)
-    } else if (stats?.isFile()) {
-      addFile(path, true)
-    } else {
-      add(inputs.logs, path)
-      inputs.named.add(path)
-    }
-  }
-  if (entries > MAX_ENTRIES) {
+  const search = new InputSearch()
+  for (const path of paths) search.addArgument(path)
+
+  const { inputs } = search
+  if (search.isOverLimit) {
     const message = `the search stopped at its limit of ${MAX_ENTRIES} directory entries`
     inputs.findings.push(incomplete('warning', message, undefined, 'Pass the log directories themselves.'))
   }
   return inputs.logs.length > MAX_LOGS ? withLikeliestLogs(inputs, new Set(paths)) : inputs
 }
 
+class InputSearch {
+  readonly inputs: Inputs = { logs: [], configs: [], dataDirectories: [], bundles: [], named: new Set(), findings: [] }
+  readonly #seen = new Set<string>()
+  #entries = 0
+
+  get isOverLimit(): boolean {
+    return this.#entries > MAX_ENTRIES
+  }
+
+  addArgument(path: string): void {
+    const stats = path === '-' ? undefined : statOrThrow(path)
+    if (stats?.isDirectory()) {
+      if (basename(canonical(path)) === VERSION_DIR) this.#add(this.inputs.dataDirectories, storeAt(path).root)
+      else this.#walk(path, 0)
+    } else if (stats?.isFile()) {
+      this.#addFile(path, true)
+    } else {
+      this.#add(this.inputs.logs, path)
+      this.inputs.named.add(path)
+    }
+  }
+
+  #walk(directory: string, depth: number): void {
+    const listed = entriesOf(directory, depth === 0, this.inputs)
+    if (listed.some(({ name }) => name === BUNDLE_MANIFEST)) {
+      this.#add(this.inputs.bundles, directory)
+      return
+    }
+
+    for (const entry of listed.toSorted((a, b) => searchOrder(a) - searchOrder(b))) {
+      this.#entries++
+      if (this.isOverLimit) return
+      const path = join(directory, entry.name)
+      if (entry.name === VERSION_DIR) {
+        this.#add(this.inputs.dataDirectories, directory)
+      } else if (entry.isFile() || (entry.isSymbolicLink() && statOf(path)?.isFile())) {
+        this.#addFile(path, false)
+      } else if (depth < MAX_DEPTH && isSearchable(entry, path)) {
+        this.#walk(path, depth + 1)
+      }
+    }
+  }
+
+  #addFile(file: string, isArgument: boolean): void {
+    const { inputs } = this
+    const name = basename(file)
+    if (name === BUNDLE_MANIFEST) {
+      this.#add(inputs.bundles, dirname(file))
+      return
+    }
+    if (!isArgument && NOT_A_LOG.test(name) && !CONFIG_NAME.test(name)) return
+
+    const kind = kindOf(file, isArgument)
+    if (kind === 'data') {
+      this.#add(inputs.dataDirectories, storeAt(dirname(file)).root)
+    } else if (kind === 'config') {
+      this.#add(inputs.configs, file)
+    } else if (kind === 'log') {
+      this.#add(inputs.logs, file)
+      if (isArgument || LOG_NAME.test(name)) inputs.named.add(file)
+    } else if (kind !== 'other') {
+      inputs.findings.push(kind)
+    }
+  }
+
+  /** A path is listed once, except that a data directory can also be a bundle. */
+  #add(list: string[], path: string): void {
+    const key = `${list === this.inputs.dataDirectories} ${path === '-' ? path : canonical(path)}`
+    if (!this.#seen.has(key)) list.push(path)
+    this.#seen.add(key)
+  }
+}
+
+function isSearchable(entry: Dirent, path: string): boolean {
+  return entry.isDirectory() && !SKIPPED_DIRECTORY.test(entry.name) && !VIRTUAL_DIRECTORY.test(canonical(path))
+}
+
 function searchOrder(entry: Dirent): number {
   return entry.isDirectory() && !LIKELY_DIRECTORY.test(entry.name) ? 1 : 0
 }
 
+const RANK = { argument: 0, likely: 1, possible: 2, unlikely: 3 }
+
 /** Any text file may be a log. If there are too many files, only the most likely logs are kept. */
 function withLikeliestLogs(inputs: Inputs, paths: ReadonlySet<string>): Inputs {
   const logRank = (file: string): number => {
-    if (paths.has(file)) return 0
+    if (paths.has(file)) return RANK.argument
     const head = readHead(file)?.toString('latin1') ?? ''
     const isNamed = inputs.named.has(file)
-    if (ZOOKEEPER_TEXT.test(head) || (isNamed && /zoo|zk/i.test(file.split('/').slice(-2).join('/')))) return 1
-    return isNamed || LOG_LINE.test(head) || head.startsWith('\x1f\x8b') ? 2 : 3
+    if (ZOOKEEPER_TEXT.test(head) || (isNamed && /zoo|zk/i.test(file.split('/').slice(-2).join('/')))) {
+      return RANK.likely
+    }
+    return isNamed || LOG_LINE.test(head) || head.startsWith(GZIP_MAGIC) ? RANK.possible : RANK.unlikely
   }
+
   const ranked = inputs.logs.map((file) => ({ file, rank: logRank(file) })).sort((a, b) => a.rank - b.rank)
-  const count = Math.min(MAX_LOGS, ranked.filter(({ rank }) => rank < 3).length)
+  const count = Math.min(MAX_LOGS, ranked.filter(({ rank }) => rank < RANK.unlikely).length)
   const kept = new Set(ranked.slice(0, count).map(({ file }) => file))
   const { file, rank } = ranked[count]!
-  const skipped = `${ranked.length - count} ${rank < 3 ? 'possible logs' : 'text files that do not look like logs'}`
+  const skipped = `${ranked.length - count} ${rank < RANK.unlikely ? 'possible logs' : 'text files that do not look like logs'}`
   const message = `${skipped} were not read, such as this one: the limit is ${MAX_LOGS} files`
-  const note = incomplete(rank < 3 ? 'warning' : 'info', message, file, 'Pass the log directories themselves.')
+  const note = incomplete(
+    rank < RANK.unlikely ? 'warning' : 'info',
+    message,
+    file,
+    'Pass the log directories themselves.',
+  )
   return { ...inputs, logs: inputs.logs.filter((log) => kept.has(log)), findings: [...inputs.findings, note] }
 }
 
@@ -146,23 +185,39 @@ function kindOf(file: string, isArgument: boolean): 'log' | 'config' | 'data' | 
   const head = readHead(file)
   const mayBeLog = isArgument || LOG_NAME.test(name)
   // If the file is unreadable, the later attempt to read it reports the reason.
-  if (head === undefined) return CONFIG_NAME.test(name) ? 'config' : mayBeLog ? 'log' : 'other'
-  const text = head.toString('latin1')
-  if (
-    /^ZK(?:LG|SN)\0/.test(text) ||
-    (DATA_FILE.test(name) && !LOG_LINE.test(text) && (name.startsWith('snapshot') || !text.startsWith('\x1f\x8b')))
-  ) {
-    return 'data'
+  if (head === undefined) {
+    if (CONFIG_NAME.test(name)) return 'config'
+    return mayBeLog ? 'log' : 'other'
   }
-  if (CONFIG_NAME.test(name) && !name.includes('sample')) return 'config'
-  if (isArgument && CONFIG_KEY.test(text) && !LOG_LINE.test(text)) return 'config'
+
+  const text = head.toString('latin1')
+  if (isDataFile(name, text)) return 'data'
+  if (isConfigFile(name, text, isArgument)) return 'config'
+  return logKindOf(file, head, mayBeLog)
+}
+
+/** A rotated server log, such as log.1.gz, can have the name of a transaction log, but those are never compressed. */
+function isDataFile(name: string, head: string): boolean {
+  if (DATA_MAGIC.test(head)) return true
+  if (!DATA_FILE.test(name) || LOG_LINE.test(head)) return false
+  return name.startsWith('snapshot') || !head.startsWith(GZIP_MAGIC)
+}
+
+function isConfigFile(name: string, head: string, isArgument: boolean): boolean {
+  if (CONFIG_NAME.test(name) && !name.includes('sample')) return true
+  return isArgument && CONFIG_KEY.test(head) && !LOG_LINE.test(head)
+}
+
+/** Returns a finding for a format that may contain logs, but is not read. */
+function logKindOf(file: string, head: Buffer, mayBeLog: boolean): 'log' | 'other' | DiagnosisFinding {
+  const text = head.toString('latin1')
   if (archiveFormat(file) !== undefined) return incomplete('info', 'the archive was not opened', file, PASS_ARCHIVE)
   const compressionHint = head.length < 4 ? undefined : decompressHint(head.readInt32BE())
   if (compressionHint !== undefined) {
     return mayBeLog ? incomplete('warning', 'the file was not read', file, compressionHint) : 'other'
   }
-  if (text.startsWith('LPKSHHRH')) return incomplete('info', 'the binary journal was not read', file, PASS_JOURNAL)
-  return mayBeLog || text.startsWith('\x1f\x8b') || !text.includes('\0') ? 'log' : 'other'
+  if (text.startsWith(JOURNAL_MAGIC)) return incomplete('info', 'the binary journal was not read', file, PASS_JOURNAL)
+  return mayBeLog || text.startsWith(GZIP_MAGIC) || !text.includes('\0') ? 'log' : 'other'
 }
 
 function entriesOf(directory: string, isArgument: boolean, { findings }: Inputs): readonly Dirent[] {

@@ -9,6 +9,9 @@ import { isSymptom } from './order.ts'
 import type { ObservedState } from './present.ts'
 import type { DiagnosisFinding } from './result.ts'
 
+/** These findings show a failure, but not its cause on the server. */
+const SEEN_FROM_OUTSIDE = /^(?:health|client)\./
+
 export interface LiveTarget extends LiveOptions {
   /** The state file of the health check, if it is not the default one. */
   readonly state?: string | undefined
@@ -67,7 +70,7 @@ export async function collectHint(
   cause: DiagnosisFinding | undefined,
   logged: number,
 ): Promise<string | undefined> {
-  const isOpen = cause === undefined || isSymptom(cause) || /^(?:health|client)\./.test(cause.code)
+  const isOpen = cause === undefined || isSymptom(cause) || SEEN_FROM_OUTSIDE.test(cause.code)
   if (live !== undefined) {
     const { servers, flags } = (await findTarget(live)).target
     if (servers.some(({ exec }) => exec !== null) && (isOpen || logged < servers.length)) {

@@ -19,11 +19,13 @@ export function memberIdsOf({ code, member }: DiagnosisFinding): readonly (numbe
 export function explains(load: LogFinding, effect: DiagnosisFinding, present: LiveState | undefined): boolean {
   const { isActive, root, finding, memberIds } = load
   if (!isActive || present === undefined || finding.code !== root.code) return false
+
   const isLimit = root.code === 'diagnose.connection-limit'
   if (!isLimit && !isLongStall(root)) return false
   if (!OUTAGE.test(effect.code)) return (isLimit ? REJECTIONS : DELAYS).test(effect.code)
+
   const named = memberIdsOf(effect)
-  // That rule fires only for a member that answers otherwise, and is not at its limit.
+  // health.client-port is reported only for a member that answers on another port and is not at its limit.
   if (effect.code === 'health.client-port' || isShutOut(present, named)) return false
   if (!isLimit) return canBeStalled(present, memberIds)
   // A member that closes the connections of this machine at its limit does not count as unavailable.

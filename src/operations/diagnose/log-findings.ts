@@ -2,98 +2,28 @@
 
 import { DATA_FINDINGS } from '../../datadir/startup/findings.ts'
 import { LOG_FINDINGS } from '../../formats/txnlog/findings.ts'
-import { phraseOf } from '../../serverlog/advice/advice.ts'
 import { CLIENT_LOG_FINDINGS } from '../../serverlog/client-findings.ts'
 import { SERVER_LOG_FINDINGS } from '../../serverlog/findings.ts'
 import type { LeaderlessPeriod } from '../../serverlog/leaderless.ts'
-import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
-import type { FindingCatalogue, Severity } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
+import type { History, Member } from '../../serverlog/members.ts'
+import type { FindingCatalogue } from '../../support/finding.ts'
 import { isLongStall } from './causality.ts'
+import { clientProblems, expiringClients } from './clients.ts'
 import { departedMembers } from './departures.ts'
 import type { Draft } from './draft.ts'
-import { expiringClients, runtimeFaults } from './faults.ts'
+import { runtimeFaults } from './faults.ts'
 import { duplicateIds, loopbackBinds, unlistedPeers, unsharedPeers } from './identity.ts'
+import { withLiveRecovery } from './live-recovery.ts'
 import { isolatedMembers, withBlockedQuorumPorts } from './network.ts'
 import { clientInquiry, serverInquiry } from './next.ts'
-import { areServing, canBeStalled, type LiveState, withLiveRecovery } from './present.ts'
-import { lastTime, listText, occurrences, type Problem, recoveredAt, secondsText } from './problem.ts'
+import { areServing, canBeStalled, type LiveState } from './present.ts'
+import { lastTime, occurrences, type Problem, secondsText } from './problem.ts'
 import { electionLoops, failedJoins, missingLeader, missingPeers, snapshotTransfers } from './quorum.ts'
 import { type Ranked, rank } from './rank.ts'
 import { hasStopped, mayBeUnderWay, rhythmOf } from './recency.ts'
 import { isoOrNull } from './result.ts'
 import { startFailures } from './start-failures.ts'
 import { exits, unexplained } from './unexplained.ts'
-
-/** A client reconnects within this time while a server restarts or a leader is elected. */
-const RECONNECT_MS = 30_000
-const MAX_ADDRESSES = 3
-
-/** Findings from client logs, correlated with the server logs. */
-function clientProblems({ clients, members }: History): readonly Problem[] {
-  return clients.flatMap((client) => {
-    const connections = client.events.filter(({ kind }) => kind === 'client-connected')
-    const reconnection = (event: MemberEvent): MemberEvent | undefined =>
-      connections.find(({ order, until }) => (order > event.order && !(until < event.until)) || until > event.until)
-    const faults = groupBy(client.events, (event) => (isEcho(event, client.events) ? undefined : event.clientFault))
-    const hasOtherFault = [...faults.keys()].some(({ code }) => code.startsWith('client.') && code !== 'client.sasl')
-    return [...faults].map(([fault, events]): Problem => {
-      const shown = events.at(-1)!
-      const isAboutConnection = fault.category !== undefined || /^client\.(?!broker|sasl|not-)/.test(fault.code)
-      const end = isAboutConnection && fault.category !== 'ordinary' ? reconnection(shown) : undefined
-      const isBrief =
-        end !== undefined && events.every((event) => !(reconnection(event)!.time - event.time > RECONNECT_MS))
-      const isHarmless =
-        fault.category === 'ordinary'
-          ? events.every(({ value }) => value === 0)
-          : (fault.variant === 'no-login' && hasOtherFault) ||
-            (isBrief && (fault.category === 'transient' || fault.code === 'server.connection-loss'))
-      const isOpen = end === undefined && fault.code.startsWith('client.') && fault.variant !== 'no-login'
-      const severity: Severity = isHarmless
-        ? 'info'
-        : isOpen && fault.code !== 'client.not-whitelisted'
-          ? 'error'
-          : 'warning'
-      const addresses = [...new Set(events.flatMap(({ subject }) => subject ?? []))].slice(-MAX_ADDRESSES)
-      const decoded = shown.decoded === undefined ? '' : `: its length field is ${shown.decoded}`
-      const port = isOpen ? portNote(shown.subject, members) : ''
-      return {
-        code: fault.code,
-        variant: fault.variant,
-        severity,
-        message: `${client.name} ${phraseOf(fault.phrase, listText(addresses))}${decoded}${port}`,
-        remedy: fault.remedy,
-        events,
-        shown,
-        recovery: end && recoveredAt('connected', end.time),
-      }
-    })
-  })
-}
-
-/** Whether a record merely repeats another fault with a more generic message. */
-function isEcho({ clientFault, text, time }: MemberEvent, all: readonly MemberEvent[]): boolean {
-  const isNear = (other: MemberEvent): boolean =>
-    !(time < other.time - RECONNECT_MS || time > other.until + RECONNECT_MS)
-  if (clientFault?.code === 'server.node-exists') {
-    return all.some((other) => other.code === 'client.broker-registered' && isNear(other))
-  }
-  // Kafka and Curator report an authentication failure even if the client just has no JAAS section.
-  const isBare = clientFault?.code === 'client.sasl' && /\bAuth(?:entication)? failed(?:\.|, init| \(|$)/.test(text)
-  return isBare && all.some((other) => other.clientFault?.variant === 'no-login' && isNear(other))
-}
-
-/** Compares the port that a client dialed with those on which the servers listen. */
-function portNote(address: string | undefined, members: readonly Member[]): string {
-  const port = /^[^,]*:(\d+)$/.exec(address ?? '')?.[1]
-  const ports = [...new Set(members.flatMap(({ clientPorts }) => clientPorts ?? []))]
-  if (port === undefined || ports.includes(Number(port))) return ''
-  const elector = members.find(({ electionAddress }) => electionAddress?.endsWith(`:${port}`))
-  if (elector !== undefined) return `; ${port} is the election port of ${elector.name}`
-  return ports.length === 0
-    ? ''
-    : `; the server logs show the client port ${listText(ports.map(String), 'or')}, not ${port}`
-}
 
 export interface LogFinding extends Pick<Ranked, 'impact' | 'incident' | 'root'> {
   readonly finding: Draft
@@ -120,48 +50,11 @@ export function logFindings(
   periods: readonly LeaderlessPeriod[],
   present: LiveState | undefined,
 ): readonly LogFinding[] {
-  const failures = startFailures(history)
-  // The loader can log a fault as a warning before the start fails on it.
-  const faults = runtimeFaults(history).filter(({ code, events }) => {
-    const failedRuns = failures.flatMap((failure) =>
-      failure.code === code ? failure.events.map(({ run }) => run) : [],
-    )
-    return !events.every(({ run }) => failedRuns.includes(run))
-  })
-  // A member that is serving had nothing to log between the end of its collected log and the collection.
-  const endOf = (problem: Problem): number =>
-    present?.endsLogs && areServing(present, idsOf(problem))
-      ? Math.max(history.end, Date.parse(present.at))
-      : history.end
-  const isUnderWay = (problem: Problem): boolean =>
-    mayBeUnderWay(problem, present?.endsLogs ? Date.parse(present.at) : history.end)
-  // A recovery does not end a periodic fault. A stall is logged only when it ends, so a member may be stalled again.
-  const reopened = (fault: Problem): Problem => {
-    const isStalled =
-      present !== undefined && isLongStall(fault) && isUnderWay(fault) && canBeStalled(present, idsOf(fault))
-    const isOpen = fault.recurs && (isStalled || rhythmOf(fault.events)) && !hasStopped(fault.events, endOf(fault))
-    return isOpen ? { ...fault, recovery: undefined } : fault
-  }
+  const faults = ownFaults(history).map((fault) => reopenIfPresent(withLiveRecovery(fault, present), history, present))
   const lists = unsharedPeers(history)
-  const isolated = isolatedMembers(history)
-  const explained = new Set([...lists, ...isolated].flatMap(({ events }) => events))
-  const loops = withBlockedQuorumPorts(history, electionLoops(history))
-  const missing = missingPeers(history, periods, explained)
-  const isReported = (peer: number | undefined): boolean =>
-    missing.some((one) => one.peer === peer && one.recovery === undefined && one.severity !== 'info')
-  // The health check shows whether a peer is still a member.
-  const isMember = (peer: number | undefined): boolean =>
-    present === undefined || present.members.length < 2 || present.members.some(({ id }) => id === peer || id === null)
-  const symptoms = [
-    ...isolated,
-    ...loops,
-    ...(loops.some(({ recovery }) => recovery === undefined) ? [] : failedJoins(history)),
-    ...missing,
-    ...departedMembers(history).filter(({ peer }) => !isReported(peer) && isMember(peer)),
-    ...missingLeader(history, periods).filter(({ events }) => !events.every((event) => explained.has(event))),
-  ].map((symptom) => withLiveRecovery(symptom, present))
+  const symptoms = quorumSymptoms(history, periods, lists, present)
   const known = [
-    ...[...failures, ...faults, ...exits(history)].map((fault) => reopened(withLiveRecovery(fault, present))),
+    ...faults,
     ...duplicateIds(history),
     ...lists,
     ...unlistedPeers(history),
@@ -173,25 +66,94 @@ export function logFindings(
   ]
   const unknown = unexplained(history, new Set(known.map(({ shown }) => shown)))
   const problems = [...known, ...unknown.map((problem) => withLiveRecovery(problem, present))]
-  return rank(problems, endOf).map(({ problem, cause, isAlone, ...ranked }): LogFinding => {
-    const { root, incident } = ranked
-    const finding = findingOf(problem, cause, incident === 'recurring' && problem.recurs === true)
-    // A fault that stopped without consequences is only a note, except for session expiry, which is harmful in itself.
-    const isNote = incident === 'stopped' && isAlone && problem.code !== 'diagnose.session-expiry'
-    const quietMs = endOf(root) - lastTime(root.events)
-    const message = `${finding.message}; not logged in the last ${secondsText(quietMs)} of the evidence`
-    const stopped = incident === 'stopped' && problem === root && problem.severity !== 'info'
-    const severity = isNote ? 'info' : finding.severity
-    return {
-      ...ranked,
-      ...(isNote && { impact: 'info' }),
-      finding: stopped ? { ...finding, severity, message, recovered: true, past: true } : finding,
-      member: problem.shown.member,
-      stopsStart: problem.stopsStart === true,
-      memberIds: problem.peer === undefined ? idsOf(problem) : [problem.peer],
-      isActive: incident === 'ongoing' || (incident === 'recurring' && isUnderWay(root)),
-    }
+  const ranking = rank(problems, (problem) => evidenceEnd(problem, history, present))
+  return ranking.map((ranked) => logFinding(ranked, history, present))
+}
+
+/** The faults that members have logged about themselves. */
+function ownFaults(history: History): readonly Problem[] {
+  const failures = startFailures(history)
+  // The loader can log a fault as a warning before the start fails on it.
+  const faults = runtimeFaults(history).filter(({ code, events }) => {
+    const failedRuns = failures.flatMap((failure) =>
+      failure.code === code ? failure.events.map(({ run }) => run) : [],
+    )
+    return !events.every(({ run }) => failedRuns.includes(run))
   })
+  return [...failures, ...faults, ...exits(history)]
+}
+
+/** The signs that members are missing from the quorum, except those that the differing server `lists` explain. */
+function quorumSymptoms(
+  history: History,
+  periods: readonly LeaderlessPeriod[],
+  lists: readonly Problem[],
+  present: LiveState | undefined,
+): readonly Problem[] {
+  const isolated = isolatedMembers(history)
+  const explained = new Set([...lists, ...isolated].flatMap(({ events }) => events))
+  const loops = withBlockedQuorumPorts(history, electionLoops(history))
+  const missing = missingPeers(history, periods, explained)
+  const isReported = (peer: number | undefined): boolean =>
+    missing.some((problem) => problem.peer === peer && problem.recovery === undefined && problem.severity !== 'info')
+  // The health check shows whether a peer is still a member.
+  const isMember = (peer: number | undefined): boolean =>
+    present === undefined || present.members.length < 2 || present.members.some(({ id }) => id === peer || id === null)
+
+  return [
+    ...isolated,
+    ...loops,
+    ...(loops.some(({ recovery }) => recovery === undefined) ? [] : failedJoins(history)),
+    ...missing,
+    ...departedMembers(history).filter(({ peer }) => !isReported(peer) && isMember(peer)),
+    ...missingLeader(history, periods).filter(({ events }) => !events.every((event) => explained.has(event))),
+  ].map((symptom) => withLiveRecovery(symptom, present))
+}
+
+/** A member that is serving had nothing to log between the end of its collected log and the collection. */
+function evidenceEnd(problem: Problem, history: History, present: LiveState | undefined): number {
+  if (!present?.endsLogs || !areServing(present, idsOf(problem))) return history.end
+  return Math.max(history.end, Date.parse(present.at))
+}
+
+function isUnderWay(problem: Problem, history: History, present: LiveState | undefined): boolean {
+  return mayBeUnderWay(problem, present?.endsLogs ? Date.parse(present.at) : history.end)
+}
+
+/** A recovery does not end a periodic fault. A stall is logged only when it ends, so a member may be stalled again. */
+function reopenIfPresent(fault: Problem, history: History, present: LiveState | undefined): Problem {
+  if (!fault.recurs) return fault
+  const isStalled =
+    present !== undefined &&
+    isLongStall(fault) &&
+    isUnderWay(fault, history, present) &&
+    canBeStalled(present, idsOf(fault))
+  if (!isStalled && rhythmOf(fault.events) === undefined) return fault
+  return hasStopped(fault.events, evidenceEnd(fault, history, present)) ? fault : { ...fault, recovery: undefined }
+}
+
+function logFinding(
+  { problem, cause, isAlone, ...ranked }: Ranked,
+  history: History,
+  present: LiveState | undefined,
+): LogFinding {
+  const { root, incident } = ranked
+  const finding = findingOf(problem, cause, incident === 'recurring' && problem.recurs === true)
+  // A fault that stopped without consequences is only a note, except for session expiry, which is harmful in itself.
+  const isNote = incident === 'stopped' && isAlone && problem.code !== 'diagnose.session-expiry'
+  const quietMs = evidenceEnd(root, history, present) - lastTime(root.events)
+  const message = `${finding.message}; not logged in the last ${secondsText(quietMs)} of the evidence`
+  const stopped = incident === 'stopped' && problem === root && problem.severity !== 'info'
+  const severity = isNote ? 'info' : finding.severity
+  return {
+    ...ranked,
+    ...(isNote && { impact: 'info' }),
+    finding: stopped ? { ...finding, severity, message, recovered: true, past: true } : finding,
+    member: problem.shown.member,
+    stopsStart: problem.stopsStart === true,
+    memberIds: problem.peer === undefined ? idsOf(problem) : [problem.peer],
+    isActive: incident === 'ongoing' || (incident === 'recurring' && isUnderWay(root, history, present)),
+  }
 }
 
 function idsOf({ events }: Problem): readonly (number | null)[] {
@@ -222,12 +184,14 @@ function findingOf(problem: Problem, cause: Problem | undefined, isRecurring: bo
     recovered: recovery !== undefined,
     ...(alternatives.length === 0 ? {} : { alternatives }),
     ...(cause === undefined ? {} : { consequenceOf: cause.code }),
-    remedy:
-      code === 'data.disk-full' && recovery
-        ? AFTER_FULL_DISK
-        : (problem.remedy ?? shown.advice?.remedy ?? CATALOGUE[code]!.remedy),
+    remedy: remedyOf(problem),
     inquiry: shown.member.isClient ? clientInquiry(problem) : serverInquiry(problem),
   }
+}
+
+function remedyOf({ code, recovery, remedy, shown }: Problem): string {
+  if (code === 'data.disk-full' && recovery) return AFTER_FULL_DISK
+  return remedy ?? shown.advice?.remedy ?? CATALOGUE[code]!.remedy
 }
 
 function alternativesOf({ code, shown }: Problem): readonly string[] {

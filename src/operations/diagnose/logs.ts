@@ -1,7 +1,7 @@
 /* Reads the server logs into one history. */
 
 import { statOf } from '../../datadir/resolve/stores.ts'
-import { openSource } from '../../io/byte-source.ts'
+import { type ByteSource, openSource } from '../../io/byte-source.ts'
 import { EventStore, type LogEvent, type Stream } from '../../serverlog/events.ts'
 import { type History, historyOf, type Member } from '../../serverlog/members.ts'
 import { correctIds } from '../../serverlog/other-id.ts'
@@ -46,30 +46,76 @@ const FRAGMENT_LINES = 20
 /** `origins` holds the collected logs, which are read in addition to the input files. */
 export async function readServerLogs(
   { logs: files, named }: Inputs,
-  { timeZone, signal, progress }: LogOptions,
+  options: LogOptions,
   origins: ReadonlyMap<string, LogOrigin> = new Map(),
 ): Promise<ReadLogs> {
+  const { store, scanned, findings } = await scanLogs([...files, ...origins.keys()], origins, options)
+  if (store.dropped > 0) {
+    const message = `the oldest ${store.dropped} starts and role changes are missing from the timeline, to bound memory`
+    findings.push(incomplete('info', message, undefined, 'Pass only the older logs to see them.'))
+  }
+
+  const streams = scanned.flatMap((log) => log.streams)
+  const events = correctIds(store.all())
+  // A peer's reconnection is logged at INFO level.
+  for (const log of scanned) {
+    if (log.levels.has('INFO')) continue
+    for (const { departures } of log.streams) departures.clear()
+  }
+  identify(streams, [...events, ...streams.flatMap(({ departures }) => departures.events())], origins)
+  const history = historyOf(streams, events, (file) => named.has(file) || origins.has(file))
+  markProbes(history, (member) => member.files.some((file) => origins.has(file)))
+
+  const serverFiles = new Set(history.members.flatMap(({ files }) => files))
+  const recognized = new Set([...serverFiles, ...history.clients.flatMap(({ files }) => files)])
+  const logs = scanned
+    .filter(({ file }) => recognized.has(file))
+    .map((log) => describe(log, options.timeZone?.name, origins.get(log.file)))
+  for (const { file } of scanned.filter(({ file, lines }) => named.has(file) && !recognized.has(file) && lines > 0)) {
+    const remedy = 'Pass the log of a server, or of an application that uses ZooKeeper.'
+    const note = incomplete('info', 'the file has no messages of a ZooKeeper server or client', file, remedy)
+    findings.push({ ...note, variant: 'other-log' })
+  }
+
+  const routine = routineIn(streams.filter(({ file }) => recognized.has(file)))
+  const muted = groupBy(history.members, (member) => {
+    // Console output without an id may belong to the server of any other log.
+    const own = scanned.filter(({ file }) => (member.id === null ? serverFiles.has(file) : member.files.includes(file)))
+    return mutedContent(member, own, origins)
+  })
+  return { history, completeSince: store.droppedUntil, logs, findings, routine, muted }
+}
+
+/** A log that cannot be read, or only in part, becomes a finding. */
+async function scanLogs(
+  files: readonly string[],
+  origins: ReadonlyMap<string, LogOrigin>,
+  { timeZone, signal, progress }: LogOptions,
+): Promise<{ store: EventStore; scanned: ScannedLog[]; findings: DiagnosisFinding[] }> {
   const store = new EventStore()
   const scanned: ScannedLog[] = []
   const findings: DiagnosisFinding[] = []
-  let done = 0
+  let bytesRead = 0
+  const readUntilDamage = async (file: string, source: ByteSource, into: Uint8Array): Promise<number> => {
+    try {
+      const count = await source.read(into)
+      bytesRead += count
+      progress.update(bytesRead)
+      return count
+    } catch (error) {
+      if (!isKind(error, 'input')) throw error
+      if (findings.at(-1)?.file !== file) {
+        findings.push(incomplete('info', `the log was read only in part: ${error.message}`, file))
+      }
+      return 0
+    }
+  }
+
   progress.start('reading server logs', undefined, 'bytes')
-  for (const file of [...files, ...origins.keys()]) {
+  for (const file of files) {
     try {
       const source = await openSource(file, signal)
-      const read = async (into: Uint8Array): Promise<number> => {
-        try {
-          const count = await source.read(into)
-          progress.update((done += count))
-          return count
-        } catch (error) {
-          if (!isKind(error, 'input')) throw error
-          if (findings.at(-1)?.file !== file) {
-            findings.push(incomplete('info', `the log was read only in part: ${error.message}`, file))
-          }
-          return 0
-        }
-      }
+      const read = (into: Uint8Array): Promise<number> => readUntilDamage(file, source, into)
       const origin = origins.get(file)
       const year = origin?.year ?? (statOf(file)?.mtime ?? new Date()).getUTCFullYear()
       const zone = timeZone?.zone ?? hostZoneOf(origin)
@@ -85,40 +131,23 @@ export async function readServerLogs(
     }
   }
   progress.finish()
-  if (store.dropped > 0) {
-    const message = `the oldest ${store.dropped} starts and role changes are missing from the timeline, to bound memory`
-    findings.push(incomplete('info', message, undefined, 'Pass only the older logs to see them.'))
+  return { store, scanned, findings }
+}
+
+/** Describes what the logs of a member contain, if its log level seems to suppress INFO records. */
+function mutedContent(
+  { events }: Member,
+  logs: readonly ScannedLog[],
+  origins: ReadonlyMap<string, LogOrigin>,
+): string | undefined {
+  const has = (level: string): boolean => logs.some(({ levels }) => levels.has(level))
+  if (has('INFO')) return undefined
+  if (has('WARN')) {
+    const isExcerpt = logs.every(({ file, lines }) => lines < FRAGMENT_LINES && !origins.has(file))
+    return isExcerpt ? undefined : 'no INFO lines'
   }
-  const streams = scanned.flatMap((log) => log.streams)
-  const events = correctIds(store.all())
-  // A peer's reconnection is logged at INFO level.
-  for (const log of scanned) if (!log.levels.has('INFO')) for (const { departures } of log.streams) departures.clear()
-  identify(streams, [...events, ...streams.flatMap(({ departures }) => departures.events())], origins)
-  const history = historyOf(streams, events, (file) => named.has(file) || origins.has(file))
-  markProbes(history, (member) => member.files.some((file) => origins.has(file)))
-  const serverFiles = new Set(history.members.flatMap(({ files }) => files))
-  const recognized = new Set([...serverFiles, ...history.clients.flatMap(({ files }) => files)])
-  const logs = scanned
-    .filter(({ file }) => recognized.has(file))
-    .map((log) => describe(log, timeZone?.name, origins.get(log.file)))
-  for (const { file } of scanned.filter(({ file, lines }) => named.has(file) && !recognized.has(file) && lines > 0)) {
-    const remedy = 'Pass the log of a server, or of an application that uses ZooKeeper.'
-    const note = incomplete('info', 'the file has no messages of a ZooKeeper server or client', file, remedy)
-    findings.push({ ...note, variant: 'other-log' })
-  }
-  const routine = routineIn(streams.filter(({ file }) => recognized.has(file)))
-  const muted = groupBy(history.members, ({ id, files, events }) => {
-    // Console output without an id may belong to the server of any other log.
-    const own = scanned.filter(({ file }) => (id === null ? serverFiles.has(file) : files.includes(file)))
-    const has = (level: string): boolean => own.some(({ levels }) => levels.has(level))
-    if (has('INFO') || (has('WARN') && own.every(({ file, lines }) => lines < FRAGMENT_LINES && !origins.has(file)))) {
-      return undefined
-    }
-    if (has('WARN')) return 'no INFO lines'
-    if (has('ERROR')) return 'only errors'
-    return events.length === 0 ? 'no server records' : undefined
-  })
-  return { history, completeSince: store.droppedUntil, logs, findings, routine, muted }
+  if (has('ERROR')) return 'only errors'
+  return events.length === 0 ? 'no server records' : undefined
 }
 
 function hostZoneOf(origin: LogOrigin | undefined): TimeZone | undefined {

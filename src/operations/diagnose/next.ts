@@ -1,50 +1,78 @@
 /* The reading command that examines a finding further. Only the recovery names commands that change a member. */
 import { nearestRelease } from '../../config/release.ts'
+import type { Member } from '../../serverlog/members.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { type Draft, explanationOf, type Inquiry } from './draft.ts'
 import { isDataFault, type Problem } from './problem.ts'
 import { commandOn, type Evidence, isPod } from './recovery/evidence.ts'
 
+const HANDSHAKE_FAULT = /tls|sasl|protocol/
+const CONNECT_STRING = /^[\w.,:-]+:\d+$/
+const CONFIG_FAULT = /data\.config|duplicate-id|bind-failed|loopback-bind/
+/** No command shows more about these faults. */
+const ONLY_IN_LOGS = /unknown-|log-flood|thread-limit|foreign|client-on|client-mismatch/
+
 /** Suggests a command that checks the server address from the client's host. */
 export function clientInquiry({ code, shown: { subject, clientFault, member } }: Problem): Inquiry | undefined {
   const connect = subject?.replace(/\/.*(?=:\d+$)/, '') ?? ''
-  const isAboutAddress = clientFault !== undefined && !/tls|sasl|protocol/.test(code)
-  if (isAboutAddress && /^[\w.,:-]+:\d+$/.test(connect)) {
+  const isAboutAddress = clientFault !== undefined && !HANDSHAKE_FAULT.test(code)
+  if (isAboutAddress && CONNECT_STRING.test(connect)) {
     return { command: 'health check', args: `--connect ${connect}`, host: member }
   }
   return code.startsWith('server.') ? undefined : explanationOf(code)
 }
 
 /** Paths in the command refer to the server's host and are taken from its log. */
-export function serverInquiry({ code, shown, recovery, suspect, variant }: Problem): Inquiry {
-  const host = suspect ?? shown.member
-  const { config: logged, version, dataDir, dataLogDir } = host
-  // A relative path works only in the server's working directory.
-  const config = logged?.startsWith('/') ? logged : undefined
-  const target = config ?? dataDir
-  const explain = explanationOf(code)
-  const onHost = (command: string, args: string): Inquiry => ({ command, args, host })
-  if (target === undefined || /unknown-|log-flood|thread-limit|foreign|client-on|client-mismatch/.test(code)) {
-    return explain
-  }
+export function serverInquiry(problem: Problem): Inquiry {
+  const host = problem.suspect ?? problem.shown.member
+  const inquiry = canBeExamined(problem) ? (fileInquiry(problem, host) ?? ensembleInquiry(problem, host)) : undefined
+  return inquiry ?? explanationOf(problem.code)
+}
+
+function canBeExamined({ code, shown }: Problem): boolean {
   // Checking the files does not help with a fault of the JVM or its start script.
-  if (shown.advice !== undefined && /start-failed|out-of-memory/.test(code)) return explain
-  const release = nearestRelease(version ?? '') === undefined ? '' : ` --zookeeper ${version}`
-  const logDir =
-    target === dataDir && dataLogDir !== undefined && dataLogDir !== dataDir ? ` --log-dir ${quoted(dataLogDir)}` : ''
-  if (/data\.config|duplicate-id|bind-failed|loopback-bind/.test(code) && config !== undefined) {
-    return onHost('config lint', `${quoted(config)} --check-files${release}`)
+  const isJvmFault = shown.advice !== undefined && /start-failed|out-of-memory/.test(code)
+  return !isJvmFault && !ONLY_IN_LOGS.test(code)
+}
+
+/** A relative path works only in the server's working directory. */
+const absoluteConfig = ({ config }: Member): string | undefined => (config?.startsWith('/') ? config : undefined)
+
+const releaseFlag = ({ version }: Member): string =>
+  nearestRelease(version ?? '') === undefined ? '' : ` --zookeeper ${version}`
+
+function fileInquiry({ code }: Problem, host: Member): Inquiry | undefined {
+  const config = absoluteConfig(host)
+  if (CONFIG_FAULT.test(code) && config !== undefined) {
+    return { command: 'config lint', args: `${quoted(config)} --check-files${releaseFlag(host)}`, host }
   }
-  if (code === 'data.config') return explain
-  if (isDataFault(code) || code === 'diagnose.fatal-error') {
-    const history = code === 'data.digest-mismatch' ? ' --check-history' : ''
-    return onHost('data doctor', `${quoted(target)}${logDir}${release}${history}`)
+  if (code === 'data.config') return undefined
+  if (isDataFault(code) || code === 'diagnose.fatal-error') return doctorInquiry(code, host)
+  if (code === 'diagnose.out-of-memory' && host.dataDir !== undefined) {
+    return { command: 'snapshot du', args: quoted(host.dataDir), host }
   }
-  if (code === 'diagnose.out-of-memory' && dataDir !== undefined) return onHost('snapshot du', quoted(dataDir))
-  if (config === undefined) return explain
-  if (code === 'diagnose.peer-unresolved') return onHost('config lint', `${quoted(config)} --resolve${release}`)
+  return undefined
+}
+
+function doctorInquiry(code: string, host: Member): Inquiry | undefined {
+  const { dataDir, dataLogDir } = host
+  const target = absoluteConfig(host) ?? dataDir
+  if (target === undefined) return undefined
+
+  const needsLogDir = target === dataDir && dataLogDir !== undefined && dataLogDir !== dataDir
+  const logDir = needsLogDir ? ` --log-dir ${quoted(dataLogDir)}` : ''
+  const history = code === 'data.digest-mismatch' ? ' --check-history' : ''
+  return { command: 'data doctor', args: `${quoted(target)}${logDir}${releaseFlag(host)}${history}`, host }
+}
+
+function ensembleInquiry({ code, recovery, variant }: Problem, host: Member): Inquiry | undefined {
+  const config = absoluteConfig(host)
+  if (config === undefined) return undefined
+  if (code === 'diagnose.peer-unresolved') {
+    return { command: 'config lint', args: `${quoted(config)} --resolve${releaseFlag(host)}`, host }
+  }
   const live = recovery === undefined && variant !== 'left' ? LIVE_COMMANDS[code] : undefined
-  return onHost(live ?? 'health check', `--config ${quoted(config)}`)
+  return { command: live ?? 'health check', args: `--config ${quoted(config)}`, host }
 }
 
 const LIVE_COMMANDS: Readonly<Record<string, string>> = {
@@ -65,13 +93,13 @@ export function withLocalCommands(finding: Draft, evidence: Evidence): Draft {
   const complete = (command: string): string | undefined =>
     commandOn(Number(member ?? 0), command === 'data purge' ? `${command} --keep 3` : command, evidence)
   const doctor = complete('data doctor')
-  const isRemote = remedy !== undefined && doctor !== undefined && (source === 'log' || source === 'host')
-  const local = isRemote
-    ? {
-        ...finding,
-        remedy: remedy.replace(FILE_COMMAND, (_, command) => `"${complete(command)}"`).replaceAll('""', '"'),
-      }
-    : finding
+  const isFromMember = source === 'log' || source === 'host'
+  let local = finding
+  if (isFromMember && remedy !== undefined && doctor !== undefined) {
+    const completed = remedy.replace(FILE_COMMAND, (_, command) => `"${complete(command)}"`)
+    local = { ...finding, remedy: completed.replaceAll('""', '"') }
+  }
+
   if (inquiry?.host === undefined || inquiry.host.isClient) return local
   if (inquiry.command === 'data doctor' && doctor !== undefined) return { next: doctor, ...local }
   return { ...local, inquiry: localInquiry(inquiry, finding.code, evidence) }

@@ -6,6 +6,9 @@ import type { LogFinding } from './log-findings.ts'
 import { conditionsOf, type LiveState, unavailableMembers } from './present.ts'
 import type { Problem } from './problem.ts'
 
+const WRONG_ID = /duplicate-id|other-id/
+const EFFECTS_OF_WRONG_ID = /bind-failed|other-id/
+
 /** Other lint errors, such as disabled ACL checks, are only risks. */
 const FATAL_LINT: ReadonlySet<string> = new Set([
   'config.jvm-flag-invalid',
@@ -60,67 +63,92 @@ export function orderDiagnosisFindings(
   present: LiveState | undefined,
 ): readonly Draft[] {
   const unavailable = unavailableMembers(present).map(({ id }) => id)
-  /** A fault of a member that is serving does not explain why another is not. */
-  const mayExplain = (ids: Entry['memberIds']): boolean =>
-    unavailable.length === 0 ||
-    ids.length === 0 ||
-    ids.includes(null) ||
-    conditionsOf(present, ids).some((one) => !/serving|unknown/.test(one))
-
   const loadBehind = (effect: Draft): LogFinding | undefined => logs.find((load) => explains(load, effect, present))
   // A stall or the connection limit comes first only if it explains the worst that the health check has found.
   const faults = others.filter(isCause)
   const failures = faults.filter(({ code }) => OUTAGE.test(code) || code === 'health.no-session')
   const reasons = new Set((failures.length > 0 ? failures : faults).map((effect) => loadBehind(effect)?.root))
 
-  const logEntry = ({ finding, memberIds, impact, incident, root }: LogFinding): Entry => {
-    if (impact === 'info') return { finding, memberIds, tier: 'advice' }
-    if (incident === 'recovered' || incident === 'stopped') {
-      return { finding: { ...finding, past: true }, memberIds, tier: 'logged warning' }
-    }
-    if (incident !== 'ongoing') {
-      return { finding, memberIds, tier: reasons.has(root) ? 'reason for the health check' : 'logged warning' }
-    }
-    const { member } = root.shown
-    if (member.isClient) return { finding, memberIds, tier: 'other fault' }
-    const isAboutPeer = !root.stopsStart && isSymptom({ code: root.code, variant: root.shown.advice?.variant })
-    if (isAboutPeer || root.severity !== 'error') return { finding, memberIds, tier: 'symptom' }
-    // A server that cannot listen on its address may have the id of another member, which is serving.
-    const ids = root.shown.advice?.variant === 'address-not-local' ? [] : root.events.map((event) => event.member.id)
-    return { finding, memberIds, tier: mayExplain(ids) ? 'cause' : 'other fault' }
-  }
-  const otherEntry = (finding: Draft): Entry => {
-    const { code, severity, source } = finding
-    const memberIds = memberIdsOf(finding)
-    const tier = (): Entry['tier'] => {
-      if (!isCause(finding)) return 'advice'
-      if (forbidsStop(finding)) return 'do not stop'
-      if (source === 'health') {
-        const isOutage =
-          severity === 'error' || (memberIds.length > 0 && unavailable.length > 0 && mayExplain(memberIds))
-        return isOutage ? 'outage in the health check' : 'other warning'
-      }
-      if (severity === 'error' && /duplicate-id|other-id/.test(code)) return 'duplicate id'
-      if (code === 'diagnose.client-port' && loadBehind(finding)) return 'outage in the health check'
-      if (severity !== 'error') return source === 'host' ? 'outage in the health check' : 'other warning'
-      return ABSENCES.has(code) ? 'absence' : mayExplain(memberIds) ? 'cause' : 'other fault'
-    }
-    return { finding, memberIds, tier: tier() }
-  }
-
-  const entries = withoutRepeats([...logs.map(logEntry), ...others.map(otherEntry)])
-  const level = ({ tier, finding, memberIds }: Entry): number => {
-    if (tier !== 'outage in the health check') return tier === 'advice' ? SEVERITIES.indexOf(finding.severity) : 0
-    // A stall, and then any fault of an unavailable member, explains the state of the quorum.
-    if (STALL.test(finding.code) && mayExplain(memberIds)) return 0
-    return finding.code === 'health.no-session' || memberIds.some((id) => unavailable.includes(id)) ? 1 : 2
-  }
-  const sorted = entries.toSorted((a, b) => TIERS.indexOf(a.tier) - TIERS.indexOf(b.tier) || level(a) - level(b))
-  return sorted.map((entry, i) =>
-    entry.tier === 'outage in the health check'
-      ? linkedOutage(entry, sorted.slice(0, i), unavailable, loadBehind(entry.finding)?.finding.code)
-      : linkToCause(entry, sorted.slice(0, i)),
+  const context: Context = { present, unavailable, loadBehind, reasons }
+  const entries = withoutRepeats([
+    ...logs.map((log) => logEntry(log, context)),
+    ...others.map((finding) => otherEntry(finding, context)),
+  ])
+  const sorted = entries.toSorted(
+    (a, b) => TIERS.indexOf(a.tier) - TIERS.indexOf(b.tier) || rankInTier(a, context) - rankInTier(b, context),
   )
+  return sorted.map((entry, i) => {
+    const earlier = sorted.slice(0, i)
+    if (entry.tier !== 'outage in the health check') return linkToCause(entry, earlier)
+    return linkedOutage(entry, earlier, unavailable, loadBehind(entry.finding)?.finding.code)
+  })
+}
+
+interface Context {
+  readonly present: LiveState | undefined
+  readonly unavailable: Entry['memberIds']
+  /** Finds the stall or connection limit that explains a finding. */
+  readonly loadBehind: (effect: Draft) => LogFinding | undefined
+  /** The stalls and connection limits that explain the worst findings of the health check. */
+  readonly reasons: ReadonlySet<Problem | undefined>
+}
+
+/** A fault of a member that is serving does not explain why another is not. */
+function mayExplain(ids: Entry['memberIds'], { present, unavailable }: Context): boolean {
+  if (unavailable.length === 0 || ids.length === 0 || ids.includes(null)) return true
+  return conditionsOf(present, ids).some((condition) => condition !== 'serving' && condition !== 'unknown')
+}
+
+function logEntry({ finding, memberIds, impact, incident, root }: LogFinding, context: Context): Entry {
+  if (impact === 'info') return { finding, memberIds, tier: 'advice' }
+  if (incident === 'recovered' || incident === 'stopped') {
+    return { finding: { ...finding, past: true }, memberIds, tier: 'logged warning' }
+  }
+  if (incident === 'ongoing') return { finding, memberIds, tier: ongoingTier(root, context) }
+  return { finding, memberIds, tier: context.reasons.has(root) ? 'reason for the health check' : 'logged warning' }
+}
+
+function ongoingTier({ code, severity, shown, events, stopsStart }: Problem, context: Context): Entry['tier'] {
+  if (shown.member.isClient) return 'other fault'
+  const variant = shown.advice?.variant
+  const isAboutPeer = !stopsStart && isSymptom({ code, variant })
+  if (isAboutPeer || severity !== 'error') return 'symptom'
+
+  // A server that cannot listen on its address may have the id of another member, which is serving.
+  const ids = variant === 'address-not-local' ? [] : events.map(({ member }) => member.id)
+  return mayExplain(ids, context) ? 'cause' : 'other fault'
+}
+
+function otherEntry(finding: Draft, context: Context): Entry {
+  const memberIds = memberIdsOf(finding)
+  if (!isCause(finding)) return { finding, memberIds, tier: 'advice' }
+  if (forbidsStop(finding)) return { finding, memberIds, tier: 'do not stop' }
+  const tier =
+    finding.source === 'health' ? healthTier(finding, memberIds, context) : hostTier(finding, memberIds, context)
+  return { finding, memberIds, tier }
+}
+
+function healthTier({ severity }: Draft, memberIds: Entry['memberIds'], context: Context): Entry['tier'] {
+  const isAboutUnavailable = memberIds.length > 0 && context.unavailable.length > 0 && mayExplain(memberIds, context)
+  return severity === 'error' || isAboutUnavailable ? 'outage in the health check' : 'other warning'
+}
+
+/** The tier of a finding about a member's host or files. */
+function hostTier(finding: Draft, memberIds: Entry['memberIds'], context: Context): Entry['tier'] {
+  const { code, severity, source } = finding
+  if (severity === 'error' && WRONG_ID.test(code)) return 'duplicate id'
+  if (code === 'diagnose.client-port' && context.loadBehind(finding)) return 'outage in the health check'
+  if (severity !== 'error') return source === 'host' ? 'outage in the health check' : 'other warning'
+  if (ABSENCES.has(code)) return 'absence'
+  return mayExplain(memberIds, context) ? 'cause' : 'other fault'
+}
+
+function rankInTier({ tier, finding, memberIds }: Entry, context: Context): number {
+  if (tier === 'advice') return SEVERITIES.indexOf(finding.severity)
+  if (tier !== 'outage in the health check') return 0
+  // A stall, and then any fault of an unavailable member, explains the state of the quorum.
+  if (STALL.test(finding.code) && mayExplain(memberIds, context)) return 0
+  return finding.code === 'health.no-session' || memberIds.some((id) => context.unavailable.includes(id)) ? 1 : 2
 }
 
 /** For a wrong id, keeps the finding from the files, which is more precise. For any other fault, keeps the log finding. */
@@ -149,7 +177,7 @@ function canAffect({ tier, finding: cause }: Entry, { code }: Draft): boolean {
 /** Links a member's absence, and the other members' log messages about it, to a current cause. */
 function linkToCause({ finding, tier, memberIds }: Entry, earlier: readonly Entry[]): Draft {
   const wrongId = earlier.find((candidate) => candidate.tier === 'duplicate id')?.finding.code
-  if (wrongId !== undefined && tier === 'cause' && /bind-failed|other-id/.test(finding.code)) {
+  if (wrongId !== undefined && tier === 'cause' && EFFECTS_OF_WRONG_ID.test(finding.code)) {
     return { ...finding, consequenceOf: wrongId }
   }
   if (finding.consequenceOf !== undefined || (tier !== 'absence' && tier !== 'symptom')) return finding

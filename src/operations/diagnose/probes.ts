@@ -7,6 +7,9 @@ import { PLAINTEXT_CLIENT } from '../../serverlog/rules/runtime.ts'
 import { groupBy } from '../../support/group.ts'
 import { lastTime, listText, occurrences, seriesOf } from './problem.ts'
 
+/** The kinds of events that a parse error can be classified as. */
+const MAY_BE_UNPARSABLE = /^(?:oversized|unlisted|unknown|sasl|client-mismatch)/
+
 /** Clients and members retry at least this often. */
 const SERIES_GAP_MS = 90_000
 const RETRIES = { count: 3, ms: 2000 }
@@ -49,9 +52,7 @@ function isGreeting({ advice, rule, kind, text }: MemberEvent): boolean {
 }
 
 function isUnparsable({ kind, text }: MemberEvent): boolean {
-  return (
-    /^(?:oversized|unlisted|unknown|sasl|client-mismatch)/.test(kind) && UNPARSABLE.test(text) && !IDENTIFIED.test(text)
-  )
+  return MAY_BE_UNPARSABLE.test(kind) && UNPARSABLE.test(text) && !IDENTIFIED.test(text)
 }
 
 function keepsRetrying(series: readonly MemberEvent[], { count, ms }: typeof RETRIES): boolean {
@@ -63,10 +64,9 @@ function isDuringScan(series: readonly MemberEvent[], foreign: readonly MemberEv
   const from = series[0]!.time - SERIES_GAP_MS
   const to = lastTime(series) + SERIES_GAP_MS
   const addresses = series.flatMap(({ text }) => /message from \/?(\S+):\d+ /.exec(text)?.[1] ?? [])
-  const near = foreign.filter(
-    ({ time, until, subject }) =>
-      !(time > to || until < from) && (subject === undefined || addresses.every((address) => address === subject)),
-  )
+  const near = foreign
+    .filter(({ time, until }) => !(time > to || until < from))
+    .filter(({ subject }) => subject === undefined || addresses.every((address) => address === subject))
   return new Set(near.map(({ decoded }) => decoded)).size > 1
 }
 
@@ -89,6 +89,8 @@ export function probeText(events: readonly MemberEvent[]): string {
     return `had a ZooKeeper client${callers && ` at ${callers}`} connect to the election port instead of the client port`
   }
   const [greeting, ...others] = new Set(events.map(({ decoded }) => decoded))
-  const detail = others.length > 0 ? ', as in a port scan' : greeting ? `: the request starts with ${greeting}` : ''
+  let detail = ''
+  if (others.length > 0) detail = ', as in a port scan'
+  else if (greeting) detail = `: the request starts with ${greeting}`
   return `closed connections${callers && ` from ${callers}`} that did not identify themselves as a client or member${detail}`
 }

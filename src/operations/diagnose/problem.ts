@@ -1,7 +1,15 @@
+/*
+ * A problem in the logs, and the helpers that describe it and find its end.
+ *
+ * The times of a log without timestamps are NaN. Throughout the diagnosis, a negated comparison such as `!(a < b)` is
+ * meant to hold for an unknown time too.
+ */
 import type { Member, MemberEvent } from '../../serverlog/members.ts'
-import { DAY_MS } from '../../support/duration.ts'
+import { DAY_MS, HOUR_MS } from '../../support/duration.ts'
 import type { Severity } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
+
+const DATA_FAULT = /^(data|log)\.|start-failed/
 
 /** How and when a fault ended. The time is NaN if it is unknown. */
 export interface Recovery {
@@ -38,7 +46,12 @@ export interface Problem {
 
 /** Whether the doctor can check a finding of this code against the files. */
 export function isDataFault(code: string): boolean {
-  return /^(data|log)\.|start-failed/.test(code)
+  return DATA_FAULT.test(code)
+}
+
+/** Whether an event is a start, a failed start or an exit. */
+export function isStartOrExit(kind: MemberEvent['kind']): boolean {
+  return /^start|exited/.test(kind)
 }
 
 export function lastOfEachMember(events: readonly MemberEvent[]): readonly MemberEvent[] {
@@ -66,7 +79,7 @@ export function recoveredAt(description: string, time: number): Recovery {
 export function secondsText(ms: number): string {
   if (ms < 1000) return `${Math.round(ms)} ms`
   if (ms >= 2 * DAY_MS) return `${Math.round(ms / DAY_MS)} days`
-  if (ms >= 2 * 3_600_000) return `${Math.round(ms / 3_600_000)} h`
+  if (ms >= 2 * HOUR_MS) return `${Math.round(ms / HOUR_MS)} h`
   return ms < 120_000 ? `${(ms / 1000).toFixed(1)} s` : `${Math.round(ms / 60_000)} min`
 }
 
@@ -129,16 +142,18 @@ export function restartAfter(event: MemberEvent): Recovery | undefined {
   const since = later.findIndex(({ kind }) => kind === 'start')
   // Without a new start, it is the process with the port that goes on logging.
   const mayContinue = event.kind === 'start-failed' && !isSecondInstance(event)
-  const run = since !== -1 ? later.slice(since) : mayContinue ? later : []
+  if (since === -1 && !mayContinue) return undefined
+
+  const run = since === -1 ? later : later.slice(since)
   const serving = run.find(({ kind }) => kind === 'serving')
   if (serving !== undefined) return recoveredAt('restarted and serving', serving.time)
   if (event.kind !== 'start-failed') return undefined
+
   const last = run.at(-1)
   // A standalone server of 3.4 logs nothing when it is ready.
   const isSilent = last?.kind === 'start' && last.run.isStandalone && last.run.version?.startsWith('3.4.')
   // A new process loads its data before it logs LOOKING, but a running one does so afterwards.
-  const hasLoaded = ({ kind }: MemberEvent): boolean =>
-    kind === 'looking' ? since !== -1 : !/^start|exited/.test(kind)
+  const hasLoaded = ({ kind }: MemberEvent): boolean => (kind === 'looking' ? since !== -1 : !isStartOrExit(kind))
   const started = isSilent ? last : run.find(hasLoaded)
   return started && recoveredAt('started without an error', started.time)
 }

@@ -21,6 +21,8 @@ import type { Present } from './result.ts'
 import { rootCauseText } from './unexplained.ts'
 import { ELECTION_MS, RESTART_MS, waitsOf, wasRunning } from './waits.ts'
 
+const SIGNS_OF_NO_LEADER = /quorum-lost|election-stalled|not-serving/
+
 const FAILED_ROUNDS = 3
 const FREQUENT_ROUNDS = 8
 const ROUND_GAP_MS = 60_000
@@ -95,38 +97,58 @@ export function missingPeers(
   const hasPeerIds = peerErrors.some(({ kind, peer }) => kind === 'peer-unresolved' && peer !== undefined)
   const leaderless = periods.find(({ to }) => Number.isNaN(to))
   const isLeaderless = leaderless !== undefined && history.end - leaderless.from >= SHUTDOWN_MS
-  return [...groupBy(peerErrors, ({ peer }) => peer ?? (hasPeerIds ? undefined : 'unnamed')).values()].flatMap(
-    (all): Problem[] => {
-      const { peer } = all[0]!
-      const peerActivity = lastSeen(history, all[0]!)
-      const current = [...groupBy(all, ({ member }) => member).values()]
-        .filter((own) => !isOutdated(own.at(-1)!))
-        .flat()
-      const open = current.filter((event) => !peerActivity.isAfter(event)).sort((a, b) => a.order - b.order)
-      const past = all.filter((event) => outages.has(event))
-      return (open.length > 0 ? [open] : incidentsOf(past, servingAfter)).map((events): Problem => {
-        const shown = events.findLast(({ kind }) => kind === 'peer-unresolved') ?? events.at(-1)!
-        const isRecent = peerActivity.wasUp && history.end - events[0]!.time < RESTART_MS
-        const isBlocked =
-          shown.kind === 'peer-unreachable' && history.members.some((own) => own.id === peer && wasRunning(own, shown))
-        const caveat =
-          open.length === 0 || isLeaderless || (isBlocked && isStillWaiting(shown))
-            ? undefined
-            : caveatFor(events, shown, isRecent)
-        const severity = caveat !== undefined ? 'info' : open.length > 0 && isLeaderless ? 'error' : 'warning'
-        const action = shown.kind === 'peer-unresolved' ? 'resolve the host name of' : 'reach the election port of'
-        const target = peer === undefined ? 'a member' : `server ${peer}${shown.subject ? ` at ${shown.subject}` : ''}`
-        const message = `${namesOf(events)} could not ${action} ${target}${caveat ?? (isBlocked ? ', although that server was running' : '')}`
-        const recovery =
-          open.length > 0 ? undefined : (servingAfter(events.at(-1)!) ?? recoveredAt('serving again', Number.NaN))
-        return { code: shown.code!, severity, message, events, shown, recovery, peer, ...(isBlocked ? BLOCKED : {}) }
-      })
-    },
-  )
+
+  const byPeer = groupBy(peerErrors, ({ peer }) => peer ?? (hasPeerIds ? undefined : 'unnamed'))
+  return [...byPeer.values()].flatMap((errors): Problem[] => {
+    const peerActivity = lastSeen(history, errors[0]!)
+    const current = [...groupBy(errors, ({ member }) => member).values()]
+      .filter((own) => !isOutdated(own.at(-1)!))
+      .flat()
+    const open = current.filter((event) => !peerActivity.isAfter(event)).sort((a, b) => a.order - b.order)
+    if (open.length === 0) {
+      const past = errors.filter((event) => outages.has(event))
+      return incidentsOf(past, servingAfter).map((events) => returnedPeer(absenceOf(events, history)))
+    }
+
+    const absence = absenceOf(open, history)
+    if (isLeaderless) return [peerProblem(absence, 'error')]
+    const isRecent = peerActivity.wasUp && history.end - open[0]!.time < RESTART_MS
+    const caveat = caveatFor(absence, isRecent)
+    return [peerProblem(absence, caveat === undefined ? 'warning' : 'info', caveat)]
+  })
+}
+
+/** The failed attempts to reach one peer. */
+interface Absence extends Pick<Problem, 'events' | 'shown'> {
+  /** The peer's own log shows that it was running. */
+  readonly isBlocked: boolean
+}
+
+function absenceOf(events: readonly MemberEvent[], { members }: History): Absence {
+  const shown = events.findLast(({ kind }) => kind === 'peer-unresolved') ?? events.at(-1)!
+  const isBlocked =
+    shown.kind === 'peer-unreachable' && members.some((member) => member.id === shown.peer && wasRunning(member, shown))
+  return { events, shown, isBlocked }
+}
+
+function returnedPeer(absence: Absence): Problem {
+  const recovery = servingAfter(absence.events.at(-1)!) ?? recoveredAt('serving again', Number.NaN)
+  return { ...peerProblem(absence, 'warning'), recovery }
+}
+
+function peerProblem({ events, shown, isBlocked }: Absence, severity: Problem['severity'], caveat?: string): Problem {
+  const { code, kind, peer, subject } = shown
+  const action = kind === 'peer-unresolved' ? 'resolve the host name of' : 'reach the election port of'
+  const address = subject ? ` at ${subject}` : ''
+  const target = peer === undefined ? 'a member' : `server ${peer}${address}`
+  const remark = caveat ?? (isBlocked ? ', although that server was running' : '')
+  const message = `${namesOf(events)} could not ${action} ${target}${remark}`
+  return { code: code!, severity, message, events, shown, peer, ...(isBlocked && BLOCKED) }
 }
 
 /** Returns a caveat for the message if the unresolved errors do not prove that the peer is still missing. */
-function caveatFor(events: readonly MemberEvent[], shown: MemberEvent, isRecent: boolean): string | undefined {
+function caveatFor({ events, shown, isBlocked }: Absence, isRecent: boolean): string | undefined {
+  if (isBlocked && isStillWaiting(shown)) return undefined
   if (isRecent) return ' when the logs end; that is normal if it was just stopped'
   if (shown.kind === 'peer-unreachable' && lastOfEachMember(events).every(isFromServingObserver)) {
     return '; the log of an observer does not show whether it returned'
@@ -161,7 +183,7 @@ function lastSeen(
   const own = members.find(({ id }) => id === peer)
   const votes = members.flatMap((member) => (member === own ? [] : (member.votes.get(peer!) ?? [])))
   const served = own?.states.findLast(({ kind }) => kind === 'serving')
-  const time = Math.max(...[...votes, served?.time ?? Number.NaN].filter((one) => !Number.isNaN(one)))
+  const time = Math.max(...[...votes, served?.time ?? Number.NaN].filter((seenAt) => !Number.isNaN(seenAt)))
   return {
     wasUp: votes.length > 0 || served !== undefined,
     // A connection attempt that began before the peer was up can fail after its vote has arrived.
@@ -170,10 +192,9 @@ function lastSeen(
       if (isStillWaiting(event) && !(served && served.time > event.member.lastTime)) return false
       if (peer === undefined) return statesAfter(event).some(({ kind }) => kind === 'serving')
       if (Number.isNaN(event.until)) return event.run.stream.returnedPeers.has(peer)
-      return (
-        time >= event.until ||
-        (served !== undefined && served === own!.states.at(-1) && own!.lastTime > event.until + ELECTION_MS)
-      )
+      if (time >= event.until) return true
+      const isStillServing = served !== undefined && served === own!.states.at(-1)
+      return isStillServing && own!.lastTime > event.until + ELECTION_MS
     },
   }
 }
@@ -201,7 +222,9 @@ export function snapshotTransfers(history: History, present: Present | undefined
     const known = conditionsOf(present, [id]).filter((condition) => condition !== 'unknown')
     const isWaiting = known.includes('cut-off') || known.includes('no-leader')
     const ageMs = end - shown.time
-    if (known.length > 0 ? !isWaiting : !(ageMs >= RESTART_MS && ageMs < MAX_PAUSE_MS)) return []
+    const isUnderWay = known.length > 0 ? isWaiting : ageMs >= RESTART_MS && ageMs < MAX_PAUSE_MS
+    if (!isUnderWay) return []
+
     const since = atTime(shown.time).replace('at', 'since')
     const peer = id ?? undefined
     const message = `${name} has been receiving a snapshot from the leader${since}`
@@ -213,12 +236,13 @@ export function missingLeader({ members, end }: History, periods: readonly Leade
   const isLeaderless = periods.some(({ to }) => Number.isNaN(to))
   const events = members.flatMap((member) => {
     if (member.states.length === 0) {
-      return member.events.filter(({ kind }) => /quorum-lost|election-stalled|not-serving/.test(kind)).slice(-1)
+      return member.events.filter(({ kind }) => SIGNS_OF_NO_LEADER.test(kind)).slice(-1)
     }
     const wait = waitsOf(member).at(-1)
     if (wait === undefined || wait.end !== undefined || member.states.at(-1)!.kind !== 'looking') return []
     const waited = member.lastTime - wait.rounds[0]!.time
-    const limit = !isLeaderless ? RESTART_MS : wait.hasServed ? SHUTDOWN_MS : 0
+    const leaderlessLimit = wait.hasServed ? SHUTDOWN_MS : 0
+    const limit = isLeaderless ? leaderlessLimit : RESTART_MS
     // The log of a member that was stopped in the LOOKING state is no evidence for the time after that.
     const isCurrent = !(end - member.lastTime > 2 * LONG_WAIT_MS)
     return isCurrent && !(waited < limit) ? [wait.rounds[0]!] : []

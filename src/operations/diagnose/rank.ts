@@ -41,6 +41,7 @@ export function rank(problems: readonly Problem[], endOf: (problem: Problem) => 
     if (cause !== undefined) causes.set(effect, cause)
     roots.set(effect, root)
   }
+
   const groups = [...groupBy(byDepth, (problem) => roots.get(problem)).values()].map((family) => ({
     family,
     impact: Math.min(...family.map(({ severity }) => SEVERITIES.indexOf(severity))),
@@ -48,16 +49,17 @@ export function rank(problems: readonly Problem[], endOf: (problem: Problem) => 
     period: 0,
     age: 0,
     incident: stateOf(family, endOf(family[0]!)),
-    // Known faults rank before unknown ones, and the count of remaining errors ranks last.
-    vagueness:
-      family[0]!.variant === 'remainder' ? 2 : Number(family.length === 1 && /unknown-|flood/.test(family[0]!.code)),
+    vagueness: vaguenessOf(family),
   }))
+
+  // Incidents without a long gap between them share a period. Periods and ages count back from the latest incident.
   const latestFirst = [...groups].sort((a, b) => b.last - a.last)
   for (const [i, group] of latestFirst.entries()) {
     const later = latestFirst[i - 1]
-    group.period = later === undefined ? 0 : later.period + (later.last - group.last > INCIDENT_GAP_MS ? 1 : 0)
+    if (later !== undefined) group.period = later.last - group.last > INCIDENT_GAP_MS ? later.period + 1 : later.period
     if (group.incident !== 'ongoing') group.age = Math.floor((latestFirst[0]!.last - group.last) / SAME_END_MS)
   }
+
   const frequency = ({ incident, family }: (typeof groups)[number]): number =>
     incident === 'recurring' ? occurrences(family[0]!.events) : Number.MAX_SAFE_INTEGER
   return groups
@@ -81,6 +83,14 @@ export function rank(problems: readonly Problem[], endOf: (problem: Problem) => 
         isAlone: family.length === 1,
       })),
     )
+}
+
+/** Known faults rank before unknown ones, and the count of remaining errors ranks last. */
+function vaguenessOf(family: readonly Problem[]): number {
+  const { code, variant } = family[0]!
+  if (variant === 'remainder') return 2
+  const isUnexplained = family.length === 1 && /unknown-|flood/.test(code)
+  return isUnexplained ? 1 : 0
 }
 
 function stateOf(family: readonly Problem[], end: number): Ranked['incident'] {

@@ -25,19 +25,29 @@ interface Cycle {
   readonly end: number
 }
 
+/** The periods between the pauses of an event. Empty if it has no timestamps. */
+function spansOf({ time, pauses, until }: MemberEvent): readonly { from: number; to: number }[] {
+  const starts = [time, ...pauses.map(([, end]) => end)]
+  const ends = [...pauses.map(([start]) => start), until]
+  return starts.map((from, i) => ({ from, to: ends[i]! })).filter(({ from }) => from >= 0)
+}
+
 function cyclesOf(events: readonly MemberEvent[]): readonly Cycle[] {
-  const spans = events.flatMap(({ time, pauses, until }) =>
-    [...pauses, [until]].map(([to], i) => [pauses[i - 1]?.[1] ?? time, to!] as const).filter(([from]) => from >= 0),
-  )
+  const spans = events.flatMap(spansOf).sort((a, b) => a.from - b.from)
+  const firstTime = spans[0]?.from ?? 0
   const pauses: Pause[] = []
-  let reached = spans.sort((a, b) => a[0] - b[0])[0]?.[0] ?? 0
-  for (const [from, to] of spans) {
+  let reached = firstTime
+  for (const { from, to } of spans) {
     if (from - reached > MIN_PAUSE_MS) pauses.push([reached, from])
     reached = Math.max(reached, to)
   }
-  return pauses.slice(-MAX_CYCLES).map(([from, to], i, all) => {
-    const start = all.slice(0, i).findLast((pause) => 2 * (pause[1] - pause[0]) >= to - from)?.[1] ?? spans[0]![0]
-    return { ms: to - Math.max(start, from - SCALE * (to - from)), pauseMs: to - from, end: to }
+
+  const recent = pauses.slice(-MAX_CYCLES)
+  return recent.map(([from, to], i) => {
+    const pauseMs = to - from
+    const pauseBeforeBurst = recent.slice(0, i).findLast(([start, end]) => 2 * (end - start) >= pauseMs)
+    const burstStart = Math.max(pauseBeforeBurst?.[1] ?? firstTime, from - SCALE * pauseMs)
+    return { ms: to - burstStart, pauseMs, end: to }
   })
 }
 
@@ -47,6 +57,7 @@ export function rhythmOf(events: readonly MemberEvent[]): { periodMs: number; si
   const isNear = (a: number, b: number): boolean => Math.abs(a - b) <= JITTER.ms + JITTER.share * Math.min(a, b)
   const isAlike = (a: Cycle, b: Cycle): boolean =>
     Math.max(a.pauseMs, b.pauseMs) <= MAX_PAUSE_MS || isNear(a.ms, b.ms) || isNear(a.pauseMs, b.pauseMs)
+
   const repeated = cycles.flatMap((cycle, i) => {
     const later = cycles.slice(i + 1)
     const alike = later.filter((other) => isAlike(other, cycle))
@@ -94,6 +105,7 @@ export function incidentsOf(
     }
     latest.set(event.member, event)
   }
+
   const kept = [0, ...starts.slice(1).slice(1 - MAX_INCIDENTS)]
   return events.length === 0 ? [] : kept.map((start, i) => events.slice(start, kept[i + 1]))
 }

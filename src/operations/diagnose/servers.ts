@@ -6,14 +6,17 @@ import type { Member } from '../../serverlog/members.ts'
 import type { ExaminedDirectory } from './directories.ts'
 import { type DiagnosedClient, type DiagnosedServer, isoOrNull } from './result.ts'
 
+const ROLE = /leading|following|observing/
+
 export function describeServers(
   members: readonly Member[],
   examined: readonly ExaminedDirectory[],
 ): readonly DiagnosedServer[] {
-  const directoryOf = (member: Member): ExaminedDirectory | undefined => examined.find((one) => one.member === member)
+  const directoryOf = (member: Member): ExaminedDirectory | undefined =>
+    examined.find((directory) => directory.member === member)
   return [
     ...members.map((member) => serverOf(member, directoryOf(member))),
-    ...examined.filter(({ member }) => member === undefined).map((one) => serverOf({}, one)),
+    ...examined.filter(({ member }) => member === undefined).map((directory) => serverOf({}, directory)),
   ]
 }
 
@@ -26,10 +29,8 @@ export function describeClient({ name, events, files }: Member): DiagnosedClient
 function serverOf(member: Partial<Member>, examined: ExaminedDirectory | undefined): DiagnosedServer {
   const { id = examined?.server ?? null, version, role, states = [], lastTime = Number.NaN, files = [] } = member
   const isSwapped = version === SWAPS_DIRECTORIES && role === 'quorum' && member.dataLogDir !== undefined
-  const [dataDir, dataLogDir] = isSwapped ? [member.dataLogDir, member.dataDir] : [member.dataDir, member.dataLogDir]
-  const state = states.findLast(
-    ({ kind }, i) => kind !== 'serving' || !/leading|following|observing/.test(states[i - 1]?.kind ?? ''),
-  )?.kind
+  const dataDir = isSwapped ? member.dataLogDir : member.dataDir
+  const dataLogDir = isSwapped ? member.dataDir : member.dataLogDir
   const evidence = examined?.result.evidence
   const known = <T>(fact: Fact<T> | undefined): T | null => (fact && fact.status !== 'unknown' ? fact.value : null)
   return {
@@ -40,8 +41,13 @@ function serverOf(member: Partial<Member>, examined: ExaminedDirectory | undefin
     dataLogDir: dataLogDir ?? known(evidence?.dataLogDir),
     config: member.config ?? null,
     role: role ?? known(evidence?.role),
-    state: state ?? null,
+    state: lastState(states) ?? null,
     lastTime: isoOrNull(lastTime),
     files,
   }
+}
+
+/** For a member that serves in a role, the role is the more informative state. */
+function lastState(states: Member['states']): string | undefined {
+  return states.findLast(({ kind }, i) => kind !== 'serving' || !ROLE.test(states[i - 1]?.kind ?? ''))?.kind
 }

@@ -49,29 +49,33 @@ export function startFailures({ members }: History): readonly Problem[] {
   return members.flatMap(({ name, states }) =>
     [...groupBy(states, (event) => (event.kind === 'start-failed' ? codeOf(event) : undefined)).values()]
       .flatMap((all) => incidentsOf(all, restartAfter))
-      .map((events): Problem => {
-        const shown = events.at(-1)!
-        const code = codeOf(shown)
-        const later = statesAfter(shown)
-        const recovery = restartAfter(shown)
-        const hasLaterFailure = later.some(({ kind }) => kind === 'start-failed')
-        const advicePhrase = adviceText(shown)
-        const reason = advicePhrase === undefined ? `: ${reasonOf(code, shown)}` : ` because it ${advicePhrase}`
-        const message = `${name} failed to start${reason}${recovery === undefined ? sequelText(later) : ''}`
-        const problem: Problem = {
-          code,
-          severity: recovery === undefined && !hasLaterFailure ? 'error' : 'warning',
-          message,
-          events,
-          shown,
-          recovery,
-          stopsStart: true,
-          remedy: code === 'data.no-snapshot' && shown.member.role === 'quorum' ? RESYNC : undefined,
-        }
-        const isServing = later.some(({ kind }) => kind === 'serving')
-        return isServing && isSecondInstance(shown) ? asSecondInstance(problem) : problem
-      }),
+      .map((events) => startFailure(name, events)),
   )
+}
+
+function startFailure(name: string, events: readonly MemberEvent[]): Problem {
+  const shown = events.at(-1)!
+  const code = codeOf(shown)
+  const later = statesAfter(shown)
+  const recovery = restartAfter(shown)
+  const hasLaterFailure = later.some(({ kind }) => kind === 'start-failed')
+
+  const advicePhrase = adviceText(shown)
+  const reason = advicePhrase === undefined ? `: ${reasonOf(code, shown)}` : ` because it ${advicePhrase}`
+  const message = `${name} failed to start${reason}${recovery === undefined ? sequelText(later) : ''}`
+  const problem: Problem = {
+    code,
+    severity: recovery === undefined && !hasLaterFailure ? 'error' : 'warning',
+    message,
+    events,
+    shown,
+    recovery,
+    stopsStart: true,
+    remedy: code === 'data.no-snapshot' && shown.member.role === 'quorum' ? RESYNC : undefined,
+  }
+
+  const isServing = later.some(({ kind }) => kind === 'serving')
+  return isServing && isSecondInstance(shown) ? asSecondInstance(problem) : problem
 }
 
 function sequelText(later: readonly MemberEvent[]): string {

@@ -9,6 +9,7 @@ import { incidentsOf } from './recency.ts'
 
 const MAX_ERRORS = 10
 const MAX_WARNINGS = 4
+const MAX_CAUSE_LENGTH = 160
 const FLOOD = { count: 100, perMinute: 60, shareOfLines: 0.2 }
 /** An error logged within this window before an exit is treated as its cause. */
 const LAST_ERROR_WINDOW = { ms: 5000, lines: 100 }
@@ -28,13 +29,12 @@ const EXIT_REMEDIES = {
 
 /** Finds the error that caused a process to exit. */
 function lastErrorOf({ member, run, time, line }: MemberEvent): MemberEvent | undefined {
+  const isJustBefore = (event: MemberEvent): boolean => {
+    if (!Number.isNaN(time)) return event.until <= time && time - event.until <= LAST_ERROR_WINDOW.ms
+    return event.run.stream === run.stream && event.lastLine < line && line - event.lastLine <= LAST_ERROR_WINDOW.lines
+  }
   return member.events.findLast(
-    (event) =>
-      event.kind === 'unknown-error' &&
-      event.subject !== REMAINDER &&
-      (Number.isNaN(time)
-        ? event.run.stream === run.stream && event.lastLine < line && line - event.lastLine <= LAST_ERROR_WINDOW.lines
-        : event.until <= time && time - event.until <= LAST_ERROR_WINDOW.ms),
+    (event) => event.kind === 'unknown-error' && event.subject !== REMAINDER && isJustBefore(event),
   )
 }
 
@@ -101,12 +101,10 @@ function isFromApplication({ member, run }: MemberEvent): boolean {
 }
 
 function isFlood(group: readonly MemberEvent[]): boolean {
-  return group.some(
-    ({ subject, count, value, line, lastLine }) =>
-      subject !== REMAINDER &&
-      count >= FLOOD.count &&
-      (value >= FLOOD.perMinute || count >= FLOOD.shareOfLines * (lastLine - line)),
-  )
+  return group.some(({ subject, count, value: perMinute, line, lastLine }) => {
+    if (subject === REMAINDER || count < FLOOD.count) return false
+    return perMinute >= FLOOD.perMinute || count >= FLOOD.shareOfLines * (lastLine - line)
+  })
 }
 
 /** Returns one problem for each of the most frequent and most recent groups, and one that summarizes the rest. */
@@ -114,15 +112,16 @@ function summarize(
   groups: readonly (readonly MemberEvent[])[],
   code: string,
   severity: Severity,
-  one: string,
+  description: string,
 ): readonly Problem[] {
-  const many = code === 'diagnose.unknown-error' ? 'errors' : 'warnings'
-  const limit = many === 'errors' && severity !== 'info' ? MAX_ERRORS : MAX_WARNINGS
+  const noun = code === 'diagnose.unknown-error' ? 'errors' : 'warnings'
+  const limit = noun === 'errors' && severity !== 'info' ? MAX_ERRORS : MAX_WARNINGS
   const named = groups.filter(([first]) => first!.subject !== REMAINDER)
   const frequent = [...named].sort((a, b) => occurrences(b) - occurrences(a)).slice(0, limit / 2)
   const latest = [...named].sort((a, b) => lastTime(b) - lastTime(a) || b.at(-1)!.order - a.at(-1)!.order)
   const listed = new Set([...new Set([...frequent, ...latest])].slice(0, limit))
   const others = groups.flatMap((group) => (listed.has(group) ? [] : group)).sort((a, b) => a.order - b.order)
+
   const problem = (events: readonly MemberEvent[], what: string): Problem => ({
     code,
     severity,
@@ -131,16 +130,15 @@ function summarize(
     shown: events[0]!,
     recurs: !events[0]!.member.isClient,
   })
-  return [
-    ...[...listed].map((events) => problem(events, `${one}: ${rootCauseText(events[0]!.text)}`)),
-    ...(others.length === 0
-      ? []
-      : [{ ...problem(others, `further ${many} that are not listed`), variant: 'remainder' }]),
-  ]
+  const problems = [...listed].map((events) => problem(events, `${description}: ${rootCauseText(events[0]!.text)}`))
+  if (others.length > 0) {
+    problems.push({ ...problem(others, `further ${noun} that are not listed`), variant: 'remainder' })
+  }
+  return problems
 }
 
 /** The deepest cause in the text of an event, or its message. */
 export function rootCauseText(text: string): string {
   const summary = /^.*?: (\w*(?:Exception|Error)\b.*)/.exec(text)?.[1] ?? text
-  return summary.length > 160 ? `${summary.slice(0, 160)}...` : summary
+  return summary.length > MAX_CAUSE_LENGTH ? `${summary.slice(0, MAX_CAUSE_LENGTH)}...` : summary
 }

@@ -1,6 +1,6 @@
 /* Determines when a member was running and when it was waiting for a leader. */
 import type { Member, MemberEvent } from '../../serverlog/members.ts'
-import { keepsRole } from './problem.ts'
+import { isStartOrExit, keepsRole } from './problem.ts'
 
 /** The upper bound on the duration of a normal election. */
 export const ELECTION_MS = 2500
@@ -18,27 +18,29 @@ export interface Wait {
 export function waitsOf({ states, events }: Member): readonly Wait[] {
   const waits: Wait[] = []
   const first = events.find(({ kind }) => kind !== 'listening')
-  let open: Wait | undefined
   for (const [i, event] of states.entries()) {
-    if (event.kind === 'looking') {
-      const hasServed = event === first ? undefined : states[i - 1]?.kind !== 'start'
-      if (open === undefined) waits.push((open = { rounds: [], hasServed, end: undefined }))
+    const last = waits.at(-1)
+    const open = last?.end === undefined ? last : undefined
+    if (event.kind !== 'looking') {
+      if (open !== undefined && endsWait(event, states[i + 1])) open.end = event
+    } else if (open !== undefined) {
       open.rounds.push(event)
-    } else if (open !== undefined && (event.kind === 'serving' || /^start|exited/.test(event.kind))) {
-      if (event.kind === 'serving' && !keepsRole(event, states[i + 1])) continue
-      open.end = event
-      open = undefined
+    } else {
+      const hasServed = event === first ? undefined : states[i - 1]?.kind !== 'start'
+      waits.push({ rounds: [event], hasServed, end: undefined })
     }
   }
   return waits
 }
 
+function endsWait(state: MemberEvent, next: MemberEvent | undefined): boolean {
+  return state.kind === 'serving' ? keepsRole(state, next) : isStartOrExit(state.kind)
+}
+
 /** Whether a member's log shows that it had finished starting at the time of another member's event. */
 export function wasRunning({ states }: Member, { time, until }: MemberEvent): boolean {
-  const state = states.findLast((one) => one.time < until - ELECTION_MS)
+  const state = states.findLast((candidate) => candidate.time < until - ELECTION_MS)
   return (
-    state !== undefined &&
-    !/^start|exited/.test(state.kind) &&
-    state.run.lastTime > Math.max(time, state.time + ELECTION_MS)
+    state !== undefined && !isStartOrExit(state.kind) && state.run.lastTime > Math.max(time, state.time + ELECTION_MS)
   )
 }

@@ -22,15 +22,7 @@ export async function writeRates(
     if (!(to >= from) || storeAt(logs).logs.length === 0) continue
     const counts = new Array<number>(Math.floor((to - from) / bucketMs) + 1).fill(0)
     try {
-      const opened = await openLogs({ logPaths: [logs], juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, ...context })
-      for await (const batch of opened.read()) {
-        for (let i = 0; batch.kind === 'records' && i < batch.count; i++) {
-          const at = batch.table[2 * i]! + FIELD.timeMs
-          const time = batch.view.getInt32(at) * 2 ** 32 + batch.view.getUint32(at + 4)
-          const bucket = Math.floor((time - from) / bucketMs)
-          if (bucket >= 0 && bucket < counts.length) counts[bucket]!++
-        }
-      }
+      await countTransactions(logs, { from, bucketMs, counts }, context)
     } catch (error) {
       // The doctor has already reported what is wrong with these files.
       if (!isKind(error, 'input')) throw error
@@ -39,4 +31,29 @@ export async function writeRates(
     rates.push({ directory, server, bucketSeconds: bucketMs / 1000, buckets })
   }
   return rates
+}
+
+interface Histogram {
+  readonly from: number
+  readonly bucketMs: number
+  readonly counts: number[]
+}
+
+/** Adds to `counts` in place, so that the transactions before a damaged record are kept. */
+async function countTransactions(
+  logs: string,
+  { from, bucketMs, counts }: Histogram,
+  context: TaskContext,
+): Promise<void> {
+  const opened = await openLogs({ logPaths: [logs], juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, ...context })
+  for await (const batch of opened.read()) {
+    if (batch.kind !== 'records') continue
+    for (let i = 0; i < batch.count; i++) {
+      const at = batch.table[2 * i]! + FIELD.timeMs
+      // Reading the two halves avoids a BigInt for each record.
+      const time = batch.view.getInt32(at) * 2 ** 32 + batch.view.getUint32(at + 4)
+      const bucket = Math.floor((time - from) / bucketMs)
+      if (bucket >= 0 && bucket < counts.length) counts[bucket]!++
+    }
+  }
 }

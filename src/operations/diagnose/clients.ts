@@ -1,0 +1,120 @@
+import { phraseOf } from '../../serverlog/advice/advice.ts'
+import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
+import { groupBy } from '../../support/group.ts'
+import { listText, type Problem, recoveredAt, seriesOf } from './problem.ts'
+
+const REPEATED_EXPIRY = { times: 3, gapMs: 4000, clients: 3 }
+/** A client reconnects within this time while a server restarts or a leader is elected. */
+const RECONNECT_MS = 30_000
+const CONNECTION_FAULT = /^client\.(?!broker|sasl|not-)/
+const MAX_ADDRESSES = 3
+
+/** Findings from client logs, correlated with the server logs. */
+export function clientProblems({ clients, members }: History): readonly Problem[] {
+  return clients.flatMap((client) => {
+    const connections = client.events.filter(({ kind }) => kind === 'client-connected')
+    const faults = groupBy(client.events, (event) => (isEcho(event, client.events) ? undefined : event.clientFault))
+    const hasNonSaslFault = [...faults.keys()].some(({ code }) => code.startsWith('client.') && code !== 'client.sasl')
+    return [...faults].map(([fault, events]) =>
+      clientProblem(fault, events, { name: client.name, connections, hasNonSaslFault }, members),
+    )
+  })
+}
+
+type ClientFault = NonNullable<MemberEvent['clientFault']>
+
+interface ClientLog {
+  readonly name: string
+  readonly connections: readonly MemberEvent[]
+  readonly hasNonSaslFault: boolean
+}
+
+function clientProblem(
+  fault: ClientFault,
+  events: readonly MemberEvent[],
+  log: ClientLog,
+  members: readonly Member[],
+): Problem {
+  const shown = events.at(-1)!
+  const isAboutConnection = fault.category !== undefined || CONNECTION_FAULT.test(fault.code)
+  const end = isAboutConnection && fault.category !== 'ordinary' ? reconnectionAfter(shown, log) : undefined
+  const isBrief =
+    end !== undefined && events.every((event) => !(reconnectionAfter(event, log)!.time - event.time > RECONNECT_MS))
+  const isOpen = end === undefined && fault.code.startsWith('client.') && fault.variant !== 'no-login'
+  const severity = isOpen && fault.code !== 'client.not-whitelisted' ? 'error' : 'warning'
+
+  const addresses = [...new Set(events.flatMap(({ subject }) => subject ?? []))].slice(-MAX_ADDRESSES)
+  const decoded = shown.decoded === undefined ? '' : `: its length field is ${shown.decoded}`
+  const port = isOpen ? portNote(shown.subject, members) : ''
+  return {
+    code: fault.code,
+    variant: fault.variant,
+    severity: isHarmless(fault, events, log, isBrief) ? 'info' : severity,
+    message: `${log.name} ${phraseOf(fault.phrase, listText(addresses))}${decoded}${port}`,
+    remedy: fault.remedy,
+    events,
+    shown,
+    recovery: end && recoveredAt('connected', end.time),
+  }
+}
+
+function reconnectionAfter(event: MemberEvent, { connections }: ClientLog): MemberEvent | undefined {
+  return connections.find(({ order, until }) => (order > event.order && !(until < event.until)) || until > event.until)
+}
+
+function isHarmless(fault: ClientFault, events: readonly MemberEvent[], log: ClientLog, isBrief: boolean): boolean {
+  if (fault.category === 'ordinary') return events.every(({ value }) => value === 0)
+  if (fault.variant === 'no-login' && log.hasNonSaslFault) return true
+  return isBrief && (fault.category === 'transient' || fault.code === 'server.connection-loss')
+}
+
+/** Whether a record merely repeats another fault with a more generic message. */
+function isEcho({ clientFault, text, time }: MemberEvent, all: readonly MemberEvent[]): boolean {
+  const isNear = (other: MemberEvent): boolean =>
+    !(time < other.time - RECONNECT_MS || time > other.until + RECONNECT_MS)
+  if (clientFault?.code === 'server.node-exists') {
+    return all.some((other) => other.code === 'client.broker-registered' && isNear(other))
+  }
+  // Kafka and Curator report an authentication failure even if the client just has no JAAS section.
+  const isBare = clientFault?.code === 'client.sasl' && /\bAuth(?:entication)? failed(?:\.|, init| \(|$)/.test(text)
+  return isBare && all.some((other) => other.clientFault?.variant === 'no-login' && isNear(other))
+}
+
+/** Compares the port that a client dialed with those on which the servers listen. */
+function portNote(address: string | undefined, members: readonly Member[]): string {
+  const port = /^[^,]*:(\d+)$/.exec(address ?? '')?.[1]
+  const ports = [...new Set(members.flatMap(({ clientPorts }) => clientPorts ?? []))]
+  if (port === undefined || ports.includes(Number(port))) return ''
+  const elector = members.find(({ electionAddress }) => electionAddress?.endsWith(`:${port}`))
+  if (elector !== undefined) return `; ${port} is the election port of ${elector.name}`
+  return ports.length === 0
+    ? ''
+    : `; the server logs show the client port ${listText(ports.map(String), 'or')}, not ${port}`
+}
+
+/** A single expiry is routine. A client that returns with an expired session again and again has a fault of its own. */
+export function expiringClients({ events }: History): readonly Problem[] {
+  const returns = events.filter(({ kind, subject }) => kind === 'session-invalid' && subject !== undefined)
+  return [...groupBy(returns, ({ subject }) => subject!.replace(/:\d+$/, ''))]
+    .flatMap(([client, own]): Problem[] => {
+      const times = seriesOf(own, REPEATED_EXPIRY.gapMs).length
+      if (times < REPEATED_EXPIRY.times) return []
+      const shown = own.at(-1)!
+      const expiry = events.findLast(({ kind, time }) => kind === 'session-expired' && time <= shown.time)
+      const timeout = /timeout of (\d+)ms/.exec(expiry?.text ?? '')?.[1]
+      const message = `${client} returned ${times} times with an expired session${timeout ? ` (last timeout: ${timeout} ms)` : ''}: check that client for pauses and network loss`
+      return [
+        {
+          code: 'diagnose.session-expiry',
+          variant: 'one-client',
+          severity: 'info',
+          message,
+          events: own,
+          shown,
+          recurs: true,
+        },
+      ]
+    })
+    .sort((a, b) => b.events.length - a.events.length)
+    .slice(0, REPEATED_EXPIRY.clients)
+}
