@@ -89,7 +89,8 @@ const NOT_ALLOWED = ['no-auth', 'auth-failed', 'session-closed-require-sasl', 'q
 
 function codeOf({ step, error }: TrialFailure): Code {
   if (NOT_ALLOWED.some((code) => error.code === `server.${code}`)) return 'canary.not-allowed'
-  return step === 'state' ? 'canary.not-serving' : step === 'session' ? 'canary.no-session' : 'canary.failed'
+  if (step === 'state') return 'canary.not-serving'
+  return step === 'session' ? 'canary.no-session' : 'canary.failed'
 }
 
 /** Checks the step times of a single round, or the percentiles of several. */

@@ -81,12 +81,14 @@ export async function runCanary(options: CanaryOptions, { prompt, signal }: Live
   const limits = canaryLimits(target.thresholds, options)
   const { timeoutMs } = target
   const access = await sessionAccess(target, prompt)
+
   const started = performance.now()
   const observed = await assessEnsemble(found, { login: async () => access.auth, keeper: true, signal })
   const { name, overview } = observed
   const isRelayed = overview.members.some(({ answer }) => answer?.relay !== undefined)
   // Prefer the official client, so that the canary exercises it where possible.
   const client = await chooseClient({ ...access, isRelayed }, 'native')
+
   const parent = canaryParent(overview.members, prefixChroot(target.chroot, options.parent))
   const count = options.performance ?? 1
   const plan = { parent, count, timeoutMs, isOver: () => signal.aborted }
@@ -94,8 +96,9 @@ export async function runCanary(options: CanaryOptions, { prompt, signal }: Live
     runTrials(trials, plan),
   )
   if (signal.aborted) throw interrupted()
-  const tried = await Promise.all(outcome.tried.map((one) => withRouteFault(one, outcome.tried)))
-  const members = tried.map((one) => canaryMember(one, options.performance !== undefined))
+
+  const tried = await Promise.all(outcome.tried.map((trial) => withRouteFault(trial, outcome.tried)))
+  const members = tried.map((trial) => canaryMember(trial, options.performance !== undefined))
   const findings = [
     ...tried.flatMap(failureFinding),
     ...members.flatMap((member, i) => slowFindings(member, memberKey(tried[i]!.member), limits)),
@@ -105,12 +108,13 @@ export async function runCanary(options: CanaryOptions, { prompt, signal }: Live
     ...found.findings.map((finding) => ({ ...finding, severity: 'info' }) as const),
   ]
   const status = statusOf(members, findings)
+  const verdict = status === 'ok' ? 'pass' : 'fail'
   return {
     ensemble: name,
     at: overview.at.toISOString(),
     tookMs: Math.round(performance.now() - started),
     status,
-    verdict: options.performance === undefined ? null : status === 'ok' ? 'pass' : 'fail',
+    verdict: options.performance === undefined ? null : verdict,
     client,
     parent: options.parent,
     rounds: count,
@@ -131,7 +135,7 @@ async function withTrials<T>(
     return await work(await Promise.all(opening))
   } finally {
     const opened = await Promise.allSettled(opening)
-    await Promise.all(opened.map((one) => (one.status === 'fulfilled' ? one.value.held?.close() : undefined)))
+    await Promise.all(opened.map((result) => (result.status === 'fulfilled' ? result.value.held?.close() : undefined)))
   }
 }
 
@@ -154,6 +158,7 @@ async function runTrials(trials: readonly Trial[], plan: Omit<TrialPlan, 'path'>
       return runTrial(trial, reader, { ...plan, path })
     }),
   )
+
   const best = tried
     .filter(({ held }) => held !== null)
     .sort((a, b) => Number(a.failure !== null) - Number(b.failure !== null))

@@ -35,6 +35,9 @@ export interface TrialOptions extends Pick<SessionOptions, 'auth' | 'sasl' | 'ro
   readonly tls: TlsMaterial | null
 }
 
+/** A session id contains only the lowest byte of the server id. */
+const SESSION_SERVER_IDS = 256
+
 /** Opens a session on the member. Server errors are returned as a failure, and all others are thrown. */
 export async function openTrial(member: ObservedMember, options: TrialOptions): Promise<Trial> {
   const failed = (step: TrialFailure['step'], error: ZkopsError): Trial => ({
@@ -46,15 +49,21 @@ export async function openTrial(member: ObservedMember, options: TrialOptions): 
   if (stateError !== undefined) return failed('state', stateError)
   const endpoint = sessionEndpoint(member, options.tls)
   if (endpoint === null) return failed('session', noClientPort({ address: member.address }))
+
   const started = performance.now()
   try {
     const connect = hostPort({ host: member.address.host, port: endpoint.port })
     const routeLog = new RouteLog()
     const held = await holdSession({ ...options, connect, tls: endpoint.tls, routeLog })
+
     // No server.N entry has the TLS port, and a guessed port may belong to another member on the same host.
     const id = idOf(member)
-    const mayBeOther = member.address.clientPort !== null && stateOf(member) !== 'standalone' && !isKeeper(member)
-    if (endpoint.tls !== null && mayBeOther && id !== null && serverOf(held.session) !== id % 256) {
+    const mayBeOther =
+      endpoint.tls !== null &&
+      member.address.clientPort !== null &&
+      stateOf(member) !== 'standalone' &&
+      !isKeeper(member)
+    if (mayBeOther && id !== null && serverOf(held.session) !== id % SESSION_SERVER_IDS) {
       await held.close()
       return failed('session', unknownSecurePort(id))
     }
