@@ -90,6 +90,7 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
   const target = found?.target ?? null
   const { members, unread, release } = await readMembers(configPaths, found, signal)
   const configs = members.map(({ config }) => config)
+
   const material = await tlsMaterial(target === null ? await tlsOfFlags(options) : target.tls)
   const wanted = target === null ? [] : tlsPorts(target, configs, quorumTls)
   const probed = await Promise.all(
@@ -103,6 +104,7 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
   )
   // The AdminServer does not have to use TLS.
   const ports = probed.filter(({ certain, served }) => certain || served.state === 'tls')
+
   const stores = [
     ...members.flatMap((member) => member.stores.map((store) => storeView(member, store, now))),
     ...given.map((store) => givenView(store, now)),
@@ -157,7 +159,13 @@ function portView({ member, kind, host, port, served }: ProbedPort, now: number)
   const endpoint = { member, kind, host, port, state: served.state }
   if (served.state !== 'tls') return { ...endpoint, protocol: null, refusedUs: false, reason: served.why, chain: [] }
   const { protocol, refusedUs } = served
-  return { ...endpoint, protocol, refusedUs, reason: null, chain: served.chain.map((one) => certificateView(one, now)) }
+  return {
+    ...endpoint,
+    protocol,
+    refusedUs,
+    reason: null,
+    chain: served.chain.map((certificate) => certificateView(certificate, now)),
+  }
 }
 
 function storeView({ id, config }: MemberFiles, { location, outcome }: MemberStore, now: number): StoreCertificates {

@@ -83,12 +83,14 @@ export function allChains({ ports, members, given, caller }: CertificateCheckInp
   const served = ports.map(({ member, kind, host, port, served }): FoundChain => {
     const sides: Side[] = isQuorum({ kind }) && !hasClientKeys ? ['server', 'client'] : ['server']
     const chain = served.state === 'tls' ? served.chain : []
-    const name = kind === 'admin' ? null : kind === 'client' ? (caller.servername ?? host) : host
+    const dialedName = kind === 'client' ? (caller.servername ?? host) : host
+    const name = kind === 'admin' ? null : dialedName
     return { member, where: `${kind} port ${host}:${port}`, file: null, kind, sides, chain, host: name, voter: true }
   })
   const stored = members.flatMap(({ id, config, stores }) =>
     chainsInStores(stores, id, ownHost(config), config.ensemble.servers.get(BigInt(id ?? -1))?.role === 'participant'),
   )
+
   const own = { member: null, where: CALLER, file: null, kind: 'client', host: null, voter: false } as const
   // A file that no configuration names is presented on no side.
   const passed = given.map(({ file, outcome }): FoundChain => {

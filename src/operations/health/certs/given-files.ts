@@ -50,6 +50,15 @@ function givenStore(file: string, bytes: Buffer, password: string | undefined): 
     throw unrecognized(file, bytes.includes('PRIVATE KEY-----'))
   }
   if (kind === 'PKCS12' && !PKCS12_START.test(bytes.toString('hex', 0, 8))) return derCertificate(file, bytes)
+  return openedStore(file, bytes, kind, password)
+}
+
+function openedStore(
+  file: string,
+  bytes: Buffer,
+  kind: ReturnType<typeof storeKind>,
+  password: string | undefined,
+): GivenStore {
   // One password serves all files, so it does not apply to a PEM key that is not encrypted.
   const used = kind === 'PEM' && !bytes.includes('ENCRYPTED') ? '' : (password ?? '')
   const evidence = examineStore(bytes, 'keyStore', used)
@@ -57,6 +66,7 @@ function givenStore(file: string, bytes: Buffer, password: string | undefined): 
   const store = { name: 'the store', role: hasKey ? 'keyStore' : 'trustStore', location: { value: file } } as const
   const verdict = judgeContents(store, evidence)
   if (verdict.answer === 'yes' || verdict.fault !== 'password') return described(file, evidence.outcome, verdict)
+
   const outcome = kind === 'JKS' ? openStore(bytes, '', true) : evidence.outcome
   if (password !== undefined) return described(file, outcome, { ...verdict, remedy: NEEDS_PASSWORD })
   // The password of a JKS store without keys protects only its integrity.

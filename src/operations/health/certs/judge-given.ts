@@ -31,10 +31,12 @@ function* chainFindings({ file, chain }: GivenStore, { caller, now }: Certificat
   for (const problem of judgeChain(chain, caller.trusted, now)) {
     if (problem.fault !== 'expired') yield chainFinding(problem, `${subject} ${problem.why}`, report)
   }
+
   const named = judgePeer(chain, 'server', callerVerifier(caller, caller.servername), now)
   for (const { why, remedy } of named.filter(({ fault }) => fault === 'host')) {
     yield finding({ ...report, code: 'certs.host', severity: 'error', message: `${subject} ${why}`, remedy })
   }
+
   if (leaf.ca) return
   const missing = (['server', 'client'] as const).flatMap((side) => missingUsage(leaf, side) ?? [])
   if (missing.length > 0) {
@@ -49,6 +51,7 @@ function* chainFindings({ file, chain }: GivenStore, { caller, now }: Certificat
       evidence: { lacks },
     })
   }
+
   if (caller.trusted !== null) return
   const message = `the issuer ${oneLine(chain.at(-1)!.issuer)} was not checked: pass --tls-ca`
   yield finding({ ...report, code: 'certs.no-ca', severity: 'info', message })

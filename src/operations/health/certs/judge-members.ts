@@ -72,47 +72,62 @@ function distrustOf(problem: Problem, found: FoundChain, verifier: Verifier | Me
 }
 
 function* rejectionsOf(input: CertificateCheckInput, found: FoundChain): Generator<Finding> {
-  const { member, where, file, chain, host, sides } = found
-  const leaf = chain[0]!
-  const evidence = {
-    host: { host, names: namesOf(leaf) },
-    usage: { lacks: sides.flatMap((side) => missingUsage(leaf, side) ?? []) },
-  }
-  const report = (fault: 'host' | 'usage', severity: Finding['severity'], why: string, remedy?: string): Finding => {
-    const message = `the certificate of ${oneLine(leaf.subject)} ${why}${file === null ? ` (${where})` : ''}`
-    return finding({
-      code: `certs.${fault}` as const,
-      severity,
-      message,
-      member,
-      file,
-      evidence: evidence[fault],
-      remedy,
-    })
-  }
-  for (const side of sides) {
+  for (const side of found.sides) {
     for (const verifier of verifiersOf(input, found, side)) {
-      for (const problem of judgePeer(found.sent ?? chain, side, verifier, input.now)) {
-        const { answer, fault, why, remedy } = problem
-        if (fault === 'usage') yield report(fault, 'error', why)
-        if (fault === 'untrusted' || fault === 'chain') yield distrustOf(problem, found, verifier)
-        if (fault !== 'host' || remedy === undefined) continue
-        // Whether members verify names depends on their release.
-        if (isQuorum(found) && input.release === undefined) {
-          const assumption = `, assuming ZooKeeper ${newestOf(DEFAULT_RELEASE_LINE)}`
-          yield report(fault, 'info', why + assumption, withFlags(remedy, input.flags))
-        } else {
-          yield report(fault, answer === 'no' ? 'error' : 'warning', why, withFlags(remedy, input.flags))
-        }
-      }
+      const problems = judgePeer(found.sent ?? found.chain, side, verifier, input.now)
+      yield* problems.flatMap((problem) => rejectionOf(problem, verifier, found, input) ?? [])
     }
   }
+  yield* hostMismatches(input, found)
+}
+
+function rejectionOf(
+  problem: Problem,
+  verifier: Verifier | MemberVerifier,
+  found: FoundChain,
+  { release, flags }: CertificateCheckInput,
+): Finding | undefined {
+  const { answer, fault, why, remedy } = problem
+  if (fault === 'usage') return leafFinding(found, fault, 'error', why)
+  if (fault === 'untrusted' || fault === 'chain') return distrustOf(problem, found, verifier)
+  if (fault !== 'host' || remedy === undefined) return undefined
+
+  // Whether members verify names depends on their release.
+  if (isQuorum(found) && release === undefined) {
+    const assumption = `, assuming ZooKeeper ${newestOf(DEFAULT_RELEASE_LINE)}`
+    return leafFinding(found, fault, 'info', why + assumption, withFlags(remedy, flags))
+  }
+  return leafFinding(found, fault, answer === 'no' ? 'error' : 'warning', why, withFlags(remedy, flags))
+}
+
+function leafFinding(
+  { member, where, file, chain, host, sides }: FoundChain,
+  fault: 'host' | 'usage',
+  severity: Finding['severity'],
+  why: string,
+  remedy?: string,
+): Finding {
+  const leaf = chain[0]!
+  const evidence =
+    fault === 'host'
+      ? { host, names: namesOf(leaf) }
+      : { lacks: sides.flatMap((side) => missingUsage(leaf, side) ?? []) }
+  const location = file === null ? ` (${where})` : ''
+  const message = `the certificate of ${oneLine(leaf.subject)} ${why}${location}`
+  return finding({ code: `certs.${fault}`, severity, message, member, file, evidence, remedy })
+}
+
+/** Reports a server certificate that lacks the member's host name, even if no verifier checks that. */
+function* hostMismatches(input: CertificateCheckInput, found: FoundChain): Generator<Finding> {
+  const { member, file, chain, host, sides } = found
+  const leaf = chain[0]!
   if (host === null || !sides.includes('server') || matchesHost(leaf, host)) return
+
   // Clients do not normally use the loopback name. If the client port was probed, its address counts.
   const isProbed = file !== null && input.ports.some((port) => port.member === member && port.kind === 'client')
   const isUnusedName = input.caller.servername === null && hostKind(host) === 'loopback' && mistypedText(leaf) === ''
   const isNote = !isQuorum(found) && (isProbed || isUnusedName)
-  yield report('host', isNote ? 'info' : 'warning', `is not valid for ${host}${mistypedText(leaf)}`)
+  yield leafFinding(found, 'host', isNote ? 'info' : 'warning', `is not valid for ${host}${mistypedText(leaf)}`)
 }
 
 /** Reports a member that presents a different certificate than the one in its key store. `faults` are the other findings. */
@@ -146,7 +161,7 @@ export function* badStores({ members, unread }: CertificateCheckInput): Generato
       const { key, value: file } = location
       const { answer, fault, why, remedy } = verdict
       const code = answer === 'no' ? 'certs.store' : 'certs.store-unknown'
-      const severity = answer === 'no' ? 'error' : remedy || (isLocal && fault !== 'format') ? 'warning' : 'info'
+      const severity = storeSeverity(verdict, isLocal)
       const message = fault === 'access' ? why : why.replace(file, key)
       yield finding({ code, severity, message, member, file, evidence: { key }, remedy })
     }
@@ -157,18 +172,27 @@ export function* badStores({ members, unread }: CertificateCheckInput): Generato
   }
 }
 
+function storeSeverity({ answer, fault, remedy }: Problem, isLocal: boolean): Finding['severity'] {
+  if (answer === 'no') return 'error'
+  const shouldBeReadable = isLocal && fault !== 'format'
+  return remedy || shouldBeReadable ? 'warning' : 'info'
+}
+
 const HORIZON_MS = 90 * DAY_MS
 
 export function* sameDayExpiries(now: number, foundChains: readonly FoundChain[]): Generator<Finding> {
   const expiries = new Map<number, number>()
   for (const { member, kind, chain, voter } of foundChains) {
-    if (member === null || !voter || chain[0] === undefined || !isQuorum({ kind })) continue
+    const isVoterCertificate = voter && isQuorum({ kind })
+    if (member === null || chain[0] === undefined || !isVoterCertificate) continue
     expiries.set(member, expiryOf(chain[0]))
   }
+
   const all = [...expiries.values()]
   const first = Math.min(...all)
   const last = Math.max(...all)
-  if (expiries.size < 2 || last - first >= DAY_MS || first - now > HORIZON_MS || last < now) return
+  if (expiries.size < 2 || last - first >= DAY_MS) return
+  if (first - now > HORIZON_MS || last < now) return
   const message = `the certificates of servers ${[...expiries.keys()].join(', ')} expire on the same day, ${new Date(first).toISOString().slice(0, 10)}`
   yield finding({ code: 'certs.same-day', severity: 'info', message, member: null })
 }

@@ -1,8 +1,10 @@
 /* Finds certificate problems: per certificate, per member, and between members. */
+
 import type { X509Certificate } from 'node:crypto'
 import { dateProblem, expiryOf, oneLine, startOf } from '../../../config/security/certificate.ts'
-import { DAY_MS } from '../../../support/duration.ts'
+import { DAY_MS, HOUR_MS } from '../../../support/duration.ts'
 import { bySeverity, type Finding } from '../../../support/finding.ts'
+import { plural } from '../../../support/plural.ts'
 import { certsFinding } from './findings.ts'
 import {
   allChains,
@@ -90,7 +92,7 @@ function validity(certificate: X509Certificate, now: number, warnMs: number, cri
 
 function daysText(ms: number): string {
   const days = Math.floor(ms / DAY_MS)
-  return days === 1 ? '1 day' : days > 0 ? `${days} days` : `${Math.max(1, Math.floor(ms / 3_600_000))} h`
+  return days > 0 ? plural(days, 'day') : `${Math.max(1, Math.floor(ms / HOUR_MS))} h`
 }
 
 const MIN_KEY_BITS: Readonly<Record<string, number>> = { rsa: 2048, dsa: 2048 }

@@ -38,15 +38,18 @@ export async function readMembers(
 ): Promise<Members> {
   const local = configsOf(files, found?.target ?? null).map((config) => ({ config, access: localReadAccess(config) }))
   const isKnown = ({ id }: TargetServer): boolean => local.some(({ config }) => memberId(config) === BigInt(id))
-  const isSurveyed = (server: TargetServer): boolean =>
-    server.exec !== null || (found!.target.source.kind === 'inventory' && isLocalHost(server.host) && !isKnown(server))
+  const isUnreadLocal = (server: TargetServer): boolean =>
+    found!.target.source.kind === 'inventory' && isLocalHost(server.host) && !isKnown(server)
+  const isSurveyed = (server: TargetServer): boolean => server.exec !== null || isUnreadLocal(server)
   const servers = found?.target.servers.filter(isSurveyed) ?? []
   const surveyed = await Promise.all(servers.map((server) => surveyedSource(server, signal)))
   const sources: readonly Source[] = [...local, ...surveyed.flatMap(({ source }) => source ?? [])]
+
   const hasStores = sources.some(({ config }) => configuredStores(config).length > 0)
   const observed = found && hasStores ? await observeFound(found, { signal }).catch(nullOnFailure) : null
   const reported = observed?.overview.members.find(({ answer }) => answer?.version)?.answer?.version
   const release = nearestRelease(reported ?? found?.target.zookeeper ?? '')
+
   const members = sources.map(async ({ config, access, host }): Promise<MemberFiles> => {
     const stores =
       host === undefined

@@ -72,23 +72,26 @@ function portsOf(
   allQuorum: boolean,
   someHttps: boolean,
 ): readonly TlsPort[] {
-  const own = config !== undefined && (isEnabled(config, 'sslQuorum') || isEnabled(config, 'portUnification'))
+  const hasQuorumTls = config !== undefined && (isEnabled(config, 'sslQuorum') || isEnabled(config, 'portUnification'))
   const https = config !== undefined && usesHttps(config)
   const admin = ports.admin ?? (https ? DEFAULT_ADMIN_PORT : null)
   const unified = config !== undefined && isEnabled(config, 'client.portUnification') ? ports.client : null
   const inEntry = config?.ensemble.servers.get(BigInt(id))?.secureClient?.port
   const secure = Number(config?.settings.get('secureClientPort')?.value) || inEntry
-  const portEntry = (kind: PortKind, address: string, port: number | null, certain = true): readonly TlsPort[] =>
-    port === null ? [] : [{ member: id, kind, host: address, port, certain }]
-  return [
-    ...portEntry('client', clientHost, ports.secure ?? unified),
-    // A port that only zoo.cfg names may be unpublished, or bound to another address.
-    ...portEntry('client', clientHost, ports.secure === null ? (secure ?? null) : null, false),
-    ...(own || allQuorum
-      ? [...portEntry('quorum', host, ports.quorum), ...portEntry('election', host, ports.election)]
-      : []),
-    ...(https || someHttps || typeof ports.admin === 'number' ? portEntry('admin', clientHost, admin, https) : []),
-  ]
+
+  const found: TlsPort[] = []
+  const add = (kind: PortKind, address: string, port: number | null, certain = true): void => {
+    if (port !== null) found.push({ member: id, kind, host: address, port, certain })
+  }
+  add('client', clientHost, ports.secure ?? unified)
+  // A port that only zoo.cfg names may be unpublished, or bound to another address.
+  if (ports.secure === null) add('client', clientHost, secure ?? null, false)
+  if (hasQuorumTls || allQuorum) {
+    add('quorum', host, ports.quorum)
+    add('election', host, ports.election)
+  }
+  if (https || someHttps || typeof ports.admin === 'number') add('admin', clientHost, admin, https)
+  return found
 }
 
 const usesHttps = (member: Member): boolean =>

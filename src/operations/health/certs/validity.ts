@@ -35,7 +35,7 @@ export async function clientCertificates(
 ): Promise<readonly CertificateValidity[]> {
   const ports = tlsPorts(target, configs, false)
     .filter(({ kind, certain }) => (kind === 'client' && certain) || kind === 'admin')
-    .filter(({ host, port }) => !probed.some((one) => one.host === host && one.port === port))
+    .filter(({ host, port }) => !probed.some((other) => other.host === host && other.port === port))
   const material = await tlsMaterial(target.tls)
   const options = { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }
   const served = await Promise.all(
@@ -44,13 +44,16 @@ export async function clientCertificates(
       const closeAfterChain = kind === 'client' && target.tls === null
       const handshake = await servedChain({ host, port, tls: material }, { ...options, closeAfterChain })
       const chain = handshake.state === 'tls' ? handshake.chain : []
-      return chain.map((one) => validityOf(member, `${kind} port ${host}:${port}`, one))
+      return chain.map((certificate) => validityOf(member, `${kind} port ${host}:${port}`, certificate))
     }),
   )
   const known = probed.flatMap(({ member, host, port, chain }) =>
-    chain.map((one) => validityOf(member, `client port ${host}:${port}`, one)),
+    chain.map((certificate) => validityOf(member, `client port ${host}:${port}`, certificate)),
   )
-  const caller = certificatesIn(material?.cert).map((one) => ({ ...validityOf(null, CALLER, one), isCaller: true }))
+  const caller = certificatesIn(material?.cert).map((certificate) => ({
+    ...validityOf(null, CALLER, certificate),
+    isCaller: true,
+  }))
   return mergeDuplicates([...caller, ...known, ...served.flat(), ...configs.flatMap(storeValidities)])
 }
 
@@ -65,10 +68,16 @@ function storeValidities(config: Member): readonly CertificateValidity[] {
   const id = memberId(config)
   return storesOf(config).flatMap(({ role, location, outcome }) => {
     const own = outcome.state === 'opened' && role === 'keyStore' ? outcome.own : []
-    return own.map((one) => validityOf(id === null ? null : Number(id), location.value, one))
+    return own.map((certificate) => validityOf(id === null ? null : Number(id), location.value, certificate))
   })
 }
 
-function validityOf(member: number | null, where: string, one: X509Certificate): CertificateValidity {
-  return { member, where, subject: oneLine(one.subject), fromMs: startOf(one), toMs: expiryOf(one) }
+function validityOf(member: number | null, where: string, certificate: X509Certificate): CertificateValidity {
+  return {
+    member,
+    where,
+    subject: oneLine(certificate.subject),
+    fromMs: startOf(certificate),
+    toMs: expiryOf(certificate),
+  }
 }
