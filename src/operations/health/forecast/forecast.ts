@@ -23,6 +23,8 @@ export interface Trend {
 
 /** A shorter time span gives no meaningful rate. */
 const MIN_SPAN_MS = 1000
+/** A line fits if it explains this share of the variance. */
+const MIN_R_SQUARED = 0.8
 
 /** A least-squares linear fit. Null unless there are two samples that are far enough apart. */
 export function trendOf(points: readonly Point[]): Trend | null {
@@ -34,15 +36,15 @@ export function trendOf(points: readonly Point[]): Trend | null {
   const values = points.map(({ value }) => value)
   const atMean = meanOf(at)
   const mean = meanOf(values)
-  const spread = sum(at.map((one) => (one - atMean) ** 2))
-  const perDay = sum(at.map((one, i) => (one - atMean) * (values[i]! - mean))) / spread
-  const residualSquares = sum(at.map((one, i) => (values[i]! - mean - perDay * (one - atMean)) ** 2))
+  const spread = sum(at.map((day) => (day - atMean) ** 2))
+  const perDay = sum(at.map((day, i) => (day - atMean) * (values[i]! - mean))) / spread
+  const residualSquares = sum(at.map((day, i) => (values[i]! - mean - perDay * (day - atMean)) ** 2))
   const totalSquares = sum(values.map((value) => (value - mean) ** 2))
   return { perDay, confidence: confidenceOf(spanMs, points.length, totalSquares, residualSquares) }
 }
 
 function confidenceOf(spanMs: number, points: number, totalSquares: number, residualSquares: number): Confidence {
-  const fits = totalSquares === 0 || 1 - residualSquares / totalSquares >= 0.8
+  const fits = totalSquares === 0 || 1 - residualSquares / totalSquares >= MIN_R_SQUARED
   if (spanMs >= DAY_MS && points >= 3 && fits) return 'high'
   return spanMs >= HOUR_MS && fits ? 'medium' : 'low'
 }
@@ -112,14 +114,13 @@ export interface DayThresholds {
 }
 
 /** An election resets the counter quickly, so shorter notice is enough. */
-const ZXID_DAYS: DayThresholds = { warn: 7, critical: 1 }
+export const ZXID_DAYS: DayThresholds = { warn: 7, critical: 1 }
 /** Anything beyond 10,000 years is reported as "never". */
 const NEVER_DAYS = 3_650_000
 
 export function forecastOf(input: ForecastInput, days: DayThresholds, nowMs: number): Forecast {
   const { what, member = null, subject = null, value, limit, unit = '', trend, assumes = null } = input
-  const left = value >= limit ? 0 : trend === null || trend.perDay <= 0 ? null : (limit - value) / trend.perDay
-  const daysLeft = left === null || left > NEVER_DAYS ? null : Math.round(left * 100) / 100
+  const daysLeft = daysLeftOf(input)
   return {
     what,
     member,
@@ -136,6 +137,13 @@ export function forecastOf(input: ForecastInput, days: DayThresholds, nowMs: num
   }
 }
 
+function daysLeftOf({ value, limit, trend }: ForecastInput): number | null {
+  if (value >= limit) return 0
+  if (trend === null || trend.perDay <= 0) return null
+  const days = (limit - value) / trend.perDay
+  return days > NEVER_DAYS ? null : Math.round(days * 100) / 100
+}
+
 /** A rate measured over a few seconds may be a burst, so it causes at most a warning. */
 function severityOf(daysLeft: number | null, confidence: Confidence | null, days: DayThresholds): Forecast['severity'] {
   if (daysLeft === null) return 'ok'
@@ -144,10 +152,10 @@ function severityOf(daysLeft: number | null, confidence: Confidence | null, days
 }
 
 export function findingsOf(forecasts: readonly Forecast[]): readonly Finding[] {
-  return forecasts.flatMap((one): Finding[] => {
-    if (one.severity === 'ok') return []
-    const { what, member, subject, daysLeft, value, limit, perDay, confidence } = one
-    const severity = one.severity === 'critical' ? 'error' : 'warning'
+  return forecasts.flatMap((forecast): Finding[] => {
+    if (forecast.severity === 'ok') return []
+    const { what, member, subject, daysLeft, value, limit, perDay, confidence } = forecast
+    const severity = forecast.severity === 'critical' ? 'error' : 'warning'
     const subjectText = subject === null ? '' : ` (${subject})`
     const message = `${MESSAGES[what]}${subjectText} ${timeLeftText(daysLeft, confidence)}`
     const evidence = { value, limit, perDay, daysLeft, confidence }

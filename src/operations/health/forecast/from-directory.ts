@@ -1,3 +1,4 @@
+/* Forecasts from a data directory. The rates come from the logs, and from the growth since the oldest snapshot. */
 import { loadMember } from '../../../config/files/load.ts'
 import { storesOf } from '../../../config/files/member-store.ts'
 import { type Member, numberOf, settingOf } from '../../../config/member.ts'
@@ -41,11 +42,13 @@ export async function fromDirectory(options: DirectoryOptions, now: number): Pro
     const message = `cannot forecast: ${paths.snapshots} contains no snapshots or transaction logs`
     throw new ZkopsError('input.no-snapshots', message, { hint: 'Pass the data directory of a server that has run.' })
   }
+
   const { status, value } = paths.layout!.config
   const member = status === 'given' ? loadMember(value!).member : null
   const times = await zxidTimes(paths.logs, options)
   const trees = await treesOf(paths, times, options)
   const last = times.at(-1)
+
   const unseen: SkippedForecast[] = []
   if (last === undefined) unseen.push({ what: 'zxid', why: 'the logs contain no records' })
   if (trees === null) unseen.push({ what: 'sequence', why: 'no intact snapshot was found' })
@@ -53,13 +56,13 @@ export async function fromDirectory(options: DirectoryOptions, now: number): Pro
     unseen.push({ what: 'heap', why: 'unknown heap size: pass --config, with java.env next to it' })
   }
   if (member === null) unseen.push({ what: 'certificate', why: 'no key store is known: pass --config' })
+
+  const given: ForecastInput[] = []
+  if (last !== undefined) given.push(zxidInput(last.zxid, times))
+  if (trees !== null) given.push(...sequences(trees), syncInput(trees, member), ...heapInputs(trees, member))
+  given.push(...(await diskInputs(paths, times, member)), ...certificates(member, now))
   return {
-    given: [
-      ...(last === undefined ? [] : [zxidInput(last.zxid, times)]),
-      ...(trees === null ? [] : [...sequences(trees), syncInput(trees, member), ...heapInputs(trees, member)]),
-      ...(await diskInputs(paths, times, member)),
-      ...certificates(member, now),
-    ],
+    given,
     unseen,
     basis: times.length < 2 ? null : { fromMs: times[0]!.atMs, toMs: last!.atMs, points: times.length },
   }
@@ -109,7 +112,8 @@ function growthOf(trees: Trees, select: (figures: SnapshotFigures) => number | u
   const { now, nowMs, old, oldMs } = trees
   const before = old === null ? undefined : select(old)
   const value = select(now)
-  if (before === undefined || value === undefined || nowMs === null || oldMs === null) return null
+  if (before === undefined || value === undefined) return null
+  if (nowMs === null || oldMs === null) return null
   const points: readonly Point[] = [
     { atMs: oldMs, value: before },
     { atMs: nowMs, value },
@@ -119,7 +123,10 @@ function growthOf(trees: Trees, select: (figures: SnapshotFigures) => number | u
 
 function sequences(trees: Trees): readonly ForecastInput[] {
   return [...trees.now.counters].map(([path, value]) => ({
-    ...({ what: 'sequence', subject: path, value, limit: LAST_SEQUENCE } as const),
+    what: 'sequence',
+    subject: path,
+    value,
+    limit: LAST_SEQUENCE,
     // The counter of a znode that did not exist yet started at 0.
     trend: growthOf(trees, ({ counters }) => counters.get(path) ?? 0),
   }))
@@ -182,7 +189,10 @@ function cumulativeBytes(files: readonly { readonly atMs: number | null; readonl
   return files
     .flatMap(({ atMs, bytes }) => (atMs === null ? [] : [{ atMs, bytes }]))
     .sort((a, b) => a.atMs - b.atMs)
-    .map(({ atMs, bytes }, i) => ({ atMs, value: (value += i === 0 ? 0 : bytes) }))
+    .map(({ atMs, bytes }, i) => {
+      if (i > 0) value += bytes
+      return { atMs, value }
+    })
 }
 
 function certificates(member: Member | null, now: number): readonly ForecastInput[] {

@@ -89,10 +89,10 @@ function zxid({ leader, members }: Overview, points: readonly TrendPoint[]): rea
   })
   // A decrease of the epoch starts a different history: the ensemble was restored or recreated.
   const historyStart = zxidTimes.findLastIndex(
-    ({ zxid: one }, i) => i > 0 && epochOf(one) < epochOf(zxidTimes[i - 1]!.zxid),
+    ({ zxid: current }, i) => i > 0 && epochOf(current) < epochOf(zxidTimes[i - 1]!.zxid),
   )
-  const one = zxidInput(now, zxidTimes.slice(Math.max(0, historyStart)))
-  return [{ ...one, member: leader === null ? null : memberKey(leader) }]
+  const input = zxidInput(now, zxidTimes.slice(Math.max(0, historyStart)))
+  return [{ ...input, member: leader === null ? null : memberKey(leader) }]
 }
 
 /** The certificates on the client and AdminServer ports. */

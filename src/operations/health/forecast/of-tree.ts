@@ -18,6 +18,7 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
     }
     return { given, unseen }
   }
+
   const trend = (select: (size: TreeSize) => number) => trendOfSizes(points, memberKey(largest), select)
   const settings = largest.answer!.settings
   const limit = Number(settings.get('initLimit')) * Number(settings.get('tickTime'))
@@ -29,6 +30,7 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
   } else {
     unseen.push({ what: 'init-limit', why: 'no member reports its initLimit: add conf to 4lw.commands.whitelist' })
   }
+
   const heaps = members.filter((member) => heapOf(member) > 0)
   const heap = { what: 'heap', value: treeHeapBytes(size), unit: 'B', trend: trend(treeHeapBytes) } as const
   for (const member of heaps) given.push({ ...heap, member: memberKey(member), limit: heapOf(member) * HEAP_SHARE })

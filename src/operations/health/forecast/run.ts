@@ -56,7 +56,7 @@ function resultOf(
   days: DayThresholds,
 ): ForecastResult {
   const now = Date.now()
-  const forecasts = given.map((one) => forecastOf(one, days, now))
+  const forecasts = given.map((input) => forecastOf(input, days, now))
   forecasts.sort((a, b) => (a.daysLeft ?? Infinity) - (b.daysLeft ?? Infinity))
   const time = (ms: number) => new Date(ms).toISOString()
   return {

@@ -33,15 +33,9 @@ export async function snapshotFigures(
   let dataBytes = 0
   for await (const part of readSnapshot(snapshot, options)) {
     if (part.kind === 'nodes') {
-      for (let row = 0; row < part.count; row++) {
-        const at = part.table[row * ROW_WORDS + ROW.at]!
-        const dataAt = part.table[row * ROW_WORDS + ROW.dataAt]!
-        const aclAt = part.table[row * ROW_WORDS + ROW.aclAt]!
-        dataBytes += aclAt - at - 8
-        if (part.view.getBigInt64(aclAt + STAT.ephemeralOwner) > 0n) ephemerals++
-        // The counter is negative after an overflow, so read it as unsigned.
-        see(part, row, dataAt - at - 4, part.view.getInt32(aclAt + STAT.cversion) >>> 0)
-      }
+      const totals = scanBatch(part, see)
+      ephemerals += totals.ephemerals
+      dataBytes += totals.dataBytes
     } else if (part.kind === 'end') {
       if (part.broken !== null || part.end.problem !== null) return null
       const { bytes, nodes } = part.end
@@ -49,6 +43,24 @@ export async function snapshotFigures(
     }
   }
   return null
+}
+
+/** The path and the data are each preceded by their length. */
+const LENGTH_BYTES = 4
+
+function scanBatch(batch: NodeBatch, see: SeeCounter): Pick<SnapshotFigures, 'ephemerals' | 'dataBytes'> {
+  let ephemerals = 0
+  let dataBytes = 0
+  for (let row = 0; row < batch.count; row++) {
+    const at = batch.table[row * ROW_WORDS + ROW.at]!
+    const dataAt = batch.table[row * ROW_WORDS + ROW.dataAt]!
+    const aclAt = batch.table[row * ROW_WORDS + ROW.aclAt]!
+    dataBytes += aclAt - at - 2 * LENGTH_BYTES
+    if (batch.view.getBigInt64(aclAt + STAT.ephemeralOwner) > 0n) ephemerals++
+    // The counter is negative after an overflow, so read it as unsigned.
+    see(batch, row, dataAt - at - LENGTH_BYTES, batch.view.getInt32(aclAt + STAT.cversion) >>> 0)
+  }
+  return { ephemerals, dataBytes }
 }
 
 type SeeCounter = (batch: NodeBatch, row: number, pathBytes: number, counter: number) => void
