@@ -70,6 +70,7 @@ export async function checkNetwork(options: NetworkOptions, signal: AbortSignal)
     ? []
     : found.target.servers.filter(({ id, exec }) => exec !== null && listed.some((member) => member.id === id))
   const members = await Promise.all(listed.map((member) => withObserverMaster(member, overview, servers, signal)))
+
   const names = namesIn(members)
   const direct = options.localOnly ? members : await directMembers(members, routesOf(found.target))
   const context: Context = { members, direct, names, timeoutMs: found.target.timeoutMs, signal }
@@ -78,6 +79,7 @@ export async function checkNetwork(options: NetworkOptions, signal: AbortSignal)
     ...servers.map((server) => probeFromMember(server, context)),
   ])
   if (signal.aborted) throw interrupted()
+
   const leader = overview.leader === null ? null : memberKey(overview.leader)
   const secondLeader = (await observeFound(found, { signal })).overview.leader
   const stableLeader = leader !== null && secondLeader !== null && memberKey(secondLeader) === leader ? leader : null
@@ -92,24 +94,15 @@ export async function checkNetwork(options: NetworkOptions, signal: AbortSignal)
     members,
     direct,
   )
-  const cutOff =
-    isCutOff(overview) &&
-    probes.every(({ view, links }) =>
-      view.from === HERE ? links.every(({ outcome }) => outcome !== 'open') : !view.looked,
-    )
+
+  const cutOff = isCutOff(overview) && probes.every(reachedNothing)
   const findings = [
     ...(cutOff ? [networkFinding('network.cut-off', 'error', CUT_OFF)] : []),
     ...compared.findings.map((finding) => asCause(finding, judged.links)),
     ...judged.findings,
     ...viewFindings(probes.map(({ view }) => view)),
     ...unknownPorts(members),
-    ...members
-      .filter(({ observerMasterPort }) => observerMasterPort === null)
-      .map(({ name }) =>
-        networkFinding('network.ports-unknown', 'info', 'it follows an observer master, whose port is unknown', {
-          member: name,
-        }),
-      ),
+    ...unknownObserverMasters(members),
     ...found.findings,
   ]
   return {
@@ -137,7 +130,8 @@ async function withObserverMaster(
   if (server === undefined || (member.role !== 'observer' && member.state !== 'observing')) return member
   const port = observerMasterPortOf(await remoteConfig(server, signal))
   if (port !== undefined) return { ...member, observerMasterPort: port }
-  const master = members.find((one) => idOf(one) === member.id)?.answer?.metrics.get('observer_master_id') ?? -1
+  const master =
+    members.find((observed) => idOf(observed) === member.id)?.answer?.metrics.get('observer_master_id') ?? -1
   return leader !== null && master >= 0 && master !== idOf(leader) ? { ...member, observerMasterPort: null } : member
 }
 
@@ -160,6 +154,10 @@ interface HostProbe {
   readonly view: NetworkView
   readonly links: readonly ProbedLink[]
   readonly namesSeen: ResolvedNames | null
+}
+
+function reachedNothing({ view, links }: HostProbe): boolean {
+  return view.from === HERE ? links.every(({ outcome }) => outcome !== 'open') : !view.looked
 }
 
 async function probeFromHere({ direct, timeoutMs, signal }: Context): Promise<HostProbe> {
@@ -223,4 +221,14 @@ function unknownPorts(members: readonly NetworkMember[]): readonly Finding[] {
   return [
     networkFinding('network.ports-unknown', 'info', `the quorum and election ports of ${names.join(', ')} are unknown`),
   ]
+}
+
+function unknownObserverMasters(members: readonly NetworkMember[]): readonly Finding[] {
+  return members
+    .filter(({ observerMasterPort }) => observerMasterPort === null)
+    .map(({ name }) =>
+      networkFinding('network.ports-unknown', 'info', 'it follows an observer master, whose port is unknown', {
+        member: name,
+      }),
+    )
 }

@@ -44,6 +44,7 @@ export function judgeLinks(
   const showsPeerPorts =
     links.every(({ from }) => from === HERE) &&
     links.some(({ port, outcome }) => port === 'election' && outcome === 'open')
+
   const judged = links.map((link): JudgedLink => {
     const to = byName.get(link.to)!
     const isCutOff = to.state === 'looking' && link.port === 'election' && link.outcome !== 'open'
@@ -54,6 +55,7 @@ export function judgeLinks(
         : link.port === 'observer-master' && (link.to === leader || hasMaster(link.from))
     return { ...link, verdict: isUp(to) ? verdictOf(link, to, mayBeIdle) : 'unjudged' }
   })
+
   // Identical faults from different source hosts share one finding.
   const faults = judged.filter(({ verdict }) => verdict === 'fault')
   const groups = groupBy(faults, (link) =>
@@ -96,10 +98,13 @@ function faultFinding(
       evidence: { ...evidence, detail: silent },
     })
   }
+
   const code = port === 'client' ? 'network.client-blocked' : (`network.${port}-blocked` as const)
   const sourceText = isLocal ? 'this machine' : nameList(group.map((link) => link.from))
-  const leaderSuffix = port === 'quorum' ? (to === leader ? ' (current leader)' : ' (not the current leader)') : ''
+  const role = to === leader ? 'current leader' : 'not the current leader'
+  const leaderSuffix = port === 'quorum' ? ` (${role})` : ''
   const message = `${sourceText} cannot reach the ${port} port ${host}:${number}: ${OUTCOME_TEXT[outcome]}${leaderSuffix}`
+
   const votes = (name: string): boolean => byName.get(name)?.role !== 'observer'
   const isVital = port === 'quorum' ? to === leader : port === 'election' && votes(to) && evidence.from.some(votes)
   const severity = port === 'client' || (isVital && !isLocal) ? 'error' : 'warning'

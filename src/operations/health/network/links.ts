@@ -16,32 +16,31 @@ export function linksFrom(from: string, members: readonly NetworkMember[]): read
   const self = members.find(({ name }) => name === from)
   return members
     .filter(({ name }) => name !== from)
-    .flatMap((to): Link[] => {
-      const link = (port: Link['port'], host: string, number: number): Link => ({
-        from,
-        to: to.name,
-        port,
-        host,
-        number,
-      })
-      const client =
-        to.client === null || (self !== undefined && isPublished(to))
-          ? []
-          : [link('client', to.client.host, to.client.port)]
-      const observers = self?.role === 'observer' && to.role === 'observer'
-      const masterPort = self?.observerMasterPort
-      const learnerLink = (host: string, quorumPort: number): Link[] => {
-        if (to.role === 'observer' || masterPort === null) return []
-        return [masterPort === undefined ? link('quorum', host, quorumPort) : link('observer-master', host, masterPort)]
-      }
-      return [
-        ...client,
-        ...to.peers.flatMap(({ host, quorumPort, electionPort }) => [
-          ...learnerLink(host, quorumPort),
-          ...(observers || electionPort === null ? [] : [link('election', host, electionPort)]),
-        ]),
-      ]
-    })
+    .flatMap((to) => portsToTest(self, to).map((port) => ({ from, to: to.name, ...port })))
+}
+
+type TestedPort = Pick<Link, 'port' | 'host' | 'number'>
+
+/** `self` is undefined for this machine. */
+function portsToTest(self: NetworkMember | undefined, to: NetworkMember): readonly TestedPort[] {
+  const ports: TestedPort[] = []
+  if (to.client !== null && (self === undefined || !isPublished(to))) {
+    ports.push({ port: 'client', host: to.client.host, number: to.client.port })
+  }
+
+  const areBothObservers = self?.role === 'observer' && to.role === 'observer'
+  for (const { host, quorumPort, electionPort } of to.peers) {
+    if (to.role !== 'observer') ports.push(...learnerPorts(self, host, quorumPort))
+    if (!areBothObservers && electionPort !== null) ports.push({ port: 'election', host, number: electionPort })
+  }
+  return ports
+}
+
+/** The port on which `self` would follow a voter. Empty if it uses an observer master whose port is unknown. */
+function learnerPorts(self: NetworkMember | undefined, host: string, quorumPort: number): readonly TestedPort[] {
+  const masterPort = self?.observerMasterPort
+  if (masterPort === undefined) return [{ port: 'quorum', host, number: quorumPort }]
+  return masterPort === null ? [] : [{ port: 'observer-master', host, number: masterPort }]
 }
 
 /** A port that is published on this machine's loopback interface is not reachable from the other members. */

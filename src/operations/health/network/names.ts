@@ -48,18 +48,21 @@ function compareName(
   const others = known.filter(({ addresses }) => !addresses.every(isLoopback))
   const loopbackResults = known.filter(
     ({ from, addresses }) =>
-      own.includes(from) && addresses.some(isLoopback) && others.some((one) => one.from !== from),
+      own.includes(from) && addresses.some(isLoopback) && others.some((other) => other.from !== from),
   )
-  const comparable = known.filter((one) => one.from !== HERE && !loopbackResults.includes(one))
+  const comparable = known.filter((result) => result.from !== HERE && !loopbackResults.includes(result))
   const kinds = new Set(comparable.map(({ addresses }) => addresses.join(' ')))
   const same = comparable.length < 2 ? null : kinds.size === 1
+
   const findings: Finding[] = []
   const evidence = { name, seen: Object.fromEntries(all.map(({ from, addresses }) => [from, addresses])) }
   if (unresolved.length > 0) {
     const sources = unresolved.map(({ from }) => from)
     const sourceText =
-      sources.length === 1 && sources[0] === HERE ? 'this machine' : nameList(sources.filter((one) => one !== HERE))
-    const severity = sources.some((one) => one !== HERE) || members.length === 0 ? 'error' : 'warning'
+      sources.length === 1 && sources[0] === HERE
+        ? 'this machine'
+        : nameList(sources.filter((source) => source !== HERE))
+    const severity = sources.some((source) => source !== HERE) || members.length === 0 ? 'error' : 'warning'
     findings.push(
       networkFinding('network.name-unresolved', severity, `${sourceText} cannot resolve ${name}`, { evidence }),
     )
