@@ -1,10 +1,23 @@
 /* Snapshots and backups that fail or are overdue. */
 
+import type { BackupStatus } from '../../../backup/status.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { HOUR_MS } from '../../../support/duration.ts'
-import { backupAgeOf } from '../backup.ts'
-import { isSustained, limitRule, memberRule, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
+import { type BackupAge, backupAgeOf } from '../backup.ts'
+import {
+  type Issue,
+  isSustained,
+  type Limits,
+  limitRule,
+  memberRule,
+  metric,
+  type Rule,
+  rounded,
+  rule,
+  severityOf,
+} from '../rule.ts'
+import type { HealthView } from '../view.ts'
 
 export const backupAge: Rule = rule({
   code: 'health.backup-age',
@@ -18,7 +31,7 @@ export const backupAge: Rule = rule({
   limits: { warn: 26, critical: 50, unit: 'h' },
   expectedInMaintenance: false,
   *check(view, limits) {
-    const { backup, at, expected } = view
+    const { backup, at } = view
     if (backup == null) return
     const { repo, latest, problem } = backup
     if (problem !== null) {
@@ -29,56 +42,79 @@ export const backupAge: Rule = rule({
       yield { severity: 'error', message: `${repo} contains no backup`, evidence: { repo } }
       return
     }
-    const { ms, ensembleZxid, rolledBackZxid: behind } = backupAgeOf(latest, view)
+
+    const { ms, ensembleZxid, rolledBackZxid } = backupAgeOf(latest, view)
     const hours = ms / HOUR_MS
     const confirmedHours = (at.getTime() - latest.confirmedMs) / HOUR_MS
     const evidence = { repo, zxid: latest.zxid, value: rounded(hours), warn: limits.warn, critical: limits.critical }
-    if (latest.failedZxid !== undefined) {
-      const message = `the backups in ${repo} cannot be restored after ${hex64(latest.zxid)}: the digests differ at ${hex64(latest.failedZxid)}`
-      yield { severity: 'error', message, evidence: { ...evidence, failedZxid: latest.failedZxid } }
-      return
-    }
-    if (latest.live !== undefined) {
-      const zxid = view.leader?.answer?.zxid
-      yield {
-        severity: severityOf(confirmedHours, limits) ?? 'warning',
-        message: `timelines ${latest.live.join(' and ')} in ${repo} could each be that of the ensemble: pass the unwanted one to "zkops backup expire --retire-timeline"`,
-        remedy: `Run "zkops backup ls" on this repository to see which members wrote each timeline, and where it ends.${zxid == null ? '' : ` The ensemble is at ${hex64(zxid)}.`}`,
-        evidence: { ...evidence, timelines: latest.live },
-      }
-      return
-    }
-    if (behind !== undefined) {
-      yield {
-        severity: severityOf(hours, limits) ?? 'warning',
-        message: `the ensemble is at ${hex64(behind)}, before the end of the backups in ${repo} (${hex64(latest.zxid)}): it may have gone back to older data that is not backed up`,
-        evidence: { ...evidence, ensembleZxid: behind },
-      }
-      return
-    }
-    const isEmpty = latest.timeMs === null && ensembleZxid !== undefined
-    const reached = severityOf(hours, limits) ?? (isEmpty ? 'warning' : null)
-    if (reached === null) return
-    // After a quiet period, the archiver lags behind the first write for a few seconds.
-    const isCertain =
-      isEmpty || ensembleZxid === undefined || expected.stateless || isSustained(view, 'health.backup-age')
-    const overdue = severityOf(confirmedHours, limits)
-    if (ensembleZxid === undefined || overdue === reached || (overdue !== null && !isCertain)) {
-      const message = `the newest backup in ${repo} is ${ageText(confirmedHours)} old`
-      yield { severity: overdue ?? reached, message, evidence }
-      return
-    }
-    const end = isEmpty ? 'contain no transaction' : `end at ${hex64(latest.zxid)}, ${ageText(hours)} ago`
-    const cause = isEmpty
-      ? `the logs of ${latest.source} may be in another directory`
-      : `${latest.source} may be out of the ensemble`
-    yield {
-      severity: isCertain ? reached : 'info',
-      message: `the backups in ${repo} ${end}, and the ensemble is at ${hex64(ensembleZxid)}: ${cause}`,
-      evidence: { ...evidence, ensembleZxid },
-    }
+    const assessed = { repo, latest, ensembleZxid, rolledBackZxid, hours, confirmedHours, evidence }
+    const issue = historyIssue(assessed, view, limits) ?? ageIssue(assessed, view, limits)
+    if (issue !== undefined) yield issue
   },
 })
+
+interface AssessedBackup extends Omit<BackupAge, 'ms'> {
+  readonly repo: string
+  readonly latest: BackupStatus
+  /** The age of the data. */
+  readonly hours: number
+  /** The time since the last successful backup or archiver pass. */
+  readonly confirmedHours: number
+  readonly evidence: NonNullable<Issue['evidence']>
+}
+
+/** Finds backups that cannot be restored, or that may not have the history of the ensemble. */
+function historyIssue(backup: AssessedBackup, view: HealthView, limits: Limits): Issue | undefined {
+  const { repo, latest, rolledBackZxid, hours, confirmedHours, evidence } = backup
+  if (latest.failedZxid !== undefined) {
+    const message = `the backups in ${repo} cannot be restored after ${hex64(latest.zxid)}: the digests differ at ${hex64(latest.failedZxid)}`
+    return { severity: 'error', message, evidence: { ...evidence, failedZxid: latest.failedZxid } }
+  }
+  if (latest.live !== undefined) {
+    const zxid = view.leader?.answer?.zxid
+    return {
+      severity: severityOf(confirmedHours, limits) ?? 'warning',
+      message: `timelines ${latest.live.join(' and ')} in ${repo} could each be that of the ensemble: pass the unwanted one to "zkops backup expire --retire-timeline"`,
+      remedy: `Run "zkops backup ls" on this repository to see which members wrote each timeline, and where it ends.${zxid == null ? '' : ` The ensemble is at ${hex64(zxid)}.`}`,
+      evidence: { ...evidence, timelines: latest.live },
+    }
+  }
+  if (rolledBackZxid !== undefined) {
+    return {
+      severity: severityOf(hours, limits) ?? 'warning',
+      message: `the ensemble is at ${hex64(rolledBackZxid)}, before the end of the backups in ${repo} (${hex64(latest.zxid)}): it may have gone back to older data that is not backed up`,
+      evidence: { ...evidence, ensembleZxid: rolledBackZxid },
+    }
+  }
+  return undefined
+}
+
+function ageIssue(backup: AssessedBackup, view: HealthView, limits: Limits): Issue | undefined {
+  const { repo, latest, ensembleZxid, hours, confirmedHours, evidence } = backup
+  const isEmpty = latest.timeMs === null && ensembleZxid !== undefined
+  const reached = severityOf(hours, limits) ?? (isEmpty ? 'warning' : null)
+  if (reached === null) return undefined
+
+  // After a quiet period, the archiver lags behind the first write for a few seconds.
+  const isCertain =
+    isEmpty || ensembleZxid === undefined || view.expected.stateless || isSustained(view, 'health.backup-age')
+  const overdue = severityOf(confirmedHours, limits)
+  const isJobOverdue = overdue === reached || (overdue !== null && !isCertain)
+  if (ensembleZxid === undefined || isJobOverdue) {
+    const message = `the newest backup in ${repo} is ${ageText(confirmedHours)} old`
+    return { severity: overdue ?? reached, message, evidence }
+  }
+
+  const end = isEmpty ? 'contain no transaction' : `end at ${hex64(latest.zxid)}, ${ageText(hours)} ago`
+  const cause = isEmpty
+    ? `the logs of ${latest.source} may be in another directory`
+    : `${latest.source} may be out of the ensemble`
+  return {
+    severity: isCertain ? reached : 'info',
+    message: `the backups in ${repo} ${end}, and the ensemble is at ${hex64(ensembleZxid)}: ${cause}`,
+    evidence: { ...evidence, ensembleZxid },
+  }
+}
 
 function ageText(hours: number): string {
   if (hours >= 2) return `${Math.floor(hours)} h`
@@ -116,7 +152,8 @@ export const BACKUP_RULES: readonly Rule[] = [
       const epoch = metric(member, 'snapshot_epoch')
       const counter = metric(member, 'snapshot_counter')
       const zxid = member.answer?.zxid ?? null
-      if (epoch === null || counter === null || zxid === null || Number(epochOf(zxid)) !== epoch) return null
+      if (epoch === null || counter === null || zxid === null) return null
+      if (Number(epochOf(zxid)) !== epoch) return null
       return Math.max(0, Number(counterOf(zxid)) - counter)
     },
     message: (value) => `the last snapshot was taken ${value} transactions ago`,

@@ -7,8 +7,9 @@ import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { isInQuorum, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { DAY_MS } from '../../../support/duration.ts'
-import { ZXID_COUNTER_LIMIT } from '../forecast/forecast.ts'
-import { isSustained, memberRule, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
+import type { Severity } from '../../../support/finding.ts'
+import { ZXID_COUNTER_LIMIT, ZXID_DAYS } from '../forecast/forecast.ts'
+import { isSustained, type Limits, memberRule, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
 const EPOCH_GRACE_MS = 60_000
@@ -44,6 +45,27 @@ function wasInterrupted(leader: ObservedMember, earlier: readonly StoredSample[]
   return RESET_BY_RESTART.some((name) => (metric(leader, name) ?? Infinity) < (own.metrics[name] ?? 0))
 }
 
+function unprovenLossSeverity(percent: number, { given }: Limits, isSuspicious: boolean): Severity {
+  const requested = given && severityOf(percent, given)
+  return requested ?? (isSuspicious ? 'warning' : 'info')
+}
+
+/** Extrapolates the write rate since the previous run. Null if it is unknown or zero. */
+function daysToRollover(leader: ObservedMember, zxid: bigint, view: HealthView): number | null {
+  const counter = Number(counterOf(zxid))
+  const previous = view.lastSample(leader)?.metrics
+  const elapsedMs = view.elapsedMs(leader) ?? 0
+  const sameEpoch = previous?.epoch === Number(epochOf(zxid))
+  const increase = sameEpoch && elapsedMs > 0 ? counter - (previous?.counter ?? counter) : 0
+  return increase > 0 ? ((ZXID_COUNTER_LIMIT - counter) / increase) * (elapsedMs / DAY_MS) : null
+}
+
+function rolloverSeverity(byPercent: Severity | null, daysLeft: number | null): Severity | null {
+  if (byPercent === 'error' || daysLeft === null) return byPercent
+  if (daysLeft < ZXID_DAYS.critical) return 'error'
+  return daysLeft < ZXID_DAYS.warn ? 'warning' : byPercent
+}
+
 export const HISTORY_RULES: readonly Rule[] = [
   memberRule({
     code: 'health.epoch-differs',
@@ -55,7 +77,8 @@ export const HISTORY_RULES: readonly Rule[] = [
     *check(member, view) {
       const ahead = view.leader?.answer?.zxid
       const own = member.answer?.zxid
-      if (ahead == null || own == null || member === view.leader || epochOf(own) === epochOf(ahead)) return
+      if (ahead == null || own == null) return
+      if (member === view.leader || epochOf(own) === epochOf(ahead)) return
       if (!isInQuorum(member)) return
       if (epochOf(own) < epochOf(ahead) && counterOf(ahead) < PROPAGATION_TXNS) return
       const { forMs } = view.breach('health.epoch-differs', memberKey(member))
@@ -84,7 +107,8 @@ export const HISTORY_RULES: readonly Rule[] = [
       // A member without any transaction reports 0, or the first zxid of the leader's epoch.
       if (highest == null || now === null || now >= BigInt(highest)) return
       const message = `the zxid went backwards from ${highest} to ${hex64(now)}`
-      const hasPeers = view.isEnsemble && (view.members.length > 1 || view.moreVoters || view.expected.singleMember)
+      const mayHaveOthers = view.members.length > 1 || view.moreVoters || view.expected.singleMember
+      const hasPeers = view.isEnsemble && mayHaveOthers
       yield {
         severity: 'error',
         message,
@@ -115,10 +139,11 @@ export const HISTORY_RULES: readonly Rule[] = [
         return count < (Number(before) + Number(now)) / 2
       }),
     *check(view, limits) {
-      const member = view.leader ?? view.members.find((one) => stateOf(one) === 'standalone')
+      const member = view.leader ?? view.members.find((candidate) => stateOf(candidate) === 'standalone')
       const count = member === undefined ? null : metric(member, 'znode_count')
       const earlier = lastCounted(view)
       if (member === undefined || count === null || earlier.length === 0) return
+
       const before = Math.max(
         ...earlier.map(({ metrics }) => userZnodes(metrics.znode_count!, metrics.ephemerals_count)),
       )
@@ -126,15 +151,17 @@ export const HISTORY_RULES: readonly Rule[] = [
       const percent = ((before - now) * 100) / before
       const reached = before < MIN_ZNODES ? null : severityOf(percent, limits)
       if (reached === null) return
+
       const isInterrupted = wasInterrupted(member, earlier, view)
       const mayBeEphemeral = now > 0 && earlier.some(({ metrics }) => metrics.ephemerals_count === undefined)
-      const isProven = isInterrupted && !mayBeEphemeral
       const when = isInterrupted ? ', across a restart or an election' : ''
-      const requested = limits.given && severityOf(percent, limits.given)
+      const caveat = mayBeEphemeral ? '; some may have been ephemeral' : ''
+      const isProven = isInterrupted && !mayBeEphemeral
+      // Clients may drain a queue, but they seldom delete every znode.
+      const isSuspicious = isInterrupted || now === 0
       yield {
-        // Clients may drain a queue, but they seldom delete every znode.
-        severity: isProven ? reached : (requested ?? (isInterrupted || now === 0 ? 'warning' : 'info')),
-        message: `${before - now} of ${before} znodes disappeared since the previous run${when}${mayBeEphemeral ? '; some may have been ephemeral' : ''}`,
+        severity: isProven ? reached : unprovenLossSeverity(percent, limits, isSuspicious),
+        message: `${before - now} of ${before} znodes disappeared since the previous run${when}${caveat}`,
         evidence: { before, now, percent: rounded(percent), interrupted: isInterrupted },
       }
     },
@@ -159,7 +186,9 @@ export const HISTORY_RULES: readonly Rule[] = [
       const mayBeLost = grows && critical !== null && lag >= critical
       if (!isFarBehind && !mayBeLost) return
       const sustained = isSustained(view, 'health.zxid-lag', member)
-      const severity = mayBeLost && sustained ? 'error' : grows && isFarBehind ? 'warning' : 'info'
+      let severity: Severity = 'info'
+      if (mayBeLost && sustained) severity = 'error'
+      else if (grows && isFarBehind) severity = 'warning'
       yield { severity, message: `the server is ${lag} transactions behind the leader`, evidence: { lag, before } }
     },
   }),
@@ -177,15 +206,10 @@ export const HISTORY_RULES: readonly Rule[] = [
       if (leader === null || zxid === null) return
       const counter = Number(counterOf(zxid))
       const percent = (counter * 100) / ZXID_COUNTER_LIMIT
-      const previous = view.lastSample(leader)?.metrics
-      const elapsedMs = view.elapsedMs(leader) ?? 0
-      const sameEpoch = previous?.epoch === Number(epochOf(zxid))
-      const increase = sameEpoch && elapsedMs > 0 ? counter - (previous?.counter ?? counter) : 0
-      const daysLeft = increase > 0 ? ((ZXID_COUNTER_LIMIT - counter) / increase) * (elapsedMs / DAY_MS) : null
-      const forecastSeverity = daysLeft === null ? null : daysLeft < 1 ? 'error' : daysLeft < 7 ? 'warning' : null
-      const severity =
-        severityOf(percent, limits) === 'error' ? 'error' : (forecastSeverity ?? severityOf(percent, limits))
+      const daysLeft = daysToRollover(leader, zxid, view)
+      const severity = rolloverSeverity(severityOf(percent, limits), daysLeft)
       if (severity === null) return
+
       const days = daysLeft === null ? '' : `; ${rounded(daysLeft)} days are left at the current rate`
       // Round down, because the counter never reaches 100%.
       const reached = Math.floor(percent * 100) / 100

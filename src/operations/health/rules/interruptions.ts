@@ -3,6 +3,7 @@
 import { memberName } from '../../../ensemble/overview.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
+import { HOUR_MS } from '../../../support/duration.ts'
 import { type Issue, memberRule, metric, type Rule, rounded, rule } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
@@ -17,7 +18,7 @@ function epochChange(member: ObservedMember, view: HealthView): readonly Issue[]
   if (before === null || zxid === null || expected.singleMember) return []
   if (member !== (leader ?? members.find(({ answer }) => answer?.zxid != null))) return []
   if (leader !== null && before.leader !== null && idOf(leader) !== before.leader) return []
-  const previous = Math.max(...members.map((one) => view.lastSample(one)?.metrics.epoch ?? 0))
+  const previous = Math.max(...members.map((peer) => view.lastSample(peer)?.metrics.epoch ?? 0))
   const epoch = Number(epochOf(zxid))
   if (previous === 0 || epoch <= previous) return []
   const message = `the epoch rose from ${previous} to ${epoch} ${view.since(member)}: a leader election interrupted service on all members`
@@ -35,6 +36,13 @@ const PROCESS_COUNTERS = [
 /** This counter is also reset by srst, and on all members by an election. */
 const ROLE_COUNTER = 'packets_received'
 
+/** The counters whose reset shows a restart of this member. */
+function restartCounters({ answer }: ObservedMember, view: HealthView): readonly string[] {
+  if (PROCESS_COUNTERS.some((name) => answer!.metrics.has(name))) return PROCESS_COUNTERS
+  const leader = view.leader === null ? null : idOf(view.leader)
+  return leader === view.before?.leader ? [ROLE_COUNTER] : []
+}
+
 const MIN_SESSIONS = 10
 
 export const INTERRUPTION_RULES: readonly Rule[] = [
@@ -49,8 +57,9 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     event: true,
     *check({ leader, before, at }) {
       const now = leader === null ? null : idOf(leader)
-      if (leader === null || before === null || before.leader === null || now === before.leader) return
-      const recent = before.leaderChanges.filter((time) => at.getTime() - Date.parse(time) < 3_600_000).length + 1
+      if (leader === null || before === null) return
+      if (before.leader === null || now === before.leader) return
+      const recent = before.leaderChanges.filter((time) => at.getTime() - Date.parse(time) < HOUR_MS).length + 1
       const times = recent === 1 ? '' : `; ${recent} changes within an hour`
       const message = `the leader changed from server ${before.leader} to ${memberName(leader)} since the previous run${times}`
       const evidence = { leader: now, before: before.leader, changesInHour: recent }
@@ -66,7 +75,8 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     source: 'leader_uptime (3.6 and later)',
     *check({ leader, isEnsemble, expected }) {
       const uptimeMs = leader === null ? null : metric(leader, 'leader_uptime')
-      if (!isEnsemble || leader === null || uptimeMs === null || uptimeMs >= RECENT_ELECTION_MS) return
+      if (!isEnsemble || leader === null) return
+      if (uptimeMs === null || uptimeMs >= RECENT_ELECTION_MS) return
       const message = `${memberName(leader)} has been the leader for only ${Math.round(uptimeMs / 1000)} s`
       const remedy = expected.stateless ? undefined : "If nothing was restarted, read the previous leader's log."
       yield { severity: 'info', message, remedy, evidence: { leaderUptimeMs: uptimeMs } }
@@ -86,7 +96,7 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     *check(member, view) {
       const times = view.delta(member, 'looking_count')
       if (times === null || times < 1) return yield* epochChange(member, view)
-      const perHour = view.within(member, 'looking_count', 3_600_000) ?? 0
+      const perHour = view.within(member, 'looking_count', HOUR_MS) ?? 0
       const message = `the server entered leader election ${times === 1 ? 'once' : `${times} times`} ${view.since(member)}`
       yield {
         severity: perHour >= FREQUENT_PER_HOUR ? 'error' : 'warning',
@@ -109,9 +119,7 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     *check(member, view) {
       const now = member.answer!.metrics
       const previous = view.lastSample(member)?.metrics
-      const leader = view.leader === null ? null : idOf(view.leader)
-      const hasProcessCounters = PROCESS_COUNTERS.some((name) => now.has(name))
-      const counters = hasProcessCounters ? PROCESS_COUNTERS : leader === view.before?.leader ? [ROLE_COUNTER] : []
+      const counters = restartCounters(member, view)
       const resetCounter = counters.find((name) => (now.get(name) ?? Infinity) < (previous?.[name] ?? 0))
       // A server that keeps crashing passes its old counts. If an election had reset the uptime, it would be counted.
       const isYoung = view.hasNewRole(member) && view.delta(member, 'looking_count') === 0

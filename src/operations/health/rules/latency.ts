@@ -26,14 +26,15 @@ function lowerBound(member: ObservedMember, view: HealthView, overall: number): 
   const all = metric(member, 'packets_received')
   const recent = view.delta(member, 'packets_received')
   const previous = hasRecentRun(member, view) ? view.lastSample(member)!.metrics.avg_latency : undefined
-  if (all === null || recent === null || recent < REQUESTS.enough || previous === undefined) return null
-  if (overall <= previous) return null
+  if (all === null || recent === null || previous === undefined) return null
+  if (recent < REQUESTS.enough || overall <= previous) return null
   const bound = Math.max(0, ((overall - 1) * all - previous * (all - recent)) / recent)
   return bound > (metric(member, 'max_latency') ?? Infinity) ? overall : bound
 }
 
 /** The pause monitor always oversleeps slightly, so the sum also grows on a healthy server. */
 const DRIFT_MS = 200
+const STALL_WINDOW_MS = 5 * 60_000
 
 export const LATENCY_RULES: readonly Rule[] = [
   memberRule({
@@ -73,6 +74,7 @@ export const LATENCY_RULES: readonly Rule[] = [
       const latency = latencyOf(member, view, REQUESTS, limits)
       const issue = slowIssue(latency, 'a request', limits)
       if (issue !== undefined) return yield { ...issue, remedy: slowWriteRemedy(view) }
+
       const overall = metric(member, 'avg_latency')
       const hasFewRequests = (metric(member, 'packets_received') ?? Infinity) < REQUESTS.enough
       if (latency.kind !== 'unreported' || overall === null || hasFewRequests) return
@@ -175,7 +177,7 @@ export const LATENCY_RULES: readonly Rule[] = [
     value: (member, view) => {
       // Earlier slow fsyncs add to the severity only while new ones occur.
       if (!view.delta(member, 'fsync_threshold_exceed_count')) return null
-      return Math.max(1, view.within(member, 'fsync_threshold_exceed_count', 300_000)!)
+      return Math.max(1, view.within(member, 'fsync_threshold_exceed_count', STALL_WINDOW_MS)!)
     },
     message: (value) => `${value} fsyncs in five minutes exceeded fsync.warningthresholdms`,
   }),
@@ -196,7 +198,7 @@ export const LATENCY_RULES: readonly Rule[] = [
       const increase = view.delta(member, 'sum_jvm_pause_time_ms')
       if (increase === null) return null
       // Earlier pauses count only while new ones occur.
-      const all = increase < DRIFT_MS ? increase : view.within(member, 'sum_jvm_pause_time_ms', 300_000)!
+      const all = increase < DRIFT_MS ? increase : view.within(member, 'sum_jvm_pause_time_ms', STALL_WINDOW_MS)!
       const isLongest = (view.delta(member, 'max_jvm_pause_time_ms') ?? 0) > 0
       const longest = isLongest ? metric(member, 'max_jvm_pause_time_ms')! : 0
       return Math.max(all, longest)

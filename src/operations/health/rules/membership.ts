@@ -8,8 +8,8 @@ import { listGroups } from '../../../net/observe/membership.ts'
 import { idOf, type ObservedMember, servesInEnsemble, stateOf } from '../../../net/observe/model.ts'
 import { groupBy } from '../../../support/group.ts'
 import { hostText } from '../../../support/host-port.ts'
-import { idsOf, memberRule, metric, namesOf, type Rule, rule } from '../rule.ts'
-import { isStrayAddress, votersAmong } from '../view.ts'
+import { type Issue, idsOf, memberRule, metric, namesOf, type Rule, rule } from '../rule.ts'
+import { type HealthView, isStrayAddress, votersAmong } from '../view.ts'
 
 const RECONFIG_GRACE_MS = 60_000
 
@@ -33,7 +33,9 @@ const membersUnknown: Rule = rule({
     if (hasUnlistedVoters(view)) return yield { severity: 'warning', message: unlistedVotersMessage(members), evidence }
     const inEnsemble = members.some((member) => servesInEnsemble(stateOf(member)))
     const votersOnly = membership?.from === 'voting-view'
-    if (!inEnsemble || !(membership === null || votersOnly) || expected.servers !== null) return
+    const areAllListed = expected.servers !== null || (membership !== null && !votersOnly)
+    if (!inEnsemble || areAllListed) return
+
     const missing = learners === null ? null : learners + 1 - members.length
     if (missing === 0) return
     const more = missing === null || missing < 0 ? 'there may be more members' : `the leader has ${missing} more`
@@ -62,6 +64,51 @@ function causeOf(members: readonly ObservedMember[]): string {
   if (members.some(isKeeper)) return '/keeper/config does not list these servers'
   const old = members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
   return old ? 'ZooKeeper 3.4 does not report it' : 'neither conf nor /zookeeper/config lists these servers'
+}
+
+/** Compares the running membership with the servers in the inventory or zoo.cfg. */
+function* inventoryIssues({ expected, membership, members }: HealthView): Iterable<Issue> {
+  if (expected.servers === null || membership === null) return
+  const listsObservers = membership.from !== 'voting-view'
+  const wanted = expected.servers.filter(({ role }) => listsObservers || role === 'participant')
+  const reported = [...membership.servers.values()].map(({ id, role }) => ({ id: Number(id), role }))
+  const idsMissingFrom = (a: readonly { readonly id: number }[], b: readonly { readonly id: number }[]) =>
+    a.filter(({ id }) => !b.some((server) => server.id === id)).map(({ id }) => id)
+  const unknown = idsMissingFrom(reported, expected.servers)
+  const missing = idsMissingFrom(wanted, reported)
+  const roles = reported.filter(({ id, role }) =>
+    expected.servers!.some((server) => server.id === id && server.role !== role),
+  )
+  const joining = missing.filter((id) =>
+    members.some((member) => idOf(member) === id && stateOf(member) === 'following'),
+  )
+  const absent = missing.filter((id) => !joining.includes(id))
+  // A dynamic configuration changes only on request, so an unlisted server was either removed or not yet added.
+  const onlyStale = Boolean(membership.version) && unknown.length + joining.length + roles.length === 0
+
+  const differences = [
+    unknown.length === 0 ? '' : `${unknown.join(', ')} not expected`,
+    absent.length === 0 ? '' : `${absent.join(', ')} missing`,
+    ...joining.map((id) => `server ${id} is running, but has not been added or was removed`),
+    roles.length === 0 ? '' : roles.map(({ id, role }) => `${id} is ${role}`).join(', '),
+  ].filter((part) => part !== '')
+  if (differences.length === 0) return
+
+  const evidence = { unknown, missing, roles: roles.map(({ id }) => id) }
+  if (onlyStale && !members.some((member) => member.answer !== null && absent.includes(idOf(member) ?? -1))) {
+    const message = `listed, but not a member: ${absent.map((id) => `server ${id}`).join(', ')}`
+    return yield {
+      severity: 'info',
+      message,
+      evidence,
+      remedy: 'If a server was removed, delete its entry from zkops.yaml.',
+    }
+  }
+  yield {
+    severity: 'warning',
+    message: `the membership differs from the expected one: ${differences.join('; ')}`,
+    evidence,
+  }
 }
 
 export const MEMBERSHIP_RULES: readonly Rule[] = [
@@ -160,47 +207,10 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
     remedy: ({ live }) => `Update zkops.yaml or zoo.cfg to match the running membership: ${live('reconfig show')}`,
     source: 'conf, voting_view or /zookeeper/config, compared with the inventory',
     *check(view) {
-      const { expected, membership, members } = view
-      const stray = members.filter((member) => stateOf(member) === 'down' && isStrayAddress(member, view))
+      const stray = view.members.filter((member) => stateOf(member) === 'down' && isStrayAddress(member, view))
       const message = `listed, but neither responding nor the address of a member: ${namesOf(stray)}`
       if (stray.length > 0) yield { severity: 'warning', message, remedy: 'Correct the connect string.' }
-      if (expected.servers === null || membership === null) return
-      const listsObservers = membership.from !== 'voting-view'
-      const wanted = expected.servers.filter(({ role }) => listsObservers || role === 'participant')
-      const reported = [...membership.servers.values()].map(({ id, role }) => ({ id: Number(id), role }))
-      const idsMissingFrom = (a: readonly { readonly id: number }[], b: readonly { readonly id: number }[]) =>
-        a.filter(({ id }) => !b.some((one) => one.id === id)).map(({ id }) => id)
-      const unknown = idsMissingFrom(reported, expected.servers)
-      const missing = idsMissingFrom(wanted, reported)
-      const roles = reported.filter(({ id, role }) =>
-        expected.servers!.some((one) => one.id === id && one.role !== role),
-      )
-      const joining = missing.filter((id) => members.some((one) => idOf(one) === id && stateOf(one) === 'following'))
-      const absent = missing.filter((id) => !joining.includes(id))
-      // A dynamic configuration changes only on request, so an unlisted server was either removed or not yet added.
-      const onlyStale = Boolean(membership.version) && unknown.length + joining.length + roles.length === 0
-      const differences = [
-        unknown.length === 0 ? '' : `${unknown.join(', ')} not expected`,
-        absent.length === 0 ? '' : `${absent.join(', ')} missing`,
-        ...joining.map((id) => `server ${id} is running, but has not been added or was removed`),
-        roles.length === 0 ? '' : `${roles.map(({ id, role }) => `${id} is ${role}`).join(', ')}`,
-      ].filter((part) => part !== '')
-      if (differences.length === 0) return
-      const evidence = { unknown, missing, roles: roles.map(({ id }) => id) }
-      if (onlyStale && !members.some((one) => one.answer !== null && absent.includes(idOf(one) ?? -1))) {
-        const message = `listed, but not a member: ${absent.map((id) => `server ${id}`).join(', ')}`
-        return yield {
-          severity: 'info',
-          message,
-          evidence,
-          remedy: 'If a server was removed, delete its entry from zkops.yaml.',
-        }
-      }
-      yield {
-        severity: 'warning',
-        message: `the membership differs from the expected one: ${differences.join('; ')}`,
-        evidence,
-      }
+      yield* inventoryIssues(view)
     },
   }),
   membersUnknown,
@@ -213,9 +223,10 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
     remedy: 'Add or remove a voter, or demote one to an observer.',
     source: 'QuorumMaj',
     *check({ isEnsemble, quorum, membership, moreVoters, votersAssumed }) {
-      if (votersAssumed) return
+      if (!isEnsemble || moreVoters || votersAssumed) return
       const { voters } = quorum
-      if (!isEnsemble || moreVoters || voters === 0 || voters % 2 !== 0 || (membership?.groups.size ?? 0) > 0) return
+      const hasGroups = (membership?.groups.size ?? 0) > 0
+      if (voters === 0 || voters % 2 !== 0 || hasGroups) return
       const message = `${voters} voters tolerate ${voters / 2 - 1} failure${voters === 4 ? '' : 's'}, the same as ${voters - 1}`
       yield { severity: 'warning', message, evidence: { voters } }
     },
@@ -235,7 +246,7 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
       const zones = live.map((member) => expected.zones.get(idOf(member) ?? -1))
       if (zones.includes(undefined) || new Set(expected.zones.values()).size < 2) return
       for (const zone of new Set(zones)) {
-        const votersInZone = zones.filter((one) => one === zone).length
+        const votersInZone = zones.filter((other) => other === zone).length
         const rest = live.filter((_, i) => zones[i] !== zone).map((member) => BigInt(idOf(member) ?? -1))
         if (membership === null ? rest.length >= quorum.needed : isQuorum(membership, new Set(rest))) continue
         const message = `${votersInZone} of the ${live.length} serving voters are in ${zone}: losing that zone loses the quorum`

@@ -1,12 +1,12 @@
 /* What a restart of a running member would change or lose. */
 
 import { memberKey } from '../../../ensemble/overview.ts'
-import { unknownText } from '../../../ensemble/preflight/answer.ts'
+import { type Answer, unknownText } from '../../../ensemble/preflight/answer.ts'
 import type { Commands } from '../../../ensemble/remedies.ts'
-import { idOf } from '../../../net/observe/model.ts'
+import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
 import { whileStopped } from '../../../support/advice.ts'
 import { diffRemedy } from '../host-remedies.ts'
-import { memberRule, namesOf, type Rule, rule } from '../rule.ts'
+import { type Issue, memberRule, namesOf, type Rule, rule } from '../rule.ts'
 import { isEditedSince } from '../view.ts'
 
 const applyFile = ({ restart }: Commands): string => `Run "${restart}" off-peak, or restore the previous file.`
@@ -15,6 +15,21 @@ const PROPOSAL_GRACE_MS = 5 * 60_000
 
 /** If nothing is mounted on an image's VOLUME, Docker, Podman and containerd create a volume with a random name. */
 const ANONYMOUS = /\/[0-9a-f]{64}\/_data$|\/volumes\/[0-9a-f]{64}$/
+
+function faultIssue(member: ObservedMember, outcome: Extract<Answer, { answer: 'no' }>): Issue {
+  const { fault, problem: message, remedy, liveRemedy, starts, stop } = outcome
+  if (stop !== undefined) {
+    const evidence = { fault, safeToStop: false, onlyCopy: stop.isOnlyCopy }
+    return { member, severity: 'error', message, remedy, evidence, expectedInMaintenance: false }
+  }
+  return {
+    member,
+    severity: starts ? 'warning' : 'error',
+    message,
+    remedy: (commands) => `${liveRemedy?.(commands) ?? remedy}.`,
+    evidence: { fault },
+  }
+}
 
 export const NEXT_START_RULES: readonly Rule[] = [
   rule({
@@ -29,30 +44,18 @@ export const NEXT_START_RULES: readonly Rule[] = [
     source: 'the preflight, with exec or --local; see zkops help preflight',
     perMember: true,
     *check({ members, nextStarts }) {
-      const answersOf = (member: (typeof members)[number]) => nextStarts?.get(memberKey(member)) ?? []
+      const answersOf = (member: ObservedMember) => nextStarts?.get(memberKey(member)) ?? []
       for (const member of members) {
-        for (const one of answersOf(member)) {
-          if (one.answer !== 'no') continue
-          const { fault, problem: message, remedy, liveRemedy, starts, stop } = one
-          if (stop === undefined) {
-            yield {
-              member,
-              severity: starts ? 'warning' : 'error',
-              message,
-              remedy: (commands) => `${liveRemedy?.(commands) ?? remedy}.`,
-              evidence: { fault },
-            }
-          } else {
-            const evidence = { fault, safeToStop: false, onlyCopy: stop.isOnlyCopy }
-            yield { member, severity: 'error', message, remedy, evidence, expectedInMaintenance: false }
-          }
+        for (const outcome of answersOf(member)) {
+          if (outcome.answer === 'no') yield faultIssue(member, outcome)
         }
       }
-      const unchecked = members.flatMap((member) =>
-        answersOf(member).some(({ question, answer }) => question === 'config' && answer !== 'unknown')
-          ? answersOf(member).filter(({ question, answer }) => question === 'data-directory' && answer === 'unknown')
-          : [],
-      )
+
+      const unchecked = members
+        .map(answersOf)
+        .filter((answers) => answers.some(({ question, answer }) => question === 'config' && answer !== 'unknown'))
+        .flat()
+        .filter(({ question, answer }) => question === 'data-directory' && answer === 'unknown')
       if (unchecked.length > 0) {
         yield {
           severity: 'info',
@@ -61,6 +64,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
           evidence: { fault: 'moved-data' },
         }
       }
+
       const tls = members.filter((member) => answersOf(member).some(({ question }) => question === 'quorum-tls'))
       if (tls.length === 0) return
       yield {
@@ -107,7 +111,9 @@ export const NEXT_START_RULES: readonly Rule[] = [
       if (config === null || startedAtMs === null || config.dynamic) return
       const original = knownProcess(member)?.settings
       if (!isEditedSince(config, startedAtMs) || (original !== undefined && original === config.settings)) return
-      const [started, changed] = [startedAtMs, config.changedAtMs].map((ms) => new Date(ms).toISOString())
+
+      const started = new Date(startedAtMs).toISOString()
+      const changed = new Date(config.changedAtMs).toISOString()
       const message = 'the configuration file changed after the server started'
       yield {
         severity: original === undefined ? 'info' : 'warning',

@@ -32,24 +32,27 @@ export const noAnswer: Rule = rule({
   *check({ members, membership, expected, isEnsemble }) {
     if (members.some(({ answer, unreachable }) => answer !== null || unreachable === 'tls')) return
     if (expected.singleMember && members.every(({ unreachable }) => unreachable !== undefined)) return
-    const first =
-      (members.find(({ unreachable }) => unreachable === undefined) ?? members[0])?.failures.at(-1)?.message ??
-      'no query was sent'
+
+    const example = members.find(({ unreachable }) => unreachable === undefined) ?? members[0]
+    const failure = example?.failures.at(-1)?.message ?? 'no query was sent'
     const cutOff = !expected.singleMember && isCutOff({ members, membership })
     if (!expected.singleMember && !cutOff && isSingleServerUnresponsive({ members, membership })) {
       return yield {
         severity: 'error',
-        message: `${SINGLE_SERVER_UNRESPONSIVE}; ${first}`,
+        message: `${SINGLE_SERVER_UNRESPONSIVE}; ${failure}`,
         evidence: { asked: 1 },
         remedy: 'Check that server and the end of its log. List all members in --connect to check the others.',
       }
     }
+
     const remedy: Remedy = ({ askDiagnose }) =>
       isEnsemble && !expected.singleMember ? `${RECOVER_HINT} ${askDiagnose}` : askDiagnose
-    const subject = expected.singleMember ? 'the server does not respond' : cutOff ? CUT_OFF : 'no member responds'
+    let subject = 'no member responds'
+    if (expected.singleMember) subject = 'the server does not respond'
+    else if (cutOff) subject = CUT_OFF
     yield {
       severity: 'error',
-      message: `${subject}; ${first}`,
+      message: `${subject}; ${failure}`,
       member: expected.singleMember ? members[0] : undefined,
       evidence: { asked: members.length },
       remedy: cutOff ? cutOffHint({ members }) : (platformRemedy(members) ?? remedy),
@@ -99,6 +102,7 @@ export const noQuorum: Rule = rule({
         remedy: noQuorumHint({ members, membership }),
       }
     }
+
     // Without a leader, no member reports the membership.
     const message = moreVoters
       ? 'the one named server is not serving, and the other members are unknown: they may or may not have a quorum'
@@ -173,7 +177,8 @@ export const QUORUM_RULES: readonly Rule[] = [
       const { voters, needed, serving } = quorum
       // Voters that cannot be queried may be serving.
       const maxServing = serving + unseenVoters
-      if (!isEnsemble || !hasQuorum || voters < 3 || serving === voters || maxServing > needed) return
+      if (!isEnsemble || !hasQuorum || voters < 3) return
+      if (serving === voters || maxServing > needed) return
       const count = unseenVoters === 0 ? serving : `at most ${maxServing}`
       const message = `${count} of ${voters} voters are serving and ${neededText(quorum)}: one more failure loses the quorum`
       yield { severity: 'error', message, evidence: { ...quorum } }

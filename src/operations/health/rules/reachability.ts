@@ -1,5 +1,6 @@
 /* Members and client ports that do not respond to this machine, or do not serve their clients. */
 
+import type { PortAnswer } from '../../../ensemble/client-ports/check.ts'
 import type { ClientPortKind } from '../../../ensemble/client-ports/configured.ts'
 import type { PortFault } from '../../../ensemble/client-ports/judge.ts'
 import { memberKey, memberName, type Overview } from '../../../ensemble/overview.ts'
@@ -7,7 +8,7 @@ import { isCountedByLeader } from '../../../ensemble/reachability.ts'
 import { type ObservedMember, platformOf, sessionTimeoutOf, stateOf } from '../../../net/observe/model.ts'
 import { secondsText } from '../../../support/duration.ts'
 import { plural } from '../../../support/plural.ts'
-import { type Issue, memberRule, type Rule, rule, severityOf } from '../rule.ts'
+import { type Issue, type Limits, memberRule, type Rule, rule, severityOf } from '../rule.ts'
 import { type HealthView, isStrayAddress } from '../view.ts'
 
 export function unreachableIssues(overview: Overview): readonly Issue[] {
@@ -104,32 +105,42 @@ export const clientPort: Rule = rule({
   *check(view, limits) {
     for (const member of view.members) {
       const ports = view.clientPorts?.get(memberKey(member)) ?? []
-      for (const one of ports) {
-        if (one.answer !== 'no') continue
-        const { kind, host, port, fault, why } = one
-        const percent = failingPercent(view, kind)
-        // A failed handshake does not depend on where the monitor runs, and a mismatch may be the monitor's own fault.
-        const reached = severityOf(fault === 'handshake' ? 100 : percent, limits)
-        if (reached === null) continue
-        const isEverywhere = percent === 100 && fault !== 'mismatch' && !view.expected.singleMember
-        const clients = `${kind === 'tls' ? 'TLS' : 'plaintext'} clients`
-        yield {
-          member,
-          severity: fault === 'mismatch' ? 'warning' : reached,
-          message: isEverywhere && view.members.length > 1 ? `${why}; no member accepts ${clients} from here` : why,
-          evidence: { kind, host, port, fault, percent },
-          remedy: REMEDIES[fault] + (kind === 'plain' && ports.length > 1 ? PRIVATE_PLAIN_PORT : ''),
-          expectedInMaintenance: !isEverywhere,
-        }
+      for (const outcome of ports) {
+        if (outcome.answer !== 'no') continue
+        const issue = portIssue(outcome, ports.length, view, limits)
+        if (issue !== undefined) yield { member, ...issue }
       }
     }
   },
 })
 
+function portIssue(
+  outcome: Extract<PortAnswer, { answer: 'no' }>,
+  portCount: number,
+  view: HealthView,
+  limits: Limits,
+): Issue | undefined {
+  const { kind, host, port, fault, why } = outcome
+  const percent = failingPercent(view, kind)
+  // A failed handshake does not depend on where the monitor runs, and a mismatch may be the monitor's own fault.
+  const reached = severityOf(fault === 'handshake' ? 100 : percent, limits)
+  if (reached === null) return undefined
+
+  const isEverywhere = percent === 100 && fault !== 'mismatch' && !view.expected.singleMember
+  const clients = `${kind === 'tls' ? 'TLS' : 'plaintext'} clients`
+  return {
+    severity: fault === 'mismatch' ? 'warning' : reached,
+    message: isEverywhere && view.members.length > 1 ? `${why}; no member accepts ${clients} from here` : why,
+    evidence: { kind, host, port, fault, percent },
+    remedy: REMEDIES[fault] + (kind === 'plain' && portCount > 1 ? PRIVATE_PLAIN_PORT : ''),
+    expectedInMaintenance: !isEverywhere,
+  }
+}
+
 /** Members that serve no clients do not count. One whose state is unknown may accept them. */
 function failingPercent({ members, clientPorts }: HealthView, kind: ClientPortKind): number {
   const answers = members.flatMap((member) => {
-    const port = clientPorts?.get(memberKey(member))?.find((one) => one.kind === kind)
+    const port = clientPorts?.get(memberKey(member))?.find((candidate) => candidate.kind === kind)
     return port?.answer ?? (stateOf(member) === 'unknown' ? 'unknown' : [])
   })
   return Math.round((100 * answers.filter((answer) => answer === 'no').length) / answers.length)

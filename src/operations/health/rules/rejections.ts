@@ -5,6 +5,7 @@ import type { ObservedMember } from '../../../net/observe/model.ts'
 import { memberRule, metric, type Rule, rounded } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
+const MINUTE_MS = 60_000
 const REJECTIONS_PER_MINUTE = 3
 
 const BY_HANDSHAKE = ['auth_failed_count', 'unsuccessful_handshake']
@@ -19,7 +20,7 @@ function probeCount(member: ObservedMember, view: HealthView): number {
   const isMerged = lacksCertificate && metric(member, 'unsuccessful_handshake') === null
   const counter = isMerged ? 'auth_failed_count' : 'unsuccessful_handshake'
   const failed = view.delta(member, counter) ?? 0
-  if ((view.within(member, counter, 60_000) ?? 0) <= FAILED_LOGINS_PER_MINUTE) return failed
+  if ((view.within(member, counter, MINUTE_MS) ?? 0) <= FAILED_LOGINS_PER_MINUTE) return failed
   // Other runs of zkops can be frequent too, but each also queries the plaintext port.
   const plaintext = PLAINTEXT_CONNECTIONS.reduce((sum, name) => sum + (view.delta(member, name) ?? 0), 0)
   return lacksCertificate && failed <= plaintext ? failed : 0
@@ -47,9 +48,10 @@ export const REJECTION_RULES: readonly Rule[] = [
           'Ignore this if a load balancer or a probe checks the port. Otherwise find out why clients crash or lose their connection.'
         yield { severity: 'info', message, evidence: { dropped }, remedy }
       }
+
       const times = view.delta(member, 'connection_rejected') ?? 0
       if (times === 0) return
-      const perMinute = view.within(member, 'connection_rejected', 60_000) ?? 0
+      const perMinute = view.within(member, 'connection_rejected', MINUTE_MS) ?? 0
       const message = `the server rejected ${times === 1 ? 'one connection' : `${times} connections`} ${view.since(member)}`
       const severity = perMinute > REJECTIONS_PER_MINUTE ? 'error' : 'warning'
       yield { severity, message, evidence: { times, perMinute: rounded(perMinute) } }
@@ -72,7 +74,7 @@ export const REJECTION_RULES: readonly Rule[] = [
       const increases = COUNTERS.map((name) => [name, growth(name)] as const).filter(([, by]) => by > 0)
       if (increases.length === 0) return
       const times = increases.reduce((sum, [, by]) => sum + by, 0)
-      const perMinute = COUNTERS.reduce((sum, name) => sum + (view.within(member, name, 60_000) ?? 0), 0)
+      const perMinute = COUNTERS.reduce((sum, name) => sum + (view.within(member, name, MINUTE_MS) ?? 0), 0)
       const message = `authentication failed ${times === 1 ? 'once' : `${times} times`} ${view.since(member)}`
       const evidence = { ...Object.fromEntries(increases), perMinute: rounded(perMinute) }
       yield { severity: perMinute > FAILED_LOGINS_PER_MINUTE ? 'error' : 'warning', message, evidence }

@@ -19,8 +19,8 @@ const purgeAdvice = ({ restart }: Commands): string =>
 
 const BYTES_PER_WATCH = 100
 
-const percentOf = (part: number | null, whole: number | null, weight: number = 1): number | null =>
-  part === null || whole === null || whole <= 0 ? null : (part * weight * 100) / whole
+const percentOf = (part: number | null, total: number | null, weight: number = 1): number | null =>
+  part === null || total === null || total <= 0 ? null : (part * weight * 100) / total
 
 export const RESOURCE_RULES: readonly Rule[] = [
   limitRule({
@@ -134,7 +134,7 @@ export const RESOURCE_RULES: readonly Rule[] = [
       // A rate over a few hours may be a burst. The rules heap-tree and init-limit report limits already reached.
       const confident = forecasts.filter(({ confidence, daysLeft }) => confidence === 'high' && daysLeft !== 0)
       for (const { severity, message, evidence = {}, member: key, remedy } of findingsOf(confident)) {
-        const member = view.members.find((one) => memberKey(one) === key)
+        const member = view.members.find((candidate) => memberKey(candidate) === key)
         yield { severity, message, evidence, member, remedy }
       }
     },

@@ -1,8 +1,50 @@
 /* Internal errors that the servers count themselves. */
 
 import { memberKey } from '../../../ensemble/overview.ts'
+import type { ObservedMember } from '../../../net/observe/model.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { memberRule, metric, type Rule } from '../rule.ts'
+import { type Issue, memberRule, metric, type Rule } from '../rule.ts'
+import type { HealthView } from '../view.ts'
+
+/** Healthy followers of a diverged leader count mismatches too, so if the comparison names members, only those are reported. */
+function confirmedMismatch(
+  member: ObservedMember,
+  differences: readonly Finding[],
+  view: HealthView,
+): Issue | undefined {
+  const key = memberKey(member)
+  const isNamed = differences.some((finding) => finding.member !== undefined)
+  const difference = isNamed ? differences.find((finding) => finding.member === key) : differences[0]
+  const witnesses = isNamed ? view.members : [member]
+  const isCounted = witnesses.some((witness) => metric(witness, 'digest_mismatches_count'))
+  if (difference === undefined || !isCounted) return undefined
+
+  const { message, zxid, evidence } = difference
+  return { severity: 'error', message, evidence: { zxid, ...evidence, divergent: isNamed ? [key] : [] } }
+}
+
+/** The member has counted mismatches that no comparison confirms. */
+function countedMismatch(member: ObservedMember, view: HealthView): Issue | undefined {
+  // Different releases may compute different digests.
+  const mixedReleases = new Set(view.members.flatMap(({ answer }) => answer?.version ?? [])).size > 1
+  const times = view.delta(member, 'digest_mismatches_count') ?? 0
+  if (times > 0) {
+    const digests = times === 1 ? 'a digest' : `${times} digests`
+    const message = `${digests} did not match ${view.since(member)}`
+    const isEqual = view.data?.verdict === 'same'
+    return {
+      severity: mixedReleases || isEqual ? 'info' : 'error',
+      message: isEqual ? `${message}, but the members now have the same znodes` : message,
+      evidence: { times, mixedReleases },
+    }
+  }
+
+  const earlier = view.data?.findings.find(
+    (finding) => finding.member === memberKey(member) && finding.code === 'divergence.mismatches',
+  )
+  if (earlier === undefined) return undefined
+  return { severity: mixedReleases ? 'info' : 'warning', message: earlier.message, evidence: { ...earlier.evidence } }
+}
 
 export const SERVER_ERROR_RULES: readonly Rule[] = [
   memberRule({
@@ -19,42 +61,10 @@ export const SERVER_ERROR_RULES: readonly Rule[] = [
     event: true,
     persists: true,
     *check(member, view) {
-      const findings = view.data?.findings ?? []
-      const differences = findings.filter(({ severity }) => severity === 'error')
-      const own = (one: Finding): boolean => one.member === memberKey(member)
-      if (differences.length > 0) {
-        // Healthy followers of a diverged leader count mismatches too, so only an identified member is reported.
-        const isNamed = differences.some((one) => one.member !== undefined)
-        const counters = isNamed ? view.members : [member]
-        const confirmedDifference = isNamed ? differences.find(own) : differences[0]
-        if (confirmedDifference === undefined || !counters.some((one) => metric(one, 'digest_mismatches_count'))) return
-        const { message, zxid, evidence } = confirmedDifference
-        return yield {
-          severity: 'error',
-          message,
-          evidence: { zxid, ...evidence, divergent: isNamed ? [memberKey(member)] : [] },
-        }
-      }
-      // Different releases may compute different digests.
-      const mixed = new Set(view.members.flatMap(({ answer }) => answer?.version ?? [])).size > 1
-      const times = view.delta(member, 'digest_mismatches_count') ?? 0
-      if (times > 0) {
-        const message = `${times === 1 ? 'a digest' : `${times} digests`} did not match ${view.since(member)}`
-        const isEqual = view.data?.verdict === 'same'
-        return yield {
-          severity: mixed || isEqual ? 'info' : 'error',
-          message: isEqual ? `${message}, but the members now have the same znodes` : message,
-          evidence: { times, mixedReleases: mixed },
-        }
-      }
-      const mismatchFinding = findings.find((one) => own(one) && one.code === 'divergence.mismatches')
-      if (mismatchFinding !== undefined) {
-        yield {
-          severity: mixed ? 'info' : 'warning',
-          message: mismatchFinding.message,
-          evidence: { ...mismatchFinding.evidence },
-        }
-      }
+      const differences = view.data?.findings.filter(({ severity }) => severity === 'error') ?? []
+      const issue =
+        differences.length > 0 ? confirmedMismatch(member, differences, view) : countedMismatch(member, view)
+      if (issue !== undefined) yield issue
     },
   }),
   memberRule({

@@ -1,7 +1,18 @@
 /* Expiry dates, and the clocks of the members. */
 
 import { DAY_MS } from '../../../support/duration.ts'
-import { metric, namesOf, type Rule, rounded, rule, severityOf } from '../rule.ts'
+import type { CertificateValidity } from '../certs/validity.ts'
+import { type Limits, metric, namesOf, type Rule, rounded, rule, severityOf } from '../rule.ts'
+
+function invalidityOf({ fromMs, toMs }: CertificateValidity, now: number): string | undefined {
+  if (fromMs > now) return `is not valid before ${new Date(fromMs).toISOString()}`
+  return toMs < now ? `expired on ${new Date(toMs).toISOString()}` : undefined
+}
+
+function expirySeverity(daysLeft: number, { warn, critical }: Limits): 'error' | 'warning' | null {
+  if (critical !== null && daysLeft < critical) return 'error'
+  return warn !== null && daysLeft < warn ? 'warning' : null
+}
 
 export const TIME_RULES: readonly Rule[] = [
   rule({
@@ -15,21 +26,21 @@ export const TIME_RULES: readonly Rule[] = [
     limits: { warn: 30, critical: 7, unit: 'd' },
     perMember: true,
     expectedInMaintenance: false,
-    *check({ at, certificates, members }, { warn, critical }) {
-      for (const { member: id, where, subject, fromMs, toMs, isCaller } of certificates) {
+    *check({ at, certificates, members }, limits) {
+      for (const certificate of certificates) {
+        const { member: id, where, subject, toMs, isCaller } = certificate
         const daysLeft = (toMs - at.getTime()) / DAY_MS
-        const invalid = daysLeft < 0 || fromMs > at.getTime()
-        const severity = critical !== null && daysLeft < critical ? 'error' : 'warning'
-        if (!invalid && !(warn !== null && daysLeft < warn) && severity !== 'error') continue
-        const expiry = new Date(toMs).toISOString()
-        const early = fromMs > at.getTime() ? `is not valid before ${new Date(fromMs).toISOString()}` : null
-        const description = early ?? (daysLeft < 0 ? `expired on ${expiry}` : `expires in ${Math.floor(daysLeft)} days`)
+        const invalidity = invalidityOf(certificate, at.getTime())
+        const severity = invalidity === undefined ? expirySeverity(daysLeft, limits) : 'error'
+        if (severity === null) continue
+
+        const description = invalidity ?? `expires in ${Math.floor(daysLeft)} days`
         yield {
-          severity: invalid ? 'error' : severity,
+          severity,
           message: `the certificate of ${subject} ${description} (${where})`,
           member: isCaller ? undefined : members.find(({ address }) => address.id === id),
           ...(isCaller && { remedy: 'Renew the certificate: monitoring and rolls cannot connect without it.' }),
-          evidence: { where, subject, validTo: expiry, daysLeft: rounded(daysLeft) },
+          evidence: { where, subject, validTo: new Date(toMs).toISOString(), daysLeft: rounded(daysLeft) },
         }
       }
     },
@@ -57,9 +68,10 @@ export const TIME_RULES: readonly Rule[] = [
       const offsetMs = ahead.low - behind.high
       const severity = offsetMs <= 0 ? null : severityOf(offsetMs, limits)
       if (severity === null) return
-      const names = [namesOf([ahead.member]), namesOf([behind.member])] as const
-      const message = `the clock of ${names[0]} is at least ${rounded(offsetMs)} ms ahead of ${names[1]}`
-      yield { severity, message, evidence: { offsetMs, ahead: names[0], behind: names[1] } }
+
+      const names = { ahead: namesOf([ahead.member]), behind: namesOf([behind.member]) }
+      const message = `the clock of ${names.ahead} is at least ${rounded(offsetMs)} ms ahead of ${names.behind}`
+      yield { severity, message, evidence: { offsetMs, ...names } }
     },
   }),
 ]

@@ -44,6 +44,12 @@ function missingDataOf(member: ObservedMember): readonly MissingData[] {
   return answer?.missingData ?? (stateOf(member) === 'unknown' ? [NO_CLIENT_PORT] : [])
 }
 
+function unreportedText(what: string, affected: readonly ObservedMember[], memberCount: number): string {
+  if (affected.length === memberCount) return `no member reports ${what}`
+  if (affected.length === 1) return `${namesOf(affected)} does not report ${what}`
+  return `${namesOf(affected)} do not report ${what.replace(/\bits\b/g, 'their')}`
+}
+
 export const VISIBILITY_RULES: readonly Rule[] = [
   execFailed,
   rule({
@@ -56,18 +62,15 @@ export const VISIBILITY_RULES: readonly Rule[] = [
     remedy: 'Apply the setting named in the finding.',
     source: '4lw.commands.whitelist; only srvr is allowed by default since 3.5.3',
     *check({ members }) {
-      const missing = members.flatMap((member) => missingDataOf(member).map((one) => ({ one, member })))
-      for (const group of groupBy(missing, ({ one }) => `${one.what} ${one.setting}`).values()) {
-        const { one } = group[0]!
-        const of = group.map(({ member }) => member)
-        const predicateText =
-          of.length === 1 ? `does not report ${one.what}` : `do not report ${one.what.replace(/\bits\b/g, 'their')}`
-        const message = `${of.length === members.length ? `no member reports ${one.what}` : `${namesOf(of)} ${predicateText}`}: ${one.why}`
+      const missing = members.flatMap((member) => missingDataOf(member).map((data) => ({ ...data, member })))
+      for (const group of groupBy(missing, ({ what, setting }) => `${what} ${setting}`).values()) {
+        const { what, why, setting, remedy } = group[0]!
+        const affected = group.map(({ member }) => member)
         yield {
           severity: 'info',
-          message,
-          evidence: { members: idsOf(of) },
-          remedy: one.remedy ?? `${settingAdvice(one.setting)} to collect this data.`,
+          message: `${unreportedText(what, affected, members.length)}: ${why}`,
+          evidence: { members: idsOf(affected) },
+          remedy: remedy ?? `${settingAdvice(setting)} to collect this data.`,
         }
       }
     },
