@@ -89,6 +89,7 @@ export async function findDivergence(
   const { target } = found
   const auth = request && (await authOf(target, request.prompt))
   const { overview } = await assessEnsemble(found, { signal })
+
   const path = request?.path === undefined ? '/' : prefixChroot(target.chroot, request.path)
   const depth = request === undefined ? 'small-trees' : { ...request, path }
   const comparison = await compareMembers(overview.members, { target, depth, auth, signal })
@@ -98,6 +99,7 @@ export async function findDivergence(
       hint: 'Check --path.',
     })
   }
+
   const isAllRead = trees?.evidence.complete === true && trees.evidence.members.length === evidence.length
   return {
     ensemble: targetName(target),

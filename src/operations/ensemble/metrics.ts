@@ -45,24 +45,20 @@ export async function ensembleMetrics(options: MetricsOptions, signal: AbortSign
   const unknown = ids?.find((id) => !overview.members.some((member) => placeOf(member).id === id))
   if (unknown !== undefined) throw new ZkopsError('usage', `${name} has no known server ${unknown}`)
   const selected = overview.members.filter((member) => ids?.some((id) => placeOf(member).id === id) ?? true)
+
   const word = command ?? 'mntr'
   const results = await Promise.all(
     selected.map((member) => queryMember(readingQuery(word), member, { ...access, signal })),
   )
+
   const matches = nameFilter(options.patterns)
   const members = selected.map((member, i): MemberMetrics => {
     const { answer } = results[i]!
     const text = answer && responseText(word, answer)
     const common = { ...placeOf(member), ...reportedState(member), via: answer?.via ?? null }
     if (command !== undefined) {
-      return {
-        ...common,
-        response:
-          text
-            ?.split(/(?<=\n)/)
-            .filter(matches)
-            .join('') ?? null,
-      }
+      const lines = text?.split(/(?<=\n)/)
+      return { ...common, response: lines?.filter(matches).join('') ?? null }
     }
     return { ...common, metrics: Object.fromEntries(metricsOf(member, text).filter(([metric]) => matches(metric))) }
   })

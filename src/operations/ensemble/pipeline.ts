@@ -31,6 +31,7 @@ export async function measurePipeline(
   const first = (await observeFound(found, { signal })).overview
   await sleep(options.intervalMs, undefined, { signal })
   const second = (await observeFound(found, { signal })).overview
+
   const earlier = new Map(first.members.map((member) => [memberKey(member), member]))
   const measured = second.members.map((member) => {
     const before = earlier.get(memberKey(member))

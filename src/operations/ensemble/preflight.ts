@@ -40,10 +40,11 @@ export type Preflight = TlsVerdict
 export async function preflight(request: PreflightRequest): Promise<Preflight> {
   const { target, members, judged, restarts, leaving, signal } = request
   const connected = members.filter(({ id }) => restarts.length > 0 || !leaving.includes(id) || judged.includes(id))
-  const restarted = members.filter(({ id }) => restarts.some((one) => one.id === id))
-  const own = members.filter(({ id }) => judged.includes(id)).flatMap((one) => judgeMember(one, members, target))
+  const restarted = members.filter(({ id }) => restarts.some((restart) => restart.id === id))
+  const own = members.filter(({ id }) => judged.includes(id)).flatMap((member) => judgeMember(member, members, target))
+
   // The comparison opens sessions, which can end a server whose directory was deleted.
-  const comparesData = !own.some((one) => one.answer === 'no' && one.stop?.isOnlyCopy)
+  const comparesData = !own.some((outcome) => outcome.answer === 'no' && outcome.stop?.isOnlyCopy)
   const [evidence, data, stores, logins] = await Promise.all([
     observeQuorumTls(connected.map(tlsMember), { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }),
     comparesData ? checkDataConsistency(request) : [],
@@ -54,12 +55,15 @@ export async function preflight(request: PreflightRequest): Promise<Preflight> {
       signal,
     ),
   ])
+
   const tls = judgeQuorumTls(evidence, restarts)
   const timeouts = evidence.flatMap(({ id, port, disk }): Answer | [] => {
     const timeout = judged.includes(id) ? timeoutOf(id, disk?.stores ?? [], 'quorum-tls') : undefined
     return timeout === undefined ? [] : { ...timeout, tolerated: port === null, question: 'quorum-tls', server: id }
   })
-  const security = [...stores, logins, tls.answers, timeouts].flat().map((one) => forEnsemble(one, target.flags))
+  const security = [...stores, logins, tls.answers, timeouts]
+    .flat()
+    .map((outcome) => forEnsemble(outcome, target.flags))
   return { ...tls, answers: [own, security, data].flat() }
 }
 
@@ -68,7 +72,7 @@ function tlsMember(member: PreflightMember): TlsMember {
   const next = nextStartFor(member)
   const lists = [answer?.membership, typeof next === 'string' ? null : next.list, expected]
   const [address] = [...lists.map((list) => list?.servers.get(BigInt(id))), entry].flatMap(
-    (one) => one?.addresses ?? [],
+    (line) => line?.addresses ?? [],
   )
   const known = { id, votes, executor, entry, release, config: typeof next === 'string' ? null : next.config }
   if (answer === null || address?.electionPort == null) return { ...known, election: null }

@@ -45,8 +45,8 @@ export function stagesBetween(before: Metrics, after: Metrics): readonly Stage[]
   }
   const combinedMean = (...names: readonly string[]): Mean | null => {
     const means = names.flatMap((name) => mean(name) ?? [])
-    const count = means.reduce((sum, one) => sum + one.count, 0)
-    return count === 0 ? null : { count, ms: means.reduce((sum, one) => sum + one.count * one.ms, 0) / count }
+    const count = means.reduce((sum, part) => sum + part.count, 0)
+    return count === 0 ? null : { count, ms: means.reduce((sum, part) => sum + part.count * part.ms, 0) / count }
   }
   const sync = mean('sync_processor_queue_and_flush_time_ms')
   const syncWait = mean('sync_processor_queue_time_ms')

@@ -102,7 +102,7 @@ function limitOf({ answer }: MemberConnections['member']): number | null {
 
 function memberOf({ member, via, connections }: MemberConnections): ConnectionsMember {
   const limit = limitOf(member)
-  const secure = via === null ? null : connections.filter((one) => one.secure).length
+  const secure = via === null ? null : connections.filter((connection) => connection.secure).length
   return { ...clientMember(member, via), connections: via === null ? null : connections.length, secure, limit }
 }
 
@@ -118,7 +118,7 @@ export function clientsOf(memberConnections: readonly MemberConnection[], limits
 
 function clientOf(address: string, clientConnections: readonly MemberConnection[], limits: Limits): Client {
   const ids = clientConnections.flatMap(({ connection }) => connection.session ?? [])
-  const sum = (select: (one: MemberConnection['connection']) => number) =>
+  const sum = (select: (connection: MemberConnection['connection']) => number) =>
     clientConnections.reduce((total, { connection }) => total + select(connection), 0)
   const times = clientConnections.flatMap(({ connection }) => connection.establishedAt?.getTime() ?? [])
   const oldest = times.reduce((min, time) => Math.min(min, time), Number.POSITIVE_INFINITY)

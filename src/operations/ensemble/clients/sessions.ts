@@ -108,6 +108,7 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
   const memberDump = options.heavy ? await fetchDump(ensemble) : null
   const dump = memberDump?.dump ?? null
   const reports = dump === null ? first : await ensemble.all(readConnections)
+
   const path = options.path === undefined ? null : await ownerOf(options.path, options, context, ensemble, dump)
   const maxPaths = options.session === undefined ? MAX_PATHS_IN_LIST : MAX_PATHS_IN_DETAIL
   const all = sessionsOf(flattenConnections(reports), dump, maxPaths)
@@ -115,15 +116,11 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
     const exists = (wanted: bigint): boolean => all.some(({ id }) => BigInt.asUintN(64, id) === wanted)
     checkAmbiguousId({ value: options.session, hexReading: options.sessionHexReading }, 'session id', exists)
   }
+
   const known = new Set(flattenConnections(first).flatMap(({ connection }) => connection.session ?? []))
   const isComplete = ensemble.isComplete && [...first, ...reports].every(({ unreported }) => unreported.length === 0)
-  const disconnected = isComplete ? all.filter((one) => isDisconnectedOwner(one) && !known.has(one.id)) : []
-  const { session, client } = options
-  const wanted = all
-    .filter(({ id }) => (path === null || id === path.owner) && (session === undefined || id === session))
-    .filter(
-      (one) => client === undefined || normalizeHost(one.client?.replace(/:\d+$/, '') ?? '') === normalizeHost(client),
-    )
+  const disconnected = isComplete ? all.filter((session) => isDisconnectedOwner(session) && !known.has(session.id)) : []
+  const wanted = all.filter((session) => isSelected(session, path, options))
   return {
     ensemble: ensemble.name,
     at: ensemble.overview.at.toISOString(),
@@ -147,6 +144,14 @@ const MAX_PATHS_IN_LIST = 10
 const MAX_PATHS_IN_DETAIL = 1000
 const MAX_FINDINGS = 20
 
+function isSelected({ id, client }: SessionInfo, path: PathOwner | null, options: SessionsOptions): boolean {
+  if (path !== null && id !== path.owner) return false
+  if (options.session !== undefined && id !== options.session) return false
+  if (options.client === undefined) return true
+  const address = client?.replace(/:\d+$/, '') ?? ''
+  return normalizeHost(address) === normalizeHost(options.client)
+}
+
 function memberOf({ member, via, connections }: MemberConnections): SessionsMember {
   const ids = new Set(connections.flatMap(({ session }) => session ?? []))
   return { ...clientMember(member, via), sessions: via === null ? null : ids.size }
@@ -157,13 +162,13 @@ type MemberDump = FromMember<DumpReport>
 const ORDER = ['leading', 'standalone', 'following', 'observing', 'serving', 'unknown']
 
 /** Returns the first successful dump, or the last failure. The leader comes first, as its dump has the most data. */
-async function fetchDump({ members, one }: QueryableEnsemble): Promise<MemberDump | null> {
-  const candidates = members
+async function fetchDump(ensemble: QueryableEnsemble): Promise<MemberDump | null> {
+  const candidates = ensemble.members
     .filter((member) => ORDER.includes(stateOf(member)))
     .sort((a, b) => ORDER.indexOf(stateOf(a)) - ORDER.indexOf(stateOf(b)))
   let last: MemberDump | null = null
   for (const member of candidates) {
-    last = await one(member, readDump)
+    last = await ensemble.one(member, readDump)
     if (last.dump !== null) return last
   }
   return last
@@ -172,12 +177,12 @@ async function fetchDump({ members, one }: QueryableEnsemble): Promise<MemberDum
 /** Lists every session that has a connection or appears in the dump. */
 export function sessionsOf(located: readonly MemberConnection[], dump: Dump | null, maxPaths: number): SessionInfo[] {
   const connected = new Map<bigint, MemberConnection>()
-  for (const one of located) {
-    const id = one.connection.session
+  for (const candidate of located) {
+    const id = candidate.connection.session
     if (id === null) continue
     const other = connected.get(id)
     // A session that has moved may appear on both members. Use the newer connection.
-    if (other === undefined || connectedAtMs(other) < connectedAtMs(one)) connected.set(id, one)
+    if (other === undefined || connectedAtMs(other) < connectedAtMs(candidate)) connected.set(id, candidate)
   }
   const ids = new Set([...connected.keys(), ...(dump?.sessions.keys() ?? []), ...(dump?.ephemerals.keys() ?? [])])
   return [...ids].map((id) => sessionOf(id, connected.get(id), dump, maxPaths))

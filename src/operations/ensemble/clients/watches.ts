@@ -140,7 +140,7 @@ function fanOutOf({ answer }: ObservedMember): WatchesMember['fanOut'] {
     // Before the first change, the server reports an invalid maximum.
     return [change, changes === 0 ? { changes: 0, average: 0, most: 0 } : { changes, average, most: max }]
   })
-  return entries.some(([, one]) => one === null) ? null : (Object.fromEntries(entries) as Record<Change, FanOut>)
+  return entries.some(([, fanOut]) => fanOut === null) ? null : (Object.fromEntries(entries) as Record<Change, FanOut>)
 }
 
 interface WatchIndex {

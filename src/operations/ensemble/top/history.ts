@@ -19,7 +19,10 @@ export function appendSample(history: TopHistory, sample: TopSample): TopHistory
     writes: appendValue(history.writes, sample.writesPerS),
     latency: appendValue(history.latency, sample.latencyMs),
     members: new Map(
-      sample.members.map((one) => [topKey(one), appendValue(history.members.get(topKey(one)), one.requestsPerS)]),
+      sample.members.map((member) => [
+        topKey(member),
+        appendValue(history.members.get(topKey(member)), member.requestsPerS),
+      ]),
     ),
   }
 }

@@ -48,6 +48,7 @@ function timedBetween(previous: Metrics, now: Metrics): Rates['timed'] {
 
 /** The number of transactions cannot be derived from zxids of different epochs. */
 function appliedBetween(previous: bigint | null, now: bigint | null): number | null {
-  if (previous === null || now === null || epochOf(previous) !== epochOf(now) || now < previous) return null
+  if (previous === null || now === null) return null
+  if (epochOf(previous) !== epochOf(now) || now < previous) return null
   return Number(counterOf(now) - counterOf(previous))
 }

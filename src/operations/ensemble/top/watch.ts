@@ -113,7 +113,7 @@ function topSample(
 ): TopSample {
   const { overview } = sample
   const all = overview.members.map((member) => ratesByMember.get(memberKey(member)))
-  const rates = all.map((one) => one?.rates ?? NO_RATES)
+  const rates = all.map((entry) => entry?.rates ?? NO_RATES)
   const members = overview.members.map((member, i): TopMember => {
     const { requestsPerS, writesPerS, timed } = rates[i]!
     const at = all[i]?.response.atMs
@@ -162,14 +162,14 @@ async function queryConnections(
   const reports: MemberConnections[] = []
   const others: TopSample['clientsMissing'][number][] = []
   await Promise.all(
-    sample.overview.members.map(async (one) => {
-      const member = memberKey(one)
-      if ((one.answer?.metrics.get('num_alive_connections') ?? 0) > maxConnections) {
+    sample.overview.members.map(async (observed) => {
+      const member = memberKey(observed)
+      if ((observed.answer?.metrics.get('num_alive_connections') ?? 0) > maxConnections) {
         others.push({ member, why: 'too-many' })
         return
       }
-      const fresh = one.answer !== null && poller.isFresh(one.answer)
-      const all = fresh ? await readConnections(one, options) : { via: null, connections: [] }
+      const fresh = observed.answer !== null && poller.isFresh(observed.answer)
+      const all = fresh ? await readConnections(observed, options) : { via: null, connections: [] }
       // A connection without a session is still connecting, or is only sending a four-letter command.
       const connections = all.connections.filter(({ session }) => session !== null)
       if (all.via === null) others.push({ member, why: 'not-told' })
