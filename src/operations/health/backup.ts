@@ -34,6 +34,7 @@ export async function backupFacts(
     either.aborted ? null : Promise.reject(error),
   )
   if (reading !== null && reading.failure === undefined) return { repo, latest: reading.latest, problem: null }
+
   signal.throwIfAborted()
   if (deadline.aborted) return { repo, latest: null, problem: `${repo} did not answer within ${timeoutMs} ms` }
   const { code, message, hint } = reading!.failure!

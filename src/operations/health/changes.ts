@@ -1,12 +1,8 @@
 /* Decides what `--changes` reports, from the faults of this run and the alerts that the job has stored. */
 
-import { memberKey } from '../../ensemble/overview.ts'
 import type { Alert, Fault } from '../../ensemble/state/state.ts'
-import type { Finding } from '../../support/finding.ts'
 import type { Count, IsoTime } from '../../support/json-types.ts'
-import type { Gap, Reason } from './gaps.ts'
-import { RULES } from './rules/index.ts'
-import type { HealthView } from './view.ts'
+import type { Faults } from './faults.ts'
 
 export interface FaultChange {
   /**
@@ -59,9 +55,10 @@ export function changesOf(
       .filter((alert) => !present.has(keyOf(alert)))
       .map((alert) => (alert.isOpen && isHidden(alert) ? whenHidden(alert, found, now) : whenAbsent(alert, now))),
   ]
-  const isDue = steps.some(
-    ({ alert, news, listed }) => news ?? (listed && remindMs > 0 && now - alert.toldAt >= remindMs),
-  )
+
+  const needsReminder = ({ alert, listed }: Step): boolean =>
+    listed !== undefined && remindMs > 0 && now - alert.toldAt >= remindMs
+  const isDue = steps.some((step) => step.news !== undefined || needsReminder(step))
   return {
     changes: isDue ? steps.flatMap((step) => changeOf(step, now)) : [],
     alerts: steps
@@ -75,20 +72,33 @@ function whenPresent({ isSilenced, ...fault }: Faults['found'][number], known: A
   const begins = !last.isOpen || fault.isEvent
   const turn = begins ? { beganAt: now, turnedAt: now, runs: 1 } : { ...known!, runs: last.runs + 1 }
   const seen: Alert = { ...last, ...turn, isOpen: true, seenAt: now }
-  // A fault in a maintenance window is recorded for its start time, and counts only if it outlasts the window.
-  if (isSilenced) return { alert: begins && !isRecurring(seen) ? { ...seen, toldAt: 0 } : seen }
+  if (isSilenced) return whenSilenced(seen, begins)
+
   const isNew = begins || last.toldAt === 0
   // Events that were reported as recurring stay so until they are steady.
   const isEvent = isRecurring(seen) && !isSteady(seen, now) ? seen.isEvent : fault.isEvent
   const errorAt = fault.isError ? now : last.errorAt
   const alert = { ...seen, ...fault, isEvent, times: last.times + Number(isNew), errorAt }
-  if (isNew && !isRecurring(seen)) {
-    return { alert, news: isRecurring(alert) ? 'recurring' : fault.isEvent ? 'event' : 'new' }
-  }
-  if (fault.isError && !last.isError && now - last.errorAt >= STEADY_MS) return { alert, news: 'worse' }
+  if (isNew && !isRecurring(seen)) return { alert, news: kindAtOnset(alert) }
+  const hasWorsened = fault.isError && !last.isError && now - last.errorAt >= STEADY_MS
+  return hasWorsened ? { alert, news: 'worse' } : whenLasting(alert, isRecurring(seen), now)
+}
+
+/** A fault in a maintenance window is recorded for its start time, and counts only if it outlasts the window. */
+function whenSilenced(alert: Alert, begins: boolean): Step {
+  return { alert: begins && !isRecurring(alert) ? { ...alert, toldAt: 0 } : alert }
+}
+
+function kindAtOnset(alert: Alert): FaultChange['kind'] {
+  if (isRecurring(alert)) return 'recurring'
+  return alert.isEvent ? 'event' : 'new'
+}
+
+/** A fault that came and went is reported again once it has become steady. */
+function whenLasting(alert: Alert, wasRecurring: boolean, now: number): Step {
   if (!isSteady(alert, now)) return { alert, listed: isRecurring(alert) ? 'recurring' : 'lasting' }
   const steady = { ...alert, times: 1, since: alert.turnedAt }
-  return { alert: steady, news: isRecurring(seen) ? 'lasting' : undefined, listed: 'lasting' }
+  return { alert: steady, news: wasRecurring ? 'lasting' : undefined, listed: 'lasting' }
 }
 
 /** Unless another fault explains the missing data, it may never return, so the alert is closed with a last message. */
@@ -116,70 +126,8 @@ function changeOf({ alert, news, listed }: Step, now: number): readonly FaultCha
   const { code, member, subject } = alert
   const kind = news ?? listed
   if (kind === undefined) return []
-  const [since, times] = isRecurring(alert) ? [alert.since, alert.times] : [alert.beganAt, 1]
+  const since = isRecurring(alert) ? alert.since : alert.beganAt
+  const times = isRecurring(alert) ? alert.times : 1
   const durationMs = (kind === 'ended' ? alert.turnedAt : now) - since
   return [{ kind, code, member, subject, since: new Date(since).toISOString(), durationMs, times }]
-}
-
-interface Faults {
-  /** Sorted by severity. A silenced fault is expected in the current maintenance window. */
-  readonly found: readonly (Fault & { readonly isSilenced: boolean })[]
-  /** Whether the fault may last although this run did not find it. */
-  isHidden(fault: Fault): boolean
-}
-
-const OUTAGE = /^health\.(?:no-answer|no-quorum|member-down|not-serving)$/
-const INTERRUPTION = /^health\.(?:restarted|elections|leader-changed)$/
-/** The other reasons belong to the setup, in which the rule did find the fault. */
-const LOST_DATA: readonly Reason[] = ['silent', 'exec', 'process', 'port', 'session', 'admin', 'slow']
-
-/** Whether an event belongs to a reported fault: the restart that ends an outage, or the rejections at a limit. */
-function isPartOf({ code, member }: Finding, alert: Alert): boolean {
-  if (!alert.isOpen || (alert.member ?? member) !== member) return false
-  const isRejection = code === 'health.rejected-connections'
-  if (OUTAGE.test(alert.code)) return isRejection || INTERRUPTION.test(code)
-  return isRejection && alert.code === 'health.client-connections' && alert.isError
-}
-
-/** The run that sees the end of a fault still counts its last events. They are no reason for an alarm. */
-export function withAftermathAsNotes(findings: readonly Finding[], alerts: readonly Alert[]): readonly Finding[] {
-  const isOver = (alert: Alert): boolean =>
-    !findings.some(({ code, member }) => code === alert.code && member === alert.member)
-  return findings.map((finding) => {
-    const faults = alerts.filter((alert) => isPartOf(finding, alert))
-    return faults.length > 0 && faults.every(isOver) ? { ...finding, severity: 'info' } : finding
-  })
-}
-
-/** An unknown verdict without a finding is a fault too. */
-export function faultsOf(
-  view: HealthView,
-  findings: readonly Finding[],
-  gaps: ReadonlyMap<string, Gap>,
-  isUnknown: boolean,
-): Faults {
-  const alerts = view.before?.alerts ?? []
-  const found = findings.flatMap((finding): Faults['found'] => {
-    const { code, member, severity, evidence = {} } = finding
-    const { event = false, persists, continues } = RULES.find((rule) => rule.code === code) ?? {}
-    const open = alerts.find((alert) => alert.isOpen && alert.code === code && alert.member === member)
-    const isLasting = persists || (continues && open !== undefined)
-    const isEvent = event && !isLasting
-    const isSilenced = evidence.silenced !== undefined
-    if (severity === 'info' && (isEvent || !isSilenced)) return []
-    const awaitsOwnEnd = open?.isEvent === false
-    if (!awaitsOwnEnd && alerts.some((alert) => isPartOf(finding, alert))) return []
-    const subject = (evidence.directory ?? evidence.port ?? evidence.where ?? evidence.fault)?.toString()
-    return [{ code, member, subject, isEvent, isError: severity === 'error', isSilenced }]
-  })
-  const isHidden = ({ code, member, isEvent }: Fault): boolean => {
-    if (isEvent || code === 'health.no-answer') return false
-    if (member === undefined && found.some((one) => one.member === undefined && OUTAGE.test(one.code))) return true
-    if (view.members.some((one) => memberKey(one) === member && one.answer === null)) return true
-    const gap = gaps.get(code)
-    if (gap === undefined || !LOST_DATA.includes(gap.reason)) return false
-    return member === undefined || (gap.members?.map(memberKey).includes(member) ?? true)
-  }
-  const unknown = { code: 'health.not-checked', isEvent: false, isError: false, isSilenced: false }
-  return { found: isUnknown && found.length === 0 ? [unknown] : found, isHidden }
 }

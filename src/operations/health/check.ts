@@ -14,39 +14,35 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { InventoryBackup } from '../../config/inventory/inventory.ts'
-import { type AssessOptions, assessEnsemble } from '../../ensemble/assess.ts'
 import type { ClientPortKind } from '../../ensemble/client-ports/configured.ts'
 import { type FoundTarget, findTarget, type LiveOptions, type Target } from '../../ensemble/inventory/target.ts'
 import { type MemberHealth, memberHealth, type VoterSummary } from '../../ensemble/member-status.ts'
-import { type ObservedTarget, observeFound } from '../../ensemble/observe-target.ts'
 import { isCutOff, isSingleServerUnresponsive } from '../../ensemble/outage.ts'
 import { isStandalone, memberKey, type QuorumView } from '../../ensemble/overview.ts'
 import { diagnoseCommand } from '../../ensemble/remedies.ts'
 import { otherJobs, stateOfJob, withAllEvents } from '../../ensemble/state/jobs.ts'
 import { findSilence, type Silence } from '../../ensemble/state/silence.ts'
-import type { Job, ReadState } from '../../ensemble/state/state.ts'
+import type { Alert, Job, ReadState, StoredEvent } from '../../ensemble/state/state.ts'
 import { ownerOf, readOwnState, stateFileFor, stateTarget } from '../../ensemble/state/state-owner.ts'
 import { hasEmptyTree } from '../../ensemble/stop/files.ts'
 import { isOutsider } from '../../ensemble/stop/outsiders.ts'
-import { writeHazard } from '../../ensemble/stop/write-guard.ts'
-import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
+import type { ObservedMember } from '../../net/observe/model.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import type { Count, IsoTime } from '../../support/json-types.ts'
 import { backupMetrics } from './backup.ts'
-import { changesOf, type FaultChange, faultsOf, withAftermathAsNotes } from './changes.ts'
+import { changesOf, type FaultChange } from './changes.ts'
 import { checksOf, type RuleCheck } from './checks.ts'
-import { collectDetails } from './details.ts'
+import { faultsOf, withAftermathAsNotes } from './faults.ts'
 import { eventsOf, type HealthStatus, judge, lastingEvents, nextState, statusOf } from './judge.ts'
-import { applicableRules } from './keeper.ts'
 import { chosenRules, type LimitFlags, limitsFrom } from './limits.ts'
-import { measureLatency, measureProgress } from './measure.ts'
 import { type HealthMetric, metricsOf } from './metrics.ts'
 import { backupAge } from './rules/backups.ts'
-import { clientPort, noSession } from './rules/reachability.ts'
+import { clientPort } from './rules/reachability.ts'
 import { execFailed } from './rules/visibility.ts'
+import { takeSample } from './sample.ts'
 import { ignoredState, missingDirectory, withStateLock, writeState } from './state-file.ts'
-import { expectationsOf, healthView } from './view.ts'
+import type { HealthView } from './view.ts'
 
 export interface CheckOptions extends LiveOptions, LimitFlags {
   readonly state: string | undefined
@@ -131,6 +127,9 @@ export interface HealthResult extends VoterSummary {
   readonly changes?: readonly FaultChange[] | null | undefined
 }
 
+/** In multiples of the timeout. Cron starts several jobs at once, and unlike a monitor it has no deadline. */
+const LOCK_WAIT = { monitor: 2, cron: 12 }
+
 export async function checkHealth(options: CheckOptions): Promise<HealthResult> {
   const found = await findTarget(options)
   const { target } = found
@@ -138,12 +137,14 @@ export async function checkHealth(options: CheckOptions): Promise<HealthResult> 
   if (repository === undefined && options.only.some((name) => name.endsWith('backup-age'))) {
     throw new ZkopsError('usage', 'the rule backup-age requires --repo, or backup.repo in zkops.yaml')
   }
+
   const limits = limitsFrom(target.thresholds, options)
   const probesPorts = (limits(clientPort).warn ?? limits(clientPort).critical) !== null
   const skip = probesPorts ? options.skip : [...options.skip, clientPort.code]
-  const rules = chosenRules(options.only, skip).filter(
-    (rule) => (rule.perMember || options.server === undefined) && (rule !== backupAge || repository !== undefined),
-  )
+  const rules = chosenRules(options.only, skip)
+    .filter((rule) => rule.perMember || options.server === undefined)
+    .filter((rule) => rule !== backupAge || repository !== undefined)
+
   const ensembleFile = stateFileFor(target, options.state) ?? null
   const file = stateFileFor(target, options.state, options.server) ?? null
   await sleep(Math.random() * options.splayMs, undefined, { signal: options.signal })
@@ -156,16 +157,16 @@ export async function checkHealth(options: CheckOptions): Promise<HealthResult> 
     ensembleFile,
     job: jobOf(options),
   }
+
   if (file === null) return check(run, { state: null, problem: null })
   if (options.readOnly) return check({ ...run, file: null }, await readOwnState(file, target, options.server))
   const note = options.state === undefined ? await missingDirectory(file) : undefined
   if (note !== undefined) return check({ ...run, file: null, note }, { state: null, problem: null })
-  // Cron starts several jobs at once, and unlike a monitor it has no deadline.
-  const waitMs = (options.remindMs === undefined ? 2 : 12) * target.timeoutMs
+  const waitMs = (options.remindMs === undefined ? LOCK_WAIT.monitor : LOCK_WAIT.cron) * target.timeoutMs
   return withStateLock(file, waitMs, async () => check(run, await readOwnState(file, target, options.server)))
 }
 
-/** A probe of one member stays out of it, because a full disk must not make its platform restart the server. */
+/** A probe of one member gets no host checks, because a full disk must not make its platform restart the server. */
 async function localByDefault(target: Target, { server }: CheckOptions): Promise<true | undefined> {
   const hasOwnAccess = target.source.kind === 'host' || target.servers.some(({ exec }) => exec !== null)
   if (hasOwnAccess || server !== undefined || process.env.ZKOPS_NO_LOCAL) return undefined
@@ -174,7 +175,7 @@ async function localByDefault(target: Target, { server }: CheckOptions): Promise
 
 function jobOf({ output = 'plain', only, skip, warn, critical, local, backup, remindMs }: CheckOptions): Job {
   const flags = Object.entries({ only, skip, warn, critical, local, repo: backup?.repo, remindMs })
-  const settings = flags.flatMap(([name, value]) => [value ?? []].flat().map((one) => `${name}=${one}`))
+  const settings = flags.flatMap(([name, value]) => [value ?? []].flat().map((entry) => `${name}=${entry}`))
   return { output, settings: settings.sort().join(' ') }
 }
 
@@ -185,153 +186,129 @@ interface Run {
   readonly rules: ReturnType<typeof chosenRules>
   readonly limits: ReturnType<typeof limitsFrom>
   readonly options: CheckOptions
+  /** The state file to write, if any. */
   readonly file: string | null
   /** The state file of the whole ensemble, next to which its maintenance window is stored. */
   readonly ensembleFile: string | null
 }
 
-/** The rules whose measurements may open a session. */
-const OPENS_SESSION = /^health\.(?:update-latency|no-session|znodes-differ|digest-mismatches)$/
-
-async function check(run: Run, { state, problem, unsupported = false }: ReadState): Promise<HealthResult> {
-  const { found, rules, limits, options, ensembleFile, job } = run
-  const { local, remindMs, signal } = options
-  const before = state && (options.readOnly ? withAllEvents(state) : stateOfJob(state, job, Date.now()))
-  const file = unsupported ? null : run.file
+async function check(run: Run, stored: ReadState): Promise<HealthResult> {
+  const { found, rules, limits, options, job } = run
   const { target } = found
-  const {
-    overview: initialOverview,
-    tookMs,
-    name,
-    writeHazard: hazard,
-  } = await observeConfirmed(found, {
-    ...options,
-    knownMembers: before?.places,
-    keeper: true,
-    readsFiles: local !== false,
-    triesPlainPort: rules.includes(clientPort),
-    writeHazard:
-      local === false ? undefined : (all) => writeHazard(all, target, { includeLocal: local === true, signal }),
-  })
-  const applied = applicableRules(rules, initialOverview).filter(
-    ({ code }) => hazard === undefined || !OPENS_SESSION.test(code),
-  )
-  const unskipped = chosenRules([], options.skip)
-  const sparesClientPorts = !unskipped.includes(clientPort)
-  const { overview, details } = await collectDetails(initialOverview, target, {
-    ...options,
-    rules: applied,
-    sparesClientPorts,
-  })
-  options.onObserved?.(overview.members)
-  const singleMember = options.server !== undefined
-  const sampled = healthView(
-    overview,
-    { ...expectationsOf(target, options), singleMember, stateless: file === null },
-    before,
-    details,
-  )
-  const [measured, progress] = await Promise.all([
-    measureLatency(sampled, applied, limits, { ...options, target }),
-    applied.includes(noSession) && (overview.hasQuorum || singleMember)
-      ? measureProgress(overview, target, options.signal)
-      : undefined,
-  ])
-  const view = { ...sampled, measured, progress }
-  const discovered = initialOverview.members.map(({ address }) => address)
-  const { silence, expired, problem: silenceProblem } = await findSilence(target, ensembleFile ?? undefined, discovered)
-  // A rule that --only selects must not pass in silence because exec failed.
-  const implied = unskipped.filter((rule) => rule === execFailed && !rules.includes(rule))
-  const alerts = options.readOnly ? [] : (before?.alerts ?? [])
-  const judged = withAftermathAsNotes(judge(view, [...rules, ...implied], limits, silence, expired), alerts)
-  const { held, stored: events } = eventsOf(view, judged, { rules, holdMs: options.holdMs ?? 0, silence })
-  const reported = [...judged, ...held, ...(options.readOnly ? lastingEvents(view, judged, rules) : [])].sort(
-    bySeverity,
-  )
+  const { state } = stored
+  const before = state && (options.readOnly ? withAllEvents(state) : stateOfJob(state, job, Date.now()))
+  const file = stored.unsupported ? null : run.file
+  const { name, tookMs, view } = await takeSample({ found, rules, limits, options, before, stateless: file === null })
+
+  const addresses = view.members.map(({ address }) => address)
+  const windows = await findSilence(target, run.ensembleFile ?? undefined, addresses)
+  const { judged, reported, events, alerts } = applyRules(run, view, windows)
   const { checks, gaps, toCheckMore, isUnanswered } = checksOf(view, rules, limits, reported)
-  const notes = run.note === undefined ? [] : [run.note]
-  if (problem !== null) notes.push(ignoredState(problem, unsupported))
-  if (silenceProblem !== null) {
-    const message = `a maintenance window was ignored: ${silenceProblem}`
-    notes.push({ code: 'health.silence-ignored', severity: 'info', message })
-  }
-  const verdictOf = (all: readonly Finding[]): HealthStatus => {
-    const ofRules = all.filter(({ code }) => code !== execFailed.code)
-    return isUnanswered(options.only) && statusOf(view, ofRules) === 'ok' ? 'unknown' : statusOf(view, all)
-  }
+  const lacksAnswer = isUnanswered(options.only)
+
   const now = view.at.getTime()
-  const faults = faultsOf(view, judged, gaps, verdictOf(judged) === 'unknown')
-  const told = remindMs === undefined ? undefined : changesOf(alerts, faults, now, remindMs)
-  const next = { ...nextState(view, stateTarget(target, options.server), judged), job, events, alerts: told?.alerts }
+  const faults = faultsOf(view, judged, gaps, verdictOf(view, judged, lacksAnswer) === 'unknown')
+  const update = options.remindMs === undefined ? undefined : changesOf(alerts, faults, now, options.remindMs)
+  const next = { ...nextState(view, stateTarget(target, options.server), judged), job, events, alerts: update?.alerts }
   const jobs = state === null ? [] : otherJobs(state, job, now)
   const writeFindings = file === null ? [] : await writeState(file, { ...next, owner: ownerOf(target), jobs })
+  const isSaved = file !== null && writeFindings.length === 0
+
   // These concern local files, not the ensemble.
   const localFindings = found.findings.map((finding) => ({ ...finding, severity: 'info' }) as const)
-  const findings = [...reported, ...notes, ...writeFindings, ...localFindings]
+  const findings = [...reported, ...stateNotes(run, stored, windows), ...writeFindings, ...localFindings]
   return {
     ensemble: name,
-    status: verdictOf(findings),
-    at: overview.at.toISOString(),
+    status: verdictOf(view, findings, lacksAnswer),
+    at: view.at.toISOString(),
     tookMs: Math.round(tookMs),
-    leader: overview.leader?.address.id ?? overview.leader?.answer?.id ?? null,
-    leaderUptimeMs: overview.leader?.answer?.metrics.get('leader_uptime') ?? null,
-    quorum: singleMember ? null : overview.quorum,
-    unseenVoters: singleMember ? 0 : overview.unseenVoters,
-    moreVoters: !singleMember && overview.moreVoters,
-    majorityAssumed: !singleMember && overview.majorityAssumed === true,
-    hasQuorum: singleMember || isCutOff(overview) || isSingleServerUnresponsive(overview) ? null : overview.hasQuorum,
-    standalone: isStandalone(overview),
-    members: overview.members.map((member) => ({
-      ...memberHealth(member, overview),
-      ...(isOutsider(member, overview.members) && { outsider: true }),
-      ...(hasEmptyTree(member.answer) && { emptyTree: true }),
-      clientPorts: details.clientPorts?.get(memberKey(member))?.map((one) => ({
-        kind: one.kind,
-        port: one.port,
-        usable: one.answer,
-        reason: one.answer === 'yes' ? null : one.why,
-      })),
-    })),
+    ...quorumSummary(view),
+    members: view.members.map((member) => checkedMember(member, view)),
     findings,
     checks,
     toCheckMore,
     ...(reported.some(({ severity }) => severity !== 'info') && { next: diagnoseCommand(target) }),
     metrics: [
-      ...metricsOf(overview, limits, singleMember),
-      ...backupMetrics(details.backup, overview, limits(backupAge)),
+      ...metricsOf(view, limits, view.expected.singleMember),
+      ...backupMetrics(view.backup, view, limits(backupAge)),
     ],
-    silence,
+    silence: windows.silence,
     state: file,
-    changes: told && (file === null || writeFindings.length > 0 ? null : told.changes),
+    changes: update && (isSaved ? update.changes : null),
   }
 }
 
-const RACE_MS = 1000
+type MaintenanceWindows = Awaited<ReturnType<typeof findSilence>>
 
-/** A replaced leader may briefly still claim its role, so two leaders count only if a second sample confirms them. */
-async function observeConfirmed(found: FoundTarget, options: AssessOptions): Promise<ObservedTarget> {
-  const { server, signal } = options
-  const first = await assessEnsemble(found, options)
-  if (server !== undefined) {
-    const single = restrictToServer(first, server)
-    if (!single.overview.members.some(({ answer }) => answer?.state === 'looking' && answer.via === '4lw')) {
-      return single
-    }
-    // With leaderServes=no, the leader replies like a server in an election. Only the other members show the difference.
-    const all = await observeFound(found, { ...options, server: undefined })
-    const { leader } = all.overview
-    return leader?.answer?.refusesClients && idOf(leader) === server ? restrictToServer(all, server) : single
-  }
-  if (first.overview.members.filter((member) => stateOf(member) === 'leading').length < 2) return first
-  await sleep(RACE_MS, undefined, { signal })
-  return assessEnsemble(found, options)
+interface Judgement {
+  /** What this run has found. */
+  readonly judged: readonly Finding[]
+  /** The same, together with the events that are repeated from earlier runs. */
+  readonly reported: readonly Finding[]
+  /** The events to store for later runs. */
+  readonly events: readonly StoredEvent[]
+  /** The alerts of the previous run. */
+  readonly alerts: readonly Alert[]
 }
 
-/** A member that does not report its id may be the requested one. Throws `usage` if there is no such member. */
-function restrictToServer(observed: ObservedTarget, server: number): ObservedTarget {
-  const { members: all, membership } = observed.overview
-  const named = all.filter((member) => idOf(member) === server)
-  const members = named.length > 0 || membership !== null ? named : all.filter((member) => idOf(member) === null)
-  if (members.length === 0) throw new ZkopsError('usage', `${observed.name} has no server ${server}`)
-  return { ...observed, overview: { ...observed.overview, members } }
+function applyRules(
+  { rules, limits, options }: Run,
+  view: HealthView,
+  { silence, expired }: MaintenanceWindows,
+): Judgement {
+  // A rule that --only selects must not pass in silence because exec failed.
+  const implied = chosenRules([], options.skip).filter((rule) => rule === execFailed && !rules.includes(rule))
+  const alerts = options.readOnly ? [] : (view.before?.alerts ?? [])
+  const judged = withAftermathAsNotes(judge(view, [...rules, ...implied], limits, silence, expired), alerts)
+
+  const { held, stored: events } = eventsOf(view, judged, { rules, holdMs: options.holdMs ?? 0, silence })
+  const lasting = options.readOnly ? lastingEvents(view, judged, rules) : []
+  return { judged, reported: [...judged, ...held, ...lasting].sort(bySeverity), events, alerts }
+}
+
+/** `lacksAnswer` means that the rules of --only were not checked. The verdict is then unknown, unless there is a fault. */
+function verdictOf(view: HealthView, findings: readonly Finding[], lacksAnswer: boolean): HealthStatus {
+  const ofRules = findings.filter(({ code }) => code !== execFailed.code)
+  return lacksAnswer && statusOf(view, ofRules) === 'ok' ? 'unknown' : statusOf(view, findings)
+}
+
+/** Reports a state file or a maintenance window that could not be used. */
+function stateNotes({ note }: Run, stored: ReadState, windows: MaintenanceWindows): readonly Finding[] {
+  const notes = note === undefined ? [] : [note]
+  if (stored.problem !== null) notes.push(ignoredState(stored.problem, stored.unsupported ?? false))
+  if (windows.problem !== null) {
+    const message = `a maintenance window was ignored: ${windows.problem}`
+    notes.push({ code: 'health.silence-ignored', severity: 'info', message })
+  }
+  return notes
+}
+
+function quorumSummary(view: HealthView): VoterSummary & Pick<HealthResult, 'quorum' | 'hasQuorum'> {
+  const { leader } = view
+  const { singleMember } = view.expected
+  const isQuorumUnknown = singleMember || isCutOff(view) || isSingleServerUnresponsive(view)
+  return {
+    leader: leader?.address.id ?? leader?.answer?.id ?? null,
+    leaderUptimeMs: leader?.answer?.metrics.get('leader_uptime') ?? null,
+    quorum: singleMember ? null : view.quorum,
+    unseenVoters: singleMember ? 0 : view.unseenVoters,
+    moreVoters: !singleMember && view.moreVoters,
+    majorityAssumed: !singleMember && view.majorityAssumed === true,
+    hasQuorum: isQuorumUnknown ? null : view.hasQuorum,
+    standalone: isStandalone(view),
+  }
+}
+
+function checkedMember(member: ObservedMember, view: HealthView): CheckedMember {
+  return {
+    ...memberHealth(member, view),
+    ...(isOutsider(member, view.members) && { outsider: true }),
+    ...(hasEmptyTree(member.answer) && { emptyTree: true }),
+    clientPorts: view.clientPorts?.get(memberKey(member))?.map((probed) => ({
+      kind: probed.kind,
+      port: probed.port,
+      usable: probed.answer,
+      reason: probed.answer === 'yes' ? null : probed.why,
+    })),
+  }
 }

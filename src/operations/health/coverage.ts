@@ -56,9 +56,10 @@ const reportedByAny = (has: (view: HealthView) => boolean): Need =>
   memberNeed(whyUnreported, (_member, view) => has(view))
 
 const leaderNeed = (has: (leader: ObservedMember) => boolean): Need =>
-  inEnsemble(({ leader }) =>
-    leader === null ? { reason: 'silent' } : has(leader) ? undefined : { reason: whyUnreported(leader) },
-  )
+  inEnsemble(({ leader }) => {
+    if (leader === null) return { reason: 'silent' }
+    return has(leader) ? undefined : { reason: whyUnreported(leader) }
+  })
 
 const hasLeader = leaderNeed(() => true)
 const stateful = ensembleNeed('stateless', ({ expected, before }) => !expected.stateless || before !== null)

@@ -69,52 +69,71 @@ export async function collectDetails(
 ): Promise<CollectedDetails> {
   const isSelected = (code: Rule['code']) => options.rules.some((rule) => rule.code === code)
   const skipsHosts = options.local === false || !HOST_RULES.some(isSelected)
-  const { local, signal } = options
-  const surveysHosts = !skipsHosts && (local === true || target.servers.some(({ exec }) => exec !== null))
-  const surveyOptions = { includeLocal: local === true, signal }
-  const hostDetails = surveysHosts
-    ? await (await import('./local.ts')).surveyHosts(initialOverview.members, target, surveyOptions)
-    : null
-  const overview =
-    hostDetails === null
-      ? initialOverview
-      : { ...initialOverview, members: initialOverview.members.map((one) => withHostMetrics(one, hostDetails)) }
+  const { signal } = options
+  const surveysHosts = !skipsHosts && (options.local === true || target.servers.some(({ exec }) => exec !== null))
+  const { overview, hostDetails } = surveysHosts
+    ? await withHostSurveys(initialOverview, target, options)
+    : { overview: initialOverview, hostDetails: null }
+
+  const comparesData = isSelected('health.digest-mismatches') || isSelected('health.znodes-differ')
+  const comparesCounts = isSelected('health.znodes-differ') || isSelected('health.ephemerals-differ')
   const probing = isSelected('health.client-port')
     ? clientPortsOf(overview, target, hostDetails, signal)
     : Promise.resolve(undefined)
   const [clientPorts, nextStarts, certificates, clients, data, recounted, backup] = await Promise.all([
     probing,
-    hostDetails !== null && isSelected('health.next-start')
-      ? import('./next-start.ts').then(({ nextStartsOf }) =>
-          nextStartsOf(overview, hostDetails.surveys, target, signal),
-        )
-      : undefined,
+    isSelected('health.next-start') ? checkNextStarts(overview, hostDetails, target, signal) : undefined,
     isSelected('health.certificate-expiry')
       ? probing.then((ports) => certificatesOf(target, overview, hostDetails?.configs ?? [], ports, options))
       : [],
     isSelected('health.client-connections') ? clientsOf(overview, target, signal) : NO_DETAILS.clients,
-    isSelected('health.digest-mismatches') || isSelected('health.znodes-differ')
-      ? dataFacts(overview.members, target, signal)
-      : null,
-    isSelected('health.znodes-differ') || isSelected('health.ephemerals-differ')
-      ? recount(overview.members, target, signal)
-      : undefined,
+    comparesData ? dataFacts(overview.members, target, signal) : null,
+    comparesCounts ? recount(overview.members, target, signal) : undefined,
     isSelected('health.backup-age') && options.backup ? backupFacts(options.backup, target.timeoutMs, signal) : null,
   ])
+
   const hosts = { local: hostDetails?.facts ?? NO_DETAILS.local, hostFailures: hostDetails?.unseen, skipsHosts }
   return { overview, details: { ...hosts, nextStarts, clientPorts, certificates, clients, data, recounted, backup } }
 }
 
 /** The rules that need data from the member's host. */
 const HOST_RULES: readonly Rule['code'][] = [
-  ...(['health.disk-usage', 'health.swapped', 'health.purge', 'health.file-differs'] as const),
-  ...(['health.restart-pending', 'health.certificate-expiry', 'health.open-files', 'health.clock-offset'] as const),
+  'health.disk-usage',
+  'health.swapped',
+  'health.purge',
+  'health.file-differs',
+  'health.restart-pending',
+  'health.certificate-expiry',
+  'health.open-files',
+  'health.clock-offset',
   'health.reconfig-pending',
   'health.anonymous-volume',
   'health.next-start',
   'health.client-port',
   'health.exec-failed',
 ]
+
+async function withHostSurveys(
+  overview: Overview,
+  target: Target,
+  { local, signal }: DetailOptions,
+): Promise<{ overview: Overview; hostDetails: HostDetails }> {
+  const { surveyHosts } = await import('./local.ts')
+  const hostDetails = await surveyHosts(overview.members, target, { includeLocal: local === true, signal })
+  const members = overview.members.map((member) => withHostMetrics(member, hostDetails))
+  return { overview: { ...overview, members }, hostDetails }
+}
+
+async function checkNextStarts(
+  overview: Overview,
+  hosts: HostDetails | null,
+  target: Target,
+  signal: AbortSignal,
+): Promise<HealthDetails['nextStarts']> {
+  if (hosts === null) return undefined
+  const { nextStartsOf } = await import('./next-start.ts')
+  return nextStartsOf(overview, hosts.surveys, target, signal)
+}
 
 function withHostMetrics(member: ObservedMember, { metrics }: HostDetails): ObservedMember {
   const { answer } = member
@@ -154,7 +173,7 @@ async function clientsOf(
   if (nearLimit.length === 0) return NO_DETAILS.clients
   const options = { ...(await accessOf(target)), signal }
   const found = await Promise.all(
-    nearLimit.map(async (one) => [memberKey(one), await topClient(one, options)] as const),
+    nearLimit.map(async (member) => [memberKey(member), await topClient(member, options)] as const),
   )
   return new Map(found.flatMap(([key, top]) => (top === null ? [] : [[key, top] as const])))
 }
@@ -174,7 +193,7 @@ async function certificatesOf(
   )
   const isSpared = (id: number): boolean =>
     sparesClientPorts === true &&
-    (target.tls === null || !members.some((one) => one.address.id === id && hasAnswered(one)))
+    (target.tls === null || !members.some((member) => member.address.id === id && hasAnswered(member)))
   const answering: Target = {
     ...target,
     servers: target.servers
@@ -184,6 +203,7 @@ async function certificatesOf(
       addresses.some((address) => address.host === host && (address.clientPort ?? address.securePort) === port),
     ),
   }
+
   const secure = target.tls !== null || configs.length > 0 || target.servers.some(({ ports }) => ports.secure !== null)
   const probed = members.flatMap((member) =>
     (clientPorts?.get(memberKey(member)) ?? [])

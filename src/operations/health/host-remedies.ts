@@ -5,20 +5,27 @@ import { memberKey } from '../../ensemble/overview.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { quoted } from '../../support/shell-words.ts'
+import { MIN_RETAINED_SNAPSHOTS } from './autopurge.ts'
 import type { HealthView } from './view.ts'
 
 /** Adds a purge preview if the member has an exec, or its zoo.cfg or data directories are known. */
 export function purgeRemedy(advice: string, member: ObservedMember, { local, expected }: HealthView): string {
   const { config = null } = local.get(memberKey(member)) ?? {}
-  const retention = `--keep ${config?.purge?.keep ?? 3} --dry-run`
+  const retention = `--keep ${config?.purge?.keep ?? MIN_RETAINED_SNAPSHOTS} --dry-run`
   const remote = memberCommand(`data purge ${retention}`, expected.target, idOf(member))
   if (remote !== undefined) return `${advice} To see what can be deleted, run: ${remote}`
-  const [dataDir, logDir = dataDir] = ['dataDir', 'dataLogDir'].map((key) => member.answer?.settings.get(key))
-  const directories = dataDir && `${quoted(dataDir)}${logDir === dataDir ? '' : ` --log-dir ${quoted(logDir!)}`}`
-  const source = config === null ? directories : `--config ${quoted(config.file)}`
+
+  const source = config === null ? directoryArguments(member) : `--config ${quoted(config.file)}`
   if (!source) return advice
   const command = `zkops data purge ${source} ${retention}`
   return `${advice} To see what can be deleted, run on ${member.address.host}: ${command}`
+}
+
+function directoryArguments({ answer }: ObservedMember): string | undefined {
+  const dataDir = answer?.settings.get('dataDir')
+  if (!dataDir) return undefined
+  const logDir = answer?.settings.get('dataLogDir') ?? dataDir
+  return logDir === dataDir ? quoted(dataDir) : `${quoted(dataDir)} --log-dir ${quoted(logDir)}`
 }
 
 /** Adds a diff command against the running server, if the server reports its settings on a plaintext port. */

@@ -61,15 +61,17 @@ export function eventsOf(
         at: at.toISOString(),
       }),
     )
+
   const isWithin = (event: StoredEvent, ms: number): boolean => at.getTime() - Date.parse(event.at) < ms
   const hasRecurred = ({ code, member, severity }: StoredEvent): boolean =>
-    current.some((one) => one.code === code && one.member === member && one.severity === severity)
+    current.some((event) => event.code === code && event.member === member && event.severity === severity)
   const earlier = (before?.events ?? []).filter(
     (event) => isWithin(event, Math.max(holdMs, DAY_MS)) && !hasRecurred(event),
   )
   const held = earlier.filter((event) => {
     const rule = ruleOf(event.code)
-    return rule !== undefined && isWithin(event, holdMs) && (silence === null || !rule.expectedInMaintenance)
+    if (rule === undefined || !isWithin(event, holdMs)) return false
+    return silence === null || !rule.expectedInMaintenance
   })
   return { held: held.map(heldFinding), stored: [...earlier, ...current] }
 }
@@ -81,7 +83,7 @@ export function lastingEvents(
   rules: readonly Rule[],
 ): readonly Finding[] {
   const lasting = (view.before?.events ?? [])
-    .filter(({ code }) => !findings.some((one) => one.code === code && one.severity !== 'info'))
+    .filter(({ code }) => !findings.some((finding) => finding.code === code && finding.severity !== 'info'))
     .filter(({ code, evidence }) => evidence && rules.find((rule) => rule.code === code)?.lasts?.(evidence, view))
   return distinctBy(lasting, ({ code, severity }) => code + severity).map(heldFinding)
 }
@@ -202,12 +204,11 @@ function storedSampleOf(member: ObservedMember, view: HealthView): StoredSample 
   const highest = known?.highestZxid == null ? 0n : BigInt(known.highestZxid)
   // The first zxid of an epoch is not a transaction, so a member may report a lower one after a restart.
   const highestReported = answer.zxid !== null && counterOf(answer.zxid) > 0n ? maxOf(answer.zxid, highest) : highest
+
   const storedNames = RULES.flatMap(({ storedMetrics, counts }) => [...storedMetrics, ...counts])
   const counted = RULES.flatMap(({ counts }) => counts).map((name) => [name, growthOf(member, name, view)] as const)
   const lag = lagOf(member, view)
-  const { swappedBytes = null, startedAtMs = null, config = null } = view.local.get(memberKey(member)) ?? {}
-  const isOriginal = config !== null && startedAtMs !== null && !isEditedSince(config, startedAtMs)
-  const process = view.knownProcess(member)
+  const swappedBytes = view.local.get(memberKey(member))?.swappedBytes ?? null
   return {
     at: view.at.toISOString(),
     state: answer.state,
@@ -218,9 +219,18 @@ function storedSampleOf(member: ObservedMember, view: HealthView): StoredSample 
       ...(swappedBytes === null ? {} : { swapped_bytes: swappedBytes }),
       ...(lag === null ? {} : { lag }),
     },
-    process: startedAtMs === null ? process : { startedAtMs, settings: (isOriginal ? config : process)?.settings },
+    process: storedProcess(member, view),
     grown: Object.fromEntries(counted.filter(([, growth]) => growth.length > 0)),
   }
+}
+
+/** Once zoo.cfg has been edited, only an earlier run knows the settings that the process started with. */
+function storedProcess(member: ObservedMember, view: HealthView): StoredSample['process'] {
+  const { startedAtMs = null, config = null } = view.local.get(memberKey(member)) ?? {}
+  const known = view.knownProcess(member)
+  if (startedAtMs === null) return known
+  const isOriginal = config !== null && !isEditedSince(config, startedAtMs)
+  return { startedAtMs, settings: isOriginal ? config.settings : known?.settings }
 }
 
 /** Covers one hour at one run per minute. With more frequent runs, older entries are dropped. */

@@ -54,6 +54,7 @@ export function latencyOf(member: ObservedMember, view: HealthView, timer: Timer
   const samples = [now, ...(view.measured?.samples.get(memberKey(member)) ?? [])]
   const own = samples.slice(1).flatMap((sample, i) => periodOf(samples[i]!, sample, timer) ?? [])
   const periods = sinceRun === undefined ? own : [sinceRun, ...own]
+
   if (periods.length === 0) {
     if ((now.get(timer.ceiling ?? '') ?? Infinity) < limit) return { kind: 'idle' }
     return { kind: countersOf(timer).every((name) => now.has(name)) ? 'unsampled' : 'unreported' }
@@ -61,6 +62,11 @@ export function latencyOf(member: ObservedMember, view: HealthView, timer: Timer
   if (sinceRun !== undefined && sinceRun.count >= timer.enough && meanOf(sinceRun) >= limit) {
     return { kind: 'slow', meanMs: meanOf(sinceRun), when: view.since(member) }
   }
+  return confirmedLatency(periods, limit)
+}
+
+/** The latency counts as slow only if it is so in two periods, and has not recovered in the last one with requests. */
+function confirmedLatency(periods: readonly Period[], limit: number): Latency {
   const busy = periods.filter(({ count }) => count > 0)
   if (busy.length === 0) return { kind: 'idle' }
   if (meanOf(busy.at(-1)!) < limit) return { kind: 'fast' }
@@ -117,6 +123,7 @@ export function slowWriteRemedy(view: HealthView): string {
   const kinds = voters.map((member) => latencyOf(member, view, FSYNCS, FSYNC_LIMITS).kind)
   const slow = voters.filter((_, i) => kinds[i] === 'slow')
   if (slow.length > 0) return `Check the transaction log device of ${namesOf(slow)}, where fsyncs are slow.`
+
   const isFast = (member: ObservedMember, i: number): boolean =>
     kinds[i] === 'fast' || (metric(member, 'max_fsynctime') ?? Infinity) < lowestLimit(FSYNC_LIMITS)
   const seesAll = !view.expected.singleMember && !view.moreVoters && view.unseenVoters === 0

@@ -2,7 +2,7 @@
 
 import type { Threshold } from '../../config/inventory/inventory.ts'
 import { didYouMean } from '../../support/did-you-mean.ts'
-import { durationMs } from '../../support/duration.ts'
+import { DAY_MS, durationMs, HOUR_MS } from '../../support/duration.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type Limits, type Rule, ruleName, type Unit } from './rule.ts'
 import { RULES } from './rules/index.ts'
@@ -43,6 +43,7 @@ export function readLimits(
     const limit = { [part]: numberFrom(key, value, before.unit ?? '') }
     limits.set(key, { ...before, ...limit, given: { ...NONE, ...before.given, ...limit } })
   }
+
   for (const [key, { warn, critical }] of inventory) {
     if (warn !== undefined) set(key, 'warn', warn)
     if (critical !== undefined) set(key, 'critical', critical)
@@ -60,7 +61,7 @@ export function readLimits(
 }
 
 /** The units of time other than milliseconds. */
-const UNIT_MS: Readonly<Partial<Record<Unit, number>>> = { h: 3_600_000, d: 86_400_000 }
+const UNIT_MS: Readonly<Partial<Record<Unit, number>>> = { h: HOUR_MS, d: DAY_MS }
 
 const NONE: Limits = { warn: null, critical: null }
 
@@ -98,9 +99,9 @@ export function chosenRules(only: readonly string[], skip: readonly string[]): r
       hint: nearest === undefined ? 'Run "zkops explain" to list all codes.' : `Did you mean ${nearest}?`,
     })
   }
+
   const wanted = new Set(only.map(find))
   const unwanted = new Set(skip.map(find))
-  return RULES.filter(
-    (rule) => MANDATORY_RULES.includes(rule) || ((wanted.size === 0 || wanted.has(rule)) && !unwanted.has(rule)),
-  )
+  const isChosen = (rule: Rule): boolean => (wanted.size === 0 || wanted.has(rule)) && !unwanted.has(rule)
+  return RULES.filter((rule) => MANDATORY_RULES.includes(rule) || isChosen(rule))
 }

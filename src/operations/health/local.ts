@@ -92,8 +92,9 @@ export async function surveyHosts(
       return [{ key, survey, ...factsOf(member, server, survey), isLocal }]
     }),
   )
+
   const all = results.flat()
-  const surveyed = all.flatMap((one) => ('facts' in one ? [one] : []))
+  const surveyed = all.flatMap((result) => ('facts' in result ? [result] : []))
   return {
     surveys: new Map(surveyed.map(({ key, survey }) => [key, survey])),
     facts: new Map(surveyed.map(({ key, facts }) => [key, facts])),
@@ -101,7 +102,7 @@ export async function surveyHosts(
     configs: surveyed.flatMap(({ isLocal, facts }) =>
       isLocal && facts.config !== null ? configAt(facts.config.file) : [],
     ),
-    unseen: new Map(all.flatMap((one) => ('unseen' in one ? [[one.key, one.unseen] as const] : []))),
+    unseen: new Map(all.flatMap((result) => ('unseen' in result ? [[result.key, result.unseen] as const] : []))),
   }
 }
 
@@ -118,6 +119,7 @@ function factsOf(
     const directory = survey.directories.find(({ path }) => path === withoutVersion(name))
     return directory === undefined ? [] : [{ ...directory, path: name! }]
   })
+
   const facts: LocalFacts = {
     disks: directories.flatMap(diskOf),
     pid: process?.pid ?? null,
@@ -129,6 +131,7 @@ function factsOf(
       .flatMap(({ name, modifiedMs }) => (zxidFromName(name, 'snapshot') === undefined ? [] : [modifiedMs]))
       .sort((a, b) => b - a),
   }
+
   const metrics = Object.entries({
     open_file_descriptor_count: process?.openFiles,
     max_file_descriptor_count: process?.maxOpenFiles,
@@ -157,6 +160,7 @@ function configFacts({ files, process }: Survey, observed: ObservedMember): Conf
   const lines = [...linesOf(files.config).filter((line) => !DYNAMIC.test(line)), ...linesOf(files.dynamic)]
   const { member } = loadMember(files.config.path, Buffer.from(lines.join('\n'), 'latin1'))
   const config: Member = { ...member, myid: { state: 'missing' } }
+
   const release = nearestRelease(answer?.version ?? '')
   const running = {
     name: memberName(observed),

@@ -56,6 +56,7 @@ export async function measureLatency(
     timed.some((rule) =>
       ['suspect', 'unsampled'].includes(latencyOf(member, current, TIMERS[rule.code]!, limitsOf(rule)).kind),
     )
+
   for (let i = 0; i < PERIODS && view.members.some(isInconclusive); i++) {
     await sleep(Math.min(PERIOD_MS, target.timeoutMs / 4), undefined, { signal })
     const later = await resample(view.members, await access())
@@ -64,6 +65,7 @@ export async function measureLatency(
       if (answer !== null) samples.set(key, [...(samples.get(key) ?? []), answer.metrics])
     }
   }
+
   const writes = timed.find((rule) => TIMERS[rule.code] === WRITES)
   const member = writes === undefined ? undefined : memberToProbe(current, limitsOf(writes))
   if (member === undefined) return { samples }
@@ -81,9 +83,10 @@ const IDLE_FACTOR = 5
 export function memberToProbe(view: HealthView, limits: Limits): ObservedMember | undefined {
   const serving = view.members.filter(acceptsWrites)
   const kinds = serving.map((member) => latencyOf(member, view, WRITES, limits).kind)
-  if (!(view.hasQuorum || view.expected.singleMember) || kinds.includes('fast') || kinds.includes('slow')) {
-    return undefined
-  }
+  const mayAcceptWrites = view.hasQuorum || view.expected.singleMember
+  const isConclusive = kinds.includes('fast') || kinds.includes('slow')
+  if (!mayAcceptWrites || isConclusive) return undefined
+
   return serving.find((member, i) => {
     const slowest = metric(member, 'max_latency')
     if (kinds[i] !== 'idle') return kinds[i] === 'suspect' || slowest !== null
@@ -154,12 +157,14 @@ async function progressOf(member: ObservedMember, options: ObserveOptions): Prom
   }
   const first = await sinceFirstSample()
   if (first !== 'unchanged') return { kind: first }
+
   const endpoint = clientEndpoint({ address: member.address, tls: options.tls })
   if (endpoint === null) return { kind: 'unknown' }
   const { timeSession } = await import('../../net/client/session-probe.ts')
   const session = await timeSession({ host: member.address.host, ...endpoint }, options)
   if (session?.outcome === 'granted') return { kind: 'working' }
   if (session === undefined || (session.outcome === 'closed' && session.ms < REFUSAL_MS)) return { kind: 'unknown' }
+
   // An overloaded server may not reach the session in time, but it applies the writes that are queued before it.
   const last = await sinceFirstSample()
   if (last !== 'unchanged') return { kind: last }

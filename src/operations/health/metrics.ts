@@ -66,7 +66,8 @@ function valuesOf(overview: Overview, singleMember: boolean): readonly Value[] {
   const { quorum, moreVoters, members } = overview
   // If some voters cannot be queried, the other two numbers are only lower bounds and would look like a lost quorum.
   const known = overview.unseenVoters === 0 ? quorum : { voters: quorum.voters, needed: quorum.needed }
-  const ensemble = Object.entries(singleMember || moreVoters || isSingleServerUnresponsive(overview) ? {} : known).map(
+  const isQuorumUnknown = singleMember || moreVoters || isSingleServerUnresponsive(overview)
+  const ensemble = Object.entries(isQuorumUnknown ? {} : known).map(
     ([name, value]) => ({ name, member: null, host: null, value, unit: '' }) as const,
   )
   return [
@@ -74,7 +75,7 @@ function valuesOf(overview: Overview, singleMember: boolean): readonly Value[] {
     ...members.flatMap((member): Value[] => {
       const { host, clientPort, securePort } = member.address
       const labels = { member: idOf(member), host: hostText(host, clientPort ?? securePort) }
-      return memberValues(member, overview).map((one) => ({ ...one, ...labels }))
+      return memberValues(member, overview).map((metric) => ({ ...metric, ...labels }))
     }),
   ]
 }

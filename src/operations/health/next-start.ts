@@ -28,6 +28,7 @@ export async function nextStartsOf(
     const id = idOf(member) ?? (isStandalone || members.length === 1 ? 0 : null)
     const key = memberKey(member)
     if (id === null || isKeeper(member)) return []
+
     const survey = surveys.get(key)
     const reported = nearestRelease(answer?.version ?? '')
     const release = reported ?? nearestRelease(DEFAULT_RELEASE_LINE)!
@@ -51,13 +52,16 @@ export async function nextStartsOf(
       usesTls: enables('sslQuorum'),
     }
   })
+
   const security = await checkSecurity(known, target, signal)
   const judged = known.flatMap((member): (readonly [string, readonly Answer[]])[] => {
     if (member.survey === undefined) return []
     const answers = judgeMember(member, known, target)
     const own = security.filter(({ server }) => server === member.id)
     // A member that does not serve reports no release, but may still have the only copy.
-    if (!member.hasRelease) return [[member.key, [...answers.filter((one) => one.answer === 'no' && one.stop), ...own]]]
+    if (!member.hasRelease) {
+      return [[member.key, [...answers.filter((outcome) => outcome.answer === 'no' && outcome.stop), ...own]]]
+    }
     const tls: Answer = { ...unknown('a handshake is a probe'), question: 'quorum-tls', server: member.id }
     return [[member.key, [...answers, ...own, ...(member.usesTls ? [tls] : [])]]]
   })
@@ -68,7 +72,10 @@ type KnownMember = HostedMember & TlsMember & { readonly observed: ObservedMembe
 
 /** Opening a store can start keytool, so it is opened only if it, or zoo.cfg, has changed since the server started. */
 function hasChangedStores({ survey, config, answer }: KnownMember, prefix: string): boolean {
-  if (survey === undefined || config === null || (answer === null && survey.process === undefined)) return false
+  if (survey === undefined || config === null) return false
+  const isRunning = answer !== null || survey.process !== undefined
+  if (!isRunning) return false
+
   const { files, absent, paths } = survey
   // The server itself rewrites zoo.cfg with each new dynamic file.
   const isEdited = predatesConfig(survey) && files.config!.modifiedMs! > (files.dynamic?.modifiedMs ?? 0) + SLACK_MS
@@ -84,10 +91,11 @@ async function checkSecurity(
   signal: AbortSignal,
 ): Promise<readonly Answer[]> {
   const serving = members.filter(({ hasRelease }) => hasRelease)
-  const clients = members.filter((one) => hasChangedStores(one, 'ssl.'))
-  const peers = serving.some((one) => hasChangedStores(one, 'ssl.quorum.')) ? serving : []
+  const clients = members.filter((member) => hasChangedStores(member, 'ssl.'))
+  const peers = serving.some((member) => hasChangedStores(member, 'ssl.quorum.')) ? serving : []
   const logins = serving.filter(({ config }) => config && jaasPath(config)).map(({ id }) => id)
   if (clients.length + peers.length + logins.length === 0) return []
+
   const { checkClientStores, checkLogins, forEnsemble } = await import('../../ensemble/security/next-start.ts')
   const { judgeStoresOnDisk } = await import('../../ensemble/network/quorum-tls.ts')
   const [{ faults }, ...answers] = await Promise.all([
@@ -98,5 +106,5 @@ async function checkSecurity(
   const quorum = faults.map(({ member: server, message, remedy = 'Correct the stores' }): Answer => {
     return { ...no('quorum-tls', message, remedy), question: 'quorum-tls', server }
   })
-  return [...answers.flat(), ...quorum].map((one) => forEnsemble(one, flags))
+  return [...answers.flat(), ...quorum].map((outcome) => forEnsemble(outcome, flags))
 }

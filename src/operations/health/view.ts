@@ -135,26 +135,29 @@ export function healthView(
 }
 
 /** The kernel reports the start time in whole seconds, and a startup script may write the file. */
+const EDIT_GRACE_MS = 60_000
+
 export const isEditedSince = ({ changedAtMs }: ConfigFacts, startedAtMs: number): boolean =>
-  changedAtMs >= startedAtMs + 60_000
+  changedAtMs >= startedAtMs + EDIT_GRACE_MS
 
 export const breachKey = (code: string, member: string | null): string => `${code} ${member ?? ''}`
 
+const USUAL_TICK_MS = 2000
+
 function ticks({ members }: Overview, setting: string, defaultTicks: number): number {
-  const numbers = members.map(({ answer }) => ({
-    ticks: Number(answer?.settings.get(setting) ?? defaultTicks),
-    tickMs: Number(answer?.settings.get('tickTime') ?? 2000),
-  }))
-  const longest = Math.max(...numbers.map((one) => one.ticks * one.tickMs))
-  return Number.isFinite(longest) ? longest : defaultTicks * 2000
+  const limitsMs = members.map(({ answer }) => {
+    const tickMs = Number(answer?.settings.get('tickTime') ?? USUAL_TICK_MS)
+    return Number(answer?.settings.get(setting) ?? defaultTicks) * tickMs
+  })
+  const longest = Math.max(...limitsMs)
+  return Number.isFinite(longest) ? longest : defaultTicks * USUAL_TICK_MS
 }
 
 /** An address in --connect that does not respond, although every member is known at another address. */
 export function isStrayAddress(member: ObservedMember, { members, membership }: Overview): boolean {
-  if (member.answer !== null || idOf(member) !== null || membership === null || membership.from === 'voting-view') {
-    return false
-  }
-  return [...membership.servers.keys()].every((id) => members.some((one) => idOf(one) === Number(id)))
+  if (member.answer !== null || idOf(member) !== null) return false
+  if (membership === null || membership.from === 'voting-view') return false
+  return [...membership.servers.keys()].every((id) => members.some((other) => idOf(other) === Number(id)))
 }
 
 export function votersAmong({ members, membership }: Overview): readonly ObservedMember[] {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Alert } from '../../../src/ensemble/state/state.ts'
-import { changesOf, faultsOf, withAftermathAsNotes } from '../../../src/operations/health/changes.ts'
+import { changesOf } from '../../../src/operations/health/changes.ts'
+import { faultsOf, withAftermathAsNotes } from '../../../src/operations/health/faults.ts'
 import type { Finding } from '../../../src/support/finding.ts'
 import { NOW } from './rule-cases.ts'
 import { MINUTE } from './rule-views.ts'

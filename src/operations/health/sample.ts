@@ -1,0 +1,110 @@
+/* Gathers everything that the rules of one health check need: the members' responses, details and measurements. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type AssessOptions, assessEnsemble } from '../../ensemble/assess.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
+import { type ObservedTarget, observeFound } from '../../ensemble/observe-target.ts'
+import { writeHazard } from '../../ensemble/stop/write-guard.ts'
+import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import { collectDetails, type DetailOptions } from './details.ts'
+import { applicableRules } from './keeper.ts'
+import { chosenRules, type LimitsOf } from './limits.ts'
+import { measureLatency, measureProgress } from './measure.ts'
+import type { Rule } from './rule.ts'
+import { clientPort, noSession } from './rules/reachability.ts'
+import { expectationsOf, type HealthView, healthView } from './view.ts'
+
+interface SampleOptions extends Pick<DetailOptions, 'local' | 'backup' | 'signal'> {
+  readonly server: number | undefined
+  readonly skip: readonly string[]
+  readonly state: string | undefined
+  readonly omitsDiagnose?: boolean
+  readonly onObserved?: (members: readonly ObservedMember[]) => void
+}
+
+interface SampleRequest {
+  readonly found: FoundTarget
+  readonly rules: readonly Rule[]
+  readonly limits: LimitsOf
+  readonly options: SampleOptions
+  /** The state of the previous run. */
+  readonly before: HealthView['before']
+  /** This run stores no state. */
+  readonly stateless: boolean
+}
+
+interface Sample extends Pick<ObservedTarget, 'name' | 'tookMs'> {
+  readonly view: HealthView
+}
+
+/** The rules whose measurements may open a session. */
+const OPENS_SESSION: ReadonlySet<string> = new Set([
+  'health.update-latency',
+  'health.no-session',
+  'health.znodes-differ',
+  'health.digest-mismatches',
+])
+
+export async function takeSample({ found, rules, limits, options, before, stateless }: SampleRequest): Promise<Sample> {
+  const { target } = found
+  const { local, signal } = options
+  const observed = await observeConfirmed(found, {
+    ...options,
+    knownMembers: before?.places,
+    keeper: true,
+    readsFiles: local !== false,
+    triesPlainPort: rules.includes(clientPort),
+    writeHazard:
+      local === false ? undefined : (all) => writeHazard(all, target, { includeLocal: local === true, signal }),
+  })
+
+  const mayWrite = observed.writeHazard === undefined
+  const applied = applicableRules(rules, observed.overview).filter(({ code }) => mayWrite || !OPENS_SESSION.has(code))
+  const sparesClientPorts = !chosenRules([], options.skip).includes(clientPort)
+  const { overview, details } = await collectDetails(observed.overview, target, {
+    ...options,
+    rules: applied,
+    sparesClientPorts,
+  })
+  options.onObserved?.(overview.members)
+
+  const singleMember = options.server !== undefined
+  const expected = { ...expectationsOf(target, options), singleMember, stateless }
+  const view = healthView(overview, expected, before, details)
+  const checksProgress = applied.includes(noSession) && (overview.hasQuorum || singleMember)
+  const [measured, progress] = await Promise.all([
+    measureLatency(view, applied, limits, { ...options, target }),
+    checksProgress ? measureProgress(overview, target, signal) : undefined,
+  ])
+  return { name: observed.name, tookMs: observed.tookMs, view: { ...view, measured, progress } }
+}
+
+const RACE_MS = 1000
+
+/** A replaced leader may briefly still claim its role, so two leaders count only if a second sample confirms them. */
+async function observeConfirmed(found: FoundTarget, options: AssessOptions): Promise<ObservedTarget> {
+  const { server, signal } = options
+  const first = await assessEnsemble(found, options)
+  if (server !== undefined) {
+    const single = restrictToServer(first, server)
+    if (!single.overview.members.some(({ answer }) => answer?.state === 'looking' && answer.via === '4lw')) {
+      return single
+    }
+    // With leaderServes=no, the leader replies like a server in an election. Only the other members show the difference.
+    const all = await observeFound(found, { ...options, server: undefined })
+    const { leader } = all.overview
+    return leader?.answer?.refusesClients && idOf(leader) === server ? restrictToServer(all, server) : single
+  }
+  if (first.overview.members.filter((member) => stateOf(member) === 'leading').length < 2) return first
+  await sleep(RACE_MS, undefined, { signal })
+  return assessEnsemble(found, options)
+}
+
+/** A member that does not report its id may be the requested one. Throws `usage` if there is no such member. */
+function restrictToServer(observed: ObservedTarget, server: number): ObservedTarget {
+  const { members: all, membership } = observed.overview
+  const named = all.filter((member) => idOf(member) === server)
+  const members = named.length > 0 || membership !== null ? named : all.filter((member) => idOf(member) === null)
+  if (members.length === 0) throw new ZkopsError('usage', `${observed.name} has no server ${server}`)
+  return { ...observed, overview: { ...observed.overview, members } }
+}
