@@ -1,4 +1,4 @@
-/* Reads a backup repository for a health check. The result is plain data: see SHARED in scripts/bundle-health-check.mjs. */
+/* Reads a backup repository for a health check. This module is loaded only if a repository is configured. */
 import { type BackupStatus, backupStatus } from '../../backup/status.ts'
 import type { InventoryBackup } from '../../config/inventory/inventory.ts'
 import { ZkopsError } from '../../support/errors.ts'
