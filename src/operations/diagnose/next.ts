@@ -4,7 +4,7 @@ import type { Member } from '../../serverlog/members.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { type Draft, explanationOf, type Inquiry } from './draft.ts'
 import { isDataFault, type Problem } from './problem.ts'
-import { commandOn, type Evidence, isPod } from './recovery/evidence.ts'
+import { commandOn, type Evidence, isPod, PURGE_FLAGS } from './recovery/evidence.ts'
 
 const HANDSHAKE_FAULT = /tls|sasl|protocol/
 const CONNECT_STRING = /^[\w.,:-]+:\d+$/
@@ -85,18 +85,18 @@ const LIVE_COMMANDS: Readonly<Record<string, string>> = {
 }
 
 /** The catalogues of the offline commands, and stored bundles, have these commands only as text. */
-const FILE_COMMAND = /zkops (data (?:repair(?: --remedy [\w.-]*\w)?|seed|init|purge)|epoch repair)(?! --)/g
+const FILE_COMMAND = /zkops (?:(data repair)( --remedy [\w.-]*\w)?|(data (?:seed|init|purge)|epoch repair))(?! --)/g
 
 /** Completes the commands of a finding for this machine. */
 export function withLocalCommands(finding: Draft, evidence: Evidence): Draft {
   const { source, member, remedy, inquiry } = finding
-  const complete = (command: string): string | undefined =>
-    commandOn(Number(member ?? 0), command === 'data purge' ? `${command} --keep 3` : command, evidence)
+  const complete = (command: string, flags = ''): string | undefined =>
+    commandOn(Number(member ?? 0), command, evidence, command === 'data purge' ? PURGE_FLAGS : flags)
   const doctor = complete('data doctor')
   const isFromMember = source === 'log' || source === 'host'
   let local = finding
   if (isFromMember && remedy !== undefined && doctor !== undefined) {
-    const completed = remedy.replace(FILE_COMMAND, (_, command) => `"${complete(command)}"`)
+    const completed = remedy.replace(FILE_COMMAND, (_, repair, flags, other) => `"${complete(repair ?? other, flags)}"`)
     local = { ...finding, remedy: completed.replaceAll('""', '"') }
   }
 

@@ -95,12 +95,14 @@ export function isPod(id: number | null, { collected, hosts }: Evidence): boolea
 /** A repair needs a pod without its server. A purge needs that only if the container keeps exiting. */
 export function holdFlag(id: number | null, command: string, evidence: Evidence): string {
   const isServing = evidence.present?.members.some((member) => member.id === id && member.condition === 'serving')
-  const needsHold = command.startsWith('data repair') || (command.startsWith('data purge') && !isServing)
+  const needsHold = command === 'data repair' || (command === 'data purge' && !isServing)
   return needsHold && isPod(id, evidence) ? ' --hold' : ''
 }
 
-/** Undefined unless the member's host was read in this run. */
-export function commandOn(id: number | null, command: string, evidence: Evidence): string | undefined {
-  const complete = memberCommand(command, evidence.collected, id)
+export const PURGE_FLAGS = ' --keep 3'
+
+/** Undefined unless the member's host was read in this run. `flags` start with a space. */
+export function commandOn(id: number | null, command: string, evidence: Evidence, flags = ''): string | undefined {
+  const complete = memberCommand(command + flags, evidence.collected, id)
   return complete && complete + holdFlag(id, command, evidence)
 }

@@ -3,7 +3,7 @@ import { forbidsStop } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
 import type { Draft } from '../draft.ts'
 import { isSymptom } from '../order.ts'
-import { commandOn, type Evidence, isPod, type MemberFacts } from './evidence.ts'
+import { commandOn, type Evidence, isPod, type MemberFacts, PURGE_FLAGS } from './evidence.ts'
 import { reasonOf, remedyStep, resolving, type Step } from './steps.ts'
 
 const FILE_FAULT = /^(?:data|log|epoch)\./
@@ -115,6 +115,6 @@ function subjectOf(fault: Draft, all: readonly Draft[]): unknown {
 /** A pod that keeps exiting has no shell in which to free space. */
 function purgeSteps(fault: Draft, { id }: MemberFacts, evidence: Evidence): readonly Step[] {
   const isFullClaim = fault.code === 'data.disk-full' && isPod(id, evidence)
-  const command = isFullClaim ? commandOn(id, 'data purge --keep 3', evidence) : undefined
+  const command = isFullClaim ? commandOn(id, 'data purge', evidence, PURGE_FLAGS) : undefined
   return command === undefined ? [] : [{ why: reasonOf(fault), command }]
 }
