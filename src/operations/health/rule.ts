@@ -4,6 +4,7 @@ import { memberKey, memberName } from '../../ensemble/overview.ts'
 import { type Remedy, remedyText } from '../../ensemble/remedies.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import type { FindingExplanation, Severity } from '../../support/finding.ts'
+import type { Gap } from './gaps.ts'
 import type { HealthView } from './view.ts'
 
 /** A threshold applies at or above its value or, for days left, below it. Null disables it. */
@@ -30,6 +31,8 @@ export interface Rule {
   readonly code: `health.${string}`
   readonly explanation: FindingExplanation
   readonly remedy: Remedy
+  /** Returns the data that the rule lacks, if any. Built from the helpers in coverage.ts. */
+  readonly needs: (view: HealthView, limits: Limits) => Gap | undefined
   /** The default thresholds. Their name on the command line is the code without `health.`. */
   readonly limits?: (Limits & { readonly unit: Unit }) | undefined
   /**
@@ -55,7 +58,7 @@ export interface Rule {
 }
 
 type RuleDefinition = Omit<FindingExplanation, 'remedy'> &
-  Pick<Rule, 'code' | 'remedy'> &
+  Pick<Rule, 'code' | 'remedy' | 'needs'> &
   Partial<Omit<Rule, 'explanation' | 'check'>>
 
 interface MemberRuleDefinition extends RuleDefinition {

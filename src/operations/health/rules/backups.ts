@@ -5,6 +5,7 @@ import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { HOUR_MS } from '../../../support/duration.ts'
 import { type BackupAge, backupAgeOf } from '../backup.ts'
+import { adminReports, allOf, counterGrowth, ensembleNeed, reportedByAny } from '../coverage.ts'
 import {
   type Issue,
   isSustained,
@@ -28,6 +29,10 @@ export const backupAge: Rule = rule({
     'The last zxid in the repository and that of the ensemble. If they differ, the age is that of the newest stored transaction. The newest AdminServer snapshot counts as well. If the zxids are equal, or that of the ensemble is unknown, the age is the time since the last successful backup or archiver pass. The finding is at least a warning if only the ensemble has transactions, or if the backups are ahead of it by a transaction that is more than a minute old, which suggests a rollback.',
   remedy: 'Check the log of the archiver or backup job, and that it writes to this repository.',
   source: 'the metadata of the repository in --repo or zkops.yaml, including how far the backups were replayed',
+  needs: allOf(
+    ensembleNeed('unused', ({ backup }) => backup != null),
+    reportedByAny(({ members }) => members.some(({ answer }) => answer?.zxid != null)),
+  ),
   limits: { warn: 26, critical: 50, unit: 'h' },
   expectedInMaintenance: false,
   *check(view, limits) {
@@ -129,6 +134,7 @@ export const BACKUP_RULES: readonly Rule[] = [
     evidence: 'The number of failures since the previous run.',
     remedy: 'Free disk space or check the device, and request the snapshot again.',
     source: "snapshot_error_count (3.9 and later), which does not count the server's periodic snapshots",
+    needs: counterGrowth('snapshot_error_count'),
     storedMetrics: ['snapshot_error_count'],
     expectedInMaintenance: false,
     event: true,
@@ -147,6 +153,7 @@ export const BACKUP_RULES: readonly Rule[] = [
     remedy: 'Check the server log for failed snapshots. If you raised snapCount, raise the thresholds of this rule.',
     source:
       'last_snapshot of the AdminServer (3.5.10, 3.6 and later); compared only within an epoch, because each leader starts a new one',
+    needs: adminReports('snapshot_counter'),
     limits: { warn: 200_000, critical: 1_000_000, unit: '' },
     value: (member) => {
       const epoch = metric(member, 'snapshot_epoch')

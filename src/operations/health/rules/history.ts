@@ -8,6 +8,17 @@ import { isInQuorum, type ObservedMember, stateOf } from '../../../net/observe/m
 import { hex64 } from '../../../support/bigint.ts'
 import { DAY_MS } from '../../../support/duration.ts'
 import type { Severity } from '../../../support/finding.ts'
+import {
+  allOf,
+  earlierSample,
+  ensembleNeed,
+  hasLeader,
+  inEnsemble,
+  knownZxids,
+  leaderNeed,
+  reports,
+  stateFile,
+} from '../coverage.ts'
 import { ZXID_COUNTER_LIMIT, ZXID_DAYS } from '../forecast/forecast.ts'
 import { isSustained, type Limits, memberRule, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
 import type { HealthView } from '../view.ts'
@@ -74,6 +85,7 @@ export const HISTORY_RULES: readonly Rule[] = [
     evidence: 'Both epochs.',
     remedy: ({ askDiagnose }) => `This is normal for up to a minute after an election. ${askDiagnose}`,
     source: 'the upper 32 bits of the zxid',
+    needs: inEnsemble(knownZxids),
     *check(member, view) {
       const ahead = view.leader?.answer?.zxid
       const own = member.answer?.zxid
@@ -98,6 +110,7 @@ export const HISTORY_RULES: readonly Rule[] = [
     remedy: ({ live }) =>
       `A voter without its history can lose acknowledged writes. If it was restored on purpose, delete the state file. To compare the members, run: ${live('ensemble divergence')}`,
     source: 'the highest zxid of each member, kept in the state file',
+    needs: allOf(knownZxids, earlierSample),
     expectedInMaintenance: false,
     event: true,
     persists: true,
@@ -127,6 +140,13 @@ export const HISTORY_RULES: readonly Rule[] = [
     remedy:
       'If the loss was not intended, stop the clients and copy the data directories of all members before old snapshots are purged. Then restore the znodes from a backup or an earlier snapshot.',
     source: "znode_count of the leader, and of all members in the state file; srvr's Node count",
+    needs: allOf(
+      reports('znode_count'),
+      stateFile,
+      ensembleNeed('history', ({ before }) =>
+        Object.values(before?.members ?? {}).some(({ metrics }) => 'znode_count' in metrics),
+      ),
+    ),
     storedMetrics: ['znode_count', 'ephemerals_count', ...RESET_BY_RESTART],
     limits: { warn: 50, critical: 90, unit: '%' },
     expectedInMaintenance: false,
@@ -175,6 +195,7 @@ export const HISTORY_RULES: readonly Rule[] = [
     remedy:
       "Check the member's fsync times and network. If the lag exceeds commitLogCount, it will need a full snapshot after a restart.",
     source: 'zxids of the same epoch; members are queried at slightly different times',
+    needs: inEnsemble(knownZxids, hasLeader, earlierSample),
     limits: { warn: 1000, critical: 500, unit: '' },
     *check(member, view, { warn, critical }) {
       const lag = lagOf(member, view)
@@ -199,6 +220,11 @@ export const HISTORY_RULES: readonly Rule[] = [
     evidence: 'The counter, and the days left at the rate since the previous run.',
     remedy: ({ restart }) => `Run "${restart}" off-peak. A new epoch resets the counter to 0.`,
     source: 'ZOOKEEPER-1277, Leader.propose',
+    needs: inEnsemble(
+      leaderNeed(({ answer }) => answer!.zxid !== null),
+      stateFile,
+      ensembleNeed('history', ({ leader, lastSample }) => leader === null || lastSample(leader) !== null),
+    ),
     limits: { warn: 80, critical: 95, unit: '%' },
     *check(view, limits) {
       const { leader } = view

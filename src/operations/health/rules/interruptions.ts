@@ -4,6 +4,19 @@ import { memberName } from '../../../ensemble/overview.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
 import { HOUR_MS } from '../../../support/duration.ts'
+import {
+  allOf,
+  counterGrowth,
+  earlierSample,
+  ensembleNeed,
+  hasLeader,
+  inEnsemble,
+  knownZxids,
+  leaderNeed,
+  reportedByAny,
+  reports,
+  stateFile,
+} from '../coverage.ts'
 import { type Issue, memberRule, metric, type Rule, rounded, rule } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
@@ -54,6 +67,11 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     remedy:
       'If the previous leader was not restarted, check its log around that time for slow fsyncs, pauses and network errors.',
     source: 'the leader of the previous run, from the state file',
+    needs: inEnsemble(
+      hasLeader,
+      stateFile,
+      ensembleNeed('history', ({ before }) => before?.leader != null),
+    ),
     event: true,
     *check({ leader, before, at }) {
       const now = leader === null ? null : idOf(leader)
@@ -73,6 +91,7 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     evidence: "The leader's uptime.",
     remedy: 'Use a state file (--state) to have leader changes reported as health.leader-changed.',
     source: 'leader_uptime (3.6 and later)',
+    needs: leaderNeed((leader) => metric(leader, 'leader_uptime') !== null),
     *check({ leader, isEnsemble, expected }) {
       const uptimeMs = leader === null ? null : metric(leader, 'leader_uptime')
       if (!isEnsemble || leader === null) return
@@ -90,6 +109,7 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
       'The number of elections. With --changes, occurrences in consecutive runs are one fault, which ends with the first run that sees none.',
     remedy: 'If nothing was restarted, search the server log for "LOOKING" and read the preceding lines.',
     source: 'looking_count (3.6 and later), or the epoch of the zxid',
+    needs: inEnsemble(knownZxids, counterGrowth('looking_count')),
     counts: ['looking_count'],
     event: true,
     continues: true,
@@ -114,6 +134,7 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     remedy: 'If the restart was not planned, read the log up to the restart and check for an out-of-memory kill.',
     source:
       'process counters and the uptime (3.6 and later), or the process start time with exec or --local; otherwise packets_received, if the leader is unchanged',
+    needs: allOf(reports('packets_received'), earlierSample),
     storedMetrics: [...PROCESS_COUNTERS, ROLE_COUNTER, 'uptime'],
     event: true,
     *check(member, view) {
@@ -137,6 +158,10 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     evidence: 'The previous and the current session count.',
     remedy: 'Expect a reconnection storm. Check for JVM pauses and network problems at that time.',
     source: 'global_sessions of the leader (3.6 and later)',
+    needs: allOf(
+      reportedByAny(({ leader }) => leader !== null && metric(leader, 'global_sessions') !== null),
+      earlierSample,
+    ),
     storedMetrics: ['global_sessions'],
     limits: { warn: 50, critical: null, unit: '%' },
     event: true,

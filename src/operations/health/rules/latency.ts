@@ -2,6 +2,8 @@
 
 import { memberKey } from '../../../ensemble/overview.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
+import { allOf, counterGrowth, memberNeed, reports, responses, timed } from '../coverage.ts'
+import { isUnresponsive, whyNotFromAdmin } from '../gaps.ts'
 import {
   countersOf,
   FSYNC_LIMITS,
@@ -45,6 +47,7 @@ export const LATENCY_RULES: readonly Rule[] = [
       'The response time. The severity is one level lower until the condition has lasted three runs or five minutes. Without a state file, the finding is only a note, unless you set a threshold.',
     remedy: "Compare with the member's request latency and JVM pauses, and check which interface responded.",
     source: 'the time from the first query to the last byte of the response',
+    needs: responses,
     limits: { warn: 1000, critical: null, unit: 'ms' },
     *check(member, view, { warn, critical, given }) {
       const value = member.answer!.answerMs
@@ -68,6 +71,10 @@ export const LATENCY_RULES: readonly Rule[] = [
       'The average since the previous run or during the check. Servers before 3.6, and those that allow only srvr, report only the average since their last role change, from which a lower bound for the recent requests is derived. The previous run is used if it was at most 15 minutes ago. Otherwise, or if a high average rests on fewer than 100 requests, zkops measures up to two periods of one second, and both must be slow.',
     remedy: 'Check the fsync times, the links between the members, JVM pauses and the load from clients.',
     source: 'readlatency and updatelatency (3.6 and later), else avg_latency',
+    needs: timed(
+      REQUESTS,
+      (member, view) => hasRecentRun(member, view) && view.delta(member, 'packets_received') !== null,
+    ),
     limits: { warn: 50, critical: 200, unit: 'ms' },
     storedMetrics: [...countersOf(REQUESTS), 'avg_latency', 'packets_received'],
     *check(member, view, limits) {
@@ -99,6 +106,7 @@ export const LATENCY_RULES: readonly Rule[] = [
     remedy:
       'Check the fsync times of all voters, and the links between them. The slowest member of the majority determines the write latency.',
     source: 'the change in the sum and count of updatelatency (3.6 and later), or a session, which a quorum must log',
+    needs: timed(WRITES, (member, { measured }) => !isUnresponsive(member) && measured?.write !== undefined),
     limits: { warn: 100, critical: 1000, unit: 'ms' },
     storedMetrics: countersOf(WRITES),
     *check(member, view, limits) {
@@ -123,6 +131,7 @@ export const LATENCY_RULES: readonly Rule[] = [
       'The average since the previous run or during the check. A high 99th percentile is only a note, because it includes earlier requests. "zkops explain health.avg-latency" describes the sampling.',
     remedy: 'Check JVM pauses and CPU load, and search for znodes with very many children.',
     source: 'the change in the sum and count of readlatency (3.6 and later)',
+    needs: timed(READS),
     limits: { warn: 20, critical: 200, unit: 'ms' },
     storedMetrics: countersOf(READS),
     *check(member, view, limits) {
@@ -141,6 +150,7 @@ export const LATENCY_RULES: readonly Rule[] = [
     remedy: ({ live }) =>
       `Clients are throttled at globalOutstandingLimit. Check for a slow disk or link, and find the busiest client: ${live('ensemble connections')}`,
     source: 'outstanding_requests',
+    needs: reports('outstanding_requests'),
     limits: { warn: 10, critical: 50, unit: '' },
     sustained: true,
     value: (member) => metric(member, 'outstanding_requests'),
@@ -154,6 +164,7 @@ export const LATENCY_RULES: readonly Rule[] = [
       'The mean fsync time since the previous run or during the check. "zkops explain health.avg-latency" describes the sampling.',
     remedy: 'Put the transaction logs on a dedicated device (dataLogDir).',
     source: 'the change in the sum and count of fsynctime (3.6 and later)',
+    needs: timed(FSYNCS),
     limits: { ...FSYNC_LIMITS, unit: 'ms' },
     storedMetrics: countersOf(FSYNCS),
     *check(member, view, limits) {
@@ -170,6 +181,13 @@ export const LATENCY_RULES: readonly Rule[] = [
     remedy: 'Search the server log for "fsync-ing the write ahead log", and use a dedicated dataLogDir device.',
     source:
       'fsync_threshold_exceed_count: fsyncs above fsync.warningthresholdms (3.4.13 and later; from 3.5 on only through the AdminServer)',
+    needs: allOf(
+      memberNeed(
+        whyNotFromAdmin,
+        (member) => member.answer?.via === 'admin' || metric(member, 'fsync_threshold_exceed_count') !== null,
+      ),
+      counterGrowth('fsync_threshold_exceed_count'),
+    ),
     limits: { warn: 1, critical: 5, unit: '' },
     counts: ['fsync_threshold_exceed_count'],
     event: true,
@@ -189,6 +207,12 @@ export const LATENCY_RULES: readonly Rule[] = [
       'The total pause time within five minutes, or the longest pause if that is greater, in milliseconds. The finding ends with the first run that sees no new pause.',
     remedy: 'Check the garbage collection log, and make sure that the heap fits in memory without swapping.',
     source: 'jvm_pause_time_ms (3.6.2 and later, with jvm.pause.monitor=true)',
+    // The counters exist even if jvm.pause.monitor is off, but then stay at 0.
+    needs: allOf(
+      reports('sum_jvm_pause_time_ms'),
+      memberNeed('unused', (member) => metric(member, 'cnt_jvm_pause_time_ms') !== 0),
+      counterGrowth('sum_jvm_pause_time_ms'),
+    ),
     limits: { warn: 1000, critical: 5000, unit: 'ms' },
     storedMetrics: ['max_jvm_pause_time_ms'],
     counts: ['sum_jvm_pause_time_ms'],

@@ -8,6 +8,17 @@ import { listGroups } from '../../../net/observe/membership.ts'
 import { idOf, type ObservedMember, servesInEnsemble, stateOf } from '../../../net/observe/model.ts'
 import { groupBy } from '../../../support/group.ts'
 import { hostText } from '../../../support/host-port.ts'
+import {
+  ensembleNeed,
+  inEnsemble,
+  knownIds,
+  knownRoles,
+  knownVoters,
+  memberNeed,
+  noNeed,
+  reportedByAny,
+} from '../coverage.ts'
+import { whyUnreported } from '../gaps.ts'
 import { type Issue, idsOf, memberRule, metric, namesOf, type Rule, rule } from '../rule.ts'
 import { type HealthView, isStrayAddress, votersAmong } from '../view.ts'
 
@@ -25,6 +36,7 @@ const membersUnknown: Rule = rule({
     'The number of members specified and the number of learners that the leader has. The members come from conf, or else from /zookeeper/config, because the AdminServer omits observers, groups and weights. A list that you pass counts as complete unless a response contradicts it. If an entry has no client port, zkops tries the port that a member reports or the one in --connect, and then 2181. For an entry of 0.0.0.0, it continues the numbering of the other hosts (zk-0 and zk-1 give zk-2), and accepts that server only if it reports the expected id and peers.',
   remedy: MEMBERSHIP_REMEDY,
   source: 'conf (3.5 and later), voting_view (3.6 and later), /zookeeper/config (3.5 and later)',
+  needs: noNeed,
   expectedInMaintenance: false,
   *check(view) {
     const { members, membership, leader, expected } = view
@@ -119,6 +131,7 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
     evidence: 'The expected and the reported id.',
     remedy: 'Compare myid with the server.N entries. Never run two members with the same id at the same time.',
     source: 'serverId from conf or the AdminServer',
+    needs: knownIds,
     expectedInMaintenance: false,
     *check({ address, answer }) {
       const reportedId = answer?.id ?? null
@@ -136,6 +149,7 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
     evidence: 'The id and the addresses that report it.',
     remedy: 'List each member once. If these are two processes, correct the myid of one.',
     source: 'serverId from conf or the AdminServer',
+    needs: knownIds,
     *check({ members }) {
       // A standalone server has no id and reports 0.
       const groups = groupBy(members, ({ answer }) =>
@@ -163,6 +177,10 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
     evidence: 'The configured role and the actual state.',
     remedy: ({ restart }) => `Correct peerType or the server list of the member, and apply it with "${restart}".`,
     source: 'QuorumPeer.learnerType',
+    needs: inEnsemble(
+      knownRoles,
+      memberNeed(whyUnreported, ({ address }) => address.role !== null),
+    ),
     *check(member) {
       const state = stateOf(member)
       const votes = state === 'leading' || state === 'following'
@@ -181,6 +199,7 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
     remedy: ({ askDiagnose }) =>
       `After a reconfiguration, wait a minute. Otherwise a member may have writes that the others lack. ${askDiagnose}`,
     source: 'conf, voting_view or /zookeeper/config of each member',
+    needs: inEnsemble(memberNeed(whyUnreported, ({ answer }) => answer?.membership != null)),
     *check(view) {
       const { members } = view
       const byList = listGroups(members).map((group) => group.members)
@@ -206,6 +225,10 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
     evidence: 'The ids that appear on only one side, and the roles that differ.',
     remedy: ({ live }) => `Update zkops.yaml or zoo.cfg to match the running membership: ${live('reconfig show')}`,
     source: 'conf, voting_view or /zookeeper/config, compared with the inventory',
+    needs: inEnsemble(
+      ensembleNeed('unused', ({ expected }) => expected.servers !== null),
+      reportedByAny(({ membership }) => membership !== null),
+    ),
     *check(view) {
       const stray = view.members.filter((member) => stateOf(member) === 'down' && isStrayAddress(member, view))
       const message = `listed, but neither responding nor the address of a member: ${namesOf(stray)}`
@@ -222,6 +245,7 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
     evidence: 'The number of voters.',
     remedy: 'Add or remove a voter, or demote one to an observer.',
     source: 'QuorumMaj',
+    needs: knownVoters,
     *check({ isEnsemble, quorum, membership, moreVoters, votersAssumed }) {
       if (!isEnsemble || moreVoters || votersAssumed) return
       const { voters } = quorum
@@ -238,6 +262,10 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
     evidence: 'The zone, the number of serving voters in it, and the quorum size.',
     remedy: 'Restore the voters in the other zones, or spread the voters over three zones.',
     source: 'the zones in the inventory',
+    needs: inEnsemble(
+      ensembleNeed('unused', ({ expected }) => expected.zones.size > 0),
+      knownRoles,
+    ),
     *check(view) {
       const { expected, quorum, isEnsemble, hasQuorum, membership } = view
       if (!isEnsemble || !hasQuorum || expected.zones.size === 0) return

@@ -5,6 +5,8 @@ import { type Answer, unknownText } from '../../../ensemble/preflight/answer.ts'
 import type { Commands } from '../../../ensemble/remedies.ts'
 import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
 import { whileStopped } from '../../../support/advice.ts'
+import { allOf, configAndStartTime, hostSurvey, memberNeed, onHost } from '../coverage.ts'
+import { whyUnreported } from '../gaps.ts'
 import { diffRemedy } from '../host-remedies.ts'
 import { type Issue, memberRule, namesOf, type Rule, rule } from '../rule.ts'
 import { isEditedSince } from '../view.ts'
@@ -42,6 +44,14 @@ export const NEXT_START_RULES: readonly Rule[] = [
     remedy:
       'Correct the fault before the member restarts. If data files were deleted, do not stop it: run zkops data repair --remedy data.save-tree.',
     source: 'the preflight, with exec or --local; see zkops help preflight',
+    needs: allOf(
+      hostSurvey,
+      memberNeed('process', (member, { nextStarts }) =>
+        (nextStarts?.get(memberKey(member)) ?? []).some(
+          ({ question, answer }) => question === 'config' && answer !== 'unknown',
+        ),
+      ),
+    ),
     perMember: true,
     *check({ members, nextStarts }) {
       const answersOf = (member: ObservedMember) => nextStarts?.get(memberKey(member)) ?? []
@@ -83,6 +93,10 @@ export const NEXT_START_RULES: readonly Rule[] = [
     remedy: ({ restart }) =>
       `Correct the file, or apply it with "${restart}". The settings in the file take effect at the next start.`,
     source: "the member's conf or configuration response, compared with its zoo.cfg; needs exec or --local",
+    needs: allOf(
+      onHost(({ config }) => config !== null),
+      memberNeed(whyUnreported, ({ answer }) => (answer?.settings.size ?? 0) > 0),
+    ),
     *check(member, { local, membership }) {
       const { file = '', dynamic = false, differences: all = [] } = local.get(memberKey(member))?.config ?? {}
       // A waiting joiner has stored the ensemble's configuration, which lacks its own entry, and must not be restarted.
@@ -105,6 +119,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
     remedy: applyFile,
     source:
       'the modification time of zoo.cfg, and a hash of its settings in the state file, with exec or --local; files that servers rewrite themselves are excluded',
+    needs: configAndStartTime,
     *check(member, { local, knownProcess }) {
       const { config = null, startedAtMs = null } = local.get(memberKey(member)) ?? {}
       // A server with a dynamic configuration file rewrites both files on reconfiguration.
@@ -131,6 +146,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
     remedy: ({ live }) =>
       `To discard the change: ${whileStopped('remove the file')} Compare it with the current membership: ${live('reconfig show')}`,
     source: '<zoo.cfg>.dynamic.next, with exec or --local; QuorumPeer.setLastSeenQuorumVerifier',
+    needs: onHost(({ config }) => config !== null),
     *check(member, { at, local }) {
       const { file, proposedAtMs = null } = local.get(memberKey(member))?.config ?? {}
       if (proposedAtMs === null) return
@@ -148,6 +164,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
     evidence: 'The directory and the path of its volume.',
     remedy: `Do not remove the container yet. ${whileStopped('mount a named volume with a copy of the directory')}`,
     source: 'the mounts of the server process, with exec or --local',
+    needs: onHost(({ disks }) => disks.length > 0 && disks.every(({ mountRoot }) => mountRoot !== undefined)),
     perMember: true,
     *check(view) {
       for (const member of view.members) {

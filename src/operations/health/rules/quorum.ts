@@ -17,6 +17,7 @@ import { epochOf } from '../../../formats/zxid.ts'
 import { stateOf } from '../../../net/observe/model.ts'
 import { SET_ASIDE } from '../../../support/advice.ts'
 import { groupBy } from '../../../support/group.ts'
+import { allOf, ensembleNeed, hasLeader, knownRoles, knownVoters, noNeed } from '../coverage.ts'
 import { idsOf, memberRule, namesOf, type Rule, rule } from '../rule.ts'
 
 export const noAnswer: Rule = rule({
@@ -27,6 +28,7 @@ export const noAnswer: Rule = rule({
     'The error from each interface of each member. If enough voters for a quorum time out, have no route or do not resolve, this host may be cut off, and the verdict is unknown.',
   remedy: ({ askDiagnose }) => askDiagnose,
   source: 'no response from the AdminServer, srvr, mntr or a client session',
+  needs: noNeed,
   expectedInMaintenance: false,
   perMember: true,
   *check({ members, membership, expected, isEnsemble }) {
@@ -72,6 +74,7 @@ export const noQuorum: Rule = rule({
     'The number of voters, the number serving, and the quorum size. Without a leader, the list of voters is read through exec, or else taken from the inventory.',
   remedy: ({ askDiagnose }) => `Do not wipe a data directory to make a server start. ${askDiagnose}`,
   source: 'QuorumMaj.containsQuorum, QuorumHierarchical.containsQuorum',
+  needs: ensembleNeed('membership', ({ hasQuorum, isEnsemble }) => hasQuorum || !isEnsemble),
   expectedInMaintenance: false,
   *check({ isEnsemble, hasQuorum, quorum, unseenVoters, moreVoters, votersAssumed, members, membership }) {
     if (!isEnsemble || hasQuorum || !members.some(({ answer }) => answer !== null)) return
@@ -126,6 +129,7 @@ export const QUORUM_RULES: readonly Rule[] = [
     remedy:
       "An election normally takes seconds. If it does not finish, check that the members can reach each other's election ports.",
     source: 'FastLeaderElection',
+    needs: hasLeader,
     expectedInMaintenance: false,
     *check({ isEnsemble, leader, members, membership }) {
       const states = members.map(stateOf).filter((state) => state !== 'down')
@@ -148,6 +152,7 @@ export const QUORUM_RULES: readonly Rule[] = [
     evidence: 'The leaders and their epochs.',
     remedy: ({ askDiagnose }) => `One of them serves outside the quorum. ${SET_ASIDE} ${askDiagnose}`,
     source: 'two members in the leading state in two consecutive samples',
+    needs: allOf(knownVoters, knownRoles),
     expectedInMaintenance: false,
     *check({ members }) {
       // Responses with the same id, epoch and membership come from one server, which health.same-id reports.
@@ -172,6 +177,10 @@ export const QUORUM_RULES: readonly Rule[] = [
       'The number of voters, the number serving, and the quorum size. The failure tolerance is that of the worst case, with groups and weights, under the server list of every member.',
     remedy: 'Restore the missing voters before any other restart or change.',
     source: 'the synced voters and the leader, compared with the quorum size',
+    needs: ensembleNeed(
+      'membership',
+      ({ moreVoters, unseenVoters, quorum }) => !moreVoters && (unseenVoters === 0 || quorum.canLose > 0),
+    ),
     *check({ isEnsemble, hasQuorum, quorum, unseenVoters, members }) {
       if (members.every(({ answer }) => answer === null)) return
       const { voters, needed, serving } = quorum
@@ -191,6 +200,7 @@ export const QUORUM_RULES: readonly Rule[] = [
     evidence: 'The server mode and the expected number of members.',
     remedy: ({ askDiagnose }) => `${SET_ASIDE} ${askDiagnose}`,
     source: 'ZooKeeperServerMain is started when there is at most one server.N entry',
+    needs: knownRoles,
     expectedInMaintenance: false,
     *check(member, { expected, members, membership, before }) {
       const expectsEnsemble = expected.ensemble || members.length > 1 || (membership?.servers.size ?? 0) > 1

@@ -8,7 +8,9 @@ import { isCountedByLeader } from '../../../ensemble/reachability.ts'
 import { type ObservedMember, platformOf, sessionTimeoutOf, stateOf } from '../../../net/observe/model.ts'
 import { secondsText } from '../../../support/duration.ts'
 import { plural } from '../../../support/plural.ts'
-import { type Issue, type Limits, memberRule, type Rule, rule, severityOf } from '../rule.ts'
+import { allOf, knownRoles, knownVoters, memberNeed, noNeed, reports } from '../coverage.ts'
+import { whyUnreported } from '../gaps.ts'
+import { type Issue, type Limits, memberRule, metric, type Rule, rule, severityOf } from '../rule.ts'
 import { type HealthView, isStrayAddress } from '../view.ts'
 
 export function unreachableIssues(overview: Overview): readonly Issue[] {
@@ -68,6 +70,7 @@ export const tlsMismatch: Rule = rule({
     'The response of the port to a TLS handshake and to a plaintext query. The port requires TLS or a client certificate, does not use TLS, or fails verification. The verdict is a warning, or unknown if no member responds.',
   remedy: 'Correct --tls-ca, --tls-cert, --tls-key and --tls-servername, or tls in zkops.yaml.',
   source: 'secureClientPort and ssl.clientAuth of the server',
+  needs: noNeed,
   expectedInMaintenance: false,
   perMember: true,
   check: tlsIssues,
@@ -100,6 +103,12 @@ export const clientPort: Rule = rule({
     'The port, and the share of the members with that kind of port (plaintext or TLS) on which it fails. A blocked port is a warning, and critical if it is blocked on all members. A TLS port that presents no certificate is critical, and one that fails with your TLS settings is a warning. A port that may be unpublished or at its connection limit is not checked.',
   remedy: REMEDIES.unreachable,
   source: 'srvr or a TLS handshake on each client port in zkops.yaml, zoo.cfg, the membership and conf',
+  needs: memberNeed('port', (member, { clientPorts }) => {
+    const ports = clientPorts?.get(memberKey(member)) ?? []
+    return ports.length === 0
+      ? member.answer?.refusesClients === true
+      : ports.every(({ answer }) => answer !== 'unknown')
+  }),
   limits: { warn: 1, critical: 100, unit: '%' },
   perMember: true,
   *check(view, limits) {
@@ -158,6 +167,14 @@ export const noSession: Rule = memberRule({
   remedy: 'Check the leader first, then the disks and JVM pauses of all voters. Writes are blocked meanwhile.',
   source:
     'a client session, opened only if requests are outstanding and the zxid does not advance, or if conf, voting_view and mntr do not report the membership',
+  needs: allOf(
+    reports('outstanding_requests'),
+    memberNeed(
+      'session',
+      (member, { progress }) =>
+        (metric(member, 'outstanding_requests') ?? 0) <= 0 || progress?.get(memberKey(member))?.kind === 'working',
+    ),
+  ),
   expectedInMaintenance: false,
   *check(member, { progress }) {
     const timeoutFailure = sessionTimeoutOf(member)
@@ -187,6 +204,10 @@ export const REACHABILITY_RULES: readonly Rule[] = [
       'The error from each interface, or the state that kubectl, docker or podman reports. A pod or container is down if it is pending, in a crash loop, OOM-killed, evicted, stopped or paused. A missing one is down only if its StatefulSet exists or another member answers through exec, because the namespace may be wrong. If exec fails, the state is unknown for a running container, a lost node, a workload such as deploy/zk1, or an error such as Forbidden. A member that the leader counts as synced is never down.',
     remedy: ({ askDiagnose }) => askDiagnose,
     source: 'no timely response from the AdminServer, srvr, mntr or a client session',
+    needs: allOf(
+      knownVoters,
+      memberNeed('membership', (member) => member.answer !== null || stateOf(member) === 'down'),
+    ),
     perMember: true,
     *check(view) {
       const members = view.members.filter((member) => !isStrayAddress(member, view))
@@ -217,6 +238,7 @@ export const REACHABILITY_RULES: readonly Rule[] = [
     remedy:
       'Check the member on its own host, or set a reachable clientHost and ports.client in zkops.yaml. To accept a partial view, pass --skip member-unreachable to the health check.',
     source: 'synced_followers and synced_observers of the leader; a session, which requires a quorum',
+    needs: knownVoters,
     perMember: true,
     check: unreachableIssues,
   }),
@@ -232,6 +254,7 @@ export const REACHABILITY_RULES: readonly Rule[] = [
     remedy: ({ askDiagnose }) =>
       `Wait if it is receiving a snapshot, because a restart begins the transfer again. ${askDiagnose}`,
     source: 'ZooKeeperServer.isRunning; four-letter commands return "not currently serving requests"',
+    needs: memberNeed(whyUnreported, (member) => stateOf(member) !== 'unknown'),
     perMember: true,
     *check(view) {
       for (const member of view.members) {
@@ -254,6 +277,7 @@ export const REACHABILITY_RULES: readonly Rule[] = [
     evidence: 'The server mode.',
     remedy: 'Find out why the member cannot reach the others. Its data may be stale.',
     source: 'ReadOnlyZooKeeperServer',
+    needs: knownRoles,
     *check(member) {
       if (stateOf(member) !== 'read-only') return
       yield { severity: 'error', message: 'the server has lost the quorum and is read-only; its data may be stale' }

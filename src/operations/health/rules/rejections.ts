@@ -2,6 +2,7 @@
 
 import { memberKey } from '../../../ensemble/overview.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
+import { counterGrowth } from '../coverage.ts'
 import { memberRule, metric, type Rule, rounded } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
@@ -36,6 +37,7 @@ export const REJECTION_RULES: readonly Rule[] = [
       'The number of connections since the previous run. With --changes, occurrences in consecutive runs are one fault, which ends with the first run that sees none. The last rejections of a client that was already reported at its limit are only a note.',
     remedy: 'Find the client that opens too many connections; raise the limit only if it needs them.',
     source: 'connection_rejected, and connection_drop_count for connections dropped by clients (3.6 and later)',
+    needs: counterGrowth('connection_rejected'),
     storedMetrics: ['connection_rejected', 'connection_drop_count'],
     event: true,
     continues: true,
@@ -65,6 +67,7 @@ export const REJECTION_RULES: readonly Rule[] = [
       'The counters that increased since the previous run. Up to ten failed handshakes a minute count as probes. With --changes, occurrences in consecutive runs are one fault, which ends with the first run that sees none.',
     remedy: 'Find the client address in the server log, and check for expired certificates.',
     source: 'auth_failed_count, ensemble_auth_fail, unsuccessful_handshake, tls_handshake_exceeded (3.6 and later)',
+    needs: counterGrowth('ensemble_auth_fail'),
     storedMetrics: [...COUNTERS, ...PLAINTEXT_CONNECTIONS],
     event: true,
     continues: true,

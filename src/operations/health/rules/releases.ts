@@ -2,6 +2,7 @@
 
 import { isNewerLine, KNOWN_RELEASES, NEWEST_RELEASE_LINE, releaseOf } from '../../../config/release.ts'
 import { groupBy } from '../../../support/group.ts'
+import { knownVersions } from '../coverage.ts'
 import { idsOf, namesOf, type Rule, rule } from '../rule.ts'
 
 export const RELEASE_RULES: readonly Rule[] = [
@@ -12,6 +13,7 @@ export const RELEASE_RULES: readonly Rule[] = [
     evidence: 'The release of each member.',
     remedy: 'Finish the upgrade. Digests cannot be compared across releases.',
     source: 'srvr, mntr',
+    needs: knownVersions,
     *check({ members }) {
       const groups = groupBy(members, ({ answer }) => answer?.version ?? undefined)
       if (groups.size < 2) return
@@ -30,6 +32,7 @@ export const RELEASE_RULES: readonly Rule[] = [
     evidence: 'The version and the members that report it.',
     remedy: 'Use a version of zkops that supports this release. Checks of renamed metrics or settings may be skipped.',
     source: 'srvr, mntr or the AdminServer',
+    needs: knownVersions,
     perMember: true,
     *check({ members }) {
       for (const [version, running] of groupBy(members, ({ answer }) => answer?.version ?? undefined)) {

@@ -2,6 +2,7 @@
 
 import { memberName } from '../../../ensemble/overview.ts'
 import { stateOf } from '../../../net/observe/model.ts'
+import { inEnsemble, knownVoters, leaderNeed, reports } from '../coverage.ts'
 import { spreadOf } from '../data.ts'
 import { type Issue, isSustained, lowerSeverity, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
 import type { HealthView } from '../view.ts'
@@ -33,6 +34,7 @@ export const REPLICATION_RULES: readonly Rule[] = [
     remedy: ({ live }) =>
       `If the difference persists, keep the data of every member and compare them: ${live('ensemble divergence --trees')}`,
     source: 'znode_count of the serving members and, if it differs at one zxid, their digests and znodes',
+    needs: inEnsemble(knownVoters, reports('znode_count')),
     limits: { warn: 1, critical: 10, unit: '%' },
     *check(view, limits) {
       if (view.data?.verdict === 'same') return
@@ -57,6 +59,7 @@ export const REPLICATION_RULES: readonly Rule[] = [
       'The lowest and the highest count. The members are sampled again, and a difference that concurrent writes explain is ignored. The severity is one level lower until the condition has lasted three runs or five minutes.',
     remedy: ({ live }) => `If the difference persists, compare the members: ${live('ensemble divergence --trees')}`,
     source: 'ephemerals_count of the serving members',
+    needs: inEnsemble(knownVoters, reports('ephemerals_count')),
     limits: { warn: 5, critical: null, unit: '%' },
     *check(view, limits) {
       const spread = spreadOf(view, 'ephemerals_count')
@@ -75,6 +78,7 @@ export const REPLICATION_RULES: readonly Rule[] = [
     remedy:
       'If this lasts longer than initLimit, check the link to the leader for packet loss and a wrong MTU. If the tree is large, raise initLimit first.',
     source: 'learners, synced_followers and synced_observers of the leader',
+    needs: leaderNeed((leader) => metric(leader, 'learners') !== null && metric(leader, 'synced_followers') !== null),
     *check(view) {
       const { leader, members } = view
       if (leader === null) return

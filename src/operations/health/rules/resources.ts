@@ -4,10 +4,23 @@ import { MAX_LISTED } from '../../../ensemble/clients/clients.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import type { Commands } from '../../../ensemble/remedies.ts'
 import { trendPoint } from '../../../ensemble/state/state.ts'
-import { HOUR_MS } from '../../../support/duration.ts'
+import { DAY_MS, HOUR_MS } from '../../../support/duration.ts'
 import { SYNC_SAFETY_FACTOR, treeHeapBytes } from '../../../tree/needs.ts'
+import {
+  adminReports,
+  allOf,
+  configAndStartTime,
+  ensembleNeed,
+  memberNeed,
+  onHost,
+  reportedByAny,
+  reports,
+  stateFile,
+  treeAndHeapSize,
+} from '../coverage.ts'
 import { findingsOf, forecastOf } from '../forecast/forecast.ts'
 import { sizeOf, treeForecasts } from '../forecast/of-tree.ts'
+import { whyUnreported } from '../gaps.ts'
 import { purgeRemedy } from '../host-remedies.ts'
 import { limitRule, memberRule, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
 
@@ -30,6 +43,7 @@ export const RESOURCE_RULES: readonly Rule[] = [
     evidence: 'The percentage of the limit in use.',
     remedy: 'Raise the limit (LimitNOFILE in the systemd unit) before connections are refused.',
     source: 'open_file_descriptor_count and max_file_descriptor_count; otherwise the process, with exec or --local',
+    needs: reports('open_file_descriptor_count', 'max_file_descriptor_count'),
     limits: { warn: 75, critical: 90, unit: '%' },
     value: (member) =>
       percentOf(metric(member, 'open_file_descriptor_count'), metric(member, 'max_file_descriptor_count')),
@@ -42,6 +56,7 @@ export const RESOURCE_RULES: readonly Rule[] = [
     evidence: 'The directory, its disk usage and the free space.',
     remedy: DISK_ADVICE,
     source: 'the file system, with exec or --local; directories from conf, the AdminServer, the inventory or zoo.cfg',
+    needs: onHost(({ disks }) => disks.length > 0),
     limits: { warn: 70, critical: 85, unit: '%' },
     expectedInMaintenance: false,
     perMember: true,
@@ -70,6 +85,7 @@ export const RESOURCE_RULES: readonly Rule[] = [
     evidence: 'The number of snapshots older than two purge intervals, and the number that autopurge retains.',
     remedy: purgeAdvice,
     source: 'autopurge.* in zoo.cfg and the snapshot modification times, with exec or --local; DatadirCleanupManager',
+    needs: configAndStartTime,
     *check(member, view) {
       const { at, local } = view
       const facts = local.get(memberKey(member))
@@ -96,6 +112,7 @@ export const RESOURCE_RULES: readonly Rule[] = [
       'The heap usage, including garbage. Because it fluctuates, full severity requires three consecutive runs.',
     remedy: "Raise -Xmx within the host's physical memory, or find out what has grown. A full heap pauses the server.",
     source: 'environment of the AdminServer (os.memory), or jvm_memory of the Prometheus provider',
+    needs: adminReports('heap_used', 'heap_max'),
     limits: { warn: 80, critical: 90, unit: '%' },
     sustained: true,
     value: (member) => percentOf(metric(member, 'heap_used'), metric(member, 'heap_max')),
@@ -109,6 +126,7 @@ export const RESOURCE_RULES: readonly Rule[] = [
     remedy: ({ live }) =>
       `Raise -Xmx on one member at a time until half of the heap is free. To find large subtrees, read every znode off-peak: ${live('znode du /')}`,
     source: 'the data size plus about 350 bytes per znode and 100 per watch, compared with the heap size',
+    needs: treeAndHeapSize,
     limits: { warn: 50, critical: 65, unit: '%' },
     value: (member) => {
       const size = sizeOf(Object.fromEntries(member.answer!.metrics))
@@ -126,6 +144,11 @@ export const RESOURCE_RULES: readonly Rule[] = [
     remedy: ({ forecast }) =>
       `Delete unused znodes, or raise the heap size and initLimit. To see the time left, run: ${forecast}`,
     source: 'a linear fit over at least one day of samples in the state file',
+    needs: allOf(
+      treeAndHeapSize,
+      stateFile,
+      ensembleNeed('history', ({ at, before }) => at.getTime() - Date.parse(before?.trend?.[0]?.at ?? '') >= DAY_MS),
+    ),
     limits: { warn: 30, critical: 7, unit: 'd' },
     *check(view, { warn, critical }) {
       const days = { warn: warn ?? -1, critical: critical ?? -1 }
@@ -148,6 +171,9 @@ export const RESOURCE_RULES: readonly Rule[] = [
       'Raise initLimit on all members, one at a time, before any other restart. A follower that times out starts over, and elections repeat after a full restart.',
     source:
       'the size of the data tree at the rates of zkops health forecast, compared with initLimit ticks; Learner.syncWithLeader',
+    needs: reportedByAny(
+      (view) => !view.isEnsemble || !treeForecasts(view, []).unseen.some(({ what }) => what === 'init-limit'),
+    ),
     limits: { warn: 33, critical: 67, unit: '%' },
     *check(view, limits) {
       const sync = treeForecasts(view, []).given.find(({ what }) => what === 'init-limit')
@@ -166,6 +192,7 @@ export const RESOURCE_RULES: readonly Rule[] = [
     evidence: 'The percentage of the heap, at 100 bytes per watch.',
     remedy: 'Run wchs once to count watching connections and paths. On 3.6 and later, use WatchManagerOptimized.',
     source: 'watch_count, compared with the heap size',
+    needs: allOf(adminReports('heap_max'), reports('watch_count')),
     limits: { warn: 10, critical: 25, unit: '%' },
     value: (member) => percentOf(metric(member, 'watch_count'), metric(member, 'heap_max'), BYTES_PER_WATCH),
     message: (value) => `watches use about ${value} of the heap`,
@@ -178,6 +205,7 @@ export const RESOURCE_RULES: readonly Rule[] = [
     remedy:
       'Disable swap or set vm.swappiness to 1, and keep the heap smaller than physical memory. Sessions expire while the server waits for swapped pages.',
     source: 'VmSwap of the server process, with exec or --local',
+    needs: onHost(({ swappedBytes }) => swappedBytes !== null),
     *check(member, view) {
       const bytes = view.local.get(memberKey(member))?.swappedBytes ?? 0
       if (bytes === 0) return
@@ -200,6 +228,14 @@ export const RESOURCE_RULES: readonly Rule[] = [
     remedy:
       'Check the client for a connection leak, and raise maxClientCnxns only if the connections are needed. At the limit, new connections are refused.',
     source: 'the connection list (AdminServer, cons), queried only when the total is high enough to matter',
+    needs: memberNeed(whyUnreported, (member, { clients }) => {
+      const limit = Number(member.answer?.settings.get('maxClientCnxns'))
+      return (
+        limit === 0 ||
+        clients.has(memberKey(member)) ||
+        (metric(member, 'num_alive_connections') ?? Infinity) < limit / 2
+      )
+    }),
     limits: { warn: 80, critical: 95, unit: '%' },
     *check(member, view, limits) {
       const top = view.clients.get(memberKey(member))

@@ -3,6 +3,7 @@
 import { memberKey } from '../../../ensemble/overview.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { counterGrowth, inEnsemble, reports } from '../coverage.ts'
 import { type Issue, memberRule, metric, type Rule } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
@@ -56,6 +57,7 @@ export const SERVER_ERROR_RULES: readonly Rule[] = [
     remedy: ({ live }) =>
       `Keep the data of every member until all znodes are compared: ${live('ensemble divergence --trees')}`,
     source: 'digest_mismatches_count (3.6 and later) and, if it is not 0, the digest lists and the znodes',
+    needs: inEnsemble(reports('digest_mismatches_count')),
     storedMetrics: ['digest_mismatches_count'],
     expectedInMaintenance: false,
     event: true,
@@ -75,6 +77,7 @@ export const SERVER_ERROR_RULES: readonly Rule[] = [
     evidence: 'The number of threads.',
     remedy: ({ askDiagnose }) => askDiagnose,
     source: 'unrecoverable_error_count (3.6 and later)',
+    needs: counterGrowth('unrecoverable_error_count'),
     storedMetrics: ['unrecoverable_error_count'],
     expectedInMaintenance: false,
     event: true,

@@ -2,6 +2,7 @@
 
 import { DAY_MS } from '../../../support/duration.ts'
 import type { CertificateValidity } from '../certs/validity.ts'
+import { adminReports, ensembleNeed, inEnsemble } from '../coverage.ts'
 import { type Limits, metric, namesOf, type Rule, rounded, rule, severityOf } from '../rule.ts'
 
 function invalidityOf({ fromMs, toMs }: CertificateValidity, now: number): string | undefined {
@@ -23,6 +24,7 @@ export const TIME_RULES: readonly Rule[] = [
     remedy: ({ live }) =>
       `Replace the certificate, one member at a time. To check all certificates, run: ${live('health certs')}`,
     source: 'handshakes with the TLS client and AdminServer ports; with --local, also the key stores',
+    needs: ensembleNeed('unused', ({ certificates }) => certificates.length > 0),
     limits: { warn: 30, critical: 7, unit: 'd' },
     perMember: true,
     expectedInMaintenance: false,
@@ -55,6 +57,7 @@ export const TIME_RULES: readonly Rule[] = [
       'Run chrony or another NTP client on all members. Clock skew does not affect sessions, but does affect TTL znodes, container znodes and logs.',
     source:
       'the Date header of AdminServer responses, which cannot show offsets under two seconds; exact with exec or --local',
+    needs: inEnsemble(adminReports('clock_low', 'clock_high')),
     limits: { warn: 100, critical: 1000, unit: 'ms' },
     *check({ members }, limits) {
       const clocks = members.flatMap((member) => {

@@ -4,6 +4,7 @@ import { memberKey } from '../../../ensemble/overview.ts'
 import { type MissingData, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import { groupBy } from '../../../support/group.ts'
 import { settingAdvice } from '../../../support/setup-gaps.ts'
+import { allOf, ensembleNeed, hostChecks, noNeed } from '../coverage.ts'
 import { idsOf, isSustained, memberRule, namesOf, type Rule, rule } from '../rule.ts'
 
 const EXEC_FAILED = 'health.exec-failed'
@@ -18,6 +19,10 @@ export const execFailed: Rule = memberRule({
   remedy:
     'Correct exec in zkops.yaml, or give this user its credentials: cron has no ssh agent. To accept that hosts are not checked, pass --no-local.',
   source: 'exec in zkops.yaml. A timeout is a note until it has lasted three runs or five minutes.',
+  needs: allOf(
+    hostChecks,
+    ensembleNeed('host', ({ hostFailures }) => hostFailures !== undefined),
+  ),
   *check(member, view) {
     const failure = view.hostFailures?.get(memberKey(member))
     if (failure === undefined) return
@@ -61,6 +66,7 @@ export const VISIBILITY_RULES: readonly Rule[] = [
       'The members concerned. The best interface is tried first, and the next one when it fails or after a third of --timeout. Unless the inventory names the port of the AdminServer, zkops tries 8080, and trusts the reply only if it has the server id or client port of the member.',
     remedy: 'Apply the setting named in the finding.',
     source: '4lw.commands.whitelist; only srvr is allowed by default since 3.5.3',
+    needs: noNeed,
     *check({ members }) {
       const missing = members.flatMap((member) => missingDataOf(member).map((data) => ({ ...data, member })))
       for (const group of groupBy(missing, ({ what, setting }) => `${what} ${setting}`).values()) {
