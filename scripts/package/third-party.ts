@@ -18,9 +18,6 @@ interface Lock {
 /** A tool for development, but its library of functions is in every module that it compiles. */
 const COMPILED_IN = 'node_modules/assemblyscript'
 
-/** pako's LICENSE has only the MIT text. The Zlib text, for its port of zlib, is in this file. */
-const PAKO_ZLIB_LICENSE = 'pako/lib/zlib/README'
-
 /** Some packages of the AWS SDK are published without the licence text that all of them share. */
 const AWS_SDK_LICENSE = '../client-s3/LICENSE'
 
@@ -38,9 +35,22 @@ export function thirdPartyLicenses(root: string): string {
   const texts = shippedPackages(root)
     .filter(({ folder }) => existsSync(join(root, folder)))
     .map(({ folder, name, version, license }) =>
-      [`${name} ${version} (${license})`, ...licenseFiles(join(root, folder)).map(readText)].join('\n\n'),
+      [`${name} ${version} (${license})`, ...licenseTexts(join(root, folder))].join('\n\n'),
     )
   return `zkops contains work of others, under these licences.\n\n${texts.join(`\n\n${'-'.repeat(80)}\n\n`)}\n`
+}
+
+function licenseTexts(folder: string): readonly string[] {
+  const texts = licenseFiles(folder).map(readText)
+  return basename(folder) === 'pako' ? [...texts, pakoZlibLicense(folder)] : texts
+}
+
+/** pako's LICENSE has only the MIT text. The Zlib text, for its port of zlib, is published only in its source map. */
+function pakoZlibLicense(folder: string): string {
+  const { sourcesContent } = JSON.parse(readText(join(folder, 'dist/pako.mjs.map'))) as { sourcesContent: string[] }
+  const notice = /^\/\/ \(C\) .*Jean-loup Gailly.*(?:\n\/\/.*)+/m.exec(sourcesContent.join('\n'))?.[0]
+  if (notice === undefined) throw new Error(`${folder} has no text of the Zlib licence`)
+  return notice.replaceAll(/^\/\/ ?/gm, '')
 }
 
 /** Also those of what a package has taken in, as the native client has the C client of ZooKeeper. */
@@ -54,7 +64,7 @@ function licenseFiles(folder: string): readonly string[] {
 }
 
 function isLicense(file: string): boolean {
-  return /^(licen[cs]e|notice|copying)/i.test(basename(file)) || file.endsWith(join(PAKO_ZLIB_LICENSE))
+  return /^(licen[cs]e|notice|copying)/i.test(basename(file))
 }
 
 function readText(file: string): string {

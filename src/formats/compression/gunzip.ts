@@ -28,8 +28,8 @@ export type Decompression = Generator<Uint8Array | null, void, Uint8Array | null
 
 type Reading<T> = Generator<null, T, Uint8Array | null>
 
-/** The members of pako's Inflate that its type declarations omit. */
-interface Inflater extends Inflate {
+/** The members of pako's Inflate that its type declarations keep private. */
+interface Inflater extends Omit<Inflate, 'ended' | 'strm'> {
   readonly ended: boolean
   readonly strm: { readonly output: Uint8Array | null; readonly next_out: number; readonly next_in: number }
 }
@@ -74,7 +74,7 @@ function* skipZeroTerminated(input: Input): Reading<void> {
 }
 
 function* member(input: Input): Decompression {
-  const inflater = new Inflate({ raw: true }) as Inflater
+  const inflater = new Inflate({ raw: true }) as unknown as Inflater
   const { strm } = inflater
   const pieces: Uint8Array[] = []
   let size = 0
