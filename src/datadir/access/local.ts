@@ -48,6 +48,7 @@ export interface LocalAccess {
 }
 
 const GROUP_WRITE = 0o020
+const ACL_MARK_COLUMN = 'drwxrwxrwx'.length
 const OPEN_DIRECTORY: Inode = { uid: 0, gid: 0, mode: 0o755, hasAcl: false }
 /** The magic numbers of SquashFS, ISO 9660 and EROFS. An image has no free space, whatever disk it was copied from. */
 const IMAGES: ReadonlySet<number> = new Set([0x73717368, 0x9660, 0xe0f5e1e2])
@@ -137,7 +138,8 @@ function inodeOf(path: string): Inode | undefined {
 function hasAcl(path: string): boolean | undefined {
   const stat = statOf(path)
   const directory = stat?.isDirectory() ? stat : statOf(dirname(path))
-  return (directory?.mode ?? 0) & GROUP_WRITE ? undefined : toolOutput('ls', ['-ldnL', '--', path])?.startsWith('+', 10)
+  if ((directory?.mode ?? 0) & GROUP_WRITE) return undefined
+  return toolOutput('ls', ['-ldnL', '--', path])?.startsWith('+', ACL_MARK_COLUMN)
 }
 
 /** Whether the user who runs zkops has these rights. Undefined if something other than permissions is in the way. */

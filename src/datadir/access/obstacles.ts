@@ -135,7 +135,8 @@ export function judgeReads({ role, snapshots, logs, snapshotZxid }: StartEvidenc
   const tried = loaded === -1 ? candidates : candidates.slice(0, loaded + 1)
   const allLogs = filesOf(logs, 'log')
   const oldest = allLogs.findIndex(({ zxid }) => zxid <= (candidates[Math.max(0, loaded)]?.zxid ?? 0n))
-  const replayed = snapshots.dataFiles === undefined ? [] : allLogs.slice(0, oldest === -1 ? undefined : oldest + 1)
+  const neededLogs = oldest === -1 ? allLogs : allLogs.slice(0, oldest + 1)
+  const replayed = snapshots.dataFiles === undefined ? [] : neededLogs
   // A member writes an epoch file that it cannot read again, with the epoch of its data.
   const epochNames = role === 'quorum' ? [...EPOCH_FILES, 'currentEpoch.tmp'] : []
   const epochs = (snapshots.dataFiles ?? []).filter(({ name }) => epochNames.includes(name))
@@ -174,40 +175,67 @@ function verdictOf(needs: readonly Need[], directories: readonly DataDirectory[]
   }
 }
 
+/** What a start writes to one file system. */
+interface SpaceDemand {
+  /** The size of the snapshot, or undefined if none is written there. */
+  readonly snapshotBytes: number | undefined
+  /** The part of that size which does not replace an existing file. */
+  readonly growthBytes: number
+  readonly newFiles: number
+  readonly hasEpochFiles: boolean
+}
+
 function spaceObstacles(evidence: StartEvidence): readonly Obstacle[] {
-  const { role, snapshots, logs } = evidence
-  // The newest snapshot may have been cut off by the full disk.
-  const recent = filesOf(snapshots, 'snapshot').slice(0, 2)
-  const size = evidence.snapshotBytes ?? Math.max(0, ...recent.map(({ file }) => file.bytes))
-  const snapshot = writesSnapshot(evidence) ? size : undefined
+  const { snapshots, logs } = evidence
   const isShared = snapshots.disk?.device !== undefined && snapshots.disk.device === logs.disk?.device
-  return distinct(isShared ? [snapshots] : [snapshots, logs]).flatMap((directory): Obstacle[] => {
+  return distinct(isShared ? [snapshots] : [snapshots, logs]).flatMap((directory) => {
     const { disk, store } = directory
     if (disk === undefined) return []
-    const hasSnapshot = directory === snapshots && snapshot !== undefined
-    const forSnapshot = hasSnapshot ? Math.max(0, snapshot - (rewrittenSnapshot(evidence)?.bytes ?? 0)) : 0
-    const freeBytes = disk.freeBytes + (disk.reservedBytes ?? 0)
-    const free = disk.freeInodes === 0 ? 0 : freeBytes
-    const needed = forSnapshot + LOG_BYTES
     const hasLog = isShared || store.path === logs.store.path
-    const newFiles = hasLog && hasSnapshot && rewrittenSnapshot(evidence) === undefined ? 2 : 1
-    const missing = { bytes: needed - freeBytes, inodes: newFiles - (disk.freeInodes ?? Infinity) }
-    const isShort = missing.bytes > 0 || missing.inodes > 0
-    if (!isShort && disk.freeBytes >= FULL_DISK_BYTES) return []
-    const lacksEpochSpace = directory === snapshots && role === 'quorum' && free < BLOCK_BYTES
-    const shortage = free < forSnapshot ? snapshotEffect(role) : isShort ? 'fails' : 'risk'
-    const amount =
-      missing.inodes > 0
-        ? `${disk.freeInodes === 0 ? 'no' : 'too few'} free inodes`
-        : `${free} bytes free${disk.reservedBytes ? ' for root' : ''}`
-    const what = forSnapshot > 0 ? `a snapshot of about ${snapshot} bytes` : 'new files'
-    const problem =
-      shortage === 'risk'
-        ? `will soon be unable to write to ${store.path}: the disk is full (${amount})`
-        : `cannot write ${what} to ${store.path}: the disk is full (${amount})`
-    const effect = lacksEpochSpace ? 'refuses' : shortage
-    return [{ code: 'data.disk-full', path: store.path, effect, problem, space: { free, needed }, missing }]
+    return diskFullObstacle(store.path, disk, spaceDemand(evidence, directory, hasLog), evidence.role) ?? []
   })
+}
+
+function spaceDemand(evidence: StartEvidence, directory: DataDirectory, hasLog: boolean): SpaceDemand {
+  const { role, snapshots } = evidence
+  const hasEpochFiles = directory === snapshots && role === 'quorum'
+  if (directory !== snapshots || !writesSnapshot(evidence)) {
+    return { snapshotBytes: undefined, growthBytes: 0, newFiles: 1, hasEpochFiles }
+  }
+
+  // The newest snapshot may have been cut off by the full disk.
+  const recent = filesOf(snapshots, 'snapshot').slice(0, 2)
+  const snapshotBytes = evidence.snapshotBytes ?? Math.max(0, ...recent.map(({ file }) => file.bytes))
+  const rewritten = rewrittenSnapshot(evidence)
+  const growthBytes = Math.max(0, snapshotBytes - (rewritten?.bytes ?? 0))
+  const newFiles = hasLog && rewritten === undefined ? 2 : 1
+  return { snapshotBytes, growthBytes, newFiles, hasEpochFiles }
+}
+
+function diskFullObstacle(path: string, disk: DiskSpace, demand: SpaceDemand, role: Role): Obstacle | undefined {
+  const { snapshotBytes, growthBytes, newFiles, hasEpochFiles } = demand
+  const freeBytes = disk.freeBytes + (disk.reservedBytes ?? 0)
+  const free = disk.freeInodes === 0 ? 0 : freeBytes
+  const needed = growthBytes + LOG_BYTES
+  const missing = { bytes: needed - freeBytes, inodes: newFiles - (disk.freeInodes ?? Infinity) }
+  const isShort = missing.bytes > 0 || missing.inodes > 0
+  if (!isShort && disk.freeBytes >= FULL_DISK_BYTES) return undefined
+
+  let shortage: Obstacle['effect'] = 'risk'
+  if (free < growthBytes) shortage = snapshotEffect(role)
+  else if (isShort) shortage = 'fails'
+
+  const files = growthBytes > 0 ? `a snapshot of about ${snapshotBytes} bytes` : 'new files'
+  const failure = shortage === 'risk' ? 'will soon be unable to write' : `cannot write ${files}`
+  const problem = `${failure} to ${path}: the disk is full (${freeSpaceText(disk, free, missing.inodes)})`
+  const lacksEpochSpace = hasEpochFiles && free < BLOCK_BYTES
+  const effect = lacksEpochSpace ? 'refuses' : shortage
+  return { code: 'data.disk-full', path, effect, problem, space: { free, needed }, missing }
+}
+
+function freeSpaceText(disk: DiskSpace, freeBytes: number, missingInodes: number): string {
+  if (missingInodes > 0) return disk.freeInodes === 0 ? 'no free inodes' : 'too few free inodes'
+  return disk.reservedBytes ? `${freeBytes} bytes free for root` : `${freeBytes} bytes free`
 }
 
 const writesSnapshot = ({ release, role }: StartEvidence): boolean => role === 'quorum' || isSince(release, '3.5.0')

@@ -1,6 +1,13 @@
 /* Whether a server's user may read or write a path, judged by the kernel or else by numeric owners, modes and mounts. Pure. */
 
-export const [READ, WRITE, SEARCH] = [0o4, 0o2, 0o1]
+export const READ = 0o4
+export const WRITE = 0o2
+export const SEARCH = 0o1
+const MODE_SHIFT = { owner: 6, group: 3, others: 0 } as const
+
+export function modeGrants(mode: number, userClass: keyof typeof MODE_SHIFT, rights: number): boolean {
+  return ((mode >> MODE_SHIFT[userClass]) & rights) === rights
+}
 
 export interface Account {
   readonly uid: number
@@ -114,9 +121,10 @@ function permits(
 ): Permission {
   if (inode === undefined) return UNKNOWN
   const { uid, gid, mode, hasAcl } = inode
-  const [owner, group, others] = [6, 3, 0].map((shift) => ((mode >> shift) & rights) === rights)
-  const decided = (isAllowed: boolean | undefined): Permission =>
-    isAllowed ? ALLOWED : denialOf(user, name, path, inode, rights)
+  const owner = modeGrants(mode, 'owner', rights)
+  const group = modeGrants(mode, 'group', rights)
+  const others = modeGrants(mode, 'others', rights)
+  const decided = (isAllowed: boolean): Permission => (isAllowed ? ALLOWED : denialOf(user, name, path, inode, rights))
   if ((user.overrides & rights) === rights) return ALLOWED
   if (user.uid === uid) return decided(owner)
   // The group bits of a file with an ACL are its mask, which limits every entry.

@@ -1,4 +1,5 @@
 /* The findings for obstacles, and the commands that give the server's user access. Pure. */
+
 import { posix } from 'node:path'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
@@ -7,7 +8,7 @@ import type { Unknown } from '../resolve/fact.ts'
 import { RESOLVER_FINDINGS, unknownFinding } from '../resolve/findings.ts'
 import { dataFinding } from '../startup/findings.ts'
 import type { DataDirectory, Obstacle } from './obstacles.ts'
-import { type Blocker, type Credentials, SEARCH } from './permissions.ts'
+import { type Blocker, type Credentials, modeGrants, SEARCH } from './permissions.ts'
 import type { ServerUser } from './server-user.ts'
 
 export interface AccessFix {
@@ -47,11 +48,13 @@ export function accessFixes(obstacles: readonly Obstacle[], user: ServerUser, ro
 
 /** Only version-2 is changed recursively. The final slash makes that work if it is a symbolic link. */
 function ownerFixes({ path, mode, rights }: Blocker, owner: string | undefined): PathFix[] {
-  const [flag, target] = posix.basename(path) === 'version-2' ? [' -R', `${path}/`] : ['', path]
-  return [
-    ...(owner === undefined ? [] : [{ command: `chown${flag} ${owner}`, path: target, needsRoot: true }]),
-    ...(((mode >> 6) & rights) === rights ? [] : [{ command: `chmod${flag} u+rwX`, path: target, needsRoot: false }]),
-  ]
+  const isRecursive = posix.basename(path) === 'version-2'
+  const flag = isRecursive ? ' -R' : ''
+  const target = isRecursive ? `${path}/` : path
+  const fixes: PathFix[] = []
+  if (owner !== undefined) fixes.push({ command: `chown${flag} ${owner}`, path: target, needsRoot: true })
+  if (!modeGrants(mode, 'owner', rights)) fixes.push({ command: `chmod${flag} u+rwX`, path: target, needsRoot: false })
+  return fixes
 }
 
 export function unknownUser(user: Credentials | undefined): readonly Unknown[] {
@@ -68,7 +71,7 @@ export function readOnlyFinding(file: string, severity: Finding['severity']): Fi
 export function assumptionFindings(user: Credentials | undefined, directories: readonly DataDirectory[]): Finding[] {
   const view = directories.find(({ isReadOnlyView }) => isReadOnlyView)
   const mounts = view === undefined ? [] : [readOnlyFinding(view.store.path, 'warning')]
-  return [...unknownUser(user).map((one) => unknownFinding(one)), ...mounts]
+  return [...unknownUser(user).map((fact) => unknownFinding(fact)), ...mounts]
 }
 
 /** One finding for each kind of obstacle. `subject` names the server. */
