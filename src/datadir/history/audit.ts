@@ -56,23 +56,27 @@ export async function readAudit(
 ): Promise<AuditJoin> {
   const operations = new Map<string, Actor[]>()
   const sessions = new Map<bigint, Actor[]>()
+  const index = (record: AuditRecord): void => {
+    // This line names the server's own user, not the client.
+    if (record.operation === EPHEMERAL_END) return
+    const { user, ip, timeMs, znode } = record
+    const known = getOrInsert(sessions, record.session, () => [])
+    if (known.length < MAX_PER_SESSION && known.every((actor) => differs(actor, record))) {
+      known.push({ user, ip, timeMs })
+    }
+    if (record.success && znode !== null && watched(znode)) {
+      const lines = getOrInsert(operations, keyOf(record.session, record.operation, znode), () => [])
+      addToRun(lines, { user, ip, timeMs })
+    }
+  }
+
   for (const file of files) {
     let found = 0
     for await (const line of readLines(file, signal)) {
       const record = parseAuditLine(line)
       if (record === null) continue
       found++
-      // This line names the server's own user, not the client.
-      if (record.operation === EPHEMERAL_END) continue
-      const { user, ip, timeMs, znode } = record
-      const known = getOrInsert(sessions, record.session, () => [])
-      if (known.length < MAX_PER_SESSION && known.every((actor) => differs(actor, record))) {
-        known.push({ user, ip, timeMs })
-      }
-      if (record.success && znode !== null && watched(znode)) {
-        const lines = getOrInsert(operations, keyOf(record.session, record.operation, znode), () => [])
-        addToRun(lines, { user, ip, timeMs })
-      }
+      index(record)
     }
     if (found === 0) {
       throw new ZkopsError('input.no-audit', `${file} contains no audit log entries`, {

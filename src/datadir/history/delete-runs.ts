@@ -80,10 +80,10 @@ export class DeleteRuns {
   private finish(event: ZnodeEvent): void {
     const timeMs = Number(event.timeMs)
     const sessionRun = isByClient(event) ? this.bySession.get(event.session) : undefined
-    const run =
-      sessionRun && sessionRun.firstZxid < event.zxid && timeMs - sessionRun.lastMs <= MAX_PAUSE_MS
-        ? sessionRun
-        : undefined
+    const continuesRun =
+      sessionRun !== undefined && sessionRun.firstZxid < event.zxid && timeMs - sessionRun.lastMs <= MAX_PAUSE_MS
+    const run = continuesRun ? sessionRun : undefined
+
     const startZxid = run?.firstZxid ?? event.zxid
     let startMs = run?.firstMs ?? timeMs - (isByClient(event) ? 0 : CONTAINER_CHECK_MS)
     let earlier: DeleteRun | undefined

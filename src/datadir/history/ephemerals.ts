@@ -38,7 +38,8 @@ export function trackEphemerals(session: bigint, maxListed: number) {
 
   const operation = ({ body }: AppliedOp, txn: Txn) => {
     const { zxid, timeMs, type, session: txnSession } = txn.header
-    if (body.kind === 'create' && body.ephemeral && body.path !== null && txnSession === session) {
+    const isOwnEphemeral = body.kind === 'create' && body.ephemeral && txnSession === session
+    if (isOwnEphemeral && body.path !== null) {
       const path = textOf(body.path)
       liveEphemerals.set(path, { path, created: { zxid, timeMs }, removed: null })
     }

@@ -84,30 +84,48 @@ interface EnclosingDelete {
 /** Checks whether the deletion is a part of a larger one. Only the deletes of one session are decoded. */
 async function enclosingDelete({ event, run }: SubtreeDeletion, logs: ReadLogsOptions): Promise<EnclosingDelete> {
   const startZxid = run?.firstZxid ?? event.zxid
-  const ancestors: string[] = []
-  for (let path = parentPath(event.path); path !== '/'; path = parentPath(path)) ancestors.push(path)
+  const ancestors = ancestorsBelowRoot(event.path)
   if (ancestors.length === 0 || !isByClient(event)) return { ancestor: undefined, lastMs: Number(event.timeMs) }
+
+  // These ancestors had already lost a part of their subtree when the deletion began.
   const incomplete = new Set<string>()
+  const isIncomplete = (path: string): boolean => incomplete.has(path)
   let ancestor: string | undefined
   let lastMs = 0
-  for await (const txn of deletesOf(event.session, logs)) {
-    const { zxid, timeMs } = txn.header
-    const paths = deletedPaths(txn).filter((path) => isWithin(path, ancestors.at(-1)!))
-    if (paths.length === 0) continue
-    if (Number(timeMs) - lastMs > MAX_PAUSE_MS) {
-      if (zxid > event.zxid) break
-      if (zxid <= startZxid) incomplete.clear()
-    }
-    lastMs = Number(timeMs)
-    for (const path of paths) {
-      if (zxid >= startZxid) ancestor = incomplete.has(path) ? path : ancestor
-      else for (const ancestorPath of ancestors) if (isWithin(path, ancestorPath)) incomplete.add(ancestorPath)
-    }
+  for await (const { zxid, timeMs, paths } of deletesOf(event.session, ancestors.at(-1)!, logs)) {
+    const followsPause = timeMs - lastMs > MAX_PAUSE_MS
+    if (followsPause && zxid > event.zxid) break
+    if (followsPause && zxid <= startZxid) incomplete.clear()
+    lastMs = timeMs
+    if (zxid < startZxid) markIncomplete(incomplete, ancestors, paths)
+    else ancestor = paths.findLast(isIncomplete) ?? ancestor
   }
   return { ancestor, lastMs }
 }
 
-async function* deletesOf(session: bigint, logs: ReadLogsOptions): AsyncGenerator<Txn> {
+/** Nearest first. */
+function ancestorsBelowRoot(znode: string): readonly string[] {
+  const ancestors: string[] = []
+  for (let path = parentPath(znode); path !== '/'; path = parentPath(path)) ancestors.push(path)
+  return ancestors
+}
+
+function markIncomplete(incomplete: Set<string>, ancestors: readonly string[], deleted: readonly string[]): void {
+  for (const path of deleted) {
+    for (const ancestor of ancestors) {
+      if (isWithin(path, ancestor)) incomplete.add(ancestor)
+    }
+  }
+}
+
+interface DeleteTxn {
+  readonly zxid: bigint
+  readonly timeMs: number
+  readonly paths: readonly string[]
+}
+
+/** Yields the transactions in which the session deletes znodes of the subtree at `root`. */
+async function* deletesOf(session: bigint, root: string, logs: ReadLogsOptions): AsyncGenerator<DeleteTxn> {
   for await (const part of readLogHistory(logs)) {
     if (part.kind === 'end') continue
     const { view, table, count } = part
@@ -115,7 +133,9 @@ async function* deletesOf(session: bigint, logs: ReadLogsOptions): AsyncGenerato
       const at = table[2 * row]!
       const type = view.getInt32(at + FIELD.type)
       if ((type !== OP.delete && type !== OP.multi) || view.getBigInt64(at + FIELD.session) !== session) continue
-      yield txnAt(part, row)
+      const txn = txnAt(part, row)
+      const paths = deletedPaths(txn).filter((path) => isWithin(path, root))
+      if (paths.length > 0) yield { zxid: txn.header.zxid, timeMs: Number(txn.header.timeMs), paths }
     }
   }
 }
@@ -123,5 +143,7 @@ async function* deletesOf(session: bigint, logs: ReadLogsOptions): AsyncGenerato
 function deletedPaths({ body }: Txn): string[] {
   const bodies = body.kind === 'multi' ? (body.ops ?? []).map((op) => op.body) : [body]
   if (bodies.some(({ kind }) => kind === 'error')) return []
-  return bodies.flatMap((one) => (one.kind === 'delete' && one.path !== null ? [textOf(one.path)] : []))
+  return bodies.flatMap((operation) =>
+    operation.kind === 'delete' && operation.path !== null ? [textOf(operation.path)] : [],
+  )
 }

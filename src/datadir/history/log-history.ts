@@ -7,8 +7,9 @@
  * 3. Events outside the window update the state, but are not returned.
  * 4. With audit logs, each event is joined with a user and an address (audit.ts).
  */
-import { txnAt } from '../../formats/txnlog/decode.ts'
-import { FIELD, OP, TXN_HEADER_BYTES } from '../../formats/txnlog/ops.ts'
+
+import { DIGEST_BYTES, txnAt } from '../../formats/txnlog/decode.ts'
+import { DIGEST_VERSION, FIELD, OP, TXN_HEADER_BYTES } from '../../formats/txnlog/ops.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
 import { checkStoredPath, childPath } from '../../support/znode-path.ts'
 import type { PayloadDecoder } from '../read/decode-payloads.ts'
@@ -64,6 +65,7 @@ export interface HistoryDone extends HistoryRange {
 const EVENTS_PER_BATCH = 256
 
 /** Throws `usage` for an invalid path, and `input.*` if a log path or an audit log is missing. */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The loop runs for every matching record, and a nested generator would add a step to each event.
 export async function* logHistory(
   options: LogHistoryOptions,
 ): AsyncGenerator<HistoryEvents | HistoryLogEnd | HistoryDone> {
@@ -92,9 +94,14 @@ export async function* logHistory(
     for (const row of rowsToRead(batch, findPathRows(batch), sessions, znodes)) {
       const at = batch.table[2 * row]!
       const txn = txnAt(batch, row)
-      for (; gapRows.length > 0 && gapRows[0]! <= row; gapRows.shift()) znodes.recordGap()
+      while (gapRows.length > 0 && gapRows[0]! <= row) {
+        znodes.recordGap()
+        gapRows.shift()
+      }
       for (const event of znodes.apply(txn, { file: batch.log.file, offset: at + batch.base })) {
-        if (!isInWindow(event.zxid, event.timeMs) || count++ >= limit) continue
+        if (!isInWindow(event.zxid, event.timeMs)) continue
+        count++
+        if (count > limit) continue
         events.push(join === undefined ? event : { ...event, audited: join(event) })
       }
       if (events.length < EVENTS_PER_BATCH) continue
@@ -136,7 +143,8 @@ function* rowsToRead(
 
 /** Whether a closeSession has no path list: its header is followed by nothing, or only a digest (decode.ts). */
 function lacksPathList(view: DataView, at: number, length: number): boolean {
-  return length === TXN_HEADER_BYTES || (length === TXN_HEADER_BYTES + 12 && view.getInt32(at + FIELD.body) === 2)
+  if (length === TXN_HEADER_BYTES) return true
+  return length === TXN_HEADER_BYTES + DIGEST_BYTES && view.getInt32(at + FIELD.body) === DIGEST_VERSION
 }
 
 type SessionTracker = ReturnType<typeof createSessionTracker>

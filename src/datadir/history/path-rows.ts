@@ -3,6 +3,7 @@
  * of the path.
  */
 
+import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { juteWriter } from '../../formats/jute/writer.ts'
 import { RECORD_OVERHEAD } from '../../formats/txnlog/ops.ts'
 import type { RecordBatch } from '../../formats/txnlog/scan.ts'
@@ -16,7 +17,7 @@ export function pathRows(path: string, recursive: boolean): PathRows {
   const field = juteWriter()
   field.text(path)
   // An exact match is preceded by the length of the path.
-  const needle = field.result().subarray(recursive ? 4 : 0)
+  const needle = field.result().subarray(recursive ? INT_BYTES : 0)
   return ({ kernel: { find }, table, count }) => {
     const end = endOfRow(table, count - 1)
     const rows: number[] = []

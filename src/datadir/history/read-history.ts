@@ -95,11 +95,12 @@ function rowsAfterGaps(gaps: readonly Gap[], batch: LogBatch): readonly number[]
 }
 
 export function inWindow({ fromZxid, toZxid, since, until }: HistoryWindow): (zxid: bigint, timeMs: bigint) => boolean {
-  return (zxid, timeMs) =>
-    (fromZxid === undefined || zxid >= fromZxid) &&
-    (toZxid === undefined || zxid <= toZxid) &&
-    (since === undefined || Number(timeMs) >= since.getTime()) &&
-    (until === undefined || Number(timeMs) <= until.getTime())
+  return (zxid, timeMs) => {
+    if (fromZxid !== undefined && zxid < fromZxid) return false
+    if (toZxid !== undefined && zxid > toZxid) return false
+    const hasBegun = since === undefined || Number(timeMs) >= since.getTime()
+    return hasBegun && (until === undefined || Number(timeMs) <= until.getTime())
+  }
 }
 
 /** The finding for an empty result. */

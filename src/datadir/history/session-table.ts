@@ -21,12 +21,14 @@ export const NUMBER = {
   lastAt: 8,
 } as const
 const NUMBERS = 9
+const INITIAL_ROWS = 512
 
 export class SessionTable {
-  private words = new Uint32Array(WORDS << 9)
-  private numbers = new Float64Array(NUMBERS << 9)
+  private words = new Uint32Array(WORDS * INITIAL_ROWS)
+  private numbers = new Float64Array(NUMBERS * INITIAL_ROWS)
   count = 0
-  private slots = new Int32Array(1 << 10).fill(-1)
+  /** The row in each slot, or -1. At most half of the slots are used. */
+  private slots = new Int32Array(2 * INITIAL_ROWS).fill(-1)
 
   /** Returns the row of a session, creating it if needed. `high` and `low` are the words of its id as stored. */
   rowOf(high: number, low: number): number {

@@ -15,6 +15,7 @@ function walkOps(view: DataView, type: number, at: number, end: number, visit: V
     visit(type, at)
     return true
   }
+  // A multi is a count, followed by the type, the length and the body of each operation.
   let next = at + 4
   for (let left = view.getInt32(at); left > 0; left--) {
     const op = view.getInt32(next)

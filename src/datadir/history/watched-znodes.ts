@@ -16,10 +16,10 @@ import type { NodeKind } from '../../formats/snapshot/node.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { type AppliedOp, appliedOps, OP } from '../../formats/txnlog/ops.ts'
 import type { AclList, Text, Txn, TxnBody, TxnHeader } from '../../formats/txnlog/types.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { parentPath } from '../../support/znode-path.ts'
 import { aclPool } from './acl-pool.ts'
 import { type Cause, sessionEnd, type ZnodeEvent, type ZnodeState } from './znode-events.ts'
+import { immutableFields, type KnownZnode, traitsOf, ZnodeStates } from './znode-states.ts'
 
 export interface WatchOptions {
   readonly watched: (path: string) => boolean
@@ -36,16 +36,6 @@ export interface RecordLocation {
 }
 
 const KEPT_BYTES = 64 << 20
-/** The memory overhead of one array. */
-const OVERHEAD_BYTES = 128
-
-interface Node extends ZnodeState {
-  readonly kind?: NodeKind
-  readonly owner?: bigint
-  readonly ttlMs?: bigint
-  /** The number of gaps seen when this state was recorded. */
-  readonly gapCount?: number
-}
 
 /** A data version that did not increase, which means that the logs contain changes that the servers discarded. */
 export interface VersionRegression {
@@ -58,14 +48,9 @@ export interface VersionRegression {
 export type WatchedZnodes = ReturnType<typeof watchZnodes>
 
 export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }: WatchOptions) {
-  const nodes = new Map<string, Node>()
-  const owned = new Map<bigint, Set<string>>()
-  const cachedSizes = new Map<string, number>()
+  const states = new ZnodeStates(keptBytes)
   const acls = aclPool()
-  let cachedBytes = 0
-  let evictedCount = 0
   let isStateKnown = false
-  let gapCount = 0
   let versionRegression: VersionRegression | null = null
 
   const nameOf = (text: Text): string | undefined => {
@@ -73,48 +58,11 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
     return name !== undefined && watched(name) ? name : undefined
   }
 
-  const valueParts = (bytes: Uint8Array | null): Pick<ZnodeState, 'data' | 'dataBytes'> => ({
+  const valueParts = (bytes: Uint8Array | null): Pick<ZnodeState, 'data' | 'dataBytes'> => {
+    const dataBytes = bytes?.length ?? null
+    if (!data) return { dataBytes }
     // Copy the data, because the batch's buffer is reused.
-    ...(data ? { data: bytes === null ? null : bytes.slice() } : {}),
-    dataBytes: bytes?.length ?? null,
-  })
-
-  const put = (name: string, node: Node) => {
-    drop(name)
-    nodes.set(name, { ...node, gapCount })
-    if (node.owner !== undefined) getOrInsert(owned, node.owner, () => new Set()).add(name)
-    if (node.data) {
-      const size = node.data.length + OVERHEAD_BYTES
-      cachedSizes.set(name, size)
-      cachedBytes += size
-    }
-    for (const [oldest, size] of cachedSizes) {
-      if (cachedBytes <= keptBytes) break
-      const { data: _, ...rest } = nodes.get(oldest)!
-      nodes.set(oldest, rest)
-      cachedSizes.delete(oldest)
-      cachedBytes -= size
-      evictedCount++
-    }
-  }
-
-  /** Returns what is still known about the znode. */
-  const current = (name: string): Node => {
-    const { gapCount: before, ...node } = nodes.get(name) ?? {}
-    return before === undefined || before === gapCount ? node : immutableFields(node)
-  }
-
-  const drop = (name: string): Node => {
-    const node = current(name)
-    if (node.owner !== undefined) {
-      const sessionPaths = owned.get(node.owner)
-      sessionPaths?.delete(name)
-      if (sessionPaths?.size === 0) owned.delete(node.owner)
-    }
-    nodes.delete(name)
-    cachedBytes -= cachedSizes.get(name) ?? 0
-    cachedSizes.delete(name)
-    return node
+    return { data: bytes === null ? null : bytes.slice(), dataBytes }
   }
 
   const create = (
@@ -123,7 +71,7 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
     sessionId: bigint,
   ): Change => {
     isStateKnown = true
-    const unrecordedEnd = nodes.has(name)
+    const unrecordedEnd = states.has(name)
     const kind = kindOf(body)
     const state = { ...valueParts(body.data), version: 0, acl: acls(body.acl), aversion: 0 }
     const traits = {
@@ -132,21 +80,21 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
       ...(body.kind === 'createTTL' ? { ttlMs: body.ttlMs } : {}),
       version: 0,
     }
-    put(name, { ...state, ...traits })
+    states.put(name, { ...state, ...traits })
     const change = { path: name, change: 'created', ...traits, before: null, after: state } as const
     return unrecordedEnd ? { ...change, unrecordedEnd } : change
   }
 
-  const remove = (name: string, cause: (node: Node) => Cause): Change => {
+  const remove = (name: string, cause: (node: KnownZnode) => Cause): Change => {
     isStateKnown = true
-    const node = drop(name)
+    const node = states.drop(name)
     const { kind, owner, ttlMs, ...before } = node
     return { path: name, change: 'deleted', cause: cause(node), ...traitsOf(node), before, after: null }
   }
 
   /** Applies a setData or setACL. `part` contains only the changed fields. */
   const set = (name: string, change: 'data' | 'acl', part: ZnodeState, zxid: bigint): Change => {
-    const known = current(name)
+    const known = states.current(name)
     if (known.version !== undefined && part.version !== undefined && part.version !== -1) {
       const { version } = part
       if (version <= known.version) versionRegression ??= { path: name, zxid, from: known.version, to: version }
@@ -154,7 +102,7 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
     const isNext = follows(known.version, part.version) && follows(known.aversion, part.aversion)
     const node = isNext ? known : immutableFields(known)
     const next = { ...node, ...part }
-    put(name, next)
+    states.put(name, next)
     return { path: name, change, ...traitsOf(next), before: fieldsOf(node, part), after: part }
   }
 
@@ -176,9 +124,8 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
       case 'setACL':
         return set(name, 'acl', { acl: acls(body.acl), aversion: body.version }, zxid)
       case 'delete':
-        return remove(name, (node) =>
-          type === OP.deleteContainer ? cleanupCause(node) : inMulti ? 'multi' : 'explicit',
-        )
+        if (type === OP.deleteContainer) return remove(name, cleanupCause)
+        return remove(name, () => (inMulti ? 'multi' : 'explicit'))
       default:
         return undefined
     }
@@ -186,7 +133,7 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
 
   const closeSession = ({ header, body }: Txn): Change[] => {
     const listed = body.kind === 'closeSession' ? (body.paths ?? []).map(nameOf) : []
-    const names = new Set([...listed.filter((name) => name !== undefined), ...(owned.get(header.session) ?? [])])
+    const names = new Set([...listed.filter((name) => name !== undefined), ...(states.ownedBy(header.session) ?? [])])
     const cause = sessionEnd(header.cxid)
     return [...names].map((name) => remove(name, () => cause))
   }
@@ -215,13 +162,11 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
     /** The first version that did not increase. */
     versionRegression: (): VersionRegression | null => versionRegression,
     /** Records a gap in the logs at the current position. */
-    recordGap(): void {
-      gapCount++
-    },
-    owns: (session: bigint): boolean => owned.has(session),
+    recordGap: (): void => states.recordGap(),
+    owns: (session: bigint): boolean => states.ownedBy(session) !== undefined,
     /** Whether any znode below the path may be an ephemeral that was created before these logs. */
     mayHoldUnknown: (): boolean => recursive || !isStateKnown,
-    evictedCount: (): number => evictedCount,
+    evictedCount: (): number => states.evictedCount,
   }
 }
 
@@ -236,14 +181,8 @@ function kindOf(body: TxnBody): NodeKind {
   return body.kind === 'create' && body.ephemeral ? 'ephemeral' : 'persistent'
 }
 
-function cleanupCause({ kind }: Node): Cause {
+function cleanupCause({ kind }: KnownZnode): Cause {
   return kind === 'container' || kind === 'ttl' ? kind : 'container-or-ttl'
-}
-
-/** Keeps only the properties that are fixed for the lifetime of a znode. */
-function immutableFields(node: Node): Node {
-  const { version: _, ...traits } = traitsOf(node)
-  return traits
 }
 
 /** Whether `after` can be the next version. A reconfig always has -1. */
@@ -251,17 +190,8 @@ function follows(before: number | undefined, after: number | undefined): boolean
   return before === undefined || after === undefined || after === -1 || after === ((before + 1) | 0)
 }
 
-function traitsOf({ kind, owner, ttlMs, version }: Node): Pick<Node, 'kind' | 'owner' | 'ttlMs' | 'version'> {
-  return {
-    ...(kind === undefined ? {} : { kind }),
-    ...(owner === undefined ? {} : { owner }),
-    ...(ttlMs === undefined ? {} : { ttlMs }),
-    ...(version === undefined ? {} : { version }),
-  }
-}
-
 /** Picks the fields of `node` that `part` also has. */
-function fieldsOf(node: Node, part: ZnodeState): ZnodeState {
+function fieldsOf(node: KnownZnode, part: ZnodeState): ZnodeState {
   return Object.fromEntries(Object.entries(node).filter(([field]) => field in part))
 }
 
