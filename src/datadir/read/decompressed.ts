@@ -20,7 +20,8 @@ export function decompressedBytes(source: Pick<ByteSource, 'read'>, progress: Pr
       if (broken !== null) return 0
       try {
         const count = await source.read(into)
-        progress.update((bytesRead += count))
+        bytesRead += count
+        progress.update(bytesRead)
         return count
       } catch (error) {
         if (!isCode(error, 'input.compression')) throw error
@@ -29,7 +30,9 @@ export function decompressedBytes(source: Pick<ByteSource, 'read'>, progress: Pr
       }
     },
     broken: () => broken,
-    movedTo: (offset) => void (bytesRead = offset),
+    movedTo(offset) {
+      bytesRead = offset
+    },
   }
 }
 

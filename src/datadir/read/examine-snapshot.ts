@@ -15,9 +15,10 @@ import { statSync } from 'node:fs'
 import { isIntactSnapshot, snapshotEndFindings } from '../../formats/snapshot/end-findings.ts'
 import { nodeIndex, pathAt } from '../../formats/snapshot/node.ts'
 import { type MisplacedNode, NodeChecks } from '../../formats/snapshot/node-checks.ts'
-import type { NodeBatch } from '../../formats/snapshot/scan.ts'
+import type { NodeBatch, SnapshotEnd } from '../../formats/snapshot/scan.ts'
 import { type ServerVerdict, serverVerdict } from '../../formats/snapshot/server.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
+import { DIGEST_VERSION } from '../../formats/txnlog/ops.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import type { Compression } from '../../io/decompress.ts'
 import { ASK_DOCTOR } from '../../support/advice.ts'
@@ -80,8 +81,12 @@ export interface ExamineOptions extends ReadSnapshotOptions {
 /** Twice the usual size: few nodes are revisited, so fewer reads matter more than the CPU cache. */
 const CHUNK_BYTES = 1 << 20
 
-export async function examineSnapshot(snapshot: ReadableSnapshot, options: ExamineOptions): Promise<ExaminedSnapshot> {
-  const checks = new NodeChecks()
+/** Reads the whole snapshot, and passes its sessions and nodes to `checks`. */
+async function scanNodes(
+  snapshot: ReadableSnapshot,
+  checks: NodeChecks,
+  options: ExamineOptions,
+): Promise<SnapshotDone> {
   let done: SnapshotDone | undefined
   for await (const part of readSnapshot(snapshot, options, CHUNK_BYTES)) {
     if (part.kind === 'sessions') {
@@ -93,16 +98,23 @@ export async function examineSnapshot(snapshot: ReadableSnapshot, options: Exami
       done = part
     }
   }
-  const { end, compression, broken } = done!
+  return done!
+}
+
+export async function examineSnapshot(snapshot: ReadableSnapshot, options: ExamineOptions): Promise<ExaminedSnapshot> {
+  const checks = new NodeChecks()
+  const done = await scanNodes(snapshot, checks, options)
+  const { end, compression, broken } = done
   const { file, nameZxid } = snapshot
   const { trailer } = end
   const orphans = await trueOrphans(checks.strays, snapshot, options)
   const block = trailer?.digest ?? null
-  const fuzzy = fuzzySpan(done!, nameZxid)
-  const digest =
-    block === null || block.zxid <= 0n ? null : digestOf(done!, nameZxid, fuzzy !== null, options.digest ?? false)
+  const fuzzy = fuzzySpan(done, nameZxid)
+  const hasDigest = block !== null && block.zxid > 0n
+  const digest = hasDigest ? digestOf(done, nameZxid, fuzzy !== null, options.digest ?? false) : null
+
   const server = serverVerdict({
-    ...done!,
+    ...done,
     form: compression,
     namedForm: snapshot.namedForm,
     passesAsPlain: compression !== 'none' && passesAsPlain(snapshot),
@@ -123,7 +135,7 @@ export async function examineSnapshot(snapshot: ReadableSnapshot, options: Exami
     verdict,
     file,
     compression,
-    format: trailer?.lastZxid != null ? '3.9' : block === null ? '3.4' : '3.6',
+    format: formatOf(end),
     dbId: end.header?.dbId ?? null,
     nodes: end.nodes,
     sessions: end.sessions,
@@ -140,6 +152,11 @@ export async function examineSnapshot(snapshot: ReadableSnapshot, options: Exami
     isIntact: broken === null && orphans.length === 0 && isIntactSnapshot(end),
     treeDigest: end.summary.digest,
   }
+}
+
+function formatOf({ trailer }: SnapshotEnd): VerifySnapshotResult['format'] {
+  if (trailer?.lastZxid != null) return '3.9'
+  return trailer?.digest ? '3.6' : '3.4'
 }
 
 /** Returns the out-of-order nodes whose parent is nowhere earlier in the file. */
@@ -180,10 +197,13 @@ function digestOf(
   const { value: stored, version, zxid } = end.trailer!.digest!
   const { digest, asciiDigest } = end.summary
   if (!isRequested) return { stored, computed: null, version, zxid, match: null }
-  const equal = version === 2 && (stored === digest || stored === asciiDigest)
-  const mustMatch = version === 2 && nameZxid !== null && nameZxid !== 0n && zxid === nameZxid && !fuzzy
-  const computed = equal ? stored : digest
-  return { stored, computed, version, zxid, match: equal ? true : mustMatch ? false : null }
+  const isKnownVersion = version === DIGEST_VERSION
+  const isEqual = stored === digest || stored === asciiDigest
+  if (isKnownVersion && isEqual) return { stored, computed: stored, version, zxid, match: true }
+
+  const describesWholeTree = nameZxid !== 0n && zxid === nameZxid && !fuzzy
+  const mustMatch = isKnownVersion && describesWholeTree
+  return { stored, computed: digest, version, zxid, match: mustMatch ? false : null }
 }
 
 function digestFindings(file: string, digest: VerifiedDigest | null, utf8Digest: bigint, stale: boolean): Finding[] {

@@ -1,6 +1,7 @@
 /* Findings about a log as a file: its name, its header, stray copies, and directories named like logs. */
+
 import { basename, dirname, resolve } from 'node:path'
-import { LOG_HEADER_BYTES, type LogHeader } from '../../formats/txnlog/header.ts'
+import { HEADER_VERSION, LOG_HEADER_BYTES, type LogHeader } from '../../formats/txnlog/header.ts'
 import { SERVERS } from '../../formats/txnlog/servers.ts'
 import { ASK_DOCTOR } from '../../support/advice.ts'
 import { hex64 } from '../../support/bigint.ts'
@@ -10,7 +11,8 @@ import { isLiveLogName, makeLogName } from '../names.ts'
 
 /** Reports a log whose name differs from its first zxid. */
 export function nameFindings({ file, nameZxid, stray }: LogFile, firstZxid: bigint | null): Finding[] {
-  if (nameZxid === undefined || firstZxid === null || nameZxid === firstZxid || stray !== false) return []
+  const isComparable = nameZxid !== undefined && firstZxid !== null && stray === false
+  if (!isComparable || nameZxid === firstZxid) return []
   const message = `the file name says ${hex64(nameZxid)}, but the first record is ${hex64(firstZxid)}: servers order logs by name`
   return [
     makeFinding('log.name-mismatch', 'error', message, {
@@ -27,20 +29,28 @@ export function nameFindings({ file, nameZxid, stray }: LogFile, firstZxid: bigi
 export function strayFindings(logs: readonly LogFile[]): Finding[] {
   const directoryOf = (file: string) => dirname(resolve(file))
   const liveDirectories = new Set(logs.filter(({ file }) => isLiveLogName(file)).map(({ file }) => directoryOf(file)))
-  return logs.flatMap(({ file, nameZxid, stray }) => {
+  return logs.flatMap((log) => {
+    const { file, nameZxid, stray } = log
     const directory = directoryOf(file)
     if (stray === false || !(liveDirectories.has(directory) || basename(directory) === 'version-2')) return []
     const isOnlyCopy = !logs.some((other) => other.stray === false && other.nameZxid === nameZxid)
-    const servers = stray === 'copy' ? SERVERS['stray-copy'] : SERVERS['stray-copy.compressed']
-    const serverBehavior =
-      stray === 'copy' ? 'read this copy as a separate log' : 'treat this file as a log and refuse to start'
-    const message = `servers of 3.6 and later ${serverBehavior}; 3.4 and 3.5 ignore it${isOnlyCopy ? ', which leaves a silent gap if no other log has its records' : ''}`
-    const remedy = isOnlyCopy
-      ? `Servers expect the name ${makeLogName(nameZxid ?? 0n)}${stray === 'compressed' ? ', and no compression' : ''}. ${ASK_DOCTOR}`
-      : ASK_DOCTOR
-    const evidence = { onlyCopy: isOnlyCopy, servers }
-    return [makeFinding('log.stray-copy', stray === 'copy' ? 'warning' : 'error', message, { file, evidence, remedy })]
+    return [strayFinding(log, isOnlyCopy)]
   })
+}
+
+function strayFinding({ file, nameZxid, stray }: LogFile, isOnlyCopy: boolean): Finding {
+  const servers = stray === 'copy' ? SERVERS['stray-copy'] : SERVERS['stray-copy.compressed']
+  const serverBehavior =
+    stray === 'copy' ? 'read this copy as a separate log' : 'treat this file as a log and refuse to start'
+  let message = `servers of 3.6 and later ${serverBehavior}; 3.4 and 3.5 ignore it`
+  let remedy = ASK_DOCTOR
+  if (isOnlyCopy) {
+    const compression = stray === 'compressed' ? ', and no compression' : ''
+    message += ', which leaves a silent gap if no other log has its records'
+    remedy = `Servers expect the name ${makeLogName(nameZxid ?? 0n)}${compression}. ${ASK_DOCTOR}`
+  }
+  const evidence = { onlyCopy: isOnlyCopy, servers }
+  return makeFinding('log.stray-copy', stray === 'copy' ? 'warning' : 'error', message, { file, evidence, remedy })
 }
 
 export function logDirectoryFindings(directories: readonly string[]): Finding[] {
@@ -50,6 +60,9 @@ export function logDirectoryFindings(directories: readonly string[]): Finding[] 
     return makeFinding('log.directory', 'error', message, { file, evidence: { servers: SERVERS.directory }, remedy })
   })
 }
+
+/** The offsets of the fields in the header of a log. */
+const HEADER_FIELD = { version: 4, dbId: 8 } as const
 
 interface LogWithHeader {
   readonly file: string
@@ -61,26 +74,30 @@ export function headerFindings(logs: readonly LogWithHeader[]): Finding[] {
   const majorityId = majorityDbId(logs)
   return logs.flatMap(({ file, header: { version, dbId } }) => {
     const findings: Finding[] = []
-    if (version !== 2) {
+    if (version !== HEADER_VERSION) {
       const message = `the header version is ${version}; all releases write 2 and ignore this field`
       const remedy = 'None needed for the records. Find out what wrote the header.'
       const evidence = { version, servers: SERVERS['header-field'] }
-      findings.push(makeFinding('log.header-version', 'warning', message, { file, offset: 4, evidence, remedy }))
+      findings.push(
+        makeFinding('log.header-version', 'warning', message, { file, offset: HEADER_FIELD.version, evidence, remedy }),
+      )
     }
-    if (dbId !== 0n || dbId !== majorityId) {
-      const foreign = dbId !== majorityId
-      const message = foreign
-        ? `the database id is ${hex64(dbId)}, but the other logs have ${hex64(majorityId)}: servers replay the log anyway`
-        : `the database id is ${hex64(dbId)}; all servers write 0 and ignore this field`
-      const remedy = foreign
-        ? 'Before starting a server, check that the log belongs to this history (zkops log diff with another member). If it does not, run zkops data doctor.'
-        : 'None needed if all logs have the same origin.'
-      const evidence = { dbId, others: foreign ? majorityId : null, servers: SERVERS['header-field'] }
-      const severity = foreign ? 'error' : 'warning'
-      findings.push(makeFinding('log.foreign-dbid', severity, message, { file, offset: 8, evidence, remedy }))
-    }
+    if (dbId !== 0n || dbId !== majorityId) findings.push(dbIdFinding(file, dbId, majorityId))
     return findings
   })
+}
+
+function dbIdFinding(file: string, dbId: bigint, majorityId: bigint): Finding {
+  const foreign = dbId !== majorityId
+  const message = foreign
+    ? `the database id is ${hex64(dbId)}, but the other logs have ${hex64(majorityId)}: servers replay the log anyway`
+    : `the database id is ${hex64(dbId)}; all servers write 0 and ignore this field`
+  const remedy = foreign
+    ? 'Before starting a server, check that the log belongs to this history (zkops log diff with another member). If it does not, run zkops data doctor.'
+    : 'None needed if all logs have the same origin.'
+  const evidence = { dbId, others: foreign ? majorityId : null, servers: SERVERS['header-field'] }
+  const severity = foreign ? 'error' : 'warning'
+  return makeFinding('log.foreign-dbid', severity, message, { file, offset: HEADER_FIELD.dbId, evidence, remedy })
 }
 
 /** The database id of the majority of logs. Without a majority it is 0, which every server writes. */

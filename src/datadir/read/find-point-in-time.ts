@@ -35,10 +35,10 @@ interface Coverage {
 async function resolvePointInTime(pointInTime: PointInTime, source: PointInTimeSource): Promise<ResolvedPointInTime> {
   const { zxid, beforeZxid, localMs, hexReading } = pointInTime
   if (localMs === undefined && hexReading === undefined) return { pointInTime }
-  const wanted = [zxid, beforeZxid, hexReading].filter((one) => one !== undefined)
+  const wanted = [zxid, beforeZxid, hexReading].filter((candidate) => candidate !== undefined)
   const { span, zxids } = await logCoverage(source, { zxids: wanted, sessions: [] })
   const known = new Set([...zxids, ...(await snapshotZxids(source.location))])
-  return disambiguate(pointInTime, { exists: (one) => known.has(one), spans: span === null ? [] : [span] })
+  return disambiguate(pointInTime, { exists: (candidate) => known.has(candidate), spans: span === null ? [] : [span] })
 }
 
 /** Resolves an ambiguous value of --at, for files and for backups. Throws `usage.ambiguous-id`. */
@@ -48,9 +48,9 @@ export function disambiguate(given: PointInTime, { exists, spans }: Coverage): R
   const spanOf = (ms: number): LogSpan | undefined => spans.find((span) => coversTime(span, ms))
   if (localMs !== undefined) {
     const span = spanOf(localMs)
-    return span === undefined || spanOf(timeMs!)
-      ? { pointInTime }
-      : { pointInTime, refusal: zoneRefusal(timeMs!, localMs, span) }
+    const coversOnlyLocalTime = span !== undefined && spanOf(timeMs!) === undefined
+    if (!coversOnlyLocalTime) return { pointInTime }
+    return { pointInTime, refusal: zoneRefusal(timeMs!, localMs, span) }
   }
   if (hexReading === undefined) return { pointInTime }
   const value = pointInTime.zxid ?? pointInTime.beforeZxid

@@ -46,13 +46,15 @@ export async function logCoverage(
   for await (const part of read({ passUnknown: true })) {
     if (part.kind !== 'records') continue
     span = extendSpan(span, part)
-    for (const zxid of wanted.zxids) {
-      // The start of an epoch has no record of its own.
-      if (hasField(part, FIELD.zxid, counterOf(zxid) === 0n ? zxid + 1n : zxid)) zxids.add(zxid)
-    }
-    for (const session of wanted.sessions) if (hasField(part, FIELD.session, session)) sessions.add(session)
+    for (const zxid of wanted.zxids.filter((id) => hasZxid(part, id))) zxids.add(zxid)
+    for (const session of wanted.sessions.filter((id) => hasField(part, FIELD.session, id))) sessions.add(session)
   }
   return { span, zxids, sessions }
+}
+
+function hasZxid(batch: RecordBatch, zxid: bigint): boolean {
+  // The start of an epoch has no record of its own.
+  return hasField(batch, FIELD.zxid, counterOf(zxid) === 0n ? zxid + 1n : zxid)
 }
 
 export interface CoverageTracker {
@@ -105,6 +107,10 @@ function gapWatcher(
 ): { add(batch: LogBatch): void; take(): readonly Finding[] } {
   const order = orderCheck(snapshots)
   const relevant = new Set<bigint | undefined>()
+  const touchesZxidRange = (after: bigint, before: bigint): boolean => {
+    if (fromZxid !== undefined && fromZxid >= before) return false
+    return toZxid === undefined || toZxid > after
+  }
   let previousMs = 0
   return {
     add(batch) {
@@ -113,9 +119,9 @@ function gapWatcher(
       let row = 0
       for (const { after, before } of order.gaps.slice(known)) {
         while (zxidAt(batch, row) !== before) row++
-        const inZxids = (fromZxid === undefined || fromZxid < before) && (toZxid === undefined || toZxid > after)
-        const inTimes = sinceMs <= timeAt(batch, row) && untilMs >= (row === 0 ? previousMs : timeAt(batch, row - 1))
-        if (inZxids && inTimes) relevant.add(before)
+        const gapStartMs = row === 0 ? previousMs : timeAt(batch, row - 1)
+        const touchesTimeRange = sinceMs <= timeAt(batch, row) && untilMs >= gapStartMs
+        if (touchesZxidRange(after, before) && touchesTimeRange) relevant.add(before)
       }
       previousMs = timeAt(batch, batch.count - 1)
     },

@@ -5,13 +5,15 @@
  * Only intact snapshots in depth-first order, as servers write them, are handled. Any other is rejected, so that
  * results and error messages come from the complete loader (tree/load.ts) alone.
  */
+import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { FIRST_FREE } from '../../formats/kernel/kernel.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
-import { NODE_FLAG, ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
+import { DEPTH_SHIFT, NODE_FLAG, ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { AFTER_DATA_BYTES, pathAt } from '../../formats/snapshot/node.ts'
 import type { NodeBatch, SnapshotEnd } from '../../formats/snapshot/scan.ts'
 import { Siblings } from '../../formats/snapshot/siblings.ts'
 import { isValidChecksum } from '../../formats/snapshot/trailer.ts'
+import { DIGEST_VERSION } from '../../formats/txnlog/ops.ts'
 import { encodeAcls } from '../../formats/txnlog/txn/acl.ts'
 import { maxOf } from '../../support/bigint.ts'
 import { noProgress } from '../../support/progress.ts'
@@ -24,7 +26,6 @@ import { type ReadSnapshotOptions, readSnapshot } from './read-snapshot.ts'
 const IRREGULAR = NODE_FLAG.parentNotOpen | NODE_FLAG.overLimit | NODE_FLAG.noSlash
 /** Limits the memory used to detect duplicate paths. Longer child lists are checked in chunks of this size. */
 const MAX_SIBLINGS = 1_000_000
-const DIGEST_VERSION = 2
 
 /** Returns undefined if the snapshot needs the complete loader. Throws `input.*` if the file cannot be read. */
 export async function loadPartial(
@@ -40,10 +41,7 @@ export async function loadPartial(
     if (part.kind !== 'end' || part.broken !== null || !isIntact(part.end)) continue
     const { bytes, header, trailer, summary } = part.end
     const { digest, lastZxid } = trailer!
-    // If nothing is replayed, a digest stored for a different zxid is not compared.
-    const isCompared =
-      digest?.version === DIGEST_VERSION && digest.zxid > 0n && digest.zxid === (snapshot.nameZxid ?? digest.zxid)
-    if (isCompared && digest.value !== summary.digest && digest.value !== summary.asciiDigest) break
+    if (hasWrongDigest(part.end, snapshot.nameZxid)) break
     return {
       bytes,
       dbId: header!.dbId,
@@ -58,8 +56,16 @@ export async function loadPartial(
   return undefined
 }
 
+/** If nothing is replayed, a digest stored for a different zxid is not compared. */
+function hasWrongDigest({ trailer, summary }: SnapshotEnd, nameZxid: bigint | null): boolean {
+  const { digest } = trailer!
+  const isCompared = digest?.version === DIGEST_VERSION && digest.zxid > 0n && digest.zxid === (nameZxid ?? digest.zxid)
+  return isCompared && digest.value !== summary.digest && digest.value !== summary.asciiDigest
+}
+
 function isIntact({ problem, trailer, after, nullAcl, longAcl }: SnapshotEnd): boolean {
-  if (problem !== null || trailer === null || nullAcl !== null || longAcl !== null) return false
+  const hasInvalidAcl = nullAcl !== null || longAcl !== null
+  if (problem !== null || trailer === null || hasInvalidAcl) return false
   return !trailer.cut && trailer.checksums.every(isValidChecksum) && trailer.bytes === after!.bytes.length
 }
 
@@ -96,7 +102,7 @@ class FocusLoader {
   /** Returns false if the batch has a znode that is out of order, too large or a duplicate. */
   add(batch: NodeBatch): boolean {
     const { table, count } = batch
-    const { open, chain, maxDepth } = this
+    const { open, maxDepth } = this
     if (this.siblings.size > MAX_SIBLINGS) this.siblings.clear()
     if (this.siblings.addRows(table, 0, count) < count) return false
     for (let row = 0; row < count; row++) {
@@ -106,13 +112,18 @@ class FocusLoader {
       if (row === count) break
       const flags = table[row * ROW_WORDS + ROW.flags]!
       if ((flags & IRREGULAR) !== 0) return false
-      const depth = flags >>> 8
-      while (open.length > depth) this.count(open.pop()!)
-      if (depth > 0) open[depth - 1]!.children++
-      if (depth <= maxDepth && (depth === chain.length || isPath(batch, row, chain[depth]!))) this.load(batch, row)
+      this.visit(batch, row, flags >>> DEPTH_SHIFT)
     }
     for (const ancestor of open) this.count(ancestor)
     return this.loaded === this.tree.counts().nodes
+  }
+
+  /** Counts the znode as a child of its parent, and loads it if it is part of the focus. */
+  private visit(batch: NodeBatch, row: number, depth: number): void {
+    const { open, chain, maxDepth } = this
+    while (open.length > depth) this.count(open.pop()!)
+    if (depth > 0) open[depth - 1]!.children++
+    if (depth <= maxDepth && (depth === chain.length || isPath(batch, row, chain[depth]!))) this.load(batch, row)
   }
 
   private count({ row, children }: FocusLoader['open'][number]): void {
@@ -143,19 +154,20 @@ function skipRows(
 ): { next: number; children: number } {
   const words = ROW_WORDS
   const irregular = IRREGULAR
+  const depthShift = DEPTH_SHIFT
   const minDepth = counts ? depth : depth + 1
   let children = 0
   let next = from
   for (let at = from * words + ROW.flags; next < to; next++, at += words) {
     const flags = table[at]!
-    if ((flags & irregular) !== 0 || flags >>> 8 < minDepth) break
-    if (flags >>> 8 === depth) children++
+    if ((flags & irregular) !== 0 || flags >>> depthShift < minDepth) break
+    if (flags >>> depthShift === depth) children++
   }
   return { next, children }
 }
 
 function isPath({ bytes, table }: NodeBatch, row: number, path: Uint8Array): boolean {
-  const from = table[row * ROW_WORDS + ROW.at]! + 4
+  const from = table[row * ROW_WORDS + ROW.at]! + INT_BYTES
   if (table[row * ROW_WORDS + ROW.dataAt]! - from !== path.length) return false
   for (let i = path.length - 1; i >= 0; i--) if (bytes[from + i] !== path[i]) return false
   return true

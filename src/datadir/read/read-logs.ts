@@ -117,6 +117,7 @@ export async function* readLogFiles(
  * A server may be writing the log. If it seems to end in a partial record, that offset is read again, and if the record
  * is complete by then, the log counts as intact.
  */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: Every batch of every log passes through this generator, and a nested one would add awaits to each.
 export async function* readLog(
   kernel: Kernel,
   log: LogFile,
@@ -153,7 +154,8 @@ export async function* readLog(
       }
       const end = next.value
       const done = { kind: 'end', log, end, lastZxid } as const
-      if (attempt > 1 && records > 0) {
+      const wasRecordCompleted = attempt > 1 && records > 0
+      if (wasRecordCompleted) {
         yield { ...done, tail: 'padding', findings: [] }
         return
       }
@@ -163,8 +165,8 @@ export async function* readLog(
         return
       }
       const tail = tailOf(end)
-      const shouldReread =
-        !isCleanTail(tail) && plain && !pass.passFlawed && attempt < MAX_READ_ATTEMPTS && mayBeWriteInProgress(end)
+      const canReread = plain && !pass.passFlawed && attempt < MAX_READ_ATTEMPTS
+      const shouldReread = !isCleanTail(tail) && canReread && mayBeWriteInProgress(end)
       if (!shouldReread || closed || !(await isRecentlyModified(log.file))) {
         const findings = endFindings(end, { file: log.file, isLast, lastZxid, juteMaxbuffer })
         yield { ...done, tail, findings }

@@ -95,55 +95,94 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   const tree = createTree({ ...options.tree, limit: payloadLimit(juteMaxbuffer) })
   const logs = options.logs.length === 0 ? [] : (await findLogs(options.logs)).logs
   const rejected: Rejected[] = []
-  const reject = (file: string, reason: string, offset: number | null = null, damaged = false) => {
-    rejected.push({ file, reason, offset, damaged })
+  const reject = (rejection: Rejected): void => {
+    rejected.push(rejection)
     tree.kernel.reset()
   }
   const listed = await candidates(tree, options, reject)
   const found = below === undefined ? listed : listed.filter(({ zxid }) => zxid < below)
-  for (const candidate of found) {
-    if (until.zxid !== undefined && candidate.zxid > until.zxid) continue
-    const notFileReason = options.snapshots.includes(candidate.file) ? undefined : whyNotAFile(candidate.file)
-    if (notFileReason !== undefined) {
-      reject(candidate.file, notFileReason, null, true)
+  const oldEnough = found.filter(({ zxid }) => until.zxid === undefined || zxid <= until.zxid)
+
+  for (const candidate of oldEnough) {
+    const snapshot = await loadCandidate(tree, candidate, logs, options)
+    if ('reason' in snapshot) {
+      reject(snapshot)
       continue
     }
-    const isFinal = async () => !(await hasLaterTxns(tree.kernel.log, candidate.zxid, logs, options))
-    const loaded =
-      (await loadFocus(tree, candidate, options, isFinal)) ?? (await loadFile(tree, candidate.file, options.signal))
-    if (loaded instanceof ZkopsError) {
-      reject(candidate.file, loaded.message, loaded.offset ?? null, true)
-      continue
-    }
-    const snapshot = { ...candidate, ...loaded }
-    if (until.timeMs !== undefined && loaded.highestTimeMs > BigInt(until.timeMs)) {
-      reject(candidate.file, 'the snapshot was written after the requested time')
-      continue
-    }
-    const { startsBeyond, ...replayed } = await replay(tree, snapshot, logs, options)
+    const outcome = await replay(tree, snapshot, logs, options)
+    const { startsBeyond: _, ...replayed } = outcome
     // A running server has logged a transaction in the meantime, and replaying it requires the complete tree.
-    if (loaded.childCounts !== undefined && replayed.proof.txns > 0) return restore({ ...options, focus: undefined })
-    const reflectedZxid = highestReflectedZxid(snapshot)
-    if (startsBeyond) {
-      reject(candidate.file, 'the snapshot was written after the requested point')
-    } else if (replayed.stopped && reflectedZxid > replayed.proof.toZxid && !options.allowAhead) {
-      reject(candidate.file, `the snapshot contains changes up to ${hex64(reflectedZxid)}, after the requested point`)
-    } else {
-      return { tree, snapshot, rejected, ...replayed }
-    }
+    if (snapshot.childCounts !== undefined && replayed.proof.txns > 0) return restore({ ...options, focus: undefined })
+    const rejection = rejectionAfterReplay(snapshot, outcome, options)
+    if (rejection === undefined) return { tree, snapshot, rejected, ...replayed }
+    reject(rejection)
   }
+
   const trusted = rejected.length === 0 && options.trustEmpty
   if (logs.length > 0 && (trusted || isInitialZxid(logs[0]!.nameZxid ?? -1n))) {
-    loadFresh(tree, options.freshConfig)
-    const { startsBeyond: _, ...replayed } = await replay(tree, null, logs, options)
-    // 3.5 begins by writing snapshot.0, so logs without it and without digests are assumed to be from 3.4.
-    if (options.freshConfig === undefined && replayed.proof.checked === 0) removeConfigZnode(tree)
-    return { tree, snapshot: null, rejected, ...replayed }
+    return restoreFromLogs(tree, logs, rejected, options)
   }
   throw new ZkopsError('input.no-snapshots', noSnapshotMessage(found, rejected, until), {
     file: rejected.find(({ damaged }) => damaged)?.file,
     hint: 'Pass a later point in time, or a directory with older snapshots.',
   })
+}
+
+async function loadCandidate(
+  tree: Tree,
+  candidate: DatedSnapshot,
+  logs: readonly LogFile[],
+  options: RestoreOptions,
+): Promise<(DatedSnapshot & LoadedSnapshot) | Rejected> {
+  const { until = {} } = options
+  const notFileReason = options.snapshots.includes(candidate.file) ? undefined : whyNotAFile(candidate.file)
+  if (notFileReason !== undefined) return asDamaged(candidate.file, notFileReason)
+
+  const isFinal = async () => !(await hasLaterTxns(tree.kernel.log, candidate.zxid, logs, options))
+  const loaded =
+    (await loadFocus(tree, candidate, options, isFinal)) ?? (await loadFile(tree, candidate.file, options.signal))
+  if (loaded instanceof ZkopsError) return asDamaged(candidate.file, loaded.message, loaded.offset)
+  if (until.timeMs !== undefined && loaded.highestTimeMs > BigInt(until.timeMs)) {
+    return asTooNew(candidate.file, 'the snapshot was written after the requested time')
+  }
+  return { ...candidate, ...loaded }
+}
+
+/** Only the replay finds the zxid of the restore point, and so shows whether the snapshot is ahead of it. */
+function rejectionAfterReplay(
+  snapshot: DatedSnapshot & LoadedSnapshot,
+  replayed: Replayed,
+  { allowAhead }: RestoreOptions,
+): Rejected | undefined {
+  if (replayed.startsBeyond) return asTooNew(snapshot.file, 'the snapshot was written after the requested point')
+  const reflectedZxid = highestReflectedZxid(snapshot)
+  const isAhead = replayed.stopped && reflectedZxid > replayed.proof.toZxid
+  if (!isAhead || allowAhead) return undefined
+  return asTooNew(
+    snapshot.file,
+    `the snapshot contains changes up to ${hex64(reflectedZxid)}, after the requested point`,
+  )
+}
+
+function asDamaged(file: string, reason: string, offset: number | null = null): Rejected {
+  return { file, reason, offset, damaged: true }
+}
+
+function asTooNew(file: string, reason: string): Rejected {
+  return { file, reason, offset: null, damaged: false }
+}
+
+async function restoreFromLogs(
+  tree: Tree,
+  logs: readonly LogFile[],
+  rejected: readonly Rejected[],
+  options: RestoreOptions,
+): Promise<Restored> {
+  loadFresh(tree, options.freshConfig)
+  const { startsBeyond: _, ...replayed } = await replay(tree, null, logs, options)
+  // 3.5 begins by writing snapshot.0, so logs without it and without digests are assumed to be from 3.4.
+  if (options.freshConfig === undefined && replayed.proof.checked === 0) removeConfigZnode(tree)
+  return { tree, snapshot: null, rejected, ...replayed }
 }
 
 /**
@@ -153,7 +192,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
 async function candidates(
   tree: Tree,
   { snapshots, signal }: RestoreOptions,
-  reject: (file: string, reason: string, offset: number | null, damaged: boolean) => void,
+  reject: (rejection: Rejected) => void,
 ): Promise<readonly DatedSnapshot[]> {
   const found: DatedSnapshot[] = []
   await spoolStdin(snapshots, signal)
@@ -165,7 +204,7 @@ async function candidates(
         continue
       }
       const loaded = await loadFile(tree, file.file, signal)
-      if (loaded instanceof ZkopsError) reject(file.file, loaded.message, loaded.offset ?? null, true)
+      if (loaded instanceof ZkopsError) reject(asDamaged(file.file, loaded.message, loaded.offset))
       else found.push({ ...file, zxid: snapshotZxid({ ...file, ...loaded }) })
       tree.kernel.reset()
     }
@@ -203,6 +242,19 @@ async function replay(
   const orderFindings = () => order.endOfFile().filter(({ severity }) => severity !== 'info')
   const used = new Set<LogFile>()
   let applied = 0
+  /** Applies the records up to the restore point, and returns the zxid of the next one if the batch has it. */
+  const applyBatch = (part: LogBatch): bigint | null => {
+    const end = countIncluded(part)
+    // Check the batch before applying it, because a growing tree moves the memory that holds the batch.
+    if (end > 0) order.batch({ ...part, count: end })
+    const excludedZxid = end < part.count ? zxidAt(part, end) : null
+    run.apply(part, 1 + logs.indexOf(part.log), 0, end)
+    const state = tree.kernel.state()
+    if (state.applied > applied) used.add(part.log)
+    applied = state.applied
+    return excludedZxid
+  }
+
   let nextZxid: bigint | null = null
   for await (const part of options.read?.(tree.kernel.log, logs) ?? readLogFiles(tree.kernel.log, logs, {}, options)) {
     if (part.kind === 'end') {
@@ -211,14 +263,7 @@ async function replay(
       if (done.tail === 'damaged') break
       continue
     }
-    const end = countIncluded(part)
-    // Check the batch before applying it, because a growing tree moves the memory that holds the batch.
-    if (end > 0) order.batch({ ...part, count: end })
-    if (end < part.count) nextZxid = zxidAt(part, end)
-    run.apply(part, 1 + logs.indexOf(part.log), 0, end)
-    const state = tree.kernel.state()
-    if (state.applied > applied) used.add(part.log)
-    applied = state.applied
+    nextZxid = applyBatch(part)
     if (nextZxid !== null) break
   }
   findings.push(...orderFindings())

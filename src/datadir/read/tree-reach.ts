@@ -66,7 +66,8 @@ export function treeReach(restored: Restored, until: RestorePoint, zxid: bigint,
 
 /** Missing logs are normal for an archived or built snapshot. With a separate log directory, the tree is outdated. */
 function noLogs({ location, logDir }: ReachInput, reached: bigint): Finding {
-  const message = `no logs found ${logDir === undefined ? 'next to the snapshots' : 'in the configured directory'}: this is the tree at ${hex64(reached)}, without any later transactions`
+  const where = logDir === undefined ? 'next to the snapshots' : 'in the configured directory'
+  const message = `no logs found ${where}: this is the tree at ${hex64(reached)}, without any later transactions`
   return treeFinding('tree.no-logs', logDir === undefined ? 'info' : 'warning', message, {
     file: logDir ?? location!,
     zxid: reached,

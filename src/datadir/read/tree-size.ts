@@ -1,4 +1,5 @@
 /* Refuses a snapshot whose tree is too large, before gigabytes of memory are spent on loading it. */
+import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import type { NodeBatch } from '../../formats/snapshot/scan.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
@@ -26,7 +27,7 @@ export async function checkTreeSize(file: string, signal: AbortSignal, maxBytes 
 function bytesOfRows({ bytes, table, count }: NodeBatch): number {
   let sum = 0
   for (let row = 0; row < count; row++) {
-    const start = table[row * ROW_WORDS + ROW.at]! + 4
+    const start = table[row * ROW_WORDS + ROW.at]! + INT_BYTES
     const end = table[row * ROW_WORDS + ROW.dataAt]!
     let name = end
     while (name > start && bytes[name - 1] !== SLASH) name--

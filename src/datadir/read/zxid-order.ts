@@ -29,25 +29,29 @@ function missingTxnsFinding(after: bigint, before: bigint, snapshots: readonly b
   const what = newEpoch
     ? `epoch ${epoch} starts at ${hex64(before)}: the transactions between ${hex64(after)} and that zxid are missing`
     : `transactions between ${hex64(after)} and ${hex64(before)} are missing`
+  const code = newEpoch ? 'log.epoch-step' : 'log.gap'
+  if (bridged) {
+    return makeFinding(code, 'info', `${what}; a snapshot covers them`, {
+      evidence: { servers: SERVERS['gap.bridged'] },
+    })
+  }
+
   const afterSnapshot = snapshots.some((snapshot) => snapshot >= after)
-  const servers = newEpoch ? SERVERS['epoch-step'] : afterSnapshot ? SERVERS['gap.behind-snapshot'] : SERVERS.gap
-  const message = `${what}${bridged ? '; a snapshot covers them' : ''}`
-  return makeFinding(newEpoch ? 'log.epoch-step' : 'log.gap', bridged ? 'info' : 'error', message, {
-    evidence: { servers: bridged ? SERVERS['gap.bridged'] : servers },
-    ...(bridged ? {} : { remedy: `${snapshots.length === 0 ? SEPARATE_SNAPSHOTS_HINT : ''}${MISSING_LOG_REMEDY}` }),
-  })
+  const withinEpoch = afterSnapshot ? SERVERS['gap.behind-snapshot'] : SERVERS.gap
+  const servers = newEpoch ? SERVERS['epoch-step'] : withinEpoch
+  const hint = snapshots.length === 0 ? SEPARATE_SNAPSHOTS_HINT : ''
+  return makeFinding(code, 'error', what, { evidence: { servers }, remedy: `${hint}${MISSING_LOG_REMEDY}` })
 }
 
 /** Turns a gap into the warning of a command that searches the logs. Returns nothing for any other finding. */
 export function gapWarning(finding: Finding): Finding[] {
   if (!GAP_CODES.has(finding.code)) return []
-  return [
-    {
-      ...finding,
-      severity: 'warning',
-      remedy: `Pass the missing logs, or another member's logs. The history after a gap may lack the changes made in it${finding.code === 'log.epoch-step' ? ', and the last transactions of the previous epoch may never have been committed' : ''}.`,
-    },
-  ]
+  const uncommitted =
+    finding.code === 'log.epoch-step'
+      ? ', and the last transactions of the previous epoch may never have been committed'
+      : ''
+  const remedy = `Pass the missing logs, or another member's logs. The history after a gap may lack the changes made in it${uncommitted}.`
+  return [{ ...finding, severity: 'warning', remedy }]
 }
 
 /** Reports an overlap with a log in another directory, such as another member's or a copy. */
@@ -91,6 +95,11 @@ const MAX_GAPS = 100_000
 /** Further findings in a file are only counted, in the last finding. */
 const MAX_PER_FILE = 20
 
+interface LoggedZxid {
+  readonly zxid: bigint
+  readonly file: string
+}
+
 /** Compares each zxid with the previous one, across files. `snapshots` lists the zxids of the available snapshots. */
 export function orderCheck(snapshots: readonly bigint[]) {
   const gaps: Gap[] = []
@@ -98,12 +107,12 @@ export function orderCheck(snapshots: readonly bigint[]) {
   let found: Finding[] = []
   let suppressed = 0
   let overlapReported = false
-  let previous: { zxid: bigint; file: string } | undefined
+  let previous: LoggedZxid | undefined
   /** The highest zxid seen before the zxids decreased. */
   let highest: bigint | undefined
 
-  const step = (before: { zxid: bigint; file: string }, zxid: bigint, batch: LogBatch, i: number) => {
-    const finding = classifyStep(before, zxid, batch)
+  const step = (before: LoggedZxid, zxid: bigint, batch: LogBatch, i: number): void => {
+    const finding = zxid > before.zxid ? stepForward(before, zxid) : stepBack(before, zxid, batch)
     if (finding === undefined) return
     const at = { file: batch.log.file, offset: batch.table[2 * i]! + batch.base, zxid }
     const evidence = { previous: before.zxid, previousFile: before.file, ...finding.evidence }
@@ -111,17 +120,18 @@ export function orderCheck(snapshots: readonly bigint[]) {
     else suppressed++
   }
 
-  const classifyStep = (before: { zxid: bigint; file: string }, zxid: bigint, { log }: LogBatch) => {
-    if (zxid > before.zxid) {
-      const expectedNormal = beginsEpoch(before.zxid, zxid)
-      // After a decrease, only zxids above the highest one so far are new.
-      const last = highest !== undefined && highest > before.zxid ? highest : before.zxid
-      const isContiguous = zxid <= last + 1n
-      if (isContiguous && !expectedNormal) return undefined
-      if (gaps.length < MAX_GAPS) gaps.push({ after: before.zxid, before: zxid, expectedNormal })
-      else gapsOmitted++
-      return expectedNormal ? undefined : missingTxnsFinding(last, zxid, snapshots)
-    }
+  const stepForward = (before: LoggedZxid, zxid: bigint): OrderFinding | undefined => {
+    const expectedNormal = beginsEpoch(before.zxid, zxid)
+    // After a decrease, only zxids above the highest one so far are new.
+    const last = highest !== undefined && highest > before.zxid ? highest : before.zxid
+    const isContiguous = zxid <= last + 1n
+    if (isContiguous && !expectedNormal) return undefined
+    if (gaps.length < MAX_GAPS) gaps.push({ after: before.zxid, before: zxid, expectedNormal })
+    else gapsOmitted++
+    return expectedNormal ? undefined : missingTxnsFinding(last, zxid, snapshots)
+  }
+
+  const stepBack = (before: LoggedZxid, zxid: bigint, { log }: LogBatch): OrderFinding | undefined => {
     if (highest === undefined || before.zxid > highest) highest = before.zxid
     if (dirname(before.file) !== dirname(log.file)) {
       // Report this once, because it would apply to every log of a second member.
