@@ -6,7 +6,8 @@ import { hasData, storeAt } from './stores.ts'
 
 export function isBlankDirectory(directory: string): boolean {
   const store = storeAt(directory)
-  const hasFiles = hasData(store) || store.hasMyid || (store.isVersioned && store.names.length > 0)
+  const hasVersionEntries = store.isVersioned && store.names.length > 0
+  const hasFiles = hasData(store) || store.hasMyid || hasVersionEntries
   return !hasFiles && store.error === undefined
 }
 

@@ -38,7 +38,7 @@ export function configuredPaths(file: string): ConfiguredPaths {
   }
   // A relative path starts at the server's working directory, which for Pulsar and NiFi is the parent of conf.
   const bases = [dirname(file), ...rootsOf(file)]
-  const base = bases.find((one) => existsSync(resolve(one, dataDir))) ?? dirname(file)
+  const base = bases.find((directory) => existsSync(resolve(directory, dataDir))) ?? dirname(file)
   return { file, dataDir: resolve(base, dataDir), dataLogDir: dataLogDir ? resolve(base, dataLogDir) : undefined }
 }
 
@@ -49,17 +49,23 @@ export function configuredPaths(file: string): ConfiguredPaths {
 export function findConfig(directory: string, key: 'dataDir' | 'dataLogDir'): ConfiguredPaths | undefined {
   let relocated: ConfiguredPaths | undefined
   for (const root of new Set([...ancestors(directory, MAX_LEVELS), '/'])) {
-    const inside = relative(root, directory)
     for (const paths of configsIn(root)) {
       const configured = paths[key]
       if (configured === undefined) continue
       if (isSamePath(configured, directory)) return paths
-      // Skip a configuration that names a different, existing directory of this volume.
-      if (root === '/' || (configured.startsWith(`${root}/`) && existsSync(configured))) continue
-      if (inside === '' || configured.endsWith(`/${inside}`)) relocated ??= paths
+      if (matchesRelocated(configured, root, directory)) relocated ??= paths
     }
   }
   return relocated
+}
+
+/** Whether `directory` may be the configured path, in a volume that is now mounted at `root`. */
+function matchesRelocated(configured: string, root: string, directory: string): boolean {
+  if (root === '/') return false
+  const namesOtherDirectory = configured.startsWith(`${root}/`) && existsSync(configured)
+  if (namesOtherDirectory) return false
+  const inside = relative(root, directory)
+  return inside === '' || configured.endsWith(`/${inside}`)
 }
 
 /** Finds a configuration whose `key` is this directory at its current path. */

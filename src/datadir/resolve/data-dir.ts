@@ -27,14 +27,17 @@ export function locateDataDir(
   const own = storeAt(directory)
   const asGiven: Located = { data: own, log: undefined, candidates: [], dataDir: given(own.root, ARGUMENT) }
   if (logDir !== undefined && isSamePath(storeAt(logDir).root, own.root)) return asGiven
-  const configured = isSeparateLogDir(own) || !hasData(own) ? (config ?? findConfig(own.root, 'dataDir')) : config
+
+  const configured = config ?? configIfInDoubt(own)
   if (configured !== undefined && isSamePath(configured.dataDir, own.root)) {
     const pair = pairOf(own)
     return pair.data === own ? { ...asGiven, ...pair } : asGiven
   }
+
   const found = isDataDirectory(own) ? undefined : searchVolume(own, logDir)
   if (found !== undefined) return found
   if (logDir !== undefined) return asGiven
+
   const pair = configuredPair(own, config) ?? pairOf(own)
   if (pair.data !== own) {
     return {
@@ -43,24 +46,31 @@ export function locateDataDir(
       dataDir: inferred(pair.data.root, `${own.root} is its transaction log directory`),
     }
   }
-  const owningConfig = config ?? configReferencing(own.root, 'dataLogDir')
-  if (
-    owningConfig !== undefined &&
-    isSamePath(owningConfig.dataLogDir ?? owningConfig.dataDir, own.root) &&
-    !isSamePath(owningConfig.dataDir, own.root)
-  ) {
-    return {
-      ...pair,
-      dataDir: unknown(own.root, `${owningConfig.file} names ${own.root} as dataLogDir, not as dataDir`),
-    }
-  }
-  const isSeparate = configured?.dataLogDir !== undefined && configured.dataLogDir !== configured.dataDir
-  const isLikelyLogDir = configured === undefined ? hasLogName(own) || pair.candidates.length > 0 : isSeparate
-  if (isSeparateLogDir(own) && own.isVersioned && isLikelyLogDir) {
-    const why = `${own.root} contains only transaction logs and appears to be a dataLogDir`
-    return { ...pair, dataDir: unknown(own.root, why) }
-  }
+
+  const doubt = whyConfiguredAsLogDir(own, config) ?? whyLikelyLogDir(pair, configured)
+  if (doubt !== undefined) return { ...pair, dataDir: unknown(own.root, doubt) }
   return { ...asGiven, ...pair }
+}
+
+/** A configuration is searched for only if the files do not already identify a dataDir. */
+function configIfInDoubt(store: Store): ConfiguredPaths | undefined {
+  const looksLikeDataDir = hasData(store) && !isSeparateLogDir(store)
+  return looksLikeDataDir ? undefined : findConfig(store.root, 'dataDir')
+}
+
+function whyConfiguredAsLogDir({ root }: Store, named: ConfiguredPaths | undefined): string | undefined {
+  const config = named ?? configReferencing(root, 'dataLogDir')
+  if (config === undefined) return undefined
+  const isOnlyLogDir = isSamePath(config.dataLogDir ?? config.dataDir, root) && !isSamePath(config.dataDir, root)
+  return isOnlyLogDir ? `${config.file} names ${root} as dataLogDir, not as dataDir` : undefined
+}
+
+/** A directory with only logs may be a dataDir that has lost its snapshots, so a second sign is required. */
+function whyLikelyLogDir({ data, candidates }: Pair, config: ConfiguredPaths | undefined): string | undefined {
+  if (!isSeparateLogDir(data) || !data.isVersioned) return undefined
+  const configuresLogDir = config?.dataLogDir !== undefined && config.dataLogDir !== config.dataDir
+  const isLikely = config === undefined ? hasLogName(data) || candidates.length > 0 : configuresLogDir
+  return isLikely ? `${data.root} contains only transaction logs and appears to be a dataLogDir` : undefined
 }
 
 /** A renamed version-2 still marks the directory that a server uses. */
@@ -94,23 +104,31 @@ function searchVolume(volume: Store, logDir: string | undefined): Located | unde
   const [pair] = pairs
   const unreadable = [volume, ...stores].find(({ error }) => error !== undefined)
   if (pair !== undefined) {
-    const fromLogDir =
-      pair.log === undefined && isSeparateLogDir(pair.data)
-        ? locateDataDir(pair.data.root, undefined, logDir)
-        : undefined
-    if (fromLogDir !== undefined && fromLogDir.dataDir.status !== 'given') return fromLogDir
     const qualifier = unreadable === undefined ? 'only' : 'only readable'
-    return { ...pair, dataDir: inferred(pair.data.root, `the ${qualifier} data directory in ${volume.root}`) }
+    return locateOnlyServer(pair, logDir, `the ${qualifier} data directory in ${volume.root}`)
   }
+
   if (unreadable !== undefined) throw unreadable.error
-  for (const { path, names } of [volume, ...stores]) {
-    const name = names.find((one) => foreignProduct(one) !== undefined)
+  rejectForeignData([volume, ...stores])
+  const isNew = volume.names.every((name) => SETUP_FILE.test(name) || isMemberFile(name) || isConfigName(name))
+  if (isNew || logDir !== undefined) return undefined
+  return undecided(`${volume.root} contains no snapshots or transaction logs`)
+}
+
+/** If the volume has only logs, their dataDir may be outside it. */
+function locateOnlyServer(pair: Pair, logDir: string | undefined, source: string): Located {
+  if (pair.log === undefined && isSeparateLogDir(pair.data)) {
+    const fromLogDir = locateDataDir(pair.data.root, undefined, logDir)
+    if (fromLogDir.dataDir.status !== 'given') return fromLogDir
+  }
+  return { ...pair, dataDir: inferred(pair.data.root, source) }
+}
+
+function rejectForeignData(stores: readonly Store[]): void {
+  for (const { path, names } of stores) {
+    const name = names.find((entry) => foreignProduct(entry) !== undefined)
     if (name !== undefined) throw foreignError(join(path, name), foreignProduct(name)!)
   }
-  const isNew = volume.names.every((name) => SETUP_FILE.test(name) || isMemberFile(name) || isConfigName(name))
-  return isNew || logDir !== undefined
-    ? undefined
-    : undecided(`${volume.root} contains no snapshots or transaction logs`)
 }
 
 /** Directories that a server can use take precedence over loose copies of their files. */

@@ -9,7 +9,7 @@ import { looksRestored, storeAt } from './stores.ts'
 
 /** Warnings for a read-only command whose result covers only the directories that were found. */
 export function layoutFindings(layout: Layout | undefined): readonly Finding[] {
-  return layout === undefined || isFreshRestore(layout) ? [] : layout.unknowns.map((one) => unknownFinding(one))
+  return layout === undefined || isFreshRestore(layout) ? [] : layout.unknowns.map((fact) => unknownFinding(fact))
 }
 
 /** Refuses a change that depends on one of the unknown facts. */

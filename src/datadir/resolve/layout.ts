@@ -120,19 +120,20 @@ function classify({ directory, config }: LayoutOptions): Classified {
     if (inside !== undefined) return { directory: undefined, named: inside }
     return { directory: isDirectory ? directory : dirname(directory), named }
   }
-  rejectForeignFile(directory)
+  return { directory: undefined, named: configArgument(directory) }
+}
+
+/** Reads an argument that is neither a directory nor one of a server's data files as a configuration. */
+function configArgument(file: string): ConfiguredPaths {
+  rejectForeignFile(file)
   try {
-    return { directory: undefined, named: configuredPaths(directory) }
+    return configuredPaths(file)
   } catch (error) {
-    if (!isCode(error, 'input.no-data-dir', 'input.too-long') || isConfigName(directory)) throw error
-    throw new ZkopsError(
-      'input.not-a-directory',
-      `${directory} is neither a directory nor a zoo.cfg that sets dataDir`,
-      {
-        file: directory,
-        hint: 'Pass a data directory, a volume or archive that contains one, or a zoo.cfg. For a server log, run zkops diagnose.',
-      },
-    )
+    if (!isCode(error, 'input.no-data-dir', 'input.too-long') || isConfigName(file)) throw error
+    throw new ZkopsError('input.not-a-directory', `${file} is neither a directory nor a zoo.cfg that sets dataDir`, {
+      file,
+      hint: 'Pass a data directory, a volume or archive that contains one, or a zoo.cfg. For a server log, run zkops diagnose.',
+    })
   }
 }
 
@@ -151,34 +152,45 @@ function locateConfigured(config: ConfiguredPaths): Located {
   return { ...locateDataDir(dataDir.value, { ...config, dataDir: dataDir.value }, undefined), dataDir }
 }
 
-function locateLogDir(
-  { data, log, candidates }: Located,
-  config: ConfiguredPaths | undefined,
-  isExplicit: boolean,
-): Fact<string> {
+function locateLogDir(located: Located, config: ConfiguredPaths | undefined, isExplicit: boolean): Fact<string> {
+  if (config === undefined) return logDirFromFiles(located)
+  const { data, log } = located
   const makeFact = isExplicit ? given : inferred
-  const separate = config?.dataLogDir === config?.dataDir ? undefined : config?.dataLogDir
-  if (config !== undefined && separate === undefined) {
+  if (config.dataLogDir === undefined || config.dataLogDir === config.dataDir) {
     const source = `${config.file} sets no separate dataLogDir`
     // A configuration found nearby may be an unused sample. Only actual logs contradict it; a directory name does not.
-    const isContradicted = !isExplicit && data.snapshots.length > 0 && log !== undefined && isSeparateLogDir(log)
-    return isContradicted ? unknown(data.root, `${source}, but only ${log.root} has logs`) : makeFact(data.root, source)
+    const hasLogsElsewhere = data.snapshots.length > 0 && log !== undefined && isSeparateLogDir(log)
+    if (!isExplicit && hasLogsElsewhere) return unknown(data.root, `${source}, but only ${log.root} has logs`)
+    return makeFact(data.root, source)
   }
-  if (config !== undefined && separate !== undefined) {
-    if (isSamePath(config.dataDir, data.root)) return makeFact(separate, config.file)
-    const moved = storeAt(relocate(separate, config.dataDir, data.root))
-    if (!isExplicit && isUnusedRestore(data, moved)) {
-      return inferred(data.root, 'dataDir was restored and has no logs yet')
-    }
-    // For a copy next to the original, relocation yields the original's log directory, which must not be used.
-    if ((moved.isVersioned || moved.error) && moved.snapshots.length === 0 && !isSamePath(moved.root, separate)) {
-      return inferred(moved.root, `dataLogDir=${separate} in ${config.file}, relocated like dataDir`)
-    }
-    if (log === undefined && data.logs.length === 0) {
-      if (isExplicit && existsSync(separate)) return given(separate, config.file)
-      return unknown(data.root, `${config.file} sets dataLogDir=${separate}, which was not found with ${data.root}`)
-    }
+  if (isSamePath(config.dataDir, data.root)) return makeFact(config.dataLogDir, config.file)
+  return relocatedLogDir(located, config, config.dataLogDir, isExplicit) ?? logDirFromFiles(located)
+}
+
+/** Finds the configured dataLogDir `separate` when the dataDir is no longer at its configured path. */
+function relocatedLogDir(
+  { data, log }: Located,
+  config: ConfiguredPaths,
+  separate: string,
+  isExplicit: boolean,
+): Fact<string> | undefined {
+  const moved = storeAt(relocate(separate, config.dataDir, data.root))
+  if (!isExplicit && isUnusedRestore(data, moved)) {
+    return inferred(data.root, 'dataDir was restored and has no logs yet')
   }
+
+  const mayBeLogDir = (moved.isVersioned || moved.error !== undefined) && moved.snapshots.length === 0
+  // For a copy next to the original, relocation yields the original's log directory, which must not be used.
+  if (mayBeLogDir && !isSamePath(moved.root, separate)) {
+    return inferred(moved.root, `dataLogDir=${separate} in ${config.file}, relocated like dataDir`)
+  }
+
+  if (log !== undefined || data.logs.length > 0) return undefined
+  if (isExplicit && existsSync(separate)) return given(separate, config.file)
+  return unknown(data.root, `${config.file} sets dataLogDir=${separate}, which was not found with ${data.root}`)
+}
+
+function logDirFromFiles({ data, log, candidates }: Located): Fact<string> {
   if (log !== undefined) {
     const owningConfig = configReferencing(log.root, 'dataLogDir') ?? configReferencing(log.root, 'dataDir')
     return owningConfig === undefined || isSamePath(owningConfig.dataDir, data.root)

@@ -86,7 +86,9 @@ function hasDataName({ root }: Store): boolean {
 
 /** A dataDir that has lost its snapshots is still recognised by its myid or its name. */
 function isSeparateDataDir(store: Store): boolean {
-  return (hasData(store) || (store.isVersioned && (store.hasMyid || hasDataName(store)))) && store.logs.length === 0
+  if (store.logs.length > 0) return false
+  if (hasData(store)) return true
+  return store.isVersioned && (store.hasMyid || hasDataName(store))
 }
 
 function isInUse(store: Store): boolean {
@@ -95,8 +97,9 @@ function isInUse(store: Store): boolean {
 
 function isRelevant(store: Store): boolean {
   if (store.error !== undefined) return true
+  if (hasData(store) || store.isVersioned || store.hasMyid) return true
   const isEmpty = store.names.every((name) => name === 'lost+found')
-  return hasData(store) || store.isVersioned || store.hasMyid || (isEmpty && hasDataName(store))
+  return isEmpty && hasDataName(store)
 }
 
 function pairByName(stores: readonly Store[]): readonly Pair[] {
@@ -111,11 +114,11 @@ function pairByName(stores: readonly Store[]): readonly Pair[] {
 
 /** Lists directories whose names make them a likelier dataLogDir than `own`. 3.4.11 swaps dataDir and dataLogDir. */
 function likelierLogDirs(own: Store, others: readonly Store[]): readonly Store[] {
+  if (own.logs.length === 0) return []
+  const mayBeSwapped = (other: Store): boolean =>
+    own.snapshots.length === 0 && isSeparateDataDir(other) && hasData(other)
   return others
-    .filter(
-      (other) => isSeparateLogDir(other) || (own.snapshots.length === 0 && isSeparateDataDir(other) && hasData(other)),
-    )
-    .filter((other) => own.logs.length > 0 && other.isVersioned)
+    .filter((other) => other.isVersioned && (isSeparateLogDir(other) || mayBeSwapped(other)))
     .filter((other) => stemOf(other) === stemOf(own) && logRank(other) > logRank(own))
 }
 
@@ -128,18 +131,18 @@ function onlyOne(stores: readonly Store[]): Store | undefined {
 function pairByContent(stores: readonly Store[]): Pair | undefined {
   const data = stores.find(isSeparateDataDir)
   const log = stores.find(isSeparateLogDir)
-  if (stores.length !== 2 || data === undefined || log === undefined || isUnusedRestore(data, log)) return undefined
+  if (stores.length !== 2 || data === undefined || log === undefined) return undefined
+  if (isUnusedRestore(data, log)) return undefined
   // Different numbers, as in data1 and log2, suggest different members.
-  const [a, b] = [data, log].map(({ root }) => resolve(root).replace(/\D/g, ''))
-  return a === b ? { data, log, candidates: [] } : undefined
+  const digitsOf = ({ root }: Store): string => resolve(root).replace(/\D/g, '')
+  return digitsOf(data) === digitsOf(log) ? { data, log, candidates: [] } : undefined
 }
 
 function unpairedResult(own: Store, others: readonly Store[]): Pair {
-  const candidates = others.filter((other) =>
-    isSeparateDataDir(own)
-      ? isSeparateLogDir(other) && !isUnusedRestore(own, other)
-      : isSeparateLogDir(own) && isSeparateDataDir(other) && !looksRestored(other),
-  )
+  const candidates = others.filter((other) => {
+    if (isSeparateDataDir(own)) return isSeparateLogDir(other) && !isUnusedRestore(own, other)
+    return isSeparateLogDir(own) && isSeparateDataDir(other) && !looksRestored(other)
+  })
   return { data: own, log: undefined, candidates: [...new Set([...likelierLogDirs(own, others), ...candidates])] }
 }
 

@@ -6,15 +6,17 @@
  *   3.5         a snapshot has neither block, and contains /zookeeper/config
  *   3.4         a snapshot has no /zookeeper/config
  */
+
 import { basename } from 'node:path'
 import { isTrue } from '../../config/java/values.ts'
 import { DEFAULT_RELEASE_LINE, RELEASE_LINES, type ReleaseLine, releaseOf } from '../../config/release.ts'
 import { adler32 } from '../../formats/checksum/adler32.ts'
 import { FormatError } from '../../formats/errors.ts'
+import { LONG_BYTES } from '../../formats/jute/reader.ts'
 import { SNAPSHOT_CHECKSUM_BYTES, TRAILER_BYTES } from '../../formats/snapshot/trailer.ts'
-import { decodeTxn } from '../../formats/txnlog/decode.ts'
+import { DIGEST_BYTES, decodeTxn } from '../../formats/txnlog/decode.ts'
 import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
-import { FIELD } from '../../formats/txnlog/ops.ts'
+import { FIELD, RECORD_HEAD_BYTES } from '../../formats/txnlog/ops.ts'
 import { type ByteSource, openSource } from '../../io/byte-source.ts'
 import { isKind } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
@@ -33,8 +35,8 @@ const CHUNK_BYTES = 1 << 20
 /** The serialised path "/", which ends the znodes and every checksum. */
 const END_MARK = Buffer.from('000000012f', 'hex')
 const CONFIG_ZNODE = Buffer.from('\0\0\0\x11/zookeeper/config')
-const LAST_ZXID_BLOCK_BYTES = 8 + SNAPSHOT_CHECKSUM_BYTES
-const DIGEST_BLOCK_BYTES = 20 + SNAPSHOT_CHECKSUM_BYTES
+const LAST_ZXID_BLOCK_BYTES = LONG_BYTES + SNAPSHOT_CHECKSUM_BYTES
+const DIGEST_BLOCK_BYTES = LONG_BYTES + DIGEST_BYTES + SNAPSHOT_CHECKSUM_BYTES
 
 /** Returns the release lines, newest first. `properties` are the system properties, which can disable formats. */
 export async function inferReleases(
@@ -56,10 +58,10 @@ export async function inferReleases(
   const found = isUpgraded ? log : (snapshot ?? log)
   if (found === undefined) return unknown(ALL, 'no readable snapshot or transaction')
   const hasDigests = WITH_DIGESTS.includes(found.value[0]!)
-  const withFormatsDisabled: ReleaseLines = [
-    ...(!hasDigests && isDisabled('digest') ? DIGESTS_ONLY : []),
-    ...((hasDigests || isDisabled('digest')) && isDisabled('serializeLastProcessedZxid') ? WITH_LAST_ZXID : []),
-  ]
+  const withFormatsDisabled: ReleaseLine[] = []
+  if (!hasDigests && isDisabled('digest')) withFormatsDisabled.push(...DIGESTS_ONLY)
+  const maySupportDigests = hasDigests || isDisabled('digest')
+  if (maySupportDigests && isDisabled('serializeLastProcessedZxid')) withFormatsDisabled.push(...WITH_LAST_ZXID)
   return { ...found, value: ALL.filter((line) => found.value.includes(line) || withFormatsDisabled.includes(line)) }
 }
 
@@ -130,8 +132,8 @@ async function releasesFromLog(source: ByteSource): Promise<ReleaseLines | undef
   const bytes = Buffer.from((await source.readAt?.(0, CHUNK_BYTES)) ?? [])
   let lines: ReleaseLines | undefined
   for (let at = LOG_HEADER_BYTES; at + FIELD.body <= bytes.length; ) {
-    const from = at + FIELD.session
-    const to = from + bytes.readUInt32BE(from - 4)
+    const from = at + RECORD_HEAD_BYTES
+    const to = from + bytes.readUInt32BE(at + FIELD.length)
     if (to > bytes.length || Number(bytes.readBigInt64BE(at)) !== adler32(bytes, 1, from, to)) break
     if (decodeTxn(bytes, from, to).digest !== null) return WITH_DIGESTS
     lines = ['3.5', '3.4']

@@ -82,7 +82,8 @@ export function resolveRole(layout: Layout, config: LoadedMember | null, flag: R
   const { member } = config
   if (member.dynamic !== null && member.ensemble.servers.size === 0) return fromData
   const allowsStandalone = settingOf(member, 'standaloneEnabled')?.value.toLowerCase() !== 'false'
-  const role = member.ensemble.servers.size > (allowsStandalone ? 1 : 0) ? 'quorum' : 'standalone'
+  const maxStandaloneEntries = allowsStandalone ? 1 : 0
+  const role = member.ensemble.servers.size > maxStandaloneEntries ? 'quorum' : 'standalone'
   if (layout.config.status === 'given') return given(role, member.file)
   // A configuration that was only found nearby may be an unused sample, so the data takes precedence.
   return fromData.status === 'unknown' || fromData.value === role ? inferred(role, member.file) : fromData

@@ -154,11 +154,12 @@ export function isUnusedRestore(data: Store, log?: Store): boolean {
   // A standalone server writes the snapshot again when it starts, and begins its first log after that zxid.
   const restoredMs = statOf(file)?.mtimeMs ?? 0
   if (modifiedMs(data, 'snapshot', zxid) > restoredMs + WRITE_MS) return false
-  return !(log?.logs.every((first) => first > zxid) && modifiedMs(log, 'log', zxid + 1n) >= restoredMs)
+  const hasLoggedSince = log?.logs.every((first) => first > zxid) && modifiedMs(log, 'log', zxid + 1n) >= restoredMs
+  return !hasLoggedSince
 }
 
 function modifiedMs({ path, names }: Store, kind: 'log' | 'snapshot', zxid: bigint): number {
-  const name = names.find((one) => zxidFromName(one, kind) === zxid)
+  const name = names.find((entry) => zxidFromName(entry, kind) === zxid)
   return (name === undefined ? undefined : statOf(join(path, name))?.mtimeMs) ?? -Infinity
 }
 
