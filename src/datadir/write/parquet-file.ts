@@ -134,7 +134,9 @@ async function checkTarget(file: string, target: string): Promise<void> {
   const found = await stat(target).catch((error) => {
     if (systemErrorCode(error) !== 'ENOENT') throw error
   })
-  if (!found || (found.isFile() && (found.size === 0 || (await isExport(target, found.size))))) return
+  if (!found) return
+  const isReplaceable = found.isFile() && (found.size === 0 || (await isExport(target, found.size)))
+  if (isReplaceable) return
   throw new ZkopsError('refused.target-exists', `${file} already exists and is not a Parquet file written by zkops`, {
     file,
     hint: 'Specify a different file.',

@@ -31,7 +31,9 @@ export function valueReader(windowBytes: number): (job: ValueJob) => ValueResult
   const { closeSync, openSync, readSync } = process.getBuiltinModule('node:fs')
   /** If two values are further apart than this, a separate read is faster than reading the bytes between them. */
   const MAX_SKIPPED_BYTES = 8 << 10
-  const INDEX_MASK = (1 << 20) - 1
+  const INDEX_BITS = 20
+  const INDEX_MASK = (1 << INDEX_BITS) - 1
+  const OFFSETS_PER_LOW_WORD = 2 ** (32 - INDEX_BITS)
 
   /** For each source, the sort keys `offset << 20 | index` of its values, in little-endian halves. */
   function keysOf({ count, sources, offsets }: ValueJob): Map<number, Uint32Array> {
@@ -42,17 +44,20 @@ export function valueReader(windowBytes: number): (job: ValueJob) => ValueResult
     let end = 0
     ends.forEach((words, source) => {
       keys.set(source, all.subarray(end, end + words))
-      ends[source] = end += words
+      end += words
+      ends[source] = end
     })
     for (let i = count - 1; i >= 0; i--) {
-      const at = (ends[sources[i]!]! -= 2)
-      all[at] = (offsets[i]! << 20) | i
-      all[at + 1] = Math.floor(offsets[i]! / 2 ** 12)
+      const at = ends[sources[i]!]! - 2
+      ends[sources[i]!] = at
+      all[at] = (offsets[i]! << INDEX_BITS) | i
+      all[at + 1] = Math.floor(offsets[i]! / OFFSETS_PER_LOW_WORD)
     }
     return keys
   }
 
   /** Returns the offset of the first value that the file does not contain. */
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The loops run for every value, and a helper would have to allocate an object for each read.
   function readFile(fd: number, keys: Uint32Array, { memory, offsets, lengths, starts }: ValueJob): number | undefined {
     new BigUint64Array(keys.buffer, keys.byteOffset, keys.length / 2).sort()
     const windowAt = memory.length - windowBytes
@@ -60,12 +65,14 @@ export function valueReader(windowBytes: number): (job: ValueJob) => ValueResult
       const first = keys[key]! & INDEX_MASK
       const start = offsets[first]!
       let bytes = lengths[first]!
+      // Extend the read over the following values while they are near and fit into the window.
       for (; next < keys.length && bytes <= windowBytes; next += 2) {
         const index = keys[next]! & INDEX_MASK
         const from = offsets[index]! - start
         if (from + lengths[index]! > windowBytes || from - bytes > MAX_SKIPPED_BYTES) break
         bytes = Math.max(bytes, from + lengths[index]!)
       }
+      // A single value is read straight to its destination.
       const isAlone = next === key + 2
       const count = readSync(fd, memory, isAlone ? starts[first]! : windowAt, bytes, start)
       for (; key < next; key += 2) {

@@ -95,7 +95,8 @@ async function writeSnapshot(
     let bytes = 0
     for await (const piece of compressPieces(pieces, compression)) {
       await write(piece)
-      progress.update((bytes += piece.length))
+      bytes += piece.length
+      progress.update(bytes)
     }
   })
   progress.finish()
@@ -104,7 +105,8 @@ async function writeSnapshot(
     const countsMatch = found.nodes === rows.length && found.nameZxid === zxid
     const hasExpectedDigest = found.digest !== null || !blocks.digest || zxid === 0n
     // With a Latin-1 JVM, the digest of the servers cannot be recomputed from the file alone.
-    return countsMatch && hasExpectedDigest && (found.digest?.match !== false || tree.kernel.charset() === 'latin1')
+    const isDigestAcceptable = found.digest?.match !== false || tree.kernel.charset() === 'latin1'
+    return countsMatch && hasExpectedDigest && isDigestAcceptable
   }
   return verifyWritten(join(directory.temporary, name), isAsPlanned, options)
 }

@@ -60,5 +60,7 @@ export const flagOf = ({ name, value }: RequiredProperty): string => `-D${name}=
 
 /** Builds the notes for a plan whose generated files set these properties. */
 export function requirementNotes(required: readonly RequiredProperty[]): string[] {
-  return required.map((one) => `start every server with ${flagOf(one)}, as the generated files do: ${one.why}`)
+  return required.map(
+    (property) => `start every server with ${flagOf(property)}, as the generated files do: ${property.why}`,
+  )
 }

@@ -1,9 +1,12 @@
 /* Serializes a tree as a snapshot. The rows go to formats/snapshot/writer.ts without an object per znode. */
+
 import { setImmediate } from 'node:timers/promises'
+import { INT_BYTES, LONG_BYTES } from '../../formats/jute/reader.ts'
 import { CLOSED_ACL } from '../../formats/snapshot/acls.ts'
 import { createSnapshotKernel } from '../../formats/snapshot/kernel/create.ts'
 import { AFTER_DATA_BYTES } from '../../formats/snapshot/node.ts'
 import { snapshotWriter } from '../../formats/snapshot/writer.ts'
+import { DIGEST_VERSION } from '../../formats/txnlog/ops.ts'
 import { decodeAcls } from '../../formats/txnlog/txn/acl.ts'
 import { interrupted, ZkopsError } from '../../support/errors.ts'
 import { coreCount } from '../../support/thread.ts'
@@ -15,6 +18,8 @@ import { isUncompressed, startValueThread, ValueBatch } from './values.ts'
 const BATCH_BYTES = 40 << 20
 const BATCHES_WITH_THREAD = 3
 const PIECE_BYTES = 1 << 20
+/** The bytes of a node other than its path and its value: their two lengths, the ACL reference and the stat. */
+const NODE_OVERHEAD_BYTES = 2 * INT_BYTES + AFTER_DATA_BYTES
 
 interface Layout {
   /** The offset in the batch after each piece. */
@@ -39,27 +44,22 @@ export async function* nodePieces(
   aclOf: (row: number) => bigint = kernel.aclId,
   batchBytes = BATCH_BYTES,
 ): AsyncGenerator<Uint8Array> {
-  const counts = kernel.counts()
-  // A small tree needs only a small batch. A UTF-16 unit takes at most three bytes.
-  const upperBoundBytes = counts.valueBytes + 3 * counts.pathUnits + counts.nodes * (8 + AFTER_DATA_BYTES)
-  const isLarge = (upperBoundBytes * rows.length) / counts.nodes > 2 * batchBytes
-  // Compressed files are decompressed from the start for each batch, so they need the largest batches.
-  const isParallel = isLarge && coreCount() > 1 && !sources.some((file) => /\.(gz|snappy)$/.test(file))
+  const { isParallel, sizeBytes, batchCount } = batchingOf(kernel, rows.length, sources, batchBytes)
   const thread = isParallel ? startValueThread() : undefined
-  const sizeBytes = isParallel ? Math.ceil(batchBytes / 2) : Math.min(batchBytes, upperBoundBytes)
-  const idle = Array.from({ length: isParallel ? BATCHES_WITH_THREAD : 1 }, () => new ValueBatch(sizeBytes))
+  const idle = Array.from({ length: batchCount }, () => new ValueBatch(sizeBytes))
   const pendingBatches: { batch: ValueBatch; ends: readonly number[]; filled: Promise<void> }[] = []
   const isPlain = new Map<number, boolean>()
+  let from = 0
+  let neededBytes = 0
   try {
-    for (let from = 0, neededBytes = 0; from < rows.length || pendingBatches.length > 0; ) {
+    while (from < rows.length || pendingBatches.length > 0) {
       while (from < rows.length && idle.length > 0) {
         let batch = idle.pop()!
         if (neededBytes > batch.sizeBytes) batch = new ValueBatch(neededBytes)
         const { ends, next, nextBytes } = layOut(kernel, rows, from, batch, aclOf)
-        ;[from, neededBytes] = [next, nextBytes]
-        const used = [...batch.usedSources()].sort((a, b) => a - b)
-        for (const one of used) if (!isPlain.has(one)) isPlain.set(one, await isUncompressed(sources[one]!, signal))
-        const filled = batch.fill(sources, new Map(used.map((one) => [one, isPlain.get(one)!])), signal, thread)
+        from = next
+        neededBytes = nextBytes
+        const filled = batch.fill(sources, await plainSourcesOf(batch, sources, isPlain, signal), signal, thread)
         // The failure is reported when this batch is awaited.
         filled.catch(() => {})
         pendingBatches.push({ batch, ends, filled })
@@ -75,6 +75,37 @@ export async function* nodePieces(
     await thread?.close()
     await Promise.allSettled(pendingBatches.map(({ filled }) => filled))
   }
+}
+
+interface Batching {
+  readonly isParallel: boolean
+  readonly sizeBytes: number
+  readonly batchCount: number
+}
+
+function batchingOf(kernel: TreeKernel, rowCount: number, sources: readonly string[], batchBytes: number): Batching {
+  const counts = kernel.counts()
+  // A small tree needs only a small batch. A UTF-16 unit takes at most three bytes.
+  const upperBoundBytes = counts.valueBytes + 3 * counts.pathUnits + counts.nodes * NODE_OVERHEAD_BYTES
+  const isLarge = (upperBoundBytes * rowCount) / counts.nodes > 2 * batchBytes
+  // Compressed files are decompressed from the start for each batch, so they need the largest batches.
+  const isParallel = isLarge && coreCount() > 1 && !sources.some((file) => /\.(gz|snappy)$/.test(file))
+  if (isParallel) return { isParallel, sizeBytes: Math.ceil(batchBytes / 2), batchCount: BATCHES_WITH_THREAD }
+  return { isParallel, sizeBytes: Math.min(batchBytes, upperBoundBytes), batchCount: 1 }
+}
+
+/** Whether each source of the batch is uncompressed. `cache` keeps the answers for later batches. */
+async function plainSourcesOf(
+  batch: ValueBatch,
+  sources: readonly string[],
+  cache: Map<number, boolean>,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<number, boolean>> {
+  const used = [...batch.usedSources()].sort((a, b) => a - b)
+  for (const source of used) {
+    if (!cache.has(source)) cache.set(source, await isUncompressed(sources[source]!, signal))
+  }
+  return new Map(used.map((source) => [source, cache.get(source)!]))
 }
 
 /** Writes the rows from index `from` on into the batch, as many as fit, without their values. */
@@ -93,21 +124,24 @@ function layOut(
   let pieceAt = 0
   for (; next < rows.length && !batch.isFull(); next++) {
     const row = rows[next]!
-    const pathBytes = kernel.copyPath(row, view, at + 4)
+    const pathBytes = kernel.copyPath(row, view, at + INT_BYTES)
     const valueLocation = kernel.value(row)
-    const valueAt = at + 8 + pathBytes
+    const valueAt = at + 2 * INT_BYTES + pathBytes
     const restAt = valueAt + Math.max(0, valueLocation.length)
     if (restAt + AFTER_DATA_BYTES > batch.sizeBytes) {
       nextBytes = restAt + AFTER_DATA_BYTES - at
       break
     }
     view.setInt32(at, pathBytes)
-    view.setInt32(valueAt - 4, valueLocation.length)
+    view.setInt32(valueAt - INT_BYTES, valueLocation.length)
     batch.request(valueLocation, valueAt)
     view.setBigInt64(restAt, aclOf(row))
-    kernel.copyStat(row, view, restAt + 8)
+    kernel.copyStat(row, view, restAt + LONG_BYTES)
     at = restAt + AFTER_DATA_BYTES
-    if (at - pieceAt >= PIECE_BYTES) ends.push((pieceAt = at))
+    if (at - pieceAt >= PIECE_BYTES) {
+      ends.push(at)
+      pieceAt = at
+    }
   }
   if (at > pieceAt) ends.push(at)
   return { ends, next, nextBytes }
@@ -141,8 +175,8 @@ export function hasDigestOfTree(tree: Tree, rows: Uint32Array): boolean {
 /** The size of a tree's znodes and ACLs in a snapshot, from its counters. It is too low for paths that are not ASCII. */
 export function serializedSize(tree: Tree): number {
   const { nodes, pathUnits, valueBytes } = tree.counts()
-  const aclBytes = [...tree.acls().values()].reduce((sum, list) => sum + 8 + list.length, 0)
-  return nodes * (8 + AFTER_DATA_BYTES) + pathUnits + valueBytes + aclBytes
+  const aclBytes = [...tree.acls().values()].reduce((sum, list) => sum + LONG_BYTES + list.length, 0)
+  return nodes * NODE_OVERHEAD_BYTES + pathUnits + valueBytes + aclBytes
 }
 
 /** Yields the snapshot in pieces, each valid until the next is requested. Throws `input.*` or `stopped.*`. */
@@ -173,6 +207,9 @@ export async function* treeBytes(
     })
   }
   const value = rows.length === tree.counts().nodes ? tree.digest() : digest
-  writer.end({ digest: blocks.digest ? { zxid, version: 2, value } : null, lastZxid: blocks.lastZxid ? zxid : null })
+  writer.end({
+    digest: blocks.digest ? { zxid, version: DIGEST_VERSION, value } : null,
+    lastZxid: blocks.lastZxid ? zxid : null,
+  })
   yield* pieces.splice(0)
 }

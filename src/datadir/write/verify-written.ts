@@ -16,7 +16,9 @@ export async function verifyWritten(
   const { result, isIntact, treeDigest } = await examineSnapshot(snapshot!, {
     ...options,
     digest: true,
-    onNodes: (batch) => (requirements = addRowRequirements(requirements, batch, batch.count)),
+    onNodes(batch) {
+      requirements = addRowRequirements(requirements, batch, batch.count)
+    },
   })
   const { digest, serverAccepts, findings, nodes } = result
   if (!isIntact || !isAsPlanned(result, treeDigest)) {
@@ -26,8 +28,10 @@ export async function verifyWritten(
       hint: 'Check that the input is not being modified, then run the command again.',
     })
   }
-  const digestNote =
-    digest?.match === true ? ', tree digest matches' : digest?.match === null ? ', digest unchanged' : ''
+
+  let digestNote = ''
+  if (digest?.match === true) digestNote = ', tree digest matches'
+  else if (digest?.match === null) digestNote = ', digest unchanged'
   const flags = requiredProperties(requirements).map(flagOf).join(' ')
   const loadNote =
     flags === '' ? 'a server with default settings loads it' : `a server loads it unchanged only with ${flags}`

@@ -22,8 +22,8 @@ export async function writeHtmlReport(
   page: (origin: ReportOrigin) => Promise<string>,
 ): Promise<void> {
   if (file === undefined) return
-  const { refuseForeignOverwrite: refuseOthers } = await import('../overwrite-guard.ts')
+  const { refuseForeignOverwrite } = await import('../overwrite-guard.ts')
   const { putOwnFile } = await import('../../io/replace-file.ts')
-  await refuseOthers(file, PAGE_START, 'zkops HTML report').catch(throwFileError(file))
+  await refuseForeignOverwrite(file, PAGE_START, 'zkops HTML report').catch(throwFileError(file))
   await putOwnFile(file, Buffer.from(withArchivePaths(await page({ version, at: new Date() }), 'html')), 0o644)
 }
