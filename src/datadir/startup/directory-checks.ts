@@ -53,10 +53,10 @@ export function unwritableRefusal(code: string, path: string, what: 'data' | 'sn
 /** Returns the directories with misplaced files: snapshots in the log directory, or logs in the snapshot directory. */
 export function mixedDirectories({ snapshots, logs }: Start['listings']): readonly { path: string; kind: string }[] {
   if (snapshots.path === logs.path) return []
-  return [
-    ...(snapshotsIn(logs, true).length > 0 ? [{ path: logs.path, kind: 'snapshots' }] : []),
-    ...(logsIn(snapshots, true).length > 0 ? [{ path: snapshots.path, kind: 'logs' }] : []),
-  ]
+  const mixed: { path: string; kind: string }[] = []
+  if (snapshotsIn(logs, true).length > 0) mixed.push({ path: logs.path, kind: 'snapshots' })
+  if (logsIn(snapshots, true).length > 0) mixed.push({ path: snapshots.path, kind: 'logs' })
+  return mixed
 }
 
 export function uncheckedFindings({ listings, refusal }: Start, losses: readonly Loss[]): readonly Finding[] {

@@ -5,10 +5,11 @@
  */
 
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
-import { nodeIndex, pathAt, STAT } from '../../formats/snapshot/node.ts'
+import { nodeIndex, nodeKind, pathAt, STAT } from '../../formats/snapshot/node.ts'
 import { NodeChecks } from '../../formats/snapshot/node-checks.ts'
-import type { NodeBatch } from '../../formats/snapshot/scan.ts'
+import type { NodeBatch, SnapshotEnd } from '../../formats/snapshot/scan.ts'
 import { READ_AS_PLAIN, type ServerVerdict, serverVerdict } from '../../formats/snapshot/server.ts'
+import type { SessionTable } from '../../formats/snapshot/sessions.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import type { ByteFix } from '../../formats/txnlog/wrong-byte.ts'
 import type { TaskContext } from '../../support/progress.ts'
@@ -25,6 +26,10 @@ export interface Leak {
   readonly paths: Map<bigint, Set<string>>
   /** A missing path was deleted, which raises its parent's pzxid, so the digest is no longer known. */
   touched: boolean
+}
+
+export function emptyLeak(): Leak {
+  return { sessions: new Map(), paths: new Map(), touched: false }
 }
 
 export interface JudgedSnapshot extends ServerVerdict {
@@ -52,43 +57,42 @@ export interface JudgeOptions extends TaskContext {
   readonly denied?: ReadonlySet<string>
 }
 
+/** The facts about a snapshot's znodes whose effect depends on the server's settings. */
+interface NodeScan {
+  readonly ephemerals: OwnedZnode[]
+  /** The first node with an owner that the server rejects. */
+  invalid: OwnedZnode | undefined
+  /** The offset of the first node with an oversized path or value. */
+  oversizedAt: number | undefined
+  /** The length of the longest path or value. */
+  longest: number
+}
+
 /** Throws `input.*` if the snapshot cannot be opened or read. */
 export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOptions): Promise<JudgedSnapshot> {
   const { settings, signal, progress } = options
   const readOptions = { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
   const checks = new NodeChecks()
-  const leak: Leak = { sessions: new Map(), paths: new Map(), touched: false }
-  const owned: OwnedZnode[] = []
-  let invalid: OwnedZnode | undefined
-  /** The offset of the first node with an oversized path or value. */
-  let oversizedAt: number | undefined
-  let longest = 0
+  const leak = emptyLeak()
+  const scan: NodeScan = { ephemerals: [], invalid: undefined, oversizedAt: undefined, longest: 0 }
   let done: SnapshotDone | undefined
   for await (const part of readSnapshot(snapshot, readOptions)) {
     if (part.kind === 'sessions') {
       checks.setSessions(part.sessions)
-      for (let i = 0; i < part.sessions.count; i++) leak.sessions.set(part.sessions.id(i), part.sessions.timeoutMs(i))
+      leakSessions(leak, part.sessions)
     } else if (part.kind === 'nodes') {
       checks.batch(part)
-      for (const node of ownedNodes(part)) {
-        if (isInvalid(node.owner, settings)) invalid ??= node
-        else if (isEphemeral(node.owner, settings)) owned.push(node)
-      }
-      for (let row = 0; row < part.count; row++) {
-        const at = nodeIndex(part, row)
-        const dataAt = part.table[row * ROW_WORDS + ROW.dataAt]!
-        longest = Math.max(longest, part.view.getInt32(at), part.view.getInt32(dataAt))
-        if (longest > settings.limit) oversizedAt ??= at + part.base
-      }
+      scanNodes(scan, part, settings)
     } else if (part.kind === 'end') {
       done = part
     }
   }
+
+  const { invalid, oversizedAt, longest } = scan
   const { end, compression, inputEnd } = done!
   // The file is compressed, but its last bytes pass the check for an uncompressed snapshot.
   if (snapshot.namedForm === 'none' && compression !== 'none') {
-    const none: Leak = { sessions: new Map(), paths: new Map(), touched: false }
-    return { ...READ_AS_PLAIN, leak: none, nodes: 0 }
+    return { ...READ_AS_PLAIN, leak: emptyLeak(), nodes: 0 }
   }
   const orphans = await trueOrphans(checks.strays, snapshot, readOptions)
   const facts = {
@@ -105,22 +109,49 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
   const verdict = serverVerdict(facts)
   const requiredLength =
     oversizedAt !== undefined && serverVerdict({ ...facts, overLimit: 0 }).accepts ? longest : undefined
-  const failureOffsets = [
-    oversizedAt,
-    orphans[0]?.offset,
-    end.problem?.section === 'nodes' ? end.problem.offset : undefined,
-  ]
-  const failsAt = Math.min(...failureOffsets.map((offset) => offset ?? Number.POSITIVE_INFINITY))
+
+  const failsAt = firstFailureOffset(end, oversizedAt, orphans[0]?.offset)
   if (verdict.how !== 'skips' && invalid !== undefined && invalid.offset < failsAt) {
     const why = `Invalid ephemeralOwner. [${BigInt.asUintN(64, invalid.owner).toString(16)}]`
     const exception = `java.lang.IllegalArgumentException: ${why}`
     return { accepts: false, how: 'refuses', why, exception, leak, nodes: end.nodes }
   }
-  for (const { offset, owner, path } of owned) {
+  leakEphemerals(leak, scan.ephemerals, failsAt)
+  return { ...verdict, leak, nodes: end.nodes, requiredLength }
+}
+
+function scanNodes(scan: NodeScan, batch: NodeBatch, settings: LoaderSettings): void {
+  for (const node of ownedNodes(batch)) {
+    if (isInvalid(node.owner, settings)) scan.invalid ??= node
+    else if (isEphemeral(node.owner, settings)) scan.ephemerals.push(node)
+  }
+  for (let row = 0; row < batch.count; row++) {
+    const at = nodeIndex(batch, row)
+    const dataAt = batch.table[row * ROW_WORDS + ROW.dataAt]!
+    scan.longest = Math.max(scan.longest, batch.view.getInt32(at), batch.view.getInt32(dataAt))
+    if (scan.longest > settings.limit) scan.oversizedAt ??= at + batch.base
+  }
+}
+
+/** The offset of the node at which the server stops loading, or infinity if it reads all of them. */
+function firstFailureOffset(
+  { problem }: SnapshotEnd,
+  oversizedAt: number | undefined,
+  orphanAt: number | undefined,
+): number {
+  const damagedAt = problem?.section === 'nodes' ? problem.offset : undefined
+  return Math.min(...[oversizedAt, orphanAt, damagedAt].map((offset) => offset ?? Number.POSITIVE_INFINITY))
+}
+
+function leakSessions(leak: Leak, sessions: SessionTable): void {
+  for (let i = 0; i < sessions.count; i++) leak.sessions.set(sessions.id(i), sessions.timeoutMs(i))
+}
+
+function leakEphemerals(leak: Leak, ephemerals: readonly OwnedZnode[], failsAt: number): void {
+  for (const { offset, owner, path } of ephemerals) {
     if (offset >= failsAt) break
     leak.paths.set(owner, (leak.paths.get(owner) ?? new Set()).add(path))
   }
-  return { ...verdict, leak, nodes: end.nodes, requiredLength }
 }
 
 function* ownedNodes(batch: NodeBatch): Generator<OwnedZnode> {
@@ -136,13 +167,19 @@ function* ownedNodes(batch: NodeBatch): Generator<OwnedZnode> {
   }
 }
 
+/** The highest byte of an owner that has an extended type. The only valid one is TTL. */
+const EXTENDED_TYPE_MARK = 0xffn
+
 /** Whether EphemeralType.get throws for this owner. */
 export function isInvalid(owner: bigint, { extendedTypes }: LoaderSettings): boolean {
-  const unsigned = BigInt.asUintN(64, owner)
-  return extendedTypes && unsigned >> 56n === 0xffn && unsigned >> 40n !== 0xff0000n
+  if (!extendedTypes) return false
+  const highestByte = BigInt.asUintN(64, owner) >> 56n
+  return highestByte === EXTENDED_TYPE_MARK && nodeKind(owner) !== 'ttl'
 }
 
 function isEphemeral(owner: bigint, { extendedTypes, newTypes }: LoaderSettings): boolean {
-  if (owner === -(1n << 63n) && newTypes) return false
-  return !(extendedTypes && BigInt.asUintN(64, owner) >> 40n === 0xff0000n)
+  const kind = nodeKind(owner)
+  if (kind === 'container') return !newTypes
+  if (kind === 'ttl') return !extendedTypes
+  return true
 }

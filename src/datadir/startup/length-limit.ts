@@ -75,9 +75,10 @@ async function findOversizedRecords(
     }
   }
   const longer = oversizedLength(next.value)
-  return longer === 0
-    ? records
-    : findOversizedRecords(log, Math.max(longer, Math.min(2 * limit, MAX_SAFE_BYTES)), options)
+  if (longer === 0) return records
+  // Doubling the limit keeps the number of passes low.
+  const raisedLimit = Math.max(longer, Math.min(2 * limit, MAX_SAFE_BYTES))
+  return findOversizedRecords(log, raisedLimit, options)
 }
 
 function describe(batch: RecordBatch, row: number, file: string): OversizedRecord {

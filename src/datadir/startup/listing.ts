@@ -32,21 +32,20 @@ export async function dataEntries(location: DataLocation): Promise<readonly Data
   const directories = hasSeparateLogDir ? [location.snapshots, location.logs] : [location.snapshots]
   const found: DataEntry[] = []
   for (const directory of directories) {
-    for (const entry of await readEntries(directory)) {
-      const logZxid = zxidFromName(entry.name, 'log')
-      const nameZxid = entry.isDirectory() ? null : (logZxid ?? snapshotFile(entry.name).nameZxid)
-      const kind = nameZxid === null ? otherKindOf(entry) : logZxid === undefined ? 'snapshot' : 'log'
-      const own = kind === 'log' ? location.logs : location.snapshots
-      found.push({
-        file: join(directory, entry.name),
-        kind,
-        nameZxid,
-        misplaced: nameZxid !== null && directory !== own,
-        stray: nameZxid !== null && isStrayName(entry.name),
-      })
-    }
+    for (const entry of await readEntries(directory)) found.push(dataEntry(entry, directory, location))
   }
   return found.sort(byKind)
+}
+
+function dataEntry(entry: Dirent, directory: string, location: DataLocation): DataEntry {
+  const file = join(directory, entry.name)
+  const logZxid = zxidFromName(entry.name, 'log')
+  const nameZxid = entry.isDirectory() ? null : (logZxid ?? snapshotFile(entry.name).nameZxid)
+  if (nameZxid === null) return { file, kind: otherKindOf(entry), nameZxid, misplaced: false, stray: false }
+
+  const kind = logZxid === undefined ? 'snapshot' : 'log'
+  const expectedDirectory = kind === 'log' ? location.logs : location.snapshots
+  return { file, kind, nameZxid, misplaced: directory !== expectedDirectory, stray: isStrayName(entry.name) }
 }
 
 function otherKindOf(entry: Dirent): EntryKind {

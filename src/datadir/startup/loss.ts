@@ -77,7 +77,8 @@ function skippedRecordLosses({ log, end, tail, lastZxid }: ReadLog, isMissing: I
   const { offset, bytes } = end
   const next = lastZxid === null ? log.nameZxid : lastZxid + 1n
   const losses: Loss[] = []
-  if (later.offset > offset && next < first && epochOf(next) === epochOf(first) && isMissing(next, first - 1n)) {
+  const hasDestroyedRecords = later.offset > offset && next < first && epochOf(next) === epochOf(first)
+  if (hasDestroyedRecords && isMissing(next, first - 1n)) {
     losses.push({
       file: log.file,
       offset,
@@ -103,9 +104,11 @@ type IsMissing = (first: bigint, last: bigint) => boolean
 
 function missingRangeCheck({ replayed, picked }: Start, reachedIn: ReachedIn): IsMissing {
   const from = picked?.snapshot?.nameZxid ?? 0n
-  return (first, last) =>
-    last > from &&
-    (last > reachedIn(last) || (replayed?.gaps ?? []).some((gap) => gap.first <= last && first <= gap.last))
+  return (first, last) => {
+    if (last <= from) return false
+    if (last > reachedIn(last)) return true
+    return (replayed?.gaps ?? []).some((gap) => gap.first <= last && first <= gap.last)
+  }
 }
 
 /** Reports the gaps, excluding the ranges that `hidden` already covers. */
@@ -114,8 +117,8 @@ function gapLosses({ replayed }: Start, hidden: readonly Loss[]): readonly Loss[
     const why = atStart
       ? 'transactions between the snapshot and the first record of the logs are missing'
       : 'transactions are missing before this record'
-    return subtractRanges({ first, last }, hidden).map((one): Loss => {
-      return { file, offset, bytes: 0, ...span(one.first, one.last), silent: true, why }
+    return subtractRanges({ first, last }, hidden).map((range): Loss => {
+      return { file, offset, bytes: 0, ...span(range.first, range.last), silent: true, why }
     })
   })
 }
@@ -126,17 +129,17 @@ interface Range {
 }
 
 function subtractRanges(range: Range, covered: readonly Loss[]): readonly Range[] {
-  return covered.reduce<readonly Range[]>(
-    (left, { firstZxid, lastZxid }) =>
-      left.flatMap(({ first, last }) => {
-        if (lastZxid! < first || firstZxid! > last) return [{ first, last }]
-        return [
-          { first, last: firstZxid! - 1n },
-          { first: lastZxid! + 1n, last },
-        ].filter((one) => one.first <= one.last)
-      }),
-    [range],
-  )
+  let remaining: readonly Range[] = [range]
+  for (const { firstZxid, lastZxid } of covered) {
+    remaining = remaining.flatMap(({ first, last }) => {
+      if (lastZxid! < first || firstZxid! > last) return [{ first, last }]
+      return [
+        { first, last: firstZxid! - 1n },
+        { first: lastZxid! + 1n, last },
+      ].filter((part) => part.first <= part.last)
+    })
+  }
+  return remaining
 }
 
 function span(first: bigint, last: bigint): Pick<Loss, 'records' | 'firstZxid' | 'lastZxid'> {
@@ -198,7 +201,8 @@ function ranges(writes: readonly LostWrite[], cause: string): readonly Loss[] {
   for (const { path, zxid, file, offset } of writes) {
     const last = losses.at(-1)
     if (last?.lastZxid === zxid) continue
-    if (last !== undefined && (losses.length === MAX_RANGES || (last.file === file && last.lastZxid === zxid - 1n))) {
+    const isConsecutive = last?.file === file && last.lastZxid === zxid - 1n
+    if (last !== undefined && (isConsecutive || losses.length === MAX_RANGES)) {
       losses[losses.length - 1] = { ...last, lastZxid: zxid, records: last.records! + 1 }
     } else {
       const why = `${cause}, so these transactions do not take effect`

@@ -32,7 +32,9 @@ export async function missingLogs(
   // A new server has no log until its first transaction, which normally comes before a second election.
   const elections = epochs?.outcome === 'serves' ? epochs.current : 0n
   const isNew = zxid === 0n && state === 'there' && elections <= 1n
-  if (refusal !== null || zxid < 0n || isNew || logs.length > 0) return { findings: [], losses: [] }
+  const startsFromSnapshotAlone = refusal === null && zxid >= 0n && logs.length === 0
+  if (!startsFromSnapshotAlone || isNew) return { findings: [], losses: [] }
+
   if (isUnusedRestore(storeAt(serverPaths.dataDir))) {
     const message = `the directory was restored at ${hex64(zxid)} and shows no sign of a server start: it needs no transaction logs`
     const remedy = 'If the server has a separate dataLogDir, start it with an empty one.'

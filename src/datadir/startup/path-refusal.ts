@@ -43,13 +43,13 @@ function exceptionAt(body: TxnBody): string | undefined {
     case 'delete':
       return exceptionOf(body.path)
     case 'closeSession':
-      return body.paths?.map(exceptionOf).find((one) => one !== undefined)
+      return body.paths?.map(exceptionOf).find((exception) => exception !== undefined)
     case 'multi': {
       if (body.ops === null || body.ops.some(({ type }) => type === OP.error)) return undefined
       // An undecodable operation ends the multi without an exception.
-      const broken = body.ops.findIndex((one) => one.body.kind === 'unknown')
+      const broken = body.ops.findIndex((op) => op.body.kind === 'unknown')
       const done = body.ops.slice(0, broken === -1 ? undefined : broken)
-      return done.map((one) => exceptionAt(one.body)).find((one) => one !== undefined)
+      return done.map((op) => exceptionAt(op.body)).find((exception) => exception !== undefined)
     }
     default:
       return undefined
@@ -62,7 +62,7 @@ function exceptionOf(path: Text): string | undefined {
 }
 
 /** A quota on the root znode. Before 3.9.7, PathTrie.addPath rejects its empty path and ends the replay. */
-const ROOT_QUOTA = '/zookeeper/quota/zookeeper_limits'
+export const ROOT_QUOTA = '/zookeeper/quota/zookeeper_limits'
 
 /** Returns a refusal if a transaction of the batch, which has been applied, created the quota. */
 export function rootQuotaRefusal(tree: Tree, batch: RecordBatch, from: bigint, { file }: NamedLog): Refusal | null {

@@ -7,6 +7,7 @@
  *
  * An ordinary, intact snapshot is read once. Only the others are examined a second time.
  */
+
 import { basename } from 'node:path'
 import { FormatError } from '../../formats/errors.ts'
 import { decodeAcls } from '../../formats/txnlog/txn/acl.ts'
@@ -16,7 +17,15 @@ import type { Tree } from '../../tree/tree.ts'
 import { DENIED, snapshotSkipReason } from '../candidate-snapshot.ts'
 import type { NamedSnapshot, SnapshotFile } from '../data-files.ts'
 import { decompressedBytes, startReading } from '../read/decompressed.ts'
-import { isInvalid, type JudgeOptions, judgeSnapshot, type Leak } from './judge-snapshot.ts'
+import {
+  emptyLeak,
+  isInvalid,
+  type JudgedSnapshot,
+  type JudgeOptions,
+  judgeSnapshot,
+  type Leak,
+} from './judge-snapshot.ts'
+import { ROOT_QUOTA } from './path-refusal.ts'
 import type { LoaderSettings } from './settings.ts'
 
 export type PickedSnapshot = NamedSnapshot & LoadedSnapshot
@@ -54,48 +63,67 @@ export async function pickSnapshot(
   options: JudgeOptions,
 ): Promise<Picked> {
   const unloaded: UnloadedSnapshot[] = []
-  const leak: Leak = { sessions: new Map(), paths: new Map(), touched: false }
+  const leak = emptyLeak()
   let candidates = 0
   for (const snapshot of snapshots) {
     if (candidates === MAX_CANDIDATES) break
-    const { file, nameZxid } = snapshot
-    const skipped = options.denied?.has(file) ? DENIED : snapshotSkipReason(snapshot)
+    const skipped = skippedSnapshot(snapshot, options)
     if (skipped !== undefined) {
-      const loggedName = options.settings.longNames ? basename(file) : file
-      const message = skipped.isLogged ? `Invalid snapshot ${loggedName}` : null
-      unloaded.push({
-        file,
-        nameZxid,
-        how: skipped.how,
-        why: skipped.why,
-        isDenied: skipped === DENIED,
-        nodes: 0,
-        message,
-      })
+      unloaded.push(skipped)
       continue
     }
+
     candidates++
-    const loaded = await tryLoad(tree, snapshot, leak, options)
-    if (loaded !== undefined && isOrdinary(tree, loaded, options.settings)) {
-      return { snapshot: { ...snapshot, ...loaded }, unloaded, refused: null, leak }
-    }
-    const verdict = await judgeSnapshot(snapshot, options)
-    if (verdict.accepts) {
-      const judged = { digest: options.settings.digests }
-      const reloaded = await tryLoad(tree, snapshot, leak, options, judged)
-      if (reloaded !== undefined) return { snapshot: { ...snapshot, ...reloaded }, unloaded, refused: null, leak }
-    }
-    const { how, why, exception, nodes, requiredLength } = verdict
-    const message = exception ?? `problem reading snap file ${file}`
-    unloaded.push({ file, nameZxid, how: how ?? 'fails', why: why ?? 'unreadable', nodes, message, requiredLength })
-    if (how === 'refuses') return { snapshot: null, unloaded, refused: 'snapshot', leak }
-    for (const [session, timeoutMs] of verdict.leak.sessions) leak.sessions.set(session, timeoutMs)
-    for (const [session, paths] of verdict.leak.paths) {
-      leak.paths.set(session, new Set([...(leak.paths.get(session) ?? []), ...paths]))
-    }
+    const outcome = await loadCandidate(tree, snapshot, leak, options)
+    if ('loaded' in outcome) return { snapshot: { ...snapshot, ...outcome.loaded }, unloaded, refused: null, leak }
+
+    const { verdict } = outcome
+    unloaded.push(failedSnapshot(snapshot, verdict))
+    if (verdict.how === 'refuses') return { snapshot: null, unloaded, refused: 'snapshot', leak }
+    addLeak(leak, verdict.leak)
   }
   tree.kernel.reset()
   return { snapshot: null, unloaded, refused: candidates === 0 ? null : 'all-failed', leak }
+}
+
+/** Returns undefined if the server tries to load the snapshot. */
+function skippedSnapshot(snapshot: NamedSnapshot, options: JudgeOptions): UnloadedSnapshot | undefined {
+  const { file, nameZxid } = snapshot
+  const skipped = options.denied?.has(file) ? DENIED : snapshotSkipReason(snapshot)
+  if (skipped === undefined) return undefined
+  const loggedName = options.settings.longNames ? basename(file) : file
+  const message = skipped.isLogged ? `Invalid snapshot ${loggedName}` : null
+  return { file, nameZxid, how: skipped.how, why: skipped.why, isDenied: skipped === DENIED, nodes: 0, message }
+}
+
+/** Loads the snapshot into the tree if the server would, and otherwise returns the verdict on it. */
+async function loadCandidate(
+  tree: Tree,
+  snapshot: NamedSnapshot,
+  leak: Leak,
+  options: JudgeOptions,
+): Promise<{ readonly loaded: LoadedSnapshot } | { readonly verdict: JudgedSnapshot }> {
+  const loaded = await tryLoad(tree, snapshot, leak, options)
+  if (loaded !== undefined && isOrdinary(tree, loaded, options.settings)) return { loaded }
+
+  const verdict = await judgeSnapshot(snapshot, options)
+  if (!verdict.accepts) return { verdict }
+  const judged = { digest: options.settings.digests }
+  const reloaded = await tryLoad(tree, snapshot, leak, options, judged)
+  return reloaded === undefined ? { verdict } : { loaded: reloaded }
+}
+
+function failedSnapshot({ file, nameZxid }: NamedSnapshot, verdict: JudgedSnapshot): UnloadedSnapshot {
+  const { how, why, exception, nodes, requiredLength } = verdict
+  const message = exception ?? `problem reading snap file ${file}`
+  return { file, nameZxid, how: how ?? 'fails', why: why ?? 'unreadable', nodes, message, requiredLength }
+}
+
+function addLeak(leak: Leak, added: Leak): void {
+  for (const [session, timeoutMs] of added.sessions) leak.sessions.set(session, timeoutMs)
+  for (const [session, paths] of added.paths) {
+    leak.paths.set(session, new Set([...(leak.paths.get(session) ?? []), ...paths]))
+  }
 }
 
 /** Returns undefined if the snapshot is not intact. */
@@ -128,17 +156,30 @@ async function tryLoad(
 
 /** Whether an intact snapshot loads in the same way with every release and setting. */
 function isOrdinary(tree: Tree, { digest, lastZxid }: LoadedSnapshot, settings: LoaderSettings): boolean {
+  // Long file names and the blocks after the znodes both came with 3.6.
   if (settings.longNames) {
-    if (settings.digests ? lastZxid !== null && digest === null : settings.lastZxidBlock && digest !== null) {
-      return false
-    }
-    if (!settings.digests && digest === null && lastZxid !== null && !settings.lastZxidBlock) return true
+    const hasOnlyLastZxid = digest === null && lastZxid !== null
+    const readsLastZxidAsDigest = settings.digests && hasOnlyLastZxid
+    const readsDigestAsLastZxid = !settings.digests && settings.lastZxidBlock && digest !== null
+    if (readsLastZxidAsDigest || readsDigestAsLastZxid) return false
+    const readsNoBlocks = !settings.digests && !settings.lastZxidBlock
+    if (hasOnlyLastZxid && readsNoBlocks) return true
   }
-  if (tree.lookup('/zookeeper/quota/zookeeper_limits') !== undefined) return false
+  const hasRootQuota = tree.lookup(ROOT_QUOTA) !== undefined
+  return !hasRootQuota && !hasNullAclField(tree) && !hasInvalidOwner(tree, settings)
+}
+
+function hasNullAclField(tree: Tree): boolean {
   for (const list of tree.acls().values()) {
-    if ((decodeAcls(list) ?? []).some(({ scheme, id }) => scheme === null || id === null)) return false
+    if ((decodeAcls(list) ?? []).some(({ scheme, id }) => scheme === null || id === null)) return true
   }
-  if (!settings.extendedTypes || tree.counts().ephemerals === 0) return true
-  for (const row of tree.kernel.rows()) if (isInvalid(tree.kernel.ownerOf(row), settings)) return false
-  return true
+  return false
+}
+
+function hasInvalidOwner(tree: Tree, settings: LoaderSettings): boolean {
+  if (!settings.extendedTypes || tree.counts().ephemerals === 0) return false
+  for (const row of tree.kernel.rows()) {
+    if (isInvalid(tree.kernel.ownerOf(row), settings)) return true
+  }
+  return false
 }

@@ -13,20 +13,23 @@ import { dirname, join } from 'node:path'
 import { longMapOrder, stringSetOrder } from '../../config/java/hash-order.ts'
 import { hasBehavior } from '../../config/patch-releases.ts'
 import { isSince } from '../../config/release.ts'
+import { nodeKind } from '../../formats/snapshot/node.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { loadFresh } from '../../tree/load.ts'
 import { createTree, type Tree } from '../../tree/tree.ts'
 import { snapshotSkipReason } from '../candidate-snapshot.ts'
+import type { NamedSnapshot } from '../data-files.ts'
 import { makeSnapshotName } from '../names.ts'
 import { directoryRefusal } from './directory-checks.ts'
 import { readEpochFiles } from './epoch/files.ts'
 import { type EpochStart, epochRulesOf, type RefusedEpoch, simulateEpochCheck } from './epoch/start.ts'
 import type { JudgeOptions, Leak } from './judge-snapshot.ts'
+import { deletePath } from './leaked-replay.ts'
 import { findOversized, type Oversized } from './length-limit.ts'
 import { type DirectoryListing, isDirectorySync, listDirectory, logsIn, type NamedLog, snapshotsIn } from './listing.ts'
 import type { Refusal } from './log-refusals.ts'
 import { type Picked, pickSnapshot } from './pick-snapshot.ts'
-import { deletePath, type Replayed, replayLogs } from './replay-logs.ts'
+import { type Replayed, replayLogs } from './replay-logs.ts'
 import type { ServerPaths } from './server-paths.ts'
 import { type LoaderSettings, needsSnapshot } from './settings.ts'
 import { NO_RISKS, type TreeRisks, treeRisks } from './tree-risks.ts'
@@ -82,12 +85,9 @@ async function load(serverPaths: ServerPaths, options: JudgeOptions, skipped: st
 
   const logs = logsIn(listings.logs, settings.longNames)
   const snapshots = snapshotsIn(listings.snapshots, settings.longNames).filter(({ file }) => file !== skipped)
-  if (settings.limitOverflows) {
-    const readsSnapshot = snapshots.some((snapshot) => snapshotSkipReason(snapshot) === undefined)
-    const cause = readsSnapshot ? `Not able to find valid snapshots in ${serverPaths.snapshots}` : 'Unreasonable length'
-    const refusal = { code: 'data.limit-overflow', message: `java.io.IOException: ${cause}` }
-    if (readsSnapshot || (settings.trustEmpty && logs.length > 0)) return { ...base, logs, ...REFUSED, refusal }
-  }
+  const overflow = overflowRefusal(snapshots, logs, serverPaths, settings)
+  if (overflow !== null) return { ...base, logs, ...REFUSED, refusal: overflow }
+
   const picked = await pickSnapshot(tree, snapshots, options)
   const found = { ...base, logs, picked }
   const snapshotFailure = snapshotRefusal(picked, serverPaths, settings)
@@ -102,6 +102,21 @@ async function load(serverPaths: ServerPaths, options: JudgeOptions, skipped: st
   const replayed = await replayLogs(tree, logs, from, options)
   if (replayed.refusal !== null) return { ...found, replayed, ...REFUSED, refusal: replayed.refusal }
   return finish({ ...found, replayed }, replayed.lastZxid, serverPaths, settings, leak)
+}
+
+/** A server with a negative length limit fails at the first snapshot or log that it reads. */
+function overflowRefusal(
+  snapshots: readonly NamedSnapshot[],
+  logs: readonly NamedLog[],
+  serverPaths: ServerPaths,
+  settings: LoaderSettings,
+): Refusal | null {
+  if (!settings.limitOverflows) return null
+  const readsSnapshot = snapshots.some((snapshot) => snapshotSkipReason(snapshot) === undefined)
+  const readsLog = settings.trustEmpty && logs.length > 0
+  if (!readsSnapshot && !readsLog) return null
+  const cause = readsSnapshot ? `Not able to find valid snapshots in ${serverPaths.snapshots}` : 'Unreasonable length'
+  return { code: 'data.limit-overflow', message: `java.io.IOException: ${cause}` }
 }
 
 function listingOf(directory: string, { absent, denied }: JudgeOptions): DirectoryListing {
@@ -140,26 +155,8 @@ async function finish(
   settings: LoaderSettings,
   leak: Leak,
 ): Promise<Loaded> {
-  if (settings.role === 'quorum') {
-    const epochs = simulateEpochCheck(
-      await readEpochFiles(serverPaths.snapshots),
-      lastZxid,
-      epochRulesOf(settings.release),
-      serverPaths.snapshots,
-    )
-    const common = { ...found, epochs, empty: false, deleted: NOTHING_DELETED }
-    if (epochs.outcome === 'serves') {
-      return { ...common, refusal: null, lastZxid, digest: digestOf(found.tree, leak, settings) }
-    }
-    const { why, message, file } = epochs
-    const exception = why === 'hidden' ? 'FileNotFoundException' : 'IOException'
-    const refusal = {
-      code: EPOCH_CODES[why],
-      message: `java.io.${exception}: ${epochMessage(message, settings)}`,
-      file,
-    }
-    return { ...common, refusal, lastZxid: null, digest: null }
-  }
+  if (settings.role === 'quorum') return checkEpochs(found, lastZxid, serverPaths, settings, leak)
+
   const deleted = endDeadSessions(found.tree, leak, lastZxid)
   const snapshotPath = join(serverPaths.snapshots, makeSnapshotName(lastZxid, settings.snapshotEnding))
   if (isDirectorySync(snapshotPath)) {
@@ -171,6 +168,34 @@ async function finish(
     return { ...found, ...REFUSED, refusal }
   }
   return { ...found, refusal: null, lastZxid, digest: digestOf(found.tree, leak, settings), empty: false, deleted }
+}
+
+/** The last step of a member's start (QuorumPeer.loadDataBase). */
+async function checkEpochs(
+  found: Found,
+  lastZxid: bigint,
+  serverPaths: ServerPaths,
+  settings: LoaderSettings,
+  leak: Leak,
+): Promise<Loaded> {
+  const epochs = simulateEpochCheck(
+    await readEpochFiles(serverPaths.snapshots),
+    lastZxid,
+    epochRulesOf(settings.release),
+    serverPaths.snapshots,
+  )
+  const common = { ...found, epochs, empty: false, deleted: NOTHING_DELETED }
+  if (epochs.outcome === 'serves') {
+    return { ...common, refusal: null, lastZxid, digest: digestOf(found.tree, leak, settings) }
+  }
+  const { why, message, file } = epochs
+  const exception = why === 'hidden' ? 'FileNotFoundException' : 'IOException'
+  const refusal = {
+    code: EPOCH_CODES[why],
+    message: `java.io.${exception}: ${epochMessage(message, settings)}`,
+    file,
+  }
+  return { ...common, refusal, lastZxid: null, digest: null }
 }
 
 function digestOf(tree: Tree, leak: Leak, settings: LoaderSettings): bigint | null {
@@ -193,7 +218,7 @@ function endDeadSessions(tree: Tree, leak: Leak, lastZxid: bigint): Start['delet
   const deleted = { ephemerals: 0, leaked: 0, ttls: 0 }
   for (const owner of longMapOrder([...deadSessionPaths.keys(), ...leakedSessions])) {
     const paths = deadSessionPaths.get(owner) ?? []
-    const kind = BigInt.asUintN(64, owner) >> 40n === 0xff0000n ? 'ttls' : 'ephemerals'
+    const kind = nodeKind(owner) === 'ttl' ? 'ttls' : 'ephemerals'
     const sessionPaths = new Set(paths)
     for (const path of stringSetOrder([...paths, ...(leak.paths.get(owner) ?? [])])) {
       if (deletePath(tree, leak, path, lastZxid)) deleted[sessionPaths.has(path) ? kind : 'leaked']++

@@ -71,7 +71,7 @@ async function snapshotOf(
   { depth, juteMaxbuffer, signal, progress }: ReachOptions,
   findings: Finding[],
 ): Promise<NamedSnapshot | null> {
-  const candidates = snapshots.filter((one) => snapshotSkipReason(one) === undefined)
+  const candidates = snapshots.filter((snapshot) => snapshotSkipReason(snapshot) === undefined)
   if (depth === 'quick') return candidates[0] ?? null
   const { judgeSnapshot } = await import('./judge-snapshot.ts')
   const { loaderSettings } = await import('./settings.ts')
@@ -93,11 +93,11 @@ function highestZxidIn({ view, table, count }: RecordBatch): bigint {
   let low = 0
   for (let i = 0; i < count; i++) {
     const at = table[2 * i]! + FIELD.zxid
-    const left = view.getInt32(at)
-    const right = view.getUint32(at + 4)
-    if (left < high || (left === high && right <= low)) continue
-    high = left
-    low = right
+    const epoch = view.getInt32(at)
+    const counter = view.getUint32(at + 4)
+    if (epoch < high || (epoch === high && counter <= low)) continue
+    high = epoch
+    low = counter
   }
   return (BigInt(high) << 32n) + BigInt(low)
 }

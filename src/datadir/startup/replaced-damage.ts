@@ -14,7 +14,7 @@ import type { Finding } from '../../support/finding.ts'
 import { readAndClose } from '../../support/limits.ts'
 import { noProgress } from '../../support/progress.ts'
 import type { LogFile } from '../data-files.ts'
-import { type LogDone, type ReadLogsOptions, readLogFiles } from '../read/read-logs.ts'
+import { type LogBatch, type LogDone, type ReadLogsOptions, readLogFiles } from '../read/read-logs.ts'
 import { type IntactRecords, intactRecordsAfter } from './intact-records.ts'
 
 type Ending = Pick<LogDone, 'log' | 'end' | 'lastZxid'>
@@ -58,17 +58,38 @@ export async function isReplaced(
   if (lastZxid === null || later[0]?.nameZxid !== lastZxid + 1n) return false
   // Without an intact record to compare, only a leader's epoch shows that the zxid was not assigned again.
   if (skipped === null && epochOf(lastZxid) === 0n) return false
-  const header = skipped && (await headerOf(log.file, skipped))
+  if (skipped === null) return continuesAfter(lastZxid, later, options)
+  return repeatsRecords({ ...skipped, header: await headerOf(log.file, skipped) }, lastZxid, later, options)
+}
+
+async function* recordBatches(logs: readonly LogFile[], options: ChainOptions): AsyncGenerator<LogBatch> {
+  for await (const part of readLogFiles(createKernel(), logs, {}, { ...options, progress: noProgress })) {
+    if (part.kind === 'records' && part.count > 0) yield part
+  }
+}
+
+/** Whether the first record of `logs` directly follows `lastZxid`. */
+async function continuesAfter(lastZxid: bigint, logs: readonly LogFile[], options: ChainOptions): Promise<boolean> {
+  for await (const batch of recordBatches(logs, options)) return follows(lastZxid, zxidAt(batch, 0))
+  return false
+}
+
+/** Whether `logs` run without a gap from `lastZxid` through the skipped records, the first of which has `header`. */
+async function repeatsRecords(
+  { first, last, header }: IntactRecords & { readonly header: Buffer },
+  lastZxid: bigint,
+  logs: readonly LogFile[],
+  options: ChainOptions,
+): Promise<boolean> {
   let previous = lastZxid
   let isSame = false
-  for await (const part of readLogFiles(createKernel(), later, {}, { ...options, progress: noProgress })) {
-    for (let row = 0; part.kind === 'records' && row < part.count; row++) {
-      const zxid = zxidAt(part, row)
+  for await (const batch of recordBatches(logs, options)) {
+    for (let row = 0; row < batch.count; row++) {
+      const zxid = zxidAt(batch, row)
       if (!follows(previous, zxid)) return false
-      if (skipped === null) return true
-      const at = part.table[2 * row]!
-      if (zxid === skipped.first) isSame = header!.equals(part.bytes.subarray(at + FIELD.session, at + FIELD.body))
-      if (zxid >= skipped.last) return isSame && zxid === skipped.last
+      const at = batch.table[2 * row]!
+      if (zxid === first) isSame = header.equals(batch.bytes.subarray(at + FIELD.session, at + FIELD.body))
+      if (zxid >= last) return isSame && zxid === last
       previous = zxid
     }
   }

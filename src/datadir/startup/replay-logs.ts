@@ -11,22 +11,22 @@
  * paths, is inferred from the digests.
  */
 
-import { stringSetOrder } from '../../config/java/hash-order.ts'
 import { juteReader } from '../../formats/jute/reader.ts'
 import type { DigestBlock } from '../../formats/snapshot/trailer.ts'
-import { readTxnHeader, txnAt } from '../../formats/txnlog/decode.ts'
-import { pathsOf, textOf } from '../../formats/txnlog/filter.ts'
+import { readTxnHeader } from '../../formats/txnlog/decode.ts'
+import { DIGEST_VERSION, RECORD_HEAD_BYTES } from '../../formats/txnlog/ops.ts'
 import { type RecordBatch, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
 import { endFindings, tailOf } from '../../formats/txnlog/tail.ts'
-import { openSource } from '../../io/byte-source.ts'
+import { type ByteSource, openSource } from '../../io/byte-source.ts'
 import { maxOf } from '../../support/bigint.ts'
 import { adoptCharset, judgeSnapshotMismatch } from '../../tree/digest.ts'
-import { REPLAY } from '../../tree/kernel/tree-kernel.ts'
+import { REPLAY, type ReplayState } from '../../tree/kernel/tree-kernel.ts'
 import type { Tree } from '../../tree/tree.ts'
 import { logsFrom } from '../data-files.ts'
 import { startReading } from '../read/decompressed.ts'
 import type { LogDone } from '../read/read-logs.ts'
 import type { JudgeOptions, Leak } from './judge-snapshot.ts'
+import { type ApplyRows, leakedReplay } from './leaked-replay.ts'
 import type { NamedLog } from './listing.ts'
 import {
   aclRefusal,
@@ -38,44 +38,7 @@ import {
 } from './log-refusals.ts'
 import { pathRefusal, rootQuotaRefusal } from './path-refusal.ts'
 import { judgedInChain } from './replaced-damage.ts'
-import { type ZxidGap, zxidCheck } from './zxid-check.ts'
-
-/** Applies rows [row, end) of a batch; returns the next one, as TreeKernel.replay does. */
-export type ApplyRows = (batch: RecordBatch, row: number, end: number, source: number) => number
-
-/**
- * Replays on top of the state that failed snapshots leaked. A closeSession also deletes the leaked paths of its
- * session, even if they now refer to other znodes. Deleting an ephemeral removes its path from the leaked state.
- */
-function leakedReplay(tree: Tree, leak: Leak): ApplyRows {
-  const { kernel } = tree
-  if (leak.paths.size === 0) return (batch, row, end, source) => kernel.replay(row, end, batch.base, source)
-  const statAt = (path: string) => tree.lookup(path)?.stat
-  return (batch, row, _end, source) => {
-    const { header, body } = txnAt(batch, row)
-    const { session, zxid } = header
-    const paths = [...pathsOf(body)].flatMap((path) => (path === null ? [] : [textOf(path)]))
-    const before = paths.map((path) => [path, statAt(path)] as const)
-    const next = kernel.replay(row, row + 1, batch.base, source)
-    for (const [path, stat] of before) {
-      const wasDeleted = stat !== undefined && statAt(path)?.czxid !== stat.czxid
-      if (wasDeleted) leak.paths.get(stat.ephemeralOwner)?.delete(path)
-    }
-    if (body.kind === 'closeSession') {
-      for (const path of stringSetOrder(leak.paths.get(session) ?? [])) deletePath(tree, leak, path, zxid)
-      leak.paths.delete(session)
-    }
-    return next
-  }
-}
-
-/** Returns whether the znode existed. */
-export function deletePath({ kernel }: Tree, leak: Leak, path: string, zxid: bigint): boolean {
-  const row = kernel.find(new Uint8Array(Buffer.from(path)))
-  if (row === 0) leak.touched = true
-  else kernel.deleteRow(row, zxid)
-  return row !== 0
-}
+import { ZxidCheck, type ZxidSequence } from './zxid-check.ts'
 
 /** A log that was opened. */
 export interface ReadLog extends Omit<LogDone, 'kind'> {
@@ -86,18 +49,12 @@ export interface ReadLog extends Omit<LogDone, 'kind'> {
   readonly dropsDigests: boolean
 }
 
-export interface Replayed {
+export interface Replayed extends ZxidSequence {
   readonly logs: readonly ReadLog[]
   readonly refusal: Refusal | null
-  readonly gaps: readonly ZxidGap[]
-  readonly gapsOmitted: number
-  /** Returns the highest zxid reached in the epoch of `zxid`. Its counter is 0 if that epoch has no records. */
-  readonly reachedIn: (zxid: bigint) => bigint
   /** The highest zxid reached. */
   readonly lastZxid: bigint
   readonly applied: number
-  /** The number of records whose zxid is not higher than all earlier ones. */
-  readonly repeated: number
   /** Some transactions targeted a missing znode, and no digest confirms that this was only due to a fuzzy snapshot. */
   readonly hasUnexplainedFailures: boolean
   readonly digests: {
@@ -122,128 +79,207 @@ export async function replayLogs(
   from: ReplayFrom,
   options: JudgeOptions,
 ): Promise<Replayed> {
-  const { settings, signal, progress, fixes } = options
-  const { kernel } = tree
+  const { settings, signal, progress } = options
   // The increment overflows like a Java long.
   const first = maxOf(0n, BigInt.asIntN(64, from.zxid + 1n))
   const logs = logsFrom(all, first) as readonly NamedLog[]
-  const { digest } = from
-  const usable = settings.digests && digest !== null && digest.zxid > 0n && digest.version === 2
-  const awaited = usable && digest.zxid > from.zxid ? { zxid: digest.zxid, value: digest.value } : null
-  const matches = (value: bigint): boolean => value === kernel.digest() || adoptCharset(kernel, value)
-  let snapshotMatches = usable && digest.zxid === from.zxid ? matches(digest.value) : null
-  kernel.openReplay({ from: first, awaited })
-  const apply = leakedReplay(tree, from.leak)
-  const order = zxidCheck(from.zxid, settings)
+  const replay = new ServerReplay(tree, from, first, options)
   const read: ReadLog[] = []
-  let firstMismatch: Replayed['digests']['firstMismatch'] = null
-  let refusal: Refusal | null = null
-  let started = false
-
   for (const [i, log] of logs.entries()) {
-    const source = options.denied?.has(log.file)
+    const outcome = await replay.replayLog(log, 1 + i, i === logs.length - 1)
+    if (outcome !== undefined) read.push(outcome)
+    if (replay.refusal !== null) break
+  }
+  progress.finish()
+
+  const chain = { juteMaxbuffer: settings.juteMaxbuffer, signal, isInSnapshot: (zxid: bigint) => zxid <= from.zxid }
+  const opened = read.map(({ log }) => log)
+  for (const [i, log] of read.entries()) read[i] = await judgedInChain(log, opened, chain)
+  return { logs: read, ...replay.result() }
+}
+
+/** The state of a replay that carries over from one log to the next. */
+class ServerReplay {
+  refusal: Refusal | null = null
+  private readonly tree: Tree
+  private readonly snapshotZxid: bigint
+  /** Records are skipped until one reaches this zxid. */
+  private readonly first: bigint
+  private readonly options: JudgeOptions
+  private readonly apply: ApplyRows
+  private readonly order: ZxidCheck
+  /** The digest of a fuzzy snapshot, which is compared when the replay reaches its zxid. */
+  private readonly awaited: Pick<DigestBlock, 'zxid' | 'value'> | null
+  /** Null until the snapshot's digest has been compared. */
+  private snapshotMatches: boolean | null
+  private firstMismatch: Replayed['digests']['firstMismatch'] = null
+  private hasStarted = false
+
+  constructor(tree: Tree, { zxid, digest, leak }: ReplayFrom, first: bigint, options: JudgeOptions) {
+    this.tree = tree
+    this.snapshotZxid = zxid
+    this.first = first
+    this.options = options
+
+    const hasDigest = digest !== null && digest.zxid > 0n && digest.version === DIGEST_VERSION
+    const isCompared = options.settings.digests && hasDigest
+    this.awaited = isCompared && digest.zxid > zxid ? { zxid: digest.zxid, value: digest.value } : null
+    this.snapshotMatches = isCompared && digest.zxid === zxid ? this.matchesTree(digest.value) : null
+
+    tree.kernel.openReplay({ from: first, awaited: this.awaited })
+    this.apply = leakedReplay(tree, leak)
+    this.order = new ZxidCheck(zxid, options.settings)
+  }
+
+  /** Sets `refusal` if the log makes the start fail. Returns undefined if the server cannot read the log at all. */
+  async replayLog(log: NamedLog, sourceNumber: number, isLast: boolean): Promise<ReadLog | undefined> {
+    const { denied, signal, progress } = this.options
+    const source = denied?.has(log.file)
       ? deniedRefusal('data.unreadable', log.file)
       : await openSource(log.file, signal).catch((error) => openFailureRefusal(error, log))
     if ('code' in source) {
-      refusal = source
-      break
+      this.refusal = source
+      return undefined
     }
+    try {
+      if (source.compression !== 'none') {
+        this.refusal = compressedLogRefusal(log)
+        return undefined
+      }
+      startReading(progress, log.file, source)
+      return await this.replayRecords(readerWithFixes(source, log, this.options), log, sourceNumber, isLast)
+    } finally {
+      await source.close()
+    }
+  }
+
+  result(): Omit<Replayed, 'logs'> {
+    const { settings } = this.options
+    const state = this.tree.kernel.state()
+    const compared = settings.digests ? state.compared : 0
+    return {
+      refusal: this.refusal,
+      ...this.order.result(),
+      lastZxid: maxOf(this.snapshotZxid, state.lastZxid),
+      applied: state.applied,
+      hasUnexplainedFailures: state.ignored.noNode > 0 && (compared === 0 || state.mismatches + state.undigested > 0),
+      digests: { compared, mismatches: settings.digests ? state.mismatches : 0, firstMismatch: this.firstMismatch },
+      snapshotDigest: this.judgeSnapshotDigest(state, compared),
+    }
+  }
+
+  /** After a refusal, the rest of the log is still read, so that its extent can be reported. */
+  private async replayRecords(
+    read: ByteSource['read'],
+    log: NamedLog,
+    sourceNumber: number,
+    isLast: boolean,
+  ): Promise<ReadLog> {
+    const { settings } = this.options
+    const { kernel } = this.tree
     const before = kernel.state()
     let records = 0
     let firstZxid: bigint | null = null
     let lastZxid: bigint | null = null
-    try {
-      if (source.compression !== 'none') {
-        refusal = compressedLogRefusal(log)
-        break
-      }
-      startReading(progress, log.file, source)
-      let bytesRead = 0
-      const batches = scanLog(
-        kernel.log,
-        async (into) => {
-          const count = await source.read(into)
-          for (const { offset, value } of fixes?.get(log.file) ?? []) {
-            if (offset >= bytesRead && offset < bytesRead + count) into[offset - bytesRead] = value
-          }
-          progress.update((bytesRead += count))
-          return count
-        },
-        { limit: settings.limit, passCloseSession: !settings.closeLists },
-      )
-      let next = await batches.next()
-      for (; !next.done; next = await batches.next()) {
-        const batch = next.value
-        firstZxid ??= zxidAt(batch, 0)
-        lastZxid = zxidAt(batch, batch.count - 1)
-        records += batch.count
-        if (refusal !== null) continue
-        let row = 0
-        if (!started) {
-          while (row < batch.count && zxidAt(batch, row) < first) row++
-          started = row < batch.count
-        }
-        const checked = order.batch(batch, row, log)
-        refusal = checked.refusal
-        const unreadable = kernel.state().ignored.unreadable
-        for (let at = row; at < checked.end; ) {
-          at = apply(batch, at, checked.end, 1 + i)
-          const { stop, expected } = kernel.state()
-          if (!settings.digests || stop !== REPLAY.mismatch || firstMismatch !== null) continue
-          if (!matches(expected)) {
-            firstMismatch = mismatchAt(batch, at - 1)
-          } else {
-            kernel.setMatching()
-            if (expected === awaited?.value) snapshotMatches = true
-          }
-        }
-        const { listMissingAt, ignored } = kernel.state()
-        if (ignored.unreadable > unreadable) refusal = pathRefusal(batch, row, checked.end, log) ?? refusal
-        if (!settings.ignoresRootQuota) refusal = rootQuotaRefusal(tree, batch, first, log) ?? refusal
-        if (settings.looksUpAcls && listMissingAt !== null) refusal ??= aclRefusal(listMissingAt, log)
-      }
-      const end = next.value
-      const isLast = i === logs.length - 1
-      const { undigested, compared } = kernel.state()
-      const dropsDigests = undigested > before.undigested && compared === before.compared && compared > 0
-      const context = { file: log.file, isLast, lastZxid, juteMaxbuffer: settings.juteMaxbuffer }
-      read.push({
-        log,
-        end,
-        tail: tailOf(end),
-        records,
-        firstZxid,
-        lastZxid,
-        findings: endFindings(end, context),
-        dropsDigests: dropsDigests && settings.digests,
-      })
-      refusal ??= endRefusal(end, log, isLast, lastZxid, settings)
-    } finally {
-      await source.close()
+    const batches = scanLog(kernel.log, read, { limit: settings.limit, passCloseSession: !settings.closeLists })
+    let next = await batches.next()
+    for (; !next.done; next = await batches.next()) {
+      const batch = next.value
+      firstZxid ??= zxidAt(batch, 0)
+      lastZxid = zxidAt(batch, batch.count - 1)
+      records += batch.count
+      this.refusal ??= this.replayBatch(batch, log, sourceNumber)
     }
-    if (refusal !== null) break
+
+    const end = next.value
+    const { undigested, compared } = kernel.state()
+    const dropsDigests = undigested > before.undigested && compared === before.compared && compared > 0
+    const context = { file: log.file, isLast, lastZxid, juteMaxbuffer: settings.juteMaxbuffer }
+    this.refusal ??= endRefusal(end, log, isLast, lastZxid, settings)
+    return {
+      log,
+      end,
+      tail: tailOf(end),
+      records,
+      firstZxid,
+      lastZxid,
+      findings: endFindings(end, context),
+      dropsDigests: dropsDigests && settings.digests,
+    }
   }
-  progress.finish()
-  const chain = { juteMaxbuffer: settings.juteMaxbuffer, signal, isInSnapshot: (zxid: bigint) => zxid <= from.zxid }
-  const opened = read.map(({ log }) => log)
-  for (const [i, one] of read.entries()) read[i] = await judgedInChain(one, opened, chain)
-  const state = kernel.state()
-  const compared = settings.digests ? state.compared : 0
-  if (awaited !== null && state.snapshotDigest !== 'waiting') snapshotMatches ??= state.snapshotDigest === 'right'
-  const mismatch = judgeSnapshotMismatch(compared - state.mismatches, state.mismatches > 0)
-  return {
-    logs: read,
-    refusal,
-    ...order.result(),
-    lastZxid: maxOf(from.zxid, state.lastZxid),
-    applied: state.applied,
-    hasUnexplainedFailures: state.ignored.noNode > 0 && (compared === 0 || state.mismatches + state.undigested > 0),
-    digests: { compared, mismatches: settings.digests ? state.mismatches : 0, firstMismatch },
-    snapshotDigest: snapshotMatches === null ? null : snapshotMatches ? 'right' : mismatch,
+
+  private replayBatch(batch: RecordBatch, log: NamedLog, sourceNumber: number): Refusal | null {
+    const { tree, first } = this
+    const { kernel } = tree
+    const { settings } = this.options
+    const row = this.firstRowToApply(batch)
+    const checked = this.order.batch(batch, row, log)
+    const unreadable = kernel.state().ignored.unreadable
+    for (let at = row; at < checked.end; ) {
+      at = this.apply(batch, at, checked.end, sourceNumber)
+      this.checkDigest(batch, at - 1)
+    }
+
+    let { refusal } = checked
+    const { listMissingAt, ignored } = kernel.state()
+    if (ignored.unreadable > unreadable) refusal = pathRefusal(batch, row, checked.end, log) ?? refusal
+    if (!settings.ignoresRootQuota) refusal = rootQuotaRefusal(tree, batch, first, log) ?? refusal
+    if (settings.looksUpAcls && listMissingAt !== null) refusal ??= aclRefusal(listMissingAt, log)
+    return refusal
+  }
+
+  private firstRowToApply(batch: RecordBatch): number {
+    if (this.hasStarted) return 0
+    let row = 0
+    while (row < batch.count && zxidAt(batch, row) < this.first) row++
+    this.hasStarted = row < batch.count
+    return row
+  }
+
+  /** Records a mismatch at which the kernel has stopped, unless another charset explains it. */
+  private checkDigest(batch: RecordBatch, row: number): void {
+    const { kernel } = this.tree
+    const { stop, expected } = kernel.state()
+    if (!this.options.settings.digests || stop !== REPLAY.mismatch || this.firstMismatch !== null) return
+    if (!this.matchesTree(expected)) {
+      this.firstMismatch = mismatchAt(batch, row)
+      return
+    }
+    kernel.setMatching()
+    if (expected === this.awaited?.value) this.snapshotMatches = true
+  }
+
+  /** Switches the tree to another charset if that makes the digest match. */
+  private matchesTree(digest: bigint): boolean {
+    const { kernel } = this.tree
+    return digest === kernel.digest() || adoptCharset(kernel, digest)
+  }
+
+  private judgeSnapshotDigest(state: ReplayState, compared: number): Replayed['snapshotDigest'] {
+    let matches = this.snapshotMatches
+    if (this.awaited !== null && state.snapshotDigest !== 'waiting') matches ??= state.snapshotDigest === 'right'
+    if (matches === null) return null
+    return matches ? 'right' : judgeSnapshotMismatch(compared - state.mismatches, state.mismatches > 0)
+  }
+}
+
+/** Reads a log as it would be after the byte corrections of a planned repair, and reports the progress. */
+function readerWithFixes(source: ByteSource, log: NamedLog, { fixes, progress }: JudgeOptions): ByteSource['read'] {
+  let bytesRead = 0
+  return async (into) => {
+    const count = await source.read(into)
+    for (const { offset, value } of fixes?.get(log.file) ?? []) {
+      if (offset >= bytesRead && offset < bytesRead + count) into[offset - bytesRead] = value
+    }
+    bytesRead += count
+    progress.update(bytesRead)
+    return count
   }
 }
 
 function mismatchAt(batch: RecordBatch, row: number): Replayed['digests']['firstMismatch'] {
-  const { session, cxid, zxid, timeMs, type } = readTxnHeader(juteReader(batch.bytes, batch.table[2 * row]! + 12))
+  const { session, cxid, zxid, timeMs, type } = readTxnHeader(
+    juteReader(batch.bytes, batch.table[2 * row]! + RECORD_HEAD_BYTES),
+  )
   return { zxid, header: [session, cxid, zxid, timeMs, type].join() }
 }

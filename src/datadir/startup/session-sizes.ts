@@ -2,15 +2,19 @@
  * Since 3.6, a closeSession record lists all ephemeral paths of its session. A server writes such a record at any size
  * and cannot read it back if it exceeds the length limit (ZOOKEEPER-4306).
  */
+
+import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { NODE_FLAG, ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { pathAt, STAT } from '../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../formats/snapshot/scan.ts'
+import { DIGEST_BYTES } from '../../formats/txnlog/decode.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
+import { TXN_HEADER_BYTES } from '../../formats/txnlog/ops.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
 
 /** The transaction header, the number of paths and the digest. */
-const FIXED_BYTES = 32 + 4 + 12
+const FIXED_BYTES = TXN_HEADER_BYTES + INT_BYTES + DIGEST_BYTES
 const WARNING_SHARE = 0.8
 
 export interface LargeSession {
@@ -39,7 +43,7 @@ export class SessionSizes {
     const size = this.sizes.get(owner)
     if (size === undefined) return
     size.ephemerals++
-    size.bytes += 4 + path.length
+    size.bytes += INT_BYTES + path.length
     if (size.bytes >= this.threshold) size.path ??= textOf(path)
   }
 

@@ -11,7 +11,7 @@ import { maxOf } from '../../support/bigint.ts'
 import { systemErrorCode } from '../../support/errors.ts'
 import { noProgress } from '../../support/progress.ts'
 import { type LogFile, logFile } from '../data-files.ts'
-import { logEnds } from '../log-ends.ts'
+import { type LogEnds, logEnds } from '../log-ends.ts'
 import { decompressedBytes } from '../read/decompressed.ts'
 import { intactRecordsAfter } from './intact-records.ts'
 import type { JudgeOptions } from './judge-snapshot.ts'
@@ -34,27 +34,27 @@ export async function unreadLogLosses(
   const others = (listings.logs.names ?? []).filter((name) => !known.has(name))
   const misplaced: readonly LogFile[] =
     listings.snapshots.path === listings.logs.path ? [] : logsIn(listings.snapshots, true)
-  for (const log of [
-    ...named,
-    ...misplaced,
-    ...others.map((name) => logFile(join(listings.logs.path, name))).filter(isLog),
-  ]) {
+  const unnamed = others.map((name) => logFile(join(listings.logs.path, name))).filter(isLog)
+
+  const whyUnread = (log: LogFile, ends: LogEnds | undefined): string => {
+    if (misplaced.includes(log)) return 'the log is in the snapshot directory, where the server does not read logs'
+    if (start.empty && options.settings.ignoresLogs) {
+      return 'with snapshot.trust.empty and no snapshot, 3.5.6 starts empty and does not read the logs (ZOOKEEPER-3644)'
+    }
+    if (!known.has(basename(log.file))) return 'the file is not named like a transaction log, so no server opens it'
+    if (ends?.firstZxid === log.nameZxid) {
+      return 'a server opens only one of the logs named at or below its starting zxid, and picks a different one'
+    }
+    return 'a server does not open this log: its name is not the zxid of its first record'
+  }
+
+  for (const log of [...named, ...misplaced, ...unnamed]) {
     if (opened.has(log.file)) continue
     const ends = await logEnds(log.file, options.settings.limit).catch(() => undefined)
     if (ends !== undefined && (ends.lastZxid ?? 0n) <= from) continue
     const found = await recordsAbove(log, (zxid) => maxOf(from, reachedIn(zxid)), options)
     if (found === null) continue
-    let why = !known.has(basename(log.file))
-      ? 'the file is not named like a transaction log, so no server opens it'
-      : ends?.firstZxid === log.nameZxid
-        ? 'a server opens only one of the logs named at or below its starting zxid, and picks a different one'
-        : 'a server does not open this log: its name is not the zxid of its first record'
-    if (misplaced.includes(log)) {
-      why = 'the log is in the snapshot directory, where the server does not read logs'
-    } else if (start.empty && options.settings.ignoresLogs) {
-      why = 'with snapshot.trust.empty and no snapshot, 3.5.6 starts empty and does not read the logs (ZOOKEEPER-3644)'
-    }
-    losses.push({ file: log.file, ...found, silent: true, why })
+    losses.push({ file: log.file, ...found, silent: true, why: whyUnread(log, ends) })
   }
   return losses
 }

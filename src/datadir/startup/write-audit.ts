@@ -2,9 +2,10 @@
  * Finds logged writes that a tree does not reflect. This needs no digests, because every znode records the zxids of its
  * creation and last change. Only writes that look lost are kept in memory.
  */
+
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
-import type { Txn, TxnBody } from '../../formats/txnlog/types.ts'
+import type { Text, Txn, TxnBody } from '../../formats/txnlog/types.ts'
 import { getOrInsert } from '../../support/group.ts'
 import type { Stat } from '../../tree/kernel/tree-kernel.ts'
 import type { Tree } from '../../tree/tree.ts'
@@ -46,13 +47,14 @@ export class WriteAudit {
   add({ header, body }: Txn, file: string, offset: number): void {
     const origin = { zxid: header.zxid, file, offset }
     if (body.kind === 'closeSession') {
-      for (const path of body.paths ?? []) if (path !== null) this.deleted(textOf(path), header.zxid)
-      if (body.paths === null) for (const path of this.maybeEphemeral) this.deleted(path, header.zxid)
+      this.closeSession(body.paths, header.zxid)
       return
     }
     const ops = body.kind === 'multi' ? (body.ops ?? []) : [{ type: header.type, body }]
     if (ops.some(({ type }) => type === OP.error)) return
-    for (const op of ops) if ('path' in op.body && op.body.kind !== 'check') this.write(op.body, header.session, origin)
+    for (const op of ops) {
+      if ('path' in op.body && op.body.kind !== 'check') this.write(op.body, header.session, origin)
+    }
   }
 
   /** Adds a persistent znode of an older snapshot. */
@@ -78,6 +80,17 @@ export class WriteAudit {
     return [...this.stale, ...absent].sort((a, b) => Number(a.zxid - b.zxid))
   }
 
+  /** A record without a list of paths may have deleted any ephemeral znode. */
+  private closeSession(paths: readonly Text[] | null, zxid: bigint): void {
+    if (paths === null) {
+      for (const path of this.maybeEphemeral) this.deleted(path, zxid)
+      return
+    }
+    for (const path of paths) {
+      if (path !== null) this.deleted(textOf(path), zxid)
+    }
+  }
+
   private write(body: Write, session: bigint, origin: Origin): void {
     const path = body.path === null ? '' : textOf(body.path)
     if (isInternal(path)) return
@@ -94,16 +107,24 @@ export class WriteAudit {
     if (body.kind === 'delete') {
       this.deleted(path, origin.zxid)
     } else if (body.kind === 'setData' || body.kind === 'setACL') {
-      if (!this.absent.has(path)) {
-        if (!this.infersZnodes) return
-        this.maybeEphemeral.add(path)
-      }
-      this.missing(write)
-    } else if (body.kind === 'create' && body.ephemeral) {
-      if (this.sessions.has(session)) this.missing(write)
-    } else if (body.kind !== 'createTTL' || this.keepsTtls) {
+      this.updatedAbsent(write)
+    } else if (this.survivesStart(body, session)) {
       this.missing(write)
     }
+  }
+
+  private updatedAbsent(write: LostWrite): void {
+    if (!this.absent.has(write.path)) {
+      if (!this.infersZnodes) return
+      this.maybeEphemeral.add(write.path)
+    }
+    this.missing(write)
+  }
+
+  /** A start deletes the ephemerals of dead sessions, and may delete TTL znodes, without a transaction. */
+  private survivesStart(create: Write, session: bigint): boolean {
+    if (create.kind === 'create' && create.ephemeral) return this.sessions.has(session)
+    return create.kind !== 'createTTL' || this.keepsTtls
   }
 
   private missing(write: LostWrite): void {

@@ -1,5 +1,6 @@
 /* Checks the sequence of zxids in a replay for gaps, duplicates, and jumps that a release rejects. */
 
+import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { FIELD, OP } from '../../formats/txnlog/ops.ts'
 import { type RecordBatch, zxidAt } from '../../formats/txnlog/scan.ts'
 import { hex64 } from '../../support/bigint.ts'
@@ -18,82 +19,137 @@ export interface ZxidGap {
   readonly atStart: boolean
 }
 
+export interface ZxidSequence {
+  readonly gaps: readonly ZxidGap[]
+  readonly gapsOmitted: number
+  /** Returns the highest zxid reached in the epoch of `zxid`. Its counter is 0 if that epoch has no records. */
+  readonly reachedIn: (zxid: bigint) => bigint
+  /** The number of records whose zxid is not higher than all earlier ones. */
+  readonly repeated: number
+}
+
+interface RecordLocation {
+  readonly file: string
+  readonly offset: number
+  readonly zxid: bigint
+}
+
 const MAX_GAPS = 1000
 const NEW_TYPES: readonly number[] = [OP.create2, OP.reconfig, OP.createContainer, OP.deleteContainer, OP.createTTL]
 
 /** Compares consecutive zxids in replay order. */
-export function zxidCheck(start: bigint, settings: LoaderSettings) {
-  const gaps: ZxidGap[] = []
-  let gapsOmitted = 0
-  let repeated = 0
-  let hasReplayed = false
-  // The two words of the highest zxid so far.
-  let high = Number(start >> 32n)
-  let low = Number(start & 0xffffffffn)
-  // The highest counter of each epoch except the last.
-  const ends = new Map<number, number>()
-  const addGap = (first: bigint, last: bigint, file: string, offset: number) => {
-    if (gaps.length < MAX_GAPS) gaps.push({ first, last, file, offset, atStart: !hasReplayed })
-    else gapsOmitted++
+export class ZxidCheck {
+  private readonly settings: LoaderSettings
+  private readonly gaps: ZxidGap[] = []
+  private gapsOmitted = 0
+  private repeated = 0
+  private hasReplayed = false
+  /** The highest zxid so far is kept as two numbers, so that no bigint is allocated per record. */
+  private epoch: number
+  private counter: number
+  /** The highest counter of each epoch except the last. */
+  private readonly ends = new Map<number, number>()
+
+  constructor(start: bigint, settings: LoaderSettings) {
+    this.settings = settings
+    this.epoch = Number(start >> 32n)
+    this.counter = Number(start & 0xffffffffn)
   }
-  const removeFromGaps = (zxid: bigint) => {
+
+  /** Checks a batch from `row` on. The caller applies the rows [row, end). */
+  batch(batch: RecordBatch, row: number, log: NamedLog): { end: number; refusal: Refusal | null } {
+    const { view, table, count } = batch
+    const { settings } = this
+    const known = settings.newTypes ? count : knownRows(batch)
+    for (let i = row; i < known; i++) {
+      const record = table[2 * i]!
+      const epoch = view.getUint32(record + FIELD.zxid)
+      const counter = view.getUint32(record + FIELD.zxid + INT_BYTES)
+      if (epoch === this.epoch && counter === this.counter + 1) {
+        this.counter = counter
+      } else if (this.isRepeated(epoch, counter)) {
+        this.repeat(epoch, counter, batch, i, log)
+      } else {
+        const refusal = this.jump(epoch, counter, locationOf(batch, i, log))
+        if (refusal !== null) return { end: i, refusal }
+      }
+      this.hasReplayed = true
+    }
+    return { end: known, refusal: known === count ? null : unknownAt(batch, known, log, settings) }
+  }
+
+  result(): ZxidSequence {
+    const { gaps, gapsOmitted, repeated } = this
+    const reachedIn = (zxid: bigint): bigint => {
+      const epoch = Number(BigInt.asUintN(64, zxid) >> 32n)
+      return zxidFrom(epoch, epoch === this.epoch ? this.counter : (this.ends.get(epoch) ?? 0))
+    }
+    return { gaps, gapsOmitted, repeated, reachedIn }
+  }
+
+  private isRepeated(epoch: number, counter: number): boolean {
+    return epoch === this.epoch ? counter <= this.counter : epoch < this.epoch
+  }
+
+  /** Handles a record that is not above the highest zxid. It may fill a gap, or extend an older epoch. */
+  private repeat(epoch: number, counter: number, batch: RecordBatch, row: number, log: NamedLog): void {
+    this.repeated++
+    if (this.gaps.length > 0) this.removeFromGaps(zxidAt(batch, row))
+    if (epoch === this.epoch) return
+
+    const end = this.ends.get(epoch)
+    // A misordered log continues an older epoch, but not from where that epoch ended.
+    if (end !== undefined && counter > end + 1) this.addGap(zxidFrom(epoch, end + 1), locationOf(batch, row, log))
+    this.ends.set(epoch, Math.max(end ?? 0, counter))
+  }
+
+  /** Handles a record that begins a new epoch, or follows a gap in the current one. */
+  private jump(epoch: number, counter: number, at: RecordLocation): Refusal | null {
+    if (epoch === this.epoch) {
+      const before = zxidFrom(epoch, this.counter)
+      if (this.settings.refusesGaps && this.hasReplayed) {
+        const { zxid } = at
+        const message = `java.lang.IllegalStateException: Committed proposal cached out of order: ${hex64(zxid)} is not the next proposal of ${hex64(before)}`
+        return { code: 'log.gap', message, ...at, after: before }
+      }
+      this.addGap(before + 1n, at)
+    } else {
+      if (counter > 1) this.addGap(zxidFrom(epoch, 1), at)
+      this.ends.set(this.epoch, this.counter)
+    }
+    this.epoch = epoch
+    this.counter = counter
+    return null
+  }
+
+  /** The gap ends just before the given record. */
+  private addGap(first: bigint, { file, offset, zxid }: RecordLocation): void {
+    if (this.gaps.length < MAX_GAPS) {
+      this.gaps.push({ first, last: zxid - 1n, file, offset, atStart: !this.hasReplayed })
+    } else {
+      this.gapsOmitted++
+    }
+  }
+
+  private removeFromGaps(zxid: bigint): void {
+    const { gaps } = this
     const at = gaps.findIndex(({ first, last }) => first <= zxid && zxid <= last)
     if (at === -1) return
     const { first, last, ...rest } = gaps[at]!
-    const left = [
+    const remaining = [
       { first, last: zxid - 1n, ...rest },
       { first: zxid + 1n, last, ...rest },
     ]
-    gaps.splice(at, 1, ...left.filter((one) => one.first <= one.last))
+    gaps.splice(at, 1, ...remaining.filter((gap) => gap.first <= gap.last))
   }
-  return {
-    /** Checks a batch from `row` on. The caller applies the rows [row, end). */
-    batch(batch: RecordBatch, row: number, log: NamedLog): { end: number; refusal: Refusal | null } {
-      const { view, table, base, count } = batch
-      const known = settings.newTypes ? count : knownRows(batch)
-      for (let i = row; i < known; i++) {
-        const record = table[2 * i]!
-        const zxidHigh = view.getUint32(record + FIELD.zxid)
-        const zxidLow = view.getUint32(record + FIELD.zxid + 4)
-        const sameEpoch = zxidHigh === high
-        if (sameEpoch ? zxidLow <= low : zxidHigh < high) {
-          repeated++
-          if (gaps.length > 0) removeFromGaps(zxidAt(batch, i))
-          const end = sameEpoch ? undefined : ends.get(zxidHigh)
-          if (end !== undefined && zxidLow > end + 1) {
-            // A misordered log continues an older epoch, but not from where that epoch ended.
-            addGap((BigInt(zxidHigh) << 32n) + BigInt(end + 1), zxidAt(batch, i) - 1n, log.file, base + record)
-          }
-          if (!sameEpoch) ends.set(zxidHigh, Math.max(end ?? 0, zxidLow))
-        } else {
-          if (sameEpoch ? zxidLow > low + 1 : zxidLow > 1) {
-            const zxid = zxidAt(batch, i)
-            const before = sameEpoch ? (BigInt(high) << 32n) + BigInt(low) : BigInt(zxidHigh) << 32n
-            if (settings.refusesGaps && hasReplayed && sameEpoch) {
-              const at = { file: log.file, offset: base + record, zxid }
-              const message = `java.lang.IllegalStateException: Committed proposal cached out of order: ${hex64(zxid)} is not the next proposal of ${hex64(before)}`
-              return { end: i, refusal: { code: 'log.gap', message, ...at, after: before } }
-            }
-            addGap(before + 1n, zxid - 1n, log.file, base + record)
-          }
-          if (!sameEpoch) ends.set(high, low)
-          high = zxidHigh
-          low = zxidLow
-        }
-        hasReplayed = true
-      }
-      return { end: known, refusal: known === count ? null : unknownAt(batch, known, log, settings) }
-    },
-    result: () => ({
-      gaps,
-      gapsOmitted,
-      repeated,
-      reachedIn: (zxid: bigint) => {
-        const epoch = Number(BigInt.asUintN(64, zxid) >> 32n)
-        return (BigInt(epoch) << 32n) + BigInt(epoch === high ? low : (ends.get(epoch) ?? 0))
-      },
-    }),
-  }
+}
+
+function zxidFrom(epoch: number, counter: number): bigint {
+  return (BigInt(epoch) << 32n) + BigInt(counter)
+}
+
+function locationOf(batch: RecordBatch, row: number, { file }: NamedLog): RecordLocation {
+  return { file, offset: batch.base + batch.table[2 * row]!, zxid: zxidAt(batch, row) }
 }
 
 /** Counts the rows before the first transaction type that 3.4 does not support. */
@@ -102,9 +158,7 @@ function knownRows({ view, table, count }: RecordBatch): number {
   return count
 }
 
-function unknownAt(batch: RecordBatch, row: number, { file }: NamedLog, settings: LoaderSettings): Refusal {
-  const { view, table, base } = batch
-  const at = table[2 * row]!
-  const location = { file, offset: base + at, zxid: zxidAt(batch, row) }
-  return unknownType(view.getInt32(at + FIELD.type), location, settings)
+function unknownAt(batch: RecordBatch, row: number, log: NamedLog, settings: LoaderSettings): Refusal {
+  const type = batch.view.getInt32(batch.table[2 * row]! + FIELD.type)
+  return unknownType(type, locationOf(batch, row, log), settings)
 }

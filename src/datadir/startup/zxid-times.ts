@@ -64,8 +64,8 @@ export async function zxidAtTime(
 
 /** Estimates when `zxid` was the latest zxid, interpolating within an epoch. Returns null without samples. */
 export function timeAtZxid(samples: readonly ZxidTime[], zxid: bigint): number | null {
-  const before = samples.filter((one) => one.zxid <= zxid).at(-1)
-  const after = samples.find((one) => one.zxid >= zxid)
+  const before = samples.filter((sample) => sample.zxid <= zxid).at(-1)
+  const after = samples.find((sample) => sample.zxid >= zxid)
   if (before === undefined || after === undefined) return (before ?? after)?.atMs ?? null
   if (after.zxid === before.zxid) return before.atMs
   const fraction = Number(zxid - before.zxid) / Number(after.zxid - before.zxid)

@@ -41,8 +41,8 @@ export function simulateEpochCheck(
   }
   if (files.current.state === 'bad') return unreadable(files.current, `${directory}/currentEpoch`)
   let current = epochIn('currentEpoch', files.current)
+  const tmp = rules === 'tmp' ? files.currentTmp : ({ state: 'missing' } as const)
   if (zxidEpoch > current) {
-    const tmp = rules === 'tmp' ? files.currentTmp : ({ state: 'missing' } as const)
     const file = `${directory}/currentEpoch.tmp`
     if (tmp.state === 'bad') return unreadable(tmp, file)
     if (tmp.state === 'hidden') return { outcome: 'refuses', why: 'hidden', message: `${file} (${tmp.why})`, file }
