@@ -3,6 +3,7 @@
 import { type Dirent, statSync } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
+import { LONG_BYTES } from '../formats/jute/reader.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, readLogHeader } from '../formats/txnlog/header.ts'
 import { FIELD } from '../formats/txnlog/ops.ts'
 import { openSource } from '../io/byte-source.ts'
@@ -56,10 +57,18 @@ export async function findLogs(inputPaths: readonly string[]): Promise<FoundLogs
     logNamedDirectories.push(...found.logNamedDirectories)
   }
   if (inputPaths.length > 0 && logs.length + logNamedDirectories.length === 0) throw noLogs(inputPaths[0]!)
-  const unnamed = logs.filter(({ nameZxid }) => nameZxid === undefined)
+
+  return { logs: sorted(logs, await firstZxidsOfUnnamed(logs)), snapshots, logNamedDirectories }
+}
+
+/** A log without a zxid in its name is ordered by its first record. A single log needs no order, so it is not read. */
+async function firstZxidsOfUnnamed(logs: readonly LogFile[]): Promise<ReadonlyMap<LogFile, bigint>> {
   const firstZxids = new Map<LogFile, bigint>()
-  for (const log of logs.length > 1 ? unnamed : []) firstZxids.set(log, (await firstZxidIn(log.file)) ?? -1n)
-  return { logs: sorted(logs, firstZxids), snapshots, logNamedDirectories }
+  if (logs.length <= 1) return firstZxids
+  for (const log of logs) {
+    if (log.nameZxid === undefined) firstZxids.set(log, (await firstZxidIn(log.file)) ?? -1n)
+  }
+  return firstZxids
 }
 
 function noLogs(path: string): ZkopsError {
@@ -79,12 +88,12 @@ function noLogs(path: string): ZkopsError {
 export async function listLogs(directory: string): Promise<FoundLogs> {
   const entries = await readEntries(directory)
   const named = entries.filter(({ name }) => zxidFromName(name, 'log') !== undefined)
-  const inputPaths = (directories: boolean) =>
+  const logPaths = (directories: boolean) =>
     named.filter((entry) => entry.isDirectory() === directories).map(({ name }) => join(directory, name))
   return {
-    logs: sorted(inputPaths(false).map(logFile)),
+    logs: sorted(logPaths(false).map(logFile)),
     snapshots: entries.map(({ name }) => zxidFromName(name, 'snapshot')).filter((zxid) => zxid !== undefined),
-    logNamedDirectories: inputPaths(true),
+    logNamedDirectories: logPaths(true),
   }
 }
 
@@ -98,7 +107,7 @@ function sorted(logs: readonly LogFile[], firstZxids: ReadonlyMap<LogFile, bigin
 async function firstZxidIn(file: string): Promise<bigint | undefined> {
   const found = file === '-' ? undefined : await stat(file).catch(() => undefined)
   if (!found?.isFile()) return undefined
-  const head = Buffer.alloc(LOG_HEADER_BYTES + FIELD.zxid + 8)
+  const head = Buffer.alloc(LOG_HEADER_BYTES + FIELD.zxid + LONG_BYTES)
   const source = await openSource(file).catch(() => undefined)
   try {
     const filled = source && (await readFully(source.read, head))
@@ -196,9 +205,13 @@ export function snapshotFile(file: string): SnapshotFile {
   const zxid = zxidFromName(name, 'snapshot')
   // Util.getZxidFromName uses -1 for a name without a zxid.
   if (zxid === undefined || zxid === -1n) return { file, nameZxid: null, namedForm: null, stray: false }
-  const last = nameParts(name).at(-1)!.toLowerCase()
-  const namedForm = last === 'gz' ? 'gzip' : last === 'snappy' ? 'snappy' : 'none'
-  return { file, nameZxid: zxid, namedForm, stray: isStrayName(name) }
+  return { file, nameZxid: zxid, namedForm: compressionFromName(name), stray: isStrayName(name) }
+}
+
+function compressionFromName(name: string): Compression {
+  const extension = nameParts(name).at(-1)!.toLowerCase()
+  if (extension === 'gz') return 'gzip'
+  return extension === 'snappy' ? 'snappy' : 'none'
 }
 
 /**

@@ -27,10 +27,10 @@ export async function directoryChange(
   const uncompressed = outputRefusal(files, sizeOf(leftovers))
   const refused = isCompressed ? outputRefusal([{ ...files[0]!, bytes: 0 }], sizeOf(leftovers)) : uncompressed
   if (refused !== null) return refusedPreview(plan, refused, findings)
-  const notes = [
-    ...(uncompressed === null ? [] : [`free space is not checked: the output fits into ${output} only if compressed`]),
-    ...(leftovers.length === 0 ? [] : [`an interrupted run left these, which are removed: ${leftovers.join(', ')}`]),
-  ]
+
+  const notes: string[] = []
+  if (uncompressed !== null) notes.push(`free space is not checked: the output fits into ${output} only if compressed`)
+  if (leftovers.length > 0) notes.push(`an interrupted run left these, which are removed: ${leftovers.join(', ')}`)
   return outputChange(withNotes(plan, notes), findings, write)
 }
 

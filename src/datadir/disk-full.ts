@@ -5,7 +5,8 @@ import { quoted } from '../support/shell-words.ts'
 
 export function isDiskFull(error: unknown): boolean {
   const code = systemErrorCode(error)
-  return code === 'ENOSPC' || code === 'EDQUOT' || (error instanceof Error && isDiskFull(error.cause))
+  if (code === 'ENOSPC' || code === 'EDQUOT') return true
+  return error instanceof Error && isDiskFull(error.cause)
 }
 
 /** Adds the purge command to an out-of-space error of the data directory `root`. Other errors are returned unchanged. */

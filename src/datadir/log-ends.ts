@@ -5,8 +5,9 @@
 
 import type { FileHandle } from 'node:fs/promises'
 import { adler32 } from '../formats/checksum/adler32.ts'
+import { LONG_BYTES } from '../formats/jute/reader.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, readLogHeader } from '../formats/txnlog/header.ts'
-import { FIELD, RECORD_OVERHEAD } from '../formats/txnlog/ops.ts'
+import { END_MARK, FIELD, RECORD_HEAD_BYTES, RECORD_OVERHEAD, TXN_HEADER_BYTES } from '../formats/txnlog/ops.ts'
 import { openQuietly } from '../io/quiet-open.ts'
 import { fileError, throwFileError } from '../support/errors.ts'
 
@@ -20,9 +21,9 @@ export interface LogEnds {
 }
 
 const ZEROS = Buffer.alloc(1 << 20)
-/** The checksum, the length, the shortest payload (a transaction header) and the end mark. */
-const MIN_RECORD_BYTES = 12 + 32 + 1
-const END_MARK = 0x42
+/** The shortest payload is a transaction header. */
+const MIN_RECORD_BYTES = RECORD_OVERHEAD + TXN_HEADER_BYTES
+const FIRST_WINDOW_BYTES = 64 << 10
 
 /**
  * Returns undefined for a compressed or damaged log, or one with a torn tail. `limit` is the maximum payload length.
@@ -32,7 +33,7 @@ export async function logEnds(file: string, limit: number): Promise<LogEnds | un
   const handle = await openQuietly(file, 'ends').catch(throwFileError(file))
   try {
     const { size } = await handle.stat()
-    const head = await readRange(handle, 0, LOG_HEADER_BYTES + FIELD.zxid + 8)
+    const head = await readRange(handle, 0, LOG_HEADER_BYTES + FIELD.zxid + LONG_BYTES)
     if (head.length < LOG_HEADER_BYTES || readLogHeader(head).magic !== LOG_MAGIC) return undefined
     const end = await endOfNonZero(handle, size)
     const tail = end < size ? 'padding' : 'end-of-file'
@@ -64,14 +65,15 @@ async function endOfNonZero(handle: FileHandle, size: number): Promise<number> {
 
 async function lastRecord(handle: FileHandle, end: number, limit: number): Promise<bigint | undefined> {
   // Try a small window first, because most records are short.
-  for (const windowSize of [64 << 10, limit + MIN_RECORD_BYTES]) {
+  for (const windowSize of [FIRST_WINDOW_BYTES, limit + MIN_RECORD_BYTES]) {
     const from = Math.max(LOG_HEADER_BYTES, end - windowSize)
     const bytes = await readRange(handle, from, end - from)
     if (bytes.at(-1) !== END_MARK) return undefined
     for (let at = bytes.length - MIN_RECORD_BYTES; at >= 0; at--) {
       const length = bytes.length - at - RECORD_OVERHEAD
-      if (bytes.readInt32BE(at + 8) !== length) continue
-      if (Number(bytes.readBigInt64BE(at)) !== adler32(bytes, 1, at + 12, at + 12 + length)) continue
+      const payloadAt = at + RECORD_HEAD_BYTES
+      if (bytes.readInt32BE(at + FIELD.length) !== length) continue
+      if (Number(bytes.readBigInt64BE(at)) !== adler32(bytes, 1, payloadAt, payloadAt + length)) continue
       return bytes.readBigInt64BE(at + FIELD.zxid)
     }
     if (from === LOG_HEADER_BYTES) return undefined

@@ -4,7 +4,7 @@
  */
 
 import { type Stats, statSync } from 'node:fs'
-import { lchown, mkdir, open, rm } from 'node:fs/promises'
+import { type FileHandle, lchown, mkdir, open, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { confirmedRename, confirmWritten } from '../io/confirm.ts'
 import { writeFully } from '../io/pieces.ts'
@@ -15,16 +15,14 @@ import { rootOf } from './data-files.ts'
 import { abandonedStaging, discardStaging, foreignEntries, moveUp, newStagingPath } from './staging.ts'
 import { obstacle, resolveRealPath } from './target-checks.ts'
 
+type FillFile = (write: (bytes: Uint8Array) => Promise<void>) => Promise<void>
+
 /** A directory under construction. It is discarded unless `commit` succeeds. */
 export interface NewDirectory {
   /** The directory that holds the files until the commit. */
   readonly temporary: string
   /** Writes a file and creates its parents. The file is readable at once, but durable only after `commit`. */
-  write(
-    name: string,
-    fill: (write: (bytes: Uint8Array) => Promise<void>) => Promise<void>,
-    mode?: number,
-  ): Promise<void>
+  write(name: string, fill: FillFile, mode?: number): Promise<void>
   /**
    * Syncs the directory and gives it its final name. Throws `refused.target-exists` if the target has appeared in the
    * meantime, and also throws if aborted.
@@ -78,13 +76,8 @@ export async function newDirectory(directory: string, access?: Access): Promise<
   const owner = isInside ? inheritedOwner(target) : undefined
   // An existing directory keeps its mode, so the files themselves must exclude those who cannot enter the sources.
   const mask = isInside && access !== undefined ? (access.directory & 0o111) * 0o7 : 0o777
-  await withOutputErrors(target, async () => {
-    for (const abandoned of abandonedStaging(target)) {
-      await discardStaging(abandoned).catch(() => warn(`cannot remove ${abandoned}*, which an interrupted run left.`))
-    }
-    await mkdir(parent, { recursive: true })
-    await mkdir(temporary, access?.directory)
-  })
+  await withOutputErrors(target, () => createStaging(temporary, target, access))
+
   const directories = new Set([temporary])
   // A recursive mkdir would recreate a staging directory that another process has discarded, without its files.
   const createDirectory = async (path: string): Promise<void> => {
@@ -107,19 +100,7 @@ export async function newDirectory(directory: string, access?: Access): Promise<
         const handle = await open(file, 'wx', (mode ?? access?.file ?? 0o666) & mask)
         if (owner !== undefined) await handle.chown(owner.uid, owner.gid).catch(warnOfOwner)
         const syncs = backgroundSyncs(handle, SYNC_EVERY_BYTES)
-        let length = 0
-        try {
-          await fill(async (bytes) => {
-            writeFully(handle.fd, bytes)
-            syncs.wrote(bytes.length)
-            length += bytes.length
-          })
-          await confirmWritten(file, length)
-        } catch (error) {
-          // Closing waits for a sync that is in progress.
-          await handle.close()
-          throw error
-        }
+        await fillFile(handle, file, fill, syncs)
         const synced = syncs.finish().finally(() => handle.close())
         // The error is handled where the promise is awaited.
         synced.catch(() => {})
@@ -135,13 +116,7 @@ export async function newDirectory(directory: string, access?: Access): Promise<
           throw new ZkopsError('refused.target-exists', `${directory} already exists`, { file: directory })
         }
         committed = true
-        await syncDirectory(parent).catch((error) => {
-          throw new ZkopsError('stopped.sync', `${directory} is complete, but ${parent} could not be synced`, {
-            file: directory,
-            hint: 'The directory may be lost in a power failure. Check the storage device, then verify the directory.',
-            cause: error,
-          })
-        })
+        await syncParent(parent, directory)
       }),
     dispose: async () => {
       await Promise.allSettled(syncing)
@@ -149,6 +124,46 @@ export async function newDirectory(directory: string, access?: Access): Promise<
       await (committed ? rm(temporary, { recursive: true, force: true }) : discardStaging(temporary)).catch(() => {})
     },
   }
+}
+
+async function createStaging(staging: string, target: string, access: Access | undefined): Promise<void> {
+  for (const abandoned of abandonedStaging(target)) {
+    await discardStaging(abandoned).catch(() => warn(`cannot remove ${abandoned}*, which an interrupted run left.`))
+  }
+  await mkdir(dirname(staging), { recursive: true })
+  await mkdir(staging, access?.directory)
+}
+
+/** Closes the handle only if writing fails. */
+async function fillFile(
+  handle: FileHandle,
+  file: string,
+  fill: FillFile,
+  syncs: ReturnType<typeof backgroundSyncs>,
+): Promise<void> {
+  let length = 0
+  try {
+    await fill(async (bytes) => {
+      writeFully(handle.fd, bytes)
+      syncs.wrote(bytes.length)
+      length += bytes.length
+    })
+    await confirmWritten(file, length)
+  } catch (error) {
+    // Closing waits for a sync that is in progress.
+    await handle.close()
+    throw error
+  }
+}
+
+async function syncParent(parent: string, directory: string): Promise<void> {
+  await syncDirectory(parent).catch((error) => {
+    throw new ZkopsError('stopped.sync', `${directory} is complete, but ${parent} could not be synced`, {
+      file: directory,
+      hint: 'The directory may be lost in a power failure. Check the storage device, then verify the directory.',
+      cause: error,
+    })
+  })
 }
 
 /** Commits the directory if `fill` succeeds, and discards it otherwise. */

@@ -13,8 +13,8 @@ export function openFileCheck(): (file: string) => boolean {
   return (file) => {
     if (clock.now() - scannedMs >= RESCAN_MS) {
       open.clear()
-      findOpenFile((one) => {
-        open.add(one.file)
+      findOpenFile((openFile) => {
+        open.add(openFile.file)
         return false
       })
       scannedMs = clock.now()

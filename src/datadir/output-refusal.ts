@@ -83,13 +83,15 @@ function exists(path: string): boolean {
   return attempt(() => lstatSync(path, { throwIfNoEntry: false })) !== undefined
 }
 
+const MAX_BLOCK_BYTES = 4096
+
 function spaceOf(directory: string): Space | undefined {
   try {
     const figures = fileSystemOf(directory)
     const { blocks, bsize } = figures
     const freeBytes = figures.freeBytes + reservedBytesFor(process.geteuid?.(), figures)
     // Network file systems report their transfer size as the block size.
-    const blockBytes = Math.min(bsize, 4096)
+    const blockBytes = Math.min(bsize, MAX_BLOCK_BYTES)
     return blocks === 0 ? undefined : { device: statSync(directory).dev, blockBytes, freeBytes }
   } catch {
     return undefined

@@ -73,7 +73,7 @@ function byOpenFiles([directoryPath, versionDirectory]: readonly string[]): Runn
   const isInside = (file: string) =>
     file.startsWith(versionDirectory + sep) ||
     (dirname(file) === directoryPath && /^(log|snapshot)\./.test(basename(file)))
-  const { found } = findOpenFile((one) => isInside(one.file) && couldBeServer(one))
+  const { found } = findOpenFile((openFile) => isInside(openFile.file) && couldBeServer(openFile))
   if (found === undefined) return undefined
   const { pid, file } = found
   return { evidence: 'open-files', pid, why: `process ${pid} has ${file} open` }
@@ -89,12 +89,14 @@ function couldBeServer({ pid, descriptor }: OpenFile): boolean {
 
 async function byProcess(root: string): Promise<RunningServer | undefined> {
   const own = await identity(root)
-  for (const pid of own === undefined ? [] : processIds()) {
+  if (own === undefined) return undefined
+
+  for (const pid of processIds()) {
     const argv = await serverCommand(pid)
     if (argv === undefined || !(await directoriesIn(pid, argv)).includes(own)) continue
     return { evidence: 'process', pid, why: `process ${pid} is a ZooKeeper server started with ${argv.at(-1)}` }
   }
-  for (const { pid, words: argv } of own === undefined ? [] : await embeddedCandidates()) {
+  for (const { pid, words: argv } of await embeddedCandidates()) {
     for (const path of argv.slice(1).map((arg) => arg.replace(/^-[^=]*=/, ''))) {
       // A program may name a directory such as "." for any purpose, so only configuration files count.
       if (!(await configuredDirectories(pid, path)).includes(own)) continue
@@ -111,15 +113,15 @@ export const CONFIGS_NEARBY = [
 ]
 
 async function byPort(root: string): Promise<RunningServer | undefined> {
-  for (const directoryPath of CONFIGS_NEARBY) {
-    const file = resolve(root, directoryPath)
+  for (const location of CONFIGS_NEARBY) {
+    const file = resolve(root, location)
     const settings = properties(await textOrEmpty(file))
     const directories = [settings.get('dataDir'), settings.get('dataLogDir')]
-    const named = directories.some((one) => one !== undefined && resolve(dirname(file), one) === root)
+    const named = directories.some((directory) => directory !== undefined && resolve(dirname(file), directory) === root)
     if (!named) continue
     const ports = await clientPorts(file, root)
     const listening = await listeningSockets()
-    const port = ports.find((one) => listening.has(one))
+    const port = ports.find((clientPort) => listening.has(clientPort))
     if (port !== undefined && !(await isAnotherServer(listening.get(port)!, root))) {
       return { evidence: 'port', pid: null, why: `client port ${port} of ${file} is in use` }
     }
@@ -168,8 +170,8 @@ async function configuredDirectories(pid: number, config: string): Promise<reado
   const found = await stat(pathForProcess(pid, config)).catch(() => undefined)
   if (!found?.isFile() || found.size > MAX_CONFIG_BYTES) return []
   const settings = properties(await textOrEmpty(pathForProcess(pid, config)))
-  const named = [settings.get('dataDir'), settings.get('dataLogDir')].filter((one) => one !== undefined)
-  return Promise.all(named.map((one) => identity(pathForProcess(pid, one))))
+  const named = [settings.get('dataDir'), settings.get('dataLogDir')].filter((directory) => directory !== undefined)
+  return Promise.all(named.map((directory) => identity(pathForProcess(pid, directory))))
 }
 
 /** Larger files on a command line, such as jars, are not read as configuration. */

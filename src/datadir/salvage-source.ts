@@ -46,7 +46,8 @@ export async function openSalvage(
   const found: Damages = { breaks: [], damages: [] }
   const common = { ...found, sizeBytes }
   const hasMagic = source.compression !== 'none'
-  if (!hasMagic && (named === null || named === 'none' || (await isSnapshot(source.read)))) {
+  const hasPlainName = named === null || named === 'none'
+  if (!hasMagic && (hasPlainName || (await isSnapshot(source.read)))) {
     await source.close()
     return { ...(await openSource(file, signal)), ...common }
   }

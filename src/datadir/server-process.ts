@@ -85,8 +85,14 @@ export async function socketTable(proc = '/proc'): Promise<readonly Socket[] | u
   if (tables.join('') === '') return undefined
   const rows = tables.flatMap((table) => table.trim().split('\n').slice(1))
   const fields = rows.map((row) => row.trim().split(/\s+/))
-  const listening = fields.filter(([, , , state]) => state === LISTEN)
-  return listening.map(([, address = '', , , , , , uid, , inode = '']) => {
-    return { address, port: Number.parseInt(address.slice(address.lastIndexOf(':') + 1), 16), uid: Number(uid), inode }
-  })
+  return fields.filter((row) => row[SOCKET_COLUMN.state] === LISTEN).map(parseSocket)
+}
+
+/** The columns of /proc/net/tcp. */
+const SOCKET_COLUMN = { address: 1, state: 3, uid: 7, inode: 9 } as const
+
+function parseSocket(row: readonly string[]): Socket {
+  const address = row[SOCKET_COLUMN.address] ?? ''
+  const port = Number.parseInt(address.slice(address.lastIndexOf(':') + 1), 16)
+  return { address, port, uid: Number(row[SOCKET_COLUMN.uid]), inode: row[SOCKET_COLUMN.inode] ?? '' }
 }

@@ -30,20 +30,25 @@ export async function obstacle(directory: string): Promise<Obstacle | undefined>
   if (user !== undefined) {
     return { code: 'refused.running-server', why: `a running server is using ${directory}: ${user.why}` }
   }
-  for (let ancestor = dirname(path), name = basename(path); ; name = basename(ancestor), ancestor = dirname(ancestor)) {
-    const siblings = await entriesOf(ancestor)
-    if (siblings === 'file') return { code: 'refused.target-exists', why: `${ancestor} is not a directory` }
-    if (isServerDirectory(ancestor, name, siblings ?? [])) {
-      const why = `${directory} would be inside ${ancestor}, which contains a server's data files`
-      return { code: 'refused.server-directory', why }
-    }
-    const server = siblings?.some((entry) => SERVER_ENTRIES.has(entry)) ? await runningServer(ancestor) : undefined
-    if (server !== undefined) {
-      const why = `${directory} would be inside ${ancestor}, which a running server is using: ${server.why}`
-      return { code: 'refused.running-server', why }
-    }
-    if (ancestor === dirname(ancestor)) return undefined
+  return ancestorObstacle(directory, path)
+}
+
+/** Checks each ancestor of the real path `path`, nearest first. `directory` is the target as the messages name it. */
+async function ancestorObstacle(directory: string, path: string): Promise<Obstacle | undefined> {
+  const ancestor = dirname(path)
+  const siblings = await entriesOf(ancestor)
+  if (siblings === 'file') return { code: 'refused.target-exists', why: `${ancestor} is not a directory` }
+  if (isServerDirectory(ancestor, basename(path), siblings ?? [])) {
+    const why = `${directory} would be inside ${ancestor}, which contains a server's data files`
+    return { code: 'refused.server-directory', why }
   }
+  const server = siblings?.some((entry) => SERVER_ENTRIES.has(entry)) ? await runningServer(ancestor) : undefined
+  if (server !== undefined) {
+    const why = `${directory} would be inside ${ancestor}, which a running server is using: ${server.why}`
+    return { code: 'refused.running-server', why }
+  }
+  if (ancestor === dirname(ancestor)) return undefined
+  return ancestorObstacle(directory, ancestor)
 }
 
 const SERVER_ENTRIES: ReadonlySet<string> = new Set(['version-2', 'myid', 'zookeeper_server.pid'])
