@@ -25,6 +25,8 @@ export interface ChoiceEvidence {
 
 export type Choice = Pick<CompareDataResult, 'truth' | 'why' | 'findings'>
 
+const MAX_OBJECTIONS = 2
+
 export async function chooseMember(evidence: ChoiceEvidence): Promise<Choice> {
   const { members, rows, wouldWin } = evidence
   const ranked = [...members.keys()].sort((a, b) => rank(rows[b]!, rows[a]!))
@@ -42,13 +44,14 @@ export async function chooseMember(evidence: ChoiceEvidence): Promise<Choice> {
   if (chosen !== undefined) {
     const row = rows[chosen]!
     if (wouldWin) findings.push(...wrongWinner(wouldWin, row, differ(rows.indexOf(wouldWin), chosen, evidence)))
-    const isLast = !evidence.survivors && rows.length > 2 && emptiedMembers(chosen, evidence).length === rows.length - 1
-    const keep = `the others were emptied; run "zkops data repair --member ${row.myid ?? 'ID'} --remedy data.resync-others"`
-    return { truth: row.directory, why: isLast ? keep : reasonFor(row, rows.length), findings }
+    const isOnlyCopy =
+      !evidence.survivors && rows.length > 2 && emptiedMembers(chosen, evidence).length === rows.length - 1
+    const resyncAdvice = `the others were emptied; run "zkops data repair --member ${row.myid ?? 'ID'} --remedy data.resync-others"`
+    return { truth: row.directory, why: isOnlyCopy ? resyncAdvice : reasonFor(row, rows.length), findings }
   }
-  const why =
-    [...new Set(objections)].slice(0, 2).join('; ') ||
-    'no directory is intact: each has damage or a gap, or does not start'
+
+  const listed = [...new Set(objections)].slice(0, MAX_OBJECTIONS).join('; ')
+  const why = listed || 'no directory is intact: each has damage or a gap, or does not start'
   return { truth: null, why, findings }
 }
 
@@ -65,8 +68,8 @@ function reasonFor({ agreedTo }: ComparedDirectory, directories: number): string
 }
 
 async function objectionTo(candidate: number, evidence: ChoiceEvidence): Promise<string | undefined> {
-  const { rows, compared, survivors } = evidence
-  const { directory, lastZxid } = rows[candidate]!
+  const { rows, compared } = evidence
+  const { directory } = rows[candidate]!
   const { restored } = compared.trees[candidate]!
   if (restored === null) return `the tree of ${directory} cannot be restored, so it was not compared`
   if (!restored.isIntact) return `the logs of ${directory} have damage or a gap`
@@ -75,22 +78,45 @@ async function objectionTo(candidate: number, evidence: ChoiceEvidence): Promise
   const emptied = emptiedMembers(candidate, evidence)
   const hasWitness = compared.verdict.majority.some((name) => !emptied.includes(Number(name)))
   if (hasWitness && isDivergent(candidate, evidence)) return `the tree of ${directory} differs from the majority`
-  for (const [i, other] of rows.entries()) {
+
+  for (const i of rows.keys()) {
     if (i === candidate || emptied.includes(i)) continue
-    if (other.sound && !isDivergent(i, evidence) && differ(i, candidate, evidence)) {
-      return `the trees of ${directory} and ${other.directory} differ, and no majority shows which is right`
-    }
-    const tailFrom = other.role === 'observer' ? undefined : other.tail?.fromZxid
-    const expendableFrom = survivors ? (tailFrom ?? (other.sound ? undefined : lastZxid + 1n)) : undefined
-    const { lacking, isLinked } = await compared.history(i, candidate)
-    if (compared.trees[i]!.restored === null && other.lastZxid > 0n && !isLinked && !survivors) {
-      return `the tree of ${other.directory} cannot be restored, so it was not compared`
-    }
-    if (lacking.some(({ zxid }) => expendableFrom === undefined || zxid < expendableFrom)) {
-      return `${other.directory} has writes that ${directory} lacks, and they may have been committed`
-    }
+    const objection = await objectionFrom(i, candidate, evidence)
+    if (objection !== undefined) return objection
   }
   return undefined
+}
+
+/** Why the data of the member `witness` speaks against choosing `candidate`. */
+async function objectionFrom(
+  witness: number,
+  candidate: number,
+  evidence: ChoiceEvidence,
+): Promise<string | undefined> {
+  const { rows, compared, survivors } = evidence
+  const { directory, lastZxid } = rows[candidate]!
+  const other = rows[witness]!
+  if (other.sound && !isDivergent(witness, evidence) && differ(witness, candidate, evidence)) {
+    return `the trees of ${directory} and ${other.directory} differ, and no majority shows which is right`
+  }
+
+  const { lacking, isLinked } = await compared.history(witness, candidate)
+  const hasUnknownData = compared.trees[witness]!.restored === null && other.lastZxid > 0n && !isLinked
+  if (hasUnknownData && !survivors) {
+    return `the tree of ${other.directory} cannot be restored, so it was not compared`
+  }
+
+  const expendableFrom = survivors ? firstExpendableZxid(other, lastZxid) : undefined
+  if (lacking.some(({ zxid }) => expendableFrom === undefined || zxid < expendableFrom)) {
+    return `${other.directory} has writes that ${directory} lacks, and they may have been committed`
+  }
+  return undefined
+}
+
+/** A recovery may drop the uncommitted tail of a voter, and what a damaged member has beyond the candidate. */
+function firstExpendableZxid({ role, tail, sound }: ComparedDirectory, candidateZxid: bigint): bigint | undefined {
+  if (role !== 'observer' && tail !== null) return tail.fromZxid
+  return sound ? undefined : candidateZxid + 1n
 }
 
 /** The members whose root has never had a child, if that of `candidate` has some. A deletion would change its pzxid. */
@@ -104,8 +130,8 @@ function emptiedMembers(candidate: number, { compared: { trees } }: ChoiceEviden
 const isDivergent = (member: number, { compared }: ChoiceEvidence): boolean =>
   compared.verdict.divergent.includes(`${member}`)
 
-function differ(one: number, other: number, { compared }: ChoiceEvidence): boolean {
-  const names = [`${one}`, `${other}`]
+function differ(member: number, other: number, { compared }: ChoiceEvidence): boolean {
+  const names = [`${member}`, `${other}`]
   return compared.verdict.pairs.some(
     ({ a, b, verdict }) => verdict === 'different' && names.includes(a) && names.includes(b),
   )
@@ -141,26 +167,36 @@ function treeFindings({ members, compared }: ChoiceEvidence, chosen: number | un
 
 /** Lists each member's znodes that are missing from the chosen member, a conflicting member, or all other members. */
 async function exclusiveFindings(evidence: ChoiceEvidence, chosen: number | undefined): Promise<readonly Finding[]> {
-  const { members, rows, compared } = evidence
   const findings: Finding[] = []
-  for (const [i, member] of members.entries()) {
-    const others = [...members.keys()].filter((other) => other !== i)
-    const history = (other: number) => compared.history(i, other)
-    const paths = new Set<string>()
-    for (const other of others.filter((one) => chosen === undefined || one === chosen)) {
-      // A member that only lags does not conflict.
-      const isConflicting =
-        other === chosen || differ(i, other, evidence) || (await compared.history(other, i)).lacking.length > 0
-      if (!isConflicting) continue
-      const { lacking, altered } = await history(other)
-      for (const path of [...lacking.map((write) => write.path), ...altered]) paths.add(path)
-    }
-    const isAheadOfAll = others.length > 0 && others.every((other) => rows[other]!.lastZxid < rows[i]!.lastZxid)
-    if (isAheadOfAll && rows[i]!.tail === null) {
-      const newest = others.reduce((a, b) => (rows[b]!.lastZxid > rows[a]!.lastZxid ? b : a))
-      for (const { path } of (await history(newest)).lacking) paths.add(path)
-    }
-    if (paths.size > 0) findings.push(exclusiveFinding(member, i, [...paths], compared.trees[i]!))
+  for (const [i, member] of evidence.members.entries()) {
+    const paths = await exclusivePaths(i, chosen, evidence)
+    if (paths.size > 0) findings.push(exclusiveFinding(member, i, [...paths], evidence.compared.trees[i]!))
   }
   return findings
+}
+
+async function exclusivePaths(
+  own: number,
+  chosen: number | undefined,
+  evidence: ChoiceEvidence,
+): Promise<ReadonlySet<string>> {
+  const { members, rows, compared } = evidence
+  const others = [...members.keys()].filter((other) => other !== own)
+  const history = (other: number) => compared.history(own, other)
+  const paths = new Set<string>()
+  for (const other of others.filter((member) => chosen === undefined || member === chosen)) {
+    // A member that only lags does not conflict.
+    const isConflicting =
+      other === chosen || differ(own, other, evidence) || (await compared.history(other, own)).lacking.length > 0
+    if (!isConflicting) continue
+    const { lacking, altered } = await history(other)
+    for (const path of [...lacking.map((write) => write.path), ...altered]) paths.add(path)
+  }
+
+  const isAheadOfAll = others.length > 0 && others.every((other) => rows[other]!.lastZxid < rows[own]!.lastZxid)
+  if (isAheadOfAll && rows[own]!.tail === null) {
+    const newest = others.reduce((a, b) => (rows[b]!.lastZxid > rows[a]!.lastZxid ? b : a))
+    for (const { path } of (await history(newest)).lacking) paths.add(path)
+  }
+  return paths
 }

@@ -48,14 +48,16 @@ export function saveCommands(
   const exported = paths.filter((path) => restored?.get(path) != null)
   const logDir = location.logs === location.snapshots ? '' : ` --log-dir ${quoted(location.logs)}`
   const source = `--from ${quoted(location.snapshots)}${logDir}`
-  return [
-    ...(exported.length === 0
-      ? []
-      : [`zkops znode export ${quoted(commonAncestor(exported))} ${source} --show-secrets --output ${name}.jsonl`]),
-    ...(znodes.zxid === restored?.zxid
-      ? []
-      : [`zkops log salvage ${quoted(location.logs)} --output ${name}-logs --execute`]),
-  ]
+  const commands: string[] = []
+  if (exported.length > 0) {
+    commands.push(
+      `zkops znode export ${quoted(commonAncestor(exported))} ${source} --show-secrets --output ${name}.jsonl`,
+    )
+  }
+  if (znodes.zxid !== restored?.zxid) {
+    commands.push(`zkops log salvage ${quoted(location.logs)} --output ${name}-logs --execute`)
+  }
+  return commands
 }
 
 function commonAncestor(paths: readonly string[]): string {

@@ -29,9 +29,6 @@ export function judgeMembers(members: readonly ComparedMember[], pairs: readonly
     const agreed = others.map(pairWith).flatMap((pair) => (pair === undefined ? [] : [agreement(pair)]))
     const agreedTo = majorityOf([...ownVote, ...agreed])
     const sharedTo = majorityOf([...ownVote, ...others.map((other) => maxSharedZxid(member, other, pairWith(other)))])
-    // A standalone server commits everything that it logs, in epoch 0.
-    const committedTo =
-      epochOf(sharedTo) === 0n ? maxOf(sharedTo, minOf(reach.lastZxid, LAST_STANDALONE_ZXID)) : sharedTo
     const lacks = own.some(({ logs }) =>
       logs.only.some(({ kind, where }) => kind === 'hole' && where !== location.logs),
     )
@@ -47,11 +44,7 @@ export function judgeMembers(members: readonly ComparedMember[], pairs: readonly
       loggedRecords: side?.records ?? 0,
       sound: !lacks && !damaged,
       agreedTo: agreedTo === 0n ? null : agreedTo,
-      // Counter 0 is not a transaction. A snapshot has that zxid if it was sent before the epoch's first transaction.
-      tail:
-        reach.lastZxid > committedTo && counterOf(reach.lastZxid) > 0n
-          ? { fromZxid: committedTo + 1n, toZxid: reach.lastZxid }
-          : null,
+      tail: uncommittedTail(reach.lastZxid, sharedTo),
     }
   })
   const wouldWin = electionWinner(
@@ -66,6 +59,15 @@ export function judgeMembers(members: readonly ComparedMember[], pairs: readonly
       ...discardedFindings(members, voters, pairs),
     ],
   }
+}
+
+/** A majority may have had the member's transactions up to `sharedTo`. */
+function uncommittedTail(lastZxid: bigint, sharedTo: bigint): ComparedDirectory['tail'] {
+  // A standalone server commits everything that it logs, in epoch 0.
+  const committedTo = epochOf(sharedTo) === 0n ? maxOf(sharedTo, minOf(lastZxid, LAST_STANDALONE_ZXID)) : sharedTo
+  // Counter 0 is not a transaction. A snapshot has that zxid if it was sent before the epoch's first transaction.
+  if (lastZxid <= committedTo || counterOf(lastZxid) === 0n) return null
+  return { fromZxid: committedTo + 1n, toZxid: lastZxid }
 }
 
 function duplicateIdFindings(rows: readonly ComparedDirectory[]): readonly Finding[] {
@@ -133,7 +135,8 @@ function discardedFindings(
   return members.flatMap(({ location, directory }): readonly Finding[] => {
     const found = pairs.flatMap(({ a, b, logs }) => {
       const run = logs.only.find(({ dead, where }) => dead && where === location.logs)
-      return run === undefined ? [] : [{ run, passedBy: a.location === location ? b : a }]
+      const passedBy = a.location === location ? b : a
+      return run === undefined ? [] : [{ run, passedBy }]
     })
     const lacking = voters.filter((voter) => found.some(({ passedBy }) => passedBy === voter))
     if (found.length === 0 || voters.length - lacking.length < majority) return []
@@ -150,12 +153,15 @@ function discardedFindings(
 export function wrongWinner(winner: ComparedDirectory, chosen: ComparedDirectory, differs: boolean): Finding[] {
   const chosenDirectory = chosen.directory
   const hasAll = electionOrder(winner, chosen) === 0 || (winner.tail === null && winner.lastZxid >= chosen.lastZxid)
-  if (winner === chosen || (winner.sound && hasAll && !differs)) return []
+  const isEquivalent = winner.sound && hasAll && !differs
+  if (winner === chosen || isEquivalent) return []
+
   const message = `this member would win an election although ${chosenDirectory} has the data to continue with, and the others would follow it`
+  const nextStep = differs ? 'resync it with "zkops data repair --remedy data.resync"' : 'run "zkops data doctor" on it'
   const remedy =
     chosen.role === 'observer'
       ? `Keep this member stopped. ${chosenDirectory} is an observer and cannot lead: to continue with its data, see "zkops help recover".`
-      : `Keep this member stopped until ${chosenDirectory} is the leader, then ${differs ? 'resync it with "zkops data repair --remedy data.resync"' : 'run "zkops data doctor" on it'}.`
+      : `Keep this member stopped until ${chosenDirectory} is the leader, then ${nextStep}.`
   const evidence = { sound: winner.sound, currentEpoch: winner.currentEpoch, lastZxid: winner.lastZxid }
   return [makeFinding('compare.wrong-winner', 'error', message, { file: winner.directory, evidence, remedy })]
 }

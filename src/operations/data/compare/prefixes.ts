@@ -15,15 +15,17 @@ export function withPrefixesExplained(result: CompareDataResult): CompareDataRes
   const longest = rows.at(-1)!
   const winner = rows.find(({ directory }) => directory === wouldWin)
   const isChain = ['identical', 'prefix'].includes(verdict) && shortest.lastZxid < longest.lastZxid
-  const isSafe = rows.every(
-    ({ sound, loggedRecords, role, lastZxid }) =>
-      sound && loggedRecords > 0 && (role === 'observer' || lastZxid <= (winner?.lastZxid ?? -1n)),
+  if (!isChain || data.verdict !== 'same' || truth === null) return result
+  const areAllIntact = rows.every(({ sound, loggedRecords }) => sound && loggedRecords > 0)
+  const isWinnerLatest = rows.every(
+    ({ role, lastZxid }) => role === 'observer' || lastZxid <= (winner?.lastZxid ?? -1n),
   )
-  if (!isChain || !isSafe || data.verdict !== 'same' || truth === null) return result
+  if (!areAllIntact || !isWinnerLatest) return result
+
   const message = `each history is a prefix of the next, as in copies taken at different times or on members that lag: they end at ${hex64(shortest.lastZxid)} to ${hex64(longest.lastZxid)}, and ${longest.directory} has the most`
   const tail = rows.findLast((row) => row.tail !== null)
   const details = tail && { file: tail.directory, zxid: tail.tail!.fromZxid, evidence: { ...tail.tail } }
   const code = tail === undefined ? 'compare.prefix' : 'compare.tail'
   const finding: Finding = { code, severity: 'info', message, ...details }
-  return { ...result, findings: [...findings.filter((one) => !EXPLAINED.includes(one.code)), finding] }
+  return { ...result, findings: [...findings.filter((other) => !EXPLAINED.includes(other.code)), finding] }
 }

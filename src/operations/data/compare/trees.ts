@@ -54,7 +54,8 @@ export async function compareTrees(members: readonly ComparedMember[], options: 
   const evidence: TreeEvidence[] = []
   for (let i = 0; i < sides.length; i++) {
     for (let k = i + 1; k < sides.length; k++) {
-      const [behind, ahead] = sides[i]!.znodes.zxid > sides[k]!.znodes.zxid ? [k, i] : [i, k]
+      const behind = sides[i]!.znodes.zxid > sides[k]!.znodes.zxid ? k : i
+      const ahead = behind === k ? i : k
       const pair = await comparePair(sides[behind]!, sides[ahead]!, options)
       histories[behind]![ahead] = pair.forward
       histories[ahead]![behind] = pair.reverse
@@ -71,8 +72,11 @@ export async function compareTrees(members: readonly ComparedMember[], options: 
   return {
     verdict: judgeData(named, ...evidence),
     trees: sides,
-    history: async (own, other) =>
-      (histories[own]![other] ??= (await compareBoth(sides[other]!, sides[own]!, false, options)).reverse),
+    async history(own, other) {
+      const known = histories[own]!
+      known[other] ??= (await compareBoth(sides[other]!, sides[own]!, false, options)).reverse
+      return known[other]
+    },
   }
 }
 
@@ -82,8 +86,9 @@ async function comparePair(behind: Side, ahead: Side, options: ReadOptions): Pro
   if (relation === 'ancestor') return { forward: CONTAINED, reverse: undefined, verdict: 'same' }
   const { forward, reverse } = await compareBoth(behind, ahead, relation.endsWith('different'), options)
   const hasTrees = behind.restored !== null && ahead.restored !== null
-  const differs = hasTrees && (relation === 'different' || forward.differs || reverse.differs)
-  return { forward, reverse, verdict: differs ? 'different' : relation === 'once-equal' ? 'same' : 'unknown' }
+  const differs = relation === 'different' || forward.differs || reverse.differs
+  if (hasTrees && differs) return { forward, reverse, verdict: 'different' }
+  return { forward, reverse, verdict: relation === 'once-equal' ? 'same' : 'unknown' }
 }
 
 /** A deletion counts as a write of the member that applied it, but is visible only in the other member's tree. */
@@ -133,13 +138,13 @@ async function relate(behind: Side, ahead: Side, options: ReadOptions): Promise<
   const otherAtZxid = last.zxid === own.zxid ? last : await restoreTree(ahead.location, options, own.zxid)
   if (otherAtZxid === null) return 'unknown'
   const isSameZxid = otherAtZxid.zxid === own.zxid
-  const isEqual =
-    otherAtZxid.fingerprint === own.fingerprint ||
-    (isSameZxid && !(own.hasDigests && otherAtZxid.hasDigests) && haveSameWrites(own, otherAtZxid))
+  const mayDifferInPzxid = isSameZxid && !(own.hasDigests && otherAtZxid.hasDigests)
+  const isEqual = otherAtZxid.fingerprint === own.fingerprint || (mayDifferInPzxid && haveSameWrites(own, otherAtZxid))
   // An older snapshot may belong to a history that the member has since replaced in a snapshot sync.
   const isCurrent = otherAtZxid.snapshot === last.snapshot
   if (isEqual) return isCurrent ? 'ancestor' : 'once-equal'
-  return !isSameZxid ? 'unknown' : isCurrent ? 'different' : 'once-different'
+  if (!isSameZxid) return 'unknown'
+  return isCurrent ? 'different' : 'once-different'
 }
 
 /** Releases without digests do not keep pzxid equal on all members, and the checksums of znodes omit it. */
