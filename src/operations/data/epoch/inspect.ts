@@ -93,7 +93,8 @@ export function rowOf(
     ...layoutFindings(location.layout),
   ]
   const isSuspicious = findings.some(({ severity }) => severity !== 'info')
-  const verdict = start.outcome === 'refuses' ? 'refuses' : isSuspicious ? 'suspicious' : 'consistent'
+  const verdictIfServing = isSuspicious ? 'suspicious' : 'consistent'
+  const verdict = start.outcome === 'refuses' ? 'refuses' : verdictIfServing
   const number = (value: bigint | null) => (value === null ? null : Number(value))
   const row = {
     directory: location.directory,
@@ -138,53 +139,71 @@ interface JudgedEpochs {
 
 /** Reports values that a server accepts silently, and their consequences. */
 export function suspiciousEpochs(member: JudgedEpochs, others: readonly MemberEpochs[]): Finding[] {
-  const { location, files, reach } = member
+  return [
+    ...foreignDataFindings(member, others),
+    ...temporaryEpochFindings(member),
+    ...currentAheadFindings(member, others),
+    ...acceptedAheadFindings(member, others),
+  ]
+}
+
+/** A member that starts despite a low currentEpoch uses currentEpoch.tmp. */
+function temporaryEpochFindings({ location, files, reach }: JudgedEpochs): Finding[] {
   const file = location.directory
   const own = signedEpochOf(reach.lastZxid)
-  const [current, accepted, tmp] = [files.current, files.accepted, files.currentTmp].map(numberIn)
-  const findings = foreignDataFindings(member, others)
-  if (current != null && current < own && tmp != null) {
-    // The member starts despite the low currentEpoch, so it uses currentEpoch.tmp.
-    const old = {
-      '3.4-3.5.9': 'refuses (The current epoch, … is older than the last zxid)',
-      '3.5.10+': 'uses currentEpoch.tmp',
-    }
-    const details = { file, zxid: reach.lastZxid, evidence: { servers: old } }
-    if (tmp < own) {
-      const message = `a server uses epoch ${tmp} from currentEpoch.tmp although the data is from epoch ${own}: the next start succeeds, but the one after it fails`
-      const remedy = `Write epoch ${own}: zkops epoch repair ${quoted(file)}`
-      findings.push(makeFinding('epoch.tmp-too-low', 'warning', message, { ...details, remedy }))
-    } else {
-      const message = `currentEpoch ${current} is lower than epoch ${own} of the data, so a server uses epoch ${tmp} from currentEpoch.tmp instead`
-      findings.push(makeFinding('epoch.tmp-taken', 'info', message, details))
-    }
+  const current = numberIn(files.current)
+  const tmp = numberIn(files.currentTmp)
+  if (current === null || current >= own || tmp === null) return []
+
+  const servers = {
+    '3.4-3.5.9': 'refuses (The current epoch, … is older than the last zxid)',
+    '3.5.10+': 'uses currentEpoch.tmp',
   }
-  const known = others.some((other) => highestKnownEpoch(other) >= (current ?? 0n))
-  // If no other member has reached this epoch, they would all discard what this member lacks.
-  const newer = known ? undefined : others.find((other) => other.reach.lastZxid > reach.lastZxid)
-  if (current != null && current > own + 1n && newer !== undefined && !reach.empty) {
+  const details = { file, zxid: reach.lastZxid, evidence: { servers } }
+  if (tmp < own) {
+    const message = `a server uses epoch ${tmp} from currentEpoch.tmp although the data is from epoch ${own}: the next start succeeds, but the one after it fails`
+    const remedy = `Write epoch ${own}: zkops epoch repair ${quoted(file)}`
+    return [makeFinding('epoch.tmp-too-low', 'warning', message, { ...details, remedy })]
+  }
+  const message = `currentEpoch ${current} is lower than epoch ${own} of the data, so a server uses epoch ${tmp} from currentEpoch.tmp instead`
+  return [makeFinding('epoch.tmp-taken', 'info', message, details)]
+}
+
+function currentAheadFindings({ location, files, reach }: JudgedEpochs, others: readonly MemberEpochs[]): Finding[] {
+  const file = location.directory
+  const own = signedEpochOf(reach.lastZxid)
+  const current = numberIn(files.current)
+  if (current === null || current <= own + 1n) return []
+  if (others.some((other) => highestKnownEpoch(other) >= current)) return []
+
+  // No other member has reached this epoch, so they would all discard what this member lacks.
+  const newer = others.find((other) => other.reach.lastZxid > reach.lastZxid)
+  if (newer !== undefined && !reach.empty) {
     const message = `currentEpoch ${current} outranks ${newer.location.directory}, which has newer data, up to ${hex64(newer.reach.lastZxid)}: this member would win an election, and the others would discard what it lacks`
     const remedy =
       'Do not start this member with its current data. Run zkops data compare on all directories to see whether it has writes that the others lack.'
-    findings.push(makeFinding('epoch.current-ahead', 'error', message, { file, zxid: reach.lastZxid, remedy }))
-  } else if (current != null && current > own + 1n && !known) {
-    const message = reach.empty
-      ? `currentEpoch is ${current}, but there is no data: this member would win an election against members with lower epochs, which would then discard their data`
-      : `currentEpoch ${current} is ${current - own} higher than epoch ${own} of the last zxid ${hex64(reach.lastZxid)}: an election prefers this member to one with newer data`
-    const remedy =
-      'Before starting this member, compare it with the others: run zkops epoch show with all data directories.'
-    const code = reach.empty ? 'epoch.without-data' : 'epoch.current-ahead'
-    findings.push(makeFinding(code, 'warning', message, { file, zxid: reach.lastZxid, remedy }))
+    return [makeFinding('epoch.current-ahead', 'error', message, { file, zxid: reach.lastZxid, remedy })]
   }
+
+  const message = reach.empty
+    ? `currentEpoch is ${current}, but there is no data: this member would win an election against members with lower epochs, which would then discard their data`
+    : `currentEpoch ${current} is ${current - own} higher than epoch ${own} of the last zxid ${hex64(reach.lastZxid)}: an election prefers this member to one with newer data`
+  const remedy =
+    'Before starting this member, compare it with the others: run zkops epoch show with all data directories.'
+  const code = reach.empty ? 'epoch.without-data' : 'epoch.current-ahead'
+  return [makeFinding(code, 'warning', message, { file, zxid: reach.lastZxid, remedy })]
+}
+
+function acceptedAheadFindings(member: JudgedEpochs, others: readonly MemberEpochs[]): Finding[] {
+  const accepted = numberIn(member.files.accepted)
   const highest = others.reduce((highestSoFar, other) => maxOf(highestSoFar, numberIn(other.files.accepted) ?? 0n), 0n)
-  if (others.length > 0 && accepted != null && accepted > highest + 1n) {
-    const message = `acceptedEpoch ${accepted} is higher than that of all other members (${highest}): this member cannot join a leader elected without it ("Leaders epoch, … is less than accepted epoch, ${accepted}")`
-    const remedy = others.every((other) => outranks(member, other))
-      ? 'Do not restart the leader: this member would win the election and replace the data of the others. Run zkops data compare on all directories.'
-      : "If the other members were wiped or restored, keep this member's data. Otherwise restart the leader with zkops roll restart while this member is running, so that the next epoch is higher."
-    findings.push(makeFinding('epoch.accepted-ahead', 'warning', message, { file, remedy }))
-  }
-  return findings
+  if (others.length === 0 || accepted === null || accepted <= highest + 1n) return []
+
+  const message = `acceptedEpoch ${accepted} is higher than that of all other members (${highest}): this member cannot join a leader elected without it ("Leaders epoch, … is less than accepted epoch, ${accepted}")`
+  const remedy = others.every((other) => outranks(member, other))
+    ? 'Do not restart the leader: this member would win the election and replace the data of the others. Run zkops data compare on all directories.'
+    : "If the other members were wiped or restored, keep this member's data. Otherwise restart the leader with zkops roll restart while this member is running, so that the next epoch is higher."
+  return [makeFinding('epoch.accepted-ahead', 'warning', message, { file: member.location.directory, remedy })]
 }
 
 /** An election compares currentEpoch, and then the last zxid. */

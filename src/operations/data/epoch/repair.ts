@@ -92,12 +92,9 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Offl
     loses: objections.length === 0 ? LOSES_NOTHING : { ...LOSES_NOTHING, uncounted: ENSEMBLE_DATA },
     undo: 'The original files are kept in zkops-undo in the data directory; zkops data undo restores them.',
   })
-  for (const member of selected) {
-    const { layout } = member.location
-    if (layout === undefined || (isFreshRestore(layout) && !touched.includes(member))) continue
-    const unknown = unknownRefusal(layout.unknowns)
-    if (unknown !== undefined) return refusedChange(plan, unknown)
-  }
+
+  const unknown = unknownLayoutRefusal(selected, touched)
+  if (unknown !== undefined) return refusedChange(plan, unknown)
   if (members.every(({ location }) => isBlank(location.layout))) throw blankError(members[0]!.location.directory)
   for (const member of touched) {
     const root = rootOf(member.location.snapshots)
@@ -107,6 +104,7 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Offl
       (await unverifiedZxidRefusal(member, options))
     if (refused !== undefined) return refusedChange(plan, refused)
   }
+
   const directories = touched.flatMap(({ location }) => [location.snapshots, location.logs])
   const change = {
     plan: withNotes(plan, notes),
@@ -121,6 +119,20 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Offl
   const command = `${options.command ?? commandOf(options)} --accept-loss --confirm ${quoted(typed)}`
   const why = `${objections.join('; ')}. The data may be from another ensemble: zkops data doctor proposes a quarantine or a resync. If this is a deliberate restore, to accept the loss, run: ${command}`
   return refusedPreview(plan, refusal('loss', why))
+}
+
+/** A freshly restored member has no logs yet, which matters only if its files are changed. */
+function unknownLayoutRefusal(
+  selected: readonly MemberEpochs[],
+  touched: readonly MemberEpochs[],
+): Refusal | undefined {
+  for (const member of selected) {
+    const { layout } = member.location
+    if (layout === undefined || (isFreshRestore(layout) && !touched.includes(member))) continue
+    const unknown = unknownRefusal(layout.unknowns)
+    if (unknown !== undefined) return unknown
+  }
+  return undefined
 }
 
 async function locationsOf({ copy, directories, ...options }: EpochRepairOptions): Promise<readonly DataLocation[]> {
@@ -149,12 +161,10 @@ async function judgeOrigins(
 }
 
 function commandOf({ directories, config, logDirs = [], juteMaxbuffer }: EpochOptions): string {
-  const words = [
-    ...directories,
-    ...(config === undefined ? [] : ['--config', config]),
-    ...logDirs.flatMap((directory) => ['--log-dir', directory]),
-    ...(juteMaxbuffer === DEFAULT_JUTE_MAXBUFFER ? [] : ['--jute-maxbuffer', String(juteMaxbuffer)]),
-  ]
+  const words = [...directories]
+  if (config !== undefined) words.push('--config', config)
+  for (const directory of logDirs) words.push('--log-dir', directory)
+  if (juteMaxbuffer !== DEFAULT_JUTE_MAXBUFFER) words.push('--jute-maxbuffer', String(juteMaxbuffer))
   return `zkops epoch repair ${words.map(quoted).join(' ')}`
 }
 

@@ -11,7 +11,7 @@
  * Nothing else raises currentEpoch above E. acceptedEpoch is never lowered, because a leader relies on it (NEWEPOCH).
  */
 
-import { numberIn } from '../../../datadir/startup/epoch/files.ts'
+import { type EpochFiles, numberIn } from '../../../datadir/startup/epoch/files.ts'
 import { signedEpochOf } from '../../../datadir/startup/epoch/start.ts'
 import { maxOf } from '../../../support/bigint.ts'
 import { highestKnownEpoch, type MemberEpochs } from './inspect.ts'
@@ -23,33 +23,54 @@ export interface EpochWrite {
 }
 
 export function epochWrites({ files, reach }: MemberEpochs, others: readonly MemberEpochs[]): readonly EpochWrite[] {
-  const own = signedEpochOf(reach.lastZxid)
-  const writes: EpochWrite[] = []
-  const [found, tmp, accepted] = [files.current, files.currentTmp, files.accepted].map(numberIn)
-  const write = (name: EpochWrite['name'], value: bigint, why: string) => writes.push({ name, value, why })
+  const dataEpoch = signedEpochOf(reach.lastZxid)
+  const currentWrite = currentEpochWrite(files, dataEpoch, others)
   // The server creates a missing currentEpoch from the data.
-  let current = found ?? own
+  const current = currentWrite?.value ?? numberIn(files.current) ?? dataEpoch
+  const acceptedWrite = acceptedEpochWrite(files, dataEpoch, current, others)
+  return [currentWrite, acceptedWrite].filter((write) => write !== undefined)
+}
+
+function currentEpochWrite(
+  files: EpochFiles,
+  dataEpoch: bigint,
+  others: readonly MemberEpochs[],
+): EpochWrite | undefined {
+  const write = (value: bigint, why: string): EpochWrite => ({ name: 'currentEpoch', value, why })
   if (files.current.state === 'bad') {
-    write('currentEpoch', own, 'the file contains no valid number; using the epoch of the last zxid')
-  } else if (current < own) {
+    return write(dataEpoch, 'the file contains no valid number; using the epoch of the last zxid')
+  }
+  const current = numberIn(files.current)
+  const accepted = numberIn(files.accepted)
+  if (current === null) return undefined
+
+  if (current < dataEpoch) {
     // Newer servers use currentEpoch.tmp without a repair.
-    const usesTmp = tmp != null && tmp >= own && tmp <= (accepted ?? own)
-    current = usesTmp ? tmp : own
-    const why = `the current value ${found} is lower than the epoch of the last zxid`
-    write('currentEpoch', current, usesTmp ? `${why}; using the value from currentEpoch.tmp` : why)
-  } else if (accepted != null && accepted < current && current > own) {
-    const known = others.some((other) => highestKnownEpoch(other) >= current)
-    if (!known) {
-      current = own
-      write('currentEpoch', own, `the current value ${found} exceeds acceptedEpoch and is not a known epoch`)
-    }
+    const tmp = numberIn(files.currentTmp)
+    const usesTmp = tmp !== null && tmp >= dataEpoch && tmp <= (accepted ?? dataEpoch)
+    const why = `the current value ${current} is lower than the epoch of the last zxid`
+    return usesTmp ? write(tmp, `${why}; using the value from currentEpoch.tmp`) : write(dataEpoch, why)
   }
+
+  const isTooHigh = accepted !== null && current > accepted && current > dataEpoch
+  if (!isTooHigh || others.some((other) => highestKnownEpoch(other) >= current)) return undefined
+  return write(dataEpoch, `the current value ${current} exceeds acceptedEpoch and is not a known epoch`)
+}
+
+/** `current` is currentEpoch after the repair. */
+function acceptedEpochWrite(
+  files: EpochFiles,
+  dataEpoch: bigint,
+  current: bigint,
+  others: readonly MemberEpochs[],
+): EpochWrite | undefined {
+  const write = (value: bigint, why: string): EpochWrite => ({ name: 'acceptedEpoch', value, why })
   if (files.accepted.state === 'bad') {
-    const highest = others.map((other) => numberIn(other.files.accepted) ?? 0n).reduce(maxOf, maxOf(own, current))
-    write('acceptedEpoch', highest, 'the file contains no valid number; using the highest known epoch, which is safe')
-  } else if ((accepted ?? own) < current) {
-    const currentValueText = accepted === null ? `the file is missing, and the server's default ${own}` : `${accepted}`
-    write('acceptedEpoch', current, `${currentValueText} is lower than currentEpoch ${current}`)
+    const highest = others.map((other) => numberIn(other.files.accepted) ?? 0n).reduce(maxOf, maxOf(dataEpoch, current))
+    return write(highest, 'the file contains no valid number; using the highest known epoch, which is safe')
   }
-  return writes
+  const accepted = numberIn(files.accepted)
+  if ((accepted ?? dataEpoch) >= current) return undefined
+  const acceptedText = accepted === null ? `the file is missing, and the server's default ${dataEpoch}` : `${accepted}`
+  return write(current, `${acceptedText} is lower than currentEpoch ${current}`)
 }
