@@ -78,6 +78,7 @@ async function sendFailingWrites(
 const SETTLE_MS = 1000
 /** The directories and the space are checked again after each batch. */
 const BATCHES_PER_SNAP_COUNT = 5
+const MIN_BATCH_WRITES = 10
 
 /** Throws `stopped.*` and `server.*`. */
 export async function forceSnapshots(
@@ -87,14 +88,15 @@ export async function forceSnapshots(
 ): Promise<readonly Check[]> {
   const { signal, progress } = context
   const limit = maxFailedWrites(unsaved)
-  const batch = Math.max(10, Math.ceil(Math.min(...unsaved.map(snapCountOf)) / BATCHES_PER_SNAP_COUNT))
+  const batch = Math.max(MIN_BATCH_WRITES, Math.ceil(Math.min(...unsaved.map(snapCountOf)) / BATCHES_PER_SNAP_COUNT))
+  // The newest snapshot that was examined, for each member that is not saved yet.
   const examined = new Map(unsaved.map((member) => [member.id, newestSnapshot(member)]))
   const checks: Check[] = []
   for (let sent = 0; ; ) {
     const members = await observeMembers(context)
     const pending = unsaved.filter(({ id }) => examined.has(id)).map((before) => sameServer(before, members))
     const changed = pending.filter(
-      (one) => newestSnapshot(one) !== examined.get(one.id) && judgeStop(one).answer !== 'no',
+      (member) => newestSnapshot(member) !== examined.get(member.id) && judgeStop(member).answer !== 'no',
     )
     for (const member of changed) {
       const verified = await verify(member, context)
@@ -108,7 +110,8 @@ export async function forceSnapshots(
       await clock.sleep(SETTLE_MS, signal)
       continue
     }
-    const obstacle = members.some((one) => isServing(one) && missingStores(one).length > 0)
+
+    const obstacle = members.some((member) => isServing(member) && missingStores(member).length > 0)
       ? 'version-2 was deleted again'
       : snapshotRefusal(members, pending, batch)?.why
     if (obstacle !== undefined) throw new ZkopsError('stopped.changed', obstacle)
@@ -117,7 +120,8 @@ export async function forceSnapshots(
     }
     progress.start('sending writes that fail', limit, 'items')
     progress.update(sent)
-    const entry = [...pending, ...members].find((one) => isServing(one) && !one.answer!.refusesClients) ?? pending[0]!
+    const entry =
+      [...pending, ...members].find((member) => isServing(member) && !member.answer!.refusesClients) ?? pending[0]!
     await sendFailingWrites(entry, batch, access, signal)
     sent += batch
   }
@@ -132,8 +136,9 @@ function sameServer(before: RunningMember, members: readonly RunningMember[]): R
       `cannot examine the files of server ${before.id}: ${now?.failure ?? 'they were not found'}`,
     )
   }
-  const [old, current] = [before, now].map(({ survey }) => `${survey!.process?.pid} ${survey!.identity}`)
-  if (old === current && (now.answer?.zxid ?? Infinity) >= (before.answer?.zxid ?? 0n)) return now
+  const processOf = ({ survey }: RunningMember): string => `${survey!.process?.pid} ${survey!.identity}`
+  const hasKeptZxid = (now.answer?.zxid ?? Infinity) >= (before.answer?.zxid ?? 0n)
+  if (processOf(before) === processOf(now) && hasKeptZxid) return now
   throw new ZkopsError(
     'stopped.changed',
     `server ${before.id} was restarted before its tree was saved, and may have lost data`,

@@ -19,7 +19,7 @@ export async function observeMembers({ found, signal }: SaveContext): Promise<re
     signal,
     writeHazard: (all) => writeHazard(all, found.target, hosts),
   })
-  return Promise.all(overview.members.map((one) => surveyRunning(one, found.target, hosts)))
+  return Promise.all(overview.members.map((member) => surveyRunning(member, found.target, hosts)))
 }
 
 export function hostOf({ id, observed, server }: RunningMember, signal: AbortSignal): MemberHost {

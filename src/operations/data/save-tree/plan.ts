@@ -7,7 +7,7 @@
 
 import { localServerOf } from '../../../datadir/local-server.ts'
 import { findTarget, type LiveOptions, type SecretPrompt } from '../../../ensemble/inventory/target.ts'
-import { sessionAccess } from '../../../ensemble/session.ts'
+import { type SessionAccess, sessionAccess } from '../../../ensemble/session.ts'
 import {
   isServing,
   maxFailedWrites,
@@ -21,6 +21,7 @@ import { isInQuorum } from '../../../net/observe/model.ts'
 import {
   type Applied,
   type Change,
+  type Check,
   emptyPlan,
   idleChange,
   makePlan,
@@ -56,7 +57,8 @@ function missingPaths(member: RunningMember): readonly MissingPath[] {
   const myid = survey?.files.myid
   // Only a member that the user or the server has named gets an id.
   const isNamed = member.observed.address.id !== null || member.answer?.id === id
-  if (used === undefined || myid?.status !== 'missing' || !isInQuorum(member) || !isNamed) return directories
+  const lacksMyid = used !== undefined && myid?.status === 'missing'
+  if (!lacksMyid || !isInQuorum(member) || !isNamed) return directories
   return [...directories, { path: myid.path, command: `echo ${id} >${quoted(myid.path)}` }]
 }
 
@@ -112,47 +114,64 @@ export async function planSaveTree({ path, member: wanted, live, prompt, ...work
     const name = wanted === undefined ? `the server of ${path}` : `server ${wanted}`
     throw new ZkopsError('usage', `${name} is not among the members that were queried`)
   }
+
   const verdicts = new Map<RunningMember, StopVerdict>()
-  for (const one of members) verdicts.set(one, await verdictOf(one, members, selected.includes(one), context))
-  const atRisk = members.filter((one) => verdicts.get(one)!.answer === 'no')
+  for (const member of members) {
+    verdicts.set(member, await verdictOf(member, members, selected.includes(member), context))
+  }
+  const atRisk = members.filter((member) => verdicts.get(member)!.answer === 'no')
   const unsaved = membersToSave(atRisk, selected)
-  const doubts = selected.flatMap((one) => doubtAbout(one, verdicts.get(one)!) ?? [])
-  if (doubts.length > 0 && !selected.some((one) => unsaved.includes(one))) {
+  const doubts = selected.flatMap((member) => doubtAbout(member, verdicts.get(member)!) ?? [])
+  if (doubts.length > 0 && !selected.some((member) => unsaved.includes(member))) {
     return refusedChange(NO_STEPS, refusal('unknown-fact', doubts.join('; ')))
   }
   if (unsaved.length === 0) {
     return idleChange(withNotes(NO_STEPS, [`${PASSED_NOTE}the files have all the data that is served`]))
   }
+
   const findings = [...verdicts].flatMap(([{ id }, stop]): readonly Finding[] => {
     if (stop.answer !== 'no') return []
     const details = { member: String(id), evidence: { safeToStop: false }, remedy: 'Apply this plan first.' }
     return [saveFinding(SAVE_TREE, 'warning', stopWarning(`server ${id}`, stop, '').problem, details)]
   })
-  const incomplete = members.filter((one) => isServing(one) && missingPaths(one).length > 0)
+  const incomplete = members.filter((member) => isServing(member) && missingPaths(member).length > 0)
   const plan = planOf(members, unsaved, incomplete, context)
   let refused: Refusal | undefined = snapshotRefusal(members, unsaved, maxFailedWrites(unsaved))
-  for (const one of incomplete) refused ??= creationRefusal(one, await callerUidOn(one, work.signal))
+  for (const member of incomplete) refused ??= creationRefusal(member, await callerUidOn(member, work.signal))
   if (refused !== undefined) return refusedPreview(plan, refused, findings)
   const access = await sessionAccess(context.found.target, prompt)
   const apply = async (): Promise<Applied> => {
-    try {
-      for (const one of incomplete) await createMissing(one, work.signal)
-      for (const one of unsaved) if (allowsAdminSnapshot(one, context)) await requestSnapshot(one, context)
-      const verified = await forceSnapshots(unsaved, access, context)
-      return { stepsDone: plan.steps.length, verified, journal: null, undo: null }
-    } catch (error) {
-      if (work.signal.aborted) warn(`${UNSAVED} Run the command again.`)
-      if (!(error instanceof ZkopsError) || work.signal.aborted) throw error
-      const hint = `${UNSAVED} ${error.hint ?? 'Correct the cause.'} Then run the command again.`
-      throw new ZkopsError(isKind(error, 'stopped') ? error.code : 'stopped.change', error.message, {
-        hint,
-        cause: error,
-      })
-    } finally {
-      work.progress.finish()
-    }
+    const verified = await saveTrees(unsaved, incomplete, access, context)
+    return { stepsDone: plan.steps.length, verified, journal: null, undo: null }
   }
   return { plan, refused: null, findings, apply }
+}
+
+/** The `incomplete` members first get their directories back. Any failure warns against stopping the server. */
+async function saveTrees(
+  unsaved: readonly RunningMember[],
+  incomplete: readonly RunningMember[],
+  access: SessionAccess,
+  context: SaveContext,
+): Promise<readonly Check[]> {
+  const { signal, progress } = context
+  try {
+    for (const member of incomplete) await createMissing(member, signal)
+    for (const member of unsaved) {
+      if (allowsAdminSnapshot(member, context)) await requestSnapshot(member, context)
+    }
+    return await forceSnapshots(unsaved, access, context)
+  } catch (error) {
+    if (signal.aborted) warn(`${UNSAVED} Run the command again.`)
+    if (!(error instanceof ZkopsError) || signal.aborted) throw error
+    const hint = `${UNSAVED} ${error.hint ?? 'Correct the cause.'} Then run the command again.`
+    throw new ZkopsError(isKind(error, 'stopped') ? error.code : 'stopped.change', error.message, {
+      hint,
+      cause: error,
+    })
+  } finally {
+    progress.finish()
+  }
 }
 
 /** The files of a selected member are read, unless their listing already decides. */
@@ -163,7 +182,8 @@ async function verdictOf(
   context: SaveContext,
 ): Promise<StopVerdict> {
   const listed = judgeStop(member, members)
-  if (listed.answer === 'no' || !isSelected || !isServing(member) || member.used === undefined) return listed
+  if (listed.answer === 'no' || !isSelected) return listed
+  if (!isServing(member) || member.used === undefined) return listed
   try {
     const examination = await simulateStart(member, context)
     const loaded = examination && loadedBy(examination)
@@ -189,15 +209,15 @@ function planOf(
   context: SaveContext,
 ): Plan {
   const writes = `up to ${maxFailedWrites(unsaved)} writes that fail and change no znode, at most ${WRITES_PER_SECOND} a second`
-  const method = unsaved.some((one) => allowsAdminSnapshot(one, context))
+  const method = unsaved.some((member) => allowsAdminSnapshot(member, context))
     ? `the AdminServer, or else ${writes}`
     : writes
   const plan = makePlan({
     ...NO_STEPS,
     base: { remedy: SAVE_TREE, servers: unsaved.map(({ id }) => id) },
     steps: [
-      ...incomplete.flatMap((one) =>
-        missingPaths(one).map(({ path }) => reversibleStep('create', path, `on server ${one.id}`)),
+      ...incomplete.flatMap((member) =>
+        missingPaths(member).map(({ path }) => reversibleStep('create', path, `on server ${member.id}`)),
       ),
       reversibleStep('snapshot', unsaved.map(({ id }) => `server ${id}`).join(', '), `through ${method}`),
     ],
@@ -205,11 +225,10 @@ function planOf(
   })
   const hidden = members.filter(({ used, answer }) => used === undefined && answer !== null)
   const unsized = unsaved.some(({ answer }) => !answer?.metrics.has('approximate_data_size'))
-  return withNotes(plan, [
-    ...hidden.map(({ id }) => `${UNCHECKED_NOTE}whether server ${id} can write a snapshot too`),
-    ...(unsized ? [`${UNCHECKED_NOTE}the space for the values of the znodes, whose size only mntr reports`] : []),
-    ...(unsaved.some(({ release }) => release.minor < 6)
-      ? ['before 3.6, each failed write adds a line to the server log']
-      : []),
-  ])
+  const notes = hidden.map(({ id }) => `${UNCHECKED_NOTE}whether server ${id} can write a snapshot too`)
+  if (unsized) notes.push(`${UNCHECKED_NOTE}the space for the values of the znodes, whose size only mntr reports`)
+  if (unsaved.some(({ release }) => release.minor < 6)) {
+    notes.push('before 3.6, each failed write adds a line to the server log')
+  }
+  return withNotes(plan, notes)
 }
