@@ -95,7 +95,7 @@ export function examineAccess(trial: Trial, options: AccessOptions & DoctorArgum
     findings: [
       ...obstacleFindings(obstacles, 'the server', ([first]) => (first!.denial?.blocker ? remedy : undefined)),
       ...mismatchFindings(judged, commands, root),
-      ...unknowns.map((one) => unknownFinding(one)),
+      ...unknowns.map((fact) => unknownFinding(fact)),
       ...mountFindings(judged, serverPaths, options.assumeWritable ?? false),
     ],
   }
@@ -196,14 +196,16 @@ function mismatchFindings(
   const [file] = blocked
   if (file === undefined) return []
   const assumption = `the server is assumed to run as uid ${uid} (${source})`
-  const [message, remedy] =
-    foreign.length > 0
-      ? [
-          `${assumption}, but this path has another owner`,
-          `If that is wrong, pass --user. Otherwise run: ${commands.join(' && ')}`,
-        ]
-      : [`${assumption}; its access to this path depends on groups or an ACL`, `Run the doctor as uid ${uid}.`]
-  return [{ code: 'data.owner-mismatch', severity: 'warning', message, file, evidence: { uid, blocked }, remedy }]
+  const warning = (message: string, remedy: string): readonly Finding[] => {
+    return [{ code: 'data.owner-mismatch', severity: 'warning', message, file, evidence: { uid, blocked }, remedy }]
+  }
+  if (foreign.length > 0) {
+    return warning(
+      `${assumption}, but this path has another owner`,
+      `If that is wrong, pass --user. Otherwise run: ${commands.join(' && ')}`,
+    )
+  }
+  return warning(`${assumption}; its access to this path depends on groups or an ACL`, `Run the doctor as uid ${uid}.`)
 }
 
 /** A read-only mount is an error unless there is evidence that the server uses another mount. */
@@ -213,7 +215,8 @@ function mountFindings({ directories }: Judged, serverPaths: ServerPaths, assume
   if (file === undefined) return []
   const isServers = directories.some(({ store, isReadOnlyView }) => !isReadOnlyView && isReadOnly(store.path))
   const isForInspection = serverPaths.layout.relocatedFrom !== undefined || (view !== undefined && !isServers)
-  return [readOnlyFinding(file, assumeWritable ? 'info' : isForInspection ? 'warning' : 'error')]
+  if (assumeWritable) return [readOnlyFinding(file, 'info')]
+  return [readOnlyFinding(file, isForInspection ? 'warning' : 'error')]
 }
 
 export function readOnlyDirectory({ logs, snapshots, dataDir, layout }: ServerPaths): string | undefined {

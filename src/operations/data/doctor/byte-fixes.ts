@@ -8,6 +8,7 @@ import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { lossesOf } from '../../../datadir/startup/loss.ts'
 import { predictStart, type Start } from '../../../datadir/startup/predict.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
+import { FIELD, RECORD_HEAD_BYTES } from '../../../formats/txnlog/ops.ts'
 import { type ByteFix, findByteFix } from '../../../formats/txnlog/wrong-byte.ts'
 import { openSource } from '../../../io/byte-source.ts'
 
@@ -40,9 +41,9 @@ export async function verifiedFixes(
 async function fixAt(file: string, offset: number, { signal, settings }: JudgeOptions): Promise<ByteFix | undefined> {
   const source = await openSource(file, signal)
   try {
-    const head = await source.readAt!(offset, 12)
-    const length = new DataView(head.buffer).getInt32(8)
-    const record = await source.readAt!(offset, 12 + Math.min(length, settings.limit))
+    const head = await source.readAt!(offset, RECORD_HEAD_BYTES)
+    const length = new DataView(head.buffer).getInt32(FIELD.length)
+    const record = await source.readAt!(offset, RECORD_HEAD_BYTES + Math.min(length, settings.limit))
     const fix = findByteFix(record)
     return fix && { offset: offset + fix.offset, value: fix.value }
   } finally {

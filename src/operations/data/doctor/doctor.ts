@@ -28,12 +28,13 @@ import type { Finding } from '../../../support/finding.ts'
 import type { Int } from '../../../support/json-types.ts'
 import type { TaskContext } from '../../../support/progress.ts'
 import { quoted } from '../../../support/shell-words.ts'
-import { type AccessOptions, examineAccess } from './access.ts'
+import { type Access, type AccessOptions, examineAccess } from './access.ts'
 import { configRefusal } from './config-refusal.ts'
 import { suspiciousEpochFindings } from './epochs.ts'
 import { isHarmless } from './harmless.ts'
 import { historyFindings } from './history.ts'
-import { findingsOf, laterFaults } from './judge-findings.ts'
+import { findingsOf } from './judge-findings.ts'
+import { laterFaults } from './later-faults.ts'
 import { myidFindings } from './own-id.ts'
 import { peerLogDirectories, withPeers } from './peers.ts'
 import { PORT_IN_USE, type PortCheck, uncheckedPorts } from './ports.ts'
@@ -137,12 +138,13 @@ export async function diagnose(given: DoctorOptions): Promise<DoctorResult> {
   const examination = await examine({ ...options, server: assumed.zookeeper }).catch((error) => {
     throw comparison?.withStopWarning(error, running!) ?? error
   })
+
   const { context, proposals } = examination
   const { unknowns, prediction } = examination.result
   const later = unknowns.length > 0 ? undefined : await laterFaults(context, proposals, prediction.reason)
   const result = options.checkHost ? await withPorts(examination, { ...options, running }) : examination.result
   const isNew = ({ code, file }: Finding): boolean =>
-    !result.findings.some((one) => one.code === code && one.file === file)
+    !result.findings.some((finding) => finding.code === code && finding.file === file)
   const followUps = (later?.proposals ?? []).map(withPrivileges(context.serverPaths))
   const blank = options.checkHost && unknowns.length === 0 && isBlank(layout) ? [blankUnknown(options.dir)] : []
   const diagnosis = {
@@ -203,6 +205,7 @@ export async function examine(given: DoctorOptions): Promise<Examination> {
   const trials = await tryStarts(options, facts)
   const { serverPaths, settings, start: started, losses } = trials.chosen
   const judgeOptions = { settings, signal, progress }
+
   const access = examineAccess(trials.chosen, options)
   const size = treeSizeOf(started.tree)
   const rejection = await configRefusal(serverPaths, settings.release, options)
@@ -214,7 +217,8 @@ export async function examine(given: DoctorOptions): Promise<Examination> {
     ...(await myidFindings(serverPaths, given.peers)),
   ]
   const noLogs = await missingLogs(start, serverPaths, () => hasQuarantinedLogs(serverPaths.dataDir))
-  const harmful = [...epochAndIdFindings, ...noLogs.findings].filter((one) => !isHarmless(one))
+  const harmful = [...epochAndIdFindings, ...noLogs.findings].filter((finding) => !isHarmless(finding))
+
   const context: RemedyContext = {
     start,
     losses: loss,
@@ -229,13 +233,11 @@ export async function examine(given: DoctorOptions): Promise<Examination> {
   const qualified = qualify(trials, [...unfinished.proposals, ...(await proposalsFor(context))], options)
   const prerequisites = qualified.blocking.length > 0 ? [] : await prerequisitesOf(access, context, qualified.proposals)
   const proposals = [...prerequisites, ...qualified.proposals].map(withPrivileges(serverPaths))
-  // The server skips or fails on what it may not read, even if the user of zkops could read it.
-  const restricted = { ...judgeOptions, denied: access.denied }
-  const seen = access.denied.size === 0 || rejection !== null ? start : await predictStart(serverPaths, restricted)
-  const predicted = refused(seen, rejection ?? access.refusals.before ?? seen.refusal ?? access.refusals.after)
+
+  const effective = await startWithAccess(context, access, rejection)
   const result = {
-    prediction: predictionOf(predicted, settings),
-    loss: [...(seen === start ? loss : await lossesOf(seen, restricted)), ...noLogs.losses],
+    prediction: effective.prediction,
+    loss: [...effective.loss, ...noLogs.losses],
     findings: [
       ...unfinished.findings,
       ...qualified.findings,
@@ -250,7 +252,7 @@ export async function examine(given: DoctorOptions): Promise<Examination> {
     ],
     remedies: proposals.map(remedyOf),
     followUps: [],
-    chain: chainOf(seen),
+    chain: effective.chain,
     evidence: { ...facts, user: access.user },
     unknowns: [...qualified.unknowns, ...access.unknowns],
     alternatives: trials.alternatives,
@@ -258,6 +260,26 @@ export async function examine(given: DoctorOptions): Promise<Examination> {
   }
   const unblocked = { ...context, start: started, losses }
   return { result, start, serverPaths, settings, proposals, unknowns: qualified.blocking, context: unblocked }
+}
+
+/**
+ * Predicts the start as the server's user, who skips or fails on unreadable files even if the user of zkops can read
+ * them. `rejection` is that of the configuration, which stops the server before it opens any data.
+ */
+async function startWithAccess(
+  { start, losses, serverPaths, options }: RemedyContext,
+  { denied, refusals }: Access,
+  rejection: Start['refusal'],
+): Promise<Pick<DoctorResult, 'prediction' | 'loss' | 'chain'>> {
+  const restricted = { ...options, denied }
+  const meetsDenial = denied.size > 0 && rejection === null
+  const effective = meetsDenial ? await predictStart(serverPaths, restricted) : start
+  const firstRefusal = rejection ?? refusals.before ?? effective.refusal ?? refusals.after
+  return {
+    prediction: predictionOf(refused(effective, firstRefusal), options.settings),
+    loss: meetsDenial ? await lossesOf(effective, restricted) : losses,
+    chain: chainOf(effective),
+  }
 }
 
 const refused = (start: Start, refusal: Start['refusal']): Start =>

@@ -64,7 +64,7 @@ export async function epochProposals(
   const others = peers.map(({ location }) => location)
   const directories = [rootOf(snapshots), ...others.map(({ directory }) => directory)]
   const all = [{ snapshots, logs }, ...others]
-  const logDirs = all.some((one) => one.snapshots !== one.logs) ? all.map((one) => one.logs) : undefined
+  const logDirs = all.some((member) => member.snapshots !== member.logs) ? all.map((member) => member.logs) : undefined
   const repair: Proposal = {
     code: 'epoch.repair',
     kind: 'change',

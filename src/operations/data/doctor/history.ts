@@ -22,6 +22,7 @@ import { createTree, type Tree } from '../../../tree/tree.ts'
 import { readOptions } from './repairable.ts'
 
 const MAX_LISTED = 20
+const MAX_EXAMPLES = 3
 
 /** Unless `requested`, the check runs only if the file names suggest an empty snapshot.0 beside purged logs. */
 export async function historyFindings(
@@ -161,7 +162,8 @@ class History {
 function lostWrites(writes: readonly LostWrite[]): Finding {
   const paths = [...new Set(writes.map(({ path }) => path))].sort()
   const { file, zxid } = writes[0]!
-  const examples = `${paths.slice(0, 3).join(', ')}${paths.length > 3 ? `, and ${paths.length - 3} more znodes` : ''}`
+  const more = paths.length > MAX_EXAMPLES ? `, and ${paths.length - MAX_EXAMPLES} more znodes` : ''
+  const examples = paths.slice(0, MAX_EXAMPLES).join(', ') + more
   const evidence = {
     znodes: paths.length,
     paths: paths.slice(0, MAX_LISTED),

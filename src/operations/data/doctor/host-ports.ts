@@ -1,4 +1,5 @@
 /* Compares the ports of a configuration with the sockets of the server's host. It binds and contacts no port. */
+
 import { lookup } from 'node:dns/promises'
 import { BlockList, isIPv6 } from 'node:net'
 import { networkInterfaces } from 'node:os'
@@ -16,7 +17,7 @@ import { unbracketed } from '../../../support/host-port.ts'
 import { textOrEmptySync } from '../../../support/text-or-empty.ts'
 import { type AccessOptions, isConfiguredHere } from './access.ts'
 import type { DoctorOptions, Examination } from './doctor.ts'
-import { judgePorts, type Listener, type PortVerdict, uncheckedPorts } from './ports.ts'
+import { judgePorts, type Listener, type PortEvidence, type PortVerdict, uncheckedPorts } from './ports.ts'
 
 const RUNNING = 'the server is running'
 const ELSEWHERE = "this may not be the server's host"
@@ -33,7 +34,7 @@ export async function examinePorts(
   { remote, running, signal }: AccessOptions & Pick<DoctorOptions, 'running' | 'signal'>,
 ): Promise<PortVerdict> {
   const { serverPaths, settings } = examination
-  const { config, role, properties, dataDir } = serverPaths
+  const { config, role, properties } = serverPaths
   if (config === null) return uncheckedPorts('no zoo.cfg was found')
   const { member } = config
   const isMember = role === 'quorum'
@@ -43,18 +44,28 @@ export async function examinePorts(
     (key.startsWith('admin.') ? properties.get(`zookeeper.${key}`) : undefined) ??
     effectiveOf(member, key, settings.release)
   const wanted = listeningPorts(lookUp, entry, settings.release)
-  const subject = { isMember, config: member.file }
+  const subject = { isMember, config: member.file, wanted }
+  if (remote === undefined) return examineLocalPorts(subject, examination, running)
 
-  if (remote !== undefined) {
-    const { process, state } = remote.survey
-    if (process !== undefined || running?.evidence.answer) return uncheckedPorts(RUNNING)
-    const listeners = await remoteListeners(remote.server, signal)
-    if (listeners === undefined) return uncheckedPorts(HIDDEN)
-    return unlessOwn(judgePorts({ ...subject, wanted, listeners }), () => state !== 'absent')
-  }
+  const { process, state } = remote.survey
+  if (process !== undefined || running?.evidence.answer) return uncheckedPorts(RUNNING)
+  const listeners = await remoteListeners(remote.server, signal)
+  if (listeners === undefined) return uncheckedPorts(HIDDEN)
+  return unlessOwn(judgePorts({ ...subject, listeners }), () => state !== 'absent')
+}
+
+async function examineLocalPorts(
+  subject: Omit<PortEvidence, 'listeners'>,
+  examination: Examination,
+  running: DoctorOptions['running'],
+): Promise<PortVerdict> {
+  const { wanted } = subject
+  const { serverPaths } = examination
+  const { dataDir } = serverPaths
   if (!isConfiguredHere(serverPaths) || extractedArchiveOf(dataDir) !== undefined) return uncheckedPorts(ELSEWHERE)
   const server = await runningServer(dataDir)
   if (running !== undefined || (server !== undefined && server.evidence !== 'port')) return uncheckedPorts(RUNNING)
+
   const local = await Promise.all(wanted.map(withLocalAddress))
   const foreign = wanted.find((_, i) => local[i] === undefined)
   if (foreign !== undefined) return uncheckedPorts(`${foreign.host} is not an address of this host`)

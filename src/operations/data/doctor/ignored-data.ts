@@ -57,14 +57,14 @@ export function elsewhereFindings(start: Start, serverPaths: ServerPaths): reado
 }
 
 /** Proposes moving the files into place if nothing conflicts. Otherwise the two histories must be compared first. */
-export function relocationProposals(one: RemedyContext): readonly Proposal[] {
-  const { start, serverPaths } = one
+export function relocationProposals(context: RemedyContext): readonly Proposal[] {
+  const { start, serverPaths } = context
   const [found] = findIgnoredDirectories(start, serverPaths)
   if (found === undefined) return []
   const { path, names } = found
   const { snapshots, logs } = serverPaths
   if (path === serverPaths.layout.unusedLogs) {
-    const command = doctorCommand({ ...one.given, logDir: rootOf(path) })
+    const command = doctorCommand({ ...context.given, logDir: rootOf(path) })
     return [commandProposal('doctor', command, NOTHING, 'the logs are in that directory, so dataLogDir must name it')]
   }
   if (basename(path) === 'version-2' && basename(dirname(path)) !== 'version-2') {
@@ -73,7 +73,8 @@ export function relocationProposals(one: RemedyContext): readonly Proposal[] {
   }
   const moves = (names ?? []).flatMap((name): readonly Move[] => {
     const kind = /^(log|snapshot)\.|^(current|accepted)Epoch$/.exec(name)
-    return kind === null ? [] : [{ from: join(path, name), to: join(kind[1] === 'log' ? logs : snapshots, name) }]
+    if (kind === null) return []
+    return [{ from: join(path, name), to: join(kind[1] === 'log' ? logs : snapshots, name) }]
   })
   if (!start.empty || moves.some(({ to }) => existsSync(to))) {
     const command = `zkops data compare ${quoted(snapshots)} ${quoted(path)}`
@@ -93,5 +94,5 @@ export function relocationProposals(one: RemedyContext): readonly Proposal[] {
     ]
   }
   const why = 'moves the files to the directories that the server reads'
-  return [repairProposal(one, 'data.elsewhere', { kind: 'rename', moves, toQuarantine: [] }, NOTHING, why)]
+  return [repairProposal(context, 'data.elsewhere', { kind: 'rename', moves, toQuarantine: [] }, NOTHING, why)]
 }

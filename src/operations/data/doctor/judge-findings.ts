@@ -3,25 +3,20 @@
 import { nameFindings, strayFindings } from '../../../datadir/read/file-findings.ts'
 import { uncheckedFindings } from '../../../datadir/startup/directory-checks.ts'
 import { type DATA_FINDINGS, dataFinding } from '../../../datadir/startup/findings.ts'
-import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { limitFindings, oversizedFindings, raiseLimitRemedy } from '../../../datadir/startup/length-limit.ts'
 import type { DirectoryListing } from '../../../datadir/startup/listing.ts'
-import { type Loss, lossesOf } from '../../../datadir/startup/loss.ts'
+import type { Loss } from '../../../datadir/startup/loss.ts'
 import { rootQuotaFindings } from '../../../datadir/startup/path-refusal.ts'
 import type { UnloadedSnapshot } from '../../../datadir/startup/pick-snapshot.ts'
-import { predictStart, type Start } from '../../../datadir/startup/predict.ts'
+import type { Start } from '../../../datadir/startup/predict.ts'
 import type { ReadLog } from '../../../datadir/startup/replay-logs.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import type { LoaderSettings } from '../../../datadir/startup/settings.ts'
 import { riskFindings } from '../../../datadir/startup/tree-risks.ts'
 import { hex64 } from '../../../support/bigint.ts'
-import { type Finding, hasError } from '../../../support/finding.ts'
+import type { Finding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
 import { elsewhereFindings } from './ignored-data.ts'
-import type { RemedyContext } from './proposals.ts'
-import { removesNoData } from './quarantine-loss.ts'
-import { proposalsFor } from './remedies.ts'
-import type { Proposal } from './remedy.ts'
 
 export function findingsOf(
   start: Start,
@@ -59,8 +54,8 @@ const isRefusal = ({ code, file }: Finding, { refusal }: Start): boolean =>
 /** The reader of a log sees only the first oversized record, but the advised limit must cover all of them. */
 function logFindings({ end, findings }: ReadLog, { oversized }: Start): readonly Finding[] {
   if (oversized === null || end.kind !== 'records' || !end.rest.oversized) return findings
-  return findings.map((one) =>
-    one.code === 'log.length' ? { ...one, remedy: raiseLimitRemedy(oversized.longest) } : one,
+  return findings.map((finding) =>
+    finding.code === 'log.length' ? { ...finding, remedy: raiseLimitRemedy(oversized.longest) } : finding,
   )
 }
 
@@ -122,19 +117,18 @@ function unloadedSnapshotFinding({ file, nameZxid, how, why, nodes, requiredLeng
   return dataFinding('data.snapshot-failed', how === 'fails' ? 'error' : 'warning', failure, { ...at, evidence })
 }
 
+const MAX_LISTED_GAPS = 20
+
 function replayFindings({ replayed, refusal }: Start, losses: readonly Loss[]): readonly Finding[] {
   if (replayed === null) return []
   const { logs, gaps, gapsOmitted, repeated, digests, snapshotDigest } = replayed
-  const findings = gaps
-    .slice(0, 20)
-    .map(({ first, last, file, offset, atStart }) =>
-      dataFinding(
-        'data.hole',
-        'error',
-        `${hex64(first)} to ${hex64(last)} are missing ${atStart ? 'directly after the snapshot: no release detects this' : 'before this record'}`,
-        { file, offset, zxid: last + 1n, ...(gapsOmitted > 0 ? { evidence: { omitted: gapsOmitted } } : {}) },
-      ),
-    )
+  const omitted = gapsOmitted > 0 ? { evidence: { omitted: gapsOmitted } } : {}
+  const findings = gaps.slice(0, MAX_LISTED_GAPS).map(({ first, last, file, offset, atStart }) => {
+    const where = atStart ? 'directly after the snapshot: no release detects this' : 'before this record'
+    const message = `${hex64(first)} to ${hex64(last)} are missing ${where}`
+    return dataFinding('data.hole', 'error', message, { file, offset, zxid: last + 1n, ...omitted })
+  })
+
   const logsWithoutDigests = logs.filter(({ dropsDigests }) => dropsDigests)
   for (const { log, firstZxid } of logsWithoutDigests) {
     const message =
@@ -177,46 +171,4 @@ function saveFindings(start: Start, losses: readonly Loss[], { snapshots, logs }
   const listings = snapshots === logs ? [snapshots] : [snapshots, logs]
   const message = 'the next start overwrites the evidence with a new snapshot and log: back up the files first'
   return [dataFinding('data.save-first', 'warning', message, { file: snapshots, evidence: { folders: listings } })]
-}
-
-export interface LaterFaults {
-  readonly findings: readonly Finding[]
-  /** The first remedy for each fault, in order. */
-  readonly proposals: readonly Proposal[]
-}
-
-/** Each further fault needs another simulated start. */
-const MAX_FAULTS = 3
-
-/** `remedies` are those for the first fault, and `reason` is its code. */
-export async function laterFaults(
-  context: RemedyContext,
-  remedies: readonly Proposal[],
-  reason: string | null,
-): Promise<LaterFaults> {
-  const findings: Finding[] = []
-  const proposals: Proposal[] = []
-  const first = remedies.find(({ prerequisite }) => !prerequisite)
-  // The remedy for a rejected configuration changes no data, unless it selects other directories.
-  const isConfigFault = reason === 'data.config' && context.start.refusal?.code !== 'data.mixed'
-  let options = isConfigFault ? context.options : optionsAfter(first, context.options)
-  while (options !== undefined && proposals.length < MAX_FAULTS) {
-    const start = await predictStart(context.serverPaths, options)
-    const losses = await lossesOf(start, options)
-    const found = findingsOf(start, losses, context.serverPaths, options.settings)
-    if (!hasError(found)) break
-    findings.push(...found.filter(({ severity }) => severity === 'error'))
-    const [next] = await proposalsFor({ ...context, start, losses, options })
-    if (next !== undefined) proposals.push(next)
-    options = optionsAfter(next, options)
-  }
-  return { findings, proposals }
-}
-
-/** Undefined if the result of the remedy cannot be simulated without writing files. */
-function optionsAfter(proposal: Proposal | undefined, options: JudgeOptions): JudgeOptions | undefined {
-  const operation = proposal !== undefined && removesNoData(proposal) ? proposal.operation : null
-  if (operation?.kind === 'fix-bytes') return { ...options, fixes: operation.fixes }
-  if (operation?.kind !== 'quarantine') return undefined
-  return { ...options, absent: new Set([...(options.absent ?? []), ...operation.files]) }
 }

@@ -15,7 +15,8 @@ function misnamed(start: Start, serverPaths: ServerPaths): readonly Move[] {
   const gaps = start.replayed?.gaps ?? []
   for (const { log, firstZxid } of start.replayed?.logs ?? []) {
     const { stray, nameZxid } = log
-    if (firstZxid === null || stray === 'compressed' || (stray === false && nameZxid === firstZxid)) continue
+    const isNamedCorrectly = stray === false && nameZxid === firstZxid
+    if (firstZxid === null || stray === 'compressed' || isNamedCorrectly) continue
     // The name is correct, but the first records are missing.
     if (gaps.some(({ first, last }) => first <= nameZxid && nameZxid <= last)) continue
     const to = join(serverPaths.logs, makeLogName(firstZxid))
@@ -33,12 +34,16 @@ async function unopenedSuccessors({ start, losses, serverPaths, options }: Remed
   for (const { file, firstZxid } of losses) {
     if (firstZxid === null || opened.has(file) || !start.listings.logs.names?.includes(basename(file))) continue
     const first = (await logEnds(file, options.settings.limit).catch(() => undefined))?.firstZxid ?? null
-    // A new epoch can begin at any higher zxid.
-    if (first === null || first <= 0n || (first > next && epochOf(first) === epochOf(next))) continue
+    if (first === null || !mayContinue(first, next)) continue
     const to = join(serverPaths.logs, makeLogName(first))
     if (!existsSync(to) && !moves.some((move) => move.to === to)) moves.push({ from: file, to })
   }
   return moves
+}
+
+/** Whether a log that begins at `first` leaves no gap before it. A new epoch can begin at any higher zxid. */
+function mayContinue(first: bigint, next: bigint): boolean {
+  return first > 0n && (first <= next || epochOf(first) !== epochOf(next))
 }
 
 /** Finds replayed copies whose original log exists, opened or not, and has all of their records. */
@@ -71,8 +76,8 @@ function snapshotsNamedTooHigh({ picked }: Start): { moves: readonly Move[]; blo
 }
 
 /** Renames logs whose names are swapped. */
-export async function logSwapProposals(one: RemedyContext): Promise<readonly Proposal[]> {
-  const { start, losses, serverPaths, options } = one
+export async function logSwapProposals(context: RemedyContext): Promise<readonly Proposal[]> {
+  const { start, losses, serverPaths, options } = context
   if (losses.length === 0 && start.refusal === null && !start.replayed?.repeated) return []
   const moves: Move[] = []
   for (const { file, nameZxid, stray } of start.logs) {
@@ -83,19 +88,24 @@ export async function logSwapProposals(one: RemedyContext): Promise<readonly Pro
   }
   const targets = new Set(moves.map(({ to }) => to))
   if (!moves.every(({ from }) => targets.has(from))) return []
-  return renames(one, 'log.swapped', moves, "the logs have each other's names: each is renamed after its first record")
+  return renames(
+    context,
+    'log.swapped',
+    moves,
+    "the logs have each other's names: each is renamed after its first record",
+  )
 }
 
 /** Proposes remedies for files that are misplaced in the chain, or wrongly part of it, because of their names. */
-export async function renameProposals(one: RemedyContext): Promise<readonly Proposal[]> {
-  const copies = await strayCopies(one)
-  const logs = [...misnamed(one.start, one.serverPaths), ...(await unopenedSuccessors(one))]
-  const { moves, blocked } = snapshotsNamedTooHigh(one.start)
+export async function renameProposals(context: RemedyContext): Promise<readonly Proposal[]> {
+  const copies = await strayCopies(context)
+  const logs = [...misnamed(context.start, context.serverPaths), ...(await unopenedSuccessors(context))]
+  const { moves, blocked } = snapshotsNamedTooHigh(context.start)
   return [
-    ...renames(one, 'data.snapshot-name', moves, REASONS.snapshot),
-    ...quarantineSnapshots(one, 'data.snapshot-name', blocked),
-    ...quarantine(one, 'log.stray-copy', copies, REASONS.copy),
-    ...renames(one, 'log.name-mismatch', logs, REASONS.log),
+    ...renames(context, 'data.snapshot-name', moves, REASONS.snapshot),
+    ...quarantineSnapshots(context, 'data.snapshot-name', blocked),
+    ...quarantine(context, 'log.stray-copy', copies, REASONS.copy),
+    ...renames(context, 'log.name-mismatch', logs, REASONS.log),
   ]
 }
 
@@ -105,7 +115,7 @@ const REASONS = {
   log: 'renames the log after its first record, because servers select logs by name',
 }
 
-function renames(one: RemedyContext, code: string, moves: readonly Move[], why: string): readonly Proposal[] {
+function renames(context: RemedyContext, code: string, moves: readonly Move[], why: string): readonly Proposal[] {
   const operation = { kind: 'rename', moves, toQuarantine: [] } as const
-  return moves.length === 0 ? [] : [repairProposal(one, code, operation, NOTHING, why)]
+  return moves.length === 0 ? [] : [repairProposal(context, code, operation, NOTHING, why)]
 }

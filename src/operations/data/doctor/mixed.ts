@@ -20,20 +20,24 @@ import { doctorCommand, type Move, NOTHING, type Proposal } from './remedy.ts'
 
 /** `wrongDirectory` is the directory with the misplaced files. Empty or identical files with a name clash are quarantined. */
 export async function misplacedFilesProposal(
-  one: RemedyContext,
+  context: RemedyContext,
   code: string,
   wrongDirectory: string,
 ): Promise<Proposal> {
-  const { snapshots, logs } = one.serverPaths
-  const { listings } = one.start
-  const [kind, from, to] =
-    wrongDirectory === logs ? ['snapshot', listings.logs, snapshots] : ['log', listings.snapshots, logs]
+  const { snapshots, logs } = context.serverPaths
+  const { listings } = context.start
+  const isInLogDirectory = wrongDirectory === logs
+  const kind = isInLogDirectory ? 'snapshot' : 'log'
+  const from = isInLogDirectory ? listings.logs : listings.snapshots
+  const to = isInLogDirectory ? snapshots : logs
   if (!existsSync(to)) {
-    return createDirectoryProposal(one, to, NOTHING, 'the configured directory must exist first')
+    return createDirectoryProposal(context, to, NOTHING, 'the configured directory must exist first')
   }
-  const [here, there] = [from.path, to].map((path) => statSync(path))
-  const isSame = one.serverPaths.layout.isOneDirectory ?? (here!.dev === there!.dev && here!.ino === there!.ino)
-  if (isSame) return sameDirectoryProposal(one)
+  const source = statSync(from.path)
+  const target = statSync(to)
+  const isSame = context.serverPaths.layout.isOneDirectory ?? (source.dev === target.dev && source.ino === target.ino)
+  if (isSame) return sameDirectoryProposal(context)
+
   const names = (from.names ?? []).filter((name) => name.startsWith(`${kind}.`))
   const all = names.map((name): Move => ({ from: join(from.path, name), to: join(to, name) }))
   const taken = all.filter((move) => existsSync(move.to))
@@ -48,7 +52,7 @@ export async function misplacedFilesProposal(
     )
   }
   const moves = all.filter((move) => !taken.includes(move))
-  const second = kind === 'log' ? await secondHistory(one, moves) : undefined
+  const second = kind === 'log' ? await secondHistory(context, moves) : undefined
   if (second !== undefined) {
     const command = `zkops log diff ${quoted(from.path)} ${quoted(to)}`
     const why = `${second}: determine which history is correct, then quarantine the logs and snapshots of the other`
@@ -59,7 +63,13 @@ export async function misplacedFilesProposal(
     moves: [...moves, ...companions(listings, kind)],
     toQuarantine: taken.map((move) => move.from),
   } as const
-  return repairProposal(one, code, operation, NOTHING, 'moves the logs and snapshots to their configured directories')
+  return repairProposal(
+    context,
+    code,
+    operation,
+    NOTHING,
+    'moves the logs and snapshots to their configured directories',
+  )
 }
 
 /** A server compares the two paths as text, and so finds each kind of file in the wrong directory. */
@@ -119,10 +129,10 @@ async function secondHistory({ start, options }: RemedyContext, moves: readonly 
   const { snapshots, logs } = start.listings
   const targetSpans = await spansOf(logsIn(logs, true), options)
   const incomingLogs = logsIn(snapshots, true).filter(({ file }) => moves.some(({ from }) => from === file))
-  for (const one of await spansOf(incomingLogs, options)) {
-    if (!targetSpans.some((other) => one.first <= other.last && other.first <= one.last)) continue
+  for (const span of await spansOf(incomingLogs, options)) {
+    if (!targetSpans.some((other) => span.first <= other.last && other.first <= span.last)) continue
     const newest = targetSpans.reduce((latest, other) => (other.last > latest.last ? other : latest))
-    return `${describeSpan(one)} overlaps the logs in the target directory, which end with ${describeSpan(newest)}`
+    return `${describeSpan(span)} overlaps the logs in the target directory, which end with ${describeSpan(newest)}`
   }
   return undefined
 }

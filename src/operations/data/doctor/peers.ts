@@ -1,4 +1,5 @@
 /* Finds the peers that have the zxids dropped at startup. This is only a hint: log patch verifies the records. */
+
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { findLogs, rootOf } from '../../../datadir/data-files.ts'
@@ -8,7 +9,7 @@ import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { listDirectory, logsIn } from '../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
 import { batchesOf } from '../../../datadir/startup/unread-logs.ts'
-import { zxidAt } from '../../../formats/txnlog/scan.ts'
+import { type RecordBatch, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { openInput } from '../../../input/open.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { ignoreCodes } from '../../../support/errors.ts'
@@ -90,15 +91,20 @@ async function spansIn(
   const listings = [join(peer, 'version-2'), peer].map(listDirectory).filter(({ names }) => names !== null)
   for (const log of listings.slice(0, 1).flatMap((listing) => logsIn(listing, true))) {
     for await (const batch of batchesOf(log, options)) {
-      for (let row = 0; row < batch.count; row++) {
-        const zxid = zxidAt(batch, row)
-        for (const [i, { firstZxid, lastZxid }] of losses.entries()) {
-          if (firstZxid !== null && firstZxid <= zxid && zxid <= lastZxid!) add(spans[i]!, zxid)
-        }
-      }
+      addLostZxids(spans, losses, batch)
     }
   }
   return spans.map(mergeSpans)
+}
+
+/** `spans` has one list for each loss. */
+function addLostZxids(spans: readonly Span[][], losses: readonly Loss[], batch: RecordBatch): void {
+  for (let row = 0; row < batch.count; row++) {
+    const zxid = zxidAt(batch, row)
+    for (const [i, { firstZxid, lastZxid }] of losses.entries()) {
+      if (firstZxid !== null && firstZxid <= zxid && zxid <= lastZxid!) add(spans[i]!, zxid)
+    }
+  }
 }
 
 /** Records arrive in zxid order, except where two logs overlap. */
@@ -113,10 +119,11 @@ function add(spans: Span[], zxid: bigint): void {
 
 function mergeSpans(spans: readonly Span[]): readonly Span[] {
   const sorted = [...spans].sort((a, b) => (a.firstZxid < b.firstZxid ? -1 : 1))
-  return sorted.reduce<Span[]>((all, span) => {
-    const last = all.at(-1)
-    if (last === undefined || span.firstZxid > last.lastZxid + 1n) all.push({ ...span })
+  const merged: Span[] = []
+  for (const span of sorted) {
+    const last = merged.at(-1)
+    if (last === undefined || span.firstZxid > last.lastZxid + 1n) merged.push({ ...span })
     else if (span.lastZxid > last.lastZxid) last.lastZxid = span.lastZxid
-    return all
-  }, [])
+  }
+  return merged
 }

@@ -38,7 +38,7 @@ export async function prerequisitesOf(
   for (const obstacle of obstacles.filter(({ space, effect }) => space !== undefined && effect !== 'risk')) {
     proposals.push(isRemote ? memberSpaceProposal(obstacle) : await spaceProposal(obstacle, context))
   }
-  const distinct = proposals.filter(({ command }, i) => proposals.findIndex((one) => one.command === command) === i)
+  const distinct = proposals.filter(({ command }, i) => proposals.findIndex((other) => other.command === command) === i)
   return distinct.map((proposal) => ({ ...proposal, prerequisite: true }))
 }
 
@@ -77,7 +77,8 @@ async function spaceProposal({ path, space, missing }: Obstacle, context: Remedy
     if (bytes >= wanted + space!.needed || keep === 2) break
   }
   if (purge !== undefined) return purge
-  const [flags, listed] = lacksInodes ? ['--inodes -x', 'directories with the most files'] : ['-ahx', 'largest files']
+  const flags = lacksInodes ? '--inodes -x' : '-ahx'
+  const listed = lacksInodes ? 'directories with the most files' : 'largest files'
   const command = `du ${flags} ${quoted(mountOf(directory)?.point ?? directory)} | sort -h | tail -n 20`
   const why = `lists the ${listed}: free ${amount(wanted, missing!.inodes)} outside version-2, or enlarge the volume; a purge would not free that much`
   return commandProposal('shell', command, NOTHING, why)

@@ -119,30 +119,44 @@ export function createDirectoryProposal({ uid }: RemedyContext, path: string, lo
 }
 
 /** Proposes nothing if there are no files. */
-export function quarantine(one: RemedyContext, code: string, files: readonly string[], why: string, loses = NOTHING) {
-  return files.length === 0 ? [] : [repairProposal(one, code, { kind: 'quarantine', files }, loses, why)]
+export function quarantine(
+  context: RemedyContext,
+  code: string,
+  files: readonly string[],
+  why: string,
+  loses = NOTHING,
+) {
+  return files.length === 0 ? [] : [repairProposal(context, code, { kind: 'quarantine', files }, loses, why)]
 }
 
-export function quarantineShortLogs(one: RemedyContext, code: string, short: readonly NamedLog[]): Proposal {
+export function quarantineShortLogs(context: RemedyContext, code: string, short: readonly NamedLog[]): Proposal {
   const why = 'quarantines the log: a newest log without a header cannot have contained transactions'
-  return repairProposal(one, code, { kind: 'quarantine', files: short.map(({ file }) => file) }, NOTHING, why)
+  return repairProposal(context, code, { kind: 'quarantine', files: short.map(({ file }) => file) }, NOTHING, why)
 }
 
-export function quarantineSnapshots(one: RemedyContext, code: string, files: readonly string[]): readonly Proposal[] {
+export function quarantineSnapshots(
+  context: RemedyContext,
+  code: string,
+  files: readonly string[],
+): readonly Proposal[] {
   const why = 'quarantines the snapshot, so that the server uses an older one and the logs'
-  return quarantine(one, code, files, why, 'nothing, if the logs since the older one have no gap')
+  return quarantine(context, code, files, why, 'nothing, if the logs since the older one have no gap')
 }
 
-export function quarantineDirectories(one: RemedyContext, code: string, files: readonly string[]): readonly Proposal[] {
-  return quarantine(one, code, files, 'quarantines the directory, which is not a ZooKeeper data file')
+export function quarantineDirectories(
+  context: RemedyContext,
+  code: string,
+  files: readonly string[],
+): readonly Proposal[] {
+  return quarantine(context, code, files, 'quarantines the directory, which is not a ZooKeeper data file')
 }
 
 /** Proposes a higher jute.maxbuffer for an intact record that is too long for this server. */
-export function oversizedRecordProposals(one: RemedyContext, file: string | undefined): readonly Proposal[] {
-  const { start } = one
+export function oversizedRecordProposals(context: RemedyContext, file: string | undefined): readonly Proposal[] {
+  const { start } = context
   const end = start.replayed?.logs.find(({ log }) => log.file === file)?.end
   if (end?.kind !== 'records' || !end.rest.oversized) return []
-  return [raiseLimitProposal(one, start.oversized!.longest, 'record')]
+  return [raiseLimitProposal(context, start.oversized!.longest, 'record')]
 }
 
 export function raiseLimitProposal(
@@ -160,13 +174,13 @@ export function jvmFlagProposal({ given }: RemedyContext, flag: string, bound: '
   return commandProposal('doctor', doctorCommand(given, flag), NOTHING, why)
 }
 
-export function resyncProposals(one: Pick<RemedyContext, 'serverPaths' | 'given'>): readonly Proposal[] {
-  if (one.serverPaths.role !== 'quorum' || one.serverPaths.config?.member.ensemble.servers.size === 1) return []
+export function resyncProposals(context: Pick<RemedyContext, 'serverPaths' | 'given'>): readonly Proposal[] {
+  if (context.serverPaths.role !== 'quorum' || context.serverPaths.config?.member.ensemble.servers.size === 1) return []
   const loses =
     'nothing, if a quorum without this member has its writes; otherwise, transactions that only this member has'
   const why =
     'the member starts without data and receives a full copy from the leader; add --connect HOST:PORT of another member to verify that nothing is lost'
-  return [repairProposal(one, 'data.resync', { kind: 'resync' }, loses, why)]
+  return [repairProposal(context, 'data.resync', { kind: 'resync' }, loses, why)]
 }
 
 /** A server without peers can only go on from its snapshot. A missing dataLogDir is more likely a wrong path. */
@@ -179,29 +193,32 @@ export function missingLogsProposals(context: RemedyContext): readonly Proposal[
   return [repairProposal(context, 'data.no-logs', { kind: 'snapshot-only' }, loses, why)]
 }
 
-export function truncateProposals(one: RemedyContext): readonly Proposal[] {
-  const { picked } = one.start
+export function truncateProposals(context: RemedyContext): readonly Proposal[] {
+  const { picked } = context.start
   // Without a snapshot or a verified record, nothing would remain.
-  if (picked?.snapshot == null && lastVerifiedZxid(one.start) === 0n) return []
+  if (picked?.snapshot == null && lastVerifiedZxid(context.start) === 0n) return []
   const why =
     'truncates the logs before the damage and quarantines newer snapshots: the result is an earlier state without gaps'
-  const loses = `every transaction after ${hex64(lastVerifiedZxid(one.start))}`
-  return [repairProposal(one, 'log.truncate', { kind: 'truncate' }, loses, why)]
+  const loses = `every transaction after ${hex64(lastVerifiedZxid(context.start))}`
+  return [repairProposal(context, 'log.truncate', { kind: 'truncate' }, loses, why)]
 }
 
-export function rebuildProposals(one: RemedyContext): readonly Proposal[] {
+export function rebuildProposals(context: RemedyContext): readonly Proposal[] {
   // A replay does not reach the records after damage in a log, so an earlier state without gaps is better.
-  if (one.start.picked?.snapshot == null || damagedLogs(one.start).length > 0) return []
-  const loses = one.losses.length === 0 ? 'the missing transactions' : lossRanges(one.losses)
+  if (context.start.picked?.snapshot == null || damagedLogs(context.start).length > 0) return []
+  const loses = context.losses.length === 0 ? 'the missing transactions' : lossRanges(context.losses)
   const why = 'replaces the broken chain with one snapshot of the remaining data, and reports the loss'
-  return [repairProposal(one, 'snapshot.rebuild', { kind: 'rebuild' }, loses, why)]
+  return [repairProposal(context, 'snapshot.rebuild', { kind: 'rebuild' }, loses, why)]
 }
+
+const MAX_LISTED_RANGES = 3
 
 export function lossRanges(losses: readonly Loss[]): string {
   const spans = losses.map(({ firstZxid, lastZxid }) =>
     firstZxid === null ? 'unknown' : `${hex64(firstZxid)}..${hex64(lastZxid!)}`,
   )
-  return `${spans.slice(0, 3).join(', ')}${spans.length > 3 ? ', …' : ''}`
+  const listed = spans.slice(0, MAX_LISTED_RANGES).join(', ')
+  return spans.length > MAX_LISTED_RANGES ? `${listed}, …` : listed
 }
 
 export function backupProposal({ dataDir, snapshots, logs }: ServerPaths): Proposal {
@@ -212,34 +229,34 @@ export function backupProposal({ dataDir, snapshots, logs }: ServerPaths): Propo
   return commandProposal('copy', command, NOTHING, 'a backup, not a repair: the next start overwrites the evidence')
 }
 
-export async function forRisks(one: RemedyContext): Promise<readonly Proposal[]> {
-  const { risks } = one.start
+export async function forRisks(context: RemedyContext): Promise<readonly Proposal[]> {
+  const { risks } = context.start
   const bytes = risks.largeSessions[0]?.bytes ?? 0
-  return [
-    ...(bytes > one.options.settings.limit ? [raiseLimitProposal(one, bytes, 'closeSession record')] : []),
-    ...(risks.danglingCount === 0
-      ? []
-      : [...(await fromOlderSnapshot(one, 'data.acl-missing')), ...resyncProposals(one)]),
-  ]
+  const proposals: Proposal[] = []
+  if (bytes > context.options.settings.limit) proposals.push(raiseLimitProposal(context, bytes, 'closeSession record'))
+  if (risks.danglingCount > 0) {
+    proposals.push(...(await fromOlderSnapshot(context, 'data.acl-missing')), ...resyncProposals(context))
+  }
+  return proposals
 }
 
 /** A mismatch does not show which member is right, so the resync is never the default. */
-export function forDigestMismatch(one: RemedyContext): readonly Proposal[] {
-  const { start, serverPaths, members } = one
+export function forDigestMismatch(context: RemedyContext): readonly Proposal[] {
+  const { start, serverPaths, members } = context
   const { replayed } = start
   if (replayed === null || (replayed.digests.firstMismatch === null && replayed.snapshotDigest !== 'wrong')) return []
   const compare = ['zkops data compare', ...[serverPaths.dir, ...members].map(quoted), '--trees'].join(' ')
   const comparison =
     members.length === 0 ? [] : [commandProposal('comparison', compare, NOTHING, 'shows which member has other data')]
-  return [backupProposal(serverPaths), ...comparison, ...resyncProposals(one)]
+  return [backupProposal(serverPaths), ...comparison, ...resyncProposals(context)]
 }
 
 /** Proposed only if the older files lead to the same zxid without loss and with every ACL defined. */
-export async function fromOlderSnapshot(one: RemedyContext, code: string): Promise<readonly Proposal[]> {
-  const { start, serverPaths, options } = one
+export async function fromOlderSnapshot(context: RemedyContext, code: string): Promise<readonly Proposal[]> {
+  const { start, serverPaths, options } = context
   const file = start.picked?.snapshot?.file
   if (file === undefined) return []
   const older = await predictStart(serverPaths, options, file)
   if (older.lastZxid !== start.lastZxid || older.risks.danglingCount > 0) return []
-  return (await lossesOf(older, options)).length > 0 ? [] : quarantineSnapshots(one, code, [file])
+  return (await lossesOf(older, options)).length > 0 ? [] : quarantineSnapshots(context, code, [file])
 }

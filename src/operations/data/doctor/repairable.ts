@@ -16,7 +16,7 @@ import { NOTHING, type Proposal } from './remedy.ts'
 export async function isRepairable(files: readonly string[], options: ReadOptions): Promise<boolean> {
   const salvaged = await salvageAll(files.map(logFile), options)
   if (findGaps(salvaged).length > 0) return false
-  for (const one of salvaged) if (!(await isFullyRecoverable(one, options))) return false
+  for (const log of salvaged) if (!(await isFullyRecoverable(log, options))) return false
   return true
 }
 
@@ -46,12 +46,13 @@ export function readOptions({ settings, signal, progress }: JudgeOptions): ReadO
  * quarantined, but its damaged beginning can be removed. Proposes trimming the first damaged log if the snapshot has
  * everything that would be removed. Throws `input.*`.
  */
-export async function trimProposals(one: RemedyContext): Promise<readonly Proposal[]> {
-  const { start, options } = one
+export async function trimProposals(context: RemedyContext): Promise<readonly Proposal[]> {
+  const { start, options } = context
   const snapshotZxid = start.picked?.snapshot?.nameZxid
   const [file] = damagedLogs(start)
   const read = start.replayed?.logs.find(({ log }) => log.file === file)
-  if (snapshotZxid === undefined || file === undefined || isDirectorySync(file) || isCovered(file, start)) return []
+  if (snapshotZxid === undefined || file === undefined) return []
+  if (isDirectorySync(file) || isCovered(file, start)) return []
   // The replay reached the snapshot's zxid, so the damage is after it.
   if ((read!.lastZxid ?? read!.log.nameZxid - 1n) >= snapshotZxid) return []
   const [salvaged] = await salvageAll([logFile(file)], readOptions(options))
@@ -61,5 +62,5 @@ export async function trimProposals(one: RemedyContext): Promise<readonly Propos
   if (run === undefined || run.from <= LOG_HEADER_BYTES || run.lastZxid < snapshotZxid) return []
   const why = 'removes the damaged start of the log: the loaded snapshot contains all of those transactions'
   const operation = { kind: 'trim', file, offset: run.from, firstZxid: run.firstZxid } as const
-  return [repairProposal(one, 'log.covered', operation, NOTHING, why)]
+  return [repairProposal(context, 'log.covered', operation, NOTHING, why)]
 }

@@ -48,7 +48,8 @@ export function withRunningServer(
   const moved = judgeMember({ ...evidence, expected: null, storesMembership: false }).find(
     ({ question }) => question === 'data-directory',
   )
-  if (evidence.answer !== null && moved?.answer === 'no' && moved.fault === 'moved-data' && !moved.stop) {
+  const isDirectoryChanged = moved?.answer === 'no' && moved.fault === 'moved-data'
+  if (evidence.answer !== null && isDirectoryChanged && !moved.stop) {
     const findings = [saveFinding('data.directory-changed', 'error', moved.problem), ...result.findings]
     // The remedies would repair a directory that the server does not use.
     return { ...result, findings, remedies: [], followUps: [] }
@@ -64,7 +65,7 @@ export function withRunningServer(
   const why = 'makes the running server write a snapshot, and verifies it'
   return {
     ...result,
-    findings: [finding, ...result.findings.map((one) => (one.remedy ? { ...one, remedy: SAVE_FIRST } : one))],
+    findings: [finding, ...result.findings.map((other) => (other.remedy ? { ...other, remedy: SAVE_FIRST } : other))],
     remedies: [{ rank: 1, code: SAVE_TREE, command, loses: NOTHING, why, prerequisite: false }],
     followUps: [],
   }

@@ -66,18 +66,25 @@ export async function tryStarts(options: Options, { releases, role }: ServerFact
   const other = await tryStart({ ...options, role: role.value === 'quorum' ? 'standalone' : 'quorum' }, assumed)
   const alternatives = [first, other].map((trial) => ({ servers: [assumed.name], ...outcomeOf(trial) }))
   if (describe(alternatives[0]!) === describe(alternatives[1]!)) return certain
-  const why = alternatives.map((one) => `as ${one.role}, the server ${describe(one)}`).join('; ')
+  const why = alternatives
+    .map((alternative) => `as ${alternative.role}, the server ${describe(alternative)}`)
+    .join('; ')
   const unknown: Unknown = { fact: 'role', why, flag: '--role', hint: 'Pass --role standalone or --role quorum.' }
   return { chosen: isFaulty(first) ? first : other, alternatives, unknown }
+}
+
+/** Newest first. The release that swaps the two directories is possible only if the epoch files show that swap. */
+function possibleReleases(names: readonly string[], { logs, snapshots }: ServerPaths): readonly Release[] {
+  const isSwapped = storeAt(logs).hasEpochs && !storeAt(snapshots).hasEpochs
+  const releases = names.flatMap((name) => releasesIn(releaseFor(name)).toReversed())
+  return releases.filter(({ name }) => isSwapped || name !== SWAPS_DIRECTORIES)
 }
 
 async function tryReleases(options: Options, first: Trial, names: readonly string[]): Promise<Trials> {
   let chosen = first
   const outcomes = new Map<string, Outcome | null>([[behaviour(first.settings), outcomeOf(first)]])
   const groups = new Map<string, Alternative>()
-  const isSwapped = storeAt(first.serverPaths.logs).hasEpochs && !storeAt(first.serverPaths.snapshots).hasEpochs
-  for (const release of names.flatMap((name) => releasesIn(releaseFor(name)).toReversed())) {
-    if (release.name === SWAPS_DIRECTORIES && !isSwapped) continue
+  for (const release of possibleReleases(names, first.serverPaths)) {
     const { role } = first.serverPaths
     const key = behaviour(loaderSettings(release, role, systemProperties(first.serverPaths, options.jvmFlags, release)))
     if (!outcomes.has(key)) {
@@ -92,6 +99,11 @@ async function tryReleases(options: Options, first: Trial, names: readonly strin
     const servers = [release.name, ...(groups.get(describe(outcome))?.servers ?? [])]
     groups.set(describe(outcome), { servers, ...outcome })
   }
+  return compareOutcomes(chosen, groups)
+}
+
+/** `groups` has the releases for each description of an outcome. The release matters only if one of them has a fault. */
+function compareOutcomes(chosen: Trial, groups: ReadonlyMap<string, Alternative>): Trials {
   if (groups.size < 2 || !isFaulty(chosen)) return { chosen, alternatives: [], unknown: undefined }
   const why = [...groups]
     .map(([text, { servers }]) => `with ${releaseRanges(servers.map(releaseFor))} the server ${text}`)
@@ -128,9 +140,8 @@ function outcomeOf({ start, losses, settings }: Trial): Outcome {
 }
 
 function describe({ lastZxid, losesData }: Outcome): string {
-  return lastZxid === null
-    ? 'refuses to start'
-    : `serves ${hex64(lastZxid)}${losesData ? ' and loses transactions' : ''}`
+  if (lastZxid === null) return 'refuses to start'
+  return losesData ? `serves ${hex64(lastZxid)} and loses transactions` : `serves ${hex64(lastZxid)}`
 }
 
 /** Releases with the same key start in the same way. Replay rules affect znode metadata, not the outcome. */
@@ -159,7 +170,7 @@ export function qualify(trials: Trials, proposals: readonly Proposal[], given: D
   const { chosen, alternatives, unknown } = trials
   const missing = unknownDirectories(chosen, proposals)
   if (missing.length > 0) {
-    const findings = missing.map((one) => unknownFinding(one, 'error'))
+    const findings = missing.map((fact) => unknownFinding(fact, 'error'))
     const comparisons = proposals.filter(({ kind }) => kind === 'comparison')
     const readOnly = [...candidateCommands(chosen.serverPaths, given), ...comparisons]
     return { unknowns: missing, blocking: missing, findings, proposals: readOnly }
@@ -173,7 +184,7 @@ export function qualify(trials: Trials, proposals: readonly Proposal[], given: D
     unknowns,
     blocking: mayBeHealthy && safe.length === 0 ? unknowns : [],
     findings: [
-      ...unknowns.map((one) => unknownFinding(one)),
+      ...unknowns.map((fact) => unknownFinding(fact)),
       ...(chosen.start.refusal === null ? [] : logOnlyFindings(chosen.serverPaths.layout)),
     ],
     proposals: outsideArchive(safe, chosen.serverPaths, given),
@@ -186,12 +197,14 @@ function unknownDirectories({ serverPaths, start }: Trial, proposals: readonly P
   return needsNoRepair && isFreshRestore(serverPaths.layout) ? [] : serverPaths.layout.unknowns
 }
 
+const MAX_CANDIDATES = 10
+
 function candidateCommands({ layout }: ServerPaths, given: DoctorArguments): readonly Proposal[] {
   const { dataDir, candidates, snapshots } = layout
   const logDir = isSeparateLogDir(storeAt(snapshots)) ? dataDir.value : given.logDir
-  return candidates.slice(0, 10).map((path) => {
-    const [key, named] =
-      dataDir.status === 'unknown' ? ['dataDir', { dir: path, logDir }] : ['dataLogDir', { logDir: path }]
+  const key = dataDir.status === 'unknown' ? 'dataDir' : 'dataLogDir'
+  return candidates.slice(0, MAX_CANDIDATES).map((path) => {
+    const named = key === 'dataDir' ? { dir: path, logDir } : { logDir: path }
     return commandProposal(
       'doctor',
       doctorCommand({ ...given, ...named }),

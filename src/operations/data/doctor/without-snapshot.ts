@@ -23,54 +23,58 @@ import { NOTHING, type Proposal, seedCommand } from './remedy.ts'
 import { isRepairable, readOptions } from './repairable.ts'
 
 /** Covers both unusable and missing snapshots. */
-export async function withoutSnapshot(one: RemedyContext): Promise<readonly Proposal[]> {
-  const { start, serverPaths, given, options } = one
+export async function withoutSnapshot(context: RemedyContext): Promise<readonly Proposal[]> {
+  const { start, serverPaths, options } = context
   const short = trailingShortLogs(start.logs)
   if (short.length === start.logs.length && short.length > 0 && start.refusal?.code === 'data.no-snapshot') {
-    return [...resyncProposals(one), quarantineShortLogs(one, 'log.empty', short)]
+    return [...resyncProposals(context), quarantineShortLogs(context, 'log.empty', short)]
   }
   const { digests, lastZxidBlock } = options.settings
   if (lastZxidBlock && !digests && start.refusal?.code === 'data.no-valid-snapshot') {
     const command = `zkops data doctor ${quoted(serverPaths.dir)} --zookeeper ${options.settings.release.name}`
     const why =
       'this release cannot read its own snapshots if only digest.enabled=false is set: start it without that property'
-    return [commandProposal('doctor', command, NOTHING, why), ...resyncProposals(one)]
+    return [commandProposal('doctor', command, NOTHING, why), ...resyncProposals(context)]
   }
   // A server tries at most 100 snapshots, even if an older one is intact.
   const skippedSnapshots = (start.picked?.unloaded ?? []).map(({ file }) => file)
   const { snapshots } = start.listings
   const seen = snapshotsIn(snapshots, options.settings.longNames).length
   if (seen > skippedSnapshots.length && skippedSnapshots.length > 0) {
-    return [...quarantineSnapshots(one, 'data.snapshot-failed', skippedSnapshots), ...resyncProposals(one)]
+    return [...quarantineSnapshots(context, 'data.snapshot-failed', skippedSnapshots), ...resyncProposals(context)]
   }
   // A newer release has compressed the snapshots.
-  if (snapshotsIn(snapshots, true).length > seen) return [...(await forOldRelease(one)), ...resyncProposals(one)]
+  if (snapshotsIn(snapshots, true).length > seen) {
+    return [...(await forOldRelease(context)), ...resyncProposals(context)]
+  }
+  return fromLogsAlone(context)
+}
+
+/** A snapshot can be built from logs that are intact and begin with the first transaction. */
+async function fromLogsAlone(context: RemedyContext): Promise<readonly Proposal[]> {
+  const { start } = context
   const directories = start.logs.map(({ file }) => file).filter(isDirectorySync)
-  if (directories.length > 0) return quarantineDirectories(one, 'log.directory', directories)
+  if (directories.length > 0) return quarantineDirectories(context, 'log.directory', directories)
   const empty = start.logs.filter(isShort)
-  if (empty.length > 0) return [quarantineShortLogs(one, 'log.empty', empty), ...resyncProposals(one)]
+  if (empty.length > 0) return [quarantineShortLogs(context, 'log.empty', empty), ...resyncProposals(context)]
   const first = start.logs[0]?.nameZxid
   const complete = first !== undefined && isInitialZxid(first)
-  if (!complete) return resyncProposals(one)
-  const damaged = await fromDamagedLogs(one)
-  if (damaged !== undefined) return [...resyncProposals(one), ...damaged]
+  if (!complete) return resyncProposals(context)
+  const damaged = await fromDamagedLogs(context)
+  if (damaged !== undefined) return [...resyncProposals(context), ...damaged]
+  return [await seedProposal(context), ...resyncProposals(context)]
+}
+
+async function seedProposal({ start, given, options }: RemedyContext): Promise<Proposal> {
   const { line } = options.settings.release
   const command = seedCommand(given, line)
   const why = 'the logs begin with the first transaction, so a snapshot can be built from them'
   let last = 0n
   for (const log of start.logs) last = maxOf(last, (await lastIntactZxid(log, options)) ?? 0n)
-  const newest = snapshotFilesIn(snapshots)[0]?.nameZxid ?? 0n
+  const newest = snapshotFilesIn(start.listings.snapshots)[0]?.nameZxid ?? 0n
   const isAhead = newest > last && counterOf(newest) !== 0n
   const loses = isAhead ? `${hex64(last + 1n)}..${hex64(newest)}, which exist only in an unusable snapshot` : NOTHING
-  const seed = {
-    code: 'data.seed',
-    kind: 'change',
-    command,
-    loses,
-    why,
-    operation: { kind: 'seed', zookeeper: line },
-  } as const
-  return [seed, ...resyncProposals(one)]
+  return { code: 'data.seed', kind: 'change', command, loses, why, operation: { kind: 'seed', zookeeper: line } }
 }
 
 /** Undefined if the logs are intact. Output goes to a new directory: no in-place repair starts without a snapshot. */
