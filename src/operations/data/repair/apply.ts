@@ -128,24 +128,12 @@ export async function applyPlan(
       { hint },
     )
   }
-  let { mustStartCleanly } = repairPlan
+
   const bundle = await withStaging(serverPaths.dataDir, async (directory) => {
     const changes = await repairPlan.stageChanges(directory)
     if (repairPlan.writes) {
-      const after = await simulate(examination, changes, work)
-      // Epoch files and short logs are repaired last, once the data is intact.
-      if (after.reason?.startsWith('data.epoch-') || SHORT_LOGS.has(after.reason ?? '')) mustStartCleanly = false
-      if (repairPlan.mayLeaveDamage && !after.serves) mustStartCleanly = false
-      // Startup must replay every transaction except those that the user agreed to lose.
-      const lossless = repairPlan.loses === LOSES_NOTHING && !repairPlan.mustReachExactly
-      const wanted = lossless ? highestIntactZxid(examination.start) : (repairPlan.reaches ?? 0n)
-      const misses = after.lastZxid! < wanted || (repairPlan.mustReachExactly && after.lastZxid! > wanted)
-      if (mustStartCleanly && (!after.serves || after.losses.length > 0 || misses)) {
-        const why = !after.serves
-          ? `a server would still not start (${after.reason})`
-          : after.losses.length > 0
-            ? `startup would still discard transactions (${after.losses[0]!.why})`
-            : `startup would reach ${hex64(after.lastZxid!)}, not ${hex64(wanted)}`
+      const why = whyRepairFails(repairPlan, examination, await simulate(examination, changes, work))
+      if (why !== undefined) {
         throw new ZkopsError('refused.no-help', `after this repair, ${why}: no changes were made`, {
           hint: 'Run zkops data doctor to see the other faults, and try another remedy.',
         })
@@ -163,6 +151,22 @@ export async function applyPlan(
   }
   const applied = await finishBundle(bundle, repairPlan.reaches, options)
   return { ...applied, stepsDone: repairPlan.steps.length }
+}
+
+/** Judges the simulated start on the new files. Undefined if the repair achieves what its plan promises. */
+function whyRepairFails(repairPlan: RepairPlan, examination: Examination, after: SimulationResult): string | undefined {
+  // Epoch files and short logs are repaired last, once the data is intact.
+  const needsLaterRepair = after.reason?.startsWith('data.epoch-') || SHORT_LOGS.has(after.reason ?? '')
+  if (!repairPlan.mustStartCleanly || needsLaterRepair) return undefined
+  if (!after.serves) return repairPlan.mayLeaveDamage ? undefined : `a server would still not start (${after.reason})`
+  if (after.losses.length > 0) return `startup would still discard transactions (${after.losses[0]!.why})`
+
+  // Startup must replay every transaction except those that the user agreed to lose.
+  const lossless = repairPlan.loses === LOSES_NOTHING && !repairPlan.mustReachExactly
+  const wanted = lossless ? highestIntactZxid(examination.start) : (repairPlan.reaches ?? 0n)
+  const reached = after.lastZxid!
+  const isAsPlanned = repairPlan.mustReachExactly ? reached === wanted : reached >= wanted
+  return isAsPlanned ? undefined : `startup would reach ${hex64(reached)}, not ${hex64(wanted)}`
 }
 
 /** Applies the remaining steps of a bundle and verifies the result. */
@@ -187,18 +191,18 @@ export function startChecks(result: Examination['result'], reaches: bigint | nul
 function checksOf(result: Examination['result'], reaches: bigint | null): readonly Check[] {
   const { prediction, loss, remedies } = result
   const { server, role, outcome, message, lastZxid, nodes } = prediction
-  const serves = outcome === 'serves'
-  const tree = nodes === null ? '' : ` with ${nodes} znodes`
   const next = remedies[0] === undefined ? '' : `; next: ${remedies[0].command}`
+  if (outcome !== 'serves') {
+    return [{ check: 'the next start', ok: false, detail: `${server} does not start yet: ${message}${next}` }]
+  }
+
+  const tree = nodes === null ? '' : ` with ${nodes} znodes`
   // A member without data has the zxid 0, or -1 with db.autocreate=false.
   const empty = role === 'quorum' && lastZxid !== null && BigInt.asIntN(64, lastZxid) <= 0n
-  const detail = serves
-    ? empty
-      ? `${role}, starts without data and waits for a full copy from the leader`
-      : `${server}, ${role}, serves at ${hex64(lastZxid ?? 0n)}${tree}`
-    : `${server} does not start yet: ${message}${next}`
+  const detail = empty
+    ? `${role}, starts without data and waits for a full copy from the leader`
+    : `${server}, ${role}, serves at ${hex64(lastZxid ?? 0n)}${tree}`
   const reached = reaches === null || (lastZxid !== null && lastZxid >= reaches)
-  if (!serves) return [{ check: 'the next start', ok: false, detail }]
   const error = loss.length > 0 ? undefined : remainingError(result)
   return [
     { check: 'the next start', ok: reached && error === undefined, detail: error ? `${error.message}${next}` : detail },

@@ -8,40 +8,49 @@ import type { RepairOptions } from './repair.ts'
 
 const DISCARDING: ReadonlySet<RepairOperation['kind'] | undefined> = new Set(['truncate', 'rebuild', 'resync'] as const)
 
-/** Undefined when there is nothing to repair. */
-export function choose({ proposals, serverPaths }: Examination, options: RepairOptions): Proposal | undefined {
-  const { plan, remedy } = options
+function choiceHint(proposals: readonly Proposal[]): string {
+  if (proposals.length === 0) return 'zkops data doctor proposes no remedies.'
   const known = proposals.map(({ code }, i) => `${i + 1} (${code ?? 'another command'})`).join(', ')
-  const hint =
-    known === '' ? 'zkops data doctor proposes no remedies.' : `Choose one of the proposed remedies: ${known}.`
-  if (plan !== undefined) {
-    const found = proposals[plan - 1]
-    if (found === undefined) {
-      throw new ZkopsError('usage', `invalid --plan ${plan}: no such remedy`, {
-        hint,
-      })
-    }
-    return found
-  }
+  return `Choose one of the proposed remedies: ${known}.`
+}
+
+/** Undefined when there is nothing to repair. */
+export function choose(examination: Examination, options: RepairOptions): Proposal | undefined {
+  const { proposals } = examination
+  const { plan, remedy } = options
+  if (plan !== undefined) return chooseByRank(plan, proposals)
+  if (remedy !== undefined) return chooseByCode(remedy, examination, options)
+  const first = proposals.find(({ operation }) => operation !== null) ?? proposals[0]
+  return first === undefined || options.acceptLoss ? first : (losslessAlternative(first, proposals) ?? first)
+}
+
+function chooseByRank(rank: number, proposals: readonly Proposal[]): Proposal {
+  const found = proposals[rank - 1]
+  if (found !== undefined) return found
+  throw new ZkopsError('usage', `invalid --plan ${rank}: no such remedy`, { hint: choiceHint(proposals) })
+}
+
+function chooseByCode(
+  remedy: string,
+  { proposals, serverPaths }: Examination,
+  options: RepairOptions,
+): Proposal | undefined {
   if (remedy === 'data.set-aside' || remedy === 'data.resync-others') {
     if (options.remote === undefined) throw new ZkopsError('usage', `--remedy ${remedy} requires --member`)
     return repairProposal({ given: options }, remedy, { kind: 'resync' }, NOTHING, 'the tree is exported')
   }
-  if (remedy !== undefined) {
-    // A remedy that was already applied is no longer proposed, and leaves nothing to do.
-    const found =
-      proposals.find(({ code }) => code === remedy) ??
-      // A resync can always be requested, because some faults show only in a comparison with other members.
-      resyncProposals({ serverPaths, given: options })
-        .map(withPrivileges(serverPaths))
-        .find(({ code }) => code === remedy)
-    if (found === undefined && proposals.length > 0) {
-      throw new ZkopsError('usage', `invalid --remedy "${remedy}": not proposed for this directory`, { hint })
-    }
-    return found
+  // A remedy that was already applied is no longer proposed, and leaves nothing to do.
+  const found =
+    proposals.find(({ code }) => code === remedy) ??
+    // A resync can always be requested, because some faults show only in a comparison with other members.
+    resyncProposals({ serverPaths, given: options })
+      .map(withPrivileges(serverPaths))
+      .find(({ code }) => code === remedy)
+  if (found === undefined && proposals.length > 0) {
+    const hint = choiceHint(proposals)
+    throw new ZkopsError('usage', `invalid --remedy "${remedy}": not proposed for this directory`, { hint })
   }
-  const first = proposals.find(({ operation }) => operation !== null) ?? proposals[0]
-  return first === undefined || options.acceptLoss ? first : (losslessAlternative(first, proposals) ?? first)
+  return found
 }
 
 /** Finds a higher-ranked remedy that loses nothing, if `chosen` discards data. */

@@ -16,7 +16,8 @@ export function rangeOf({ firstZxid, lastZxid }: Loss, directory: string): strin
 /** `provable` is true if the running members have not been queried, but could confirm that nothing is lost. */
 export function needsConsent(loses: Loss, typed: string, command: string, provable: boolean = false): Refusal {
   const { txns, firstZxid, lastZxid, bytes } = loses
-  const count = txns === 0 ? '' : ` (${txns} ${txns === 1 ? 'transaction' : 'transactions'})`
+  const unit = txns === 1 ? 'transaction' : 'transactions'
+  const count = txns === 0 ? '' : ` (${txns} ${unit})`
   const proof = provable
     ? 'to check the other members, add --connect HOST:PORT of one of them, or --ensemble NAME; '
     : ''

@@ -37,7 +37,6 @@ export function ensembleProof(live: LiveOptions, work: ReadOptions): EnsemblePro
     const { dataDir, dir } = examination.serverPaths
     const { myid } = await readMemberFiles(dataDir)
     const { name, overview, target } = await observeTarget(live, work.signal)
-    const unsafeResult = (evidence: string) => ({ safe: false, evidence })
     if (myid === null) return unsafeResult(`cannot identify this member of ${name}: ${dataDir} has no myid`)
     const { membership, members } = overview
     const known = await ownMembership(examination, work)
@@ -45,46 +44,74 @@ export function ensembleProof(live: LiveOptions, work: ReadOptions): EnsemblePro
       return unsafeResult(`cannot verify that ${dir} belongs to ${name}: pass its zoo.cfg with --config`)
     }
     const voters = membership ?? known
-    const foreignMember = members.find((member) => isInEnsemble(member, known) === false)
-    if (foreignMember !== undefined || similarity(voters, known) <= 0) {
-      const memberLabel = foreignMember === undefined ? name : memberName(foreignMember)
-      return unsafeResult(
-        `${memberLabel} belongs to a different ensemble than ${dir}, which lists other member addresses`,
-      )
-    }
+    const mismatch = whyOtherEnsemble(members, voters, known, { name, dir })
+    if (mismatch !== undefined) return unsafeResult(mismatch)
     if (voters.servers.get(BigInt(myid)) === undefined) return unsafeResult(`server ${myid} is not a member of ${name}`)
-    const current = members.filter(
-      (member) =>
-        idOf(member) !== myid &&
-        isInEnsemble(member, known) === true &&
-        (member.answer?.id ?? idOf(member)) === idOf(member) &&
-        isInQuorum(member) &&
-        (member.answer?.zxid ?? -1n) >= lastZxid,
-    )
+
+    const current = members.filter((member) => idOf(member) !== myid && isCurrentPeer(member, known, lastZxid))
     if (!isQuorum(voters, new Set(idsOf(current)))) {
       return unsafeResult(
         `${name} has ${votersOf(voters).length} voters; leading or following at or past ${hex64(lastZxid)}, excluding server ${myid}: ${serverListText(current)} (no quorum)`,
       )
     }
+
     try {
       const tree = await readMemberTree(examination.serverPaths, work)
       const objections = await objectionsTo(current, tree, myid, lastZxid, target, work)
-      const holders = current.filter((member) => !objections.has(member))
-      const leader = current.find((member) => stateOf(member) === 'leading' && objections.has(member))
-      if (leader !== undefined || !isQuorum(voters, new Set(idsOf(holders)))) {
-        const all = [...objections.values()]
-        const lacking = all.every((one) => one.lacking) ? all.flatMap((one) => one.lacking!) : undefined
-        return { ...unsafeResult((leader === undefined ? all[0]! : objections.get(leader)!).evidence), lacking }
-      }
-      return {
-        safe: true,
-        evidence: `a quorum of ${name} has the writes of server ${myid} up to ${hex64(lastZxid)}: ${serverListText(holders)}`,
-      }
+      const claim = `a quorum of ${name} has the writes of server ${myid} up to ${hex64(lastZxid)}`
+      return judgeObjections(current, objections, voters, claim)
     } catch (error) {
-      if (!isKind(error, 'input') && !isKind(error, 'server')) throw error
-      return unsafeResult(`cannot compare the znodes of this member with ${name}: ${error.message}`)
+      return comparisonFailure(error, name)
     }
   }
+}
+
+const unsafeResult = (evidence: string): EnsembleEvidence => ({ safe: false, evidence })
+
+/** `voters` is the membership of the running servers, and `known` is that in the member's own files. */
+function whyOtherEnsemble(
+  members: readonly ObservedMember[],
+  voters: Ensemble,
+  known: Ensemble,
+  { name, dir }: { readonly name: string; readonly dir: string },
+): string | undefined {
+  const foreignMember = members.find((member) => isInEnsemble(member, known) === false)
+  if (foreignMember === undefined && similarity(voters, known) > 0) return undefined
+  const memberLabel = foreignMember === undefined ? name : memberName(foreignMember)
+  return `${memberLabel} belongs to a different ensemble than ${dir}, which lists other member addresses`
+}
+
+/** Whether the server leads or follows in the `known` ensemble under its expected id, and has reached `lastZxid`. */
+function isCurrentPeer(member: ObservedMember, known: Ensemble, lastZxid: bigint): boolean {
+  if (isInEnsemble(member, known) !== true || !isInQuorum(member)) return false
+  const hasExpectedId = (member.answer?.id ?? idOf(member)) === idOf(member)
+  return hasExpectedId && (member.answer?.zxid ?? -1n) >= lastZxid
+}
+
+/** The `claim` is proven if the peers without an objection form a quorum, and there is none against the leader. */
+function judgeObjections(
+  peers: readonly ObservedMember[],
+  objections: ReadonlyMap<ObservedMember, Objection>,
+  voters: Ensemble,
+  claim: string,
+): EnsembleEvidence {
+  const holders = peers.filter((member) => !objections.has(member))
+  const lackingLeader = peers.find((member) => stateOf(member) === 'leading' && objections.has(member))
+  if (lackingLeader === undefined && isQuorum(voters, new Set(idsOf(holders)))) {
+    return { safe: true, evidence: `${claim}: ${serverListText(holders)}` }
+  }
+
+  const all = [...objections.values()]
+  const lacking = all.every((objection) => objection.lacking)
+    ? all.flatMap((objection) => objection.lacking!)
+    : undefined
+  const { evidence } = lackingLeader === undefined ? all[0]! : objections.get(lackingLeader)!
+  return { ...unsafeResult(evidence), lacking }
+}
+
+function comparisonFailure(error: unknown, name: string): EnsembleEvidence {
+  if (!isKind(error, 'input') && !isKind(error, 'server')) throw error
+  return unsafeResult(`cannot compare the znodes of this member with ${name}: ${error.message}`)
 }
 
 /** The evidence of the running members for an epoch repair. */

@@ -79,10 +79,7 @@ export async function objectionsTo(
     const { lacking, isLinked } = await historyOnServer(tree, server, access, work)
     const paths = [...new Set(lacking.map(({ path }) => path))].sort()
     if (paths.length > 0) {
-      const commands = saveCommands(tree, paths, `saved-${myid}`).join('; ')
-      const next =
-        commands === '' ? 'This member lacks them, and may have deleted them' : `To save them, run "${commands}"`
-      const evidence = `${memberName(server)} is not proven to have the writes of this member in ${znodesText(paths)}. The logs may settle this: run zkops data compare on this directory and copies of the other members' directories. ${next}`
+      const evidence = missingWritesText(server, paths, saveCommands(tree, paths, `saved-${myid}`).join('; '))
       objections.set(server, { evidence, lacking: tree.restored === null ? undefined : lacking })
     } else if (tree.restored === null && lastZxid > 0n && !isLinked) {
       const evidence = `no snapshot of this member can be loaded, and ${memberName(server)} has no znode that its logs write`
@@ -90,6 +87,11 @@ export async function objectionsTo(
     }
   }
   return objections
+}
+
+function missingWritesText(server: ObservedMember, paths: readonly string[], commands: string): string {
+  const next = commands === '' ? 'This member lacks them, and may have deleted them' : `To save them, run "${commands}"`
+  return `${memberName(server)} is not proven to have the writes of this member in ${znodesText(paths)}. The logs may settle this: run zkops data compare on this directory and copies of the other members' directories. ${next}`
 }
 
 /** The command has already prompted if it could (login.ts). Otherwise, znodes that need the login count as unreadable. */
@@ -115,7 +117,8 @@ export async function writesNotOn(
 ): Promise<OwnWrites> {
   const { lacking, differs, isLinked } = await historyOnServer(tree, leader, await accessWithoutPrompt(target), work)
   const isAhead = tree.znodes.zxid > (leader.answer?.zxid ?? tree.znodes.zxid)
-  const isOther = differs || isAhead || (!isLinked && hasEmptyTree(leader.answer))
+  const isLeaderEmptied = !isLinked && hasEmptyTree(leader.answer)
+  const isOther = differs || isAhead || isLeaderEmptied
   const own = new Set(lacking.length === 0 ? [] : applicationPaths(tree))
   const paths = [...new Set(lacking.map(({ path }) => path))].filter((path) => own.has(path)).sort()
   return isOther ? { conflicts: paths, tail: [] } : { conflicts: [], tail: paths }
@@ -172,10 +175,7 @@ export async function compareWithServer(
     otherZxid: server.zxid,
     exactPzxid: restored?.hasDigests === true,
   })
-  const withAncestors = new Set([...znodes.paths(), '/'])
-  for (const path of withAncestors) if (path !== '/') withAncestors.add(parentPath(path))
-  // A child is read before its parent, so the parent's pzxid covers a deletion that happens in between.
-  const paths = [...withAncestors].sort((a, b) => b.length - a.length)
+  const paths = childrenFirst(znodes.paths())
   const sharedChildren = new Map<string, number>()
   const largerParents: string[] = []
   for await (const [path, znode] of pipelined(paths, server.read)) {
@@ -191,6 +191,15 @@ export async function compareWithServer(
   const result = tally.result(undefined, restored?.mismatchZxid != null && restored.mismatchZxid <= znodes.completeZxid)
   const altered = result.altered.map((path) => ({ path, zxid: znodes.get(path)!.mzxid }))
   return { ...result, lacking: [...result.lacking, ...altered, ...possible] }
+}
+
+/** Adds the ancestors. A child is read before its parent, so the parent's pzxid covers a deletion in between. */
+function childrenFirst(paths: Iterable<string>): readonly string[] {
+  const withAncestors = new Set([...paths, '/'])
+  for (const path of withAncestors) {
+    if (path !== '/') withAncestors.add(parentPath(path))
+  }
+  return [...withAncestors].sort((a, b) => b.length - a.length)
 }
 
 /** A change after damage does not imply that the znode exists: a server logs and ignores changes to missing znodes. */

@@ -23,7 +23,8 @@ export async function quarantinedZxids({ serverPaths, start }: Examination): Pro
     if (kind !== 'data repair' || Date.parse(time) < since) continue
     for (const { target, old, fresh } of entries) {
       const { nameZxid } = snapshotFile(target)
-      if (nameZxid === null || nameZxid < 0n || fresh !== null || old === null || old.kind === 'directory') continue
+      const isRemovedFile = fresh === null && old !== null && old.kind !== 'directory'
+      if (!isRemovedFile || nameZxid === null || nameZxid < 0n) continue
       if ((await lstatOf(target)) === undefined) zxids.push(nameZxid)
     }
   }
@@ -39,7 +40,8 @@ async function lastWritten({ listings }: Examination['start'], bundles: readonly
   )
   let last = 0
   for (const { path, names } of new Set([listings.snapshots, listings.logs])) {
-    for (const name of (names ?? []).filter((one) => /^(log|snapshot)\./.test(one) && !writtenByRepairs.has(one))) {
+    for (const name of names ?? []) {
+      if (!/^(log|snapshot)\./.test(name) || writtenByRepairs.has(name)) continue
       last = Math.max(last, (await lstatOf(`${path}/${name}`))?.mtimeMs ?? 0)
     }
   }

@@ -20,7 +20,7 @@ import { lossOf, quarantineStep, type RepairPlan, refusedPlan, replacementChange
 /** Refuses new logs that would overwrite a log which they do not replace. */
 export function nameConflict(names: readonly string[], logs: readonly string[], into: string): RepairPlan | undefined {
   const own = new Set(logs.map((file) => basename(file)))
-  const name = names.find((one) => !own.has(one) && existsSync(join(into, one)))
+  const name = names.find((newName) => !own.has(newName) && existsSync(join(into, newName)))
   const why = `${name} already exists: two logs begin with the same zxid`
   return name === undefined ? undefined : refusedPlan(refusal('same-name', why, { name }), LOSES_NOTHING)
 }
@@ -77,13 +77,12 @@ export function planTrim(
   if (conflict !== undefined) return conflict
   const pieces: readonly Piece[] = [HEADER, { kind: 'range', file, from: offset, to: statSync(file).size }]
   const detail = `${basename(file)} from ${hex64(firstZxid)} on (byte ${offset})`
+  const steps = [reversibleStep('write', join(serverPaths.logs, name), detail)]
+  if (name !== basename(file)) {
+    steps.push(quarantineStep(file, `the snapshot contains everything before ${hex64(firstZxid)}`))
+  }
   return writingPlan({
-    steps: [
-      reversibleStep('write', join(serverPaths.logs, name), detail),
-      ...(name === basename(file)
-        ? []
-        : [quarantineStep(file, `the snapshot contains everything before ${hex64(firstZxid)}`)]),
-    ],
+    steps,
     mayLeaveDamage: true,
     stageChanges: copies([{ name, pieces }], [file], serverPaths.logs, signal),
   })

@@ -1,10 +1,12 @@
 /* Remedies that only move files: into quarantine, or to their correct name or directory. */
+
 import { existsSync, lstatSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { FileChange } from '../../../change/files/swap-files.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { isDirectorySync, snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
+import type { Start } from '../../../datadir/startup/predict.ts'
 import { ascending, maxOf } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, refusal, reversibleStep } from '../../../support/change.ts'
 import type { Examination } from '../doctor/doctor.ts'
@@ -28,12 +30,8 @@ export async function planMoves(
   const renames = operation.kind === 'rename' ? operation.moves : []
   const taken = renames.find(({ to }) => existsSync(to) && !renames.some(({ from }) => from === to))
   if (taken !== undefined) return refusedPlan(refusal('target-exists', `${taken.to} already exists`), LOSES_NOTHING)
-  const { start } = examination
+
   const wanted = await requiredZxid(operation, examination)
-  // The epoch files are repaired last, once the data is intact.
-  const isNext = after.reason?.startsWith('data.epoch-') || after.reason !== start.refusal?.code
-  const isFixed = after.serves || isNext || after.file !== (start.refusal?.file ? basename(start.refusal.file) : null)
-  const last = after.lastZxid ?? wanted
   const toQuarantine = operation.kind === 'quarantine' ? operation.files : operation.toQuarantine
   const renameSteps = renames.map(({ from, to }) => reversibleStep('rename', from, `to ${to}`))
   const steps = [...renameSteps, ...toQuarantine.map((file) => quarantineStep(file, sizeOf(file)))]
@@ -41,8 +39,9 @@ export async function planMoves(
   // Files without data may be quarantined even if that alone does not fix the start.
   const areAllEmpty =
     operation.kind === 'quarantine' && operation.files.every((file) => isShort({ file }) || isDirectorySync(file))
-  if (!isFixed && !areAllEmpty) {
-    const why = `a server would still not start after this repair: ${after.reason}${after.file === null ? '' : ` (${after.file})`}`
+  if (!removesFault(examination.start, after) && !areAllEmpty) {
+    const where = after.file === null ? '' : ` (${after.file})`
+    const why = `a server would still not start after this repair: ${after.reason}${where}`
     return { ...common, refused: refusal('no-help', why, { reason: after.reason, file: after.file }) }
   }
   // Another fault prevents the start. It is reported after the repair.
@@ -50,9 +49,26 @@ export async function planMoves(
     const uncounted = `transactions that cannot be checked until ${after.reason} is repaired`
     return areAllEmpty ? common : { ...common, loses: { ...LOSES_NOTHING, uncounted } }
   }
-  const before = examination.result.loss
+  return { ...common, ...outcomeOfMoves(examination.result.loss, after, wanted) }
+}
+
+/** Whether the server starts after the moves, or at least fails on a different fault. */
+function removesFault(start: Start, after: SimulationResult): boolean {
+  // The epoch files are repaired last, once the data is intact.
+  if (after.serves || after.reason?.startsWith('data.epoch-')) return true
+  const faultyFile = start.refusal?.file ? basename(start.refusal.file) : null
+  return after.reason !== start.refusal?.code || after.file !== faultyFile
+}
+
+/** The moves lose what the start newly drops, and the zxids up to `wanted` that it does not reach. */
+function outcomeOfMoves(
+  before: readonly Loss[],
+  after: SimulationResult,
+  wanted: bigint,
+): Pick<RepairPlan, 'loses' | 'reaches' | 'leavesGap' | 'mustStartCleanly'> {
+  const last = after.lastZxid ?? wanted
   const isNew = (loss: Loss) =>
-    !before.some((one) => one.firstZxid === loss.firstZxid && one.lastZxid === loss.lastZxid)
+    !before.some((known) => known.firstZxid === loss.firstZxid && known.lastZxid === loss.lastZxid)
   const added = after.losses.filter(isNew)
   const lossBounds = added.flatMap(({ firstZxid, lastZxid }) => (firstZxid === null ? [] : [firstZxid, lastZxid!]))
   const unreachedRange = last < wanted ? [last + 1n, wanted] : []
@@ -60,7 +76,6 @@ export async function planMoves(
   const lossless = lostZxids.length === 0 && added.length === 0
   const loses = lossless ? LOSES_NOTHING : lossOf(lostZxids[0] ?? 0n, lostZxids.at(-1) ?? wanted)
   return {
-    ...common,
     loses,
     reaches: after.lastZxid,
     leavesGap: after.losses.some(({ firstZxid }) => firstZxid === null || firstZxid <= last),
@@ -78,9 +93,8 @@ async function includeOlderBadSnapshots(
   const name = after.reason === 'data.acl-missing' ? after.snapshot : after.file
   const next = join(examination.serverPaths.snapshots, name ?? '')
   const isAnotherBadSnapshot = [examination.start.refusal?.code, after.reason].every((code) => BAD_SNAPSHOT.has(code))
-  if (operation.kind !== 'quarantine' || !isAnotherBadSnapshot || name === null || operation.files.includes(next)) {
-    return { operation, after }
-  }
+  if (operation.kind !== 'quarantine' || !isAnotherBadSnapshot) return { operation, after }
+  if (name === null || operation.files.includes(next)) return { operation, after }
   return includeOlderBadSnapshots({ ...operation, files: [...operation.files, next] }, examination, work)
 }
 

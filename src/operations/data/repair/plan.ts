@@ -2,7 +2,14 @@ import { basename, join } from 'node:path'
 import type { FileChange } from '../../../change/files/swap-files.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { ascending } from '../../../support/bigint.ts'
-import { LOSES_NOTHING, type Loss, type PlanStep, type Refusal, reversibleStep } from '../../../support/change.ts'
+import {
+  LOSES_NOTHING,
+  type Loss,
+  MAX_LOSS_ZNODES,
+  type PlanStep,
+  type Refusal,
+  reversibleStep,
+} from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { MissingWrite } from '../../../tree/verdict/history.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
@@ -76,14 +83,16 @@ export function quarantineStep(file: string, why: string): Step {
 
 /** Builds the loss of a zxid range. The number of transactions is known only within one epoch. */
 export function lossOf(first: bigint, last: bigint, overrides: Partial<Loss> = {}): Loss {
-  const known = epochOf(first) === epochOf(last) ? Number(last - first) + (counterOf(first) === 0n ? 0 : 1) : 0
+  // Counter 0 marks the start of an epoch, and is not a transaction.
+  const firstTxn = counterOf(first) === 0n ? first + 1n : first
+  const known = epochOf(first) === epochOf(last) ? Number(last - firstTxn) + 1 : 0
   return { txns: known, firstZxid: first, lastZxid: last, znodes: [], bytes: 0, ...overrides }
 }
 
 /** Builds a loss that consists of exactly these writes. Of several writes to one znode, only the last is counted. */
 export function lossOfWrites(writes: readonly MissingWrite[]): Loss {
   const zxids = [...new Set(writes.map(({ zxid }) => zxid))].sort(ascending)
-  const znodes = [...new Set(writes.map(({ path }) => path))].sort().slice(0, 1000)
+  const znodes = [...new Set(writes.map(({ path }) => path))].sort().slice(0, MAX_LOSS_ZNODES)
   return lossOf(zxids[0]!, zxids.at(-1)!, { txns: zxids.length, znodes })
 }
 

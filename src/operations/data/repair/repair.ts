@@ -23,6 +23,7 @@ import {
   idleChange,
   LOSES_NOTHING,
   makePlan,
+  type Plan,
   refusal,
   refusedChange,
   reversibleStep,
@@ -50,8 +51,9 @@ import type { EnsembleProof } from './ensemble-proof.ts'
 import { type RepairPlan, recheckProof } from './plan.ts'
 import { planByteFixes, planFraming, planLogPatch, planTrim } from './plan-log-rewrite.ts'
 import { planMoves } from './plan-moves.ts'
-import { planRebuild, planResync, planTruncation } from './plan-replacement.ts'
+import { planRebuild, planResync } from './plan-replacement.ts'
 import { planSnapshotOnly } from './plan-snapshot-only.ts'
+import { planTruncation } from './plan-truncation.ts'
 import { planSeed } from './seed.ts'
 
 export interface RepairOptions extends ApplyOptions {
@@ -89,22 +91,17 @@ async function planChange(given: RepairOptions): Promise<OfflineChange> {
   const noRepair = emptyPlan('data repair', baseOf(examination, null, null))
   const unknown = unknownRefusal(examination.unknowns)
   if (unknown !== undefined) return refusedChange(noRepair, unknown)
+
   const chosen = choose(examination, options)
   if (chosen === undefined) {
     if (isBlank(options.layout)) throw blankError(options.dir)
-    // Without a remedy, the repair succeeds only if there is no error either.
-    // A repair with --member goes on to start the server, and reports why that fails.
-    const isLocal = options.remote === undefined
-    const result = isLocal ? await withPorts(examination, { signal: options.signal }) : examination.result
-    const { findings } = result
-    const error = remainingError(result)
-    if (error === undefined) return idleChange(noRepair, isLocal ? [...findings, noRepairFinding(result)] : findings)
-    return refusedChange(noRepair, refusal('no-help', `data repair has no remedy for ${error.code}`), findings)
+    return planWithoutRemedy(noRepair, examination, options)
   }
   if (chosen.operation === null) {
     const faults = examination.result.findings.filter((finding) => !isHarmless(finding))
     return refusedChange(noRepair, refusal('other-command', otherCommandText(chosen, examination, options)), faults)
   }
+
   const { serverPaths, settings } = examination
   const { juteMaxbuffer } = settings
   const work: ReadOptions = { juteMaxbuffer, signal: options.signal, progress: options.progress }
@@ -123,6 +120,21 @@ async function planChange(given: RepairOptions): Promise<OfflineChange> {
   }
   const repairPlan = await planOperation(chosen.operation, examination, work, options)
   return planWithConsent(chosen, repairPlan, examination, options, { ...work, runLocked })
+}
+
+/** Without a remedy, the repair succeeds only if there is no error either. */
+async function planWithoutRemedy(
+  noRepair: Plan,
+  examination: Examination,
+  options: RepairOptions,
+): Promise<OfflineChange> {
+  // A repair with --member goes on to start the server, and reports why that fails.
+  const isLocal = options.remote === undefined
+  const result = isLocal ? await withPorts(examination, { signal: options.signal }) : examination.result
+  const { findings } = result
+  const error = remainingError(result)
+  if (error === undefined) return idleChange(noRepair, isLocal ? [...findings, noRepairFinding(result)] : findings)
+  return refusedChange(noRepair, refusal('no-help', `data repair has no remedy for ${error.code}`), findings)
 }
 
 /** A copy of the files changes nothing, so it must not be the only advice. */
@@ -158,7 +170,7 @@ async function planOperation(
   // The check is imported only for a live ensemble, because nothing else in a repair needs the network.
   const liveProof = options.live && (await import('./ensemble-proof.ts')).ensembleProof(options.live, work)
   const proof = isAlone ? undefined : (liveProof ?? options.proof)
-  const dirPath = stagingDirectory(examination.serverPaths.dataDir)
+  const stagingDir = stagingDirectory(examination.serverPaths.dataDir)
   switch (operation.kind) {
     case 'quarantine':
     case 'rename':
@@ -170,11 +182,11 @@ async function planOperation(
     case 'fix-bytes':
       return planByteFixes(operation.fixes, examination, work)
     case 'patch':
-      return planLogPatch(operation.logs, operation.peers, examination, work, dirPath)
+      return planLogPatch(operation.logs, operation.peers, examination, work, stagingDir)
     case 'truncate':
-      return applyEnsembleCheck(await planTruncation(examination, work, dirPath), examination, proof)
+      return applyEnsembleCheck(await planTruncation(examination, work, stagingDir), examination, proof)
     case 'rebuild':
-      return planRebuild(examination, work, dirPath)
+      return planRebuild(examination, work, stagingDir)
     case 'snapshot-only':
       return planSnapshotOnly(examination, options.remote !== undefined)
     case 'resync':
@@ -189,7 +201,10 @@ async function applyEnsembleCheck(
   proof: EnsembleProof | undefined,
 ): Promise<RepairPlan> {
   const { loses, findings } = repairPlan
-  if (proof === undefined || !isLoss(loses) || loses.lastZxid === null || repairPlan.leavesGap) return repairPlan
+  if (proof === undefined || !isLoss(loses)) return repairPlan
+  // A leader sends only the end of a history again, and the proof needs the last zxid of that end.
+  if (repairPlan.leavesGap || loses.lastZxid === null) return repairPlan
+
   const member = { lastZxid: loses.lastZxid, examination }
   const { safe, evidence: message } = await proof(member)
   const { dir: file } = examination.serverPaths
@@ -224,11 +239,10 @@ async function planWithConsent(
   const { serverPaths } = examination
   const refused = repairPlan.refused ?? (await runningRefusalAt(locationOf(serverPaths))) ?? null
   if (refused !== null) return { ...refusedChange(plan, refused, findings), typed }
-  const provable =
-    serverPaths.role === 'quorum' &&
-    ['resync', 'truncate', 'quarantine', 'rename'].includes(chosen.operation?.kind ?? '') &&
-    !repairPlan.leavesGap &&
-    (options.live ?? options.proof) === undefined
+
+  const discardsHistory = ['resync', 'truncate', 'quarantine', 'rename'].includes(chosen.operation?.kind ?? '')
+  const hasUncheckedPeers = serverPaths.role === 'quorum' && (options.live ?? options.proof) === undefined
+  const provable = discardsHistory && !repairPlan.leavesGap && hasUncheckedPeers
   // A refused plan is still shown, so that the user can consent to it.
   const consentRefusal = typed === null || options.acceptLoss ? null : needsConsent(loses, typed, command, provable)
   const apply = () => {

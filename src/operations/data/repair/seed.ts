@@ -74,17 +74,17 @@ async function planOnStopped(options: SeedOptions, staging: string): Promise<Off
   const { location } = options
   const root = rootOf(location.snapshots)
   const runLocked = await changeLockFor(root, [location.snapshots, location.logs])
-  const dirPath = listDirectory(location.snapshots)
-  if (dirPath.state === 'there' && dirPath.names === null) {
+  const listing = listDirectory(location.snapshots)
+  if (listing.state === 'there' && listing.names === null) {
     throw new ZkopsError('input.unreadable', `cannot list ${location.snapshots}`, { file: location.snapshots })
   }
-  const snapshots = snapshotFilesIn(dirPath)
-  const none = emptyPlan('data seed', {
+  const snapshots = snapshotFilesIn(listing)
+  const noSeed = emptyPlan('data seed', {
     directory: location.directory,
     snapshots: location.snapshots,
     logs: location.logs,
   })
-  const refuse = (refused: Refusal, findings: readonly Finding[] = []) => refusedChange(none, refused, findings)
+  const refuse = (refused: Refusal, findings: readonly Finding[] = []) => refusedChange(noSeed, refused, findings)
   const blocked = await unfinishedRefusal(root)
   if (blocked !== undefined) return refuse(blocked)
   for (const snapshot of snapshots) {
@@ -95,6 +95,7 @@ async function planOnStopped(options: SeedOptions, staging: string): Promise<Off
   }
   const unknown = unknownRefusal(location.layout?.unknowns)
   if (unknown !== undefined) return refuse(unknown)
+
   const built = await build(options, join(staging, 'built'))
   if (built.refused !== null) return refuse(built.refused, built.findings)
   const { fromZxid, toZxid } = built.plan.base.proof as BuildProof
@@ -112,7 +113,7 @@ async function planOnStopped(options: SeedOptions, staging: string): Promise<Off
   const refused = typed === null || options.acceptLoss ? null : needsConsent(loses, typed, commandOf(options))
   const plan = makePlan({
     kind: 'data seed',
-    base: { ...none.base, proof: built.plan.base.proof },
+    base: { ...noSeed.base, proof: built.plan.base.proof },
     steps: [
       reversibleStep('write', join(location.snapshots, name), step!.detail),
       ...toQuarantine.map((file) => quarantineStep(file, 'no server can read this snapshot')),
@@ -134,11 +135,10 @@ async function planOnStopped(options: SeedOptions, staging: string): Promise<Off
 }
 
 function commandOf({ location: { snapshots, logs }, zookeeper, juteMaxbuffer }: SeedOptions): string {
-  return [
-    `zkops data seed ${quoted(rootOf(snapshots))} --log-dir ${quoted(logs)}`,
-    ...(zookeeper === undefined ? [] : [`--zookeeper ${quoted(zookeeper)}`]),
-    ...(juteMaxbuffer === DEFAULT_JUTE_MAXBUFFER ? [] : [`--jute-maxbuffer ${juteMaxbuffer}`]),
-  ].join(' ')
+  let command = `zkops data seed ${quoted(rootOf(snapshots))} --log-dir ${quoted(logs)}`
+  if (zookeeper !== undefined) command += ` --zookeeper ${quoted(zookeeper)}`
+  if (juteMaxbuffer !== DEFAULT_JUTE_MAXBUFFER) command += ` --jute-maxbuffer ${juteMaxbuffer}`
+  return command
 }
 
 /** Plans a build from the logs alone, by passing an empty snapshot directory. */
@@ -179,8 +179,8 @@ async function apply(
 ): Promise<Applied> {
   const { location, signal } = options
   throwIfRefused(await runningRefusalAt(location))
-  return withStaging(root, async (dirPath) => {
-    const output = join(dirPath, 'built')
+  return withStaging(root, async (stagingDir) => {
+    const output = join(stagingDir, 'built')
     const { verified } = await (await build(options, output)).apply()
     // The build may have taken a long time, so check again.
     throwIfRefused(await runningRefusalAt(location))

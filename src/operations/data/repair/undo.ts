@@ -72,19 +72,25 @@ export async function listUndo(undoTarget: UndoTarget): Promise<UndoListing> {
   const { directory } = await resolveUndoTarget(undoTarget)
   const bundles: UndoListing['bundles'][number][] = []
   for (const bundle of await listBundles(directory)) {
-    const { state } = await bundleState(bundle)
-    const changed =
-      state === 'other' || ((await staleOutsideTarget(bundle)) ?? (await findChangedSibling(bundle))) !== undefined
     bundles.push({
       id: bundle.id,
       kind: bundle.kind,
       time: bundle.time,
       files: bundle.entries.length,
-      state: isEnsembleBundle(bundle.id) ? 'done' : changed ? 'changed' : state === 'new' ? 'done' : 'unfinished',
+      state: await listedState(bundle),
       undo: undoCommand(bundle),
     })
   }
   return { directory, bundles, unreadable: await unreadableBundles(directory) }
+}
+
+async function listedState(bundle: Bundle): Promise<UndoListing['bundles'][number]['state']> {
+  const { state } = await bundleState(bundle)
+  const changed =
+    state === 'other' || ((await staleOutsideTarget(bundle)) ?? (await findChangedSibling(bundle))) !== undefined
+  if (isEnsembleBundle(bundle.id)) return 'done'
+  if (changed) return 'changed'
+  return state === 'new' ? 'done' : 'unfinished'
 }
 
 /** Throws `usage` for an unknown bundle id, and `input.*`. */
@@ -92,9 +98,11 @@ export async function planUndo(undoTarget: UndoTarget): Promise<OfflineChange> {
   const { directory, id } = await resolveUndoTarget(undoTarget)
   const runLocked = await changeLockFor(directory, [], { undoing: true })
   const bundles = await listBundles(directory)
-  const bundle = id === undefined ? bundles.at(-1) : bundles.find((one) => one.id === id)
+  const bundle = id === undefined ? bundles.at(-1) : bundles.find((candidate) => candidate.id === id)
   // Changes are undone newest first, so a newer bundle must not be skipped.
-  const blocker = (await unreadableBundles(directory)).findLast((one) => one.id >= (id ?? bundle?.id ?? ''))
+  const blocker = (await unreadableBundles(directory)).findLast(
+    (unreadable) => unreadable.id >= (id ?? bundle?.id ?? ''),
+  )
   if (blocker !== undefined) {
     throw new ZkopsError('input.undo-bundle', blocker.why, { file: blocker.directory, hint: blocker.hint })
   }
@@ -153,8 +161,13 @@ async function apply(bundle: Bundle) {
   return { stepsDone, verified: [{ check: 'contents', ok, detail }], journal: null, undo: null }
 }
 
-/** Resolves the arguments to a data directory and a bundle id. No id means the newest bundle. */
-async function resolveUndoTarget({ args, config, root }: UndoTarget): Promise<{ directory: string; id?: string }> {
+interface UndoArguments {
+  readonly directory: string | undefined
+  /** Undefined selects the newest bundle. */
+  readonly id: string | undefined
+}
+
+function parseUndoArguments({ args, config }: UndoTarget): UndoArguments {
   let directory = config
   let id: string | undefined
   const pathArguments = args.filter((arg) => !isBundleId(arg))
@@ -177,13 +190,19 @@ async function resolveUndoTarget({ args, config, root }: UndoTarget): Promise<{ 
       directory = arg
     }
   }
+  return { directory, id }
+}
+
+async function resolveUndoTarget(undoTarget: UndoTarget): Promise<UndoArguments & { readonly directory: string }> {
+  const { directory, id } = parseUndoArguments(undoTarget)
+  if (undoTarget.root !== undefined) return { directory: undoTarget.root, id }
+
   // A repair can change the files from which a layout is inferred, so a directory with bundles is used directly.
   const own = rootOf(directory ?? '.')
-  const hasBundles = existsSync(join(own, UNDO_DIRECTORY))
-  const layout =
-    root !== undefined || hasBundles || directory === undefined ? undefined : singleLayout(serverLayout({ directory }))
-  const isWrongPath =
-    layout === undefined ? root === undefined && !hasBundles && isBlankDirectory(own) : isBlank(layout)
+  if (existsSync(join(own, UNDO_DIRECTORY))) return { directory: own, id }
+
+  const layout = directory === undefined ? undefined : singleLayout(serverLayout({ directory }))
+  const isWrongPath = layout === undefined ? isBlankDirectory(own) : isBlank(layout)
   if (isWrongPath && id === undefined) throw blankError(resolve(own))
-  return { directory: root ?? layout?.dataDir.value ?? own, ...(id === undefined ? {} : { id }) }
+  return { directory: layout?.dataDir.value ?? own, id }
 }
