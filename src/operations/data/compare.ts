@@ -142,19 +142,8 @@ export async function compareMembers(
   options: Omit<CompareDataOptions, 'directories'>,
 ): Promise<CompareDataResult> {
   const findings: Finding[] = []
-  const members: ComparedMember[] = []
   const survivors = options.survivors === true
-  const ensemble = await ensembleOf(read, options)
-  for (const member of read) {
-    const found = rowOf(member, othersThan(member, read))
-    findings.push(...found.findings)
-    const myid = member.location.layout === undefined ? null : resolveMyid(member.location.layout).value
-    const role = myid === null ? null : (ensemble?.servers.get(BigInt(myid))?.role ?? null)
-    // A recovery builds a new snapshot, so no server starts on the files of a survivor.
-    const { start = 'serves', faults = [] } = survivors ? {} : await memberFaults(member.location, options)
-    findings.push(...faults.filter(({ code }) => !found.findings.some((known) => known.code === code)))
-    members.push({ ...member, directory: member.location.directory, myid, role, row: found.row, start })
-  }
+  const members = await describeMembers(read, options, findings)
   const compared = await compareTrees(members, options)
   const pairs = await comparePairs(members, compared.verdict, options, findings)
   const judged = judgeMembers(members, pairs)
@@ -164,6 +153,7 @@ export async function compareMembers(
   const commonZxid = members.map(({ reach }) => reach.lastZxid).reduce(minOf)
   const trees = options.trees ? await commonDigests(compared, commonZxid, options, findings) : null
   const [first] = pairs.flatMap(({ logs }) => logs.firstDifference ?? []).sort((x, y) => (x.zxid < y.zxid ? -1 : 1))
+
   const result: CompareDataResult = {
     verdict: worst(pairs, findings.some(({ code }) => code === 'compare.no-logs') ? 'prefix' : 'identical'),
     data: { verdict, zxid, odd: divergent.map((name) => members[Number(name)]!.directory) },
@@ -171,8 +161,9 @@ export async function compareMembers(
     firstDifference: first === undefined ? null : { zxid: first.zxid, path: first.path },
     only: pairs.flatMap(({ a, b, logs }) =>
       logs.only.map((run) => {
-        const [where, lacking] = run.where === a.location.logs ? [a, b] : [b, a]
-        return { ...run, where: where.directory, lacking: lacking.directory }
+        const holder = run.where === a.location.logs ? a : b
+        const lacking = holder === a ? b : a
+        return { ...run, where: holder.directory, lacking: lacking.directory }
       }),
     ),
     wouldWin: wouldWin?.directory ?? null,
@@ -188,6 +179,27 @@ export async function compareMembers(
     ),
   }
   return survivors ? result : withPrefixesExplained(result)
+}
+
+/** Adds the id, the role and the predicted start of each member, and appends its faults to `findings`. */
+async function describeMembers(
+  read: readonly MemberEpochs[],
+  options: Omit<CompareDataOptions, 'directories'>,
+  findings: Finding[],
+): Promise<readonly ComparedMember[]> {
+  const members: ComparedMember[] = []
+  const ensemble = await ensembleOf(read, options)
+  for (const member of read) {
+    const found = rowOf(member, othersThan(member, read))
+    findings.push(...found.findings)
+    const myid = member.location.layout === undefined ? null : resolveMyid(member.location.layout).value
+    const role = myid === null ? null : (ensemble?.servers.get(BigInt(myid))?.role ?? null)
+    // A recovery builds a new snapshot, so no server starts on the files of a survivor.
+    const { start = 'serves', faults = [] } = options.survivors ? {} : await memberFaults(member.location, options)
+    findings.push(...faults.filter(({ code }) => !found.findings.some((known) => known.code === code)))
+    members.push({ ...member, directory: member.location.directory, myid, role, row: found.row, start })
+  }
+  return members
 }
 
 /** Reads the membership from the most advanced member's snapshot (3.5 and later), or else from a given zoo.cfg. */
@@ -222,24 +234,27 @@ async function comparePairs(
   for (const [i, a] of logged.entries()) {
     for (const b of logged.slice(i + 1)) {
       const names = [a, b].map((member) => `${members.indexOf(member)}`)
-      const pair = trees.pairs.find((one) => names.includes(one.a) && names.includes(one.b))
+      const pair = trees.pairs.find((candidate) => names.includes(candidate.a) && names.includes(candidate.b))
       const sameAt = pair?.verdict === 'same' ? pair.zxid : undefined
       const sides = [a, b].map(({ location }) => ({ where: location.logs, data: location.snapshots, sameAt }))
       const logs = await compareLogs([sides[0]!, sides[1]!], { ...options, progress: noProgress })
       pairs.push({ a, b, logs: withoutDeadBranches(logs) })
-      // Gaps and copies are omitted, because log verify reports them once per log.
-      for (const finding of logs.findings.filter(
-        ({ code }) => code.startsWith('diff.') && !code.startsWith('diff.form-'),
-      )) {
-        if (!CONFLICTS.has(finding.code)) {
-          findings.push(finding)
-        } else if (!findings.some(({ code, zxid }) => code === finding.code && zxid === finding.zxid)) {
-          findings.push({ ...finding, remedy: CONFLICT_REMEDY })
-        }
-      }
+      addDiffFindings(findings, logs)
     }
   }
   return pairs
+}
+
+/** Gaps and copies are omitted, because log verify reports them once per log. */
+function addDiffFindings(findings: Finding[], logs: CompareLogsResult): void {
+  const differences = logs.findings.filter(({ code }) => code.startsWith('diff.') && !code.startsWith('diff.form-'))
+  for (const finding of differences) {
+    if (!CONFLICTS.has(finding.code)) {
+      findings.push(finding)
+    } else if (!findings.some(({ code, zxid }) => code === finding.code && zxid === finding.zxid)) {
+      findings.push({ ...finding, remedy: CONFLICT_REMEDY })
+    }
+  }
 }
 
 async function holdsLogs({ location }: MemberEpochs): Promise<boolean> {
@@ -263,7 +278,9 @@ const VERDICTS_BY_SEVERITY = ['identical', 'prefix', 'hole', 'diverged'] as cons
 
 /** Returns the worst verdict, no better than `bestVerdict`: a directory without logs is a prefix of any other. */
 function worst(pairs: readonly MemberPair[], bestVerdict: CompareLogsResult['verdict']): CompareLogsResult['verdict'] {
-  return VERDICTS_BY_SEVERITY.findLast((one) => one === bestVerdict || pairs.some(({ logs }) => logs.verdict === one))!
+  return VERDICTS_BY_SEVERITY.findLast(
+    (verdict) => verdict === bestVerdict || pairs.some(({ logs }) => logs.verdict === verdict),
+  )!
 }
 
 function commonOf(pairs: readonly MemberPair[]): CompareLogsResult['common'] {

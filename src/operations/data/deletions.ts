@@ -1,7 +1,7 @@
 /* Finds a member's deletions. Its tree has no trace of them, so they are found by comparing with another member. */
 
 import { listLogs } from '../../datadir/data-files.ts'
-import { openLogs, type ReadOptions } from '../../datadir/read/read-logs.ts'
+import { type LogBatch, openLogs, type ReadOptions } from '../../datadir/read/read-logs.ts'
 import { orderCheck } from '../../datadir/read/zxid-order.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
@@ -59,19 +59,27 @@ async function readDeletions(
     if (part.kind !== 'records') continue
     firstZxid ??= zxidAt(part, 0)
     order.batch(part)
-    for (let i = 0; i < part.count; i++) {
-      const at = part.table[2 * i]!
-      if (!DELETE_OPS.has(part.view.getInt32(at + FIELD.type))) continue
-      const { header, body } = txnAt(part, i)
-      for (const write of appliedWrites(body)) {
-        const path = write.kind === 'delete' && write.path !== null ? textOf(write.path) : ''
-        if (paths.has(path)) logged.set(path, header.zxid)
-      }
-    }
+    recordDeletions(logged, part, paths)
   }
-  for (const [path, zxid] of znodes.laterDeletions ?? []) if (paths.has(path)) logged.set(path, zxid)
+  for (const [path, zxid] of znodes.laterDeletions ?? []) {
+    if (paths.has(path)) logged.set(path, zxid)
+  }
+
   const snapshotZxid = restored?.snapshotZxid ?? 0n
   const sync = order.gaps.findLast(({ after, before }) => snapshots.some((zxid) => after < zxid && zxid < before))
   const loggedFrom = sync?.before ?? firstZxid
   return { logged, unloggedTo: loggedFrom === undefined ? snapshotZxid : minOf(snapshotZxid, loggedFrom - 1n) }
+}
+
+/** Records the zxid at which the batch deletes any of `paths`. */
+function recordDeletions(logged: Map<string, bigint>, batch: LogBatch, paths: ReadonlyMap<string, unknown>): void {
+  for (let i = 0; i < batch.count; i++) {
+    const at = batch.table[2 * i]!
+    if (!DELETE_OPS.has(batch.view.getInt32(at + FIELD.type))) continue
+    const { header, body } = txnAt(batch, i)
+    for (const write of appliedWrites(body)) {
+      const path = write.kind === 'delete' && write.path !== null ? textOf(write.path) : ''
+      if (paths.has(path)) logged.set(path, header.zxid)
+    }
+  }
 }

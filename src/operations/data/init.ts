@@ -103,8 +103,9 @@ function ownerFor(roots: readonly string[]): Owner {
   const parents = roots.map((root) => statSync(nearestExisting(resolve(root))))
   const uid = process.getuid?.() ?? 0
   // Only root can change a file's owner.
-  const parent = (uid === 0 && parents.find((one) => one.uid !== 0)) || parents[0]!
-  return { uid: uid || parent.uid, gid: parent.gid }
+  if (uid !== 0) return { uid, gid: parents[0]!.gid }
+  const parent = parents.find((directory) => directory.uid !== 0) ?? parents[0]!
+  return { uid: parent.uid, gid: parent.gid }
 }
 
 function rootOwnedFinding(roots: readonly string[]): Finding {
@@ -148,10 +149,8 @@ function unlistedIdRefusal(config: string | undefined, myid: number): Refusal | 
 function undoOf(steps: readonly Step[]): string {
   const files = steps.filter(({ content }) => content !== null).map(({ target }) => quoted(target))
   const directories = steps.filter(({ content }) => content === null).map(({ target }) => quoted(target))
-  return [
-    `rm ${files.join(' ')}`,
-    ...(directories.length === 0 ? [] : [`rmdir ${directories.reverse().join(' ')}`]),
-  ].join(' && ')
+  const removeFiles = `rm ${files.join(' ')}`
+  return directories.length === 0 ? removeFiles : `${removeFiles} && rmdir ${directories.reverse().join(' ')}`
 }
 
 async function apply(

@@ -198,7 +198,8 @@ function ignoredDataFindings(
 function locationFindings({ file, kind, misplaced, stray }: DataEntry, location: DataLocation): Finding[] {
   const findings: Finding[] = []
   if (misplaced) {
-    const [kindName, expectedDirectory] = kind === 'log' ? ['log', location.logs] : ['snapshot', location.snapshots]
+    const kindName = kind === 'log' ? 'log' : 'snapshot'
+    const expectedDirectory = kind === 'log' ? location.logs : location.snapshots
     const message = `a ${kindName} is in the wrong directory: servers refuse to start ("… directory has ${kindName} files")`
     const remedy = `Servers expect such a file in ${expectedDirectory}. ${ASK_DOCTOR}`
     findings.push(makeFinding('data.misplaced', 'error', message, { file, remedy }))

@@ -70,7 +70,9 @@ export const isShared = (path: string): boolean => !path.startsWith('/zookeeper/
 export const applicationPaths = ({ znodes }: MemberTree): readonly string[] =>
   [...znodes.paths()].filter((path) => !/^\/(zookeeper|zkops)?$/.test(path) && znodes.get(path)?.ephemeral === false)
 
-const ZERO_STAT = new Uint8Array(60)
+/** The size of a stat as the digest covers it. */
+const DIGESTED_STAT_BYTES = 60
+const ZERO_STAT = new Uint8Array(DIGESTED_STAT_BYTES)
 
 /**
  * A restored tree keeps no values, only the CRC of each znode's path, value and stat. A CRC is linear, so an XOR with the
@@ -117,8 +119,16 @@ async function logsOf({ logs }: MemberDirectories): Promise<readonly LogFile[]> 
   return (await listLogs(logs).catch(ignoreCodes('input.missing')))?.logs ?? []
 }
 
+/** A mismatch does not count if a later digest matches again. */
+function mismatchZxidOf(proof: Restored['proof'], snapshotZxid: bigint): bigint | null {
+  const { firstMismatch, snapshotDigest } = proof
+  if (firstMismatch?.matchesAgainAt === null) return firstMismatch.zxid
+  const isSnapshotWrong = snapshotDigest === 'wrong' && proof.checked === proof.mismatches
+  return isSnapshotWrong ? snapshotZxid : null
+}
+
 function treeOf({ tree: { kernel }, snapshot, proof, findings }: Restored): RestoredTree {
-  const { firstMismatch, snapshotDigest, fromZxid, toZxid } = proof
+  const { fromZxid, toZxid } = proof
   const digest = kernel.digest()
   kernel.digestIn('utf8', true)
   const aclLists = [...kernel.acls(), [OPEN_ACL_REF, OPEN_ACL_BYTES] as const]
@@ -126,7 +136,7 @@ function treeOf({ tree: { kernel }, snapshot, proof, findings }: Restored): Rest
   const aclFingerprints = new Map(aclLists.map(([id, bytes]) => [id, aclFingerprint(storedAcl(bytes))]))
   const aclOf = (row: number): number => acls.get(kernel.aclId(row)) ?? 0
   const aclSum = kernel.rows().reduce((sum, row) => (sum + Math.imul(kernel.digestOf(row), aclOf(row))) | 0, 0)
-  const isSnapshotWrong = snapshotDigest === 'wrong' && proof.checked === proof.mismatches
+
   const snapshotZxid = snapshot?.zxid ?? 0n
   const isJoined = fromZxid === null || follows(snapshot?.zxid ?? null, fromZxid)
   // A replay stops at damage but continues after a gap. The finding for a gap records the last zxid before it.
@@ -141,7 +151,7 @@ function treeOf({ tree: { kernel }, snapshot, proof, findings }: Restored): Rest
     snapshot: snapshot?.file ?? null,
     snapshotZxid,
     hasDigests: proof.checked > 0 || (snapshot?.digest ?? null) !== null,
-    mismatchZxid: firstMismatch?.matchesAgainAt === null ? firstMismatch.zxid : isSnapshotWrong ? snapshot!.zxid : null,
+    mismatchZxid: mismatchZxidOf(proof, snapshotZxid),
     isIntact: isJoined && !hasError(findings),
     *paths() {
       for (const row of kernel.rows().slice()) {
@@ -228,11 +238,13 @@ function applyWrites(
       change(path, { mzxid: zxid, mtime: timeMs, version: write.version, value }, writeDefaults)
     } else if (write.kind === 'setACL') {
       change(path, { aversion: write.version, acl: undefined })
+    } else if (write.kind === 'delete') {
+      into.set(path, null)
+      deletions.set(path, zxid)
+      change(parentPath(path), { pzxid: zxid })
     } else {
       const ephemeral = write.kind === 'create' && write.ephemeral
-      const created = { ...writeDefaults, created: { zxid, timeMs }, pzxid: zxid, ephemeral, value }
-      into.set(path, write.kind === 'delete' ? null : created)
-      if (write.kind === 'delete') deletions.set(path, zxid)
+      into.set(path, { ...writeDefaults, created: { zxid, timeMs }, pzxid: zxid, ephemeral, value })
       change(parentPath(path), { pzxid: zxid })
     }
   }

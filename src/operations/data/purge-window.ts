@@ -1,7 +1,7 @@
 /* Finds the oldest snapshot that a purge keeps, and checks the logs that follow it. */
 
 import type { SnapshotFile } from '../../datadir/data-files.ts'
-import { examineSnapshot } from '../../datadir/read/examine-snapshot.ts'
+import { type ExaminedSnapshot, examineSnapshot } from '../../datadir/read/examine-snapshot.ts'
 import { GAP_CODES } from '../../datadir/read/zxid-order.ts'
 import { maxOf } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
@@ -24,29 +24,37 @@ export async function anchorOf(
 ): Promise<{ anchor?: SnapshotFile; consistentFrom?: bigint; counted: number }> {
   let counted = 0
   if (since === null) return { counted }
+  const isTooNew = (zxid: bigint): boolean => since !== undefined && zxid > since
   for (const snapshot of snapshots) {
-    if (snapshot.stray || (since !== undefined && snapshot.nameZxid! > since)) continue
-    const { result, isIntact } = await examineSnapshot(snapshot, { ...options, digest: true })
-    // If the name has a higher zxid than the contents, a purge would delete the only copy of the skipped transactions.
-    const nameMismatch = result.findings.find(({ code }) => code === 'snapshot.name-mismatch')
-    if (!isIntact || result.verdict !== 'valid' || !result.serverAccepts || nameMismatch !== undefined) {
-      const { message } = nameMismatch ?? result.findings[0] ?? { message: 'a server cannot load it' }
-      findings.push({
-        code: 'purge.bad-snapshot',
-        severity: 'warning',
-        message: `not counted as a valid snapshot: ${message}`,
-        file: snapshot.file,
-        remedy: `For details, run: zkops snapshot verify ${quoted(snapshot.file)}`,
-      })
+    if (snapshot.stray || isTooNew(snapshot.nameZxid!)) continue
+    const examined = await examineSnapshot(snapshot, { ...options, digest: true })
+    const problem = badSnapshotFinding(snapshot, examined)
+    if (problem !== undefined) {
+      findings.push(problem)
       continue
     }
     // A fuzzy snapshot has transactions after the zxid in its name, and is consistent only from the last of them.
-    const consistentFrom = maxOf(snapshot.nameZxid!, result.fuzzy?.toZxid ?? 0n)
-    if (since !== undefined && consistentFrom > since) continue
+    const consistentFrom = maxOf(snapshot.nameZxid!, examined.result.fuzzy?.toZxid ?? 0n)
+    if (isTooNew(consistentFrom)) continue
     counted++
     if (since !== undefined || counted === keep) return { anchor: snapshot, consistentFrom, counted }
   }
   return { counted }
+}
+
+function badSnapshotFinding(snapshot: SnapshotFile, { result, isIntact }: ExaminedSnapshot): Finding | undefined {
+  // If the name has a higher zxid than the contents, a purge would delete the only copy of the skipped transactions.
+  const nameMismatch = result.findings.find(({ code }) => code === 'snapshot.name-mismatch')
+  const isLoadable = isIntact && result.verdict === 'valid' && result.serverAccepts
+  if (isLoadable && nameMismatch === undefined) return undefined
+  const { message } = nameMismatch ?? result.findings[0] ?? { message: 'a server cannot load it' }
+  return {
+    code: 'purge.bad-snapshot',
+    severity: 'warning',
+    message: `not counted as a valid snapshot: ${message}`,
+    file: snapshot.file,
+    remedy: `For details, run: zkops snapshot verify ${quoted(snapshot.file)}`,
+  }
 }
 
 /** Refuses a purge if a log that is kept is damaged. */

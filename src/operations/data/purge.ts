@@ -15,14 +15,13 @@
  * file that a process has open is not deleted. Repairs wait for the purge, and an interrupted repair must finish first.
  */
 
-import { realpath, stat, unlink } from 'node:fs/promises'
-import { basename, dirname } from 'node:path'
+import { stat } from 'node:fs/promises'
+import { basename } from 'node:path'
 import { changeLockFor } from '../../change/files/change-lock.ts'
 import type { OfflineChange } from '../../change/files/guard.ts'
 import { readConfig } from '../../config/files/read-member.ts'
 import { type LogFile, listLogs, logsFrom, rootOf, type SnapshotFile } from '../../datadir/data-files.ts'
 import { directoryArguments } from '../../datadir/disk-full.ts'
-import { openFileCheck } from '../../datadir/open-file-check.ts'
 import type { ReadOptions } from '../../datadir/read/read-logs.ts'
 import { GAP_CODES } from '../../datadir/read/zxid-order.ts'
 import { blankError, isBlank } from '../../datadir/resolve/blank.ts'
@@ -35,16 +34,15 @@ import { zxidAtTime } from '../../datadir/startup/zxid-times.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { counterOf } from '../../formats/zxid.ts'
 import { openInput } from '../../input/open.ts'
-import { confirmRemoved } from '../../io/confirm.ts'
 import { diskSize } from '../../io/disk-size.ts'
-import { syncDirectory } from '../../io/replace-file.ts'
 import { hex64 } from '../../support/bigint.ts'
-import { type Applied, emptyPlan, idleChange, makePlan, refusal, refusedChange } from '../../support/change.ts'
-import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { emptyPlan, idleChange, makePlan, type Plan, refusal, refusedChange } from '../../support/change.ts'
+import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { gapBetween, syncSnapshot, type ZxidGap } from '../log/repair/chain.ts'
 import { type VerifyLogResult, verifyLogs } from '../log/verify.ts'
 import { unfinishedRefusal } from './doctor/unfinished.ts'
+import { deleteFiles, type FileToDelete } from './purge-files.ts'
 import { anchorOf, countValid, damageRefusal, gapsAfter } from './purge-window.ts'
 
 export interface PurgeOptions extends ReadOptions, LayoutOptions {
@@ -60,11 +58,16 @@ export interface PurgeChange extends OfflineChange {
   readonly blocked?: boolean
 }
 
-interface FileToDelete {
-  readonly file: string
-  readonly bytes: number
-  readonly inode: number
-  readonly changedMs: number
+/** The files of a data directory, and the retention that applies to them. */
+interface PurgeScope {
+  readonly location: DataLocation
+  readonly options: PurgeOptions
+  /** Newest first. */
+  readonly snapshots: readonly SnapshotFile[]
+  readonly logs: readonly LogFile[]
+  /** The logs without their stray copies, which never substitute for a log. */
+  readonly live: readonly LogFile[]
+  readonly noOpPlan: Plan
 }
 
 /** The default and the minimum of autopurge.snapRetainCount. */
@@ -77,17 +80,16 @@ function configuredRetention({ layout }: DataLocation): number {
   return Math.max(configured || 0, MIN_RETAINED)
 }
 
+function withRetention(request: PurgeOptions, location: DataLocation): PurgeOptions {
+  if ((request.keep ?? request.keepForMs) !== undefined) return request
+  if (request.hasDefaultRetention) return { ...request, keep: configuredRetention(location) }
+  throw new ZkopsError('usage', 'no retention specified: pass --keep N or --keep-for 7d', { missing: 'argument' })
+}
+
 /** Throws `input.*` when a directory cannot be read. */
 export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
   const location = await openInput(request, 'server')
-  const hasRetention = (request.keep ?? request.keepForMs) !== undefined
-  if (!hasRetention && !request.hasDefaultRetention) {
-    throw new ZkopsError('usage', 'no retention specified: pass --keep N or --keep-for 7d', { missing: 'argument' })
-  }
-  const options = withServerLimit(
-    hasRetention ? request : { ...request, keep: configuredRetention(location) },
-    location,
-  )
+  const options = withServerLimit(withRetention(request, location), location)
   const root = rootOf(location.snapshots)
   const runLocked = await changeLockFor(root, [], { freesSpace: true })
   const snapshots = snapshotsIn(listDirectory(location.snapshots), true)
@@ -104,12 +106,57 @@ export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
     anchor: anchor?.file ?? null,
   }
   const noOpPlan = emptyPlan('data purge', base)
+  const scope: PurgeScope = { location, options, snapshots, logs, live, noOpPlan }
+
   const unfinished = await unfinishedRefusal(root)
   if (unfinished !== undefined) return refusedChange(noOpPlan, unfinished)
-  // A server writes a snapshot when it starts an epoch, and its first log only with the first transaction.
-  const isUnused =
-    location.layout?.dataLogDir.status === 'given' && snapshots.every(({ nameZxid }) => counterOf(nameZxid!) === 0n)
+  const unverifiable = checkDirectories(scope, findings)
+  if (unverifiable !== undefined) return unverifiable
+  if (anchor === undefined) {
+    // The damaged snapshots block the purge only if it would otherwise have deleted something.
+    const blocked = counted + findings.length > (options.keep ?? 1)
+    const remedy = blocked ? remedyFor(counted, location, options) : undefined
+    return keepAll(scope, findings, nothingToDeleteText(options, counted), remedy)
+  }
+
+  const needed = logsFrom(live, anchor.nameZxid! + 1n)
+  const chain = await verifyKeptLogs(scope, anchor, needed)
+  const gaps = gapsAfter(anchor.nameZxid!, chain)
+  const broken = (await checkDamage(scope, chain, findings)) ?? (await checkGaps(scope, anchor, gaps, findings))
+  if (broken !== undefined) return broken
+  findings.push(...gaps.map((gap) => gapFinding(gap, isSnapshotSync(scope, gap), location.directory)))
+
+  const { toDelete, dropped, strayFindings } = await filesBefore(scope, anchor, needed)
+  findings.push(...strayFindings)
+  const exception = gaps.length === 0 ? '' : ', except in the gaps,'
+  const plan = makePlan({
+    kind: 'data purge',
+    base,
+    steps: toDelete.map(({ file, bytes }) => {
+      return { action: 'delete', target: file, detail: `${bytes} bytes`, reversible: false }
+    }),
+    loses: lossOf(toDelete, dropped),
+    undo: `None. Every point in time from ${hex64(consistentFrom ?? anchor.nameZxid!)} on${exception} can still be restored (${basename(anchor.file)} and ${needed.length} logs).`,
+  })
+  const directories = [location.snapshots, location.logs]
+  return {
+    plan,
+    refused: null,
+    findings,
+    directories,
+    apply: () => runLocked(() => deleteFiles(toDelete, anchor, location)),
+  }
+}
+
+/** Like the other checks, returns the change that replaces the purge, or undefined if the purge may proceed. */
+function checkDirectories(
+  { location, snapshots, live, noOpPlan }: PurgeScope,
+  findings: readonly Finding[],
+): PurgeChange | undefined {
   if (live.length === 0 && snapshots.length > 0) {
+    // A server writes a snapshot when it starts an epoch, and its first log only with the first transaction.
+    const isUnused =
+      location.layout?.dataLogDir.status === 'given' && snapshots.every(({ nameZxid }) => counterOf(nameZxid!) === 0n)
     if (isUnused) return idleChange(noOpPlan, findings)
     const why = `${location.logs} contains no transaction logs, so the purge cannot be verified as safe: pass the log directory with --log-dir, or pass --config`
     return refusedChange(noOpPlan, refusal('no-logs', why), findings)
@@ -117,53 +164,84 @@ export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
   const unknown = unknownRefusal(location.layout?.unknowns)
   if (unknown !== undefined) return refusedChange(noOpPlan, unknown, findings)
   if (isBlank(location.layout)) throw blankError(location.directory)
-  const unchanged = (message: string, remedy?: string): PurgeChange => {
-    const finding: Finding = { code: 'purge.keeps-all', severity: 'warning', message, file: location.directory }
-    if (remedy === undefined) return idleChange(noOpPlan, [...findings, finding])
-    return { ...idleChange(noOpPlan, [...findings, { ...finding, remedy }]), blocked: true }
-  }
-  if (anchor === undefined) {
-    // The damaged snapshots block the purge only if it would otherwise have deleted something.
-    const blocked = counted + findings.length > (options.keep ?? 1)
-    return unchanged(nothingToDeleteText(options, counted), blocked ? remedyFor(counted, location, options) : undefined)
-  }
-  // A stray copy never substitutes for a log.
-  const needed = logsFrom(live, anchor.nameZxid! + 1n)
+  return undefined
+}
+
+/** A `remedy` marks the purge as blocked. */
+function keepAll(
+  { location, noOpPlan }: PurgeScope,
+  findings: readonly Finding[],
+  message: string,
+  remedy: string | undefined,
+): PurgeChange {
+  const finding: Finding = { code: 'purge.keeps-all', severity: 'warning', message, file: location.directory }
+  if (remedy === undefined) return idleChange(noOpPlan, [...findings, finding])
+  return { ...idleChange(noOpPlan, [...findings, { ...finding, remedy }]), blocked: true }
+}
+
+function isSnapshotSync({ snapshots }: PurgeScope, { after, before }: Pick<ZxidGap, 'after' | 'before'>): boolean {
   const zxids = snapshots.map(({ nameZxid }) => nameZxid!)
+  return syncSnapshot(zxids, after, before) !== undefined
+}
+
+function verifyKeptLogs(scope: PurgeScope, anchor: SnapshotFile, needed: readonly LogFile[]): Promise<VerifyLogResult> {
   // Damage before a snapshot sync only widens the gap that the sync has left.
   const isInSnapshot = (zxid: bigint): boolean => {
     const next = needed.find(({ nameZxid }) => nameZxid! > zxid)?.nameZxid
-    return zxid <= anchor.nameZxid! || (next != null && syncSnapshot(zxids, zxid, next) !== undefined)
+    return zxid <= anchor.nameZxid! || (next != null && isSnapshotSync(scope, { after: zxid, before: next }))
   }
-  const chain = await verifyLogs({ ...options, isInSnapshot, logPaths: needed.map(({ file }) => file) })
-  const damaged = damageRefusal(chain)
-  if (damaged !== undefined) {
-    const damage = chain.findings.filter(({ code }) => !GAP_CODES.has(code))
-    const last = damage.findLast(({ severity }) => severity === 'error')!
-    const later = snapshots.filter(
-      ({ nameZxid }) => !logsFrom(live, nameZxid! + 1n).some(({ file }) => file === last.file),
-    )
-    const why = `${damaged.why}. ${remedyFor(await countValid(later, options), location, options)}`
-    return refusedChange(noOpPlan, { ...damaged, why }, [...findings, ...damage])
-  }
-  const gaps = gapsAfter(anchor.nameZxid!, chain)
-  const lastGap = gaps.at(-1)
-  if (lastGap !== undefined) {
-    const isSync = ({ after, before }: ZxidGap): boolean => syncSnapshot(zxids, after, before) !== undefined
-    const later = snapshots.filter(({ nameZxid }) => gapBetween(nameZxid!, lastGap.before) === undefined)
-    const usable = await countValid(later, options)
-    if (usable === 0 || (options.keep !== undefined && !gaps.every(isSync))) {
-      return unchanged(
-        `cannot purge up to ${basename(anchor.file)}: ${gapText(lastGap)}`,
-        remedyFor(usable, location, options),
-      )
-    }
-    findings.push(...gaps.map((gap) => gapFinding(gap, isSync(gap), location.directory)))
-  }
+  return verifyLogs({ ...scope.options, isInSnapshot, logPaths: needed.map(({ file }) => file) })
+}
 
+async function checkDamage(
+  { location, options, snapshots, live, noOpPlan }: PurgeScope,
+  chain: VerifyLogResult,
+  findings: readonly Finding[],
+): Promise<PurgeChange | undefined> {
+  const damaged = damageRefusal(chain)
+  if (damaged === undefined) return undefined
+  const damage = chain.findings.filter(({ code }) => !GAP_CODES.has(code))
+  const last = damage.findLast(({ severity }) => severity === 'error')!
+  const later = snapshots.filter(
+    ({ nameZxid }) => !logsFrom(live, nameZxid! + 1n).some(({ file }) => file === last.file),
+  )
+  const why = `${damaged.why}. ${remedyFor(await countValid(later, options), location, options)}`
+  return refusedChange(noOpPlan, { ...damaged, why }, [...findings, ...damage])
+}
+
+async function checkGaps(
+  scope: PurgeScope,
+  anchor: SnapshotFile,
+  gaps: readonly ZxidGap[],
+  findings: readonly Finding[],
+): Promise<PurgeChange | undefined> {
+  const { location, options, snapshots } = scope
+  const lastGap = gaps.at(-1)
+  if (lastGap === undefined) return undefined
+  const later = snapshots.filter(({ nameZxid }) => gapBetween(nameZxid!, lastGap.before) === undefined)
+  const usable = await countValid(later, options)
+  const keepsTooFew = options.keep !== undefined && !gaps.every((gap) => isSnapshotSync(scope, gap))
+  if (usable > 0 && !keepsTooFew) return undefined
+  const message = `cannot purge up to ${basename(anchor.file)}: ${gapText(lastGap)}`
+  return keepAll(scope, findings, message, remedyFor(usable, location, options))
+}
+
+interface OldFiles {
+  /** In the order of their deletion. */
+  readonly toDelete: readonly FileToDelete[]
+  /** The content of the logs among them. */
+  readonly dropped: VerifyLogResult | undefined
+  readonly strayFindings: readonly Finding[]
+}
+
+async function filesBefore(
+  { options, snapshots, logs }: PurgeScope,
+  anchor: SnapshotFile,
+  needed: readonly LogFile[],
+): Promise<OldFiles> {
   const oldSnapshots = snapshots.filter(({ nameZxid }) => nameZxid! < anchor.nameZxid!)
   const oldLogs = logs.filter(({ nameZxid }) => nameZxid! < needed[0]!.nameZxid!)
-  findings.push(...foreignFindings([...oldSnapshots, ...oldLogs]))
+  const strayFindings = foreignFindings([...oldSnapshots, ...oldLogs])
   const own = [...oldSnapshots.reverse(), ...oldLogs].filter(({ stray }) => stray === false)
   const toDelete: FileToDelete[] = []
   for (const { file } of own) {
@@ -174,17 +252,7 @@ export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
   }
   const purgedLogs = oldLogs.filter(({ stray }) => stray === false).map(({ file }) => file)
   const dropped = purgedLogs.length === 0 ? undefined : await verifyLogs({ ...options, logPaths: purgedLogs })
-  const plan = makePlan({
-    kind: 'data purge',
-    base,
-    steps: toDelete.map(({ file, bytes }) => {
-      return { action: 'delete', target: file, detail: `${bytes} bytes`, reversible: false }
-    }),
-    loses: lossOf(toDelete, dropped),
-    undo: `None. Every point in time from ${hex64(consistentFrom ?? anchor.nameZxid!)} on${gaps.length === 0 ? '' : ', except in the gaps,'} can still be restored (${basename(anchor.file)} and ${needed.length} logs).`,
-  })
-  const directories = [location.snapshots, location.logs]
-  return { plan, refused: null, findings, directories, apply: () => runLocked(() => apply(toDelete, anchor, location)) }
+  return { toDelete, dropped, strayFindings }
 }
 
 function nothingToDeleteText({ keep, keepForMs }: PurgeOptions, counted: number): string {
@@ -225,48 +293,4 @@ function lossOf(toDelete: readonly FileToDelete[], dropped: VerifyLogResult | un
     znodes: [],
     bytes: toDelete.reduce((sum, { bytes }) => sum + bytes, 0),
   }
-}
-
-async function apply(
-  toDelete: readonly FileToDelete[],
-  anchor: SnapshotFile,
-  location: DataLocation,
-): Promise<Applied> {
-  if ((await stat(anchor.file).catch(() => undefined)) === undefined) {
-    throw new ZkopsError('refused.moved', `${anchor.file} no longer exists: nothing was deleted`, {
-      file: anchor.file,
-    })
-  }
-  const isOpen = openFileCheck()
-  let done = 0
-  const abort = (file: string, why: string, cause?: unknown): never => {
-    const message = `${file} ${why}; ${done} files were deleted, and all required files remain`
-    throw new ZkopsError('stopped.purge', message, { file, cause, hint: 'Run the command again to resume the purge.' })
-  }
-  for (const { file, inode, changedMs } of toDelete) {
-    const currentStat = await stat(file).catch(() => undefined)
-    if (currentStat !== undefined && (currentStat.ino !== inode || currentStat.mtimeMs !== changedMs)) {
-      abort(file, 'was modified during the purge')
-    }
-    // A leader reads old logs when it syncs a learner.
-    if (isOpen(await realpath(file).catch(() => file))) abort(file, 'is open in another process')
-    try {
-      await unlink(file)
-    } catch (error) {
-      // The server's own purge may have deleted the file.
-      if (systemErrorCode(error) !== 'ENOENT') abort(file, `cannot be deleted (${systemErrorCode(error)})`, error)
-    }
-    await confirmRemoved(file)
-    done++
-  }
-  for (const dirPath of new Set(toDelete.map(({ file }) => dirname(file)))) {
-    await syncDirectory(dirPath).catch((error) => {
-      const code = systemErrorCode(error)
-      if (code === undefined) throw error
-      abort(dirPath, `cannot be synced (${code}), so deleted files may reappear after a power failure`, error)
-    })
-  }
-  const anchorExists = snapshotsIn(listDirectory(location.snapshots), true).some(({ file }) => file === anchor.file)
-  const detail = `${basename(anchor.file)} and the logs after it were read in full before the purge and still exist`
-  return { stepsDone: done, verified: [{ check: 'the window', ok: anchorExists, detail }], journal: null, undo: null }
 }

@@ -6,7 +6,8 @@ import type { CompareDataResult } from './compare.ts'
 export function withoutDeadBranches(logs: CompareLogsResult): CompareLogsResult {
   const { verdict, compared, only, onlyOmitted } = logs
   const hasLiveBranch = only.some(({ kind, dead }) => kind === 'branch' && !dead)
-  if (verdict !== 'diverged' || compared.different > 0 || onlyOmitted > 0 || hasLiveBranch) return logs
+  const hasOnlyDeadBranches = compared.different === 0 && onlyOmitted === 0 && !hasLiveBranch
+  if (verdict !== 'diverged' || !hasOnlyDeadBranches) return logs
   const hasGap = only.some(({ kind }) => kind === 'hole')
   return hasGap ? { ...logs, verdict: 'hole' } : { ...logs, verdict: 'prefix', firstDifference: null }
 }
