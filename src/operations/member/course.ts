@@ -44,8 +44,11 @@ export const startProblem = ({ after }: RehearsedJob): string | undefined =>
 /** A repair also starts a member whose files need no change, because it succeeds only if the member serves. */
 function shouldServe(situation: Situation): boolean {
   const { kind, member, starts, startsAfter, isResumed, refused } = situation
-  if (!starts || !(startsAfter || refused !== null)) return false
-  return changesFiles(situation) || isResumed || (kind === 'data repair' && !member.ready)
+  // A refused plan was not applied to the copy, so its start is not known to fail.
+  const mayStart = startsAfter || refused !== null
+  if (!starts || !mayStart) return false
+  const repairsStoppedMember = kind === 'data repair' && !member.ready
+  return changesFiles(situation) || isResumed || repairsStoppedMember
 }
 
 /** Whether the change leads to a start, be it by zkops or by the release of a pod. */
@@ -61,44 +64,61 @@ export function courseOf(situation: Situation): Course {
   const changes = changesFiles(situation)
   const verifies = shouldServe(situation) && !awaitsRelease(situation)
   const problem = changes && refused === null ? startProblem(situation) : undefined
+
+  const notes: string[] = []
+  if (edits.directories.some(({ uid }) => uid === 0)) notes.push(ROOT_OWNED)
+  if (changes && member.ready) notes.push(...downtimeNotes(view, [member.id]))
+  if (problem !== undefined) notes.push(`${member.name} stays stopped: ${problem}`)
+
   return {
     stop: changes ? service?.stop : undefined,
-    start: verifies && (changes || !runs(situation)) ? service?.start : undefined,
+    start: verifies && needsStart(situation) ? service?.start : undefined,
     verifies,
-    notes: [
-      ...(edits.directories.some(({ uid }) => uid === 0) ? [ROOT_OWNED] : []),
-      ...(changes && member.ready ? downtimeNotes(view, [member.id]) : []),
-      ...(problem === undefined ? [] : [`${member.name} stays stopped: ${problem}`]),
-    ],
+    notes,
   }
 }
 
 export function courseRefusal(situation: Situation): Refusal | null {
-  const { kind, view, member, pod, supervisor, service, starts, needsQuorum } = situation
-  const { id, name } = member
-  const changes = changesFiles(situation)
+  return uncleanStartRefusal(situation) ?? unsafeStartRefusal(situation) ?? missingServiceRefusal(situation)
+}
+
+function uncleanStartRefusal(situation: Situation): Refusal | null {
+  const { kind, member, starts } = situation
+  const { name } = member
   const problem = startProblem(situation)
+  if (problem === undefined) return null
+
+  const changes = changesFiles(situation)
   const stopsServingMember = changes && member.ready && starts && kind !== 'data undo'
   const hasNoRemedy = !changes && kind === 'data repair'
-  if (problem !== undefined && (stopsServingMember || hasNoRemedy)) {
-    const advice = changes ? 'To stop it anyway, pass --no-start' : 'No remedy applies'
-    return refusal('no-help', `${name} would not start cleanly. ${advice}. The simulated start shows: ${problem}`)
-  }
-  const isStarted = needsStart(situation)
-  if (isStarted && !view.members.some((listed) => listed.id === id)) {
+  if (!stopsServingMember && !hasNoRemedy) return null
+  const advice = changes ? 'To stop it anyway, pass --no-start' : 'No remedy applies'
+  return refusal('no-help', `${name} would not start cleanly. ${advice}. The simulated start shows: ${problem}`)
+}
+
+/** Refuses to start a server that is not a member, or whose empty tree could replace the data of the ensemble. */
+function unsafeStartRefusal(situation: Situation): Refusal | null {
+  if (!needsStart(situation)) return null
+  const { kind, view, member, needsQuorum } = situation
+  const { id, name } = member
+  if (!view.members.some((listed) => listed.id === id)) {
     return refusal('not-listed', `${name} is not in the membership. To change only its files, pass --no-start`)
   }
+
   const isAlone = view.members.every((peer) => peer.id === id || peer.answer === null)
   // A member that has lost only its logs is compared with the files of the others.
   const isCompared = situation.hasVoted && view.members.length > 1
-  const startsEmpty = isStarted && situation.isEmpty && kind !== 'data init'
+  const startsEmpty = situation.isEmpty && kind !== 'data init'
   if (startsEmpty && isAlone && !isCompared) return emptyStartRefusal(name, 'no other member runs')
-  const forgetful = isStarted && needsQuorum ? forgetfulStartRefusal(view, member) : null
-  if (forgetful !== null) return forgetful
-  if (pod !== undefined) return null
-  const needsService = isStarted || (changes && runs(situation))
-  if (service !== undefined || !needsService) return null
-  return noServiceRefusal(name, supervisor, runs(situation) ? '' : ', or pass --no-start')
+  return needsQuorum ? forgetfulStartRefusal(view, member) : null
+}
+
+function missingServiceRefusal(situation: Situation): Refusal | null {
+  const { member, pod, supervisor, service } = situation
+  if (pod !== undefined || service !== undefined) return null
+  const needsStop = changesFiles(situation) && runs(situation)
+  if (!needsStop && !needsStart(situation)) return null
+  return noServiceRefusal(member.name, supervisor, runs(situation) ? '' : ', or pass --no-start')
 }
 
 export function emptyStartRefusal(name: string, others: string): Refusal {
@@ -141,7 +161,8 @@ export function replanRefusal(planned: RehearsedJob, now: RehearsedJob): Refusal
   if (now.refused !== null) return now.refused
   const isSame =
     now.plan.base.remedy === planned.plan.base.remedy && now.plan.loses.uncounted === planned.plan.loses.uncounted
-  if (changesFiles(now) && (!isSame || (planned.startsAfter && !now.startsAfter))) {
+  const noLongerStarts = planned.startsAfter && !now.startsAfter
+  if (changesFiles(now) && (!isSame || noLongerStarts)) {
     return refusal('changed', `${what}, and need another remedy`)
   }
   return null

@@ -1,4 +1,5 @@
 /* The repairs for members with different histories. A tree is exported to this machine before its member is emptied. */
+
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { keeperRefusal, RESYNC_OTHERS, SET_ASIDE } from '../../change/member/gates.ts'
@@ -8,6 +9,7 @@ import {
   type Applied,
   idleChange,
   LOSES_NOTHING,
+  MAX_LOSS_ZNODES,
   makePlan,
   NOTHING_APPLIED,
   refusedPreview,
@@ -87,6 +89,7 @@ async function planResyncOthers(given: Given, request: MemberRequest): Promise<J
   }
   const planStart = (id: number): Promise<JobChange> =>
     planOnMember(repairJob({ ...given, remedy: undefined, acceptLoss: false }), { ...request, id, keeper })
+
   const stops: JobChange[] = []
   for (const id of ids) stops.push(await planStop(id))
   const lost = [...new Set(ids.slice(1).flatMap((id) => znodes.get(id) ?? []))]
@@ -95,11 +98,12 @@ async function planResyncOthers(given: Given, request: MemberRequest): Promise<J
     ...stops.flatMap(({ plan }) => plan.steps.map(({ n: _, ...step }) => step)),
     ...started.map((id) => ({ action: 'start', target: `server ${id}`, detail: 'and verify it', reversible: false })),
   ]
-  const plan = makePlan({ ...draft, steps, loses: { ...draft.loses, znodes: lost.slice(0, 1000) } })
+  const plan = makePlan({ ...draft, steps, loses: { ...draft.loses, znodes: lost.slice(0, MAX_LOSS_ZNODES) } })
   const refused =
     stops.find((stop) => stop.refused !== null)?.refused ??
     keeperRefusal({ keeper, kept: znodes.get(keeper) ?? [], lost: given.acceptLoss ? [] : lost, accept, flags })
   if (refused !== null) return refusedPreview(plan, refused)
+
   // Each part changes what the next one finds, so all but the first are planned again.
   const replanned = (planPart: () => Promise<JobChange>, stepCount: number): Part => ({
     stepCount,

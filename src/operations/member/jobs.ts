@@ -8,7 +8,7 @@ import { findTarget } from '../../ensemble/inventory/target.ts'
 import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
 import { fetchBundle } from '../../input/member/bundles.ts'
 import { ACCESS_HINT, unreadable } from '../../input/member/remote-files.ts'
-import { emptyPlan, refusal, refusedChange } from '../../support/change.ts'
+import { emptyPlan, type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { examine } from '../data/doctor/doctor.ts'
 import { repairCommand } from '../data/doctor/remedy.ts'
@@ -19,7 +19,7 @@ import { runningMembers } from '../data/repair/ensemble-proof.ts'
 import { planRepair, type RepairOptions } from '../data/repair/repair.ts'
 import { planSeed } from '../data/repair/seed.ts'
 import { listUndo, planUndo, type UndoListing } from '../data/repair/undo.ts'
-import { type JobChange, type MemberJob, type MemberRequest, openCopy } from './rehearse.ts'
+import { type JobChange, type MemberJob, type MemberRequest, type OpenedMember, openCopy } from './rehearse.ts'
 
 export { changeOnPods } from './on-pods.ts'
 export { planOnMember } from './prepare.ts'
@@ -50,31 +50,45 @@ export async function repair(options: RepairOptions): Promise<JobChange> {
   return { ...change, typed }
 }
 
-/** A resync also creates what a replaced disk lacks. It has to be requested, because the disk may only be unmounted. */
 export function repairJob(given: Given): MemberJob {
-  return finishingFirst('data repair', given, async ({ host, survey, location: { layout } }, options) => {
-    const { id } = host.executor
-    const next = nextStartOf(id, survey)
-    const hasPeers =
-      typeof next === 'string' ? options.role === 'quorum' : next.list !== null && next.list?.servers.size !== 1
-    const myid = join(options.dir, 'myid')
-    const lacksId = !existsSync(myid) && (!existsSync(layout.snapshots) || readdirSync(layout.snapshots).length === 0)
-    if (hasPeers && options.remedy === RESYNC) {
-      for (const store of [layout.snapshots, layout.logs]) mkdirSync(store, { recursive: true })
-      if (lacksId) writeFileSync(myid, `${id}\n`)
-    } else if (hasPeers && (lacksId || !existsSync(layout.dataLogDir.value))) {
-      const empty = lacksId ? host.dataDir : host.dataLogDir
-      const why = `${empty} has no data. Check its mount. If the disk was replaced, run: ${repairCommand(options, RESYNC)}`
-      return refusedChange(emptyPlan('data repair', { directory: options.dir }), refusal('other-command', why))
-    }
-    if (options.remedy === PATCH && options.peers.length === 0) return repair(await withPeers(options, id))
-    const change = await repair(options)
-    if (!hasPeers || change.refused?.code !== 'refused.loss' || (options.remedy ?? options.plan) !== undefined) {
-      return change
-    }
-    const patch = await repair(await withPeers(options, id))
-    return patch.refused === null ? patch : change
-  })
+  return finishingFirst('data repair', given, planRepairOnCopy)
+}
+
+async function planRepairOnCopy(member: OpenedMember, options: RepairOptions): Promise<JobChange> {
+  const { id } = member.host.executor
+  const hasPeers = isEnsembleMember(member, options)
+  const refused = hasPeers ? prepareReplacedDisk(member, options) : null
+  if (refused !== null) return refusedChange(emptyPlan('data repair', { directory: options.dir }), refused)
+
+  if (options.remedy === PATCH && options.peers.length === 0) return repair(await withPeers(options, id))
+  const change = await repair(options)
+  const isDefaultRemedy = (options.remedy ?? options.plan) === undefined
+  const mayPatchInstead = hasPeers && isDefaultRemedy && change.refused?.code === 'refused.loss'
+  if (!mayPatchInstead) return change
+  const patch = await repair(await withPeers(options, id))
+  return patch.refused === null ? patch : change
+}
+
+function isEnsembleMember({ host, survey }: OpenedMember, { role }: RepairOptions): boolean {
+  const next = nextStartOf(host.executor.id, survey)
+  if (typeof next === 'string') return role === 'quorum'
+  return next.list !== null && next.list?.servers.size !== 1
+}
+
+/** A resync creates what a replaced disk lacks. Any other repair is refused, because the disk may only be unmounted. */
+function prepareReplacedDisk({ host, location: { layout } }: OpenedMember, options: RepairOptions): Refusal | null {
+  const myid = join(options.dir, 'myid')
+  const lacksId = !existsSync(myid) && (!existsSync(layout.snapshots) || readdirSync(layout.snapshots).length === 0)
+  if (options.remedy === RESYNC) {
+    for (const store of [layout.snapshots, layout.logs]) mkdirSync(store, { recursive: true })
+    if (lacksId) writeFileSync(myid, `${host.executor.id}\n`)
+    return null
+  }
+
+  if (!lacksId && existsSync(layout.dataLogDir.value)) return null
+  const empty = lacksId ? host.dataDir : host.dataLogDir
+  const why = `${empty} has no data. Check its mount. If the disk was replaced, run: ${repairCommand(options, RESYNC)}`
+  return refusal('other-command', why)
 }
 
 /** Adds the logs of the other members that can be read, which may have the records that this one has lost. */

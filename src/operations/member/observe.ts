@@ -25,7 +25,7 @@ export async function observeForChange(
   const observer = withoutOutsiders(await observerOf(found, signal))
   const copy = await openCopy(request)
   const view = observer.first
-  const member = [...view.members, ...knownServers(view)].find((one) => one.id === id)
+  const member = [...view.members, ...knownServers(view)].find((server) => server.id === id)
   if (member === undefined) throw new ZkopsError('usage', `server ${id} is not a member of ${found.target.ensemble}`)
   const bytes = copy.location.remote.listing.files.reduce((sum, file) => sum + file.allocatedBytes, 0)
   const waitMs = request.waitMs ?? defaultWaitMs(view, found.target, bytes)
@@ -53,8 +53,8 @@ export async function knownVersions(
 ): Promise<readonly string[]> {
   const access = { ...(await accessOf(target)), signal }
   // A server without a quorum reports its version only in its environment.
-  const reportedBy = async (one: RollMember): Promise<string | undefined> =>
-    one.version ?? environmentValue('zookeeper.version', one, access)
+  const reportedBy = async (server: RollMember): Promise<string | undefined> =>
+    server.version ?? environmentValue('zookeeper.version', server, access)
   const ofPeers = () => Promise.all(observer.first.members.map(reportedBy))
   const versions = await assumedVersions(await reportedBy(member), target.zookeeper, ofPeers)
   const known = versions.filter((version) => version !== undefined)

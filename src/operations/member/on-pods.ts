@@ -121,7 +121,7 @@ async function releaseUnchanged(verifies: boolean, work: HoldWork): Promise<read
   return checks
 }
 
-const FATES = {
+const RELEASE_OUTCOMES = {
   serves: { ok: true, text: 'serves' },
   alone: { ok: null, text: 'runs, but too few members do for a quorum' },
   crashes: { ok: false, text: 'has crashed again' },
@@ -131,7 +131,7 @@ const FATES = {
 async function servesCheck(set: MemberSet, name: string, work: HoldWork): Promise<Check> {
   const { target, signal } = work
   const voters = target.servers.filter(({ role }) => role !== 'observer')
-  const observe = async (): Promise<keyof typeof FATES> => {
+  const observe = async (): Promise<keyof typeof RELEASE_OUTCOMES> => {
     const own = await queryServer({ executor: set.servers.get(name)! }, work)
     if (serves(own)) return 'serves'
     if ((await readAgain(set, signal)).pods.some((pod) => pod.name === name && pod.keepsCrashing)) return 'crashes'
@@ -139,7 +139,8 @@ async function servesCheck(set: MemberSet, name: string, work: HoldWork): Promis
     const members = await Promise.all(voters.map((executor) => queryServer({ executor }, work)))
     return 2 * members.filter(({ answer }) => answer !== null).length > voters.length ? 'silent' : 'alone'
   }
-  const { ok, text } = FATES[await pollUntil(clock.now() + podWaitMs(work), signal, observe, (now) => now !== 'silent')]
+  const outcome = await pollUntil(clock.now() + podWaitMs(work), signal, observe, (now) => now !== 'silent')
+  const { ok, text } = RELEASE_OUTCOMES[outcome]
   const next = ok ? '' : `. For the next step, run: ${diagnoseCommand(target)}`
   return { check: SERVES, ok, detail: `pod ${name} was released, and ${text}${next}` }
 }

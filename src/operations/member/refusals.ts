@@ -63,7 +63,7 @@ async function filesVerdict(
   }
   const alone = judgeStop(own)
   if (alone.answer !== 'no') return alone
-  const all = view.overview.members.map((one) => surveyRunning(one, found.target, { includeLocal: true, signal }))
+  const all = view.overview.members.map((peer) => surveyRunning(peer, found.target, { includeLocal: true, signal }))
   return judgeStop(own, await Promise.all(all), view.membership)
 }
 
@@ -78,10 +78,11 @@ export async function memberStopRefusal(
   const fresh = (member.answer ?? listed.process) && (await surveyOf(member, env))
   const survey = fresh === undefined || fresh.failure !== undefined ? listed : fresh
   const files = await filesVerdict(view, survey, rehearsed, env)
-  if (env.keeper === member.id && (member.ready || !rehearsed.startsAfter)) {
-    const why = member.ready
-      ? 'serves, so resync the others one at a time'
-      : `would not start cleanly on its files: ${startProblem(rehearsed)}. Run: zkops data doctor${env.flags}`
+
+  const isKeeper = env.keeper === member.id
+  if (isKeeper && member.ready) return refusal('no-help', `${member.name} serves, so resync the others one at a time`)
+  if (isKeeper && !rehearsed.startsAfter) {
+    const why = `would not start cleanly on its files: ${startProblem(rehearsed)}. Run: zkops data doctor${env.flags}`
     return refusal('no-help', `${member.name} ${why}`)
   }
   if (env.keeper !== undefined) return unsavedRefusal(member.name, files, env.flags)
@@ -109,10 +110,12 @@ export async function idleRefusal(kind: string, rehearsed: RehearsedJob, env: Me
   if (!member.ready) return null
   const view = observer.first
   const unsaved = unsavedRefusal(member.name, await filesVerdict(view, rehearsed.edits.survey, rehearsed, env), flags)
+  if (unsaved !== null) return unsaved
+
   const hasPeers = view.members.some(({ id, ready }) => ready && id !== member.id)
-  if (unsaved !== null || kind !== 'data repair' || rehearsed.refused !== null || !hasPeers) return unsaved
+  const isIdleRepair = kind === 'data repair' && rehearsed.refused === null
+  if (!isIdleRepair || !hasPeers) return null
   const { ok, detail } = await sameDataCheck(member.id, await observer.poll(), env)
-  return ok
-    ? null
-    : refusal('no-help', `the files of ${member.name} need no repair, but its data is not verified: ${detail}`)
+  if (ok) return null
+  return refusal('no-help', `the files of ${member.name} need no repair, but its data is not verified: ${detail}`)
 }

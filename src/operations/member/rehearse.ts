@@ -92,7 +92,7 @@ export interface RehearsedJob extends Rehearsal, Omit<JobChange, 'apply'> {
   readonly after: Outlook | undefined
 }
 
-interface Circumstances {
+export interface Circumstances {
   readonly target: Target
   readonly responds: boolean
   readonly othersServe: boolean
@@ -131,55 +131,98 @@ export async function readCopy(
   return { tree: await readMemberTree(location, work), work }
 }
 
+/** A simulation that lacks one of the data files would be wrong. Throws `input.*`. */
+async function fetchDataFiles({ remote }: MemberLocation): Promise<void> {
+  const hidden = remote.listing.files.find(({ path, isReadable }) => !isReadable && path.includes('/version-2/'))
+  if (hidden !== undefined) throw unreadable(remote.server, hidden.path, 'permission denied', ACCESS_HINT)
+  await remote.fetchAll()
+}
+
+async function repairOptionsOf(
+  job: MemberJob,
+  location: MemberLocation,
+  { live, signal, progress }: MemberRequest,
+  now: Circumstances,
+): Promise<RepairOptions> {
+  const { releases } = await resolveServer(location.layout, { ...job.options, signal })
+  return {
+    jvmFlags: [],
+    peers: [],
+    acceptLoss: false,
+    live,
+    signal,
+    progress,
+    ...job.options,
+    ...copyOptions(location),
+    server: job.options?.server ?? reportedReleaseLine(releases, now.versions),
+  }
+}
+
+/** Simulates starts on a copy. A start replays the whole tree, so those that the planner simulates are reused. */
+class StartSimulator {
+  /** The options for the planner, through which it reports its own simulations. */
+  readonly options: RepairOptions
+  /** The latest simulation on the present files of the copy. */
+  latest: Outlook | undefined
+  private readonly location: MemberLocation
+
+  constructor(location: MemberLocation, options: RepairOptions) {
+    this.location = location
+    this.options = {
+      ...options,
+      onExamined: (examination, reaches) => {
+        this.latest = outlookOf(examination, reaches)
+      },
+    }
+  }
+
+  /** Returns the latest simulation, or else runs one. Undefined if the data directory does not exist. */
+  async outlook(): Promise<Outlook | undefined> {
+    if (this.latest === undefined && existsSync(this.location.directory)) {
+      this.latest = outlookOf(await examine(this.options))
+    }
+    return this.latest
+  }
+
+  /** Ignores the survey's dataDir, which shows the directories before they are created and given to the server's user. */
+  async simulateWithNewDirectories(): Promise<void> {
+    const { remote } = this.location
+    const survey = { ...remote.survey, dataDir: undefined }
+    this.latest = outlookOf(await examine({ ...this.options, remote: { ...remote, survey } }))
+  }
+}
+
 export async function rehearse(
   job: MemberJob,
   member: OpenedMember,
   request: MemberRequest,
   now: Circumstances,
 ): Promise<RehearsedJob> {
-  const { id, live, signal, progress } = request
   const { location } = member
-  const { directory, layout, remote } = location
-  const hidden = remote.listing.files.find(({ path, isReadable }) => !isReadable && path.includes('/version-2/'))
-  if (hidden !== undefined) throw unreadable(remote.server, hidden.path, 'permission denied', ACCESS_HINT)
-  await remote.fetchAll()
-  const { releases } = await resolveServer(layout, { ...job.options, signal })
-  let latest: Outlook | undefined
-  const options: RepairOptions = {
-    ...{ jvmFlags: [], peers: [], acceptLoss: false, live, signal, progress },
-    ...job.options,
-    ...copyOptions(location),
-    server: job.options?.server ?? reportedReleaseLine(releases, now.versions),
-    onExamined(examination, reaches) {
-      latest = outlookOf(examination, reaches)
-    },
-  }
-  const simulate = async (): Promise<Outlook | undefined> =>
-    existsSync(directory) ? outlookOf(await examine(options)) : undefined
+  const { directory } = location
+  await fetchDataFiles(location)
+  const simulator = new StartSimulator(location, await repairOptionsOf(job, location, request, now))
+
   const bundles = await listBundles(directory)
   const isInterrupted = (await unfinishedBundles(directory)).length > 0
   const command = `${job.kind} ${job.choice ?? ''}`
-  const isPut = !isInterrupted && (await wasPut(now.target, id, command, bundles))
-  if (isPut) latest = await simulate()
-  const isResumed = isPut && (starts(latest) || job.kind === 'data undo')
+  const isPut = !isInterrupted && (await wasPut(now.target, request.id, command, bundles))
+  const isResumed = isPut && (starts(await simulator.outlook()) || job.kind === 'data undo')
   const { apply, ...planned }: JobChange = isResumed
     ? idleChange(emptyPlan(job.kind, { directory }))
-    : await job.plan(member, options)
-  const before = latest ?? (now.responds ? await simulate() : undefined)
-  const isApplied = planned.refused === null && planned.plan.steps.length > 0
-  latest = isApplied ? undefined : before
-  const edits = await editsOf(member, bundles, isApplied ? (await apply()).journal : null)
-  if (edits.directories.length > 0) {
-    // The survey shows the directories before they are created and given to the server's user.
-    const survey = { ...remote.survey, dataDir: undefined }
-    latest = outlookOf(await examine({ ...options, remote: { ...remote, survey } }))
+    : await job.plan(member, simulator.options)
+  const before = now.responds ? await simulator.outlook() : simulator.latest
+
+  let journal: string | null = null
+  if (planned.refused === null && planned.plan.steps.length > 0) {
+    simulator.latest = undefined
+    journal = (await apply()).journal
   }
-  const after = latest ?? (planned.refused === null ? await simulate() : undefined)
-  const isEmpty =
-    BigInt.asIntN(64, after?.lastZxid ?? 1n) <= 0n && !existsSync(join(layout.dataLogDir.value, 'initialize'))
-  // Without a quorum to prove it and without consent, a new change has discarded no transaction.
-  const mayHaveDiscarded = (now.othersServe || edits.swap?.kind !== 'create') && (await hasQuarantinedLogs(directory))
-  const hasVoted = existsSync(directory) && ((await readMemberFiles(directory)).currentEpoch ?? 0n) > 0n
+  const edits = await editsOf(member, bundles, journal)
+  if (edits.directories.length > 0) await simulator.simulateWithNewDirectories()
+  const after = planned.refused === null ? await simulator.outlook() : simulator.latest
+
+  const { isEmpty, mayHaveDiscarded, hasVoted } = await remainingData(location, after, edits, now)
   const isUnconfirmed = request.keeper === undefined && planned.typed == null
   return {
     ...planned,
@@ -197,6 +240,26 @@ export async function rehearse(
     reliesOnOthers: isUnconfirmed && (isEmpty || mayHaveDiscarded),
     needsQuorum: isUnconfirmed && isEmpty && !hasVoted,
   }
+}
+
+interface RemainingData extends Pick<RehearsedJob, 'isEmpty' | 'hasVoted'> {
+  /** This change or an earlier one has quarantined logs whose transactions the member may now lack. */
+  readonly mayHaveDiscarded: boolean
+}
+
+async function remainingData(
+  { directory, layout }: MemberLocation,
+  after: Outlook | undefined,
+  edits: Rehearsal['edits'],
+  now: Circumstances,
+): Promise<RemainingData> {
+  // A server without data has the zxid 0, or -1 with db.autocreate=false.
+  const loadsNoData = after?.lastZxid != null && BigInt.asIntN(64, after.lastZxid) <= 0n
+  const isEmpty = loadsNoData && !existsSync(join(layout.dataLogDir.value, 'initialize'))
+  // Without a quorum to prove it and without consent, a new change has discarded no transaction.
+  const mayHaveDiscarded = (now.othersServe || edits.swap?.kind !== 'create') && (await hasQuarantinedLogs(directory))
+  const hasVoted = existsSync(directory) && ((await readMemberFiles(directory)).currentEpoch ?? 0n) > 0n
+  return { isEmpty, mayHaveDiscarded, hasVoted }
 }
 
 const starts = (outlook: Outlook | undefined): boolean => outlook?.checks.every(({ ok }) => ok !== false) ?? false

@@ -7,7 +7,7 @@ import { nearestRelease } from '../../config/release.ts'
 import { diagnoseCommand } from '../../ensemble/remedies.ts'
 import type { Baseline, Comparison } from '../../ensemble/restart/compare.ts'
 import { idOf } from '../../net/observe/model.ts'
-import { hex64 } from '../../support/bigint.ts'
+import { hex64, maxOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { compareMembers } from '../../znodes/members/compare.ts'
 import { checkResultFor } from '../../znodes/members/gate.ts'
@@ -20,7 +20,7 @@ export async function verifyMember(
   { view, baseline }: { readonly view: RollView; readonly baseline: Baseline },
   env: RestartEnv,
 ): Promise<readonly Check[]> {
-  const member = view.members.find((one) => one.id === id)!
+  const member = view.members.find((candidate) => candidate.id === id)!
   if (!member.ready) {
     const others = view.members.filter(({ answer }) => answer === null).map(({ name }) => name)
     // The first member of a new ensemble cannot have a quorum.
@@ -30,11 +30,11 @@ export async function verifyMember(
   }
   // An only server has no peer to compare with, so it must serve what the simulated start has loaded.
   const isAlone = view.members.filter(({ ready }) => ready).length === 1
-  const zxid = BigInt.asIntN(64, after?.lastZxid ?? 0n)
+  const zxid = maxOf(0n, BigInt.asIntN(64, after?.lastZxid ?? 0n))
   // Releases differ in their built-in znodes.
-  const znodes =
-    after && nearestRelease(after.server)?.line === nearestRelease(member.version ?? '')?.line ? (after.nodes ?? 0) : 0
-  const data = isAlone ? { zxid: hex64(zxid < 0n ? 0n : zxid), znodes, isExact: true } : undefined
+  const isSameRelease = after && nearestRelease(after.server)?.line === nearestRelease(member.version ?? '')?.line
+  const znodes = isSameRelease ? (after.nodes ?? 0) : 0
+  const data = isAlone ? { zxid: hex64(zxid), znodes, isExact: true } : undefined
   const compared = await compareWith({ ...baseline, ports: baseline.ports ?? {}, data }, member, view, env)
   return [
     { check: SERVES, ok: true, detail: `${member.name} is ${member.state}` },
@@ -66,7 +66,7 @@ export function checkOf(check: string, comparison: Comparison | undefined): read
 /** If counts and digests do not decide, the trees are read. Only znodes that ACLs hide may remain uncompared. Without an id, all members must agree. */
 export async function sameDataCheck(id: number | null, view: RollView, { found, signal }: RestartEnv): Promise<Check> {
   const serving = view.members.filter(({ ready }) => ready).map((member) => member.id)
-  const members = view.overview.members.filter((one) => serving.includes(idOf(one)!))
+  const members = view.overview.members.filter((member) => serving.includes(idOf(member)!))
   const request = { target: found.target, leaving: [], joiningOrPromoted: [], signal }
   let comparison = await compareMembers(members, { ...request, depth: 'small-trees' })
   if (comparison.verdict.verdict === 'unknown') {
@@ -75,11 +75,9 @@ export async function sameDataCheck(id: number | null, view: RollView, { found, 
   const { answer, detail, differing } = checkResultFor(comparison, request)
   const { trees } = comparison
   const check = id === null ? 'all members have the same tree' : "the member has the ensemble's data"
-  if (
-    answer === 'unknown' &&
-    trees?.unreadable.count &&
-    trees.failures.size + trees.unservable.size + trees.differing.count === 0
-  ) {
+  const isOnlyUnreadable =
+    trees?.unreadable.count && trees.failures.size + trees.unservable.size + trees.differing.count === 0
+  if (answer === 'unknown' && isOnlyUnreadable) {
     return { check, ok: true, detail: 'the readable znodes are equal; those that need a login were not compared' }
   }
   const isAnother = id !== null && differing.length > 0 && !differing.includes(id)

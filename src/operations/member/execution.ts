@@ -1,0 +1,158 @@
+/* Applies a rehearsed change to a member. The files and the ensemble may have changed since, so both are checked again. */
+
+import { basename } from 'node:path'
+import { listBundles } from '../../change/files/undo-bundle.ts'
+import { undoSwap } from '../../change/files/undo-files.ts'
+import { applyToMember, type MemberWork } from '../../change/member/apply.ts'
+import { editRefusal } from '../../change/member/edits.ts'
+import { forgetfulStartRefusal } from '../../change/member/gates.ts'
+import { startMember } from '../../change/member/service.ts'
+import type { RollView } from '../../change/restart/view.ts'
+import type { Baseline } from '../../ensemble/restart/compare.ts'
+import { type Election, leaderCheck, OLDER_DATA } from '../../ensemble/start-order.ts'
+import { type Applied, type Check, type Plan, type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
+import { nullOnFailure } from '../../support/errors.ts'
+import { type Course, replanRefusal, SERVES, type Situation, stoppedChecks } from './course.ts'
+import { memberSteps } from './plan.ts'
+import { type MemberEnv, memberStopRefusal } from './refusals.ts'
+import {
+  type Circumstances,
+  type MemberJob,
+  type MemberRequest,
+  type OpenedMember,
+  openCopy,
+  type RehearsedJob,
+  rehearse,
+} from './rehearse.ts'
+import { electionOutlook, joinOutlook, needsElection, observeElection } from './start.ts'
+import { verifyMember } from './verify.ts'
+
+/** After a confirmation that took longer, the other members are checked again for the discarded writes. */
+const PROOF_LIFETIME_MS = 60_000
+
+/** A change that has been rehearsed on a copy of the member's files. */
+export interface MemberDraft {
+  readonly job: MemberJob
+  readonly request: MemberRequest
+  readonly env: MemberEnv
+  readonly copy: OpenedMember
+  /** The state of the ensemble at the rehearsal. */
+  readonly now: Circumstances
+  readonly rehearsal: RehearsedJob
+  readonly rehearsedMs: number
+  readonly situation: Situation
+  readonly course: Course
+  /** zkops holds and releases the member's pod. */
+  readonly movesPod: boolean
+}
+
+export class MemberExecution {
+  readonly work: Omit<MemberWork<RehearsedJob>, 'plan'>
+  /** The election in which the member will vote, as last observed. Undefined if there is a leader. */
+  election: Election | undefined
+  private readonly draft: MemberDraft
+  /** The result of the job's `beforePut`. */
+  private savedTree: string | undefined
+  /** Set once the server runs on the new files. */
+  private started: { readonly rehearsed: RehearsedJob; readonly baseline: Baseline } | undefined
+
+  constructor(draft: MemberDraft, election: Election | undefined) {
+    const { env, rehearsal, course } = draft
+    const { member, service } = draft.situation
+    this.draft = draft
+    this.election = election
+    this.work = {
+      ...env,
+      service,
+      rehearsal,
+      steps: memberSteps(member, rehearsal, course),
+      bootMs: env.waitMs,
+      outage: false,
+      stopRefusal: (current) => memberStopRefusal(current, rehearsal, env),
+      startRefusal: (current, rehearsed) => this.startRefusal(current, rehearsed),
+      replan: (fingerprint) => this.replan(fingerprint),
+      verify: (rehearsed, running) => this.verify(rehearsed, running),
+    }
+  }
+
+  async apply(plan: Plan): Promise<Applied> {
+    const { env, request } = this.draft
+    const applied = await applyToMember({ ...this.work, plan })
+    // A server that has started has written to its files, so the change can no longer be undone.
+    if (applied.journal === null || this.started !== undefined) return { ...applied, undo: null }
+    const holdFlag = request.hold ? ' --hold' : ''
+    return { ...applied, undo: `zkops data undo ${basename(applied.journal)}${env.flags}${holdFlag}` }
+  }
+
+  /** Verifies the member after its change, once the starts of others have completed the quorum. */
+  async verifyLater(): Promise<readonly Check[]> {
+    const { env, request } = this.draft
+    const { rehearsed, baseline } = this.started!
+    try {
+      const current = await startMember(env.member, await env.observer.poll(), [], this.work)
+      return await verifyMember(request.id, rehearsed, { view: current, baseline }, env)
+    } catch (error) {
+      nullOnFailure(error)
+      return [{ check: SERVES, ok: false, detail: (error as Error).message }]
+    }
+  }
+
+  private async startRefusal(current: RollView, rehearsed: RehearsedJob): Promise<Refusal | null> {
+    const { env } = this.draft
+    const forgetful = rehearsed.needsQuorum ? forgetfulStartRefusal(current, env.member) : null
+    if (forgetful !== null) return forgetful
+    if (needsElection(current)) {
+      this.election = await observeElection(current, rehearsed, env)
+      return electionOutlook(this.election, rehearsed, env).refused
+    }
+    if (this.election === undefined) return null
+
+    // The plan expected an election, so the member has not been compared with this leader.
+    this.election = undefined
+    const { refused, loss } = await joinOutlook(current, rehearsed, env)
+    const why = `a quorum has formed after the plan was made, so the start may lose ${loss}`
+    return refused ?? (loss === undefined ? null : refusal('changed', why))
+  }
+
+  /** Rehearses the change again on the files of the stopped server, unless the first rehearsal still applies. */
+  private async replan(fingerprint: string): Promise<RehearsedJob> {
+    const { job, request, env, copy, now, rehearsal, rehearsedMs } = this.draft
+    const isCurrent = !job.beforePut && !now.responds && fingerprint === copy.files.fingerprint
+    const discards = rehearsal.reliesOnOthers || rehearsal.typed != null
+    const hasStaleProof = discards && Date.now() - rehearsedMs > PROOF_LIFETIME_MS
+    if (isCurrent && !hasStaleProof) return rehearsal
+
+    request.progress.step(`checking the files of ${env.member.name} again`)
+    // The old files return to the first copy, so that the unchanged ones are not fetched during the stop.
+    const { swap } = rehearsal.edits
+    const bundle = (await listBundles(copy.location.directory)).find(({ id }) => id === swap?.bundle.id)
+    if (swap?.kind === 'create') await undoSwap(bundle!)
+
+    const stopped = await openCopy(request, copy.location.remote)
+    this.savedTree = await job.beforePut?.(stopped)
+    const again = await rehearse(job, stopped, request, { ...now, responds: false })
+    throwIfRefused(replanRefusal(rehearsal, again) ?? editRefusal(again.edits))
+    return again
+  }
+
+  private async verify(
+    rehearsed: RehearsedJob,
+    running: { readonly view: RollView; readonly baseline: Baseline } | undefined,
+  ): Promise<readonly Check[]> {
+    const { request, env, situation } = this.draft
+    this.started = running && { rehearsed, baseline: running.baseline }
+    if (this.savedTree !== undefined) return [{ check: 'the tree is saved', ok: true, detail: this.savedTree }]
+    if (running === undefined) return stoppedChecks({ ...situation, ...rehearsed })
+    return [
+      ...rehearsed.after!.checks,
+      ...(await verifyMember(request.id, rehearsed, running, env)),
+      ...this.leaderChecks(running.view),
+    ]
+  }
+
+  private leaderChecks({ leaders: [leader] }: RollView): readonly Check[] {
+    const acceptsOlderData = this.draft.request.accept.includes(OLDER_DATA)
+    if (this.election === undefined || leader === undefined || acceptsOlderData) return []
+    return [leaderCheck(this.election, leader)]
+  }
+}
