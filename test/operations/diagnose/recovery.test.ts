@@ -232,6 +232,7 @@ const CRASHING = { ...DOWN, container: 'kubectl', platform: { state: 'down' } }
 const HELD_REPAIR = 'zkops data repair --member 1 --hold'
 
 test.each([
+  ['a hold', { ...DOWN, platform: { state: 'running', reason: '' } }, fault('diagnose.not-running', 1), [HELD_REPAIR]],
   ['damaged files', CRASHING, fault('log.crc', 1), [HELD_REPAIR]],
   [
     'a full claim',

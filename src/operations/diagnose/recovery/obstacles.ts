@@ -84,8 +84,10 @@ function needsPerson(fault: Draft, member: MemberFacts, evidence: Evidence): boo
 /** Whether a start alone would not bring back a server that is not running. */
 function staysDown({ consequenceOf }: Draft, member: MemberFacts, evidence: Evidence): boolean {
   const { id, condition, platform } = member
-  // A pod is started again by itself, so something keeps it down. OOMKilled is the platform's own term.
-  const wouldRecur = isPod(id, evidence) || platform?.reason.includes('OOMKilled') === true
+  // A pod is started again by itself, so something keeps it down. One that runs without its server is on hold.
+  const isFailingPod = isPod(id, evidence) && platform?.state !== 'running'
+  // OOMKilled is the platform's own term.
+  const wouldRecur = isFailingPod || platform?.reason.includes('OOMKilled') === true
   if (condition === 'suspended' || isUnstartedPod(member, evidence)) return true
   return wouldRecur && !consequenceOf
 }
