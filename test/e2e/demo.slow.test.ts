@@ -8,7 +8,7 @@ test('without Java, the demo generates, repairs and then diagnoses', { timeout: 
   expect(exitCode, stderr).toBe(0)
   const { steps, skipped } = JSON.parse(stdout) as DemoResult
   expect(steps.map(({ command }) => command).join('\n')).toMatch(
-    /^zkops config generate .*^zkops log verify .*^zkops data repair .*^zkops diagnose /ms,
+    /^zkops config generate .*^zkops log verify .*^zkops repair .*^zkops diagnose /ms,
   )
   expect(skipped.map(({ what }) => what)).toEqual(['the real ensemble'])
 })

@@ -5,20 +5,13 @@
  */
 
 import { open } from 'node:fs/promises'
-import { withSession } from '../../net/client/session.ts'
 import type { SandboxServer, SandboxStatus } from '../../sandbox/observe.ts'
 import { showFiles } from './samples.ts'
 import { type Guide, runZkops, zkopsOutput } from './steps.ts'
 
-const TIMEOUT_MS = 15_000
 /** The distance of the corrupted bytes from the end of their record. */
 const DAMAGE_FROM_END = 30
 const CONFIG = '/demo/config'
-const WRITES: readonly (readonly [path: string, first: string, second: string])[] = [
-  ['/demo', 'made by zkops demo', 'changed by zkops demo'],
-  [CONFIG, '{"replicas":2}', '{"replicas":3}'],
-]
-const PATHS = WRITES.map(([path]) => path).join(', ')
 
 export async function showEnsemble(guide: Guide): Promise<void> {
   const { root, zkops } = guide
@@ -37,11 +30,15 @@ export async function showEnsemble(guide: Guide): Promise<void> {
 async function runScenario(guide: Guide, name: string): Promise<void> {
   const { zkops, exiting } = guide
   const ensemble = ['--ensemble', name]
-  await writeSampleData(guide, await statusOf(guide, name))
-  const roll = ['roll', 'restart', ...ensemble, '--settle', '200ms', '--execute']
+  await exiting([0, 1], 'Show the leader and all members', 'status', ...ensemble)
+  await zkops('Create a znode', 'create', CONFIG, '{"replicas":2}', '--parents', ...ensemble, '-y')
+  await zkops('Change its value', 'set', CONFIG, '{"replicas":3}', ...ensemble, '-y')
+  await zkops('Read it', 'get', CONFIG, ...ensemble)
+
+  const roll = ['restart', '--all', ...ensemble, '--settle', '200ms', '-y']
   await zkops('Perform a rolling restart, leader last', ...roll)
   await zkops('Start a fourth server as a non-voter', 'sandbox', 'join', name)
-  await zkops('Add it to the ensemble', 'reconfig', 'add', 'server.4', ...ensemble, '--execute')
+  await zkops('Add it to the ensemble', 'reconfig', 'add', 'server.4', ...ensemble, '-y')
   await showFiles(guide)
 
   const { servers } = await statusOf(guide, name)
@@ -51,15 +48,15 @@ async function runScenario(guide: Guide, name: string): Promise<void> {
   await corruptLog(guide, broken.logDir)
   const copy = ['--peer', peer.logDir]
   await exiting([1], 'Find the damage, and a peer with a copy', 'data', 'doctor', '--config', broken.config, ...copy)
-  const patch = ['data', 'repair', broken.config, '--remedy', 'log.patch', ...copy]
-  await zkops('Apply the first remedy, which loses no data', ...patch, '--execute')
+  const patch = ['repair', broken.config, '--remedy', 'log.patch', ...copy]
+  await zkops('Apply the first remedy, which loses no data', ...patch, '-y')
 
   await zkops('Show the history of a znode from the repaired log', 'log', 'history', CONFIG, broken.logDir)
   // Several elections without a write, as on a slow machine, cause a warning.
   await exiting([0, 1], 'Check the epoch files', 'epoch', 'check', broken.config)
   await zkops('Start the repaired server', 'sandbox', 'start', name, id)
   // An ensemble of four voters triggers a finding, and a slow machine may trigger others.
-  await exiting([0, 1], 'Check health, as cron or monitoring would', 'health', 'check', ...ensemble)
+  await exiting([0, 1], 'Check health, as cron or monitoring would', 'health', ...ensemble)
 }
 
 async function statusOf({ root, signal }: Guide, name: string): Promise<SandboxStatus> {
@@ -78,17 +75,4 @@ async function corruptLog({ root, signal, step }: Guide, logDir: string): Promis
     await handle.write(Buffer.from('OOPS'), 0, 4, position).finally(() => handle.close())
     return 0
   })
-}
-
-async function writeSampleData(guide: Guide, { connect }: SandboxStatus): Promise<void> {
-  const { signal } = guide
-  await guide.step('Write some data', `(a client of ${connect}) create and set ${PATHS}`, () =>
-    withSession({ connect, timeoutMs: TIMEOUT_MS, routes: null, signal }, async (session) => {
-      for (const [path, first, second] of WRITES) {
-        await session.create(path, Buffer.from(first))
-        await session.set(path, Buffer.from(second))
-      }
-      return 0
-    }),
-  )
 }

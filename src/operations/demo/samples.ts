@@ -14,10 +14,10 @@ export function showGenerate({ zkops }: Guide): Promise<void> {
   return withTemporaryDirectory(async (directory) => {
     const output = join(directory, 'members')
     const facts = ['--profile', 'medium', '--ram', '8GiB', '--log-dir', '/ssd/zookeeper', '--log-device', 'ssd']
-    const servers = ['--server', '1=zk1:2888:3888', '2=zk2:2888:3888', '3=zk3:2888:3888']
+    const servers = ['--server', 'zk1,zk2,zk3']
     const title = 'Generate the configuration of three members with 8 GiB of memory and an SSD'
-    await zkops(title, 'config', 'generate', ...facts, ...servers, '--output', output, '--execute')
-    await zkops('Lint the generated files', 'config', 'lint', output, '--zookeeper', DEFAULT_RELEASE_LINE)
+    await zkops(title, 'config', 'generate', ...facts, ...servers, '--output', output, '-y')
+    await zkops('Lint the generated files', 'lint', output, '--zookeeper', DEFAULT_RELEASE_LINE)
   })
 }
 
@@ -42,7 +42,7 @@ export async function showIncidents({ root, zkops, exiting }: Guide): Promise<vo
   await exiting([1], 'Show what changed since that point in time', ...diff)
   await withTemporaryDirectory(async (directory) => {
     const build = ['snapshot', 'build', samples, '--at', `before delete ${DELETED}`]
-    await zkops('Restore the state before the deletion', ...build, '--output', join(directory, 'restored'), '--execute')
+    await zkops('Restore the state before the deletion', ...build, '--output', join(directory, 'restored'), '-y')
   })
 }
 
@@ -56,7 +56,7 @@ export function corruptSamples({ root, step, zkops, exiting }: Guide): Promise<v
       return 0
     })
     await exiting([1], 'Find out why the server cannot start', 'data', 'doctor', directory)
-    await zkops('Apply the proposed remedy', 'data', 'repair', directory, '--remedy', 'log.header-short', '--execute')
+    await zkops('Apply the proposed remedy', 'repair', directory, '--remedy', 'log.header-short', '-y')
   })
 }
 
