@@ -1,9 +1,9 @@
 /* The settings of a generated member, each with its reason, in file order. */
 
 import { ZkopsError } from '../../support/errors.ts'
-import { keySpec } from '../keys/table.ts'
+import { isReadBy, keySpec } from '../keys/table.ts'
 import { PROMETHEUS_PROVIDER } from '../prometheus.ts'
-import { isSince, type Release } from '../release.ts'
+import type { Release } from '../release.ts'
 import type { LogDevice } from './facts.ts'
 import type { NewMember } from './members.ts'
 import {
@@ -85,7 +85,7 @@ export function targetOfKey(key: string): Pick<GeneratedValue, 'key' | 'place'> 
 
 function isSupportedBy(release: Release, key: string): boolean {
   const spec = keySpec(key)
-  return spec === undefined || (isSince(release, spec.since) && (spec.until ?? release.line) >= release.line)
+  return spec === undefined || isReadBy(spec, release)
 }
 
 function* fileValues(member: NewMember, paths: MemberPaths, inputs: ValueInputs): Generator<GeneratedValue> {

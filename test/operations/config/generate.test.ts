@@ -227,6 +227,10 @@ describe('file contents', () => {
 })
 
 describe('values', () => {
+  test('--set takes a key that is also a property of every object', () => {
+    expect(() => planGenerate(options({ set: ['constructor=x'] }))).not.toThrow(/cannot set/)
+  })
+
   test.each([
     ['medium', 8 * GIB, null, 4096],
     ['medium', 16 * GIB, null, 8192],

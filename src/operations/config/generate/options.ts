@@ -56,11 +56,11 @@ export function checkedPath(flag: string, path: string): string {
   throw new ZkopsError('usage', `invalid ${flag} "${path}": expected an absolute path of letters, digits and . _ @ + -`)
 }
 
-const FLAG_FOR_KEY: Readonly<Record<string, string>> = {
-  dataDir: '--data-dir',
-  dataLogDir: '--log-dir',
-  dynamicConfigFile: '--conf-dir',
-}
+const FLAG_FOR_KEY: ReadonlyMap<string, string> = new Map([
+  ['dataDir', '--data-dir'],
+  ['dataLogDir', '--log-dir'],
+  ['dynamicConfigFile', '--conf-dir'],
+])
 
 export function settingsOf(set: readonly string[]): Map<string, string> {
   return new Map(
@@ -71,7 +71,7 @@ export function settingsOf(set: readonly string[]): Map<string, string> {
           hint: 'For example --set maxSessionTimeout=60000.',
         })
       }
-      const flag = key.startsWith('server.') ? '--server' : FLAG_FOR_KEY[key]
+      const flag = key.startsWith('server.') ? '--server' : FLAG_FOR_KEY.get(key)
       if (flag !== undefined) throw new ZkopsError('usage', `--set cannot set ${key}: use ${flag}`)
       if (targetOfKey(key).place === 'java.env' && !/^[\w.,:/@%+=-]+$/.test(text)) {
         throw new ZkopsError('usage', `invalid --set "${text}": shell special characters are not allowed in JVM flags`)
