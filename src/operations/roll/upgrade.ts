@@ -42,55 +42,31 @@ export function upgradeKind(to: string, progress: Progress, recorded?: string): 
     if (actions.sandbox !== null) releaseFor(to)
 
     const pending = members.filter((member) => !runs(member, version))
-    const unknown = unknownReleases(pending, version, env)
-    const runtimes = await runtimesOf(pending, env)
-    const sources = runtimes.map((runtime) => ({ ...runtime, from: assumedRelease(runtime.member, env) }))
-    // The --exec of an upgrade installs the release, so the remedies must not repeat it.
-    const traps = upgradeChanges(sources, release, env.found.target.flags)
-    const java = checkJava(runtimes, release, env.accept)
-    const running = runtimes.map(({ member, compresses }) => ({ ...member, compresses }))
-    const data = await checkDirectories(pending, release, env, progress)
-
-    const { sandbox } = actions
+    const { refused, findings } = await judgeUpgrade(pending, { to, version, release }, env, progress)
     const { undo, isCommand } = undoOf(pending, to, env)
     // An ensemble keeps serving after a failed step, but an only server has to go back at once.
     const canRevert = votersIn(env.observer.first).length === 1 && isCommand
     const from = recorded ?? (canRevert ? releaseOf(pending[0]!.version ?? '')?.name : undefined)
     const inventory = recordRelease(release, version, env)
-    let installation: Promise<Installation> | undefined
-    const install = async () => {
-      installation ??= installRelease(release, progress, env.signal)
-      await installation
-    }
+    const sandboxHooks = actions.sandbox && sandboxPhase(actions.sandbox, release, progress, env)
 
     return {
       kind: 'roll upgrade',
       base: { to },
       data: { to, from },
       release,
-      refused:
-        downgradeRefusal(running, to, env.accept) ??
-        trapRefusal(traps) ??
-        unknown.refused ??
-        java.refused ??
-        data.refused,
-      findings: [...java.findings, ...traps, ...unknown.findings, ...data.findings, ...oldFiles(runtimes)],
+      refused,
+      findings,
       undo,
       isUndoManual: !isCommand,
-      ...(sandbox === null ? {} : { begin: install }),
+      ...(sandboxHooks && { begin: sandboxHooks.before }),
       phases: [
         {
           verb: 'upgrade',
           detail: ({ version }) => `${version ?? 'unknown release'} → ${to}`,
           revert: (member, work) => (from === undefined ? undefined : reversalOf(member, from, work)),
           isDone: (member) => runs(member, version),
-          // A resumed roll skips `begin`, so each step also ensures the installation.
-          ...(sandbox === null
-            ? {}
-            : {
-                before: install,
-                actions: (member) => sandboxActions(member, sandbox, release, () => installation!, env),
-              }),
+          ...sandboxHooks,
           after: async (member) =>
             runs(member, version) ? undefined : `it runs ${member.version ?? 'an unknown release'}, not ${to}`,
         },
@@ -98,6 +74,54 @@ export function upgradeKind(to: string, progress: Progress, recorded?: string): 
       closing: inventory?.closing(),
       checks: async (all) => [releaseCheck(all, version), ...(inventory ? [inventory.check()] : [])],
     }
+  }
+}
+
+interface Destination {
+  /** As the user has written it. */
+  readonly to: string
+  readonly version: Version
+  readonly release: Release
+}
+
+/** Checks the path from each member's release, its settings, its Java version and its data. */
+async function judgeUpgrade(
+  pending: readonly RollMember[],
+  { to, version, release }: Destination,
+  env: RollEnv,
+  progress: Progress,
+): Promise<Judgement> {
+  const unknown = unknownReleases(pending, version, env)
+  const runtimes = await runtimesOf(pending, env)
+  const sources = runtimes.map((runtime) => ({ ...runtime, from: assumedRelease(runtime.member, env) }))
+  // The --exec of an upgrade installs the release, so the remedies must not repeat it.
+  const traps = upgradeChanges(sources, release, env.found.target.flags)
+  const java = checkJava(runtimes, release, env.accept)
+  const running = runtimes.map(({ member, compresses }) => ({ ...member, compresses }))
+  const data = await checkDirectories(pending, release, env, progress)
+
+  return {
+    refused:
+      downgradeRefusal(running, to, env.accept) ??
+      trapRefusal(traps) ??
+      unknown.refused ??
+      java.refused ??
+      data.refused,
+    findings: [...java.findings, ...traps, ...unknown.findings, ...data.findings, ...oldFiles(runtimes)],
+  }
+}
+
+/** Installs the release for a sandbox once. A resumed roll skips `begin`, so each step also ensures the installation. */
+function sandboxPhase(sandbox: SandboxSpec, release: Release, progress: Progress, env: RollEnv) {
+  let installation: Promise<Installation> | undefined
+  const install = async () => {
+    installation ??= installRelease(release, progress, env.signal)
+    await installation
+  }
+
+  return {
+    before: install,
+    actions: (member: RollMember) => sandboxActions(member, sandbox, release, () => installation!, env),
   }
 }
 
