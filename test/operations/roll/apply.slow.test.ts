@@ -243,12 +243,12 @@ test('stops if a member does not come back as planned', async () => {
 
 test('the undo is a command or null', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
-  const undone = (undo: string): RollKindOf => {
+  const undone = (undo: string, isUndoManual = false): RollKindOf => {
     const kind = doing((id) => ensemble.restart(id))
-    return async (scene) => ({ ...(await kind(scene)), undo })
+    return async (scene) => ({ ...(await kind(scene)), undo, isUndoManual })
   }
   const only = { servers: [1] }
-  expect((await rolled(ensemble, undone('no roll leads back'), only)).undo).toBeNull()
+  expect((await rolled(ensemble, undone('no roll leads back', true), only)).undo).toBeNull()
   expect((await rolled(ensemble, undone('zkops roll back'), only)).undo).toBe('zkops roll back')
 })
 
