@@ -4,6 +4,9 @@ import { readStart, statOf } from './file-status.ts'
 export type ArchiveFormat = 'tar' | 'tar.gz' | 'zip'
 
 const HEAD_BYTES = 4096
+const GZIP_MAGIC = '1f8b'
+/** A zip file starts with its first entry or, if it is empty, with the end of its directory. */
+const ZIP_MAGICS = ['504b0304', '504b0506']
 const TAR_CHECKSUM_OFFSET = 148
 const TAR_MAGIC_OFFSET = 257
 
@@ -11,8 +14,8 @@ const TAR_MAGIC_OFFSET = 257
 export function archiveFormat(file: string): ArchiveFormat | undefined {
   const head = readHead(file)
   if (head === undefined) return undefined
-  if (['504b0304', '504b0506'].includes(head.toString('hex', 0, 4))) return 'zip'
-  if (head.toString('hex', 0, 2) !== '1f8b') return isTar(head) ? 'tar' : undefined
+  if (ZIP_MAGICS.includes(head.toString('hex', 0, 4))) return 'zip'
+  if (head.toString('hex', 0, 2) !== GZIP_MAGIC) return isTar(head) ? 'tar' : undefined
   // Loading zlib is slow, and most commands never get here.
   const { gunzipSync, constants } = process.getBuiltinModule('node:zlib')
   return attempt(() => isTar(gunzipSync(head, { finishFlush: constants.Z_SYNC_FLUSH }))) ? 'tar.gz' : undefined

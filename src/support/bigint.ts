@@ -20,5 +20,6 @@ export function minOf(a: bigint, b: bigint): bigint {
 
 /** The comparator for `sort`. */
 export function ascending(a: bigint, b: bigint): number {
-  return a < b ? -1 : a > b ? 1 : 0
+  if (a < b) return -1
+  return a > b ? 1 : 0
 }

@@ -7,7 +7,7 @@ const UNITS: readonly (readonly [spellings: RegExp, ms: number])[] = [
   [/^(ms|msecs?|millis|milliseconds?)$/i, 1],
   [/^(s|secs?|seconds?)$/i, 1000],
   [/^(m|mins?|minutes?)$/i, 60_000],
-  [/^(h|hrs?|hours?)$/i, 3_600_000],
+  [/^(h|hrs?|hours?)$/i, HOUR_MS],
   [/^(d|days?)$/i, DAY_MS],
   [/^(w|weeks?)$/i, 7 * DAY_MS],
 ]
@@ -50,8 +50,8 @@ function invalidReason(text: string): string {
 export const secondsText = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 
 const STEPS = [
-  ['d', 86_400_000],
-  ['h', 3_600_000],
+  ['d', DAY_MS],
+  ['h', HOUR_MS],
   ['min', 60_000],
   ['s', 1000],
 ] as const

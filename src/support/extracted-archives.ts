@@ -51,6 +51,9 @@ export function extractedArchiveOf(path: string): ExtractedArchive | undefined {
   return archives.find(({ directory }) => `${path}/`.startsWith(`${directory}/`))
 }
 
+/** Matches from the start of a zkops command to the end of the JSON string that contains it. */
+const COMMAND_IN_JSON = /zkops [^"\\]*(?:\\.[^"\\]*)*/g
+
 const ENCODINGS = {
   text: (path: string): string => path,
   json: (path: string): string => JSON.stringify(path).slice(1, -1),
@@ -60,14 +63,19 @@ const ENCODINGS = {
 /** Rewrites temporary paths as ARCHIVE/PATH, a form that read-only commands accept, or as a member's own paths. */
 export function withArchivePaths(output: string, syntax: keyof typeof ENCODINGS = 'text'): string {
   const encode = ENCODINGS[syntax]
-  const rewrite = (plain: string): string =>
-    rewrites.reduce((result, one) => one(result, (note) => syntax === 'text' && dueNotes.add(note)), plain)
-  const inJson = (part: string): string =>
-    (hasTemporaryPath(part) && attempt(() => encode(rewrite(JSON.parse(`"${part}"`))))) || part
-  const text = syntax === 'json' ? output.replace(/zkops [^"\\]*(?:\\.[^"\\]*)*/g, inJson) : rewrite(output)
-  for (const [directory, note] of notes) if (syntax === 'text' && text.includes(directory)) dueNotes.add(note)
-  return [...names].reduce(
-    (result, [directory, file]) => result.replaceAll(encode(directory), () => encode(file)),
-    text,
-  )
+  const addNote = (note: string): void => {
+    if (syntax === 'text') dueNotes.add(note)
+  }
+  const rewriteAll = (plain: string): string => rewrites.reduce((result, rewrite) => rewrite(result, addNote), plain)
+  const rewriteInJson = (command: string): string => {
+    if (!hasTemporaryPath(command)) return command
+    return attempt(() => encode(rewriteAll(JSON.parse(`"${command}"`)))) || command
+  }
+
+  let text = syntax === 'json' ? output.replace(COMMAND_IN_JSON, rewriteInJson) : rewriteAll(output)
+  for (const [directory, note] of notes) {
+    if (syntax === 'text' && text.includes(directory)) dueNotes.add(note)
+  }
+  for (const [directory, name] of names) text = text.replaceAll(encode(directory), () => encode(name))
+  return text
 }

@@ -34,6 +34,9 @@ export function getOrInsert<K, V>(
   create: () => NoInfer<V>,
 ): V {
   let value = map.get(key)
-  if (value === undefined) map.set(key, (value = create()))
+  if (value === undefined) {
+    value = create()
+    map.set(key, value)
+  }
   return value
 }

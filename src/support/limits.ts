@@ -105,15 +105,21 @@ export async function readTextInput(file: string, limit: SizeLimit, signal?: Abo
 
 /** Detects UTF-16 by its byte order mark, or by two leading ASCII characters. */
 function encodingOf([a, b, c, d]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if ((a === 0xff && b === 0xfe) || (a && b === 0 && c && d === 0)) return 'utf-16le'
-  if ((a === 0xfe && b === 0xff) || (a === 0 && b && c === 0 && d)) return 'utf-16be'
+  if (a === 0xff && b === 0xfe) return 'utf-16le'
+  if (a === 0xfe && b === 0xff) return 'utf-16be'
+
+  const isAscii = (high: number | undefined, low: number | undefined): boolean => high === 0 && Boolean(low)
+  if (isAscii(b, a) && isAscii(d, c)) return 'utf-16le'
+  if (isAscii(a, b) && isAscii(c, d)) return 'utf-16be'
   return 'utf-8'
 }
+
+const UTF32_BYTE_ORDER_MARKS = ['fffe0000', '0000feff']
 
 /** Decodes UTF-8 or UTF-16 and drops the byte order mark. Line endings are kept. */
 export function decodeText(bytes: Buffer, file: string): string {
   const start = bytes.toString('hex', 0, 4)
-  if (start === 'fffe0000' || start === '0000feff') {
+  if (UTF32_BYTE_ORDER_MARKS.includes(start)) {
     throw new ZkopsError('input.malformed', `${file} is encoded in UTF-32`, { file, hint: 'Save the file as UTF-8.' })
   }
   return new TextDecoder(encodingOf(bytes)).decode(bytes)

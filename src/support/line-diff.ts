@@ -19,7 +19,10 @@ export function lineDiff(before: readonly string[], after: readonly string[]): D
   const right = after.slice(start, after.length - end)
   const changes = diffArrays(left, right, { maxEditLength: MAX_EDITS })
   if (changes === undefined) return [...withSign('-', left), ...withSign('+', right)]
-  return changes.flatMap(({ added, removed, value }) => (added || removed ? withSign(added ? '+' : '-', value) : []))
+  return changes.flatMap(({ added, removed, value }) => {
+    if (added) return withSign('+', value)
+    return removed ? withSign('-', value) : []
+  })
 }
 
 function withSign(sign: '-' | '+', lines: readonly string[]): DiffLine[] {

@@ -5,6 +5,7 @@
  */
 export function pathGlob(pattern: string): (path: string) => boolean {
   const tokens = tokensOf(pattern)
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: This loop runs for each character of every path, so its state stays in local variables.
   return (path) => {
     let at = 0
     let token = 0
@@ -47,14 +48,22 @@ function tokensOf(pattern: string): readonly number[] {
   for (let i = 0; i < pattern.length; i++) {
     const char = pattern[i]!
     if (char === '*') {
-      const from = i
-      while (pattern[i + 1] === '*') i++
-      tokens.push(i > from ? GLOBSTAR : STAR)
+      const stars = starsAt(pattern, i)
+      tokens.push(stars > 1 ? GLOBSTAR : STAR)
+      i += stars - 1
     } else if (char === '?') {
       tokens.push(ANY)
     } else {
-      tokens.push(pattern.charCodeAt(char === '\\' && i + 1 < pattern.length ? ++i : i))
+      const isEscape = char === '\\' && i + 1 < pattern.length
+      if (isEscape) i++
+      tokens.push(pattern.charCodeAt(i))
     }
   }
   return tokens
+}
+
+function starsAt(pattern: string, start: number): number {
+  let end = start
+  while (pattern[end] === '*') end++
+  return end - start
 }

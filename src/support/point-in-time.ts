@@ -21,7 +21,7 @@ export interface PointInTime {
 }
 
 export function isLatest({ zxid, timeMs, beforeZxid, beforeDelete }: PointInTime): boolean {
-  return [zxid, timeMs, beforeZxid, beforeDelete].every((one) => one === undefined)
+  return [zxid, timeMs, beforeZxid, beforeDelete].every((field) => field === undefined)
 }
 
 /**
@@ -31,5 +31,6 @@ export function isLatest({ zxid, timeMs, beforeZxid, beforeDelete }: PointInTime
 export function deletionPaths({ beforeDelete: path, chroot = null }: PointInTime): string[] {
   if (path === undefined) return []
   if (chroot === null) return [path]
-  return [path === '/' ? chroot : `${chroot}${path}`, ...(isWithin(path, chroot) ? [path] : [])]
+  const belowChroot = path === '/' ? chroot : `${chroot}${path}`
+  return isWithin(path, chroot) ? [belowChroot, path] : [belowChroot]
 }

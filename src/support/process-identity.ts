@@ -52,12 +52,16 @@ export interface ProcessState {
   readonly startedAt: string
 }
 
+/** Indexes into the fields of /proc/PID/stat that follow the program name. */
+const THREADS_FIELD = 17
+const START_TIME_FIELD = 19
+
 export function procStat(pid: number): ProcessState | undefined {
   return attempt(() => {
     const text = readFileSync(`/proc/${pid}/stat`, 'utf8')
     // The second field is the program name in parentheses, and may contain any character.
     const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
-    return { state: fields[0]!, threads: Number(fields[17]), startedAt: fields[19]! }
+    return { state: fields[0]!, threads: Number(fields[THREADS_FIELD]), startedAt: fields[START_TIME_FIELD]! }
   })
 }
 

@@ -12,16 +12,17 @@ export function shellWords(line: string): ShellWords {
     if (/^\s/.test(part)) {
       if (word !== undefined) words.push(word)
       word = undefined
-    } else if (part.length > 1 && part.startsWith('\\')) {
-      word = (word ?? '') + part[1]
-    } else if (/^['"]/.test(part)) {
-      word = (word ?? '') + part.replace(/^(['"])(.*?)\1?$/s, '$2')
     } else {
-      word = (word ?? '') + part
+      word = (word ?? '') + unquoted(part)
     }
   }
   if (word !== undefined) words.push(word)
   return { words, open: word !== undefined }
+}
+
+function unquoted(part: string): string {
+  const isEscaped = part.length > 1 && part.startsWith('\\')
+  return isEscaped ? part[1]! : part.replace(/^(['"])(.*?)\1?$/s, '$2')
 }
 
 /** How an interactive shell of zkops splits a line, and how it writes a completed path. */

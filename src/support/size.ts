@@ -30,6 +30,6 @@ export function parseSizeBytes(input: string): number {
 
 /** Formats a size in the largest binary unit that divides it, such as `16 MiB`. */
 export function exactSizeText(bytes: number): string {
-  const power = [4, 3, 2, 1].find((one) => bytes > 0 && bytes % 1024 ** one === 0)
+  const power = [4, 3, 2, 1].find((exponent) => bytes > 0 && bytes % 1024 ** exponent === 0)
   return power === undefined ? `${bytes} B` : `${bytes / 1024 ** power} ${PREFIXES[power - 1]}iB`
 }

@@ -36,7 +36,8 @@ export class Thread<Job extends object, Result extends object> {
     const source = `
       const __name = (value) => value
       const { parentPort, workerData } = process.getBuiltinModule('node:worker_threads')
-      const [handle, buffersOf] = [(${setup})(workerData), ${buffersOf}]
+      const handle = (${setup})(workerData)
+      const buffersOf = ${buffersOf}
       parentPort.on('message', (job) => {
         const result = handle(job)
         parentPort.postMessage(result, buffersOf(result))
@@ -51,7 +52,8 @@ export class Thread<Job extends object, Result extends object> {
       const resourceLimits = { maxYoungGenerationSizeMb: 2 }
       // Without its own stdout and stderr, a worker would switch those of the process to non-blocking mode.
       const options = { eval: true, workerData, execArgv: [], env: {}, stdout: true, stderr: true, resourceLimits }
-      const worker = (this.#worker = new Worker(source, options))
+      const worker = new Worker(source, options)
+      this.#worker = worker
       const fail = (error: unknown): void => {
         this.#isReady = false
         for (const { reject } of this.#waiting.splice(0)) reject(error)
@@ -59,8 +61,13 @@ export class Thread<Job extends object, Result extends object> {
       }
       worker.on('error', fail).on('exit', () => fail(new Error('a worker thread has stopped')))
       worker.on('message', (result: Result | null) => {
-        if (result === null) resolve((this.#isReady = this.#worker !== undefined))
-        else this.#waiting.shift()?.resolve(result)
+        if (result === null) {
+          // The thread has started, but may have been closed in the meantime.
+          this.#isReady = this.#worker !== undefined
+          resolve(this.#isReady)
+        } else {
+          this.#waiting.shift()?.resolve(result)
+        }
         if (this.#waiting.length === 0) this.#worker?.unref()
       })
     }).catch(() => false)

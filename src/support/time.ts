@@ -64,7 +64,9 @@ export function instantsAt(clockMs: number, zone: TimeZone): readonly number[] {
 
 /** `UTC`, `+08:00`. */
 export function offsetName(ms: number): string {
-  return ms === 0 ? 'UTC' : `${ms < 0 ? '-' : '+'}${new Date(Math.abs(ms)).toISOString().slice(11, 16)}`
+  if (ms === 0) return 'UTC'
+  const sign = ms < 0 ? '-' : '+'
+  return `${sign}${new Date(Math.abs(ms)).toISOString().slice(11, 16)}`
 }
 
 function offsetMs(text: string): number | undefined {
@@ -191,13 +193,24 @@ function wallClockMs(input: string, fields: Fields): number {
   const date = new Date(0)
   date.setUTCFullYear(number('year'), month, number('day'))
   if (date.getUTCMonth() !== month) throw invalid(input, 'this date does not exist')
+
   const half = fields.half?.toLowerCase()
-  const hour = half === undefined ? number('hour') : (number('hour') % 12) + (half === 'pm' ? 12 : 0)
-  const ms = ((hour * 60 + number('minute')) * 60 + number('second')) * 1000 + fractionMs(fields.fraction)
-  if (ms > DAY_MS || number('minute') > 59 || number('second') > 59 || (half !== undefined && number('hour') > 12)) {
+  const hour = hourOfDay(number('hour'), half)
+  const minute = number('minute')
+  const second = number('second')
+  const ms = ((hour * 60 + minute) * 60 + second) * 1000 + fractionMs(fields.fraction)
+  const exceedsHalfDay = half !== undefined && number('hour') > 12
+  const hasInvalidField = exceedsHalfDay || minute > 59 || second > 59
+  if (hasInvalidField || ms > DAY_MS) {
     throw invalid(input, 'this time of day does not exist')
   }
   return date.getTime() + ms
+}
+
+/** `half` is "am" or "pm" for a 12-hour clock. */
+function hourOfDay(hour: number, half: string | undefined): number {
+  if (half === undefined) return hour
+  return (hour % 12) + (half === 'pm' ? 12 : 0)
 }
 
 function fractionMs(digits = ''): number {

@@ -35,14 +35,19 @@ export function ensureWatchdog(): void {
 export function cleanUpAfterExit(leftover: Leftover): () => void {
   leftovers.add(leftover)
   update()
-  return () => void (leftovers.delete(leftover) && update())
+  return () => {
+    if (leftovers.delete(leftover)) update()
+  }
 }
 
-const processIds = (): readonly number[] => [...leftovers].flatMap((item) => ('pid' in item ? item.pid : []))
+const processIds = (): readonly number[] =>
+  [...leftovers].flatMap((leftover) => ('pid' in leftover ? leftover.pid : []))
 
 function update(): void {
-  const directories = [...leftovers].flatMap((item) => ('pid' in item ? [] : printfFormat(Buffer.from(item.directory))))
-  const idle = [...leftovers].flatMap((item) => ('pid' in item && item.needsSignal ? item.pid : []))
+  const directories = [...leftovers].flatMap((leftover) =>
+    'pid' in leftover ? [] : printfFormat(Buffer.from(leftover.directory)),
+  )
+  const idle = [...leftovers].flatMap((leftover) => ('pid' in leftover && leftover.needsSignal ? leftover.pid : []))
   watchdog?.stdin?.write(`${processIds().join(' ')}:${idle.join(' ')}:${directories.join(' ')}\n`)
 }
 

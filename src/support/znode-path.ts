@@ -57,7 +57,8 @@ export function baseName(path: string): string {
 
 /** Whether `path` is `root` or one of its descendants. */
 export function isWithin(path: string, root: string): boolean {
-  return root === '/' || (path.startsWith(root) && (path.length === root.length || path[root.length] === '/'))
+  if (root === '/') return true
+  return path.startsWith(root) && (path.length === root.length || path[root.length] === '/')
 }
 
 export function childPath(parent: string, name: string): string {
