@@ -1,4 +1,5 @@
 /* The disk usage of a tree: bytes and znodes by prefix and by depth, and the largest and widest znodes. */
+import { INT_BYTES } from '../formats/jute/reader.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
 import type { Count } from '../support/json-types.ts'
 import { levelsOf, requireFound, type SubtreeSizes, type TreeSource } from './source.ts'
@@ -50,7 +51,7 @@ export interface DiskUsageOptions {
 
 export const TOP = 10
 
-/** Throws the errors of `required`. */
+/** Throws the errors of `requireFound`. */
 export async function diskUsage(source: TreeSource, options: DiskUsageOptions): Promise<DiskUsage> {
   const usage = await lazyDiskUsage(source, options)
   return { ...usage, ...materialize(usage) }
@@ -60,7 +61,7 @@ function materialize(usage: LazyUsage): Usage {
   return { ...usage, children: Array.from(usage.children, materialize) }
 }
 
-/** For results without `top`, which may list every znode. Throws the errors of `required`. */
+/** For results without `top`, which may list every znode. Throws the errors of `requireFound`. */
 export async function lazyDiskUsage(
   source: TreeSource,
   { path, depth, top }: DiskUsageOptions,
@@ -108,9 +109,10 @@ export function widestParents(sizes: SubtreeSizes, top: number): WideParent[] {
   const { firsts } = sizes
   const topParents = topZnodes(sizes, top, (i) => firsts[i + 1]! - firsts[i]!)
   return topParents.map(({ number: i, value }) => {
-    let listBytes = 4
+    // Jute writes a length before the list and before each name.
+    let listBytes = INT_BYTES
     for (let child = firsts[i]!; child < firsts[i + 1]!; child++) {
-      listBytes += 4 + Buffer.byteLength(textOf(sizes.name(child)))
+      listBytes += INT_BYTES + Buffer.byteLength(textOf(sizes.name(child)))
     }
     return { path: sizes.path(i), children: value, listBytes }
   })
@@ -136,7 +138,7 @@ export function topEntries<T>(limit: number) {
     /** The value that a new entry must exceed. */
     minimum: () => minValue,
     put(value: number, entry: T) {
-      const at = found.findIndex((one) => one.value < value)
+      const at = found.findIndex((ranked) => ranked.value < value)
       found.splice(at === -1 ? found.length : at, 0, { value, entry })
       if (found.length > limit) found.pop()
       if (found.length === limit) minValue = found.at(-1)?.value ?? Number.POSITIVE_INFINITY

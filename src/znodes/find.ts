@@ -90,10 +90,15 @@ async function* candidates(source: TreeSource, scan: Scan, criteria: FindCriteri
   yield { nodes, sorted: false }
 }
 
+function byPath(a: { readonly path: string }, b: { readonly path: string }): number {
+  if (a.path < b.path) return -1
+  return a.path > b.path ? 1 : 0
+}
+
 function sortByPath(scan: Scan, nodes: readonly unknown[]): readonly unknown[] {
   return nodes
     .map((node) => ({ node, path: scan.path(node) }))
-    .sort((a, b) => (a.path < b.path ? -1 : a.path > b.path ? 1 : 0))
+    .sort(byPath)
     .map(({ node }) => node)
 }
 
@@ -109,20 +114,26 @@ export function cheapTest<Handle>(
   const glob = criteria.path === undefined ? undefined : pathGlob(criteria.path)
   const matchesAcl = criteria.acl === undefined ? undefined : byReference(aclPattern(criteria.acl))
   const hasTimeFilter = olderThan !== undefined || newerThan !== undefined
-  return (node) => {
+  const hasSizeFilter = minBytes !== undefined || maxBytes !== undefined
+  const minMtime = newerThan?.getTime()
+  const maxMtime = olderThan?.getTime()
+
+  function matchesOwner(node: Handle): boolean {
     if (wantedOwner !== undefined && scan.owner(node) !== wantedOwner) return false
-    if (kinds !== undefined && !kinds.has(nodeKind(scan.owner(node)))) return false
-    const length = minBytes === undefined && maxBytes === undefined ? 0 : scan.dataBytes(node)
-    if (minBytes !== undefined && length < minBytes) return false
-    if (maxBytes !== undefined && length > maxBytes) return false
+    return kinds === undefined || kinds.has(nodeKind(scan.owner(node)))
+  }
+
+  return (node) => {
+    if (!matchesOwner(node)) return false
+    if (hasSizeFilter && isOutside(scan.dataBytes(node), minBytes, maxBytes)) return false
     if (matchesAcl !== undefined && !matchesAcl(source.acls, scan.aclRef(node))) return false
-    if (hasTimeFilter) {
-      const mtime = Number(scan.mtime(node))
-      if (olderThan !== undefined && mtime > olderThan.getTime()) return false
-      if (newerThan !== undefined && mtime < newerThan.getTime()) return false
-    }
+    if (hasTimeFilter && isOutside(Number(scan.mtime(node)), minMtime, maxMtime)) return false
     return glob === undefined || glob(scan.path(node))
   }
+}
+
+function isOutside(value: number, min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY): boolean {
+  return value < min || value > max
 }
 
 async function filterByValue(scan: Scan, nodes: readonly unknown[], matches: Matcher, onCompressed: () => void) {

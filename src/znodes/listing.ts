@@ -7,12 +7,12 @@ export interface Listing<Children extends Iterable<Znode> = readonly Znode[]> {
   readonly children: Children
 }
 
-/** One znode with its ACL. Throws the errors of `required`. */
+/** One znode with its ACL. Throws the errors of `requireFound`. */
 export async function znodeAt(source: TreeSource, path: string): Promise<Znode> {
   return requireFound(source, path, await source.stat(path, { acl: true }))
 }
 
-/** The readable children of a znode. Throws the errors of `required`. */
+/** The readable children of a znode. Throws the errors of `requireFound`. */
 export async function listChildren(source: TreeSource, path: string): Promise<Listing> {
   const children: Znode[] = []
   for await (const child of source.list(path)) children.push(child)
@@ -39,7 +39,7 @@ export interface TreeOptions {
   readonly limit: number
 }
 
-/** A znode and its descendants. Throws the errors of `required`. */
+/** A znode and its descendants. Throws the errors of `requireFound`. */
 export async function treeBelow(source: TreeSource, { path, depth, limit }: TreeOptions): Promise<TreeBranch> {
   const sizes = requireFound(source, path, await source.sizes(path))
   return branchAt(sizes, sizes.root, depth, limit)

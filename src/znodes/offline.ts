@@ -29,62 +29,70 @@ export async function openOfflineTree(options: OpenTreeOptions): Promise<Offline
   const acls = aclTable([...tree.acls()].map(([id, bytes]) => [id, readAcls(juteReader(bytes))] as const))
   const valueLocation = (number: number) => kernel.value(rows[number]!)
   let totals: SubtreeTotals | undefined
-  const all: SubtreeSizes = {
+  const treeSizes: SubtreeSizes = {
     root: 0,
     firsts,
     path: (number) => textOf(kernel.pathView(rows[number]!)) || '/',
     name: (number) => kernel.nameOf(rows[number]!),
     dataBytes: (number) => Math.max(0, valueLocation(number).length),
-    totals: () => (totals ??= subtreeTotals(rows.length, parents, all.dataBytes)),
+    totals: () => {
+      totals ??= subtreeTotals(rows.length, parents, treeSizes.dataBytes)
+      return totals
+    },
   }
-  const at = <T>(path: string, read: (number: number) => T): T | 'missing' => {
+
+  const withZnode = <T>(path: string, read: (number: number) => T): T | 'missing' => {
     checkStoredPath(path)
     const number = numberOf(rowOf(kernel, path))
     return number < 0 ? 'missing' : read(number)
   }
+
   const znodeAt = (number: number): Znode => {
     const stored = kernel.stat(rows[number]!)
     const children = childCounts ? (childCounts.get(rows[number]!) ?? 0) : firsts[number + 1]! - firsts[number]!
     const { length } = valueLocation(number)
-    // DataNode.copyStat
+    // Files count only the creates in cversion. Clients also see the deletes, as in DataNode.copyStat.
     const stat = { ...stored, cversion: (stored.cversion * 2 - children) | 0 }
-    return znodeOf(all.path(number), stat, length < 0 ? null : length, children, kernel.aclId(rows[number]!))
+    return znodeOf(treeSizes.path(number), stat, length < 0 ? null : length, children, kernel.aclId(rows[number]!))
   }
+
   const scan = (path: string): Scan<number> => ({
     select: async (test) =>
-      at(path, (root) => {
+      withZnode(path, (root) => {
         const found: number[] = []
-        for (const { from, to } of levelsOf({ ...all, root })) {
+        for (const { from, to } of levelsOf({ ...treeSizes, root })) {
           for (let i = from; i < to; i++) if (test(i)) found.push(i)
         }
         return found
       }),
     hasOwner: (id) => rows.some((row) => kernel.ownerOf(row) === id),
-    path: all.path,
+    path: treeSizes.path,
     owner: (number) => kernel.ownerOf(rows[number]!),
-    dataBytes: all.dataBytes,
+    dataBytes: treeSizes.dataBytes,
     mtime: (number) => kernel.stat(rows[number]!).mtime,
     aclRef: (number) => kernel.aclId(rows[number]!),
     znode: znodeAt,
     values: (numbers) => readValues(sources, numbers.map(valueLocation), options.signal),
   })
+
   return {
     ...opened,
     acls,
     scan,
-    stat: async (path) => at(path, znodeAt),
-    children: async (path) => at(path, (number) => childrenOf(all, number).map((child) => textOf(all.name(child)))),
-    data: async (path) => at(path, (number) => readValue(sources, valueLocation(number), options.signal)),
+    stat: async (path) => withZnode(path, znodeAt),
+    children: async (path) =>
+      withZnode(path, (number) => childrenOf(treeSizes, number).map((child) => textOf(treeSizes.name(child)))),
+    data: async (path) => withZnode(path, (number) => readValue(sources, valueLocation(number), options.signal)),
     async *values(paths) {
-      const numbers = paths.map((path) => at(path, (number) => number))
+      const numbers = paths.map((path) => withZnode(path, (number) => number))
       const locations = numbers.map((number) => (number === 'missing' ? NO_VALUE : valueLocation(number)))
       for await (const { index, bytes } of readValues(sources, locations, options.signal)) {
         yield { index, bytes: numbers[index] === 'missing' ? 'missing' : bytes }
       }
     },
     shape: async (path) =>
-      at(path, (root) => ({
-        ...all,
+      withZnode(path, (root) => ({
+        ...treeSizes,
         root,
         name: (number) => kernel.nameView(rows[number]!),
         owner: (number) => kernel.ownerOf(rows[number]!),
@@ -92,11 +100,11 @@ export async function openOfflineTree(options: OpenTreeOptions): Promise<Offline
         creates: (number) => kernel.stat(rows[number]!).cversion & 0x7fffffff,
       })),
     async *list(path) {
-      const children = at(path, (number) => childrenOf(all, number))
+      const children = withZnode(path, (number) => childrenOf(treeSizes, number))
       if (children === 'missing') throw noZnode(opened, path)
       for (const child of children) yield znodeAt(child)
     },
-    sizes: (path) => at(path, (root) => ({ ...all, root })),
+    sizes: (path) => withZnode(path, (root) => ({ ...treeSizes, root })),
     serverPath: (path) => path,
     error: (path, why) =>
       why === 'missing'

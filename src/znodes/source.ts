@@ -24,7 +24,13 @@ export function* levelsOf({
   root,
   firsts,
 }: Pick<SubtreeSizes, 'root' | 'firsts'>): Generator<{ from: number; to: number }> {
-  for (let [from, to] = [root, root + 1]; from < to; [from, to] = [firsts[from]!, firsts[to]!]) yield { from, to }
+  let from = root
+  let to = root + 1
+  while (from < to) {
+    yield { from, to }
+    from = firsts[from]!
+    to = firsts[to]!
+  }
 }
 
 /** Sorted by the bytes of their names. */

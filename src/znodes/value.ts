@@ -16,7 +16,7 @@ export interface ValueAt {
   readonly redacted?: true
 }
 
-/** The value of a znode. Throws the errors of `required`, and `input.*` if its file cannot be read. */
+/** The value of a znode. Throws the errors of `requireFound`, and `input.*` if its file cannot be read. */
 export async function valueAt(source: TreeSource, path: string, decode: boolean): Promise<ValueAt> {
   const bytes = requireFound(source, path, await source.data(path))
   const serverPath = Buffer.from(source.serverPath(path))

@@ -42,9 +42,7 @@ export async function* readValues(
       if (open?.source !== source) {
         await open?.ranges.close()
         open = undefined
-        const file = sources[source]!
-        const reader = file !== '-' && (await isUncompressed(file)) && (await openAt(file, offset, signal))
-        open = { source, ranges: reader ? rangesOf(file, reader, offset) : await openRanges(file, signal) }
+        open = { source, ranges: await openRangesAt(sources[source]!, offset, signal) }
       }
       const bytes = new Uint8Array(length)
       let at = 0
@@ -58,4 +56,11 @@ export async function* readValues(
   } finally {
     await open?.ranges.close()
   }
+}
+
+/** Seeks to `offset` if the file allows it. Any other file is read from its start. */
+async function openRangesAt(file: string, offset: number, signal: AbortSignal): Promise<RangeReader> {
+  const canSeek = file !== '-' && (await isUncompressed(file))
+  const reader = canSeek ? await openAt(file, offset, signal) : undefined
+  return reader ? rangesOf(file, reader, offset) : openRanges(file, signal)
 }

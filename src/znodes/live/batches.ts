@@ -11,6 +11,8 @@ export const BATCH_OPS = 500
 export const BATCH_BYTES = 512 << 10
 /** The sampling interval for the value sizes that are checked before a batch is requested. */
 const SAMPLE_EVERY = 100
+/** How far each sample moves within its interval. It is coprime to the interval, so every position gets its turn. */
+const SAMPLE_SHIFT = 7
 /** At or above this size, a separate request costs less than transferring the value. */
 const LARGE_VALUE_BYTES = 8 << 10
 /** With at least this many children, a parent's stat is cheaper to read with its value than with its child list. */
@@ -46,20 +48,6 @@ export function batchReader(session: TreeReads): BatchReader {
     pick: (result: ReadResult) => T | ErrorCode,
   ) => (await session.multiRead(paths.map((path) => ({ type, path })))).map(pick)
 
-  /** Reads in batches of at most `size` paths. */
-  const read = async <T extends object | null>(
-    paths: readonly string[],
-    size: number,
-    batch: (paths: readonly string[]) => Promise<readonly (T | ErrorCode)[]>,
-    single: (path: string) => Promise<T>,
-  ): Promise<(T | Absent)[]> => {
-    if (size < 2) return Promise.all(paths.map((path) => single(path).catch(absentFor)))
-    const readTogether = async (part: readonly string[]): Promise<(T | Absent)[]> =>
-      (await batch(part)).map((one, i) => (typeof one === 'string' ? absent(one, part[i]!) : one))
-    const parts = split(paths, size)
-    return parts.length === 1 ? readTogether(paths) : (await Promise.all(parts.map(readTogether))).flat()
-  }
-
   const statField = async (path: string, field: 'dataLength' | 'numChildren'): Promise<number> =>
     (await session.exists(path).catch(ignoreCodes('server.no-node', 'server.no-auth')))?.[field] ?? 0
 
@@ -68,27 +56,31 @@ export function batchReader(session: TreeReads): BatchReader {
     const step = Math.min(SAMPLE_EVERY, paths.length)
     const sizes: Promise<number>[] = []
     for (let from = 0; from < paths.length; from += step) {
-      const path = paths[from + ((offset += 7) % Math.min(step, paths.length - from))]!
+      offset += SAMPLE_SHIFT
+      const path = paths[from + (offset % Math.min(step, paths.length - from))]!
       sizes.push(statField(path, 'dataLength'))
     }
     return Math.max(...(await Promise.all(sizes)))
   }
 
-  const hasWideParent = async (paths: readonly string[]): Promise<boolean> =>
-    (await Promise.all(paths.map((path) => statField(path, 'numChildren')))).some((count) => count >= MANY_CHILDREN)
+  /** Too few paths to sample count as large values, which are read singly, unless that would list a wide parent. */
+  const assumedBytes = async (paths: readonly string[]): Promise<number> => {
+    const childCounts = await Promise.all(paths.map((path) => statField(path, 'numChildren')))
+    return childCounts.some((count) => count >= MANY_CHILDREN) ? 0 : LARGE_VALUE_BYTES
+  }
 
   const values = (paths: readonly string[], size: number) =>
     read(
       paths,
       size,
-      (part) => multiRead('getData', part, (one) => ('data' in one ? one.data : codeOf(one))),
+      (part) => multiRead('getData', part, (result) => ('data' in result ? result.data : codeOf(result))),
       session.get,
     )
 
   return {
     // In a multiRead only getData returns a stat, so the values are transferred too and determine the batch size.
     async stats(paths) {
-      const sampled = paths.length > 2 ? await sample(paths) : (await hasWideParent(paths)) ? 0 : LARGE_VALUE_BYTES
+      const sampled = paths.length > 2 ? await sample(paths) : await assumedBytes(paths)
       const size = sampled >= LARGE_VALUE_BYTES ? 1 : Math.floor(BATCH_BYTES / (Math.max(sampled, recentBytes) + 1))
       // Unlike exists, getChildren checks the ACL on every release, as getData does.
       const single = async (path: string) => lazyStat((await session.children(path)).stat)
@@ -103,7 +95,7 @@ export function batchReader(session: TreeReads): BatchReader {
       read(
         paths,
         paths.length,
-        (part) => multiRead('getChildren', part, (one) => ('names' in one ? one.names : codeOf(one))),
+        (part) => multiRead('getChildren', part, (result) => ('names' in result ? result.names : codeOf(result))),
         async (path) => (await session.children(path)).names,
       ),
     values: (paths) => values(paths, paths.length),
@@ -112,6 +104,20 @@ export function batchReader(session: TreeReads): BatchReader {
       return values(paths, expected >= LARGE_VALUE_BYTES ? 1 : Math.floor(BATCH_BYTES / (expected + 1)))
     },
   }
+}
+
+/** Reads in batches of at most `size` paths. */
+async function read<T extends object | null>(
+  paths: readonly string[],
+  size: number,
+  batch: (paths: readonly string[]) => Promise<readonly (T | ErrorCode)[]>,
+  single: (path: string) => Promise<T>,
+): Promise<(T | Absent)[]> {
+  if (size < 2) return Promise.all(paths.map((path) => single(path).catch(absentFor)))
+  const readTogether = async (part: readonly string[]): Promise<(T | Absent)[]> =>
+    (await batch(part)).map((result, i) => (typeof result === 'string' ? absent(result, part[i]!) : result))
+  const parts = split(paths, size)
+  return parts.length === 1 ? readTogether(paths) : (await Promise.all(parts.map(readTogether))).flat()
 }
 
 const codeOf = (result: ReadResult): ErrorCode => (result.type === 'error' ? result.code : 'server.answer')

@@ -1,8 +1,17 @@
 /* Batched reads of selected znodes in a live tree: the shape of a pruned subtree, and values by path. */
 
+import type { LazyStat } from '../../net/client/session.ts'
 import { pipelined } from '../../support/pipelined.ts'
 import { baseName, childPath } from '../../support/znode-path.ts'
-import { childCreateCount, type PathValue, type Skip, type TreeShape, type Znode, znodeOf } from '../source.ts'
+import {
+  type Absent,
+  childCreateCount,
+  type PathValue,
+  type Skip,
+  type TreeShape,
+  type Znode,
+  znodeOf,
+} from '../source.ts'
 import { BATCH_OPS } from './batches.ts'
 import type { VisitedZnode, WalkParts } from './sorted-walk.ts'
 
@@ -22,51 +31,60 @@ interface Pending {
   readonly isNameOnly: boolean
 }
 
+/** Null if the znode is unreadable, and undefined if its stat was skipped. */
+type ShapeZnode = Znode | null | undefined
+
+/** Undefined if the stat was skipped. */
+type BatchStat = LazyStat | Absent | undefined
+
 function* batchesOf<T>(items: readonly T[], size: number): Generator<{ from: number; batch: readonly T[] }> {
   for (let from = 0; from < items.length; from += size) yield { from, batch: items.slice(from, from + size) }
 }
 
 /** Reads level by level. Znodes that are deleted in the meantime are omitted. */
 export async function liveShape(parts: ShapeParts, start: string, skip: Skip): Promise<TreeShape | 'missing'> {
-  const { reader, real, limiter, unknownAcl, onZnode } = parts
+  const { limiter, unknownAcl, onZnode } = parts
   const paths: string[] = []
-  // An unreadable znode is null, and one without a stat is undefined.
-  const znodes: (Znode | null | undefined)[] = []
+  const znodes: ShapeZnode[] = []
   const firsts = [1]
-  const read = async ({ batch }: { readonly batch: readonly Pending[] }) => {
-    const wanted = batch.filter(({ isNameOnly }) => !isNameOnly).map(({ path }) => real(path))
-    await limiter.take(wanted.length)
-    const found = wanted.length === 0 ? [] : await reader.stats(wanted)
-    let at = 0
-    const stats = batch.map(({ isNameOnly }) => (isNameOnly ? undefined : found[at++]!))
-    const counts = stats.map((stat) => (typeof stat === 'object' ? stat.numChildren : 0))
-    return { stats, lists: await listChildren(parts, batch, counts) }
+  let nextLevel: Pending[] = [{ path: start, parent: 0, isNameOnly: false }]
+
+  function add({ path, parent }: Pending, lazy: BatchStat, names: readonly string[]): void {
+    if (lazy === 'missing') return
+    while (firsts.length <= parent) firsts.push(paths.length)
+    const readable = lazy === 'unreadable' ? null : lazy
+    const stat = readable === null ? null : readable?.full()
+    const number = paths.length
+    paths.push(path)
+    znodes.push(stat && znodeOf(path, stat, stat.dataLength, stat.numChildren, unknownAcl))
+    if (readable === undefined) return
+    onZnode({ path, stat: readable }, paths.length)
+    queueChildren(number, names)
   }
-  for (let level: Pending[] = [{ path: start, parent: 0, isNameOnly: false }]; level.length > 0; ) {
-    const next: Pending[] = []
-    const batches = batchesOf(level, Math.min(BATCH_OPS, limiter.batchSize))
-    for await (const [{ batch }, { stats, lists }] of pipelined(batches, read, IN_FLIGHT)) {
-      for (const [i, { path, parent }] of batch.entries()) {
-        const lazy = stats[i]
-        if (lazy === 'missing') continue
-        while (firsts.length <= parent) firsts.push(paths.length)
-        const stat = lazy === 'unreadable' ? null : lazy?.full()
-        const number = paths.push(path) - 1
-        znodes.push(stat && znodeOf(path, stat, stat.dataLength, stat.numChildren, unknownAcl))
-        if (lazy === undefined) continue
-        onZnode({ path, stat: lazy === 'unreadable' ? null : lazy }, paths.length)
-        const names = lists.get(i) ?? []
-        for (const name of names) {
-          const child = childPath(path, name)
-          const skipped = skip(child, names)
-          if (skipped !== true) next.push({ path: child, parent: number, isNameOnly: skipped === 'stat' })
-        }
-      }
+
+  function queueChildren(parent: number, names: readonly string[]): void {
+    for (const name of names) {
+      const path = childPath(paths[parent]!, name)
+      const skipped = skip(path, names)
+      if (skipped !== true) nextLevel.push({ path, parent, isNameOnly: skipped === 'stat' })
     }
-    level = next
   }
+
+  while (nextLevel.length > 0) {
+    const batches = batchesOf(nextLevel, Math.min(BATCH_OPS, limiter.batchSize))
+    nextLevel = []
+    const results = pipelined(batches, ({ batch }) => readBatch(parts, batch), IN_FLIGHT)
+    for await (const [{ batch }, { stats, lists }] of results) {
+      for (const [i, pending] of batch.entries()) add(pending, stats[i], lists.get(i) ?? [])
+    }
+  }
+
   if (paths.length === 0) return 'missing'
   while (firsts.length <= paths.length) firsts.push(paths.length)
+  return shapeOf(paths, znodes, firsts)
+}
+
+function shapeOf(paths: readonly string[], znodes: readonly ShapeZnode[], firsts: readonly number[]): TreeShape {
   return {
     root: 0,
     firsts,
@@ -77,6 +95,17 @@ export async function liveShape(parts: ShapeParts, start: string, skip: Skip): P
     znode: (number) => znodes[number] ?? null,
     creates: (number) => (znodes[number] ? childCreateCount(znodes[number]) : null),
   }
+}
+
+async function readBatch(parts: WalkParts, batch: readonly Pending[]) {
+  const { reader, real, limiter } = parts
+  const wanted = batch.filter(({ isNameOnly }) => !isNameOnly).map(({ path }) => real(path))
+  await limiter.take(wanted.length)
+  const found = wanted.length === 0 ? [] : await reader.stats(wanted)
+  let at = 0
+  const stats = batch.map(({ isNameOnly }): BatchStat => (isNameOnly ? undefined : found[at++]!))
+  const counts = stats.map((stat) => (typeof stat === 'object' ? stat.numChildren : 0))
+  return { stats, lists: await listChildren(parts, batch, counts) }
 }
 
 /** The sorted names of the children, by index in the batch. */

@@ -64,8 +64,8 @@ export async function* sortedWalk(parts: WalkParts, start: string): AsyncGenerat
   for (let outcome = await readZnodes(parts, [root]); ; outcome = await inFlight.shift()!.outcome) {
     merge(tasks, outcome.tasks)
     merge(buffered, outcome.visited)
-    let bound = tasks.at(-1)?.path
-    for (const { path } of inFlight) if (bound === undefined || path < bound) bound = path
+
+    const bound = firstPendingPath(tasks, inFlight)
     const ready: VisitedZnode[] = []
     while (buffered.length > 0 && (bound === undefined || buffered[buffered.length - 1]!.path < bound)) {
       const visited = buffered.pop()!
@@ -74,6 +74,7 @@ export async function* sortedWalk(parts: WalkParts, start: string): AsyncGenerat
     }
     if (ready.length > 0) yield ready
     if (bound === undefined) return
+
     const horizon = buffered.at(-LOOKAHEAD)?.path
     // Batches grow with the work done, so a search that ends early has not read much more than it needed.
     const size = Math.min(FIRST_BATCH + (count >> 1), BATCH_OPS, limiter.batchSize)
@@ -87,6 +88,15 @@ export async function* sortedWalk(parts: WalkParts, start: string): AsyncGenerat
       inFlight.push({ path, outcome })
     }
   }
+}
+
+/** The smallest path that queued or running work can still produce. Undefined if there is no such work. */
+function firstPendingPath(tasks: readonly Task[], inFlight: readonly { readonly path: string }[]): string | undefined {
+  let first = tasks.at(-1)?.path
+  for (const { path } of inFlight) {
+    if (first === undefined || path < first) first = path
+  }
+  return first
 }
 
 type PendingRead = Pick<VisitedZnode, 'path' | 'name' | 'parent'>

@@ -9,12 +9,13 @@ import { pipelined } from '../../support/pipelined.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
 import { type RateLimiter, rateLimiter } from '../../support/rate-limit.ts'
 import { checkPath, checkStoredPath, childPath } from '../../support/znode-path.ts'
-import { type Absent, isAbsent, requireFound, type Scan, type TreeSource, type Znode, znodeOf } from '../source.ts'
-import { absentFor, BATCH_BYTES, BATCH_OPS, batchReader } from './batches.ts'
+import { type Absent, isAbsent, requireFound, type TreeSource, type Znode, znodeOf } from '../source.ts'
+import { absentFor, batchReader } from './batches.ts'
 import { type TreeReads, treeReads } from './reads.ts'
+import { liveScan } from './scan.ts'
 import { liveShape, liveValues, type ShapeParts } from './shape.ts'
 import { liveSizes } from './sizes.ts'
-import { sortedWalk, type VisitedZnode, type WalkParts } from './sorted-walk.ts'
+import { sortedWalk, type VisitedZnode } from './sorted-walk.ts'
 import {
   cannotSync,
   liveAcls,
@@ -25,83 +26,6 @@ import {
   sortedByBytes,
   wideFinding,
 } from './znode.ts'
-
-export interface ScanParts extends Pick<WalkParts, 'reader' | 'real'> {
-  readonly walk: () => AsyncIterable<readonly VisitedZnode[]>
-  /** Null if ACLs were not requested. */
-  readonly aclOf: ((path: string) => Promise<bigint>) | null
-  readonly unknownAcl: bigint
-}
-
-const VALUE_BATCHES_IN_FLIGHT = 4
-
-const ZERO_STAT: Znode['stat'] = {
-  czxid: 0n,
-  mzxid: 0n,
-  pzxid: 0n,
-  ctime: 0n,
-  mtime: 0n,
-  ephemeralOwner: 0n,
-  version: 0,
-  cversion: 0,
-  aversion: 0,
-}
-
-/** The Scan of a live tree. */
-function liveScan({ walk, reader, real, aclOf, unknownAcl }: ScanParts): Scan<Znode> {
-  const owners = new Set<bigint>([0n])
-  const znodeAt = ({ path, stat: lazy }: VisitedZnode, aclRef: bigint): Znode => {
-    if (lazy === null) return znodeOf(path, ZERO_STAT, 0, 0, aclRef)
-    const stat = lazy.full()
-    if (stat.ephemeralOwner !== 0n) owners.add(stat.ephemeralOwner)
-    return znodeOf(path, stat, stat.dataLength, stat.numChildren, aclRef)
-  }
-  async function* sorted(test: (node: Znode) => boolean): AsyncGenerator<readonly Znode[]> {
-    for await (const batch of walk()) {
-      const refs = aclOf === null ? null : await Promise.all(batch.map(({ path }) => aclOf(path)))
-      yield batch.map((visited, i) => znodeAt(visited, refs?.[i] ?? unknownAcl)).filter((node) => test(node))
-    }
-  }
-  return {
-    sorted,
-    async select(test) {
-      const batches: (readonly Znode[])[] = []
-      for await (const batch of sorted(test)) batches.push(batch)
-      return batches.length === 0 ? 'missing' : batches.flat()
-    },
-    hasOwner: (id) => owners.has(id),
-    path: (node) => node.path,
-    owner: (node) => node.stat.ephemeralOwner,
-    dataBytes: (node) => node.dataBytes ?? 0,
-    mtime: (node) => node.stat.mtime,
-    aclRef: (node) => node.aclRef,
-    znode: (node) => node,
-    async *values(nodes) {
-      const read = ({ from, to }: Range) => reader.values(nodes.slice(from, to).map(({ path }) => real(path)))
-      for await (const [{ from }, values] of pipelined(ranges(nodes), read, VALUE_BATCHES_IN_FLIGHT)) {
-        for (const [i, data] of values.entries()) yield { index: from + i, bytes: isAbsent(data) ? null : data }
-      }
-    },
-  }
-}
-
-interface Range {
-  readonly from: number
-  readonly to: number
-}
-
-/** Consecutive znodes whose values fit in one reply. */
-function* ranges(nodes: readonly Znode[]): Generator<Range> {
-  for (let from = 0; from < nodes.length; ) {
-    let to = from + 1
-    for (let bytes = nodes[from]!.dataBytes ?? 0; to < nodes.length && to - from < BATCH_OPS; to++) {
-      bytes += nodes[to]!.dataBytes ?? 0
-      if (bytes > BATCH_BYTES) break
-    }
-    yield { from, to }
-    from = to
-  }
-}
 
 /** At or above this number of znodes, a walk trades some speed for memory. */
 const LARGE_WALK = 50_000
@@ -147,6 +71,7 @@ export function liveTree(
     checkStoredPath(path)
     return send(real(path)).catch(absentFor)
   }
+
   const znodeAt = (path: string, stat: ZnodeStat, aclRef = unknownAcl): Znode =>
     znodeOf(path, stat, stat.dataLength, stat.numChildren, aclRef)
   const stat: TreeSource['stat'] = async (path, { acl } = {}) => {
@@ -156,10 +81,12 @@ export function liveTree(
     const found = (await request(path, session.exists)) ?? 'missing'
     return isAbsent(found) ? found : znodeAt(path, found)
   }
+
   const aclRef = async (path: string): Promise<bigint> => {
     const read = await request(path, session.acl)
     return isAbsent(read) ? unknownAcl : acls.ref(read.acl)
   }
+
   /** The paths of the children, in parts whose names are joined because one string takes far less memory than many. */
   const childPaths = async (path: string): Promise<Iterable<string>> => {
     await limiter.take()
@@ -172,12 +99,14 @@ export function liveTree(
     }
     return pathsIn(path, parts)
   }
+
   const reader = batchReader(session)
   const recordFindings = ({ path, stat }: { path: string; stat: Pick<ZnodeStat, 'numChildren'> | null }): void => {
     if (stat === null) unreadable.add(path)
     const finding = stat === null ? undefined : wideFinding(path, stat.numChildren)
     if (finding !== undefined) wide.set(path, finding)
   }
+
   async function* walkSorted(start: string): AsyncGenerator<readonly VisitedZnode[]> {
     checkStoredPath(start)
     progress.start(`znodes below ${start}`)
@@ -193,6 +122,7 @@ export function liveTree(
       progress.finish()
     }
   }
+
   const source: TreeSource = {
     zxid: null,
     get timeMs() {

@@ -48,15 +48,20 @@ export async function compareMembers(
   const counts = await confirmCounts(members, options)
   const mismatches = canCompare ? await currentMismatches(members, options) : []
   let evidence = counts.map(
-    (one, i): MemberEvidence => ({ ...one, ...mismatches[i], observer: one.observer || joiners.includes(members[i]!) }),
+    (sample, i): MemberEvidence => ({
+      ...sample,
+      ...mismatches[i],
+      observer: sample.observer || joiners.includes(members[i]!),
+    }),
   )
   if (depth !== 'counts' || (canCompare && isSuspect(evidence))) {
     const lists = await Promise.all(members.map((member) => member.answer && readDigests(member, options)))
-    evidence = evidence.map((one, i) => ({ ...one, digests: lists[i] ?? undefined }))
+    evidence = evidence.map((sample, i) => ({ ...sample, digests: lists[i] ?? undefined }))
   }
   const sampled = judgeData(evidence)
   const wantsTrees = canCompare && (depth === 'small-trees' || isSuspect(evidence))
-  const scope = typeof depth === 'object' ? depth : wantsTrees ? { path: '/', shallow: !members.every(isSmall) } : null
+  let scope = typeof depth === 'object' ? depth : null
+  if (scope === null && wantsTrees) scope = { path: '/', shallow: !members.every(isSmall) }
   if (scope === null) return { members, evidence, sampled, trees: null, verdict: sampled }
   const { compareTrees } = await import('./trees.ts')
   const trees = await compareTrees(members, scope, {
@@ -67,7 +72,7 @@ export async function compareMembers(
   const verdict = withTrees(evidence, sampled, trees)
   // Equal digests cannot replace a requested znode comparison: they omit ACLs and the latest transactions.
   const isPartial = scope === depth && verdict.verdict === 'same' && !verdict.examined.acls
-  const withoutDigests = evidence.map((one) => ({ ...one, digests: undefined }))
+  const withoutDigests = evidence.map((sample) => ({ ...sample, digests: undefined }))
   return { members, evidence, sampled, trees, verdict: isPartial ? withTrees(withoutDigests, sampled, trees) : verdict }
 }
 
@@ -85,11 +90,8 @@ function isSmall(member: ObservedMember): boolean {
 function withTrees(evidence: readonly MemberEvidence[], sampled: DataVerdict, trees: TreeComparison): DataVerdict {
   if (trees.path === '/') return judgeData(evidence, trees.evidence)
   const { members, differing, complete } = trees.evidence
-  const isExplained =
-    trees.differing.count === 0
-      ? !isSuspect(evidence)
-      : sampled.pairs.every(
-          ({ a, b, verdict }) => verdict === 'same' || differing[members.indexOf(a)]?.[members.indexOf(b)] !== 0,
-        )
+  const differInSubtree = (a: string, b: string): boolean => differing[members.indexOf(a)]?.[members.indexOf(b)] !== 0
+  const explainsEveryPair = sampled.pairs.every(({ a, b, verdict }) => verdict === 'same' || differInSubtree(a, b))
+  const isExplained = trees.differing.count === 0 ? !isSuspect(evidence) : explainsEveryPair
   return { ...judgeData(evidence, { ...trees.evidence, complete: complete && isExplained }), replaceable: [] }
 }

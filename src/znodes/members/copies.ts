@@ -19,6 +19,9 @@ export type ZnodePart = 'existence' | 'data' | 'acl' | 'children'
 /** One read of a znode from each member, in member order. Undefined means that the member could not be read. */
 export type Round = readonly (LiveZnode | undefined)[]
 
+/** Encodes each part of a znode as text that is equal for equal states. */
+type PartStates = Record<ZnodePart, (znode: FoundZnode) => string>
+
 export interface ConfirmedDifference {
   readonly parts: readonly ZnodePart[]
   /** The copies of the second round, reduced to the parts that differ. */
@@ -33,22 +36,24 @@ export function looksEqual(round: Round): boolean {
 
 function isEqual(a: LiveZnode, b: LiveZnode): boolean {
   if (!isFound(a) || !isFound(b)) return a.state === b.state && a.fault === undefined && b.fault === undefined
-  const x = a.stat
-  const y = b.stat
+  if (!sameStat(a.stat, b.stat)) return false
+  if (a.data !== undefined && b.data !== undefined && !sameData(a.data, b.data)) return false
+  return sameAcl(a.acl, b.acl)
+}
+
+function sameStat(a: FoundZnode['stat'], b: FoundZnode['stat']): boolean {
   return (
-    x.czxid === y.czxid &&
-    x.mzxid === y.mzxid &&
-    x.pzxid === y.pzxid &&
-    x.ctime === y.ctime &&
-    x.mtime === y.mtime &&
-    x.version === y.version &&
-    x.cversion === y.cversion &&
-    x.aversion === y.aversion &&
-    x.ephemeralOwner === y.ephemeralOwner &&
-    x.numChildren === y.numChildren &&
-    x.dataLength === y.dataLength &&
-    (a.data === undefined || b.data === undefined || sameData(a.data, b.data)) &&
-    sameAcl(a.acl, b.acl)
+    a.czxid === b.czxid &&
+    a.mzxid === b.mzxid &&
+    a.pzxid === b.pzxid &&
+    a.ctime === b.ctime &&
+    a.mtime === b.mtime &&
+    a.version === b.version &&
+    a.cversion === b.cversion &&
+    a.aversion === b.aversion &&
+    a.ephemeralOwner === b.ephemeralOwner &&
+    a.numChildren === b.numChildren &&
+    a.dataLength === b.dataLength
   )
 }
 
@@ -81,57 +86,77 @@ export function confirmDifference(
   rounds: readonly [Round, Round, Round],
   comparePzxid: boolean,
 ): ConfirmedDifference | null {
-  const [first, second, third] = rounds
+  const second = rounds[1]
   const found = rounds.flat().filter((znode) => znode !== undefined && isFound(znode))
   const stateOf = partStates(path, found, comparePzxid)
-  const differs = (part: ZnodePart): boolean =>
-    first.some((before, i) => {
-      const after = third[i]
-      if (before === undefined || after === undefined || !isFound(before) || !isFound(after)) return false
-      const state = stateOf[part](before)
-      if (before.stat.czxid !== after.stat.czxid || state !== stateOf[part](after)) return false
-      return second.some((other) => {
-        if (other === undefined || other.fault !== undefined) return false
-        if (isFound(other)) return stateOf[part](other) !== state
-        return other.state === 'missing' ? part === 'existence' : part === 'acl' && isPublic(before)
-      })
-    })
   const faulty = faultyMembers(rounds)
   const isServedElsewhere =
     faulty.length > 0 && second.some((znode) => znode !== undefined && znode.fault === undefined)
   const parts = (['existence', 'data', 'acl', 'children'] as const).filter(
-    (part) => differs(part) || (part === 'acl' && isServedElsewhere),
+    (part) => partDiffers(part, rounds, stateOf) || (part === 'acl' && isServedElsewhere),
   )
   if (parts.length === 0) return null
+
   // Unless the znode is public, a member may deny access because it sees this client under another identity or address.
   const isDenialProof = parts.includes('acl') && second.every((znode) => !znode || !isFound(znode) || isPublic(znode))
   const copies = second.map((znode, i): ZnodeCopy => {
     if (faulty.includes(i)) return unreadableCopy('fault')
     if (znode === undefined || znode.fault !== undefined) return undefined
-    if (!isFound(znode)) return znode.state === 'missing' ? null : isDenialProof ? unreadableCopy('denied') : undefined
-    const { czxid, mzxid, pzxid, ctime, aversion, cversion, ephemeralOwner } = znode.stat
-    return {
-      czxid,
-      ctime,
-      ephemeral: nodeKind(ephemeralOwner) === 'ephemeral',
-      mzxid: parts.includes('data') ? mzxid : 0n,
-      value: parts.includes('data') ? stateOf.data(znode) : '',
-      // Without the pzxid, cversion shows which member has the later child change.
-      pzxid: parts.includes('children') ? (comparePzxid ? pzxid : BigInt(cversion)) : 0n,
-      aversion: parts.includes('acl') ? aversion : 0,
-      acl: parts.includes('acl') ? stateOf.acl(znode) : '',
-      content: parts.map((part) => stateOf[part](znode)).join('\n'),
-    }
+    if (isFound(znode)) return reducedCopy(znode, parts, stateOf, comparePzxid)
+    if (znode.state === 'missing') return null
+    return isDenialProof ? unreadableCopy('denied') : undefined
   })
   return { parts, copies }
 }
 
-/** A part that is hidden in any of the reads is excluded from all of them. */
-function partStates(
-  path: string,
-  reads: readonly FoundZnode[],
+/** Whether one member kept a state from the first round to the third, and the second round shows another. */
+function partDiffers(
+  part: ZnodePart,
+  [first, second, third]: readonly [Round, Round, Round],
+  stateOf: PartStates,
+): boolean {
+  return first.some((before, i) => {
+    const after = third[i]
+    if (before === undefined || !isFound(before)) return false
+    if (after === undefined || !isFound(after)) return false
+    const state = stateOf[part](before)
+    const isStable = before.stat.czxid === after.stat.czxid && state === stateOf[part](after)
+    if (!isStable) return false
+
+    return second.some((other) => {
+      if (other === undefined || other.fault !== undefined) return false
+      if (isFound(other)) return stateOf[part](other) !== state
+      if (other.state === 'missing') return part === 'existence'
+      return part === 'acl' && isPublic(before)
+    })
+  })
+}
+
+/** The fields that belong to none of `parts` get the same value in every copy. */
+function reducedCopy(
+  znode: FoundZnode,
+  parts: readonly ZnodePart[],
+  stateOf: PartStates,
   comparePzxid: boolean,
-): Record<ZnodePart, (znode: FoundZnode) => string> {
+): ZnodeVersion {
+  const { czxid, mzxid, pzxid, ctime, aversion, cversion, ephemeralOwner } = znode.stat
+  // Without the pzxid, cversion shows which member has the later child change.
+  const lastChildChange = comparePzxid ? pzxid : BigInt(cversion)
+  return {
+    czxid,
+    ctime,
+    ephemeral: nodeKind(ephemeralOwner) === 'ephemeral',
+    mzxid: parts.includes('data') ? mzxid : 0n,
+    value: parts.includes('data') ? stateOf.data(znode) : '',
+    pzxid: parts.includes('children') ? lastChildChange : 0n,
+    aversion: parts.includes('acl') ? aversion : 0,
+    acl: parts.includes('acl') ? stateOf.acl(znode) : '',
+    content: parts.map((part) => stateOf[part](znode)).join('\n'),
+  }
+}
+
+/** A part that is hidden in any of the reads is excluded from all of them. */
+function partStates(path: string, reads: readonly FoundZnode[], comparePzxid: boolean): PartStates {
   const hasValues = reads.every(({ data }) => data !== undefined)
   const hasHashes = !reads.some(({ acl }) => isMasked(acl))
   const entries = ({ acl }: FoundZnode): readonly string[] =>

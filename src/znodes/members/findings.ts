@@ -55,7 +55,9 @@ function unreadFindings({ trees, verdict }: MemberComparison, target: Target): r
     const details = { path: first[0], evidence: { count, paths: first } }
     return [finding('divergence.unreadable', isSame ? 'info' : 'warning', message, details)]
   }
-  if (!isSame || verdict.examined.acls || trees === null || trees.unservable.size > 0) return []
+
+  const lacksOnlyAcls = isSame && !verdict.examined.acls
+  if (!lacksOnlyAcls || trees === null || trees.unservable.size > 0) return []
   const failed = [...trees.failures].map(([member, why]) => `cannot read ${memberName(member)}: ${why}`)
   const message = `the digests are equal, but omit ACLs; ${failed[0] ?? 'the tree is too large to be read by default'}`
   const details = { evidence: { failures: failed }, remedy: `Compare the znodes themselves: ${treesCommand(target)}` }
@@ -67,58 +69,74 @@ function znodesText(count: number, first: readonly string[]): string {
   return `${first.slice(0, MAX_LISTED_ZNODES).join(', ')}${more}`
 }
 
+const isFullComparison = ({ trees }: MemberComparison): boolean => trees?.path === '/' && trees.evidence.complete
+
 function differenceFindings(comparison: MemberComparison, target: Target): readonly Finding[] {
-  const { members, verdict, trees } = comparison
-  const isFullComparison = trees?.path === '/' && trees.evidence.complete
-  const advice = isFullComparison
-    ? 'Keep the data of every member. Save the znodes that only some members have, then decide which history to keep: see "zkops help ensembles".'
-    : `Keep the data of every member until all znodes are compared: ${treesCommand(target)}`
-  // A member that differs only in znodes that it cannot serve has its own finding.
-  const isExplained = (name: string): boolean => {
-    const faults = trees?.unservable.get(name)?.count
-    return (
-      faults !== undefined &&
-      trees!.evidence.differing[trees!.evidence.members.indexOf(name)]!.every((count) => count <= faults)
-    )
-  }
-  const divergent = members.filter(
-    (member) => verdict.divergent.includes(memberKey(member)) && !isExplained(memberKey(member)),
-  )
-  const memberFindings = divergent.map((member) => {
-    const key = memberKey(member)
-    const others = verdict.majority.join(', ')
-    const command = memberCommand('data repair --remedy data.resync', target, idOf(member))
-    const manually = `On its host, run "zkops data repair ZOO_CFG --remedy data.resync" with --connect and the addresses of servers ${others}.`
-    const resync = `Resync ${memberName(member)}, which has no write that the others lack. ${command ? `Run: ${command}` : manually}`
-    const compareLogsAdvice = `Keep the data of every member: ${memberName(member)} either missed or deleted the znodes that it lacks, and only its logs show which. Compare the members' directories with "zkops data compare": see "zkops help ensembles".`
-    const fallbackAdvice = isFullComparison && !trees.exclusive.has(key) ? compareLogsAdvice : advice
-    const { code, text, ...details } = differenceEvidence(comparison, key)
-    const message = `the data of ${memberName(member)} differs from that of servers ${others}: ${text}`
-    return finding(code, 'error', message, {
-      ...details,
-      member: key,
-      remedy: verdict.replaceable.includes(key) ? resync : fallbackAdvice,
-    })
-  })
-  const isAttributed = (name: string): boolean => verdict.divergent.includes(name) || isExplained(name)
+  const { members, verdict } = comparison
+  const advice = keepDataAdvice(comparison, target)
+  const findings = members
+    .filter((member) => verdict.divergent.includes(memberKey(member)))
+    .filter((member) => !differsOnlyByFaults(comparison, memberKey(member)))
+    .map((member) => divergentMemberFinding(member, comparison, target))
+
+  const isAttributed = (name: string): boolean =>
+    verdict.divergent.includes(name) || differsOnlyByFaults(comparison, name)
   const hasUnattributed = verdict.pairs.some(
     ({ a, b, verdict }) => verdict === 'different' && !isAttributed(a) && !isAttributed(b),
   )
-  const { code, text, ...details } = differenceEvidence(comparison)
-  const unattributedFindings = hasUnattributed
-    ? [finding(code, 'error', `${text}; ${UNDECIDED}`, { ...details, remedy: advice })]
-    : []
-  const counts = countsEvidence(comparison)
-  const allFindings = [...memberFindings, ...unattributedFindings]
-  // Scripts look for this code whenever the counts differ.
-  if (counts !== null && !allFindings.some(({ code }) => code === counts.code)) {
-    const { code, text, ...details } = counts
-    allFindings.push(
-      finding(code, 'error', text, { ...details, remedy: isFullComparison ? 'See the finding above.' : advice }),
-    )
+  if (hasUnattributed) {
+    const { code, text, ...details } = differenceEvidence(comparison)
+    findings.push(finding(code, 'error', `${text}; ${UNDECIDED}`, { ...details, remedy: advice }))
   }
+
+  // Scripts look for this code whenever the counts differ.
+  const counts = countsEvidence(comparison)
+  if (counts !== null && !findings.some(({ code }) => code === counts.code)) {
+    const { code, text, ...details } = counts
+    const remedy = isFullComparison(comparison) ? 'See the finding above.' : advice
+    findings.push(finding(code, 'error', text, { ...details, remedy }))
+  }
+
   const isResolvable = !hasUnattributed && verdict.divergent.every((name) => verdict.replaceable.includes(name))
-  return [...allFindings, ...(isResolvable ? [] : exclusiveFindings(comparison, target))]
+  if (!isResolvable) findings.push(...exclusiveFindings(comparison, target))
+  return findings
+}
+
+/** A member that differs only in znodes that it cannot serve has its own finding. */
+function differsOnlyByFaults({ trees }: MemberComparison, name: string): boolean {
+  const faults = trees?.unservable.get(name)?.count
+  if (faults === undefined) return false
+  const { members, differing } = trees!.evidence
+  return differing[members.indexOf(name)]!.every((count) => count <= faults)
+}
+
+function divergentMemberFinding(member: ObservedMember, comparison: MemberComparison, target: Target): Finding {
+  const key = memberKey(member)
+  const others = comparison.verdict.majority.join(', ')
+  const { code, text, ...details } = differenceEvidence(comparison, key)
+  const message = `the data of ${memberName(member)} differs from that of servers ${others}: ${text}`
+  return finding(code, 'error', message, { ...details, member: key, remedy: memberRemedy(member, comparison, target) })
+}
+
+function memberRemedy(member: ObservedMember, comparison: MemberComparison, target: Target): string {
+  const { verdict, trees } = comparison
+  const key = memberKey(member)
+  if (verdict.replaceable.includes(key)) {
+    const command = memberCommand('data repair --remedy data.resync', target, idOf(member))
+    const resync = `Resync ${memberName(member)}, which has no write that the others lack.`
+    if (command) return `${resync} Run: ${command}`
+    return `${resync} On its host, run "zkops data repair ZOO_CFG --remedy data.resync" with --connect and the addresses of servers ${verdict.majority.join(', ')}.`
+  }
+  if (isFullComparison(comparison) && !trees!.exclusive.has(key)) {
+    return `Keep the data of every member: ${memberName(member)} either missed or deleted the znodes that it lacks, and only its logs show which. Compare the members' directories with "zkops data compare": see "zkops help ensembles".`
+  }
+  return keepDataAdvice(comparison, target)
+}
+
+function keepDataAdvice(comparison: MemberComparison, target: Target): string {
+  return isFullComparison(comparison)
+    ? 'Keep the data of every member. Save the znodes that only some members have, then decide which history to keep: see "zkops help ensembles".'
+    : `Keep the data of every member until all znodes are compared: ${treesCommand(target)}`
 }
 
 interface DifferenceEvidence extends Pick<Finding, 'zxid' | 'path' | 'evidence'> {
@@ -130,9 +148,8 @@ interface DifferenceEvidence extends Pick<Finding, 'zxid' | 'path' | 'evidence'>
 function differenceEvidence(comparison: MemberComparison, name?: string): DifferenceEvidence {
   const { evidence, sampled, verdict, trees } = comparison
   const byDigests = sampled.pairs.some(({ by, verdict }) => by === 'digests' && verdict === 'different')
-  const digest = (name === undefined ? byDigests : sampled.divergent.includes(name))
-    ? firstDigestDifference(evidence, name)
-    : null
+  const isSampled = name === undefined ? byDigests : sampled.divergent.includes(name)
+  const digest = isSampled ? firstDigestDifference(evidence, name) : null
   if (digest !== null) {
     const { zxid, digests } = digest
     return { code: 'divergence.digest', text: `the digests differ at ${hex64(zxid)}`, zxid, evidence: { digests } }
@@ -153,10 +170,10 @@ export function firstDigestDifference(evidence: readonly MemberEvidence[], name?
   const zxids = [...new Set(evidence.flatMap(({ digests }) => [...(digests?.keys() ?? [])]))].sort(ascending)
   for (const zxid of zxids) {
     const recorded = evidence.filter(({ digests }) => digests?.has(zxid))
-    for (const own of recorded.filter((one) => name === undefined || one.name === name)) {
+    for (const own of recorded.filter((sample) => name === undefined || sample.name === name)) {
       const digests = recorded
         .filter(({ line }) => line === own.line)
-        .map((one) => ({ member: one.name, digest: one.digests!.get(zxid)! }))
+        .map((sample) => ({ member: sample.name, digest: sample.digests!.get(zxid)! }))
       if (digests.some(({ digest }) => digest !== digests[0]!.digest)) return { zxid, digests }
     }
   }
@@ -167,9 +184,12 @@ function countsEvidence({ evidence, verdict }: MemberComparison): DifferenceEvid
   // The evidence includes counts only if they differ. A complete comparison with equal trees takes precedence.
   const [first] = evidence.filter(({ counts }) => counts !== undefined)
   if (first === undefined || verdict.verdict !== 'different') return null
-  const isAt = (one: MemberEvidence, zxid: bigint | null): boolean => one.counts !== undefined && one.zxid === zxid
-  const { zxid } = evidence.find((one) => evidence.filter((other) => isAt(other, one.zxid)).length > 1) ?? first
-  const counts = evidence.filter((one) => isAt(one, zxid)).map(({ name, counts }) => ({ member: name, ...counts! }))
+  const isAt = (sample: MemberEvidence, zxid: bigint | null): boolean =>
+    sample.counts !== undefined && sample.zxid === zxid
+  const { zxid } = evidence.find((sample) => evidence.filter((other) => isAt(other, sample.zxid)).length > 1) ?? first
+  const counts = evidence
+    .filter((sample) => isAt(sample, zxid))
+    .map(({ name, counts }) => ({ member: name, ...counts! }))
   const countsText = counts.map(({ member, znodes }) => `${znodes} znodes on server ${member}`).join(', ')
   const text = `znode or ephemeral counts differ at the same zxid ${hex64(zxid!)}: ${countsText}`
   return { code: 'divergence.counts', text, zxid: zxid!, evidence: { zxid, counts } }
@@ -183,7 +203,7 @@ function exclusiveFindings({ members, trees }: MemberComparison, target: Target)
     const own = trees.exclusive.get(name)
     const group = names.filter((other, k) => differing[i]![k] === 0 && trees.exclusive.has(other))
     if (own === undefined || group[0] !== name) return []
-    const member = members.find((one) => memberKey(one) === name)!
+    const member = members.find((candidate) => memberKey(candidate) === name)!
     const { count, first } = own.znodes
     const subject = group.length === 1 ? `${memberName(member)} has` : `servers ${group.join(', ')} have`
     const message = `${subject} znodes that another member lacks or has in another version: ${znodesText(count, first)}`
@@ -200,7 +220,7 @@ function inconclusiveFindings(
   target: Target,
 ): readonly Finding[] {
   const { members, evidence, trees } = comparison
-  const index = evidence.findIndex((one) => one.name === name)
+  const index = evidence.findIndex((sample) => sample.name === name)
   const member = members[index]!
   const own = evidence[index]!
   const isRead = trees?.evidence.members.includes(name) === true && !trees.failures.has(member)

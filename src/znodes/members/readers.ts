@@ -111,7 +111,7 @@ const zxidSeenBy = ({ connection }: MemberReader): bigint => connection.session(
 export async function catchUp(readers: readonly MemberReader[], failures: ReadFailures): Promise<bigint> {
   // The first zxid of an epoch is not a transaction, and followers never report it after a DIFF.
   const seen = readers.filter(({ member }) => !failures.has(member)).map(zxidSeenBy)
-  const zxid = seen.filter((one) => counterOf(one) !== 0n).reduce(maxOf, 0n)
+  const zxid = seen.filter((lastZxid) => counterOf(lastZxid) !== 0n).reduce(maxOf, 0n)
   await Promise.all(readers.map((reader) => attempt(reader.member, failures, () => waitForZxid(reader, zxid))))
   return zxid
 }

@@ -41,11 +41,13 @@ export async function confirmCounts(
   let previous = members.map(withCounts)
   for (let retry = 0; retry < RETRIES && isDifferent(previous); retry++) {
     await clock.sleep(RETRY_MS, options.signal)
-    const current = (await resample(members, options)).map((one, i) => ({
-      ...withCounts(one),
+    const current = (await resample(members, options)).map((member, i) => ({
+      ...withCounts(member),
       name: previous[i]!.name,
     }))
-    const stable = current.map((one, i) => (keyOf(one) === keyOf(previous[i]!) ? one : identityOf(members[i]!)))
+    const stable = current.map((sample, i) =>
+      keyOf(sample) === keyOf(previous[i]!) ? sample : identityOf(members[i]!),
+    )
     if (isDifferent(stable)) return stable
     previous = current
   }

@@ -54,6 +54,7 @@ interface Suspect extends Row {
 
 const SHALLOW_CHILDREN = 100
 const MANY_ZNODES = 100_000
+const PROGRESS_EVERY = 256
 
 /** A member that cannot be read is part of the result. */
 export function compareTrees(
@@ -70,7 +71,8 @@ export function compareTrees(
       .filter(({ member }) => !failures.has(member))
       .map((reader): Source => ({ ...reader, rate: rateLimiter(scope.rate, options.signal) }))
     const found = new Differences(sources.map(({ member }) => memberKey(member)))
-    const { isPartial, ...read } = await compare(sources.length < 2 ? [] : sources, scope, found, failures)
+    const comparer = new TreeComparer(sources.length < 2 ? [] : sources, scope, found, failures)
+    const { isPartial, ...read } = await comparer.run()
     options.signal.throwIfAborted()
     const complete = !scope.shallow && !isPartial && !sources.some(({ member }) => failures.has(member))
     const evidence = found.tally.evidence(zxid, complete)
@@ -85,65 +87,92 @@ export function compareTrees(
   })
 }
 
-async function compare(
-  sources: readonly Source[],
-  scope: TreeScope,
-  found: Differences,
-  failures: ReadFailures,
-): Promise<Pick<TreeComparison, 'znodes' | 'unreadable' | 'unservable'> & { readonly isPartial: boolean }> {
-  const { path: root, progress = noProgress } = scope
-  const unreadable = tally<string>()
-  const unservable = new Map<string, Tally<string>>()
-  let isPartial = false
-  let znodes = 0
-  // Before 3.6, replay over a fuzzy snapshot can leave a healthy member with a different pzxid (ZOOKEEPER-3125).
-  const comparePzxid = sources.every(({ member }) => !/^3\.[0-5]\./.test(member.answer?.version ?? '3.4.'))
+/** Walks the trees once, and adds each confirmed difference to `differences`. */
+class TreeComparer {
+  readonly #sources: readonly Source[]
+  readonly #scope: TreeScope
+  readonly #differences: Differences
+  readonly #failures: ReadFailures
+  readonly #comparePzxid: boolean
+  readonly #unreadable = tally<string>()
+  readonly #unservable = new Map<string, Tally<string>>()
+  #isPartial = false
+  #znodes = 0
 
-  async function* suspects(): AsyncGenerator<Suspect> {
+  constructor(sources: readonly Source[], scope: TreeScope, differences: Differences, failures: ReadFailures) {
+    this.#sources = sources
+    this.#scope = scope
+    this.#differences = differences
+    this.#failures = failures
+    // Before 3.6, replay over a fuzzy snapshot can leave a healthy member with a different pzxid (ZOOKEEPER-3125).
+    this.#comparePzxid = sources.every(({ member }) => !/^3\.[0-5]\./.test(member.answer?.version ?? '3.4.'))
+  }
+
+  async run(): Promise<Pick<TreeComparison, 'znodes' | 'unreadable' | 'unservable'> & { readonly isPartial: boolean }> {
+    const { path: root, progress = noProgress } = this.#scope
+    const counts = this.#sources.map(({ member }) => member.answer?.metrics.get('znode_count') ?? 0)
+    const expectedZnodes = root === '/' ? Math.max(0, ...counts) : 0
+    progress.start(`znodes below ${root}`, expectedZnodes || undefined)
+    try {
+      for await (const suspects of batchesOf(this.#suspects(), ({ round }) => Math.max(...round.map(valueBytes)))) {
+        const second = await this.#readAgain(suspects)
+        const third = await this.#readAgain(suspects)
+        for (const [i, suspect] of suspects.entries()) this.#confirm(suspect, second[i]!, third[i]!)
+      }
+    } finally {
+      progress.finish()
+    }
+
+    const isPartial = this.#isPartial || this.#unreadable.count > 0
+    return { znodes: this.#znodes, unreadable: this.#unreadable, unservable: this.#unservable, isPartial }
+  }
+
+  /** Yields the znodes whose copies look different in the first round. */
+  async *#suspects(): AsyncGenerator<Suspect> {
     let unreadableRoot: string | undefined
     const ancestors: Row[] = []
-    for await (const row of mergeWalks(sources, scope, failures)) {
+    for await (const row of mergeWalks(this.#sources, this.#scope, this.#failures)) {
       const { path, round } = row
       if (isServerOwned(path) || (unreadableRoot !== undefined && isWithin(path, unreadableRoot))) continue
-      if (++znodes % 256 === 0) progress.update(znodes)
-      if (znodes === MANY_ZNODES) limitOldSpaceGrowth()
-      if (round.some(isHidden)) record(unreadable, path)
+      this.#count(row)
       if (round.some((znode) => znode?.unreadable)) unreadableRoot = path
       while (ancestors.length > 0 && !isWithin(path, ancestors.at(-1)!.path)) ancestors.pop()
-      if (!looksEqual(round)) yield { ...row, ancestorPzxids: sources.map((_, i) => nearestPzxid(ancestors, i)) }
+      if (!looksEqual(round)) yield { ...row, ancestorPzxids: this.#sources.map((_, i) => nearestPzxid(ancestors, i)) }
       if (round.some((znode) => znode?.stat?.numChildren)) ancestors.push(row)
     }
   }
 
-  const readAgain = async (rows: readonly Row[]): Promise<readonly Round[]> => {
-    await catchUp(sources, failures)
+  #count({ path, round }: Row): void {
+    this.#znodes++
+    if (this.#znodes % PROGRESS_EVERY === 0) this.#scope.progress?.update(this.#znodes)
+    if (this.#znodes === MANY_ZNODES) limitOldSpaceGrowth()
+    if (round.some(isHidden)) record(this.#unreadable, path)
+  }
+
+  async #readAgain(rows: readonly Row[]): Promise<readonly Round[]> {
+    await catchUp(this.#sources, this.#failures)
     const paths = rows.map(({ path }) => path)
-    const lists = await Promise.all(sources.map((one) => attempt(one.member, failures, () => readAll(one, paths))))
+    const lists = await Promise.all(
+      this.#sources.map((source) => attempt(source.member, this.#failures, () => readAll(source, paths))),
+    )
     return paths.map((_, i) => lists.map((list) => list?.[i]))
   }
 
-  const counts = sources.map(({ member }) => member.answer?.metrics.get('znode_count') ?? 0)
-  progress.start(`znodes below ${root}`, (root === '/' && Math.max(0, ...counts)) || undefined)
-  try {
-    for await (const rows of batchesOf(suspects(), ({ round }) => Math.max(...round.map(valueBytes)))) {
-      const second = await readAgain(rows)
-      const third = await readAgain(rows)
-      for (const [i, { path, round, ancestorPzxids }] of rows.entries()) {
-        const rounds = [round, second[i]!, third[i]!] as const
-        const confirmed = confirmDifference(path, rounds, comparePzxid)
-        const faulty = faultyMembers(rounds).map((member) => memberKey(sources[member]!.member))
-        for (const key of faulty) record(getOrInsert(unservable, key, tally<string>), path)
-        // A single member with a persistent fault differs from all others, so its hidden data is irrelevant.
-        const failingCount = round.filter((_, member) => rounds.some((one) => one[member]?.fault !== undefined)).length
-        isPartial ||= failingCount > (confirmed === null ? 0 : Math.min(faulty.length, 1))
-        if (confirmed !== null) found.add(path, second[i]!, confirmed, ancestorPzxids)
-        if (!round.some(isHidden) && [...second[i]!, ...third[i]!].some(isHidden)) record(unreadable, path)
-      }
-    }
-  } finally {
-    progress.finish()
+  #confirm({ path, round: first, ancestorPzxids }: Suspect, second: Round, third: Round): void {
+    const rounds = [first, second, third] as const
+    const confirmed = confirmDifference(path, rounds, this.#comparePzxid)
+    const faulty = faultyMembers(rounds).map((member) => memberKey(this.#sources[member]!.member))
+    for (const key of faulty) record(getOrInsert(this.#unservable, key, tally<string>), path)
+
+    // A single member with a persistent fault differs from all others, so its hidden data is irrelevant.
+    const toleratedCount = confirmed === null ? 0 : Math.min(faulty.length, 1)
+    const failingCount = first.filter((_, member) => rounds.some((round) => round[member]?.fault !== undefined)).length
+    if (failingCount > toleratedCount) this.#isPartial = true
+
+    if (confirmed !== null) this.#differences.add(path, second, confirmed, ancestorPzxids)
+    const becameHidden = !first.some(isHidden) && [...second, ...third].some(isHidden)
+    if (becameHidden) record(this.#unreadable, path)
   }
-  return { znodes, unreadable, unservable, isPartial: isPartial || unreadable.count > 0 }
 }
 
 const nearestPzxid = (ancestors: readonly Row[], member: number): bigint | undefined =>
@@ -185,11 +214,7 @@ async function* mergeWalks(sources: readonly Source[], scope: TreeScope, failure
   const skipped: (string | undefined)[] = []
   for (;;) {
     if (streams.some(({ done, next, batch }) => !done && next === batch.length)) await Promise.all(streams.map(refill))
-    let path: string | undefined
-    for (const { batch, next } of streams) {
-      const own = batch[next]?.path
-      if (own !== undefined && own !== path && (path === undefined || comparePaths(own, path) < 0)) path = own
-    }
+    const path = nextPath(streams)
     if (path === undefined) return
     const absent: LiveZnode = { path, state: 'missing' }
     const round = streams.map((stream, i) => {
@@ -200,6 +225,19 @@ async function* mergeWalks(sources: readonly Source[], scope: TreeScope, failure
     })
     if (round.some((znode) => znode !== undefined && znode.state !== 'missing')) yield { path, round }
   }
+}
+
+/** The first path in tree order among the next znodes of the walks. */
+function nextPath(
+  streams: readonly { readonly batch: readonly LiveZnode[]; readonly next: number }[],
+): string | undefined {
+  let first: string | undefined
+  for (const { batch, next } of streams) {
+    const path = batch[next]?.path
+    if (path === undefined || path === first) continue
+    if (first === undefined || comparePaths(path, first) < 0) first = path
+  }
+  return first
 }
 
 async function* statsOf(connection: Source['connection'], paths: readonly string[]): AsyncGenerator<LiveZnode> {

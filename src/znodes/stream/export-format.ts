@@ -68,6 +68,8 @@ export function pathProblem(path: unknown): string | undefined {
 
 const isInt32 = (value: unknown): value is number => typeof value === 'number' && value === (value | 0)
 
+const isTtl = (ms = 0): boolean => Number.isInteger(ms) && ms > 0 && ms <= MAX_TTL_MS
+
 /** Files of earlier releases lack numChildren. */
 function savedCounter(stat: unknown): SavedCounter | undefined {
   if (!isRecord(stat) || !isInt32(stat.cversion)) return undefined
@@ -84,17 +86,19 @@ export function recordOf(fields: Readonly<Record<string, unknown>>): ZnodeRecord
   const type = fields.type as NodeKind
   if (!NODE_KINDS.includes(type)) return `"type" must be one of ${NODE_KINDS.join(', ')}`
   const ttlMs = type === 'ttl' ? (fields.ttlMs as number) : undefined
-  if (type === 'ttl' && !(Number.isInteger(ttlMs) && ttlMs! > 0 && ttlMs! <= MAX_TTL_MS)) return 'invalid "ttlMs"'
+  if (type === 'ttl' && !isTtl(ttlMs)) return 'invalid "ttlMs"'
   const acl = decodeAcl(fields.acl)
   if (acl === undefined) return '"acl" must be a list of at least one entry with "perms", "scheme" and "id"'
-  const counter = savedCounter(fields.stat)
-  const version = isRecord(fields.stat) && isInt32(fields.stat.version) ? fields.stat.version : undefined
+
+  const stat = isRecord(fields.stat) ? fields.stat : undefined
+  const counter = savedCounter(stat)
+  const version = isInt32(stat?.version) ? stat.version : undefined
   if (fields.redacted !== undefined && fields.redacted !== false) {
     const redactedBytes = typeof fields.dataBytes === 'number' ? fields.dataBytes : undefined
     return { path, type, ttlMs, acl, data: undefined, redactedBytes, counter }
   }
   const data = decodeData(fields.data)
   if (data === undefined) return '"data" must be null, or have an "encoding" of utf8 or base64 and a valid "value"'
-  const mtime = isRecord(fields.stat) && typeof fields.stat.mtime === 'string' ? fields.stat.mtime : undefined
+  const mtime = typeof stat?.mtime === 'string' ? stat.mtime : undefined
   return { path, type, ttlMs, acl, data, counter, version, mtime }
 }

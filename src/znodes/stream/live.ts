@@ -34,21 +34,29 @@ export async function wasUnchangedAt(
   // Each creation and deletion raises the parent's cversion, which reveals znodes that are in neither tree.
   let unexplained = 0
   for await (const [old, live] of mergeByPath(stored, current)) {
-    if (live === undefined) {
-      if (old!.type !== 'ephemeral') return false
-      unexplained--
-    } else if (!isFound(live) || live.unreadable) {
-      return false
-    } else if (old === undefined) {
-      if (!isEphemeral(live) && live.stat.ctime <= timeMs) return false
-      unexplained += live.stat.cversion - 1
-    } else {
-      const before = old.stat!
-      const now = live.stat
-      const hadValue = now.mzxid === before.mzxid || (now.version === before.version + 1 && now.mtime > timeMs)
-      if (!hadValue || now.czxid !== before.czxid || now.aversion !== before.aversion) return false
-      unexplained += now.cversion - before.cversion
-    }
+    const balance = childChangeBalance(old, live, timeMs)
+    if (balance === null) return false
+    unexplained += balance
   }
   return unexplained === 0
+}
+
+/**
+ * The growth of a znode's cversion, minus one if its own creation or deletion explains a change of its parent's.
+ * Null if the znode may have changed by `timeMs`.
+ */
+function childChangeBalance(old: ZnodeRecord | undefined, live: LiveZnode | undefined, timeMs: number): number | null {
+  if (live === undefined) return old!.type === 'ephemeral' ? -1 : null
+  if (!isFound(live) || live.unreadable) return null
+
+  const now = live.stat
+  if (old === undefined) {
+    const alreadyExisted = !isEphemeral(live) && now.ctime <= timeMs
+    return alreadyExisted ? null : now.cversion - 1
+  }
+
+  const before = old.stat!
+  const hadValue = now.mzxid === before.mzxid || (now.version === before.version + 1 && now.mtime > timeMs)
+  if (!hadValue || now.czxid !== before.czxid || now.aversion !== before.aversion) return null
+  return now.cversion - before.cversion
 }

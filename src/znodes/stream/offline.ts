@@ -22,6 +22,9 @@ export async function* offlineRecords(tree: TreeSource, root: string, as: string
   try {
     const offsets = new Float64Array(nodes.length)
     for await (const { index, bytes } of scan.values(nodes)) if (bytes?.length) offsets[index] = spool.append(bytes)
+    const spooledValue = (index: number, length: number): Uint8Array =>
+      length === 0 ? new Uint8Array() : spool.read(offsets[index]!, length)
+
     const paths = nodes.map((node) => scan.path(node))
     const acls = new Map<bigint, readonly Acl[] | undefined>()
     for (const index of Array.from(paths.keys()).sort((a, b) => comparePaths(paths[a]!, paths[b]!))) {
@@ -29,8 +32,7 @@ export async function* offlineRecords(tree: TreeSource, root: string, as: string
       const stat = { ...stored, numChildren: children }
       const counter = { value: counterOf(stat) }
       if (!acls.has(aclRef)) acls.set(aclRef, aclAt(tree, aclRef))
-      const data =
-        dataBytes === null ? null : dataBytes === 0 ? new Uint8Array() : spool.read(offsets[index]!, dataBytes)
+      const data = dataBytes === null ? null : spooledValue(index, dataBytes)
       yield {
         path: rebase(path, root, as),
         type,

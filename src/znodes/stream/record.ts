@@ -34,19 +34,30 @@ export async function* mergeByPath<A extends { readonly path: string }, B extend
   left: AsyncIterable<A>,
   right: AsyncIterable<B>,
 ): AsyncGenerator<readonly [A, B | undefined] | readonly [undefined, B]> {
-  const as = left[Symbol.asyncIterator]()
-  const bs = right[Symbol.asyncIterator]()
+  const lefts = left[Symbol.asyncIterator]()
+  const rights = right[Symbol.asyncIterator]()
   try {
-    let a = await as.next()
-    let b = await bs.next()
+    let a = await lefts.next()
+    let b = await rights.next()
     while (!a.done || !b.done) {
-      const order = a.done ? 1 : b.done ? -1 : comparePaths(a.value.path, b.value.path)
-      yield order > 0 ? [undefined, b.value as B] : [a.value as A, order === 0 ? (b.value as B) : undefined]
-      if (order <= 0) a = await as.next()
-      if (order >= 0) b = await bs.next()
+      const order = compareHeads(a, b)
+      if (order < 0) yield [a.value as A, undefined]
+      else if (order > 0) yield [undefined, b.value as B]
+      else yield [a.value as A, b.value as B]
+      if (order <= 0) a = await lefts.next()
+      if (order >= 0) b = await rights.next()
     }
   } finally {
-    await as.return?.()
-    await bs.return?.()
+    await lefts.return?.()
+    await rights.return?.()
   }
+}
+
+type Head = IteratorResult<{ readonly path: string }>
+
+/** A stream that has ended sorts last. */
+function compareHeads(a: Head, b: Head): number {
+  if (a.done) return 1
+  if (b.done) return -1
+  return comparePaths(a.value.path, b.value.path)
 }
