@@ -1,7 +1,7 @@
 /* The flag that lets a change hold pods, and the output around such a change. */
 
 import * as Flags from '@oclif/core/flags'
-import { checksText } from '../../render/common/plan.ts'
+import { checksText } from '../../render/common/checks.ts'
 import { printable, type Style } from '../../render/common/style.ts'
 import type { Change, ChangeResult, Check, PlanResult } from '../../support/change.ts'
 import { ExitCode } from '../exit-codes.ts'

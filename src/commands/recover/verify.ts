@@ -4,7 +4,7 @@ import { ExitCode } from '../../cli/exit-codes.ts'
 import { zookeeperRelease } from '../../cli/flags/common.ts'
 import { LIVE, liveContext, liveOptions, runningOptions } from '../../cli/flags/live.ts'
 import { checkFiles, type VerifyRecovery } from '../../operations/recover/check-files.ts'
-import { verifiedText } from '../../render/common/plan.ts'
+import { verifiedText } from '../../render/common/checks.ts'
 
 export default class RecoverVerify extends ZkopsCommand {
   static override summary = 'Verify recovered members before and after they start.'

@@ -7,8 +7,8 @@ import type { VerifyResult } from '../../operations/backup/verify.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { plural } from '../../support/plural.ts'
 import { sizeText } from '../common/amounts.ts'
+import { checksText } from '../common/checks.ts'
 import { findingsText } from '../common/findings.ts'
-import { checksText } from '../common/plan.ts'
 import { printable, type Style } from '../common/style.ts'
 import { headedColumns } from '../common/table.ts'
 
@@ -17,27 +17,32 @@ function rangesText(
   style: Style,
 ): string {
   const time = (date: Date | null): string => date?.toISOString() ?? '-'
-  const isContinued = (timeline: number, toZxid: bigint): boolean =>
-    timelines.some(({ parent, forkZxid }) => parent === timeline && forkZxid != null && forkZxid >= toZxid)
+  const inactiveLabel = (timeline: number, toZxid: bigint): string => {
+    const isContinued = timelines.some(
+      ({ parent, forkZxid }) => parent === timeline && forkZxid != null && forkZxid >= toZxid,
+    )
+    return `${timeline} (${isContinued ? 'continued' : 'abandoned'})`
+  }
+
   const rows = timelines.flatMap(({ timeline, ranges, abandoned = [], live = true }) =>
     [...abandoned, ...ranges].map(({ fromZxid, toZxid, fromTime, toTime, confirmedZxid }, i) => [
-      i >= abandoned.length && live
-        ? String(timeline)
-        : `${timeline} (${isContinued(timeline, toZxid) ? 'continued' : 'abandoned'})`,
+      i >= abandoned.length && live ? String(timeline) : inactiveLabel(timeline, toZxid),
       hex64(fromZxid),
       hex64(toZxid),
       time(fromTime),
       time(toTime),
-      confirmedZxid === toZxid
-        ? 'all'
-        : confirmedZxid === 0n
-          ? 'not yet; all is logged'
-          : `up to ${hex64(confirmedZxid)}; the rest is logged`,
+      confirmedText(confirmedZxid, toZxid),
     ]),
   )
   if (rows.length === 0) return 'No point is restorable.\n'
   const head = ['TIMELINE', 'FROM', 'TO', 'FROM TIME', 'TO TIME', 'CONFIRMED COMMITTED']
   return `${headedColumns(head, rows, style).join('\n')}\n`
+}
+
+function confirmedText(confirmedZxid: bigint, toZxid: bigint): string {
+  if (confirmedZxid === toZxid) return 'all'
+  if (confirmedZxid === 0n) return 'not yet; all is logged'
+  return `up to ${hex64(confirmedZxid)}; the rest is logged`
 }
 
 export function createdText({ store, recipients }: Repository): string {
@@ -61,7 +66,8 @@ export function listText(
   { repository, recipients, confirmedAt, timelines, findings }: BackupList,
   style: Style,
 ): string {
-  const sum = (field: 'snapshots' | 'logs' | 'bytes'): number => timelines.reduce((total, one) => total + one[field], 0)
+  const sum = (field: 'snapshots' | 'logs' | 'bytes'): number =>
+    timelines.reduce((total, timeline) => total + timeline[field], 0)
   const content = `${plural(sum('snapshots'), 'snapshot')}, ${plural(sum('logs'), 'log')}, ${sizeText(sum('bytes'))}`
   const forks = timelines.flatMap(({ timeline, parent, forkZxid }) =>
     parent === null ? [] : [`Timeline ${timeline} branches from timeline ${parent} after ${hex64(forkZxid ?? 0n)}.\n`],

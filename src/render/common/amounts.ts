@@ -7,14 +7,14 @@ const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const
 
 /** `1,234,567`. */
 export function countText(count: number): string {
-  const [whole, part] = String(count).split('.')
-  const grouped = whole!.replace(/\B(?=(\d{3})+$)/g, ',')
-  return part === undefined ? grouped : `${grouped}.${part}`
+  const [integer, fraction] = String(count).split('.')
+  const grouped = integer!.replace(/\B(?=(\d{3})+$)/g, ',')
+  return fraction === undefined ? grouped : `${grouped}.${fraction}`
 }
 
 /** `1 znode`, `1,234 znodes`. */
-export function countOf(count: number, one: string, many = `${one}s`): string {
-  return `${countText(count)} ${count === 1 ? one : many}`
+export function countOf(count: number, singular: string, plural = `${singular}s`): string {
+  return `${countText(count)} ${count === 1 ? singular : plural}`
 }
 
 /** `1,023 B`, `95.4 MiB`. */
@@ -28,10 +28,10 @@ export function sizeText(bytes: number): string {
   return `${unit === 0 ? countText(value) : value.toFixed(1)} ${UNITS[unit]}`
 }
 
-/** Draws `part / whole` as a bar of at most `width` characters. Any positive share is visible. */
-export function bar(part: number, whole: number, width: number, { unicode }: Style): string {
-  if (part <= 0 || whole <= 0) return ''
-  const eighths = Math.max(1, Math.round((part / whole) * width * 8))
+/** Draws `part / total` as a bar of at most `width` characters. Any positive share is visible. */
+export function bar(part: number, total: number, width: number, { unicode }: Style): string {
+  if (part <= 0 || total <= 0) return ''
+  const eighths = Math.max(1, Math.round((part / total) * width * 8))
   if (!unicode) return '#'.repeat(Math.max(1, Math.round(eighths / 8)))
   return '█'.repeat(eighths >> 3) + ['', '▏', '▎', '▍', '▌', '▋', '▊', '▉'][eighths & 7]
 }
@@ -56,4 +56,9 @@ export { spanText } from '../../support/duration.ts'
 /** Converts an ISO 8601 time with milliseconds to the form `2026-11-23 13:36:34`. */
 export function clockText(time: string | null): string {
   return time === null ? '(no time)' : time.slice(0, time.indexOf('.')).replace('T', ' ')
+}
+
+/** The same with the milliseconds: `2026-11-23 13:36:34.843`. */
+export function preciseClockText(time: string): string {
+  return time.slice(0, 'YYYY-MM-DDThh:mm:ss.sss'.length).replace('T', ' ')
 }

@@ -6,7 +6,7 @@ import { printable, shortened } from './style.ts'
 
 /** Formats a decoded payload as one line, with its content cut to `width`. Null if decoding adds nothing. */
 export function decodedText(decoded: Decoded | ProgramDecoded, width: number): string | null {
-  const bounded = (text: string) => shortened(printable(text.slice(0, width + 1)), width)
+  const bounded = (text: string) => boundedText(text, width)
   switch (decoded.kind) {
     case 'json':
       return bounded(JSON.stringify(decoded.value))
@@ -14,19 +14,13 @@ export function decodedText(decoded: Decoded | ProgramDecoded, width: number): s
       return `"${bounded(decoded.value)}"`
     case 'gzip':
     case 'zlib':
-    case 'snappy': {
-      if ('error' in decoded) return `${decoded.kind}, damaged: ${bounded(decoded.error)}`
-      const size = `${decoded.truncated ? 'first ' : ''}${decoded.bytes} B`
-      return `${decoded.kind} of ${decodedText(decoded.value, width) ?? decoded.value.kind} ${size},`
-    }
+    case 'snappy':
+      return compressedText(decoded, width)
     case 'java-serialized':
       return `java ${bounded(decoded.class ?? 'object stream')}`
     case 'protobuf':
-    case 'message': {
-      const fields = decoded.value === undefined ? '' : ` ${bounded(fieldTexts(decoded.value).join(', '))}`
-      const writer = typeof decoded.writer === 'string' ? ` by ${bounded(decoded.writer)}` : ''
-      return `${decoded.message ?? 'protobuf'}${fields}${writer}`
-    }
+    case 'message':
+      return messageText(decoded, width)
     case 'curator-queue': {
       const items = decoded.items.slice(0, width + 1).map((item) => decodedText(item, width) ?? item.kind)
       if (decoded.items.length === 1) return `Curator queue item ${items[0]}`
@@ -49,6 +43,22 @@ export function decodedText(decoded: Decoded | ProgramDecoded, width: number): s
     case 'binary':
       return null
   }
+}
+
+function boundedText(text: string, width: number): string {
+  return shortened(printable(text.slice(0, width + 1)), width)
+}
+
+function compressedText(decoded: Extract<Decoded, { kind: 'gzip' | 'zlib' | 'snappy' }>, width: number): string {
+  if ('error' in decoded) return `${decoded.kind}, damaged: ${boundedText(decoded.error, width)}`
+  const size = `${decoded.truncated ? 'first ' : ''}${decoded.bytes} B`
+  return `${decoded.kind} of ${decodedText(decoded.value, width) ?? decoded.value.kind} ${size},`
+}
+
+function messageText(decoded: Extract<Decoded, { kind: 'protobuf' | 'message' }>, width: number): string {
+  const fields = decoded.value === undefined ? '' : ` ${boundedText(fieldTexts(decoded.value).join(', '), width)}`
+  const writer = typeof decoded.writer === 'string' ? ` by ${boundedText(decoded.writer, width)}` : ''
+  return `${decoded.message ?? 'protobuf'}${fields}${writer}`
 }
 
 /** Long enough to reach the difference between two values. The caller shortens the lines. */

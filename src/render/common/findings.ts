@@ -82,9 +82,14 @@ export function findingsText(findings: readonly Finding[], style: Style, passed:
   const sorted = findings.toSorted(bySeverity)
   if (style.verbose) return sorted.map((finding) => findingText(finding, style)).join('')
   const shown = sorted.filter((finding) => !isNote(finding))
-  const groups = groupBy(shown, (one) => JSON.stringify([one.severity, one.code, one.remedy, serversOf(one)]))
+  const groups = groupBy(shown, (finding) =>
+    JSON.stringify([finding.severity, finding.code, finding.remedy, serversOf(finding)]),
+  )
+
   const notes = findings.length - shown.length
-  const counts = [passed > 0 ? `${plural(passed, 'check')} passed` : [], notes > 0 ? plural(notes, 'note') : []].flat()
+  const counts: string[] = []
+  if (passed > 0) counts.push(`${plural(passed, 'check')} passed`)
+  if (notes > 0) counts.push(plural(notes, 'note'))
   const hidden = counts.length === 0 ? '' : hiddenText(counts.join(', '), style)
   return [...groups.values()].map((group) => groupText(group, style)).join('') + hidden
 }
@@ -141,8 +146,11 @@ export function serversOf({ evidence }: Finding): string | undefined {
   const servers = evidence?.servers
   if (typeof servers !== 'object' || servers === null) return undefined
   const entries = Object.entries(servers)
-  const [[range, behavior] = [], [later, laterBehavior] = []] = entries.slice(-2)
+  const [range, behavior] = entries.at(-2) ?? []
+  const [later, laterBehavior] = entries.at(-1) ?? []
   // "3.4-3.9" and "3.10+" with the same text read better as "3.4+".
-  if (later?.endsWith('+') && laterBehavior === behavior) entries.splice(-2, 2, [range!.replace(/-.*/, '+'), behavior])
+  if (range !== undefined && later?.endsWith('+') && laterBehavior === behavior) {
+    entries.splice(-2, 2, [range.replace(/-.*/, '+'), behavior])
+  }
   return entries.map(([releases, text]) => `${releases} ${text}`).join('; ')
 }

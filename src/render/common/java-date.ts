@@ -57,8 +57,8 @@ let zone: Zone | undefined
 
 /** `ms` is in milliseconds since 1970. */
 export function javaDate(ms: number): string {
-  const { format } = (zone ??= localZone())
-  const part = Object.fromEntries(format.formatToParts(ms).map(({ type, value }) => [type, value]))
+  zone ??= localZone()
+  const part = Object.fromEntries(zone.format.formatToParts(ms).map(({ type, value }) => [type, value]))
   const { month, day, year, hour, minute, second, dayPeriod } = part
   return `${month}/${day}/${year}, ${hour}:${minute}:${second} ${dayPeriod} ${zoneName(zone, ms)}`
 }

@@ -1,20 +1,13 @@
-/* The text of a plan, its checks and its result. */
+/* The text of a plan and its result. */
 
 import { basename, dirname } from 'node:path'
 import { hex64 } from '../../support/bigint.ts'
-import type { ChangeResult, Check, Loss, Plan, PlanResult, PlanStep } from '../../support/change.ts'
+import type { ChangeResult, Loss, Plan, PlanResult, PlanStep } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy, runsOf } from '../../support/group.ts'
-import {
-  isNewFileDetail,
-  NOTHING_TO_UNDO,
-  PASSED_NOTE,
-  QUORUM_CHECK,
-  UNCHECKED_NOTE,
-  VERIFIED_EARLIER,
-} from '../../support/plan-phrases.ts'
+import { isNewFileDetail, NOTHING_TO_UNDO, PASSED_NOTE, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
-import { SETUP_GAPS, type SetupGap } from '../../support/setup-gaps.ts'
+import { checksText, countsText, isSetupGap, withoutLabels } from './checks.ts'
 import { findingsText, hiddenText, statesLimit } from './findings.ts'
 import { printable, type Style } from './style.ts'
 
@@ -57,20 +50,6 @@ const SHOWN_ZNODES = 20
 /** These changes never discard transactions. */
 const LOSSLESS_KIND = /^(roll|reconfig|config|znode) /
 
-/** Check names in the JSON output must not change. Text output replaces these names with standard terms. */
-const CHECK_LABELS: ReadonlyMap<string, string> = new Map([
-  ['the next start', 'next startup'],
-  ['what it drops', 'data loss at startup'],
-  ['the window', 'retention window'],
-  ['the release', 'release'],
-  ['meaning', 'settings'],
-  ['proved complete', 'complete'],
-  ['each has a new process', 'members restarted'],
-  ['nobody else could change the ensemble', 'ensemble lock'],
-  ['members speak plain with each other', 'quorum traffic is plaintext'],
-  ['members speak TLS with each other, and refuse plain', 'quorum traffic uses TLS only'],
-])
-
 /** Formats a plan's steps, data loss and undo command, or the reason for its refusal. */
 export function planText({ plan, refused, findings }: PlanResult, style: Style, target?: string): string {
   // The plan has a note with the reason for each data directory that was not checked.
@@ -78,8 +57,8 @@ export function planText({ plan, refused, findings }: PlanResult, style: Style, 
   const unlabelled = (text: string): string => (plan.kind.startsWith('reconfig ') ? withoutLabels(text, style) : text)
   const counted = style.verbose ? [] : findings.filter(isSetupFinding)
   const shown = findings
-    .filter((one) => style.verbose || !(isSetupFinding(one) || isRepeated(one)))
-    .map((one) => ({ ...one, message: unlabelled(one.message) }))
+    .filter((finding) => style.verbose || !(isSetupFinding(finding) || isRepeated(finding)))
+    .map((finding) => ({ ...finding, message: unlabelled(finding.message) }))
   const found = findingsText(shown, style)
   const steps = stepsText(plan, counted, style, target)
   if (refused !== null) {
@@ -131,46 +110,6 @@ function clausesOf(note: string): readonly string[] {
   return list.split('; ')
 }
 
-/** Formats the checks after a change: failed checks, then skipped ones, then a count of the rest. */
-export function checksText(verified: readonly Check[], style: Style): string {
-  const lines = (checks: readonly Check[]): string =>
-    [false, null, true]
-      .flatMap((ok) => checks.filter((one) => one.ok === ok).map((one) => checkLine(one, style)))
-      .join('')
-  if (style.verbose) return lines(verified)
-  const checks = verified.filter(({ check }) => !isReminder(check))
-  const gaps = checks.filter(({ ok, detail }) => ok !== false && isSetupGap(detail))
-  const passed = checks.filter((one) => !gaps.includes(one) && isPlainPass(one))
-  const shown = checks.filter((one) => !gaps.includes(one) && !passed.includes(one))
-  const count = plural(passed.length, shown.some(({ ok, check }) => ok && check !== 'warning') ? 'more check' : 'check')
-  const reasons = gaps.map(({ detail }) => detail)
-  const summary = `${style.color.green('verified')}: ${countsText([`${count} passed`], reasons, style)}`
-  // Only the first clause of a reminder is the same on every run.
-  const next = verified.flatMap(({ check, detail }) => (isReminder(check) ? (/; (.*)/s.exec(detail)?.[1] ?? []) : []))
-  const nextText = next.map((step) => `next: ${printable(step)}\n`).join('')
-  return `${lines(shown)}${shown.length === checks.length ? '' : summary}${nextText}`
-}
-
-/** Prints the results of the checks, then the findings. */
-export function verifiedText(
-  { verified, findings }: Pick<ChangeResult, 'verified' | 'findings'>,
-  style: Style,
-): string {
-  return checksText(verified, style) + findingsText(findings, style)
-}
-
-/** The instruction to stop a removed server (POST7), the state in which a roll has stopped and warnings are never a count. */
-const isPlainPass = ({ check, ok, detail }: Check): boolean =>
-  ok === true && !statesLimit(detail) && !detail.includes('POST7') && ![QUORUM_CHECK, 'warning'].includes(check)
-
-function checkLine({ check, ok, detail }: Check, style: Style): string {
-  if (check === 'warning') return `${style.color.yellow(check)}: ${printable(detail)}\n`
-  const sign = ok === null ? 'not checked' : ok ? style.color.green('verified') : style.color.red('FAILED')
-  const label = CHECK_LABELS.get(check) ?? withoutLabels(check, style)
-  const name = detail.startsWith(`${label}: `) ? '' : `${label}: `
-  return `${sign}: ${name}${printable(withoutLabels(detail, style))}\n`
-}
-
 export function changeText({ stepsDone, verified, undo, stopped }: ChangeResult, style: Style): string {
   const checks = checksText(verified, style)
   const undoText = undo === null ? '' : `undo with: ${printable(undo)}\n`
@@ -200,18 +139,19 @@ function lossText(loss: Loss): string {
   const { txns, firstZxid, lastZxid, znodes, bytes } = loss
   // The number of transactions is unknown if the range spans epochs.
   const count = txns === 0 && firstZxid !== null ? 'transactions' : plural(txns, 'transaction')
-  const range =
-    firstZxid === null
-      ? ''
-      : lastZxid === null
-        ? ` from ${hex64(firstZxid)} on (total unknown)`
-        : `, ${hex64(firstZxid)} to ${hex64(lastZxid)}`
+  const range = lostRangeText(firstZxid, lastZxid)
   const shown = znodes.slice(0, SHOWN_ZNODES).map(printable).join(' ')
   const more = znodes.length > SHOWN_ZNODES ? ` and ${znodes.length - SHOWN_ZNODES} more` : ''
   if (txns === 0 && bytes === 0 && firstZxid === null) return `znodes: ${shown}${more}`
   const paths = znodes.length === 0 ? '' : `\n         znodes: ${shown}${more}`
   // A size of zero means that the size is unknown.
   return `${count}${range}${bytes === 0 ? '' : `, ${bytes} B`}${paths}`
+}
+
+function lostRangeText(firstZxid: bigint | null, lastZxid: bigint | null): string {
+  if (firstZxid === null) return ''
+  if (lastZxid === null) return ` from ${hex64(firstZxid)} on (total unknown)`
+  return `, ${hex64(firstZxid)} to ${hex64(lastZxid)}`
 }
 
 /** A change to znodes drops no transactions. It loses the znodes that its undo cannot recreate. */
@@ -227,41 +167,6 @@ function exampleText(example: Readonly<Record<string, unknown>>): string {
     .join(', ')
 }
 
-/** The step that closes a gap. A gap that is not listed has none. */
-const STEPS: readonly (readonly [step: string, ...gaps: SetupGap[]])[] = [
-  ['set exec in zkops.yaml', 'noHost', 'noExec', 'noFiles'],
-  ['set config in zkops.yaml', 'noConfig'],
-  ['pass the recovery directory', 'noRecovery'],
-  ['add mntr and conf to 4lw.commands.whitelist', 'noLeader', 'noMembership', 'noListInUse', 'noUptime'],
-  ["let exec run as the server's user", 'noUser', 'noProcess', 'noEnvironment'],
-  ['enable the AdminServer or set its port in zkops.yaml', 'noAdmin', 'noVotes'],
-  ['install bash or nc on the members', 'noProbe'],
-]
-
-/** These checks are reminders that never run. */
-export const isReminder = (check: string): boolean => /^(PRE|POST)8\b/.test(check)
-
-/** Whether the setup is the only reason in a text. The reasons of single members are in parentheses. */
-export function isSetupGap(text: string): boolean {
-  const rest = Object.values(SETUP_GAPS).reduce(
-    (left, gap) => left.replaceAll(`(${gap})`, '').replaceAll(gap, ''),
-    text,
-  )
-  return rest !== text && !rest.includes('(')
-}
-
 /** Every plan of a setup has the same such finding. As a warning, it is about a risk in the present state. */
 const isSetupFinding = ({ code, severity }: Finding): boolean =>
   severity === 'info' && ['roll.unverified-executor', 'roll.data-not-seen'].includes(code)
-
-/** `gaps` has the reason of each check that the setup never runs. */
-export function countsText(counts: readonly string[], gaps: readonly string[], style: Style): string {
-  const [step] =
-    STEPS.find(([, ...own]) => own.some((gap) => gaps.some((text) => text.includes(SETUP_GAPS[gap])))) ?? []
-  const all = [...counts, ...(gaps.length === 0 ? [] : [`${gaps.length} not checked`])].join(', ')
-  return hiddenText(step === undefined ? all : `${all}; to check more, ${step}`, style)
-}
-
-/** Removes labels such as PRE1 and POST4, which identify a check in JSON and with --verbose. */
-const withoutLabels = (text: string, { verbose }: Style): string =>
-  verbose ? text : text.replace(`${VERIFIED_EARLIER}; `, '').replace(/(?<=^|[ (])(PRE|POST)\d+:? /g, '')

@@ -107,7 +107,7 @@ export function fittedTable<T>(
   const fits = rest !== undefined && dropped.every(({ keep }) => keep > rest.keep)
   const fixed = fits ? fixedColumns : chosenColumns(columns, natural, width)
   const widths = shrinkToFit(fixed, natural, width)
-  const used = widths.reduce((sum, one) => sum + one + GAP, 0)
+  const used = widths.reduce((sum, columnWidth) => sum + columnWidth + GAP, 0)
   const restWidth = fits ? Math.max(0, width - used) : 0
   const cell = (text: string, at: number): string => {
     const aligned = padded(fitted(text, widths[at]!, style), widths[at]!, columns[fixed[at]!]!.right)
@@ -166,7 +166,7 @@ function chosenColumns<T>(columns: readonly Column<T>[], natural: readonly numbe
 /** Narrows the widest column until the table fits. */
 function shrinkToFit(chosen: readonly number[], natural: readonly number[], width: number): readonly number[] {
   const widths = chosen.map((i) => natural[i]!)
-  const excessWidth = () => widths.reduce((sum, one) => sum + one + GAP, -GAP) - width
+  const excessWidth = () => widths.reduce((sum, columnWidth) => sum + columnWidth + GAP, -GAP) - width
   while (excessWidth() > 0) {
     const at = widths.indexOf(Math.max(...widths))
     if (widths[at]! <= 1) break
@@ -178,5 +178,6 @@ function shrinkToFit(chosen: readonly number[], natural: readonly number[], widt
 /** Truncates to `width` characters and marks the truncation. */
 export function fitted(text: string, width: number, { unicode }: Style): string {
   if (text.length <= width) return text
-  return width <= 0 ? '' : `${text.slice(0, width - 1)}${unicode ? '…' : '~'}`
+  if (width <= 0) return ''
+  return `${text.slice(0, width - 1)}${unicode ? '…' : '~'}`
 }

@@ -16,16 +16,20 @@ export function detectText(result: DetectResult, style: Style): string {
     ['open files', openFiles === null ? 'unlimited or unknown' : countText(openFiles)],
     ['clock', result.clockSynchronized === true ? 'synchronized' : 'synchronization unknown'],
     ['java', java === null ? 'not found' : `${java.version ?? 'version unknown'} (${java.path})`],
-    ...result.devices.map(({ name, rotational, bytes, mounts }) => {
-      const kind = rotational === null ? 'disk' : rotational ? 'spinning disk' : 'solid state'
-      return [
-        `device ${name}`,
-        `${kind}, ${sizeText(bytes ?? 0)}${mounts.length === 0 ? '' : `, mounted at ${mounts.join(' ')}`}`,
-      ]
-    }),
+    ...result.devices.map(deviceRow),
   ]
   const facts = columnsText(rows.map((row) => row.map(printable)))
   return facts + fsyncText(result.fsync, style) + findingsText(result.findings, style)
+}
+
+function deviceRow({ name, rotational, bytes, mounts }: DetectResult['devices'][number]): string[] {
+  const mounted = mounts.length === 0 ? '' : `, mounted at ${mounts.join(' ')}`
+  return [`device ${name}`, `${deviceKind(rotational)}, ${sizeText(bytes ?? 0)}${mounted}`]
+}
+
+function deviceKind(rotational: boolean | null): string {
+  if (rotational === null) return 'disk'
+  return rotational ? 'spinning disk' : 'solid state'
 }
 
 function fsyncText(fsync: DetectResult['fsync'], style: Style): string {

@@ -1,27 +1,43 @@
 import type { Difference, DiffResult, Side } from '../../operations/config/diff.ts'
+import { plural } from '../../support/plural.ts'
 import { printable, type Style } from '../common/style.ts'
 
 /** Lists the differing keys of each pair of files, with the origin of each value. */
 export function diffText({ verdict, pairs, onlyA, onlyB }: DiffResult, style: Style): string {
   const different = pairs.filter(({ differences }) => differences.length > 0)
-  const blocks = different.map(
-    ({ a, b, differences }) =>
-      `${style.color.red(`- ${printable(a)}`)}\n${style.color.green(`+ ${printable(b)}`)}\n${differences.map((one) => differenceText(one, style)).join('')}`,
-  )
+  const blocks = different.map((pair) => pairText(pair, style))
   const unmatched = [
     ...onlyA.map((file) => `${style.color.red('-')} only here: ${printable(file)}\n`),
     ...onlyB.map((file) => `${style.color.green('+')} only here: ${printable(file)}\n`),
   ]
-  const number = `${pairs.length} ${pairs.length === 1 ? 'pair' : 'pairs'} compared`
-  return `${[...blocks, ...(unmatched.length === 0 ? [] : [unmatched.join('')])].map((block) => `${block}\n`).join('')}${verdict}: ${number}\n`
+  if (unmatched.length > 0) blocks.push(unmatched.join(''))
+  return [...blocks, `${verdict}: ${plural(pairs.length, 'pair')} compared\n`].join('\n')
 }
 
-function differenceText({ key, a, b }: Difference, style: Style): string {
-  return `  ${style.color.bold(printable(key))}\n    ${style.color.red('-')} ${sideText(a, style)}\n    ${style.color.green('+')} ${sideText(b, style)}\n`
+function pairText({ a, b, differences }: DiffResult['pairs'][number], style: Style): string {
+  const lines = [
+    style.color.red(`- ${printable(a)}`),
+    style.color.green(`+ ${printable(b)}`),
+    ...differences.flatMap((difference) => differenceLines(difference, style)),
+  ]
+  return `${lines.join('\n')}\n`
 }
 
-function sideText({ value, file, line }: Side, style: Style): string {
-  const origin =
-    file === null ? (value === null ? '' : 'default') : line === null ? printable(file) : `${printable(file)}:${line}`
-  return `${value === null ? 'not set' : printable(value)}${origin === '' ? '' : style.color.dim(`  ${origin}`)}`
+function differenceLines({ key, a, b }: Difference, style: Style): readonly string[] {
+  return [
+    `  ${style.color.bold(printable(key))}`,
+    `    ${style.color.red('-')} ${sideText(a, style)}`,
+    `    ${style.color.green('+')} ${sideText(b, style)}`,
+  ]
+}
+
+function sideText(side: Side, style: Style): string {
+  const value = side.value === null ? 'not set' : printable(side.value)
+  const origin = originText(side)
+  return origin === '' ? value : value + style.color.dim(`  ${origin}`)
+}
+
+function originText({ value, file, line }: Side): string {
+  if (file === null) return value === null ? '' : 'default'
+  return line === null ? printable(file) : `${printable(file)}:${line}`
 }

@@ -24,25 +24,31 @@ function keyText(
   { key, what, type, unit, min, max, since, until, place, property, aliases, source, defaults }: ExplainedKey,
   style: Style,
 ): string {
-  const range =
-    min === null && max === null
-      ? ''
-      : `, recommended ${min === null ? `up to ${max}` : max === null ? `at least ${min}` : `${min} to ${max}`}`
-  const rows = [
+  const range = recommendedText(min, max)
+  const rows: [name: string, text: string][] = [
     ['type', `${type}${unit === null ? '' : ` (${unit})`}${range}`],
     ['default', defaultText(defaults)],
     ['since', `${since.join(', ')}${until === null ? '' : `, until ${until}`}`],
     ['set', SCOPE_TEXTS[place]],
-    ...(property === null ? [] : [['property', property]]),
-    ...(aliases.length === 0 ? [] : [['not', `${aliases.join(', ')}: documented, but not read by any server`]]),
-    ['source', source],
-  ] as const
-  return `${style.color.bold(key)}\n${what}\n\n${rows.map(([name, text]) => `  ${style.color.dim(name!.padEnd(8))}  ${text}\n`).join('')}`
+  ]
+  if (property !== null) rows.push(['property', property])
+  if (aliases.length > 0) rows.push(['not', `${aliases.join(', ')}: documented, but not read by any server`])
+  rows.push(['source', source])
+
+  const lines = rows.map(([name, text]) => `  ${style.color.dim(name.padEnd(8))}  ${text}\n`)
+  return `${style.color.bold(key)}\n${what}\n\n${lines.join('')}`
+}
+
+function recommendedText(min: ExplainedKey['min'], max: ExplainedKey['max']): string {
+  if (min === null && max === null) return ''
+  if (min === null) return `, recommended up to ${max}`
+  if (max === null) return `, recommended at least ${min}`
+  return `, recommended ${min} to ${max}`
 }
 
 /** Shows one default, or the default of each release line if they differ. */
 function defaultText(defaults: ExplainedKey['defaults']): string {
-  const shown = (value: string | null) => (value === null ? 'none' : value === '' ? 'empty' : value)
+  const shown = (value: string | null) => (value === '' ? 'empty' : (value ?? 'none'))
   const groups = [...groupBy(Object.keys(defaults), (line) => defaults[line])]
   return groups.map(([value, lines]) => shown(value) + (groups.length === 1 ? '' : ` (${lines.join(', ')})`)).join(', ')
 }
@@ -52,11 +58,11 @@ function valuesText(all: readonly EffectiveValue[], file: string, zookeeper: str
   const values = style.verbose ? all : all.filter(({ origin }) => origin !== 'default')
   const hidden = all.length - values.length
   const width = widest(values.map(({ key }) => printable(key)))
-  const lines = values.map((one) => {
-    const key = padded(printable(one.key), width)
-    const value = one.value === null ? style.color.dim('none') : printable(one.value)
-    const text = `${key}  ${value}  ${style.color.dim(originText(one))}\n`
-    return one.used ? text : style.color.yellow(text)
+  const lines = values.map((setting) => {
+    const key = padded(printable(setting.key), width)
+    const value = setting.value === null ? style.color.dim('none') : printable(setting.value)
+    const text = `${key}  ${value}  ${style.color.dim(originText(setting))}\n`
+    return setting.used ? text : style.color.yellow(text)
   })
   if (hidden > 0) lines.push(hiddenText(plural(hidden, 'default value'), style))
   return `${style.color.bold(printable(file))} as read by ZooKeeper ${zookeeper}\n${lines.join('')}`

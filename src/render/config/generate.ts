@@ -44,7 +44,8 @@ export function groupedDiffsText(diffs: readonly FileDiff[], { color, verbose }:
   return [...groups.values()]
     .map((same) => {
       const { file, text } = same[0]!
-      const title = same.length === 1 ? file : `${basename(file)} in ${pathsText(same.map((one) => dirname(one.file)))}`
+      const title =
+        same.length === 1 ? file : `${basename(file)} in ${pathsText(same.map((change) => dirname(change.file)))}`
       return `${color.bold(printable(title))}\n${text}`
     })
     .join('')

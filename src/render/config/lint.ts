@@ -54,7 +54,9 @@ function equalFindings(findings: readonly Finding[]): readonly (readonly Finding
 
 function headingOf(files: readonly string[], { files: all, findings }: LintResult): string {
   const noun = findings.some(({ code }) => code === 'config.separate-ensembles') ? 'files' : 'members'
-  const names = printable([...files.slice(0, MAX_NAMES), ...(files.length > MAX_NAMES ? ['…'] : [])].join(', '))
+  const listed = files.slice(0, MAX_NAMES)
+  if (files.length > MAX_NAMES) listed.push('…')
+  const names = printable(listed.join(', '))
   return files.length > 1 && files.length === all.length ? `all ${all.length} ${noun} (${names})` : names
 }
 
@@ -81,9 +83,9 @@ function verdictText(verdicts: readonly FileVerdict[], { color }: Style): string
 function findingEntry(group: readonly Finding[], configs: readonly string[], { color }: Style): Entry {
   const first = group[0]!
   const { severity, level = severity, code, key, message, file = '', evidence, remedy } = first
-  const files = [...new Set(group.map((one) => one.file ?? configs[0] ?? ''))].sort()
+  const files = [...new Set(group.map((finding) => finding.file ?? configs[0] ?? ''))].sort()
   const isCommon = files.length > 1 && files.length === configs.length
-  const hasLine = evidence?.line !== undefined && group.every((one) => lineOf(one) === lineOf(first))
+  const hasLine = evidence?.line !== undefined && group.every((finding) => lineOf(finding) === lineOf(first))
   const parts = [
     hasLine ? `line ${evidence.line}: ` : '',
     key === undefined || message.includes(key) ? '' : `${key}: `,
@@ -97,9 +99,10 @@ function findingEntry(group: readonly Finding[], configs: readonly string[], { c
 }
 
 function notCheckedText(notes: readonly Finding[]): string {
-  const subjects = notes.flatMap(({ code, key }) =>
-    code === 'config.jvm-flags-not-checked' ? 'JVM flags' : code === 'config.not-checked' ? (key ?? 'data') : [],
-  )
+  const subjects = notes.flatMap(({ code, key }) => {
+    if (code === 'config.jvm-flags-not-checked') return 'JVM flags'
+    return code === 'config.not-checked' ? (key ?? 'data') : []
+  })
   return subjects.length === 0 ? '' : `not checked: ${[...new Set(subjects)].join(', ')}\n`
 }
 

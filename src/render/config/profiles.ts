@@ -18,28 +18,30 @@ export function profilesText({ profiles }: ProfilesResult): string {
 
 /** Shows a profile in full. */
 export function profileText({ profiles }: ProfilesResult, style: Style): string {
-  return profiles
-    .map((profile) => {
-      const { heap, directBytes } = profile
-      const facts = [
-        ['members', profile.members],
-        ['memory', sizeText(profile.ramBytes)],
-        ['cores', String(profile.cores)],
-        ['heap', `${Math.round(heap.share * 100)} % of the memory, at most ${sizeText(heap.mostBytes)}`],
-        ['direct', directBytes === null ? 'JVM default' : sizeText(directBytes)],
-        ['log disk', LOG_DEVICE[profile.logDevice]],
-        ['space', `${sizeText(profile.dataSpaceBytes)} for snapshots, ${sizeText(profile.logSpaceBytes)} for logs`],
-        ['open files', String(profile.openFiles)],
-        ['initLimit', `at least ${profile.initLimitAtLeast}`],
-      ]
-      const settings = Object.entries(profile.settings).map(
-        ([key, { value, why }]) => `  ${style.color.bold(printable(`${key}=${value}`))}\n      ${printable(why)}\n`,
-      )
-      const accepts = profile.accepts.map(({ code, why }) => `  accepts ${printable(code)}: ${printable(why)}\n`)
-      const head = columns(facts).map((line) => `  ${printable(line)}\n`)
-      return `${style.color.bold(printable(profile.name))}: ${printable(profile.summary)}\n${[...head, ...settings, ...accepts].join('')}`
-    })
-    .join('')
+  return profiles.map((profile) => detailText(profile, style)).join('')
+}
+
+function detailText(profile: ProfilesResult['profiles'][number], style: Style): string {
+  const { heap, directBytes } = profile
+  const facts = [
+    ['members', profile.members],
+    ['memory', sizeText(profile.ramBytes)],
+    ['cores', String(profile.cores)],
+    ['heap', `${Math.round(heap.share * 100)} % of the memory, at most ${sizeText(heap.mostBytes)}`],
+    ['direct', directBytes === null ? 'JVM default' : sizeText(directBytes)],
+    ['log disk', LOG_DEVICE[profile.logDevice]],
+    ['space', `${sizeText(profile.dataSpaceBytes)} for snapshots, ${sizeText(profile.logSpaceBytes)} for logs`],
+    ['open files', String(profile.openFiles)],
+    ['initLimit', `at least ${profile.initLimitAtLeast}`],
+  ]
+  const settings = Object.entries(profile.settings).map(
+    ([key, { value, why }]) => `  ${style.color.bold(printable(`${key}=${value}`))}\n      ${printable(why)}\n`,
+  )
+  const accepts = profile.accepts.map(({ code, why }) => `  accepts ${printable(code)}: ${printable(why)}\n`)
+  const head = columns(facts).map((line) => `  ${printable(line)}\n`)
+
+  const title = `${style.color.bold(printable(profile.name))}: ${printable(profile.summary)}\n`
+  return [title, ...head, ...settings, ...accepts].join('')
 }
 
 /** Lists the templates and names the directory for custom ones. */

@@ -9,7 +9,7 @@ const HEAD = ['', 'directory', 'id', 'epoch', 'last zxid', 'records', 'agrees to
 
 /** Prints one row per directory, the differences, and then the verdict. */
 export function dataCompareText(result: CompareDataResult, style: Style): string {
-  const { directories, data, verdict, common, firstDifference, trees, wouldWin, truth, why, findings } = result
+  const { directories, data, common, firstDifference, trees, wouldWin, truth, why, findings } = result
   const rows = directories.map((row) => [
     row.directory === truth ? '*' : ' ',
     row.directory,
@@ -21,34 +21,46 @@ export function dataCompareText(result: CompareDataResult, style: Style): string
     row.tail === null ? '-' : `from ${hex64(row.tail.fromZxid)}`,
     row.sound ? 'yes' : 'no',
   ])
-  const all =
+  const commonRange =
     common === null
       ? 'no zxid is common to all logs'
       : `all logs contain ${hex64(common.fromZxid)} to ${hex64(common.toZxid)}`
   const at = firstDifference?.path == null ? '' : ` ${printable(firstDifference.path)}`
-  const digests = trees?.map(({ digest }) => hexOrDash(digest)) ?? []
-  const same = new Set(digests).size === 1
+
   return [
     tableText(HEAD, rows, style),
-    `${all}\n`,
+    `${commonRange}\n`,
     firstDifference === null ? '' : `first difference: ${hex64(firstDifference.zxid)}${at}\n`,
-    trees === null
-      ? ''
-      : `trees at ${hex64(trees[0]!.zxid)}: ${same ? `identical, digest ${digests[0]}` : digests.join(', ')}\n`,
+    treesText(trees),
     `data: ${dataText(data)}\n`,
     findingsText(findings, style),
     `would win an election: ${wouldWin === null ? 'unknown' : printable(wouldWin)}\n`,
     `continue with: ${truth === null ? 'unknown' : style.color.bold(printable(truth))} (${printable(why)})\n`,
-    data.verdict === 'different' && verdict !== 'hole' && verdict !== 'diverged'
-      ? `${style.color.red('the trees differ')}, although the logs do not conflict\n`
-      : `${style.color[COMPARISON_COLORS[verdict]](verdict)}${verdict === 'prefix' ? `: ${prefixText(directories)}` : ''}\n`,
+    `${verdictText(result, style)}\n`,
   ].join('')
+}
+
+function treesText(trees: CompareDataResult['trees']): string {
+  if (trees === null) return ''
+  const digests = trees.map(({ digest }) => hexOrDash(digest))
+  const comparison = new Set(digests).size === 1 ? `identical, digest ${digests[0]}` : digests.join(', ')
+  return `trees at ${hex64(trees[0]!.zxid)}: ${comparison}\n`
+}
+
+function verdictText({ verdict, data, directories }: CompareDataResult, { color }: Style): string {
+  const logsConflict = verdict === 'hole' || verdict === 'diverged'
+  if (data.verdict === 'different' && !logsConflict) {
+    return `${color.red('the trees differ')}, although the logs do not conflict`
+  }
+  const label = color[COMPARISON_COLORS[verdict]](verdict)
+  return verdict === 'prefix' ? `${label}: ${prefixText(directories)}` : label
 }
 
 /** Members purge their logs independently, so logs that end together are a prefix too if they begin apart. */
 function prefixText(directories: CompareDataResult['directories']): string {
   const ends = new Set(directories.map(({ lastZxid }) => lastZxid))
-  return `the logs do not conflict, and ${ends.size === 1 ? 'all directories end at the same zxid' : 'some directories end earlier'}`
+  const ending = ends.size === 1 ? 'all directories end at the same zxid' : 'some directories end earlier'
+  return `the logs do not conflict, and ${ending}`
 }
 
 export function dataText({ verdict, zxid }: CompareDataResult['data']): string {

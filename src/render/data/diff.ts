@@ -15,7 +15,7 @@ const MAX_INDENTED = 1 << 22
 
 /** Both values must be known. Null means null data. */
 export function dataDiff(before: Uint8Array | null, after: Uint8Array | null, width: number): DiffLine[] {
-  if (before !== null && after !== null && textOrNull(before) === null && textOrNull(after) === null) {
+  if (before !== null && after !== null && [before, after].every(isBinary)) {
     return bounded(binaryDiff(before, after, width), width)
   }
   const left = prettyLines(before)
@@ -75,6 +75,8 @@ function hexLine(data: Uint8Array, from: number, width: number): string {
 function hexWidth(width: number): number {
   return Math.max(3, width - 12)
 }
+
+const isBinary = (data: Uint8Array): boolean => textOrNull(data) === null
 
 function textOrNull(data: Uint8Array): string | null {
   return data.length <= MAX_BYTES && isUtf8(data) ? textOf(data) : null

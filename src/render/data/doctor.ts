@@ -39,6 +39,7 @@ export function doctorText(result: DoctorResult, style: Style): string {
 
 const DO_NOT_STOP = 'Do not stop the server: it has more data in memory than in its files.'
 const LISTED_LOGS = 3
+const LISTED_GAPS = 3
 
 const MARKS = {
   unicode: { used: '●', passed: '○', log: '│', 'ends-early': '╳', gap: '┆', end: '▶' },
@@ -56,11 +57,10 @@ function chainText({ chain, loss, prediction, evidence }: DoctorResult, style: S
       rowOf(link, marks),
     ])
   })
-  const reached =
-    prediction.lastZxid === null || evidence.dataDir.status === 'unknown'
-      ? []
-      : [[`  ${marks.end}`, hex64(prediction.lastZxid), 'reached']]
-  return columnsText([...rows, ...reached])
+  if (prediction.lastZxid !== null && evidence.dataDir.status !== 'unknown') {
+    rows.push([`  ${marks.end}`, hex64(prediction.lastZxid), 'reached'])
+  }
+  return columnsText(rows)
 }
 
 /** Merges consecutive logs that replay without errors into one link of the chain. */
@@ -83,8 +83,10 @@ function rowOf(
 }
 
 function gapsBefore({ file }: ChainLink, loss: DoctorResult['loss']): readonly string[] {
-  const gaps = loss.filter((one) => one.file === file && one.bytes === 0 && one.firstZxid !== null)
-  return gaps.slice(0, 3).map(({ firstZxid, lastZxid }) => `missing ${hex64(firstZxid!)} to ${hex64(lastZxid!)}`)
+  const gaps = loss.filter((lost) => lost.file === file && lost.bytes === 0 && lost.firstZxid !== null)
+  return gaps
+    .slice(0, LISTED_GAPS)
+    .map(({ firstZxid, lastZxid }) => `missing ${hex64(firstZxid!)} to ${hex64(lastZxid!)}`)
 }
 
 const FAILS_LATER = 'the server loads its data, but fails when it writes'
@@ -102,18 +104,24 @@ function verdictText(result: DoctorResult, { color }: Style): string {
   if (unknown?.fact === 'dataDir') return `${color.yellow('no verdict')}: the dataDir is unknown\n`
   const flag = unknown?.fact === 'release' ? '--zookeeper' : unknown?.flag
   const caveat = unknown === undefined ? '' : color.yellow(`uncertain (${unknown.fact} unknown, pass ${flag}): `)
-  const { outcome, message, nodes, digestMatches } = prediction
+  const { outcome, message, nodes } = prediction
   const expected = message === '' ? '' : `  expected log message: ${printable(message)}\n`
   if (outcome === 'refuses') return `${caveat}${color.red(refusalText(result))}\n${expected}`
+
   const failsLater = findings.some(({ code, severity }) => severity === 'error' && WRITE_FAULTS.has(code))
   const paint = loss.length + unknowns.length > 0 ? color.yellow : color.green
   const drops = loss.length > 0 ? ', but the server silently drops transactions' : ''
   const tree = nodes === null ? '' : `, ${countText(nodes)} znodes (as counted by srvr)`
-  const differs = findings.some(({ code }) => code === 'data.digest-mismatch')
-  const mismatch = differs ? ', digests do not match' : ", only the snapshot's own digest differs, which is harmless"
-  const digest = digestMatches === null ? '' : digestMatches ? ', all digests match' : mismatch
+  const digest = digestText(result)
   const verdict = failsLater ? color.red(FAILS_LATER) : paint('the files load')
   return `${caveat}${verdict}${drops}${tree}${digest}\n${expected}  ${printable(portsText(result))}; ${OTHER_CAUSES}\n`
+}
+
+function digestText({ prediction: { digestMatches }, findings }: DoctorResult): string {
+  if (digestMatches === null) return ''
+  if (digestMatches) return ', all digests match'
+  if (findings.some(({ code }) => code === 'data.digest-mismatch')) return ', digests do not match'
+  return ", only the snapshot's own digest differs, which is harmless"
 }
 
 const OTHER_CAUSES = 'for other causes of a failed start, run: zkops diagnose LOG'
@@ -136,15 +144,15 @@ function lossText({ loss }: DoctorResult): string {
       const range = firstZxid === null ? 'unknown transactions' : `${hex64(firstZxid)} to ${hex64(lastZxid!)}`
       const count = records === null ? '' : ` (${countText(records)})`
       const at = offset === null ? '' : `, offset ${offset}`
-      const peerNote =
-        peer === undefined
-          ? ''
-          : peer === null
-            ? '; no peer has all of them'
-            : `; ${printable(peer)} has records with these zxids`
-      return `  ${range}${count}: ${why} (${printable(file)}${at})${peerNote}\n`
+      return `  ${range}${count}: ${why} (${printable(file)}${at})${peerNote(peer)}\n`
     })
     .join('')
+}
+
+function peerNote(peer: string | null | undefined): string {
+  if (peer === undefined) return ''
+  if (peer === null) return '; no peer has all of them'
+  return `; ${printable(peer)} has records with these zxids`
 }
 
 function remedyText(heading: string, remedies: DoctorResult['remedies'], { color }: Style): string {
@@ -170,7 +178,8 @@ function evidenceText(facts: DoctorFacts, style: Style): string {
     ['JVM flags', jvmFlags, jvmFlags.value.join(', ') || 'defaults'],
   ]
   const shown = rows.filter(
-    ([, fact]) => style.verbose || fact.status === 'unknown' || [dataDir, dataLogDir, user].some((one) => one === fact),
+    ([, fact]) =>
+      style.verbose || fact.status === 'unknown' || [dataDir, dataLogDir, user].some((essential) => essential === fact),
   )
   const hidden = rows.length - shown.length
   return shown.map(line).join('') + (hidden === 0 ? '' : hiddenText(`  ${plural(hidden, 'more fact')}`, style))

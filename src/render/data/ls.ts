@@ -54,7 +54,7 @@ function table(files: readonly ListedFile[]): string[] {
     sizeText(file.usedBytes ?? file.bytes ?? 0),
     sizeText(file.allocatedBytes ?? 0),
     file.end ?? '-',
-    file.usable === null ? '-' : file.usable ? 'yes' : 'no',
+    usableText(file),
   ])
   const shownColumns = HEAD.filter((_, i) => rows.length === 0 || rows.some((row) => row[i] !== '-'))
   return columns(
@@ -63,17 +63,32 @@ function table(files: readonly ListedFile[]): string[] {
   )
 }
 
+function usableText({ usable }: ListedFile): string {
+  if (usable === null) return '-'
+  return usable ? 'yes' : 'no'
+}
+
+const MARKS = {
+  unicode: { body: '━', point: '●', gapMark: '╳' },
+  ascii: { body: '=', point: 'o', gapMark: 'X' },
+} as const
+
+function barColor(usable: boolean | null, loaded: boolean): 'red' | 'green' | 'dim' {
+  if (usable === false) return 'red'
+  return loaded ? 'green' : 'dim'
+}
+
 /** Draws each log and snapshot on a shared zxid axis. A gap takes one unit, whatever its length. */
 function diagramLines({ files, chain }: DataLsResult, { unicode, color }: Style): string[] {
   if (chain.length === 0) return []
-  const [body, point, gapMark] = unicode ? ['━', '●', '╳'] : ['=', 'o', 'X']
+  const { body, point, gapMark } = unicode ? MARKS.unicode : MARKS.ascii
   const drawn = files.filter(({ kind, firstZxid }) => (kind === 'log' || kind === 'snapshot') && firstZxid !== null)
   const at = axis(drawn, chain)
   const width = widest(drawn.map(({ file }) => printable(basename(file))))
   const lines = drawn.map(({ file, kind, firstZxid, lastZxid, usable, loaded }) => {
     const from = at(firstZxid!)
-    const bar = ' '.repeat(from) + (kind === 'snapshot' ? point! : body!.repeat(at(lastZxid!) - from + 1))
-    const paint = usable === false ? color.red : loaded ? color.green : color.dim
+    const bar = ' '.repeat(from) + (kind === 'snapshot' ? point : body.repeat(at(lastZxid!) - from + 1))
+    const paint = color[barColor(usable, loaded)]
     return `  ${padded(printable(basename(file)), width)}  ${paint(bar)}\n`
   })
   const gapLines = chain.slice(1).map(({ fromZxid }, i) => {

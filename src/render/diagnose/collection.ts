@@ -18,8 +18,13 @@ function rowOf({ id, host, process, disks, clockOffsetMs, timeZone, logs }: Coll
   const sources = logs.map(({ source }) => source)
   const shown = sources.length > 2 ? `${sources[0]} and ${sources.length - 1} more` : sources.join(', ')
   const free = disks.map(({ freeBytes }) => sizeText(freeBytes)).join(', ')
-  const clock = clockOffsetMs === null ? '' : clockOffsetMs === 0 ? 'agrees' : offsetText(clockOffsetMs)
+  const clock = clockCell(clockOffsetMs)
   return [String(id), host, process, free, clock, timeZone, shown].map((cell) => printable(cell || '-'))
+}
+
+function clockCell(offsetMs: number | null): string {
+  if (offsetMs === null) return ''
+  return offsetMs === 0 ? 'agrees' : offsetText(offsetMs)
 }
 
 function offsetText(ms: number): string {

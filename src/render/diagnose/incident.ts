@@ -1,5 +1,6 @@
 /* Selects the time range around the likely cause in a long history. */
-import type { DiagnoseResult } from '../../operations/diagnose/result.ts'
+
+import type { DiagnoseResult, DiagnosisFinding } from '../../operations/diagnose/result.ts'
 
 /** Milliseconds since the epoch. */
 export interface TimeRange {
@@ -24,7 +25,18 @@ export function incidentRange(result: DiagnoseResult): TimeRange | undefined {
   const full = fullRange(result)
   const cause = result.findings[0]
   if (full === undefined || result.cause === null || cause?.time === undefined) return undefined
-  let from = Date.parse(cause.time)
+
+  const { from, to } = causeRange(result, cause)
+  const margin = Math.max(MIN_MARGIN_MS, (to - from) / 10)
+  const start = Math.max(full.from, from - margin)
+  const end = Math.min(full.to, Math.max(from, to) + margin)
+  const isLessThanHalf = 2 * (end - start) < full.to - full.from
+  return end > start && isLessThanHalf ? { from: start, to: end } : undefined
+}
+
+/** `cause` must have a time. */
+function causeRange(result: DiagnoseResult, cause: DiagnosisFinding): TimeRange {
+  let from = Date.parse(cause.time!)
   let to = Date.parse(cause.until!)
   // One finding can cover incidents that are weeks apart. Use the incident that contains the quoted log line.
   const quoted = result.events.find(({ file, line }) => file === cause.file && line === cause.line)
@@ -40,7 +52,5 @@ export function incidentRange(result: DiagnoseResult): TimeRange | undefined {
     if (after <= at) from = after
     else to = Math.min(to, before)
   }
-  const margin = Math.max(MIN_MARGIN_MS, (to - from) / 10)
-  const range = { from: Math.max(full.from, from - margin), to: Math.min(full.to, Math.max(from, to) + margin) }
-  return range.to > range.from && 2 * (range.to - range.from) < full.to - full.from ? range : undefined
+  return { from, to }
 }

@@ -36,55 +36,72 @@ export function laneChart(result: DiagnoseResult, { from, to }: TimeRange): Mark
   const start = new Date(from).toISOString()
   const end = new Date(to).toISOString()
   // The state of a member at the start of the range comes from an earlier event.
-  const events = result.events.filter(
-    (event) =>
-      event.time !== null && event.time <= end && (isStateEvent(event) || (event.until ?? event.time) >= start),
-  )
+  const events = result.events.filter((event) => {
+    if (event.time === null || event.time > end) return false
+    return isStateEvent(event) || (event.until ?? event.time) >= start
+  })
   const leaderless = result.leaderless.filter((period) => period.from <= end && (period.to ?? end) >= start)
-  const x: Scale = (time) => Math.min(1, Math.max(0, (Date.parse(time) - from) / (to - from)))
+  const positionOf: Scale = (time) => Math.min(1, Math.max(0, (Date.parse(time) - from) / (to - from)))
   const reported = new Set(findings.flatMap(({ code, severity }) => (severity === 'info' ? [] : [code])))
+
   const ownerOf = (rate: WriteRate): DiagnosedServer | undefined =>
     servers.find(({ id }) => id === rate.server) ?? (servers.length === 1 ? servers[0] : undefined)
   const eventsOf = (name: string) => events.filter(({ serverName }) => serverName === name)
   const laneRow = (server: Parameters<typeof lane>[0]) => ({
     height: LANE_HEIGHT,
-    content: lane(server, eventsOf(server.name), x, reported, start),
+    content: lane(server, eventsOf(server.name), positionOf, reported, start),
   })
   const rateRows = (owner: DiagnosedServer | undefined) =>
     writeRates
       .filter((rate) => ownerOf(rate) === owner)
-      .map((rate) => ({ height: RATE_HEIGHT, content: rateLane(rate, x, to - from) }))
+      .map((rate) => ({ height: RATE_HEIGHT, content: rateLane(rate, positionOf, to - from) }))
   const rows = [
     ...servers.flatMap((server) => [laneRow(server), ...rateRows(server)]),
     ...clients.map(({ name }) => laneRow({ name, version: null, lastTime: null })),
     ...rateRows(undefined),
   ]
+
   let height = 0
-  const lanes = rows.map(
-    (row) => html`<g transform="translate(0 ${(height += row.height) - row.height})">${row.content}</g>\n`,
-  )
-  const bands = distinctBy(leaderless, ({ from }) => `${Math.round(x(from) / RESOLUTION)}`).map(
+  const lanes: Markup[] = []
+  for (const row of rows) {
+    lanes.push(html`<g transform="translate(0 ${height})">${row.content}</g>\n`)
+    height += row.height
+  }
+
+  const bands = distinctBy(leaderless, ({ from }) => `${Math.round(positionOf(from) / RESOLUTION)}`).map(
     (period) =>
-      html`<rect class="is-leaderless" ${extent(x(period.from), period.to === null ? 1 : x(period.to))} height="${height}"><title>${leaderlessText(period)}</title></rect>`,
+      html`<rect class="is-leaderless" ${extent(positionOf(period.from), period.to === null ? 1 : positionOf(period.to))} height="${height}"><title>${leaderlessText(period)}</title></rect>`,
   )
-  const ticks = Array.from({ length: TICKS + 1 }, (_, i) => {
-    const clock = clockText(new Date(from + ((to - from) * i) / TICKS).toISOString())
-    const at = percent(i / TICKS)
-    const anchor = i === 0 ? 'start' : i === TICKS ? 'end' : 'middle'
-    return html`<g class="${i % TICKS === 0 ? '' : 'wide'}"><line class="axis" x1="${at}" x2="${at}" y2="${height + 4}"/><text class="note" x="${at}" y="${height + 18}" text-anchor="${anchor}">${clock}</text></g>`
-  })
-  const legend = [
-    ...STATE_LEGEND.filter((kind) =>
-      servers.some(({ name }) => statesOf(eventsOf(name)).some((event) => event.kind === kind)),
-    ).map((kind) => [kind, kind]),
-    ...(leaderless.length > 0 ? [['leaderless', 'no leader']] : []),
-    ['reported', 'symptom in a finding'],
-    ['routine', 'other symptom'],
-    ...(writeRates.length > 0 ? [['rate', 'write rate']] : []),
-  ]
+  const ticks = timeTicks({ from, to }, height)
+
+  const shownStates = new Set(servers.flatMap(({ name }) => statesOf(eventsOf(name))).map(({ kind }) => kind))
+  const legend = STATE_LEGEND.filter((kind) => shownStates.has(kind)).map((kind) => swatch(kind, kind))
+  if (leaderless.length > 0) legend.push(swatch('leaderless', 'no leader'))
+  legend.push(swatch('reported', 'symptom in a finding'), swatch('routine', 'other symptom'))
+  if (writeRates.length > 0) legend.push(swatch('rate', 'write rate'))
+
   return html`<figure><svg class="lanes" role="img" aria-label="The states and symptoms of each member over time" height="${height + 24}">
 ${bands}${ticks}${lanes}</svg>
-<figcaption class="legend">${legend.map(([kind, text]) => html`<span class="swatch is-${kind!}">${text!}</span>`)}</figcaption></figure>`
+<figcaption class="legend">${legend}</figcaption></figure>`
+}
+
+function swatch(kind: string, text: string): Markup {
+  return html`<span class="swatch is-${kind}">${text}</span>`
+}
+
+function timeTicks({ from, to }: TimeRange, height: number): readonly Markup[] {
+  return Array.from({ length: TICKS + 1 }, (_, i) => {
+    const clock = clockText(new Date(from + ((to - from) * i) / TICKS).toISOString())
+    const at = percent(i / TICKS)
+    const line = html`<line class="axis" x1="${at}" x2="${at}" y2="${height + 4}"/>`
+    const label = html`<text class="note" x="${at}" y="${height + 18}" text-anchor="${tickAnchor(i)}">${clock}</text>`
+    return html`<g class="${i % TICKS === 0 ? '' : 'wide'}">${line}${label}</g>`
+  })
+}
+
+function tickAnchor(tick: number): string {
+  if (tick === 0) return 'start'
+  return tick === TICKS ? 'end' : 'middle'
 }
 
 /** Drops a `serving` event that follows a role event, so that the lane keeps showing the role. */
@@ -97,18 +114,21 @@ function statesOf(events: readonly TimelineEvent[]): readonly TimelineEvent[] {
 function lane(
   server: Pick<DiagnosedServer, 'name' | 'version' | 'lastTime'>,
   events: readonly TimelineEvent[],
-  x: Scale,
+  positionOf: Scale,
   reported: ReadonlySet<string>,
   start: string,
 ): Content {
   const states = statesOf(events)
-  const cell = ({ kind, time }: TimelineEvent): string => `${kind} ${Math.round(x(time!) / RESOLUTION)}`
+  const cell = ({ kind, time }: TimelineEvent): string => `${kind} ${Math.round(positionOf(time!) / RESOLUTION)}`
   const spans = states
     .map((event, i) => ({ event, until: states[i + 1]?.time ?? server.lastTime ?? event.time! }))
     .filter(({ until }) => until >= start)
-  const bars = distinctBy(spans, ({ event, until }) => `${cell(event)} ${Math.round(x(until) / RESOLUTION)}`).map(
+  const bars = distinctBy(
+    spans,
+    ({ event, until }) => `${cell(event)} ${Math.round(positionOf(until) / RESOLUTION)}`,
+  ).map(
     ({ event, until }) =>
-      html`<rect class="is-${event.kind}" ${extent(x(event.time!), x(until))} y="22" height="18">${title(event)}</rect>`,
+      html`<rect class="is-${event.kind}" ${extent(positionOf(event.time!), positionOf(until))} y="22" height="18">${title(event)}</rect>`,
   )
   const marks = distinctBy(
     events.filter((event) => !isStateEvent(event)),
@@ -117,22 +137,26 @@ function lane(
     .map((event) => ({ event, isReported: reported.has(event.code ?? '') }))
     .sort((a, b) => Number(a.isReported) - Number(b.isReported))
     .map(({ event, isReported }) => {
-      const at = percent(x(event.time!))
+      const at = percent(positionOf(event.time!))
       return html`<line class="symptom is-${isReported ? 'reported' : 'routine'}" x1="${at}" x2="${at}" y1="43" y2="55">${title(event)}</line>`
     })
   return html`<g class="lane"><text class="name" y="16">${server.name}${server.version === null ? null : ` (${server.version})`}</text>${bars}${marks}</g>`
 }
 
-function rateLane({ directory, buckets, bucketSeconds }: WriteRate, x: Scale, spanMs: number): Content {
+function rateLane({ directory, buckets, bucketSeconds }: WriteRate, positionOf: Scale, spanMs: number): Content {
   const peak = Math.max(...buckets.map(({ txns }) => txns))
-  const rate = (txns: number): string =>
-    `${txns >= 100 * bucketSeconds ? countText(Math.round(txns / bucketSeconds)) : Number((txns / bucketSeconds).toPrecision(2))} transactions/s`
+  const rate = (txns: number): string => {
+    const perSecond = txns / bucketSeconds
+    const rounded = txns >= 100 * bucketSeconds ? countText(Math.round(perSecond)) : Number(perSecond.toPrecision(2))
+    return `${rounded} transactions/s`
+  }
   const bars = buckets.map(({ time, txns }) => {
     const height = Math.max(1, Math.round((26 * txns) / peak))
-    const geometry = extent(x(time), Math.min(1, x(time) + (900 * bucketSeconds) / spanMs))
-    return txns === 0 || x(time) === 1 || x(new Date(Date.parse(time) + 1000 * bucketSeconds).toISOString()) === 0
-      ? null
-      : html`<rect class="is-rate" ${geometry} y="${42 - height}" height="${height}"><title>${clockText(time)}: ${rate(txns)}</title></rect>`
+    const geometry = extent(positionOf(time), Math.min(1, positionOf(time) + (900 * bucketSeconds) / spanMs))
+    if (txns === 0 || positionOf(time) === 1) return null
+    const bucketEnd = new Date(Date.parse(time) + 1000 * bucketSeconds).toISOString()
+    if (positionOf(bucketEnd) === 0) return null
+    return html`<rect class="is-rate" ${geometry} y="${42 - height}" height="${height}"><title>${clockText(time)}: ${rate(txns)}</title></rect>`
   })
   const label =
     peak === 0 ? `no transactions in this period in ${directory}` : `write rate, peak ${rate(peak)}, from ${directory}`

@@ -1,8 +1,9 @@
 /* The HTML report of `diagnose`: the likely cause, a lane per member, and the evidence. */
+
 import type { ReportOrigin } from '../../datadir/write/write-page.ts'
 import type { DiagnoseResult, DiagnosisFinding } from '../../operations/diagnose/result.ts'
 import { withArchivePaths } from '../../support/extracted-archives.ts'
-import { clockText, countText } from '../common/amounts.ts'
+import { clockText, countText, preciseClockText } from '../common/amounts.ts'
 import { findingLocations } from '../common/findings.ts'
 import { jsonText } from '../common/json.ts'
 import { type Content, html, type Markup } from '../html/markup.ts'
@@ -10,16 +11,9 @@ import { code, type Page, pageText, SEVERITY_TONES, section, table } from '../ht
 import { fullRange, incidentRange } from './incident.ts'
 import { LANE_STYLE, laneChart } from './lanes.ts'
 import { currentStateText, routineCount } from './present.ts'
+import { causeHeading, NOTHING_EXAMINED, noCauseText, unexplainedText, zoneNotes } from './summary.ts'
 import { nextText, whenText, withoutRepeats } from './text.ts'
-import {
-  causeHeading,
-  NOTHING_EXAMINED,
-  noCauseText,
-  type TimelineRow,
-  timelineRows,
-  unexplainedText,
-  zoneNotes,
-} from './timeline.ts'
+import { type TimelineRow, timelineRows } from './timeline.ts'
 
 const MAX_ROWS = 1000
 
@@ -37,6 +31,8 @@ export function diagnosePage(original: DiagnoseResult, pageInfo: ReportOrigin): 
   const members = currentStateText(result)?.members ?? []
   const isHistory = ({ past }: DiagnosisFinding): boolean => past === true && findings[0]!.past !== true
   const steps = result.recovery.map(({ why, command, manual }) => html`<li>${why}: ${manual ?? code(command!)}</li>`)
+  const chartTitle = incident ? 'Members during the incident' : 'Members over time'
+
   const page: Page = {
     command: 'diagnose',
     title: 'Diagnosis',
@@ -52,13 +48,7 @@ export function diagnosePage(original: DiagnoseResult, pageInfo: ReportOrigin): 
         'State now',
         members.length === 0 ? null : html`<ul>${members.map((line) => html`<li>${line}</li>`)}</ul>`,
       ),
-      full
-        ? section(
-            incident ? 'Members during the incident' : 'Members over time',
-            laneChart(result, incident ?? full),
-            notes,
-          )
-        : null,
+      full ? section(chartTitle, laneChart(result, incident ?? full), notes) : null,
       section('Findings', findingList(findings.filter((finding) => !isHistory(finding)))),
       section('Recovery', steps.length === 0 ? null : html`<ol>${steps}</ol>`),
       section('Earlier incidents, which have recovered', findingList(findings.filter(isHistory))),
@@ -72,20 +62,23 @@ export function diagnosePage(original: DiagnoseResult, pageInfo: ReportOrigin): 
 }
 
 function verdictOf(result: DiagnoseResult): Page['verdict'] {
-  const [first] = result.findings
   const now = currentStateText(result)
+  const cause = causeVerdict(result)
+  if (now === undefined) return cause
+  return { tone: cause.tone, label: now.verdict, sentence: `${cause.label} ${cause.sentence}` }
+}
+
+function causeVerdict(result: DiagnoseResult): Page['verdict'] {
+  if (result.cause !== null) {
+    const { severity, message } = result.findings[0]!
+    return { tone: SEVERITY_TONES[severity], label: `${causeHeading(result)}:`, sentence: message }
+  }
   const routine = routineCount(result)
-  const found: Page['verdict'] =
-    result.cause === null
-      ? {
-          tone: 'plain',
-          label: noCauseText(result) === NOTHING_EXAMINED ? 'No result.' : 'No cause found.',
-          sentence: [noCauseText(result), unexplainedText(result), routine && `${routine}.`].filter(Boolean).join(' '),
-        }
-      : { tone: SEVERITY_TONES[first!.severity], label: `${causeHeading(result)}:`, sentence: first!.message }
-  return now === undefined
-    ? found
-    : { tone: found.tone, label: now.verdict, sentence: `${found.label} ${found.sentence}` }
+  return {
+    tone: 'plain',
+    label: noCauseText(result) === NOTHING_EXAMINED ? 'No result.' : 'No cause found.',
+    sentence: [noCauseText(result), unexplainedText(result), routine && `${routine}.`].filter(Boolean).join(' '),
+  }
 }
 
 function findingList(findings: readonly DiagnosisFinding[]): Content {
@@ -95,7 +88,8 @@ function findingList(findings: readonly DiagnosisFinding[]): Content {
 function findingItem(finding: DiagnosisFinding): Markup {
   const { severity, message, source, file, line, excerpt, alternatives, consequenceOf, remedy, next } = finding
   const { zxid: _zxid, file: _file, ...rest } = finding
-  const locations = source === 'log' ? [whenText(finding)] : findingLocations(file ? { ...rest, file } : rest)
+  const withoutZxid = file ? { ...rest, file } : rest
+  const locations = source === 'log' ? [whenText(finding)] : findingLocations(withoutZxid)
   const detail = (label: string, content: Content | undefined): Content =>
     content === undefined ? null : html`<p class="remedy"><b>${label}</b> ${content}</p>`
   return html`<li class="${SEVERITY_TONES[severity]}"><p><strong>${severity}</strong> ${code(finding.code)} <span class="places">${locations.join(', ')}</span></p>
@@ -129,7 +123,7 @@ function timelineTable(rows: readonly TimelineRow[], part: 'first' | 'last'): Co
     caption: `Repeats are collapsed${rows.length > MAX_ROWS ? `; the ${part} ${MAX_ROWS} of ${countText(rows.length)} rows` : ''}`,
     head: ['time', 'server', 'event', 'message', 'line'],
     rows: (part === 'first' ? rows.slice(0, MAX_ROWS) : rows.slice(-MAX_ROWS)).map(({ time, event, text }) => [
-      time && noWrap(time.slice(0, 23).replace('T', ' ')),
+      time && noWrap(preciseClockText(time)),
       event?.server ?? null,
       event === undefined ? html`<span class="bad state">${text}</span>` : text,
       event?.message ?? null,

@@ -32,29 +32,32 @@ export function currentStateText({ present, findings }: DiagnoseResult): Current
   const isHealthy = serving === members.length
   // Members that cannot be queried may still have a quorum.
   const isHidden = members.some(({ condition }) => condition === 'unreachable') && hasQuorum !== true
-  const quorum =
-    hasQuorum === null || isHidden
-      ? 'The quorum is unknown'
-      : hasQuorum
-        ? 'The ensemble has a quorum'
-        : 'The ensemble has no quorum'
+  const quorum = quorumText(isHidden ? null : hasQuorum)
+
   const lines = Object.entries(CONDITIONS).flatMap(([condition, text]) => {
     const names = byCondition
       .get(condition as MemberCondition)
       ?.map(({ id, host }) => (id === null ? host : `server ${id} (${host})`))
     return names === undefined ? [] : [`${names.join(', ')}: ${text}`]
   })
+
   const stalled = findings.some(({ code }) => code === 'health.no-session') ? ', but new sessions hang' : ''
+  const negation = isHealthy ? '' : 'not '
+  const certainty = byCondition.has('unknown') ? 'known to be ' : ''
   const verdict =
     members.length === 1
-      ? `The server is ${isHealthy ? '' : 'not '}serving${stalled}.`
-      : `${quorum}; ${serving} of ${members.length} members are ${byCondition.has('unknown') ? 'known to be ' : ''}serving${stalled}.`
+      ? `The server is ${negation}serving${stalled}.`
+      : `${quorum}; ${serving} of ${members.length} members are ${certainty}serving${stalled}.`
   return { verdict, members: isHealthy ? [] : lines, isHealthy }
+}
+
+function quorumText(hasQuorum: boolean | null): string {
+  if (hasQuorum === null) return 'The quorum is unknown'
+  return hasQuorum ? 'The ensemble has a quorum' : 'The ensemble has no quorum'
 }
 
 export function routineCount({ routine }: DiagnoseResult): string | undefined {
   const total = routine.reduce((sum, { count }) => sum + count, 0)
-  return total === 0
-    ? undefined
-    : `${countText(total)} routine ${total === 1 ? 'record was' : 'records were'} set aside`
+  if (total === 0) return undefined
+  return `${countText(total)} routine ${total === 1 ? 'record was' : 'records were'} set aside`
 }

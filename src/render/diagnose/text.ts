@@ -6,8 +6,8 @@ import { findingLocations, headline, hiddenText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { collectionBlocks } from './collection.ts'
 import { currentStateText } from './present.ts'
+import { causeHeading, failoverText, noCauseText, outageLines, unexplainedText, zoneNotes } from './summary.ts'
 import { clientLines, directoryLines, routineLines, serverLines, timelineLines } from './tables.ts'
-import { causeHeading, failoverText, noCauseText, outageLines, unexplainedText, zoneNotes } from './timeline.ts'
 
 const SCREEN_LINES = 24
 /** The heading, the marks for omitted rows and the blank line. */
@@ -21,41 +21,11 @@ export function diagnoseText(result: DiagnoseResult, style: Style, all: boolean)
   const { cause, findings } = result
   const showsAll = all || style.verbose
   if (!showsAll && findings.every(({ severity }) => severity === 'info')) return calmText(result, style)
-  const pastNotes = findings.filter(({ severity, past }) => severity === 'info' && past).slice(0, MAX_PAST_NOTES)
-  // Notes about the input are always shown, because they report what is unknown.
-  const shown = findings.filter(
-    (one) =>
-      showsAll ||
-      one.severity !== 'info' ||
-      one.source === 'input' ||
-      pastNotes.includes(one) ||
-      (cause === null && explainsWarnings(one)),
-  )
+
+  const shown = showsAll ? findings : essentialFindings(result)
   const listed = showsAll ? shown : withoutRepeats(shown).map((finding) => withoutSteps(finding, result))
   const recovery = recoveryLines(result, style)
-  const [first, others] = cause === null ? [undefined, listed] : [listed[0], listed.slice(1)]
-  const heading = style.color.bold
-  const isHistory = ({ past }: DiagnosisFinding): boolean => past === true && first?.past !== true
-  const linesOf = (finding: DiagnosisFinding): Block => {
-    const isBrief = isHistory(finding) || finding.consequenceOf !== undefined || finding.severity === 'info'
-    return isBrief && !showsAll ? [briefLine(finding, style)] : findingLines(finding, style, false)
-  }
-  const section = (title: string, list: readonly DiagnosisFinding[]): Block =>
-    list.length === 0 ? [] : [heading(title), ...list.flatMap(linesOf)]
-  const summaryBlocks = [
-    nowLines(result, style),
-    first === undefined
-      ? [
-          heading(noCauseText(result)),
-          ...[failoverText(result) ?? [], unexplainedText(result) ?? [], missingEvidence(result) ?? []].flat(),
-        ]
-      : [heading(causeHeading(result)), ...findingLines(first, style, true), ...outageLines(result, first)],
-    section(
-      cause === null ? 'Findings' : 'Other findings',
-      others.filter((finding) => !isHistory(finding)),
-    ),
-    section('Earlier incidents, which have recovered', others.filter(isHistory)),
-  ]
+  const summaryBlocks = [nowLines(result, style), ...findingBlocks(result, listed, style, showsAll)]
   const ending = [...zoneNotes(result, showsAll), ...(result.hint === undefined ? [] : [result.hint])].map(printable)
   if (showsAll) {
     const tables = [routineLines(result, style), serverLines(result, style), ...collectionBlocks(result, style)]
@@ -68,11 +38,58 @@ export function diagnoseText(result: DiagnoseResult, style: Style, all: boolean)
       recovery,
     ])
   }
+
   const body = [...summaryBlocks, clientLines(result, style)]
   const footer = [...directoryLines(result), ...ending, ...hiddenLine(result, shown, style)]
   const rows = SCREEN_LINES - TIMELINE_FRAME - (joined([...body, footer, recovery]).split('\n').length - 1)
-  const hasTimeline = first?.time !== undefined && rows >= MIN_TIMELINE_ROWS
+  const hasTimeline = cause !== null && listed[0]?.time !== undefined && rows >= MIN_TIMELINE_ROWS
   return joined([...body, hasTimeline ? timelineLines(result, style, rows) : [], footer, recovery])
+}
+
+/** The findings that are shown without --verbose. */
+function essentialFindings({ cause, findings }: DiagnoseResult): readonly DiagnosisFinding[] {
+  const pastNotes = findings.filter(({ severity, past }) => severity === 'info' && past).slice(0, MAX_PAST_NOTES)
+  return findings.filter((finding) => {
+    if (finding.severity !== 'info' || pastNotes.includes(finding)) return true
+    // Notes about the input are always shown, because they report what is unknown.
+    if (finding.source === 'input') return true
+    return cause === null && explainsWarnings(finding)
+  })
+}
+
+/** The cause, the other findings, and the earlier incidents. */
+function findingBlocks(
+  result: DiagnoseResult,
+  listed: readonly DiagnosisFinding[],
+  style: Style,
+  showsAll: boolean,
+): readonly Block[] {
+  const hasCause = result.cause !== null
+  const cause = hasCause ? listed[0] : undefined
+  const others = hasCause ? listed.slice(1) : listed
+
+  const isHistory = ({ past }: DiagnosisFinding): boolean => past === true && cause?.past !== true
+  const linesOf = (finding: DiagnosisFinding): Block => {
+    const isBrief = isHistory(finding) || finding.consequenceOf !== undefined || finding.severity === 'info'
+    return isBrief && !showsAll ? [briefLine(finding, style)] : findingLines(finding, style, false)
+  }
+  const section = (title: string, list: readonly DiagnosisFinding[]): Block =>
+    list.length === 0 ? [] : [style.color.bold(title), ...list.flatMap(linesOf)]
+
+  const current = others.filter((finding) => !isHistory(finding))
+  return [
+    causeLines(result, cause, style),
+    section(hasCause ? 'Other findings' : 'Findings', current),
+    section('Earlier incidents, which have recovered', others.filter(isHistory)),
+  ]
+}
+
+function causeLines(result: DiagnoseResult, cause: DiagnosisFinding | undefined, style: Style): Block {
+  if (cause !== undefined) {
+    return [style.color.bold(causeHeading(result)), ...findingLines(cause, style, true), ...outageLines(result, cause)]
+  }
+  const remarks = [failoverText(result), unexplainedText(result), missingEvidence(result)]
+  return [style.color.bold(noCauseText(result)), ...remarks.filter((remark) => remark !== undefined)]
 }
 
 function recoveryLines({ recovery }: DiagnoseResult, { color }: Style): Block {
@@ -91,11 +108,11 @@ function withoutSteps(finding: DiagnosisFinding, { recovery }: DiagnoseResult): 
   return isListed ? rest : { ...rest, remedy }
 }
 
-/** Without a warning, the verdict is followed by what there is to read, or else by the step that would add most. */
+/** The text if no finding is a warning: the verdict, then any notes, or else a hint on how to get more evidence. */
 function calmText(result: DiagnoseResult, style: Style): string {
   const { findings, health, hint } = result
   const latest = findings.filter(({ past }) => past).sort((a, b) => Date.parse(b.until!) - Date.parse(a.until!))[0]
-  const notes = findings.filter((one) => one.source === 'input' || explainsWarnings(one))
+  const notes = findings.filter((finding) => finding.source === 'input' || explainsWarnings(finding))
   const remedyOf = ({ variant, remedy }: DiagnosisFinding): string => (variant === 'log-level' ? `. ${remedy}` : '')
   const lines = [
     latest === undefined ? (failoverText(result) ?? []) : `Latest incident: ${briefLine(latest, style)}`,
@@ -104,15 +121,12 @@ function calmText(result: DiagnoseResult, style: Style): string {
     directoryLines(result),
   ].flat()
   const step = health !== null && hint !== undefined ? printable(hint) : missingEvidence(result)
-  return joined([
-    [
-      ...nowLines(result, style),
-      style.color.bold(noCauseText(result)),
-      ...(lines.length > 0 || step === undefined ? lines : [step]),
-      ...(health === null && lines.length < 2 ? zoneNotes(result, false).slice(0, 1) : []),
-      ...hiddenLine(result, latest === undefined ? notes : [latest, ...notes], style),
-    ],
-  ])
+
+  const block = [...nowLines(result, style), style.color.bold(noCauseText(result)), ...lines]
+  if (lines.length === 0 && step !== undefined) block.push(step)
+  if (health === null && lines.length < 2) block.push(...zoneNotes(result, false).slice(0, 1))
+  const shown = latest === undefined ? notes : [latest, ...notes]
+  return joined([[...block, ...hiddenLine(result, shown, style)]])
 }
 
 /** Whether a note explains a warning that the reader sees again and again in the logs. */
@@ -178,16 +192,20 @@ function missingEvidence({ servers, health, collections }: DiagnoseResult): stri
 
 function briefLine(finding: DiagnosisFinding, style: Style): string {
   const { source, consequenceOf, past } = finding
-  const locations = source !== 'log' ? findingLocations(finding) : past ? [whenText(finding) ?? []].flat() : []
-  const cause = consequenceOf === undefined ? [] : [`probably from ${consequenceOf}`]
-  return headline(finding, [...locations, ...cause].join(', '), style)
+  const locations = source === 'log' ? [] : [...findingLocations(finding)]
+  const when = source === 'log' && past ? whenText(finding) : undefined
+  if (when !== undefined) locations.push(when)
+  if (consequenceOf !== undefined) locations.push(`probably from ${consequenceOf}`)
+  return headline(finding, locations.join(', '), style)
 }
 
 function findingLines(finding: DiagnosisFinding, style: Style, isCause: boolean): readonly string[] {
   const { severity, source, file, line, excerpt, alternatives, consequenceOf, remedy } = finding
-  const isActionable = isCause || (consequenceOf === undefined && severity !== 'info') || source === 'input'
+  const isIndependentFault = consequenceOf === undefined && severity !== 'info'
+  const isActionable = isCause || isIndependentFault || source === 'input'
+  const fileName = file === '-' ? '(standard input)' : file
   const details = {
-    evidence: source === 'log' ? `${file === '-' ? '(standard input)' : file}:${line}: ${excerpt}` : undefined,
+    evidence: source === 'log' ? `${fileName}:${line}: ${excerpt}` : undefined,
     when: whenText(finding),
     cause: consequenceOf && `probably ${consequenceOf}, above`,
     unsure:
@@ -206,7 +224,12 @@ function findingLines(finding: DiagnosisFinding, style: Style, isCause: boolean)
 
 export function nextText({ next, nextHost }: DiagnosisFinding): string | undefined {
   if (nextHost === undefined) return next
-  return `${next}  # on the host of ${nextHost.startsWith('server ') ? nextHost : nextHost.startsWith('the client') ? 'that client' : 'that server'}`
+  return `${next}  # on the host of ${hostOwner(nextHost)}`
+}
+
+function hostOwner(name: string): string {
+  if (name.startsWith('server ')) return name
+  return name.startsWith('the client') ? 'that client' : 'that server'
 }
 
 export function whenText({ time, until, count = 1 }: DiagnosisFinding): string | undefined {
@@ -214,6 +237,8 @@ export function whenText({ time, until, count = 1 }: DiagnosisFinding): string |
   if (time === undefined || until === undefined) return times
   const from = clockText(time)
   const to = clockText(until)
-  const range = from === to ? from : `${from} to ${to.startsWith(from.slice(0, 11)) ? to.slice(11) : to}`
+  const date = from.slice(0, 'YYYY-MM-DD '.length)
+  const end = to.startsWith(date) ? to.slice(date.length) : to
+  const range = from === to ? from : `${from} to ${end}`
   return `${range} UTC${times === undefined ? '' : `, ${times}`}`
 }

@@ -16,13 +16,16 @@ const SENTENCES = {
   unknown: 'not every member could be compared completely',
 } as const
 
+const VERDICT_COLORS = { same: 'green', diverged: 'red', unknown: 'yellow' } as const
+
 const SHOWN_ZNODES = 50
+const HASH_DIGITS = 12
 const VALUE_WIDTH = 60
 
 export function divergenceText(result: Divergence, terminal: TableDisplay): string {
   const { style } = terminal
   const { color } = style
-  const paint = result.verdict === 'same' ? color.green : result.verdict === 'diverged' ? color.red : color.yellow
+  const paint = color[VERDICT_COLORS[result.verdict]]
   const { trees, zxid } = result
   const isSame = result.verdict === 'same'
   const scopeText = isSame && trees?.complete && trees.path !== '/' ? ` in ${printable(trees.path)}` : ''
@@ -78,8 +81,10 @@ function valueText({ stat, data, sha256, redacted }: MemberCopy, style: Style): 
     const value = data && Buffer.from(data.value, data.encoding)
     return dataText({ path: null, data: value }, { data: true, dataWidth: VALUE_WIDTH, showSecrets: false, style })
   }
-  const contentText = redacted ? '(redacted)' : sha256 === undefined ? '(unreadable)' : `sha256 ${sha256.slice(0, 12)}`
-  return `${contentText} ${stat!.dataLength} B`
+  const size = `${stat!.dataLength} B`
+  if (redacted) return `(redacted) ${size}`
+  if (sha256 === undefined) return `(unreadable) ${size}`
+  return `sha256 ${sha256.slice(0, HASH_DIGITS)} ${size}`
 }
 
 type Member = Divergence['members'][number]

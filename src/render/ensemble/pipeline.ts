@@ -20,17 +20,8 @@ const BAR_WIDTH = 20
 
 export function pipelineText(result: Pipeline, style: Style): string {
   const { color } = style
-  const { bottleneck, members } = result
+  const { members } = result
   const intervalText = `over ${secondsText(result.intervalMs)}`
-  const passed = members.some(({ stages }) => stages.length > 0)
-  const sentence =
-    bottleneck !== null
-      ? `requests wait longest to be ${STAGE_DESCRIPTIONS[bottleneck.stage]}: ${bottleneck.stage} stage of server ${bottleneck.member}, ${ms(bottleneck.meanMs)} each`
-      : passed
-        ? 'no stage delays requests'
-        : result.findings.length === members.length
-          ? 'no member reports pipeline timings'
-          : 'no requests were processed'
   const longest = Math.max(...members.flatMap(({ stages }) => stages.map(({ waitMs, workMs }) => waitMs + workMs)))
   const tables = members
     .filter(({ stages }) => stages.length > 0)
@@ -49,10 +40,20 @@ export function pipelineText(result: Pipeline, style: Style): string {
       return `${title}\n${table.join('\n')}\n`
     })
   return [
-    `${color.bold(printable(result.ensemble))}: ${sentence} (${intervalText})\n`,
+    `${color.bold(printable(result.ensemble))}: ${sentence(result)} (${intervalText})\n`,
     ...tables,
     findingsText(result.findings, style),
   ].join('')
+}
+
+function sentence({ bottleneck, members, findings }: Pipeline): string {
+  if (bottleneck !== null) {
+    const { stage, member, meanMs } = bottleneck
+    return `requests wait longest to be ${STAGE_DESCRIPTIONS[stage]}: ${stage} stage of server ${member}, ${ms(meanMs)} each`
+  }
+  if (members.some(({ stages }) => stages.length > 0)) return 'no stage delays requests'
+  if (findings.length === members.length) return 'no member reports pipeline timings'
+  return 'no requests were processed'
 }
 
 const ms = (value: number): string => `${value.toFixed(1)} ms`

@@ -27,31 +27,45 @@ export function ensembleSentence(summary: EnsembleSummary): string {
 }
 
 function stateSentence(summary: EnsembleSummary): string {
-  const { quorum, unseenVoters, moreVoters, hasQuorum, standalone, leader, leaderUptimeMs, members } = summary
-  if (members.every(({ via }) => via === null)) {
-    if (members.some(({ unreachable }) => unreachable === 'tls')) return TLS_MISMATCH
-    if (members.some(({ unreachable }) => unreachable === 'cut-off')) return CUT_OFF
-    if (quorum !== null) {
-      return members.length === 1 && members[0]!.role === null ? SINGLE_SERVER_UNRESPONSIVE : 'no member responds'
-    }
-    return members[0]?.unreachable === undefined
-      ? 'the server does not respond'
-      : 'the server is not reachable from here'
-  }
+  const { quorum, moreVoters, standalone, leader, leaderUptimeMs, members } = summary
+  if (members.every(({ via }) => via === null)) return noResponseSentence(summary)
   if (standalone) return 'one server, standalone'
   if (quorum === null) return members.map(singleServerText).join('; ')
   if (summary.findings?.some(({ code }) => code === 'health.two-leaders')) return 'more than one leader'
-  const { serving, voters, needed, canLose } = quorum
+
+  const { serving, voters } = quorum
   const since = leaderUptimeMs === null ? '' : ` for ${spanText(leaderUptimeMs)}`
   const lead = members.some(({ state }) => state === 'leading') ? `leader ${leader ?? '?'}${since}` : 'no leader seen'
   if (moreVoters) return `${serving} of ${voters} known voters synced, membership unknown; ${lead}`
-  const synced = `${serving} of ${voters} voters synced${unseenVoters === 0 ? '' : `, ${unseenVoters} not seen`}`
-  const lost = !hasQuorum && (unseenVoters === 0 || serving + unseenVoters < needed)
-  const loss = mayHaveQuorum(summary) ? 'no quorum seen from here' : 'quorum is lost'
-  const margin = lost ? `${loss}: ${neededText(quorum)}` : `can lose ${canLose}`
-  const known = lost || unseenVoters === 0 || canLose > 0
-  const assumed = summary.majorityAssumed && known && !lost ? ['equal votes assumed'] : []
-  return [synced, ...(known ? [margin] : []), lead, ...assumed].join('; ')
+  return quorumSentence(summary, quorum, lead)
+}
+
+function noResponseSentence({ quorum, members }: EnsembleSummary): string {
+  if (members.some(({ unreachable }) => unreachable === 'tls')) return TLS_MISMATCH
+  if (members.some(({ unreachable }) => unreachable === 'cut-off')) return CUT_OFF
+  if (quorum !== null) {
+    return members.length === 1 && members[0]!.role === null ? SINGLE_SERVER_UNRESPONSIVE : 'no member responds'
+  }
+  if (members[0]?.unreachable === undefined) return 'the server does not respond'
+  return 'the server is not reachable from here'
+}
+
+function quorumSentence(summary: EnsembleSummary, quorum: QuorumView, lead: string): string {
+  const { unseenVoters, hasQuorum, majorityAssumed } = summary
+  const { serving, voters, needed, canLose } = quorum
+  const unseen = unseenVoters === 0 ? '' : `, ${unseenVoters} not seen`
+  const synced = `${serving} of ${voters} voters synced${unseen}`
+
+  const isLost = !hasQuorum && (unseenVoters === 0 || serving + unseenVoters < needed)
+  if (isLost) {
+    const loss = mayHaveQuorum(summary) ? 'no quorum seen from here' : 'quorum is lost'
+    return `${synced}; ${loss}: ${neededText(quorum)}; ${lead}`
+  }
+
+  const isMarginKnown = unseenVoters === 0 || canLose > 0
+  if (!isMarginKnown) return `${synced}; ${lead}`
+  const assumption = majorityAssumed ? '; equal votes assumed' : ''
+  return `${synced}; can lose ${canLose}; ${lead}${assumption}`
 }
 
 /** The voters that cannot be reached from here could form a quorum. */

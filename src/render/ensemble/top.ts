@@ -111,7 +111,8 @@ function bodyLines(update: TopUpdate, view: TopView, columns: number, style: Sty
 }
 
 function memberColumns({ everyMs }: TopUpdate, { sort, reversed }: TopView, style: Style): Column<TopMember>[] {
-  const arrow = !style.unicode ? '*' : (sort === 'id') === reversed ? '↓' : '↑'
+  const direction = (sort === 'id') === reversed ? '↓' : '↑'
+  const arrow = style.unicode ? direction : '*'
   const head = (text: string, name: string) => (name === sort ? `${text}${arrow}` : text)
   const stale = ({ ageMs }: TopMember) => (ageMs !== null && ageMs > 2 * everyMs ? ` (${spanText(ageMs)} ago)` : '')
   return [
@@ -123,21 +124,33 @@ function memberColumns({ everyMs }: TopUpdate, { sort, reversed }: TopView, styl
       text: (member) => `${member.state}${stale(member)}`,
       paint: (text, { state }) => colorByState(state, text, style),
     },
-    { head: head('req/s', 'requests'), keep: 2, right: true, minWidth: 7, text: (one) => rateText(one.requestsPerS) },
+    {
+      head: head('req/s', 'requests'),
+      keep: 2,
+      right: true,
+      minWidth: 7,
+      text: (member) => rateText(member.requestsPerS),
+    },
     {
       head: head('latency', 'latency'),
       keep: 3,
       right: true,
       minWidth: 8,
-      text: (one) => latencyText(one.recentLatencyMs ?? one.latencyMs),
+      text: (member) => latencyText(member.recentLatencyMs ?? member.latencyMs),
     },
-    { head: head('wait', 'waiting'), keep: 5, right: true, minWidth: 5, text: (one) => number(one.outstanding) },
-    { head: head('clients', 'clients'), keep: 4, right: true, text: (one) => number(one.connections) },
-    { head: head('lag', 'lag'), keep: 6, right: true, minWidth: 5, text: (one) => number(one.lag) },
+    {
+      head: head('wait', 'waiting'),
+      keep: 5,
+      right: true,
+      minWidth: 5,
+      text: (member) => roundedText(member.outstanding),
+    },
+    { head: head('clients', 'clients'), keep: 4, right: true, text: (member) => roundedText(member.connections) },
+    { head: head('lag', 'lag'), keep: 6, right: true, minWidth: 5, text: (member) => roundedText(member.lag) },
     { head: 'version', keep: 8, text: ({ version }) => version ?? '-' },
     { head: 'zxid', keep: 9, text: ({ zxid }) => hexOrDash(zxid) },
-    { head: 'znodes', keep: 10, right: true, text: (one) => number(one.znodes) },
-    { head: 'watches', keep: 11, right: true, text: (one) => number(one.watches) },
+    { head: 'znodes', keep: 10, right: true, text: (member) => roundedText(member.znodes) },
+    { head: 'watches', keep: 11, right: true, text: (member) => roundedText(member.watches) },
     { head: 'data', keep: 12, right: true, text: ({ dataBytes }) => sizeOrDash(dataBytes) },
     { head: 'up', keep: 13, right: true, text: ({ uptimeMs }) => (uptimeMs === null ? '-' : spanText(uptimeMs)) },
   ]
@@ -155,7 +168,7 @@ function clientLines(sample: TopSample, view: TopView, columns: number, style: S
   const { clients, clientsLeftOut, clientsMissing } = sample
   if (clients === null) return ['clients: querying …']
   const why = (reason: 'not-told' | 'too-many', text: string) => {
-    const ids = clientsMissing.filter((one) => one.why === reason).map(({ member }) => member)
+    const ids = clientsMissing.filter((missing) => missing.why === reason).map(({ member }) => member)
     return ids.length === 0 ? [] : [`server ${ids.join(', ')}: ${text}`]
   }
   return [
@@ -190,7 +203,7 @@ function footLine({ typing, filter, help }: TopView, hiddenRows: number, columns
   return style.color.dim(fitted(`${keys}${more}`, columns, style))
 }
 
-const number = (value: number | null): string => (value === null ? '-' : countText(Math.round(value)))
+const roundedText = (value: number | null): string => (value === null ? '-' : countText(Math.round(value)))
 
 function rateText(value: number | null): string {
   if (value === null) return '-'

@@ -14,12 +14,12 @@ export function watchesText(result: EnsembleWatches, style: Style): string {
     ...[member.all, member.data, member.children, member.sessions, member.paths].map(countOrDash),
     member.fanOut === null ? '-' : CHANGES.map((change) => countText(member.fanOut![change].most)).join('/'),
   ])
-  const pathRows = (paths ?? []).map((one) => [countText(one.sessions), printable(one.path)])
-  const sessionRows = (sessions ?? []).map((one) => [
-    hex64(one.id),
-    countText(one.watches),
-    printable(one.client ?? '-'),
-    one.member,
+  const pathRows = (paths ?? []).map((watched) => [countText(watched.sessions), printable(watched.path)])
+  const sessionRows = (sessions ?? []).map((session) => [
+    hex64(session.id),
+    countText(session.watches),
+    printable(session.client ?? '-'),
+    session.member,
   ])
   const head = [...MEMBER_COLUMNS, 'all', 'data', 'child', 'sessions', 'paths', 'fan-out']
   const scopeText = result.path === null ? '' : ` on ${printable(result.path)}`

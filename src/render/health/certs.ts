@@ -15,7 +15,7 @@ export function certsText(result: CertsResult, style: Style): string {
   const status = color[STATUS_COLORS[result.status]](result.status.toUpperCase())
   const name = result.ensemble === null ? 'files' : printable(result.ensemble)
   const shown = ports.filter(({ state }) => state === 'tls').length
-  const caller = result.caller.map((one) => ['-', 'zkops (client)', ...cells(one)])
+  const caller = result.caller.map((certificate) => ['-', 'zkops (client)', ...cells(certificate)])
   const rows = [...ports.flatMap(portRows), ...stores.flatMap(storeRows), ...caller]
   const portsText = result.ensemble === null ? '' : `${shown} of ${ports.length} ports present certificates, `
   return [
@@ -28,12 +28,16 @@ export function certsText(result: CertsResult, style: Style): string {
 function portRows({ member, kind, host, port, state, reason, chain }: PortCertificates): readonly string[][] {
   const endpoint = `${kind} ${hostPort({ host, port })}`
   if (state !== 'tls') return [[orDash(member), endpoint, state === 'closed' ? 'not listening' : (reason ?? state)]]
-  return chain.map((one, i) => [i === 0 ? orDash(member) : '', i === 0 ? endpoint : '', ...cells(one)])
+  return chain.map((certificate, i) => [i === 0 ? orDash(member) : '', i === 0 ? endpoint : '', ...cells(certificate)])
 }
 
 function storeRows({ member, file, state, certificates }: StoreCertificates): readonly string[][] {
   if (certificates.length === 0) return [[orDash(member), file, state === 'opened' ? 'empty' : state]]
-  return certificates.map((one, i) => [i === 0 ? orDash(member) : '', i === 0 ? file : '', ...cells(one)])
+  return certificates.map((certificate, i) => [
+    i === 0 ? orDash(member) : '',
+    i === 0 ? file : '',
+    ...cells(certificate),
+  ])
 }
 
 function cells({ subject, names, authority, validTo, daysLeft }: CertificateView): readonly string[] {

@@ -30,8 +30,8 @@ function basisText(basis: ForecastResult['basis']): string {
   return `rates ${sourceTexts[basis.kind]}, ${countText(basis.points)} data points over ${span}`
 }
 
-function cells(one: Forecast): readonly string[] {
-  const { what, member, subject, value, limit, unit, perDay, daysLeft, confidence } = one
+function cells(forecast: Forecast): readonly string[] {
+  const { what, member, subject, value, limit, unit, perDay, daysLeft, confidence } = forecast
   const subjectText = [member === null ? [] : `server ${member}`, subject ?? []].flat().join(' ')
   const text = (number: number) => amount(number, unit)
   const rate = perDay === null ? '?' : text(perDay)

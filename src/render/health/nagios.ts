@@ -52,12 +52,15 @@ function nagiosText(sentence: string, { status, findings, metrics }: CheckOutcom
   const details = [...problems, ...findings.filter(({ severity }) => severity === 'info')].map(
     (finding) => `${finding.severity} ${finding.code}: ${sanitize(findingLine(finding))}`,
   )
+
+  // The problems may take up to three quarters of the rest of the packet from the performance data.
   const free = packet - sizeOf([summary, '|'])
   const budget = free - Math.min(sizeOf(details.slice(0, problems.length)), (free * 3) / 4)
   const fits = sizeOf(metrics.map(perfText)) <= budget
   const perfdata = (fits ? metrics : metrics.toSorted((a, b) => rankOf(a) - rankOf(b))).map(perfText)
   const leading = takeWithinBytes(perfdata, budget)
   const first = leading.length === 0 ? summary : `${summary} | ${leading.join(' ')}`
+
   const lines = takeWithinBytes([first, ...details], maxBytes)
   const detailLines = lines.length === 1 ? [...lines, 'more performance data'] : lines
   const trailing = takeWithinBytes(perfdata.slice(leading.length), maxBytes - sizeOf([...detailLines, '|']))

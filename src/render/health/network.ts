@@ -32,31 +32,44 @@ export function networkText(check: NetworkCheck, style: Style): string {
   ].join('')
 }
 
-function sentence({ links, views, leader, findings }: NetworkCheck): string {
+function sentence(check: NetworkCheck): string {
+  const { links, leader, findings } = check
   if (findings.some(({ code }) => code === 'network.cut-off')) return CUT_OFF
-  const faults = links.filter(({ verdict }) => verdict === 'fault').length
-  const probingMembers = views.filter((view) => view.looked && view.from !== HERE).length
-  const localSource = views.some((view) => view.from === HERE) ? ['this machine'] : []
-  const from =
-    [...localSource, ...(probingMembers === 0 ? [] : [plural(probingMembers, 'member')])].join(' and ') || 'nowhere'
-  const testedText = `${plural(links.length, 'port')} tested from ${from}`
+  const testedText = `${plural(links.length, 'port')} tested from ${sourcesText(check)}`
   const lead = leader === null ? 'no stable leader' : `server ${printable(leader)} is the leader`
-  const unreached = findings.filter(({ code }) => code === 'network.member-unreached').length
-  const silent = links.filter(
-    ({ verdict, port, outcome }) => verdict === 'unjudged' && port === 'election' && outcome !== 'open',
-  )
-  const problems = [
-    ...(faults === 0 ? [] : [`${faults} blocked`]),
-    ...(unreached === 0 ? [] : [`${plural(unreached, 'member')} not reached`]),
-    ...(silent.length === 0 || unreached > 0 || links.some(({ from }) => from !== HERE)
-      ? []
-      : [`unknown: ${plural(silent.length, 'election port')} without an answer, which only the members can test`]),
-  ]
   const idle = links.filter(
     ({ verdict, port, from }) => verdict === 'idle' && port === 'quorum' && from !== HERE,
   ).length
   const caveat = idle === 0 ? '' : `; ${plural(idle, 'idle quorum port')} may also be rejected by a firewall`
-  return `${problems.join(', ') || 'no blocked ports found'}; ${testedText}; ${lead}${caveat}`
+  return `${problemsText(check)}; ${testedText}; ${lead}${caveat}`
+}
+
+function sourcesText({ views }: NetworkCheck): string {
+  const probingMembers = views.filter((view) => view.looked && view.from !== HERE).length
+  const sources: string[] = []
+  if (views.some((view) => view.from === HERE)) sources.push('this machine')
+  if (probingMembers > 0) sources.push(plural(probingMembers, 'member'))
+  return sources.join(' and ') || 'nowhere'
+}
+
+function problemsText({ links, findings }: NetworkCheck): string {
+  const faults = links.filter(({ verdict }) => verdict === 'fault').length
+  const unreached = findings.filter(({ code }) => code === 'network.member-unreached').length
+  const silent = links.filter(
+    ({ verdict, port, outcome }) => verdict === 'unjudged' && port === 'election' && outcome !== 'open',
+  )
+  const isTestedOnlyFromHere = links.every(({ from }) => from === HERE)
+
+  const problems: string[] = []
+  if (faults > 0) problems.push(`${faults} blocked`)
+  if (unreached > 0) {
+    problems.push(`${plural(unreached, 'member')} not reached`)
+  } else if (silent.length > 0 && isTestedOnlyFromHere) {
+    problems.push(
+      `unknown: ${plural(silent.length, 'election port')} without an answer, which only the members can test`,
+    )
+  }
+  return problems.join(', ') || 'no blocked ports found'
 }
 
 function matrix({ views, members, leader }: NetworkCheck, links: readonly JudgedLink[], { color }: Style): string {
@@ -87,16 +100,15 @@ const CELL = {
 /** A failed connection that does not count as a fault is shown in parentheses. */
 function cellText({ outcome, verdict, ms }: JudgedLink): string {
   if (verdict === 'idle') return 'idle'
-  if (outcome === 'open') return verdict === 'fault' ? 'silent' : ms === null ? 'open' : `${ms} ms`
+  if (outcome === 'open' && verdict === 'fault') return 'silent'
+  if (outcome === 'open') return ms === null ? 'open' : `${ms} ms`
   return verdict === 'unjudged' ? `(${CELL[outcome]})` : CELL[outcome]
 }
 
 function namesText({ names }: NetworkCheck, { color }: Style): readonly string[] {
   if (names.length === 0) return []
   const rows = names.flatMap(({ name, seen }) => {
-    const kinds = groupBy(seen, ({ addresses }) =>
-      addresses === null ? 'not reported' : addresses.length === 0 ? 'not resolved' : addresses.join(' '),
-    )
+    const kinds = groupBy(seen, ({ addresses }) => addressesText(addresses))
     return [...kinds].map(([addresses, sources], i) => [
       `  ${i === 0 ? printable(name) : ''}`,
       printable(addresses),
@@ -104,4 +116,9 @@ function namesText({ names }: NetworkCheck, { color }: Style): readonly string[]
     ])
   })
   return [`\n${color.bold('names')}\n`, `${columns(rows).join('\n')}\n`]
+}
+
+function addressesText(addresses: readonly string[] | null): string {
+  if (addresses === null) return 'not reported'
+  return addresses.length === 0 ? 'not resolved' : addresses.join(' ')
 }

@@ -99,13 +99,15 @@ function memberFamilies({ ensemble, members, metrics }: HealthResult): readonly 
   })
   const memberSamples = (value: (member: MemberHealth) => number | null) =>
     members.flatMap((member): Sample[] => {
-      const one = value(member)
-      return one === null ? [] : [[labels(member), one]]
+      const sampled = value(member)
+      return sampled === null ? [] : [[labels(member), sampled]]
     })
   const families = Object.entries(NAMES).map(([metric, [name, type, help, per]]): Family => {
     const samples = memberSamples((member) => {
       const host = hostOf(member)
-      const found = metrics.find((one) => one.name === metric && one.host === host && one.member === member.id)
+      const found = metrics.find(
+        (candidate) => candidate.name === metric && candidate.host === host && candidate.member === member.id,
+      )
       return found === undefined ? null : found.value / per
     })
     return { name: `zkops_${name}`, type, help, samples }

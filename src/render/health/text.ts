@@ -37,7 +37,8 @@ const NO_STATE = 'No state is kept, so every run reports every fault. Pass --sta
 function changeText({ kind, code, member, subject, since, durationMs, times }: FaultChange): string {
   const place = [member && `server ${member}`, subject].filter(Boolean).join(', ')
   const start = `${kind === 'event' ? 'seen at' : 'since'} ${since.replace(/\.\d+/, '')}`
-  const span = times > 1 ? `${times} times in` : kind === 'ended' ? 'lasted' : 'for'
+  const singleSpan = kind === 'ended' ? 'lasted' : 'for'
+  const span = times > 1 ? `${times} times in` : singleSpan
   const duration = durationMs === 0 ? '' : `, ${span} ${durationText(durationMs)}`
   const notice = kind === 'recurring' ? '; it comes and goes, and is not reported at every turn' : ''
   return `${printable(`${kind}: ${code}${place && ` (${place})`}`)} ${start}${duration}${notice}\n`

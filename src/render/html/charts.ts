@@ -13,7 +13,7 @@ export const percent = (share: number): string => `${Number((share * 100).toFixe
 export const truncateStart = (path: string, width: number): string =>
   path.length <= width ? path : `…${path.slice(1 - width)}`
 
-/** Draws `part / whole` as a thin bar. The caller prints the numbers next to it. */
+/** Draws `part / total` as a thin bar. The caller prints the numbers next to it. */
 export function barOf(part: number, total: number, tone: Tone = 'plain'): Markup | null {
   if (part <= 0 || total <= 0) return null
   return html`<svg class="bar ${tone}" aria-hidden="true"><rect width="${percent(Math.min(1, part / total))}" height="100%" rx="2"/></svg>`
@@ -69,7 +69,7 @@ export function histogram({ label, slices, sliceSeconds, unit }: HistogramOption
 function valueStep(highest: number, unit: HistogramOptions['unit']): number {
   if (unit === 'bytes') return 2 ** Math.max(0, Math.ceil(Math.log2(highest / 4)))
   const power = 10 ** Math.floor(Math.log10(highest / 4))
-  return Math.max(1, [1, 2, 5, 10].map((one) => one * power).find((step) => highest / step <= 4)!)
+  return Math.max(1, [1, 2, 5, 10].map((factor) => factor * power).find((step) => highest / step <= 4)!)
 }
 
 const DAY = 86_400
@@ -80,7 +80,7 @@ const MAX_TIMES = 7
 function timeTicks(slices: readonly Slice[], sliceSeconds: number): Content {
   const start = Date.parse(slices[0]!.time) / 1000
   const span = slices.length * sliceSeconds
-  const step = TIME_STEPS.find((one) => span / one <= MAX_TIMES) ?? DAY * Math.ceil(span / DAY / MAX_TIMES)
+  const step = TIME_STEPS.find((candidate) => span / candidate <= MAX_TIMES) ?? DAY * Math.ceil(span / DAY / MAX_TIMES)
   const first = Math.ceil(start / step) * step
   const count = Math.floor((start + span - first) / step) + 1
   return Array.from({ length: count }, (_, i) => {

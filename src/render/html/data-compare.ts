@@ -9,7 +9,7 @@ import { printable } from '../common/style.ts'
 import { dataText } from '../data/compare.ts'
 import { percent, truncateStart } from './charts.ts'
 import { type Content, html, type Markup } from './markup.ts'
-import { code, findingsSection, type Page, pageText, section, table } from './page.ts'
+import { code, type Figure, findingsSection, type Page, pageText, section, table } from './page.ts'
 
 const ROW = 62
 /** The height reserved for the label of the first difference. */
@@ -82,7 +82,11 @@ function scaleOf(zxids: readonly bigint[]): ((zxid: bigint) => number) | null {
   const points = [...new Set(zxids)].sort((a, b) => (a < b ? -1 : 1))
   if (points.length < 2) return null
   let sum = 0
-  const positions = new Map(points.map((zxid, i) => [zxid, (sum += i === 0 ? 0 : gapWidth(points[i - 1]!, zxid))]))
+  const positions = new Map<bigint, number>()
+  for (const [i, zxid] of points.entries()) {
+    if (i > 0) sum += gapWidth(points[i - 1]!, zxid)
+    positions.set(zxid, sum)
+  }
   return (zxid) => positions.get(zxid)! / sum
 }
 
@@ -111,7 +115,7 @@ const VERDICTS: Readonly<Record<CompareDataResult['verdict'], Pick<Page['verdict
 }
 
 export function dataComparePage(result: CompareDataResult, pageInfo: ReportOrigin): string {
-  const { verdict, data, directories, common, firstDifference, wouldWin, truth, why, findings } = result
+  const { verdict, data, wouldWin, truth, why, findings } = result
   const directoryOrUnknown = (directory: string | null): Content =>
     directory === null ? 'cannot be determined' : code(directory)
   const page: Page = {
@@ -121,11 +125,7 @@ export function dataComparePage(result: CompareDataResult, pageInfo: ReportOrigi
       data.verdict === 'different' && VERDICTS[verdict].tone !== 'bad'
         ? { tone: 'bad', label: 'Different.', sentence: 'The trees differ, although the logs do not conflict.' }
         : { ...VERDICTS[verdict], label: `${verdict[0]!.toUpperCase()}${verdict.slice(1)}.` },
-    figures: [
-      [countText(directories.length), 'directories'],
-      ...(common === null ? [] : [[hex64(common.toZxid), 'last common zxid'] as const]),
-      ...(firstDifference === null ? [] : [[hex64(firstDifference.zxid), 'first difference'] as const]),
-    ],
+    figures: figuresOf(result),
     sections: [
       section(
         'Recommendation',
@@ -142,6 +142,13 @@ export function dataComparePage(result: CompareDataResult, pageInfo: ReportOrigi
     ],
   }
   return pageText(page, pageInfo)
+}
+
+function figuresOf({ directories, common, firstDifference }: CompareDataResult): readonly Figure[] {
+  const figures: Figure[] = [[countText(directories.length), 'directories']]
+  if (common !== null) figures.push([hex64(common.toZxid), 'last common zxid'])
+  if (firstDifference !== null) figures.push([hex64(firstDifference.zxid), 'first difference'])
+  return figures
 }
 
 /** Marks the directory that is recommended for recovery. */

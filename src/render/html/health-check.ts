@@ -8,7 +8,7 @@ import { clockText, countText, sizeText } from '../common/amounts.ts'
 import { ensembleSentence, latencyText, MEMBER_HEAD, memberCells } from '../ensemble/status.ts'
 import { barOf } from './charts.ts'
 import { type Content, html } from './markup.ts'
-import { code, findingsSection, type Page, pageText, section, type Tone, table } from './page.ts'
+import { code, type Figure, findingsSection, type Page, pageText, section, type Tone, table } from './page.ts'
 
 const TONES: Readonly<Record<HealthResult['status'], Tone>> = {
   ok: 'good',
@@ -30,20 +30,14 @@ const CHARTS: Readonly<Record<string, string>> = {
 }
 
 export function healthCheckPage(result: HealthResult, pageInfo: ReportOrigin): string {
-  const { ensemble, status, at, findings, silence, quorum, moreVoters, standalone, leader, checks } = result
+  const { ensemble, status, at, findings, silence, checks } = result
   const passedCount = checks.filter((check) => check.status === 'ok').length
   const page: Page = {
     command: 'health check',
     title: `Health of ${ensemble}`,
     verdict: { tone: TONES[status], label: `${status.toUpperCase()}:`, sentence: ensembleSentence(result) },
     figures: [
-      ...(standalone || quorum === null || result.hasQuorum === null
-        ? []
-        : ([
-            [`${quorum.serving} of ${quorum.voters}`, `${moreVoters ? 'known ' : ''}voters synced`],
-            ...(moreVoters ? [] : ([[countText(quorum.canLose), 'more failures tolerated']] as const)),
-            [leader === null ? 'none' : `server ${leader}`, 'leader'],
-          ] as const)),
+      ...quorumFigures(result),
       [`${passedCount} of ${checks.length}`, 'checks passed'],
       [clockText(at), 'checked at, UTC'],
     ],
@@ -60,6 +54,14 @@ export function healthCheckPage(result: HealthResult, pageInfo: ReportOrigin): s
   return pageText(page, pageInfo)
 }
 
+function quorumFigures({ quorum, hasQuorum, moreVoters, standalone, leader }: HealthResult): readonly Figure[] {
+  if (standalone || quorum === null || hasQuorum === null) return []
+  const synced = `${quorum.serving} of ${quorum.voters}`
+  const leaderFigure: Figure = [leader === null ? 'none' : `server ${leader}`, 'leader']
+  if (moreVoters) return [[synced, 'known voters synced'], leaderFigure]
+  return [[synced, 'voters synced'], [countText(quorum.canLose), 'more failures tolerated'], leaderFigure]
+}
+
 function memberTable({ members }: HealthResult): Content {
   const rows = members.map((member) => {
     const state = html`<span class="state ${acceptsWrites(member.state) ? 'good' : 'bad'}">${member.state}</span>`
@@ -74,7 +76,7 @@ function chartsOf({ metrics }: HealthResult): readonly Content[] {
     const values = metrics.filter((metric) => metric.name === name)
     return values.some(({ value }) => value > 0) ? chart(title, values) : null
   })
-  return charts.every((one) => one === null) ? [] : [html`<div class="cards">${charts}</div>`]
+  return charts.every((content) => content === null) ? [] : [html`<div class="cards">${charts}</div>`]
 }
 
 /** Bars are scaled to the warning threshold, if there is one, so a short bar means ample headroom. */

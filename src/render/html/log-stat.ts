@@ -7,7 +7,7 @@ import { clockText, countText, sizeOrDash, sizeText, spanText } from '../common/
 import { amplificationText, errorText } from '../log/stat.ts'
 import { barOf, histogram } from './charts.ts'
 import { type Content, html, type Markup } from './markup.ts'
-import { code, findingsSection, type Page, pageText, section, sideBySide, table } from './page.ts'
+import { code, type Figure, findingsSection, type Page, pageText, section, sideBySide, table } from './page.ts'
 
 export function logStatPage(result: StatLogResult, pageInfo: ReportOrigin): string {
   const { readable, findings, depth, distinct } = result
@@ -46,17 +46,18 @@ function rangeText({ fromZxid, toZxid, firstTime, lastTime }: StatLogResult): Co
   return html`${code(hex64(fromZxid))} to ${code(hex64(toZxid))}, ${clockText(firstTime)} to ${clockText(lastTime)} UTC`
 }
 
-function figuresOf({ txns, bytes, rates, errors, distinct }: StatLogResult): readonly (readonly [string, string])[] {
+function figuresOf({ txns, bytes, rates, errors, distinct }: StatLogResult): readonly Figure[] {
   const { mean, peakSecond } = rates
   const failed = errors.reduce((sum, { count }) => sum + count, 0)
-  return [
+  const figures: Figure[] = [
     [countText(txns), 'transactions'],
     [sizeText(bytes), 'of records'],
-    ...(mean === null ? [] : [[countText(mean >= 10 ? Math.round(mean) : mean), 'per second on average'] as const]),
-    ...(peakSecond === null ? [] : [[countText(peakSecond.txns), 'peak per second'] as const]),
-    [countText(failed), 'failed requests'],
-    ...(distinct.sessions === null ? [] : [[countText(distinct.sessions), 'sessions'] as const]),
   ]
+  if (mean !== null) figures.push([countText(mean >= 10 ? Math.round(mean) : mean), 'per second on average'])
+  if (peakSecond !== null) figures.push([countText(peakSecond.txns), 'peak per second'])
+  figures.push([countText(failed), 'failed requests'])
+  if (distinct.sessions !== null) figures.push([countText(distinct.sessions), 'sessions'])
+  return figures
 }
 
 function overTime({ rates }: StatLogResult): Markup | null {

@@ -9,13 +9,15 @@ import { STYLE } from './style.ts'
 /** Selects a status colour. The colour must never be the only indication of the status. */
 export type Tone = 'good' | 'warn' | 'bad' | 'plain'
 
+export type Figure = readonly [value: string, name: string]
+
 export interface Page {
   /** The command that generated the report. */
   readonly command: string
   readonly title: string
   readonly verdict: { readonly tone: Tone; readonly label: string; readonly sentence: Content }
   /** The key figures, shown in one row. */
-  readonly figures: readonly (readonly [value: string, name: string])[]
+  readonly figures: readonly Figure[]
   readonly sections: readonly Content[]
   /** CSS that only this page needs. */
   readonly style?: string

@@ -44,14 +44,11 @@ interface Box {
 const colorOf = (index: number): string => `area${Math.min(index, COLORS - 1)}`
 
 /** Measures in bytes, or in znodes if the tree has no data. */
-const sizeIn =
-  ({ dataBytes }: Usage) =>
-  (one: Usage): number =>
-    dataBytes > 0 ? one.dataBytes : one.nodes
+const sizeIn = (overall: Usage, usage: Usage): number => (overall.dataBytes > 0 ? usage.dataBytes : usage.nodes)
 
 /** Whether the prefix is large enough to get its own area. */
-const isShown = (one: Usage, overall: Usage): boolean =>
-  sizeIn(overall)(one) > 0 && sizeIn(overall)(one) >= sizeIn(overall)(overall) * MIN_SHARE
+const isShown = (usage: Usage, overall: Usage): boolean =>
+  sizeIn(overall, usage) > 0 && sizeIn(overall, usage) >= sizeIn(overall, overall) * MIN_SHARE
 
 /**
  * Shows space usage as a squarified treemap (Bruls, Huizing, van Wijk) of the deepest known prefixes, each nested in
@@ -73,7 +70,7 @@ ${areas.map(([area, box]) => areaMarkup(area, box, shape, text(area.size)))}</sv
 }
 
 function areaOf(usage: Usage, color: string, overall: Usage): Area {
-  const size = sizeIn(overall)(usage)
+  const size = sizeIn(overall, usage)
   const parts = usage.children
     .map((child, i) => ({ child, color: usage === overall ? colorOf(i) : color }))
     .filter(({ child }) => isShown(child, overall))
@@ -119,7 +116,7 @@ function fitName(path: string, maxLength: number): string {
 }
 
 export function snapshotDuPage({ usage, zxid, timeMs, findings }: UsageOfTree, pageInfo: ReportOrigin): string {
-  const { path, nodes, dataBytes, levels, largest, widest } = usage
+  const { path, nodes, dataBytes, levels, largest } = usage
   const time = timeMs === null ? '' : `${clockText(new Date(timeMs).toISOString())} UTC`
   const page: Page = {
     command: 'snapshot du',
@@ -138,37 +135,29 @@ export function snapshotDuPage({ usage, zxid, timeMs, findings }: UsageOfTree, p
     sections: [
       findingsSection(findings),
       section('By prefix', treemap(usage), prefixTable(usage)),
-      sideBySide(
-        section(
-          'Largest values',
-          table({
-            caption: 'Values of single znodes',
-            head: ['znode', 'data'],
-            rows: largest.map((one) => [
-              [code(one.path), barOf(one.dataBytes, largest[0]!.dataBytes)],
-              sizeText(one.dataBytes),
-            ]),
-            right: [1],
-          }),
-        ),
-        section(
-          'Most children',
-          table({
-            caption: 'A list of the children must fit in a packet (jute.maxbuffer) of clients',
-            head: ['znode', 'children', 'list'],
-            rows: widest.map((one) => [
-              [code(one.path), barOf(one.children, widest[0]!.children)],
-              countText(one.children),
-              sizeText(one.listBytes),
-            ]),
-            right: [1, 2],
-          }),
-        ),
-      ),
+      sideBySide(section('Largest values', largestTable(usage)), section('Most children', widestTable(usage))),
       section('Levels', levelTable(usage)),
     ],
   }
   return pageText(page, pageInfo)
+}
+
+function largestTable({ largest }: DiskUsage): Content {
+  const rows = largest.map(({ path, dataBytes }) => [
+    [code(path), barOf(dataBytes, largest[0]!.dataBytes)],
+    sizeText(dataBytes),
+  ])
+  return table({ caption: 'Values of single znodes', head: ['znode', 'data'], rows, right: [1] })
+}
+
+function widestTable({ widest }: DiskUsage): Content {
+  const rows = widest.map(({ path, children, listBytes }) => [
+    [code(path), barOf(children, widest[0]!.children)],
+    countText(children),
+    sizeText(listBytes),
+  ])
+  const caption = 'A list of the children must fit in a packet (jute.maxbuffer) of clients'
+  return table({ caption, head: ['znode', 'children', 'list'], rows, right: [1, 2] })
 }
 
 function prefixTable(rootUsage: Usage): Content {
@@ -182,7 +171,7 @@ function prefixTable(rootUsage: Usage): Content {
 function prefixRows(usage: Usage, rootUsage: Usage, color: string): readonly (readonly Content[])[] {
   if (!isShown(usage, rootUsage)) return []
   const { path, dataBytes, nodes, children } = usage
-  const share = sizeIn(rootUsage)(usage) / sizeIn(rootUsage)(rootUsage)
+  const share = sizeIn(rootUsage, usage) / sizeIn(rootUsage, rootUsage)
   const row = [
     html`<span class="swatch ${color}">${code(path)}</span>`,
     sizeText(dataBytes),

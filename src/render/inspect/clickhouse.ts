@@ -15,9 +15,11 @@ const MAX_HEALTHY = 10
 
 const NOUN = 'ClickHouse tables'
 
-const BLOCKS = blockView<ClickHouseEntry>(NOUN, (entry) =>
-  entry.kind === 'table' ? tableBlock(entry) : entry.kind === 'database' ? databaseBlock(entry) : queueBlock(entry),
-)
+const BLOCKS = blockView<ClickHouseEntry>(NOUN, (entry) => {
+  if (entry.kind === 'table') return tableBlock(entry)
+  if (entry.kind === 'database') return databaseBlock(entry)
+  return queueBlock(entry)
+})
 
 export const CLICKHOUSE_VIEW: View<ClickHouseEntry> = {
   noun: NOUN,
@@ -28,11 +30,11 @@ export const CLICKHOUSE_VIEW: View<ClickHouseEntry> = {
     const ordered = listed.toSorted((a, b) => Number(a.kind === 'table') - Number(b.kind === 'table'))
     const blocks = BLOCKS.lines(ordered.slice(0, MAX_ROWS), style)
     const omitted = listed.length - MAX_ROWS
-    return [
-      ...columns(summaryRows(entries).map((row) => row.map((cell) => printable(cell)))),
-      ...(blocks.length === 0 ? [] : ['', ...blocks]),
-      ...(omitted > 0 ? ['', `${countText(omitted)} more with problems (see --json)`] : []),
-    ]
+
+    const lines = columns(summaryRows(entries).map((row) => row.map(printable)))
+    if (blocks.length > 0) lines.push('', ...blocks)
+    if (omitted > 0) lines.push('', `${countText(omitted)} more with problems (see --json)`)
+    return lines
   },
 }
 
@@ -46,7 +48,7 @@ function summaryRows(entries: readonly ClickHouseEntry[]): Rows {
   const active = replicas.filter((replica) => replica.active === true).length
   // Replicas are usually named after their server, so this shows which servers are down.
   const inactive = [...groupBy(replicas, ({ name }) => name)]
-    .map(([name, all]) => ({ name, all: all.length, down: all.filter((one) => one.active === false).length }))
+    .map(([name, all]) => ({ name, all: all.length, down: all.filter((replica) => replica.active === false).length }))
     .filter(({ down }) => down > 0)
     .sort((a, b) => b.down - a.down)
     .map(({ name, all, down }) => `${name} (in ${countText(down)} of ${countOf(all, 'table')})`)
@@ -60,7 +62,8 @@ function summaryRows(entries: readonly ClickHouseEntry[]): Rows {
 }
 
 function activeText(active: boolean | null): string {
-  return active === null ? 'state unknown' : active ? 'active' : 'inactive'
+  if (active === null) return 'state unknown'
+  return active ? 'active' : 'inactive'
 }
 
 function backlogText(label: string, count: number | null, ageMs: number | null): string {

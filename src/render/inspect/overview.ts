@@ -16,7 +16,8 @@ export const OVERVIEW_VIEW: View<ApplicationSummary> = {
 }
 
 function row({ kind, path, type, nodes, dataBytes, summary, checked }: ApplicationSummary): readonly string[] {
-  const state = summary === null ? 'not checked' : checked ? summary : `${summary} (partly not checked)`
+  const caveat = checked ? '' : ' (partly not checked)'
+  const state = summary === null ? 'not checked' : summary + caveat
   return [printable(path), kind, countText(nodes), sizeText(dataBytes), printable(`${type}: ${state}`)]
 }
 
@@ -26,7 +27,7 @@ function summaryRows(group: readonly ApplicationSummary[]): Rows {
   const healthy = groupBy(group, ({ problems, checked }) => (problems === 0 ? checked : undefined))
   const total = (rest: readonly ApplicationSummary[], state: string): Rows => {
     if (rest.length === 0) return []
-    const sum = (field: 'nodes' | 'dataBytes'): number => rest.reduce((all, one) => all + one[field], 0)
+    const sum = (field: 'nodes' | 'dataBytes'): number => rest.reduce((all, application) => all + application[field], 0)
     const { kind, type } = rest[0]!
     const sizes = [countText(sum('nodes')), sizeText(sum('dataBytes'))]
     return [[`(${countText(rest.length)} paths)`, kind, ...sizes, `${type}: ${state} (see --json)`]]

@@ -8,16 +8,17 @@ const SHOWN_PROMOTIONS = 3
 
 export const PATRONI_VIEW: View<PatroniCluster> = blockView('Patroni clusters', (cluster) => {
   const { scope, group, leader, leaderKnown, leaderSince, members, synchronousMode, switchover, timelines } = cluster
+  const unlisted = members === null ? 'not checked' : 'none'
   return {
-    title: [
+    title: joined(
       `Patroni ${cluster.standbyCluster ? 'standby ' : ''}cluster ${scope}`,
-      ...(group === null ? [] : [`group ${group}`]),
-      ...(cluster.paused ? ['paused'] : []),
-      ...(synchronousMode === null || synchronousMode === 'off' ? [] : [`synchronous mode ${synchronousMode}`]),
-    ].join(', '),
+      group !== null && `group ${group}`,
+      cluster.paused && 'paused',
+      synchronousMode !== null && synchronousMode !== 'off' && `synchronous mode ${synchronousMode}`,
+    ),
     rows: [
       ['leader', leaderKnown ? (leader ?? 'none') + sinceText(leaderSince) : 'not checked'],
-      ...(members?.length ? [] : [['members', members === null ? 'not checked' : 'none']]),
+      ...(members?.length ? [] : [['members', unlisted]]),
       ...firstRows(members ?? [], (member) => [`member ${member.name}`, memberText(member)]),
       ...listRow('left recently', cluster.absentMembers),
       ...(switchover === null ? [] : [['switchover', switchoverText(switchover)]]),

@@ -48,7 +48,8 @@ export const KAFKA_VIEW: View<KafkaCluster> = blockView('Kafka clusters', (clust
 
 export const HBASE_VIEW: View<HbaseCluster> = blockView('HBase clusters', (cluster) => {
   const { clusterId, master, masterSince, meta } = cluster
-  const holder = master === null ? (masterSince === null ? 'none' : 'unknown') : serverText(master)
+  const unnamed = masterSince === null ? 'none' : 'unknown'
+  const holder = master === null ? unnamed : serverText(master)
   return {
     title: `HBase cluster ${clusterId ?? 'without a known id'}, ${plural(cluster.regionServers.length, 'region server')}`,
     rows: [

@@ -9,16 +9,19 @@ import { hostText } from '../../support/host-port.ts'
 import { plural } from '../../support/plural.ts'
 import { baseName } from '../../support/znode-path.ts'
 import { countText } from '../common/amounts.ts'
-import { ageText, blockView, dataText, firstRows, sessionText, timeText, type View } from './common.ts'
+import { ageText, blockView, dataText, firstRows, joined, sessionText, timeText, type View } from './common.ts'
 
 function participantCells({ data, session, ageMs, fencingToken, client, watchers }: Participant): readonly string[] {
-  const live = [client === null ? [] : `from ${client}`, (watchers ?? 0) < 2 ? [] : plural(watchers!, 'watcher')]
+  const live = joined(client !== null && `from ${client}`, (watchers ?? 0) > 1 && plural(watchers!, 'watcher'))
   const token = fencingToken === null ? '' : `token ${hex64(fencingToken)}`
-  return [dataText(data), sessionText(session), ageText(ageMs), token, live.flat().join(', ')]
+  return [dataText(data), sessionText(session), ageText(ageMs), token, live]
 }
 
+/** The counter of sequential znodes is a signed 32-bit integer. */
+const SEQUENCE_NUMBERS = 2 ** 31
+
 function headroomText(sequence: Sequence | null): string {
-  return sequence === null ? '' : `, sequence headroom ${Math.floor((sequence.headroom / 2 ** 31) * 100)}%`
+  return sequence === null ? '' : `, sequence headroom ${Math.floor((sequence.headroom / SEQUENCE_NUMBERS) * 100)}%`
 }
 
 export const LOCKS_VIEW: View<Lock> = blockView('locks', ({ recipe, holders, waiters, maxLeases, sequence }) => ({
@@ -53,12 +56,16 @@ export const QUEUES_VIEW: View<Queue> = blockView('queues', (queue) => {
 })
 
 export const SERVICES_VIEW: View<Service> = blockView('services', ({ recipe, instances, consumers }) => ({
-  title: `${recipe}, ${plural(instances.length, 'instance')}${consumers === null ? '' : `, ${plural(consumers, 'consumer')}`}`,
+  title: joined(recipe, plural(instances.length, 'instance'), consumers !== null && plural(consumers, 'consumer')),
   rows: firstRows(instances, ({ id, address, port, sslPort, enabled, status, session, ageMs }) => [
     hostText(address ?? '-', port) + (sslPort === null ? '' : ` (TLS ${sslPort})`),
-    enabled ? 'enabled' : `disabled${status === null ? '' : ` (${status})`}`,
+    enabled ? 'enabled' : disabledText(status),
     session === null ? 'persistent' : sessionText(session),
     ageText(ageMs),
     id,
   ]),
 }))
+
+function disabledText(status: string | null): string {
+  return status === null ? 'disabled' : `disabled (${status})`
+}

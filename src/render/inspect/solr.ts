@@ -26,17 +26,24 @@ function queueText({ items, oldest }: OverseerQueue): string {
   return oldest.ageMs === null ? String(items) : `${items}, oldest: ${ageText(oldest.ageMs)}`
 }
 
+const RANK = { red: 0, problem: 1, healthy: 2 } as const
+
+function rankOf({ problem, health }: SolrShard): number {
+  if (problem === null) return RANK.healthy
+  return health === 'RED' ? RANK.red : RANK.problem
+}
+
 /** The shards with problems come first. The others are listed only if all of them fit, or if there is one collection. */
 function shardRows(collections: readonly SolrCollection[]): Rows {
   const all = collections.flatMap(({ name, shards, problem, readOnly }) => {
-    if (shards === null) return [{ row: [name, problem === null ? 'not checked' : 'no state'], rank: 1 }]
+    if (shards === null) return [{ row: [name, problem === null ? 'not checked' : 'no state'], rank: RANK.problem }]
     return shards.map((shard) => ({
       row: [`${name}/${shard.name}`, shardText(shard) + (readOnly ? ', read-only' : '')],
-      rank: shard.problem === null ? 2 : shard.health === 'RED' ? 0 : 1,
+      rank: rankOf(shard),
     }))
   })
   const isLarge = all.length > MAX_ROWS && collections.length > 1
-  const listed = all.filter(({ rank }) => !isLarge || rank < 2).sort((a, b) => a.rank - b.rank)
+  const listed = all.filter(({ rank }) => !isLarge || rank < RANK.healthy).sort((a, b) => a.rank - b.rank)
   const others = all.length - listed.length
   const rest = `${countOf(others, 'shard')} without findings (see --json, or pass a collection's path with --root)`
   return [...firstRows(listed, ({ row }) => row), ...(others === 0 ? [] : [['', rest]])]
@@ -45,10 +52,14 @@ function shardRows(collections: readonly SolrCollection[]): Rows {
 function shardText({ state, health, leader, recordedLeader, replicas }: SolrShard): string {
   const node = replicas.find(({ name }) => name === leader)?.node
   const active = replicas.filter((replica) => replica.state === 'active').length
-  return [
-    state === 'active' ? (health ?? 'not checked') : state,
-    leader === null ? 'no leader found' : `leader ${leader}${node === undefined ? '' : ` on ${node}`}`,
-    ...(leader === null || leader === recordedLeader ? [] : [`recorded leader ${recordedLeader ?? 'none'}`]),
-    ...(health === null ? [] : [`${active} of ${replicas.length} active`]),
-  ].join(', ')
+
+  const parts: string[] = [state === 'active' ? (health ?? 'not checked') : state]
+  if (leader === null) {
+    parts.push('no leader found')
+  } else {
+    parts.push(node === undefined ? `leader ${leader}` : `leader ${leader} on ${node}`)
+    if (leader !== recordedLeader) parts.push(`recorded leader ${recordedLeader ?? 'none'}`)
+  }
+  if (health !== null) parts.push(`${active} of ${replicas.length} active`)
+  return parts.join(', ')
 }

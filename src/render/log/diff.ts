@@ -8,7 +8,7 @@ import { padded, widest } from '../common/width.ts'
 
 /** Prints one line per side, the common range, the findings, the first difference and the verdict. */
 export function diffText(result: CompareLogsResult, style: Style): string {
-  const { verdict, sides, common, compared, firstDifference, wouldWin, findings } = result
+  const { verdict, sides, common, compared, findings } = result
   const width = widest([...sides.map(({ where }) => printable(withArchivePaths(where))), 'both'])
   const line = (name: string, records: number, range: string, rest: string) =>
     `${padded(printable(withArchivePaths(name)), width)}  ${String(records).padStart(9)} records  ${range}${rest}\n`
@@ -21,21 +21,29 @@ export function diffText(result: CompareLogsResult, style: Style): string {
     rangeText(common?.fromZxid ?? null, common?.toZxid ?? null),
     `  ${compared.bytes} B, ${compared.different} different, ${compared.otherForm} encoded differently`,
   )
-  const first =
-    firstDifference === null
-      ? ''
-      : `first difference: ${hex64(firstDifference.zxid)}${firstDifference.path === null ? '' : ` ${printable(firstDifference.path)}`}, ${printable(firstDifference.how)}\n`
-  const winner =
-    wouldWin === null
-      ? `${verdict === 'identical' ? 'both end' : 'the readable parts of both end'} with the same zxid`
-      : `${printable(wouldWin)} ends with the higher zxid and would win an election on its logs alone`
+
   return [
     ...lines,
     both,
     findingsText(findings, style),
-    first,
-    `${style.color[COMPARISON_COLORS[verdict]](verdict)}: ${winner}\n`,
+    firstDifferenceText(result),
+    `${style.color[COMPARISON_COLORS[verdict]](verdict)}: ${winnerText(result)}\n`,
   ].join('')
+}
+
+function firstDifferenceText({ firstDifference }: CompareLogsResult): string {
+  if (firstDifference === null) return ''
+  const { zxid, path, how } = firstDifference
+  const location = path === null ? '' : ` ${printable(path)}`
+  return `first difference: ${hex64(zxid)}${location}, ${printable(how)}\n`
+}
+
+function winnerText({ verdict, wouldWin }: CompareLogsResult): string {
+  if (wouldWin !== null) {
+    return `${printable(wouldWin)} ends with the higher zxid and would win an election on its logs alone`
+  }
+  if (verdict === 'identical') return 'both end with the same zxid'
+  return 'the readable parts of both end with the same zxid'
 }
 
 function rangeText(from: bigint | null, to: bigint | null): string {

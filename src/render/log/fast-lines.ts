@@ -42,31 +42,40 @@ export function lineWriter(form: LineForm, write: WriteBytes, redacts = false): 
       for (let row = 0; row < count; row++) write(form.line(batch, row))
       return
     }
-    let row = 0
-    // The previous line may have had its own heading, so reset the kernel's cached time.
-    if (form.head !== undefined) lines.setSecond(NO_SECOND, '')
-    let secret = redacts ? -1 : count
-    while (row < count) {
-      if (secret < row) secret = nextSecretRecord(batch, row)
-      row = lines.write(form.format, row, secret, batch.base, form.data)
-      const stop = lines.stop()
-      if (stop === LINE_STOP.newSecond) {
-        const head = form.head?.(batch, row) ?? ''
-        if (head !== '') {
-          write(lines.take())
-          write(head)
-        }
-        const seconds = Math.floor(timeAt(batch, row) / 1000)
-        lines.setSecond(seconds, form.second(seconds))
-        continue
+    writeWithKernel(batch, form, write, redacts)
+  }
+}
+
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: This loop can run for every record, so it handles each stop of the kernel in place.
+function writeWithKernel(batch: DumpBatch, form: LineForm, write: WriteBytes, redacts: boolean): void {
+  const lines = batch.lines!
+  const { count } = batch
+  // The previous line may have had its own heading, so reset the kernel's cached time.
+  if (form.head !== undefined) lines.setSecond(NO_SECOND, '')
+
+  let row = 0
+  let secretRow = redacts ? -1 : count
+  while (row < count) {
+    if (secretRow < row) secretRow = nextSecretRecord(batch, row)
+    row = lines.write(form.format, row, secretRow, batch.base, form.data)
+    const stop = lines.stop()
+    if (stop === LINE_STOP.newSecond) {
+      const head = form.head?.(batch, row) ?? ''
+      if (head !== '') {
+        write(lines.take())
+        write(head)
       }
-      const text = lines.take()
-      if (text.length > 0) write(text)
-      // A line that does not fit in the empty buffer also falls back to `form.line`.
-      if (row < count && (stop !== LINE_STOP.full || text.length === 0)) {
-        write(form.line(batch, row++))
-        if (form.head !== undefined) lines.setSecond(NO_SECOND, '')
-      }
+      const seconds = Math.floor(timeAt(batch, row) / 1000)
+      lines.setSecond(seconds, form.second(seconds))
+      continue
+    }
+
+    const text = lines.take()
+    if (text.length > 0) write(text)
+    // A line that does not fit in the empty buffer also falls back to `form.line`.
+    if (row < count && (stop !== LINE_STOP.full || text.length === 0)) {
+      write(form.line(batch, row++))
+      if (form.head !== undefined) lines.setSecond(NO_SECOND, '')
     }
   }
 }

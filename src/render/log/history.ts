@@ -129,8 +129,10 @@ function isSame(before: Uint8Array | null, after: Uint8Array | null): boolean {
 }
 
 function fromTo(before: number | null | undefined, after: number | null | undefined, unit: string): string {
-  const formatValue = (value: number | null | undefined) =>
-    value === undefined ? '?' : value === null ? 'null' : `${value}${unit}`
+  const formatValue = (value: number | null | undefined) => {
+    if (value === undefined) return '?'
+    return value === null ? 'null' : `${value}${unit}`
+  }
   return `${formatValue(before)} -> ${formatValue(after)}`
 }
 
@@ -158,7 +160,10 @@ function dataLines(event: ZnodeEvent, { decode, dataWidth, showSecrets }: EventO
   }
   const left = decodedLinesOf(before)
   const right = decodedLinesOf(after)
-  if (!redacted && before !== undefined && after !== undefined && (left === null) === (right === null)) {
+
+  const hasBothValues = before !== undefined && after !== undefined
+  const areDecodedAlike = (left === null) === (right === null)
+  if (!redacted && hasBothValues && areDecodedAlike) {
     const lines = left === null || right === null ? [] : decodedDiff(left, right, dataWidth)
     // If the decoded values are equal, compare the raw bytes instead.
     return lines.length > 0 ? lines : dataDiff(before, after, dataWidth)

@@ -146,20 +146,22 @@ function row(session: string, created: string, timeout: string, counts: (number 
 export function summaryText(sessionSummary: SessionSummary, { color }: Style): string {
   const { session, created, ended, txns, byType, errors, ephemerals, ephemeralsOmitted } = sessionSummary
   const startText = created === null ? 'before these logs' : `${zxidTimeText(created)}, timeout ${created.timeoutMs} ms`
-  const end =
-    ended === null
-      ? 'not in these logs'
-      : `${zxidTimeText(ended)}, ${ended.how === 'session-closed' ? `closed by its client (cxid ${ended.cxid})` : 'expired (closed by the servers)'}`
   const activityText = `${plural(txns, 'transaction')}, ${errors} failed: ${byType.map(({ type, count }) => `${type} ${count}`).join(', ')}`
   const more = ephemeralsOmitted === 0 ? [] : [`  and ${ephemeralsOmitted} more`]
   const lines = [
     color.bold(`session ${hex64(session)}`),
     `created ${startText}`,
-    `ended   ${end}`,
+    `ended   ${endText(ended)}`,
     activityText,
     ...(ephemerals.length === 0 ? [] : ['ephemerals:', ...ephemerals.map(ephemeralText), ...more]),
   ]
   return txns === 0 ? '' : `${lines.join('\n')}\n`
+}
+
+function endText(ended: SessionSummary['ended']): string {
+  if (ended === null) return 'not in these logs'
+  if (ended.how === 'session-closed') return `${zxidTimeText(ended)}, closed by its client (cxid ${ended.cxid})`
+  return `${zxidTimeText(ended)}, expired (closed by the servers)`
 }
 
 function ephemeralText({ path, created, removed }: Ephemeral): string {

@@ -57,15 +57,12 @@ export function statText(result: StatLogResult, style: Style, top = Number.POSIT
 /** Adds a column for the error bound only if some count is an estimate. */
 function keyedRows(rows: readonly (readonly [key: string, counts: Estimated])[]): string[] {
   const estimates = rows.some(([, { maxMissed }]) => maxMissed !== undefined)
-  return columns(
-    rows.map(([key, { count, bytes, maxMissed }]) => [
-      countText(count),
-      ...(estimates ? [maxMissed === undefined ? '' : `+${countText(maxMissed)}`] : []),
-      sizeText(bytes),
-      printable(key),
-    ]),
-    estimates ? [0, 2] : [0, 1],
-  )
+  const cells = rows.map(([key, { count, bytes, maxMissed }]) => {
+    if (!estimates) return [countText(count), sizeText(bytes), printable(key)]
+    const errorBound = maxMissed === undefined ? '' : `+${countText(maxMissed)}`
+    return [countText(count), errorBound, sizeText(bytes), printable(key)]
+  })
+  return columns(cells, estimates ? [0, 2] : [0, 1])
 }
 
 function headText({ txns, bytes, files, fromZxid, toZxid, firstTime, lastTime }: StatLogResult): string {

@@ -40,9 +40,12 @@ export function txnJson(batch: DumpBatch, row: number, options: TxnJsonOptions):
   }
 }
 
+const MAX_DATE_MS = 8_640_000_000_000_000n
+const MIN_DATE_MS = -MAX_DATE_MS
+
 /** Formats a time as ISO 8601 with milliseconds. Null for 0 and for times outside the range of `Date`. */
 export function timeText(timeMs: bigint): string | null {
-  if (timeMs === 0n || timeMs > 8_640_000_000_000_000n || timeMs < -8_640_000_000_000_000n) return null
+  if (timeMs === 0n || timeMs > MAX_DATE_MS || timeMs < MIN_DATE_MS) return null
   return new Date(Number(timeMs)).toISOString()
 }
 

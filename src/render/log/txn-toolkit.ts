@@ -79,7 +79,7 @@ function bodyText(body: TxnBody): string {
     case 'delete':
       return quoted(body.path)
     case 'setACL':
-      return `${quoted(body.path)},v{${(body.acl ?? []).map((one) => `s{${acl(one)}}`).join(',')}},${body.version}`
+      return `${quoted(body.path)},v{${(body.acl ?? []).map((entry) => `s{${acl(entry)}}`).join(',')}},${body.version}`
     case 'error':
       return `${body.code}`
     case 'createSession':
@@ -102,7 +102,7 @@ function value(data: Uint8Array | null): string {
 
 /** java.util.List.toString; each data.ACL ends its own line. */
 function aclList(acls: AclList): string {
-  return acls === null ? 'null' : `[${acls.map((one) => `${acl(one)}\n`).join(', ')}]`
+  return acls === null ? 'null' : `[${acls.map((entry) => `${acl(entry)}\n`).join(', ')}]`
 }
 
 function acl({ perms, scheme, id }: Acl): string {
@@ -120,5 +120,5 @@ const ESCAPES: Readonly<Record<string, string>> = {
 
 /** ToStringOutputArchive.writeString; a null string prints as nothing. */
 function quoted(bytes: Text): string {
-  return bytes === null ? '' : `'${javaText(bytes).replace(/[\0\n\r,}%]/g, (one) => ESCAPES[one]!)}`
+  return bytes === null ? '' : `'${javaText(bytes).replace(/[\0\n\r,}%]/g, (char) => ESCAPES[char]!)}`
 }

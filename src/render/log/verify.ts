@@ -12,17 +12,17 @@ export function verifyText(result: VerifyLogResult, style: Style): string {
   const width = widest(result.files.map(({ file }) => printable(file)))
   const files = result.files.map(({ file, records, firstZxid, lastZxid, tail, usedBytes, bytes }) => {
     const range = firstZxid === null || lastZxid === null ? 'no records' : `${hex64(firstZxid)} to ${hex64(lastZxid)}`
-    const end = tail === 'damaged' ? style.color.red(tail) : tail === 'torn' ? style.color.yellow(tail) : tail
+    const end = tail === 'damaged' || tail === 'torn' ? style.color[VERDICTS[tail]](tail) : tail
     return `${padded(printable(file), width)}  ${String(records).padStart(9)} records  ${range}  ${usedBytes} of ${bytes} B  ${end}\n`
   })
+
   const gapCount = result.gaps.filter(({ expectedNormal }) => !expectedNormal).length
   const epochs = result.gaps.length - gapCount
-  const more = result.gapsOmitted === undefined ? '' : `, ${result.gapsOmitted} more zxid jumps`
   const total = result.files.reduce((sum, { records }) => sum + records, 0)
+  const counts = [plural(result.files.length, 'log'), plural(total, 'record'), plural(gapCount, 'gap')]
+  if (epochs > 0) counts.push(plural(epochs, 'new epoch'))
+  if (result.gapsOmitted !== undefined) counts.push(`${result.gapsOmitted} more zxid jumps`)
+
   const verdict = style.color[VERDICTS[result.verdict]](result.verdict)
-  return [
-    ...files,
-    findingsText(result.findings, style),
-    `${verdict}: ${plural(result.files.length, 'log')}, ${plural(total, 'record')}, ${plural(gapCount, 'gap')}${epochs === 0 ? '' : `, ${plural(epochs, 'new epoch')}`}${more}\n`,
-  ].join('')
+  return [...files, findingsText(result.findings, style), `${verdict}: ${counts.join(', ')}\n`].join('')
 }

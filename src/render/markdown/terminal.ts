@@ -59,9 +59,10 @@ function listText(list: Tokens.List, width: number, style: Style): Lines {
   const isLoose = list.items.some(({ tokens }) => contentTokens(tokens).length > 1)
   return list.items.flatMap(({ tokens }, i) => {
     const marker = `${markerOf(list, i)} `
-    const lines = blocksText(tokens, width - marker.length, style).map((line, at) =>
-      at === 0 ? marker + line : line === '' ? '' : ' '.repeat(marker.length) + line,
-    )
+    const lines = blocksText(tokens, width - marker.length, style).map((line, at) => {
+      if (at === 0) return marker + line
+      return line === '' ? '' : ' '.repeat(marker.length) + line
+    })
     return isLoose && i > 0 ? ['', ...lines] : lines
   })
 }
@@ -72,7 +73,7 @@ function tableLines(rows: readonly Lines[], width: number, style: Style): Lines 
   const columns = cells.map((column) => Math.max(1, widest(column)))
   const minWidths = cells.map((column) => Math.max(1, widest(column.flatMap((cell) => cell.split(' ')))))
   const excessWidth = (widths: readonly number[]) =>
-    widths.reduce((sum, one) => sum + one + GAP.length, -GAP.length) - width
+    widths.reduce((sum, columnWidth) => sum + columnWidth + GAP.length, -GAP.length) - width
   if (excessWidth(minWidths) > 0) return rowLists(rows, width, style)
   while (excessWidth(columns) > 0) {
     const shrinkable = columns.map((column, c) => (column > minWidths[c]! ? column : 0))

@@ -4,22 +4,22 @@ import type { Style } from '../common/style.ts'
 /** Formats the full explanation of one finding code. */
 export function explanationText(explanation: Explanation, style: Style): string {
   const { bold, dim } = style.color
-  return [
+  const lines = [
     `${bold(explanation.code)}: ${explanation.summary}`,
     '',
     `${bold('Cause')}     ${explanation.cause}`,
     `${bold('Evidence')}  ${explanation.evidence}`,
     `${bold('Remedy')}    ${explanation.remedy}`,
     dim(`Source    ${explanation.source}`),
-    ...(explanation.alternatives === undefined
-      ? []
-      : [
-          '',
-          `The same message can also mean ${explanation.alternatives.join(', ')}.`,
-          'Run zkops diagnose on the log and the data directory to tell them apart.',
-        ]),
-    '',
-  ].join('\n')
+  ]
+  if (explanation.alternatives !== undefined) {
+    lines.push(
+      '',
+      `The same message can also mean ${explanation.alternatives.join(', ')}.`,
+      'Run zkops diagnose on the log and the data directory to tell them apart.',
+    )
+  }
+  return `${lines.join('\n')}\n`
 }
 
 /** Lists all codes, one per line. */

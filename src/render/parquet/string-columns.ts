@@ -83,6 +83,9 @@ export type FlatList = readonly (string | null)[]
 
 /** The definition level of an empty list. A null list has level 0. */
 const EMPTY_LIST = 1
+/** The definition levels of a string in a list, and in a struct in a list. That of a null string is one lower. */
+const DEFINED_ITEM = 3
+const DEFINED_FIELD = 4
 
 /** A list of strings, or of structs with the given string fields. */
 export class ListColumn implements Column {
@@ -108,7 +111,7 @@ export class ListColumn implements Column {
     const first = row + this.extraLevels
     const items = list.length / leaves.length
     if (items > 1) this.repeat(first, items)
-    const defined = this.fields ? 4 : 3
+    const defined = this.fields ? DEFINED_FIELD : DEFINED_ITEM
     for (let field = 0; field < leaves.length; field++) {
       const { values, definitionLevels } = leaves[field]!
       definitionLevels[first] = EMPTY_LIST

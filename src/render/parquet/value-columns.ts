@@ -1,7 +1,7 @@
 /* The columns for a znode's path, value and ACL, which logs and snapshots share. */
 
 import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
-import { juteReader } from '../../formats/jute/reader.ts'
+import { INT_BYTES, juteReader } from '../../formats/jute/reader.ts'
 import { isSecretPath, publicFields } from '../../formats/payload/secrets.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { readAcls } from '../../formats/txnlog/txn/acl.ts'
@@ -44,25 +44,27 @@ export function serializedAcls(): (source: Source, from: number, to: number) => 
 
 /** Hashes 32-bit words. An ACL has at least 4 bytes, and its last word may overlap the previous one. */
 function hash(view: DataView, from: number, to: number): number {
-  let sum = view.getInt32(to - 4, true)
-  for (let at = from; at + 4 < to; at += 4) sum = Math.imul(sum ^ (sum >>> 15) ^ view.getInt32(at, true), 0x1e3779b1)
+  let sum = view.getInt32(to - INT_BYTES, true)
+  for (let at = from; at + INT_BYTES < to; at += INT_BYTES) {
+    sum = Math.imul(sum ^ (sum >>> 15) ^ view.getInt32(at, true), 0x1e3779b1)
+  }
   return sum >> 2
 }
 
 function isSame(cachedAcl: DataView, view: DataView, from: number, to: number): boolean {
   const length = to - from
   if (cachedAcl.byteLength !== length) return false
-  for (let i = 0; i + 4 < length; i += 4) {
+  for (let i = 0; i + INT_BYTES < length; i += INT_BYTES) {
     if (cachedAcl.getInt32(i, true) !== view.getInt32(from + i, true)) return false
   }
-  return cachedAcl.getInt32(length - 4, true) === view.getInt32(to - 4, true)
+  return cachedAcl.getInt32(length - INT_BYTES, true) === view.getInt32(to - INT_BYTES, true)
 }
 
 /** Returns a function that converts the ACL of the reference at `at`; undefined if the table does not define it. */
 export function referencedAcls(table: AclTable): (view: DataView, at: number) => FlatList | null | undefined {
   const cache = new Map<number | bigint, FlatList | null>()
   return (view, at) => {
-    const low = view.getInt32(at + 4)
+    const low = view.getInt32(at + INT_BYTES)
     const key = view.getInt32(at) === low >> 31 ? low : view.getBigInt64(at)
     const cached = cache.get(key)
     if (cached !== undefined) return cached
@@ -118,16 +120,16 @@ export function valueColumns(size: GroupSize, options: ValueOptions): ValueColum
     },
     copy(row, source, at) {
       const { bytes, view, decode } = source
-      const pathEnd = at + 4 + view.getInt32(at)
+      const pathEnd = at + INT_BYTES + view.getInt32(at)
       const length = view.getInt32(pathEnd)
-      if (decode !== undefined || (redacts && isSecretPath(bytes, at + 4, pathEnd))) {
-        const data = length < 0 ? null : bytes.subarray(pathEnd + 4, pathEnd + 4 + length)
-        return set(row, bytes.subarray(at + 4, pathEnd), data, decode)
+      if (decode !== undefined || (redacts && isSecretPath(bytes, at + INT_BYTES, pathEnd))) {
+        const data = length < 0 ? null : bytes.subarray(pathEnd + INT_BYTES, pathEnd + INT_BYTES + length)
+        return set(row, bytes.subarray(at + INT_BYTES, pathEnd), data, decode)
       }
       columns.redacted.set(row, false)
       if (length < 0) return
       columns.dataBytes.set(row, length)
-      if (options.data) columns.data.copy(row, source, pathEnd + 4, length)
+      if (options.data) columns.data.copy(row, source, pathEnd + INT_BYTES, length)
     },
   }
 }

@@ -19,19 +19,24 @@ export function simulationText(result: SimulateResult, style: Style): string {
   const [title, ...lines] = columns([head, ...rows])
   const arrow = style.unicode ? '  ← here' : '  <- here'
   const diagram = lines.map((line, i) => `${line}${example?.step === i ? color.red(arrow) : ''}\n`).join('')
-  const failuresText =
-    failures === 0 ? 'assuming no failures' : `with any ${failures === 1 ? 'one failure' : `${failures} failures`}`
+
+  const separator = style.unicode ? ' → ' : ' -> '
   const methodText = method === null ? '' : ` ${METHODS[method]}`
   const verdict = safe
-    ? `${color.green('safe')}${methodText}: at every point of every step, ${failuresText}\n`
+    ? `${color.green('safe')}${methodText}: at every point of every step, ${failuresText(failures)}\n`
     : `${color.red('unsafe')}${methodText}: ${printable(counterexample!)}\n`
   return [
     `${color.bold(title)}\n${diagram}`,
     `${color.dim(legend(style))}\n`,
     verdict,
     otherText(result, style),
-    instead === null ? '' : `safe sequence of file edits: ${instead.join(style.unicode ? ' → ' : ' -> ')}\n`,
+    instead === null ? '' : `safe sequence of file edits: ${instead.join(separator)}\n`,
   ].join('')
+}
+
+function failuresText(failures: number): string {
+  if (failures === 0) return 'assuming no failures'
+  return failures === 1 ? 'with any one failure' : `with any ${failures} failures`
 }
 
 function mark({ role, runs }: SimulatedStep['servers'][number], { unicode }: Style): string {
@@ -50,5 +55,6 @@ function otherText({ method, methods }: SimulateResult, { color }: Style): strin
   if (methods === null) return ''
   const other = method === 'files' ? 'reconfig' : 'files'
   const { safe, counterexample } = methods[other]
-  return `${safe ? color.green('safe') : color.red('unsafe')} ${METHODS[other]}${safe ? '' : `: ${printable(counterexample!)}`}\n`
+  if (safe) return `${color.green('safe')} ${METHODS[other]}\n`
+  return `${color.red('unsafe')} ${METHODS[other]}: ${printable(counterexample!)}\n`
 }

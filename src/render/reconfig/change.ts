@@ -3,8 +3,8 @@ import type { PreCheck } from '../../operations/reconfig/check-result.ts'
 import type { PlanResult } from '../../support/change.ts'
 import { groupBy } from '../../support/group.ts'
 import { precheckMessage } from '../../support/plan-phrases.ts'
+import { checksText, countsText, isReminder, isSetupGap } from '../common/checks.ts'
 import { findingsText } from '../common/findings.ts'
-import { checksText, countsText, isReminder, isSetupGap } from '../common/plan.ts'
 import { printable, type Style } from '../common/style.ts'
 
 export type PreChecks = readonly PreCheck[]
@@ -26,6 +26,7 @@ export function prechecksText(
     refused: color.red('refused'),
     'not checked': 'not checked',
   }
+
   const withResult = (result: PreCheck['result']): PreChecks => checks.filter((check) => check.result === result)
   const isFinding = ({ check, detail }: PreCheck): boolean =>
     findings.some(({ message }) => message === precheckMessage({ check, detail }))
@@ -34,15 +35,16 @@ export function prechecksText(
     ? checks
     : [
         ...withResult('refused'),
-        ...withResult('warned').filter((one) => !isFinding(one)),
+        ...withResult('warned').filter((check) => !isFinding(check)),
         ...byReason(unchecked.filter(({ detail }) => !isSetupGap(detail))),
       ]
   const rows = shown.map(({ check, about, result, detail }) => {
     const padding = ' '.repeat('not checked'.length - result.length)
     const text = refused?.why === precheckMessage({ check, detail }) ? 'see below' : printable(detail)
-    const name = verbose ? `${check.padEnd(8)}  ` : /^(joiner|member) \d+$/.test(check) ? `${check}  ` : ''
+    const name = checkName(check, style)
     return `  ${labels[result]}${padding}  ${name}${about}: ${text}\n`
   })
+
   const title = color.bold('Pre-checks:')
   const counts = (['refused', 'warned', 'passed'] as const).flatMap((result) =>
     withResult(result).length === 0 ? [] : `${withResult(result).length} ${result}`,
@@ -51,12 +53,18 @@ export function prechecksText(
   return `${title}${verbose ? '\n' : ` ${countsText(counts, reasons, style)}`}${rows.join('')}`
 }
 
+/** Without --verbose, a check is named only if its name identifies a server. */
+function checkName(check: string, { verbose }: Style): string {
+  if (verbose) return `${check.padEnd(8)}  `
+  return /^(joiner|member) \d+$/.test(check) ? `${check}  ` : ''
+}
+
 /** Merges the checks whose details end with the same reason in parentheses. */
 function byReason(checks: PreChecks): PreChecks {
-  const groups = groupBy(checks, (one) => /^[^(]*\(([^(]+)\)$/.exec(one.detail)?.[1] ?? one)
+  const groups = groupBy(checks, (check) => /^[^(]*\(([^(]+)\)$/.exec(check.detail)?.[1] ?? check)
   return [...groups].map(([reason, group]) => {
     if (typeof reason !== 'string' || group.length === 1) return group[0]!
-    const all = (field: 'check' | 'about'): readonly string[] => [...new Set(group.map((one) => one[field]))]
+    const all = (field: 'check' | 'about'): readonly string[] => [...new Set(group.map((check) => check[field]))]
     return { ...group[0]!, check: all('check').join(', '), about: all('about').join('; '), detail: reason }
   })
 }

@@ -8,19 +8,24 @@ import { type Column, fittedTableText, type TableDisplay } from '../common/table
 export function reconfigText(shown: ReconfigShowResult, terminal: TableDisplay): string {
   const { style } = terminal
   const { color } = style
-  const { ensemble, version, leader, quorumSystem, servers, byMember, pending, findings } = shown
-  const voters = servers.filter(({ role }) => role === 'participant').length
-  // Exclude joiners, which have also adopted the configuration but are not members.
-  const members = byMember.filter(({ id }) => servers.some((server) => server.id === id))
-  const agreeingCount = members.filter(({ agrees }) => agrees).length
-  const headline =
-    version === null
-      ? (findings.find(({ code }) => code === 'reconfig.not-kept')?.message ?? 'no dynamic configuration')
-      : `version ${hex64(version)}, ${voters} voters (${quorumSystem}), ${agreeingCount} of ${servers.length} members agree; ${leader === null ? 'no leader found' : `leader ${leader}`}`
+  const { ensemble, servers, pending, findings } = shown
   const table = servers.length === 0 ? '' : fittedTableText(servers, serverColumns(shown), terminal)
   const proposal = pending === null ? '' : `${color.yellow(`pending: ${hex64(pending)}`)}\n`
   const findingsOutput = findingsText(findings, style)
-  return `${color.bold(ensemble)}: ${headline}\n${table}${proposal}${findingsOutput === '' ? '' : `\n${findingsOutput}`}`
+  return `${color.bold(ensemble)}: ${headline(shown)}\n${table}${proposal}${findingsOutput === '' ? '' : `\n${findingsOutput}`}`
+}
+
+function headline({ version, leader, quorumSystem, servers, byMember, findings }: ReconfigShowResult): string {
+  if (version === null) {
+    return findings.find(({ code }) => code === 'reconfig.not-kept')?.message ?? 'no dynamic configuration'
+  }
+
+  const voters = servers.filter(({ role }) => role === 'participant').length
+  // Exclude joiners, which have also adopted the configuration but are not members.
+  const members = byMember.filter(({ id }) => servers.some((server) => server.id === id))
+  const agreement = `${members.filter(({ agrees }) => agrees).length} of ${servers.length} members agree`
+  const lead = leader === null ? 'no leader found' : `leader ${leader}`
+  return `version ${hex64(version)}, ${voters} voters (${quorumSystem}), ${agreement}; ${lead}`
 }
 
 type Server = ReconfigShowResult['servers'][number]

@@ -45,8 +45,10 @@ export function rollStatusText({ ensemble, changes, findings }: Changes, style: 
 
 /** Prints each changed setting once for all members that share the change. --verbose prints a diff per file. */
 export function configDiffsText(files: readonly (ConfigDiff | PhaseDiff)[], style: Style): string {
-  if (style.verbose) return files.map((one) => linesText(one, style)).join('')
-  const changes = files.flatMap((one) => changesOf(one).map((text) => ({ id: one.id, subject: subjectOf(one), text })))
+  if (style.verbose) return files.map((diff) => linesText(diff, style)).join('')
+  const changes = files.flatMap((diff) =>
+    changesOf(diff).map((text) => ({ id: diff.id, subject: subjectOf(diff), text })),
+  )
   const rows = [...groupBy(changes, ({ subject, text }) => subject + text).values()].map((group) => ({
     head: `${group[0]!.subject} of ${nameList(group.map(({ id }) => String(id)))}:`,
     text: group[0]!.text,
@@ -54,7 +56,7 @@ export function configDiffsText(files: readonly (ConfigDiff | PhaseDiff)[], styl
   const blocks = [...groupBy(rows, ({ head }) => head)].map(
     ([head, group]) => `${style.color.bold(head)}\n${group.map(({ text }) => `  ${printable(text)}\n`).join('')}`,
   )
-  const others = files.reduce((sum, one) => sum + otherLines(one), 0)
+  const others = files.reduce((sum, diff) => sum + otherLines(diff), 0)
   return blocks.join('') + (others === 0 ? '' : hiddenText(plural(others, 'other changed line'), style))
 }
 

@@ -7,6 +7,7 @@
  *     1 added, 1 removed, 1 changed (1 data, 1 acl, 1 version)
  */
 
+import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { isSecretPath } from '../../formats/payload/secrets.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { DIFFERS, type NodePair } from '../../formats/snapshot/kernel/node-pair.ts'
@@ -93,8 +94,12 @@ function fieldText(field: ChangeField, before: NodeState, after: NodeState, opti
       return before.node.stat.version === after.node.stat.version
         ? `aversion ${transition(({ node }) => String(node.stat.aversion))}`
         : `version ${transition(({ node }) => String(node.stat.version))}`
-    case 'stat':
-      return `stat (mzxid ${transition(({ node }) => hex64(node.stat.mzxid))}, pzxid ${transition(({ node }) => hex64(node.stat.pzxid))}, cversion ${transition(({ node }) => String(node.stat.cversion))})`
+    case 'stat': {
+      const mzxid = transition(({ node }) => hex64(node.stat.mzxid))
+      const pzxid = transition(({ node }) => hex64(node.stat.pzxid))
+      const cversion = transition(({ node }) => String(node.stat.cversion))
+      return `stat (mzxid ${mzxid}, pzxid ${pzxid}, cversion ${cversion})`
+    }
   }
 }
 
@@ -120,30 +125,41 @@ export interface ChangeWriter {
 export function changeWriter(options: SnapshotDiffOptions, write: WriteBytes): ChangeWriter {
   const { format, data, dataWidth, showSecrets } = options
   const line = changeLine(options)
-  const width = !data ? 0 : format === 'text' ? Math.min(dataWidth, MAX_WIDTH) : 1
+  const shownWidth = format === 'text' ? Math.min(dataWidth, MAX_WIDTH) : 1
+  const width = data ? shownWidth : 0
   const formatAcl = format === 'text' ? nodeAclText : nodeAclFields
   const formatChangedAcl = format === 'text' ? changedAclText : nodeAclFields
-  const aclCaches = [formatAcl, formatAcl, formatChangedAcl, formatChangedAcl].map((text) => new AclTexts(text))
+  const removedAcls = new AclTexts(formatAcl)
+  const addedAcls = new AclTexts(formatAcl)
+  const oldAcls = new AclTexts(formatChangedAcl)
+  const newAcls = new AclTexts(formatChangedAcl)
+  const aclCaches = [removedAcls, addedAcls, oldAcls, newAcls]
+
   let buffered: NodePair | undefined
   const flush = (): void => {
     if (buffered !== undefined) write(buffered.take())
     buffered = undefined
   }
+
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: This runs for every differing znode, and decides on raw offsets whether the kernel can format it.
   const onPair: OnPair = (pair, fields, before, after) => {
     const { left, right } = pair
     const node = right || left
-    if (data && !showSecrets && isSecretPath(pair.bytes, node + 4, pair.pathEnd(node))) return false
+    if (data && !showSecrets && isSecretPath(pair.bytes, node + INT_BYTES, pair.pathEnd(node))) return false
     if (pair.isFull) flush()
     buffered = pair
+
     const isChanged = left !== 0 && right !== 0
     const showsValues = isChanged && format === 'text' && width > 0 && (fields & DIFFERS.data) !== 0
     // The kernel shows only the beginning of a value.
     if (showsValues && beginAlike(pair, minShownBytes(width))) return false
     if (isChanged && format === 'text' && (fields & DIFFERS.acl) === 0) return pair.write(format, fields, width, 0, 0)
+
     if (pair.reserveTexts()) for (const cache of aclCaches) cache.clear()
-    const leftAcl = left && aclCaches[isChanged ? 2 : 0]!.address(pair, left, before)
-    const rightAcl = right && aclCaches[isChanged ? 3 : 1]!.address(pair, right, after)
-    if ((left !== 0 && leftAcl === 0) || (right !== 0 && rightAcl === 0)) return false
+    const leftAcl = left && (isChanged ? oldAcls : removedAcls).address(pair, left, before)
+    const rightAcl = right && (isChanged ? newAcls : addedAcls).address(pair, right, after)
+    if (left !== 0 && leftAcl === 0) return false
+    if (right !== 0 && rightAcl === 0) return false
     return pair.write(format, fields, width, leftAcl, rightAcl)
   }
   return {
@@ -160,7 +176,7 @@ function beginAlike(pair: NodePair, length: number): boolean {
   const left = pair.pathEnd(pair.left)
   const right = pair.pathEnd(pair.right)
   if (Math.min(pair.view.getInt32(left), pair.view.getInt32(right)) < length) return false
-  for (let i = 4; i < 4 + length; i++) if (pair.bytes[left + i] !== pair.bytes[right + i]) return false
+  for (let i = INT_BYTES; i < INT_BYTES + length; i++) if (pair.bytes[left + i] !== pair.bytes[right + i]) return false
   return true
 }
 
@@ -176,7 +192,7 @@ class AclTexts {
   /** Returns 0 if the text is too long or the reference needs more than 32 bits. */
   address(pair: NodePair, node: number, acls: AclTable): number {
     const at = pair.aclAt(node)
-    const ref = pair.view.getInt32(at + 4)
+    const ref = pair.view.getInt32(at + INT_BYTES)
     if (pair.view.getInt32(at) !== ref >> 31) return 0
     let address = this.addresses.get(ref)
     if (address === undefined) {

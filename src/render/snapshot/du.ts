@@ -36,10 +36,10 @@ export function diskUsageText(usage: DiskUsage, style: Style): string {
 /** Bars show the share of bytes, or of znodes if the tree has no data. */
 function prefixRows(usage: Usage, rootUsage: Usage, style: Style): string[][] {
   const { path, nodes, dataBytes, children, omitted } = usage
-  const [part, all] = rootUsage.dataBytes > 0 ? [dataBytes, rootUsage.dataBytes] : [nodes, rootUsage.nodes]
+  const measure = rootUsage.dataBytes > 0 ? 'dataBytes' : 'nodes'
   const more = `${countText(omitted.children)} more below ${printable(path)}`
   return [
-    [sizeText(dataBytes), countText(nodes), bar(part, all, BAR_WIDTH, style), printable(path)],
+    [sizeText(dataBytes), countText(nodes), bar(usage[measure], rootUsage[measure], BAR_WIDTH, style), printable(path)],
     ...children.flatMap((child) => prefixRows(child, rootUsage, style)),
     ...(omitted.children === 0 ? [] : [[sizeText(omitted.dataBytes), countText(omitted.nodes), '', more]]),
   ]
@@ -49,7 +49,7 @@ export function levelRows({ levels }: DiskUsage): readonly { depth: string; node
   const rows = levels.slice(0, MAX_LEVELS).map((level) => ({ ...level, depth: String(level.depth) }))
   const rest = levels.slice(MAX_LEVELS)
   if (rest.length === 0) return rows
-  const sum = (select: (one: (typeof rest)[number]) => number) => rest.reduce((total, one) => total + select(one), 0)
+  const sum = (field: 'nodes' | 'dataBytes') => rest.reduce((total, level) => total + level[field], 0)
   const depth = `${MAX_LEVELS}-${levels.length - 1}`
-  return [...rows, { depth, nodes: sum((one) => one.nodes), dataBytes: sum((one) => one.dataBytes) }]
+  return [...rows, { depth, nodes: sum('nodes'), dataBytes: sum('dataBytes') }]
 }

@@ -11,6 +11,7 @@
  * Time (UTC) and zxid are those of the last change of the value. Control characters in paths and values are escaped.
  */
 
+import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { isSecretPath, publicFields } from '../../formats/payload/secrets.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
@@ -56,24 +57,34 @@ export function nodeAclText(acls: AclTable, aclRef: bigint): string {
 
 function paint(kind: NodeKind, { style: { color } }: TxnTextOptions): string {
   const text = kind.padEnd(10)
-  return kind === 'persistent' ? text : kind === 'ephemeral' ? color.yellow(text) : color.cyan(text)
+  if (kind === 'persistent') return text
+  return kind === 'ephemeral' ? color.yellow(text) : color.cyan(text)
 }
 
 const COLUMNS = [
-  ...['kind', 'path', 'type', 'ttlMs', 'data', 'decoded', 'dataBytes', 'acl', 'aclRef', 'czxid', 'mzxid', 'pzxid'],
-  ...[
-    'ctime',
-    'mtime',
-    'version',
-    'cversion',
-    'aversion',
-    'ephemeralOwner',
-    'dbId',
-    'id',
-    'timeoutMs',
-    'zxid',
-    'value',
-  ],
+  'kind',
+  'path',
+  'type',
+  'ttlMs',
+  'data',
+  'decoded',
+  'dataBytes',
+  'acl',
+  'aclRef',
+  'czxid',
+  'mzxid',
+  'pzxid',
+  'ctime',
+  'mtime',
+  'version',
+  'cversion',
+  'aversion',
+  'ephemeralOwner',
+  'dbId',
+  'id',
+  'timeoutMs',
+  'zxid',
+  'value',
 ] as const
 /** The trailing columns, which are empty for znodes. */
 const EMPTY_TRAILING_COLUMNS = ',,,,,'
@@ -95,22 +106,36 @@ function csvRenderer(options: SnapshotRenderOptions, write: WriteBytes): Snapsho
   const line: NodeForm['line'] = (batch, row) => {
     const { path, data, aclRef, stat } = nodeAt(batch, row)
     const kind = nodeKind(stat.ephemeralOwner)
-    const shown = options.data && !isRedacted(path, data, options)
-    const value = shown ? csvField(dataValue(data), options) : ''
-    const fields = decoded && options.data ? (shown ? batch.decode?.(path, data) : publicFields(data)) : null
-    const decode = decoded ? `${csvField(fields ?? null, options)},` : ''
-    const bytes = shown || data === null ? '' : data.length
+    const valueFields = csvValueFields(path, data, batch, options)
     const leadingFields = `${csvField(pathText(path), options)},${kind},${kind === 'ttl' ? ttlMs(stat.ephemeralOwner) : ''}`
     const zxids = `${hex64(stat.czxid)},${hex64(stat.mzxid)},${hex64(stat.pzxid)}`
     const times = `${timeText(stat.ctimeMs) ?? ''},${timeText(stat.mtimeMs) ?? ''}`
     const versions = `${stat.version},${stat.cversion},${stat.aversion},${hex64(stat.ephemeralOwner)}`
-    return `node,${leadingFields},${value},${decode}${bytes},${listOf(batch.acls, aclRef)},${zxids},${times},${versions}${EMPTY_TRAILING_COLUMNS}\r\n`
+    return `node,${leadingFields},${valueFields},${listOf(batch.acls, aclRef)},${zxids},${times},${versions}${EMPTY_TRAILING_COLUMNS}\r\n`
   }
-  const format = decoded ? undefined : options.rawCsv ? 'rawCsv' : 'csv'
+
+  const kernelFormat = options.rawCsv ? 'rawCsv' : 'csv'
+  const format = decoded ? undefined : kernelFormat
   const nodes = nodeWriter({ ...options, format, acl: listOf, line }, write)
   write(csvLine(columns))
   return (part) =>
     part.kind === 'nodes' ? nodes(part) : eachJson(part, (json) => write(csvRow(columns, json, options)))
+}
+
+/** The fields `data`, `decoded` if it was requested, and `dataBytes`. */
+function csvValueFields(
+  path: Uint8Array,
+  data: Uint8Array | null,
+  batch: NodeDumpBatch,
+  options: SnapshotRenderOptions,
+): string {
+  const shown = options.data && !isRedacted(path, data, options)
+  const value = shown ? csvField(dataValue(data), options) : ''
+  const bytes = shown || data === null ? '' : data.length
+  if (!options.decoded) return `${value},${bytes}`
+  if (!options.data) return `,,${bytes}`
+  const decoded = shown ? batch.decode?.(path, data) : publicFields(data)
+  return `${value},${csvField(decoded, options)},${bytes}`
 }
 
 export interface SnapshotRenderOptions extends TxnTextOptions, CsvOptions {
@@ -194,6 +219,7 @@ interface NodeForm extends TxnTextOptions {
 /** The kernel formats ordinary znodes directly from their bytes, and `form.line` formats the rest. */
 function nodeWriter(form: NodeForm, write: WriteBytes): (batch: NodeDumpBatch) => void {
   let isStarted = false
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: This loop can run for every znode, so it handles each stop of the kernel in place.
   return (batch) => {
     const { lines, count } = batch
     if (lines === undefined || form.format === undefined) {
@@ -202,6 +228,7 @@ function nodeWriter(form: NodeForm, write: WriteBytes): (batch: NodeDumpBatch) =
     }
     if (!isStarted) lines.reset()
     isStarted = true
+
     let row = 0
     let secret = form.data && !form.showSecrets ? -1 : count
     while (row < count) {
@@ -222,7 +249,7 @@ function nodeWriter(form: NodeForm, write: WriteBytes): (batch: NodeDumpBatch) =
 function nextSecretNode({ bytes, table, count }: NodeDumpBatch, row: number): number {
   while (
     row < count &&
-    !isSecretPath(bytes, table[row * ROW_WORDS + ROW.at]! + 4, table[row * ROW_WORDS + ROW.dataAt]!)
+    !isSecretPath(bytes, table[row * ROW_WORDS + ROW.at]! + INT_BYTES, table[row * ROW_WORDS + ROW.dataAt]!)
   ) {
     row++
   }

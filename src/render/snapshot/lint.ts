@@ -29,7 +29,7 @@ export function snapshotLintText({ file, logs, nodes, findings, omitted }: LintS
   const replayed = logs.length === 0 ? '' : ` and ${countOf(logs.length, 'log')}`
   const errors = count('error')
   const warnings = count('warning')
-  const paint = errors > 0 ? style.color.red : warnings > 0 ? style.color.yellow : style.color.green
+  const paint = style.color[verdictColor(errors, warnings)]
   const verdict = paint(`${countOf(errors, 'error')}, ${countOf(warnings, 'warning')}`)
   const notes = style.verbose ? [] : findings.filter(isNote)
   const shown = findings.filter((finding) => style.verbose || !isNote(finding)).toSorted(bySeverity)
@@ -39,6 +39,11 @@ export function snapshotLintText({ file, logs, nodes, findings, omitted }: LintS
     ...omitted.map(({ code, count }) => `${countText(count)} more of ${code}\n`),
     `${verdict}: ${printable(file)}${replayed}, ${countOf(nodes, 'znode')}\n`,
   ].join('')
+}
+
+function verdictColor(errors: number, warnings: number): 'red' | 'yellow' | 'green' {
+  if (errors > 0) return 'red'
+  return warnings > 0 ? 'yellow' : 'green'
 }
 
 /** A finding without a znode path is never grouped. */

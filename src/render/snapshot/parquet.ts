@@ -1,21 +1,26 @@
 /* A snapshot as Parquet: one row per znode or other selected entry. docs/parquet.md lists the columns. */
 
+import { INT_BYTES } from '../../formats/jute/reader.ts'
 import type { ParquetOutput } from '../../formats/parquet/types.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { nodeIndex, nodeKind, STAT, ttlMs } from '../../formats/snapshot/node.ts'
 import type { NodeDumpBatch, SnapshotDumpPart } from '../../operations/snapshot/dump.ts'
 import { BytesColumn } from '../parquet/bytes-column.ts'
-import { Int32Column, Int64Column, timestampColumn } from '../parquet/columns.ts'
+import { type GroupSize, Int32Column, Int64Column, timestampColumn } from '../parquet/columns.ts'
 import { LabelColumn } from '../parquet/string-columns.ts'
 import { type ParquetRenderer, parquetTable } from '../parquet/table.ts'
-import { aclColumn, referencedAcls, type ValueOptions, valueColumns } from '../parquet/value-columns.ts'
+import {
+  aclColumn,
+  referencedAcls,
+  type ValueColumns,
+  type ValueOptions,
+  valueColumns,
+} from '../parquet/value-columns.ts'
 
 const ROOT = Buffer.from('/')
 
-export function snapshotParquet(options: ValueOptions, output: ParquetOutput): ParquetRenderer<SnapshotDumpPart> {
-  const size = { bytes: 0 }
-  const value = valueColumns(size, options)
-  const columns = {
+function snapshotColumns(size: GroupSize, value: ValueColumns) {
+  return {
     kind: new LabelColumn(),
     path: new BytesColumn(size, 'text'),
     type: new LabelColumn(),
@@ -38,6 +43,12 @@ export function snapshotParquet(options: ValueOptions, output: ParquetOutput): P
     zxid: new Int64Column(),
     value: new Int64Column(),
   }
+}
+
+export function snapshotParquet(options: ValueOptions, output: ParquetOutput): ParquetRenderer<SnapshotDumpPart> {
+  const size = { bytes: 0 }
+  const value = valueColumns(size, options)
+  const columns = snapshotColumns(size, value)
   const table = parquetTable(columns, size, output)
   const addRow = (kind: string): number => {
     const row = table.addRow()
@@ -53,7 +64,7 @@ export function snapshotParquet(options: ValueOptions, output: ParquetOutput): P
     const row = addRow('node')
     const pathBytes = view.getInt32(at)
     if (pathBytes === 0) columns.path.set(row, ROOT)
-    else columns.path.copy(row, batch, at + 4, pathBytes)
+    else columns.path.copy(row, batch, at + INT_BYTES, pathBytes)
     value.copy(row, batch, at)
     aclOf ??= referencedAcls(batch.acls)
     const acl = aclOf(view, aclAt)
@@ -69,10 +80,18 @@ export function snapshotParquet(options: ValueOptions, output: ParquetOutput): P
     columns.aversion.set(row, view.getInt32(aclAt + STAT.aversion))
     const ownerAt = aclAt + STAT.ephemeralOwner
     columns.ephemeralOwner.copy(row, view, ownerAt)
-    const isOwned = (view.getInt32(ownerAt) | view.getInt32(ownerAt + 4)) !== 0
+    const isOwned = (view.getInt32(ownerAt) | view.getInt32(ownerAt + INT_BYTES)) !== 0
     const type = isOwned ? nodeKind(view.getBigInt64(ownerAt)) : 'persistent'
     columns.type.set(row, type)
     if (type === 'ttl') columns.ttlMs.setNumber(row, ttlMs(view.getBigInt64(ownerAt)))
+  }
+
+  const addSessions = ({ sessions }: Extract<SnapshotDumpPart, { kind: 'sessions' }>): void => {
+    for (let i = 0; i < sessions.count; i++) {
+      const row = addRow('session')
+      columns.id.set(row, sessions.id(i))
+      columns.timeoutMs.set(row, sessions.timeoutMs(i))
+    }
   }
 
   return {
@@ -80,11 +99,7 @@ export function snapshotParquet(options: ValueOptions, output: ParquetOutput): P
       if (part.kind === 'nodes') {
         for (let i = 0; i < part.count; i++) addNode(part, i)
       } else if (part.kind === 'sessions') {
-        for (let i = 0; i < part.sessions.count; i++) {
-          const row = addRow('session')
-          columns.id.set(row, part.sessions.id(i))
-          columns.timeoutMs.set(row, part.sessions.timeoutMs(i))
-        }
+        addSessions(part)
       } else if (part.kind === 'header') {
         const row = addRow('header')
         columns.version.set(row, part.header.version)

@@ -87,7 +87,8 @@ export function verificationText(proof: TreeProof | null, { color }: Style): str
   }
   if (txns === 0 || fromZxid === null) {
     const text = `no transactions; ${SNAPSHOT_DIGEST[snapshotDigest]}`
-    return snapshotDigest === 'right' ? color.green(text) : snapshotDigest === 'wrong' ? color.red(text) : text
+    if (snapshotDigest === 'right') return color.green(text)
+    return snapshotDigest === 'wrong' ? color.red(text) : text
   }
   const range = `from ${hex64(fromZxid)} to ${hex64(toZxid)}, ${countOf(txns, 'transaction')}`
   if (checked === 0) return `replayed ${range}, none with a digest that can be compared`

@@ -15,15 +15,16 @@ export function snapshotVerifyText(result: VerifySnapshotResult, style: Style): 
   const lines = [
     `${printable(file)}  format ${format}${later}${compressionText}`,
     `  ${plural(nodes, 'znode')}, ${plural(sessions, 'session')}, ${plural(acls, 'ACL')}`,
-    nameZxid === null ? undefined : `  taken at ${hex64(nameZxid)}${verdict === 'valid' ? fuzzyText(fuzzy) : ''}`,
-    digest === null ? undefined : `  ${digestText(digest)}`,
-    lastZxid === null ? undefined : `  last zxid ${hex64(lastZxid)}`,
-    proof === undefined ? undefined : `  with the logs: ${digestStatus}`,
   ]
+  if (nameZxid !== null) lines.push(`  taken at ${hex64(nameZxid)}${verdict === 'valid' ? fuzzyText(fuzzy) : ''}`)
+  if (digest !== null) lines.push(`  ${digestText(digest)}`)
+  if (lastZxid !== null) lines.push(`  last zxid ${hex64(lastZxid)}`)
+  if (proof !== undefined) lines.push(`  with the logs: ${digestStatus}`)
+
   const paint = verdict === 'valid' ? style.color.green : style.color.red
   const server = result.serverAccepts ? 'a server loads it' : 'a server does not load it'
   return [
-    ...lines.filter((line) => line !== undefined).map((line) => `${line}\n`),
+    ...lines.map((line) => `${line}\n`),
     findingsText(result.findings, style),
     `${paint(verdict)}: ${server}\n`,
   ].join('')
@@ -34,7 +35,8 @@ function fuzzyText(fuzzy: VerifySnapshotResult['fuzzy']): string {
 }
 
 function digestText({ stored, zxid, match, computed }: NonNullable<VerifySnapshotResult['digest']>): string {
-  const reason = computed === null ? 'was not checked' : 'is not expected to match this tree'
-  const verdict = match === null ? reason : match ? 'matches' : 'does not match'
-  return `digest ${hex64(stored)} of ${hex64(zxid)} ${verdict}`
+  const subject = `digest ${hex64(stored)} of ${hex64(zxid)}`
+  if (match !== null) return `${subject} ${match ? 'matches' : 'does not match'}`
+  if (computed === null) return `${subject} was not checked`
+  return `${subject} is not expected to match this tree`
 }

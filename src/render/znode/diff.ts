@@ -70,22 +70,22 @@ function valueText(
   return dataText({ path: null, data }, options, other)
 }
 
-function contentJson(
-  { type, ttlMs, data, redactedBytes, acl }: ZnodeRecord,
+function dataFields(
+  { data, redactedBytes }: ZnodeRecord,
   redacted: boolean,
   shown: boolean,
-): ContentJson {
-  const dataBytes = data === undefined ? redactedBytes : (data?.length ?? null)
-  const hidden = data === undefined || (redacted && data !== null)
-  const content = hidden
-    ? { dataBytes: dataBytes!, redacted: true as const }
-    : shown
-      ? { data: dataValue(data) }
-      : { dataBytes: dataBytes! }
+): Pick<ContentJson, 'data' | 'dataBytes' | 'redacted'> {
+  if (data === undefined) return redactedBytes === undefined ? {} : { dataBytes: redactedBytes, redacted: true }
+  if (redacted && data !== null) return { dataBytes: data.length, redacted: true }
+  return shown ? { data: dataValue(data) } : { dataBytes: data?.length ?? null }
+}
+
+function contentJson(record: ZnodeRecord, redacted: boolean, shown: boolean): ContentJson {
+  const { type, ttlMs, acl } = record
   return {
     type,
     ...(ttlMs === undefined ? {} : { ttlMs }),
-    ...(dataBytes === undefined ? {} : content),
+    ...dataFields(record, redacted, shown),
     acl: acl?.map(({ perms, scheme, id }) => ({ perms: permsText(perms), scheme, id })) ?? null,
   }
 }

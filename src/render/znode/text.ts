@@ -88,13 +88,18 @@ export function statText(znode: Znode, { acls }: Pick<TreeSource, 'acls'>, { col
   return `${color.bold(printable(znode.path))}\n${lines.join('')}`
 }
 
+const BRANCHES = {
+  unicode: { fork: '├─ ', last: '└─ ', bar: '│  ' },
+  ascii: { fork: '|- ', last: '`- ', bar: '|  ' },
+} as const
+
 /** Draws each znode with its descendants. */
 export function treeText(branch: TreeBranch, style: Style): string {
-  const [fork, last, bar] = style.unicode ? ['├─ ', '└─ ', '│  '] : ['|- ', '`- ', '|  ']
+  const { fork, last, bar } = style.unicode ? BRANCHES.unicode : BRANCHES.ascii
   const lines: string[] = []
-  const add = (one: TreeBranch, name: string, lead: string, indent: string) => {
-    lines.push(`${lead}${printable(name)}${amounts(one, style)}\n`)
-    const { children, omitted } = one
+  const add = (subtree: TreeBranch, name: string, lead: string, indent: string) => {
+    lines.push(`${lead}${printable(name)}${amounts(subtree, style)}\n`)
+    const { children, omitted } = subtree
     for (const [i, child] of children.entries()) {
       const end = i === children.length - 1 && omitted.children === 0
       add(child, child.name, `${indent}${end ? last : fork}`, `${indent}${end ? '   ' : bar}`)

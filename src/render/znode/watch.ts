@@ -1,5 +1,6 @@
 import type { WatchReport } from '../../operations/znode/watch.ts'
 import { hex64 } from '../../support/bigint.ts'
+import { preciseClockText } from '../common/amounts.ts'
 import { jsonLine } from '../common/json.ts'
 import type { Redaction } from '../common/redaction.ts'
 import { printable, type Style } from '../common/style.ts'
@@ -47,8 +48,9 @@ function watchEventText(
   options: TxnTextOptions,
 ) {
   const { color } = options.style
-  const time = at.toISOString().replace('T', ' ').slice(0, 23)
-  const eventLabel = event === 'is' ? (stat === null ? 'missing' : 'exists') : event
+  const time = preciseClockText(at.toISOString())
+  const initialState = stat === null ? 'missing' : 'exists'
+  const eventLabel = event === 'is' ? initialState : event
   const state = stat === null ? '' : `  version ${stat.version}  ${hex64(stat.mzxid)}`
   const value =
     data === undefined || event === 'child' ? '' : `  ${dataText({ path: Buffer.from(serverPath), data }, options)}`

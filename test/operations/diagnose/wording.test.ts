@@ -1,6 +1,6 @@
 /* A diagnosis names what it examined, and the right record and server. */
 import { expect, test } from 'vitest'
-import { noCauseText } from '../../../src/render/diagnose/timeline.ts'
+import { noCauseText } from '../../../src/render/diagnose/summary.ts'
 import { diagnoseFiles, record } from '../../helpers/fixtures/server-logs.ts'
 
 test('the headline says so if nothing was examined', async () => {

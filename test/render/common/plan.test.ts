@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { changeText, checksText, planText } from '../../../src/render/common/plan.ts'
+import { checksText } from '../../../src/render/common/checks.ts'
+import { changeText, planText } from '../../../src/render/common/plan.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { emptyPlan, LOSES_NOTHING, NOTHING_APPLIED } from '../../../src/support/change.ts'
 import { SETUP_GAPS } from '../../../src/support/setup-gaps.ts'

@@ -1,0 +1,88 @@
+/* The history of applications as text: their events, and the totals of each lock. */
+
+import type { AppEvent, Cause } from '../../apps/history/events.ts'
+import type { Durations } from '../../apps/history/lock-totals.ts'
+import type { History } from '../../operations/inspect/history.ts'
+import { hex64 } from '../../support/bigint.ts'
+import { spanText } from '../common/amounts.ts'
+import { printable, type Style } from '../common/style.ts'
+import { headedColumns } from '../common/table.ts'
+
+const CAUSES: Readonly<Record<Cause, string>> = {
+  released: 'released by its own session',
+  deleted: 'deleted by another session',
+  replaced: 'replaced by another session',
+  'session-closed': 'session closed',
+  'session-expired': 'session expired',
+}
+
+const EVENT_HEAD = ['TIME (UTC)', 'ZXID', 'PATH', 'EVENT']
+
+export function historyLines({ fromZxid, toZxid, events, locks }: History, style: Style): readonly string[] {
+  const range = fromZxid === null || toZxid === null ? '' : ` from ${hex64(fromZxid)} to ${hex64(toZxid)}`
+  const totals = locks.map(({ path, acquired, broken, expired, gaveUp, hold, wait }) => [
+    printable(path),
+    ...[acquired, broken, expired, gaveUp].map(String),
+    ...[hold, wait].map(durationsText),
+  ])
+  const head = ['LOCK', 'ACQUIRED', 'BROKEN', 'EXPIRED', 'GAVE UP', 'HOLD MEAN / MAX', 'WAIT MEAN / MAX']
+
+  const title = `History${range}:${events.length === 0 ? ' no events.' : ''}`
+  const eventLines = events.length === 0 ? [] : headedColumns(EVENT_HEAD, events.map(eventRow), style)
+  if (totals.length === 0) return [title, ...eventLines]
+  return [title, ...eventLines, '', ...headedColumns(head, totals, style, [1, 2, 3, 4])]
+}
+
+function eventRow(event: AppEvent): readonly string[] {
+  const time = event.time?.toISOString().replace('T', ' ').slice(0, -1) ?? '-'
+  return [time, hex64(event.zxid), printable(event.path), printable(eventText(event))]
+}
+
+function eventText(appEvent: AppEvent): string {
+  const { role, event, waitMs, holdMs, vacantMs } = appEvent
+  const action = event === 'gave-up' ? 'waiter gave up' : `${subjectText(appEvent)} ${event}`
+  const parts = [`${action}: ${participantName(appEvent)}`]
+
+  const reason = reasonText(appEvent)
+  if (reason !== '') parts.push(reason)
+  if (vacantMs !== null) parts.push(`${durationText(vacantMs)} without one`)
+  if (waitMs !== null && waitMs !== 0) parts.push(`waited ${durationText(waitMs)}`)
+  if (holdMs !== null) parts.push(`${role === 'holder' ? 'held' : 'lasted'} ${durationText(holdMs)}`)
+  return parts.join(', ')
+}
+
+function subjectText({ kind, part, role }: AppEvent): string {
+  const prefix = part === null ? '' : `${part} `
+  if (role === 'holder') return `${prefix}lock`
+  if (role === 'active') return `${prefix}active ${kind === 'hdfs' ? 'NameNode' : 'ResourceManager'}`
+  return prefix + role
+}
+
+function participantName({ role, who, session }: AppEvent): string {
+  if (session === null) return who ?? '(unknown)'
+  const owner = `session ${hex64(session)}`
+  if (who === null) return owner
+  return role === 'holder' ? `${who} (${owner})` : who
+}
+
+function reasonText(appEvent: AppEvent): string {
+  const { role, event, cause, previous } = appEvent
+  const reason = appEvent.reason ?? causeText(appEvent)
+  if (reason === '') return ''
+  if (event === 'elected') return `after ${previous ?? 'its predecessor'} (${reason})`
+  const isOrdinaryRelease = role === 'holder' && cause === 'released'
+  return isOrdinaryRelease ? '' : reason
+}
+
+function causeText({ cause, by }: AppEvent): string {
+  if (cause === null) return ''
+  return by === null ? CAUSES[cause] : `${cause} by session ${hex64(by)}`
+}
+
+function durationText(ms: number): string {
+  return ms >= 1000 && ms < 600_000 ? `${(ms / 1000).toFixed(1)} s` : spanText(ms)
+}
+
+function durationsText(durations: Durations | null): string {
+  return durations === null ? '-' : `${durationText(durations.meanMs)} / ${durationText(durations.maxMs)}`
+}
